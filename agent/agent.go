@@ -55,7 +55,7 @@ type Config struct {
 	Trusts  func(wanted []byte) []byte
 	Drivers []device.Driver
 	// Shares says which GPUs are divided, and into how many shares.
-	Shares device.Cut
+	Shares device.Division
 	// SelfPath is the binary that becomes a shim when called as
 	// "SelfPath shim <dir>", and the pilot of network miners when called as
 	// "SelfPath agent pilot". A workload whose command is "sluice" runs it too.
@@ -74,8 +74,8 @@ type Config struct {
 	// OwnAccounts gives miners, and jobs that name no user, accounts of their
 	// own where the agent is root; else they run as the agent does.
 	OwnAccounts bool
-	// Care are the site's commands that check, update and reboot the node.
-	Care Care
+	// Maintenance are the site's commands that check, update and reboot the node.
+	Maintenance Maintenance
 	// Available is what of isolation works here; nil has it tried out.
 	Available *shim.Available
 
@@ -240,7 +240,7 @@ func (a *Agent) open() error {
 	if err != nil {
 		return workload.Errorf(workload.Unavailable, "boot id: %w", err)
 	}
-	a.boot = cmp.Or(a.config.Care.Boot, workload.BootID(boot))
+	a.boot = cmp.Or(a.config.Maintenance.Boot, workload.BootID(boot))
 	var id [8]byte
 	if _, err := rand.Read(id[:]); err != nil {
 		return workload.Errorf(workload.Unavailable, "entropy: %w", err)
@@ -412,11 +412,11 @@ func moveKey[T any](m map[string]T, from, to string) {
 // judged says once what each driver's trouble is.
 func (a *Agent) judged(status []device.DriverStatus) {
 	if len(a.devices.Devices()) >= runner.ManyDevices {
-		runner.CollectSeldom()
+		runner.ReduceGC()
 	}
 	a.health.drivers = slices.Clone(a.health.isolation)
 	for i, s := range status {
-		if c, ok := a.config.Drivers[i].(device.Complainer); ok {
+		if c, ok := a.config.Drivers[i].(device.UnusableReporter); ok {
 			s.Unusable, s.Fault = c.Unusable()
 		}
 		a.health.drivers = append(a.health.drivers, s.Report())
@@ -440,7 +440,7 @@ func (a *Agent) judged(status []device.DriverStatus) {
 const discoverEvery = 30 * time.Second
 
 func (a *Agent) discoverLoop(ctx context.Context) {
-	ticker := time.NewTicker(positiveOr(a.config.Care.DiscoverEvery, discoverEvery))
+	ticker := time.NewTicker(positiveOr(a.config.Maintenance.DiscoverEvery, discoverEvery))
 	defer ticker.Stop()
 	for {
 		select {

@@ -19,9 +19,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Care holds a site's health check and maintenance commands. Each is a line for sh; an empty one is not
+// Maintenance holds a site's health check and maintenance commands. Each is a line for sh; an empty one is not
 // run.
-type Care struct {
+type Maintenance struct {
 	// Check runs before a job starts, after one has failed, after maintenance, and periodically. The node
 	// starts no job while it fails.
 	Check string
@@ -61,7 +61,7 @@ func (a *Agent) maintenanceLoop(ctx context.Context) {
 }
 
 func (a *Agent) checkLoop(ctx context.Context) {
-	ticker := time.NewTicker(positiveOr(a.config.Care.CheckEvery, 30*time.Second))
+	ticker := time.NewTicker(positiveOr(a.config.Maintenance.CheckEvery, 30*time.Second))
 	defer ticker.Stop()
 	for round := 0; ; round++ {
 		if round%10 == 0 || a.checkFails(ctx) {
@@ -80,7 +80,7 @@ func (a *Agent) checkLoop(ctx context.Context) {
 func (a *Agent) checkFails(ctx context.Context) bool {
 	fails := make(chan bool, 1)
 	a.call(ctx, func() {
-		fails <- a.maintenance.checks[workload.CheckSite].Stops() || a.maintenance.checks[workload.CheckCDI].State != ""
+		fails <- a.maintenance.checks[workload.CheckSite].BlocksJobs() || a.maintenance.checks[workload.CheckCDI].State != ""
 	})
 	select {
 	case f := <-fails:
@@ -110,15 +110,15 @@ func (a *Agent) checkDisk() error {
 
 // checkSite runs the site's health check and passes it the occasion in SLUICE_CHECK.
 func (a *Agent) checkSite(occasion string) error {
-	if a.config.Care.Check == "" {
+	if a.config.Maintenance.Check == "" {
 		return nil
 	}
 	return a.maintenance.site.Do(func() error {
-		limit := positiveOr(a.config.Care.CheckLimit, time.Minute)
+		limit := positiveOr(a.config.Maintenance.CheckLimit, time.Minute)
 		ctx, cancel := context.WithTimeout(a.ctx, limit)
 		defer cancel()
 		var said tailBuffer
-		cmd := exec.CommandContext(ctx, "/bin/sh", "-c", a.config.Care.Check)
+		cmd := exec.CommandContext(ctx, "/bin/sh", "-c", a.config.Maintenance.Check)
 		cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = append(a.siteEnv(), "SLUICE_CHECK="+occasion), "/", &said, &said
 		cmd.SysProcAttr, cmd.WaitDelay = &syscall.SysProcAttr{Setpgid: true}, time.Second
 		cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -74,7 +74,7 @@ func (a *Agent) defiantDraw() map[workload.DeviceID]int64 {
 		}
 		out[d.ID] = is.Watts
 		if is.Watts == 0 {
-			out[d.ID] = d.Kind.MostWatts()
+			out[d.ID] = d.Kind.MaxWatts()
 		}
 	}
 	return out

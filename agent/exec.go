@@ -189,7 +189,7 @@ func (a *Agent) runInJob(id string, argv []string) (out, errOut string, err erro
 		defer read[i].Close()
 		defer write[i].Close()
 	}
-	v, err := a.runner.Visit(id, shim.Command{Argv: argv}, true, null, write[0], write[1])
+	v, err := a.runner.Exec(id, shim.Command{Argv: argv}, true, null, write[0], write[1])
 	if err != nil {
 		return "", "", err
 	}
@@ -236,7 +236,7 @@ func (v *execSession) run(c *pb.JobCommand) (int, error) {
 		return 0, err
 	}
 	defer files.close()
-	guest, err := v.agent.runner.Visit(id, command, false, files.child[0], files.child[1], files.child[2])
+	guest, err := v.agent.runner.Exec(id, command, false, files.child[0], files.child[1], files.child[2])
 	if err != nil {
 		return 0, err
 	}
@@ -288,7 +288,7 @@ func (v *execSession) copyOut(from *os.File, errors bool) {
 }
 
 // listen passes on what the caller sends.
-func (v *execSession) listen(guest *shim.Visit, files *streams) {
+func (v *execSession) listen(guest *shim.ExecSession, files *streams) {
 	input, ended := make(chan []byte, 16), false
 	end := func() {
 		if !ended {

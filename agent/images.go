@@ -52,7 +52,7 @@ func (a *Agent) fetched(p *pull, err error) {
 			a.fetch(again)
 		case err != nil:
 			a.config.Log.Warn("image", "image", p.first.Image, "error", err)
-			wait, passes := oci.Passing(err)
+			wait, passes := oci.Retryable(err)
 			a.apply(reconcile.Fetched{Attempt: at, Fault: faultOf(err), Passes: passes, Wait: workload.Instant(wait.Milliseconds())})
 		default:
 			a.apply(reconcile.Fetched{Attempt: at})

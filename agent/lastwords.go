@@ -45,7 +45,7 @@ func lastWords(e *reconcile.Exited, end runner.Ended) {
 	if err != nil || m.Run.Mine == nil || (e.Cause != reconcile.CauseSelf && e.Cause != reconcile.CauseOOM) {
 		return
 	}
-	if e.Code == 0 && mining.Steers(*m.Run.Mine) { // it ends well only where its machine is not there to steer
+	if e.Code == 0 && mining.ControlsDevice(*m.Run.Mine) { // it ends well only where its machine is not there to steer
 		e.Cause, e.Moved, e.Note = reconcile.CauseOrder, true, "its machine has left the address"
 		return
 	}

@@ -54,7 +54,7 @@ func (a *Agent) advanceMaintenance() {
 }
 
 func (a *Agent) beginMaintenance(order *workload.Service) {
-	switch care := a.config.Care; {
+	switch care := a.config.Maintenance; {
 	case order.Update && care.Update == "":
 		a.recordStep(order, workload.StepFailed, "its agent has no --update-command")
 	case order.Reboot && care.Reboot == "":
@@ -91,7 +91,7 @@ func (a *Agent) awaitUpdate(order *workload.Service) {
 	case code != 0:
 		a.recordStep(order, workload.StepFailed, a.commandFailed("update", code))
 	case order.Reboot:
-		a.launch(order, workload.StepRebooting, "reboot", a.config.Care.Reboot)
+		a.launch(order, workload.StepRebooting, "reboot", a.config.Maintenance.Reboot)
 	default:
 		a.recordStep(order, workload.StepTesting, "its GPUs are tested")
 	}
@@ -219,7 +219,7 @@ func (a *Agent) finishTest(order *workload.Service, err error) {
 	case err == nil:
 		a.recordStep(order, workload.StepDone, fmt.Sprintf("GPUs that passed their test: %d", len(order.GPUs)))
 		a.advanceMaintenance()
-	case a.config.Boottime()-a.maintenance.testingSince >= positiveOr(a.config.Care.TestFor, 3*time.Minute):
+	case a.config.Boottime()-a.maintenance.testingSince >= positiveOr(a.config.Maintenance.TestFor, 3*time.Minute):
 		a.recordStep(order, workload.StepFailed, err.Error())
 		a.advanceMaintenance()
 	default:

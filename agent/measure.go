@@ -152,7 +152,7 @@ func (m *Measurement) check() error {
 	case api.Hashrate == "" && api.Work == "":
 		return workload.Errorf(workload.Invalid, "miner %s reports neither a hashrate nor its work", m.Order.Miner).
 			Hint("add api.hashrate to its document; `sluice miner check` tries the mapping")
-	case mining.Steers(m.Order):
+	case mining.ControlsDevice(m.Order):
 		return workload.Errorf(workload.Invalid, "miner %s steers machines on the network, which measure themselves", m.Order.Miner).
 			Hint("`sluice gpu list` shows their rates")
 	case m.Order.PowerCap > 0 && m.Device.ID == "":

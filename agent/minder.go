@@ -65,7 +65,7 @@ func (a *Agent) minded(id reconcile.RunID, d workload.DeviceID, stats mining.Sta
 	switch {
 	case fault == watchdog.None:
 		a.well(m, run, dev, now)
-	case mining.Steers(*run.Mine) && (fault == watchdog.Low || fault == watchdog.PoolDown):
+	case mining.ControlsDevice(*run.Mine) && (fault == watchdog.Low || fault == watchdog.PoolDown):
 		// The machine has all endpoints and fails over by itself, and a sleep mends no board.
 		if m.told != fault {
 			a.tellAil(dev, fault, text)
@@ -114,7 +114,7 @@ func (a *Agent) well(m *minder, run reconcile.Run, dev workload.Device, now time
 	}
 	n := len(run.Mine.Endpoints)
 	if n == 0 || run.Pool%n == 0 || m.probing || m.probed > 0 && now-m.probed < min(probePoolEvery, a.config.ReturnAfter/4) ||
-		!mining.Steers(*run.Mine) && slices.ContainsFunc(run.Mine.Command, func(s string) bool { return strings.Contains(s, "{pool.endpoints}") }) {
+		!mining.ControlsDevice(*run.Mine) && slices.ContainsFunc(run.Mine.Command, func(s string) bool { return strings.Contains(s, "{pool.endpoints}") }) {
 		return // it is with the first, or fails over by itself
 	}
 	m.probing, m.probed = true, now

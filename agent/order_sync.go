@@ -44,7 +44,7 @@ const keeperTries = 3
 
 // setTimeLimit sends the time limit to the keeper of a script with --signal; 0 means no limit.
 func (w *worker) setTimeLimit(run reconcile.Run, limit time.Duration) error {
-	if _, asked := slurm.Lead(run.Train.Spec); !asked {
+	if _, asked := slurm.SignalLead(run.Train.Spec); !asked {
 		return nil
 	}
 	to, err := w.agent.runner.Signal(string(run.ID), 0, true)

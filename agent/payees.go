@@ -44,13 +44,13 @@ func (p payees) validatePlan(plan *workload.NodePlan) (payees, map[workload.Devi
 	if p.Given == NoPayoutKey {
 		return p, nil
 	}
-	if said := plan.Payouts; said != nil && (p.Key == "" || payout.Follow(p.Key, said)) {
+	if said := plan.Payouts; said != nil && (p.Key == "" || payout.VerifyKeyChain(p.Key, said)) {
 		p.Key, p.Miners = said.Key, p.Miners && p.Key == said.Key
 	}
 	if p.Key == "" {
 		return p, nil // The cluster has no payout key.
 	}
-	barred, signed, terms := map[workload.DeviceID]string{}, maps.Clone(p.Signed), payout.Good(p.Key, plan.Payouts)
+	barred, signed, terms := map[workload.DeviceID]string{}, maps.Clone(p.Signed), payout.SignedTerms(p.Key, plan.Payouts)
 	withMiners := func(t workload.PayoutTerms) bool { return len(t.Miners) > 0 }
 	if p.Miners = p.Miners || slices.ContainsFunc(terms, withMiners); p.Miners {
 		terms = slices.DeleteFunc(terms, func(t workload.PayoutTerms) bool { return !withMiners(t) })
@@ -63,7 +63,7 @@ func (p payees) validatePlan(plan *workload.NodePlan) (payees, map[workload.Devi
 		if a.Mine == nil {
 			continue
 		}
-		if a.Barred = payout.Judge(terms, *a.Mine); a.Barred == "" {
+		if a.Barred = payout.ValidateOrder(terms, *a.Mine); a.Barred == "" {
 			signed[a.Mine.Coin] = a.Mine.Wallet
 			continue
 		}

@@ -52,9 +52,9 @@ func TestPayeesAreJudgedByTheKeyOfTheNode(t *testing.T) {
 		"another address":      {plan("theirs", signed), "pay BTC to theirs at p:1, which the payout key has not signed; it has signed ours"},
 		"no key any more":      {plan("ours", nil), "this node goes by the key " + public},
 		"a stranger's key":     {plan("theirs", &workload.Payouts{Key: foreign, Terms: []workload.PayoutTerms{terms(thief, "theirs")}}), "it has signed ours; this node goes by"},
-		"with a forged word":   {plan("theirs", &workload.Payouts{Key: foreign, Before: []workload.PayoutKey{{Key: public, Signature: payout.Succeed(thief, foreign).Signature}}, Terms: []workload.PayoutTerms{terms(thief, "theirs")}}), "has not signed"},
-		"a key that follows":   {plan("ours", &workload.Payouts{Key: successor, Before: []workload.PayoutKey{payout.Succeed(key, successor)}, Terms: []workload.PayoutTerms{terms(next, "ours")}}), ""},
-		"which signs no other": {plan("ours", &workload.Payouts{Key: successor, Before: []workload.PayoutKey{payout.Succeed(key, successor)}, Terms: []workload.PayoutTerms{terms(key, "ours")}}), "has not signed"},
+		"with a forged word":   {plan("theirs", &workload.Payouts{Key: foreign, Before: []workload.PayoutKey{{Key: public, Signature: payout.SignSuccessor(thief, foreign).Signature}}, Terms: []workload.PayoutTerms{terms(thief, "theirs")}}), "has not signed"},
+		"a key that follows":   {plan("ours", &workload.Payouts{Key: successor, Before: []workload.PayoutKey{payout.SignSuccessor(key, successor)}, Terms: []workload.PayoutTerms{terms(next, "ours")}}), ""},
+		"which signs no other": {plan("ours", &workload.Payouts{Key: successor, Before: []workload.PayoutKey{payout.SignSuccessor(key, successor)}, Terms: []workload.PayoutTerms{terms(key, "ours")}}), "has not signed"},
 	} {
 		p, barred := known.validatePlan(c.plan)
 		if why := c.plan.Assignments[0].Barred; why != barred["n1/0"] || !strings.Contains(why, c.want) || (why == "") != (c.want == "") {

@@ -159,7 +159,7 @@ func (c *payoutCheck) look(pools []netip.AddrPort, tables map[string][]socket) {
 		}
 		if !slices.Contains(pools, s.remote) && !slices.Contains(pools, netip.AddrPortFrom(netip.Addr{}, s.remote.Port())) {
 			c.strangers = append(c.strangers, s.remote)
-		} else if word := payout.Foreign(commandLine(pid), c.argv); word != "" {
+		} else if word := payout.FindForeignAddress(commandLine(pid), c.argv); word != "" {
 			c.found = fmt.Sprintf("its process %d is connected to the pool and names %.120q, which was not ordered", pid, word)
 		}
 	}

@@ -245,7 +245,7 @@ func (a *Agent) judgeRates(list []workload.Sample) {
 		if a.samples.usual[s.Device] == nil {
 			a.samples.usual[s.Device] = &shortfall.Watch{}
 		}
-		list[i] = a.samples.usual[s.Device].Judge(s, orders[s.Device], a.config.Boottime())
+		list[i] = a.samples.usual[s.Device].Observe(s, orders[s.Device], a.config.Boottime())
 	}
 	a.recordWork(list)
 }

@@ -14,14 +14,14 @@ import (
 // gpuDivision returns how GPUs are divided while this agent runs. Workloads outlive an agent, so a card keeps its
 // former division while one of its devices is busy or out of service. Otherwise the new devices would have
 // a second owner, or lose the fault.
-func (a *Agent) gpuDivision() device.Cut {
-	cut := device.Cut{}
+func (a *Agent) gpuDivision() device.Division {
+	cut := device.Division{}
 	maps.Copy(cut, a.config.Shares)
 	if len(cut) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(a.record.Slots)), isShare) {
 		return cut
 	}
 	works := map[int]bool{}
-	for _, data := range a.runner.Living() {
+	for _, data := range a.runner.LiveMetas() {
 		if m, err := decodeMeta(data); err == nil {
 			for _, id := range m.Run.Devices {
 				works[id.Slot()] = true

@@ -15,7 +15,7 @@ import (
 func TestAFaultStrikesEveryShareOfItsCard(t *testing.T) {
 	t.Parallel()
 	l, p, c := ward(t)
-	c.Shares = device.Cut{"GPU-a": 2}
+	c.Shares = device.Division{"GPU-a": 2}
 	run(t, c)
 	l.connected(1)
 	p.faults <- device.Fault{UUID: "GPU-a", Class: device.FaultXid, Code: 95, Count: 1, Text: "Uncontained ECC error."}
@@ -32,7 +32,7 @@ func TestAFaultStrikesEveryShareOfItsCard(t *testing.T) {
 func TestACardAtWorkKeepsItsDivision(t *testing.T) {
 	t.Parallel()
 	l, _, c := ward(t)
-	c.Shares = device.Cut{"GPU-a": 2}
+	c.Shares = device.Division{"GPU-a": 2}
 	first, err := New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -48,7 +48,7 @@ func TestACardAtWorkKeepsItsDivision(t *testing.T) {
 	if err := errors.Join(<-done, first.Close()); err != nil {
 		t.Error(err)
 	}
-	c.Shares = device.Cut{"": 3}
+	c.Shares = device.Division{"": 3}
 	run(t, c)
 	l.connected(2)
 	l.mu.Lock()

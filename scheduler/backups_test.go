@@ -94,7 +94,7 @@ func TestBackupsBySchedule(t *testing.T) {
 		t.Errorf("the history over a restore: %+v, %v", p, err)
 	}
 	g.await("the changes from before are known", func() bool { return s.record.Changes().Missing() == 0 && s.record.Books().Missing() == 0 })
-	changes, err := s.record.Changes().Ask(t.Context(), trail.Question{Actor: "bob"})
+	changes, err := s.record.Changes().Query(t.Context(), trail.Query{Actor: "bob"})
 	if err != nil || !slices.ContainsFunc(changes, func(e audit.Entry) bool { return e.Name == "ann" }) || changes[0].Name != "eve" {
 		t.Errorf("what bob changed: %+v, %v", changes, err)
 	}

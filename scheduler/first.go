@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// First is what a cluster begins with: who sets it up says so before a server runs, and the
-// first one takes it up.
+// First holds the initial settings of a cluster. Setup writes them before a server runs, and the first
+// server applies them.
 type First struct {
 	Admin  string                 `json:"admin"`            // name of the first person
 	Tokens []identity.TokenRecord `json:"tokens,omitempty"` // of the machines that are to join
@@ -29,7 +29,7 @@ const (
 	firstPause = time.Second
 )
 
-// Save leaves it in a data directory; the zero value takes away what was there.
+// Save writes the settings to a data directory. The zero value removes them.
 func (f First) Save(dir string) error {
 	if f.Admin == "" {
 		if err := os.Remove(filepath.Join(dir, firstFile)); !errors.Is(err, fs.ErrNotExist) {
@@ -64,7 +64,7 @@ func (s *Server) TakeFirst(ctx context.Context, f First) error {
 	}
 	for _, t := range f.Tokens {
 		issued := &state.TokenIssued{ID: t.ID, Hash: t.Hash, Role: string(t.Role), Name: t.Name, Expires: workload.Instant(t.Expires)}
-		err := again(ctx, func() error {
+		err := retryUnavailable(ctx, func() error {
 			_, _, err := s.Propose(ctx, state.Command{Actor: t.By, Token: issued})
 			return err
 		})
@@ -76,7 +76,7 @@ func (s *Server) TakeFirst(ctx context.Context, f First) error {
 	if err != nil {
 		return err
 	}
-	if err := again(ctx, func() error {
+	if err := retryUnavailable(ctx, func() error {
 		have, err := s.store.Load(ctx)
 		if err != nil || len(have.Documents) > 0 || len(docs) == 0 {
 			return err
@@ -93,8 +93,8 @@ func (s *Server) TakeFirst(ctx context.Context, f First) error {
 	return First{}.Save(s.conf.Dir)
 }
 
-// again repeats what a part that is not up yet refused.
-func again(ctx context.Context, f func() error) error {
+// retryUnavailable repeats a call while the part that it needs is not up yet.
+func retryUnavailable(ctx context.Context, f func() error) error {
 	for {
 		err := f()
 		if kind := workload.KindOf(err); kind != workload.Unavailable && kind != workload.NotLeader {

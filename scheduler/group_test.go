@@ -182,5 +182,5 @@ func (s *Server) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluice
 }
 
 func (s *Server) raiseCommands(ctx context.Context, r *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
-	return s.cluster.Raise(ctx, r, s.record.BackupCovers)
+	return s.cluster.Raise(ctx, r, s.record.CheckBackupCurrent)
 }

@@ -49,7 +49,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	}
 	keep := func(by *Server, servers ...string) error {
 		return g.again(func() error {
-			_, err := by.authority.KeepOn(ctx, &sluicev1.KeepAuthorityRequest{Servers: servers})
+			_, err := by.authority.SetKeepers(ctx, &sluicev1.KeepAuthorityRequest{Servers: servers})
 			return err
 		})
 	}
@@ -79,7 +79,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 			t.Errorf("server %s: key on disk %v, %v", s.conf.ID, onDisk(s), err)
 		}
 		before := s.keys.Credential().Leaf()
-		if err := g.again(func() error { return s.authority.Renew(ctx, time.Now()) }); err != nil || before.Equal(s.keys.Credential().Leaf()) || !s.keys.Credential().Names([]string{"127.0.0.1"}) {
+		if err := g.again(func() error { return s.authority.Renew(ctx, time.Now()) }); err != nil || before.Equal(s.keys.Credential().Leaf()) || !s.keys.Credential().CoversHosts([]string{"127.0.0.1"}) {
 			t.Errorf("server %s does not renew its certificate: %v", s.conf.ID, err)
 		}
 	}
@@ -92,7 +92,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 		}
 		r := &sluicev1.EnrollRequest{Csr: req.CSR, Name: name}
 		if proven {
-			if r.Expired, r.Proof, err = cred.Vouch(req.CSR); err != nil {
+			if r.Expired, r.Proof, err = cred.SignRequest(req.CSR); err != nil {
 				t.Fatal(err)
 			}
 		}

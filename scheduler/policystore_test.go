@@ -127,7 +127,7 @@ func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 	two.lead("")
 	told := &sluicev1.DescribeResponse{}
 	g.await("s2 notices", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State != workload.ConditionOK })
-	s1.policy.Tell(t.Context(), &sluicev1.DescribeRequest{Policy: true}, told)
+	s1.policy.AddStatus(t.Context(), &sluicev1.DescribeRequest{Policy: true}, told)
 	if told.Policy {
 		t.Error("s1 cannot read the store, and offers to lead")
 	}

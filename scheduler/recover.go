@@ -49,7 +49,7 @@ func (d Disk) Save(w io.Writer) (_ replica.Found, err error) {
 // holds. The former log stays below it. Without force it refuses while so many of the other servers
 // listen that no recovery is needed. It returns the server as the old group knew it.
 func (d Disk) Recover(ctx context.Context, force bool) (self replica.Server, r Restored, err error) {
-	if _, err := changeOver(d.Dir); err != nil {
+	if _, err := installStagedLog(d.Dir); err != nil {
 		return self, r, err
 	}
 	file, err := os.CreateTemp(d.Dir, ".recovered-")
@@ -89,7 +89,7 @@ func (d Disk) Recover(ctx context.Context, force bool) (self replica.Server, r R
 	if err := giveToOwner(d.Dir); err != nil { // first: the server may have to finish the change
 		return self, r, err
 	}
-	r.Kept, err = changeOver(d.Dir)
+	r.Kept, err = installStagedLog(d.Dir)
 	return self, r, errors.Join(err, giveToOwner(d.Dir))
 }
 
@@ -155,8 +155,8 @@ const (
 	formerDir  = ".former"
 )
 
-// changeOver puts a staged log in its place, if there is one, and returns where the former went.
-func changeOver(dir string) (kept string, err error) {
+// installStagedLog puts a staged log in its place, if there is one, and returns where the former went.
+func installStagedLog(dir string) (kept string, err error) {
 	staged, former := filepath.Join(dir, stagedDir), filepath.Join(dir, formerDir)
 	exists := func(path ...string) bool { _, err := os.Lstat(filepath.Join(path...)); return err == nil }
 	if !exists(staged) {

@@ -149,7 +149,7 @@ func TestChangeOverIsResumed(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		kept, err := changeOver(dir)
+		kept, err := installStagedLog(dir)
 		now, _ := filepath.Glob(filepath.Join(dir, "*", "new"))
 		before, _ := filepath.Glob(filepath.Join(kept, "*", "old"))
 		if err != nil || len(now) != 2 || len(before) != 3 {

@@ -83,7 +83,7 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 	if r, err = o.stage(ctx, f); err != nil {
 		return r, errors.Join(err, os.RemoveAll(filepath.Join(o.Dir, "etcd")))
 	}
-	_, err = changeOver(o.Dir)
+	_, err = installStagedLog(o.Dir)
 	return r, errors.Join(err, giveToOwner(o.Dir))
 }
 

@@ -37,7 +37,7 @@ const rescuer = "rescue"
 func (e *firstEntries) write(admitted authority.Admitted, known uint64, filled bool, oldToken, newToken string) (revoked []string, err error) {
 	s := e.state
 	policy := state.PolicyChanged{Revision: s.Revision, Batch: s.PolicyBatch, Documents: s.Stored()}
-	nodes, tokens := e.since(admitted)
+	nodes, tokens := e.revokedSince(admitted)
 	s.Revive(e.now, max(known, admitted.Index))
 
 	// The policy stays in force, whatever became of etcd. The first release cannot follow an etcd
@@ -73,12 +73,12 @@ func (e *firstEntries) write(admitted authority.Admitted, known uint64, filled b
 	return slices.Compact(revoked), e.err
 }
 
-// since lists what the state lets in and a newer list does not: nodes in the order in which they
+// revokedSince lists what the state lets in and a newer list does not: nodes in the order in which they
 // were shut out, and tokens by id.
-func (e *firstEntries) since(a authority.Admitted) (nodes []workload.NodeID, tokens []string) {
+func (e *firstEntries) revokedSince(a authority.Admitted) (nodes []workload.NodeID, tokens []string) {
 	s := e.state
 	for _, id := range slices.Sorted(maps.Keys(a.Shut)) {
-		if a.Shut[id] > s.ShutOut(id) {
+		if a.Shut[id] > s.RevokedUntil(id) {
 			nodes = append(nodes, id)
 		}
 	}
@@ -87,7 +87,7 @@ func (e *firstEntries) since(a authority.Admitted) (nodes []workload.NodeID, tok
 		return nodes, nil
 	}
 	for id, b := range s.Bearers { // sorted below
-		if b.Good(e.now) && !a.Holds(id) {
+		if b.ValidAt(e.now) && !a.Holds(id) {
 			tokens = append(tokens, id)
 		}
 	}
@@ -109,7 +109,7 @@ func (e *firstEntries) admits(file string, revoked []string) bool {
 	}
 	proof, err := identity.ParseBearer(strings.TrimSpace(string(text)))
 	b, known := e.state.Bearers[proof.ID]
-	return err == nil && known && b.Hash == proof.Hash && b.Good(e.now) && b.Tenant == "" && slices.Contains(b.Roles, string(identity.Admin)) && !slices.Contains(revoked, b.ID)
+	return err == nil && known && b.Hash == proof.Hash && b.ValidAt(e.now) && b.Tenant == "" && slices.Contains(b.Roles, string(identity.Admin)) && !slices.Contains(revoked, b.ID)
 }
 
 func (e *firstEntries) apply(c state.Command) {

@@ -42,7 +42,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 	}
 	apply(s, &sluicev1.ApplyPolicyRequest{Document: "kind: Site\nname: north\nzone: UTC\npower: {cap: 1MW}\n"})
 	paid := ledger.Payment{At: 1_793_491_200_000, Coin: "BTC", Nano: 7, Kind: ledger.Paid, Tx: "ab c", Nth: 1}
-	if _, _, err := s.Propose(t.Context(), state.Command{Payments: &state.PaymentsTold{Payments: []ledger.Payment{paid}}}); err != nil {
+	if _, _, err := s.Propose(t.Context(), state.Command{Payments: &state.PaymentsReported{Payments: []ledger.Payment{paid}}}); err != nil {
 		t.Fatal(err)
 	}
 	file := filepath.Join(g.dir, "backup")
@@ -84,7 +84,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 			t.Errorf("account %d cannot read what %d made", dir, made)
 		}
 		s := g.start(id, "127.0.0.1:1") // restored servers do not bootstrap
-		frozen := func() bool { _, is := leader.Freezer(s.machine.View(), s.MarketNow()); return is }
+		frozen := func() bool { _, is := leader.FreezeOverride(s.machine.View(), s.MarketNow()); return is }
 		g.await("the policy of etcd is in force", func() bool {
 			_, there := s.machine.View().Policy.Get(config.Key{Kind: config.KindSite, Name: "north"})
 			return s.leads() && s.cluster.Started() && there && s.machine.View().Revision > 0
@@ -92,7 +92,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 		if !frozen() {
 			t.Errorf("%s decides at once", id)
 		}
-		if told, err := s.record.Books().Told(t.Context()); err != nil || len(told.Payments) != 1 || told.Payments[0] != paid {
+		if told, err := s.record.Books().ExternalRecords(t.Context()); err != nil || len(told.Payments) != 1 || told.Payments[0] != paid {
 			t.Errorf("%s has the payments %+v, %v", id, told.Payments, err)
 		}
 		apply(s, &sluicev1.ApplyPolicyRequest{Delete: []string{"Override/" + state.RestoreFreeze}})

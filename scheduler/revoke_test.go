@@ -234,7 +234,7 @@ func TestNodeComesBackAfterAnyTime(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		certificate, proof, err := c.Vouch(next.CSR)
+		certificate, proof, err := c.SignRequest(next.CSR)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -260,7 +260,7 @@ func TestNodeComesBackAfterAnyTime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, proof, err := old.Vouch([]byte("another request"))
+	_, proof, err := old.SignRequest([]byte("another request"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -195,7 +195,7 @@ func (s *Server) make() error {
 	s.whatIf = whatif.New(s.core(), conf.Log)
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
 	s.grid = grid.New(s.env, s.cluster, s.keys, s.draws.GridSamples)
-	s.prices.AlsoTell(s.grid.Faults)
+	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
 	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Sessions: s.sessions.Connected, Host: s.host})
 	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, conf.Notify)
@@ -205,8 +205,8 @@ func (s *Server) make() error {
 	}
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
-		Tellers: []cluster.Teller{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms},
-		Duties:  []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead, s.whatIf.RunShadow},
+		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms},
+		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead, s.whatIf.RunShadow},
 	})
 	return nil
 }
@@ -216,7 +216,7 @@ func (s *Server) openKeys() (err error) {
 	if err := os.MkdirAll(conf.Dir, 0o700); err != nil {
 		return workload.Errorf(workload.Invalid, "data directory: %w", err)
 	}
-	if _, err := changeOver(conf.Dir); err != nil { // a recovery was cut short
+	if _, err := installStagedLog(conf.Dir); err != nil { // a recovery was cut short
 		return err
 	}
 	s.keys, err = authority.OpenKeys(authority.Config{ID: conf.ID, Dir: conf.Dir, CADir: conf.CADir,
@@ -302,7 +302,7 @@ func (s *Server) core() api.Core {
 // host is what this server tells of itself and its machine, as series and for its health.
 func (s *Server) host() part.Host {
 	h := s.cluster.Host()
-	h.Backup, h.BackupFails = s.record.Backed()
+	h.Backup, h.BackupFails = s.record.LastBackup()
 	h.Certificates = map[string]time.Time{"server": s.keys.Credential().Leaf().NotAfter, "authority": s.keys.Trust().CA().NotAfter}
 	return h
 }

@@ -14,9 +14,9 @@ var AttemptPhases = []AttemptPhase{Reserved, Starting, Running, Stopping, Exited
 // maxChoices limits the names in one hint.
 const maxChoices = 40
 
-// Among returns the hint for an unknown name. It lists the known names under their plural
+// UnknownNameHint returns the hint for an unknown name. It lists the known names under their plural
 // noun, and suggests the nearest.
-func Among(name, plural string, known []string) string {
+func UnknownNameHint(name, plural string, known []string) string {
 	if len(known) == 0 {
 		return "there are no " + plural
 	}

@@ -75,8 +75,8 @@ const (
 	unknownSleep = 50
 )
 
-// MostWatts returns the worst-case draw of an unknown device of this kind.
-func (k DeviceKind) MostWatts() int64 {
+// MaxWatts returns the worst-case draw of an unknown device of this kind.
+func (k DeviceKind) MaxWatts() int64 {
 	if k == ASIC {
 		return unknownASIC
 	}

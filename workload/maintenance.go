@@ -38,8 +38,8 @@ const (
 	CheckCDI  = "cdi"
 )
 
-// Stops reports whether this is a failed check that keeps new jobs off a node.
-func (s DriverStatus) Stops() bool {
+// BlocksJobs reports whether this is a failed check that keeps new jobs off a node.
+func (s DriverStatus) BlocksJobs() bool {
 	return (s.Driver == CheckSite || s.Driver == CheckDisk) && s.State == DriverFailed
 }
 

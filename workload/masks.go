@@ -18,9 +18,9 @@ var (
 	dateField  = pattern.New(`\{(?:yyyy|mm|dd)\}[^,]*`)
 )
 
-// WithoutKeys masks whatever may be a secret in the URLs of a text: passwords, query values other than
+// MaskURLSecrets masks whatever may be a secret in the URLs of a text: passwords, query values other than
 // short words and dates, and path segments that look random.
-func WithoutKeys(text string) string {
+func MaskURLSecrets(text string) string {
 	return addressInText.Get().ReplaceAllStringFunc(text, func(address string) string {
 		end := len(strings.TrimRight(address, ",]"))
 		return maskAddress(address[:end]) + address[end:]

@@ -18,7 +18,7 @@ func TestKeysInAddressesAreMasked(t *testing.T) {
 		if want == "" {
 			want = text
 		}
-		if got := WithoutKeys(text); got != want {
+		if got := MaskURLSecrets(text); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
@@ -28,7 +28,7 @@ func FuzzWithoutKeys(f *testing.F) {
 	f.Add("https://u:p@a.example/x?", "y=1")
 	f.Fuzz(func(t *testing.T, before, after string) {
 		const key = "k3y0fTheFeed77"
-		if got := WithoutKeys(before + " https://a.example/x?token=" + key + "&" + after); strings.Contains(got, key) && !strings.Contains(before+after, key) {
+		if got := MaskURLSecrets(before + " https://a.example/x?token=" + key + "&" + after); strings.Contains(got, key) && !strings.Contains(before+after, key) {
 			t.Error(got)
 		}
 	})

@@ -33,9 +33,9 @@ const KeptRunning = "kept running"
 // RefusesLogin is the message with which a device's controlling process reports a refused login.
 const RefusesLogin = "the login is refused"
 
-// MaxSaid limits a workload's last output, in bytes. The cluster's log stores it once for each
+// MaxLastOutput limits a workload's last output, in bytes. The cluster's log stores it once for each
 // failure.
-const MaxSaid = 400
+const MaxLastOutput = 400
 
 var escapes = pattern.New(`\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?|[@-Z\\-_])`)
 

@@ -11,9 +11,9 @@ type Ramp struct {
 	At    Instant `json:"at"`
 }
 
-// TurnLasts is how long after the start of its turn a node may still use it. A node checks the clock
+// TurnTimeout is how long after the start of its turn a node may still use it. A node checks the clock
 // at least once a second.
-const TurnLasts = 1500 * time.Millisecond
+const TurnTimeout = 1500 * time.Millisecond
 
 // Load is what the miners of one node can draw.
 type Load struct {
@@ -81,10 +81,10 @@ func Ramps(limit int64, loads []Load) []Ramp {
 	return out
 }
 
-// Room returns how long nothing else may start before and after a step outside the nodes' turns, such
+// RampGap returns how long nothing else may start before and after a step outside the nodes' turns, such
 // as a gang. Steps with that gap add up to nine tenths of the limit in any minute. A larger step has a
 // minute to itself, and the site then waits until the limit has paid for it.
-func Room(limit, watts int64) (before, after Instant) {
+func RampGap(limit, watts int64) (before, after Instant) {
 	pace := max(limit*8/10, 1)
 	before = Instant(min(MulDiv(max(watts-limit/10, 0), minuteMillis, pace, Up), isolatedGap))
 	after = Instant(min(MulDiv(watts, minuteMillis, pace, Up), max(MulDiv(watts, minuteMillis, limit, Up), isolatedGap)))
@@ -94,8 +94,8 @@ func Room(limit, watts int64) (before, after Instant) {
 // Turn returns the number of the latest turn that has begun by now.
 func (r Ramp) Turn(now Instant) int64 { return int64((now - r.At + r.Every) / r.Every) }
 
-// Takes returns how many milliseconds a node may need to start a whole load.
-func (r Ramp) Takes(l Load) Instant {
+// StartDuration returns how many milliseconds a node may need to start a whole load.
+func (r Ramp) StartDuration(l Load) Instant {
 	if r.Step == 0 {
 		return 0
 	}

@@ -26,7 +26,7 @@ func TestNoMinuteExceedsTheRamp(t *testing.T) {
 			var sum, steps int64
 			for j, r := range ramps {
 				if r.Step > 0 {
-					n := r.Turn(from+minuteMillis+Instant(TurnLasts.Milliseconds())) - r.Turn(from-1)
+					n := r.Turn(from+minuteMillis+Instant(TurnTimeout.Milliseconds())) - r.Turn(from-1)
 					sum, steps = sum+n*loads[j].PUE.Of(r.Step, Up), steps+n
 				}
 			}
@@ -40,8 +40,8 @@ func TestNoMinuteExceedsTheRamp(t *testing.T) {
 func TestARampIsUsed(t *testing.T) {
 	hall := Load{Watts: 3_500_000, Largest: 3500, PUE: One}
 	r := Ramps(600_000, []Load{hall})[0]
-	if perMinute := r.Step * minuteMillis / int64(r.Every); perMinute < 500_000 || r.Takes(hall) < 6*minuteMillis {
-		t.Errorf("%+v starts %d W a minute, and all in %d ms", r, perMinute, r.Takes(hall))
+	if perMinute := r.Step * minuteMillis / int64(r.Every); perMinute < 500_000 || r.StartDuration(hall) < 6*minuteMillis {
+		t.Errorf("%+v starts %d W a minute, and all in %d ms", r, perMinute, r.StartDuration(hall))
 	}
 	if r := Ramps(2000, []Load{hall})[0]; r.Step != 3500 || r.Every != 105_000 {
 		t.Errorf("a device above the limit: %+v", r)
@@ -58,7 +58,7 @@ func TestStepsWithTheirRoomKeepTheRamp(t *testing.T) {
 		var now Instant
 		var at []Instant
 		for last, watts := range steps {
-			before, after := Room(limit, watts)
+			before, after := RampGap(limit, watts)
 			at, now = append(at, now+before), now+before+after
 			sum := watts
 			for i := last - 1; i >= 0 && at[last]-at[i] <= minuteMillis; i-- {

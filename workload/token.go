@@ -2,9 +2,9 @@ package workload
 
 import "strings"
 
-// TokenIn extracts a user's token from saved text. Editors and shells add byte order marks, quotes,
+// ExtractToken extracts a user's token from saved text. Editors and shells add byte order marks, quotes,
 // another encoding or a variable's name. Text with no token, or with several, is only trimmed.
-func TokenIn(text string) string {
+func ExtractToken(text string) string {
 	const begin = "sluice_"
 	text = strings.TrimSpace(strings.ReplaceAll(text, "\x00", "")) // UTF-16 adds NULs.
 	_, rest, ok := strings.Cut(text, begin)

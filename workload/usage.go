@@ -36,8 +36,8 @@ func (u Usage) Utilisation() (PPM, bool) {
 // as many bytes as an address has.
 const maxUsed = 1 << 55
 
-// Believed clamps a node's figures, so that their sums cannot overflow.
-func (u Usage) Believed() Usage {
+// Clamped clamps a node's figures, so that their sums cannot overflow.
+func (u Usage) Clamped() Usage {
 	within := func(v int64) int64 { return max(0, min(v, maxUsed)) }
 	for _, v := range []*Instant{&u.User, &u.System, &u.Busy, &u.Watched} {
 		*v = Instant(within(int64(*v)))

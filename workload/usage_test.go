@@ -22,7 +22,7 @@ func TestUsageAddsUpOverNodes(t *testing.T) {
 
 // A node that reports impossible figures must not overflow the sums.
 func TestUsageOfANodeIsBounded(t *testing.T) {
-	wild := Usage{User: math.MaxInt64, System: math.MinInt64, Peak: math.MaxInt64, Peaks: math.MaxInt64, Nodes: -3, Busy: math.MaxInt64, Watched: 1}.Believed()
+	wild := Usage{User: math.MaxInt64, System: math.MinInt64, Peak: math.MaxInt64, Peaks: math.MaxInt64, Nodes: -3, Busy: math.MaxInt64, Watched: 1}.Clamped()
 	sum := Usage{}
 	for range 100 {
 		sum = sum.Plus(wild)

@@ -143,8 +143,8 @@ func (k *keeper) setScriptPID(pid int) {
 	k.shell = pid
 }
 
-// ParseOrder parses the arguments with which the keeper's program is called to send a signal.
-func ParseOrder(args []string) (scope string, step int, sig syscall.Signal, err error) {
+// ParseSignalArgs parses the arguments with which the keeper's program is called to send a signal.
+func ParseSignalArgs(args []string) (scope string, step int, sig syscall.Signal, err error) {
 	if len(args) != 3 {
 		return "", 0, 0, errors.New("a signal has a scope, a step and a number")
 	}

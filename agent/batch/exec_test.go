@@ -94,11 +94,11 @@ func TestSignalFromOutside(t *testing.T) {
 }
 
 func TestOrderIsReadAsItIsCalled(t *testing.T) {
-	if scope, step, sig, err := ParseOrder([]string{"steps", "-1", "10"}); scope != "steps" || step != -1 || sig != syscall.SIGUSR1 || err != nil {
+	if scope, step, sig, err := ParseSignalArgs([]string{"steps", "-1", "10"}); scope != "steps" || step != -1 || sig != syscall.SIGUSR1 || err != nil {
 		t.Errorf("%s %d %d %v", scope, step, sig, err)
 	}
 	for _, bad := range [][]string{nil, {"steps", "x", "10"}, {"steps", "1", "USR1"}} {
-		if _, _, _, err := ParseOrder(bad); err == nil {
+		if _, _, _, err := ParseSignalArgs(bad); err == nil {
 			t.Errorf("%q is an order", bad)
 		}
 	}

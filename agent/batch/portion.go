@@ -74,7 +74,7 @@ func (k *keeper) portion(req *Launch, several bool, taken []int) (portion, error
 }
 
 func (k *keeper) partOf(n int) portion {
-	suffix := slurm.OfPart + strconv.Itoa(n)
+	suffix := slurm.PartInfix + strconv.Itoa(n)
 	p := portion{part: n, first: map[int]int{}, env: func(name string) string { return k.env[name+suffix] }}
 	for _, s := range k.parts[n].Seats {
 		p.ranks, p.gpus, p.first[s.Node] = append(p.ranks, s.Node), s.GPUs, s.First
@@ -89,8 +89,8 @@ func (k *keeper) readParts() (err error) {
 	}
 	maps.Copy(k.env, slurm.PartNodes(k.parts, k.env["SLURM_JOB_ID"], k.nodes))
 	for name, v := range maps.Clone(k.env) {
-		if plain, part, ok := strings.Cut(name, slurm.OfPart); ok {
-			k.env[plain+slurm.OldOfPart+part] = v
+		if plain, part, ok := strings.Cut(name, slurm.PartInfix); ok {
+			k.env[plain+slurm.OldPartInfix+part] = v
 		}
 	}
 	k.env[slurm.VarPackSize] = k.env[slurm.VarHetSize]

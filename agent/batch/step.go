@@ -207,7 +207,7 @@ func NewLaunch(s slurm.Step, env func(string) string) Launch {
 		for _, group := range groups {
 			suffix := ""
 			if env(slurm.VarHetSize) != "" {
-				suffix = slurm.OfPart + strconv.Itoa(group)
+				suffix = slurm.PartInfix + strconv.Itoa(group)
 			}
 			l := newLaunch(one, func(name string) string { return env(name + suffix) })
 			// A step within a step, or from outside, would wait for the very step that it belongs to or looks at.

@@ -7,12 +7,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Cut maps a GPU's UUID to its number of shares. The empty key stands for all other GPUs.
-type Cut map[string]int
+// Division maps a GPU's UUID to its number of shares. The empty key stands for all other GPUs.
+type Division map[string]int
 
-// ParseCut reads entries such as "4" and "GPU-8f6c...=2".
-func ParseCut(entries []string) (Cut, error) {
-	cut := Cut{}
+// ParseDivision reads entries such as "4" and "GPU-8f6c...=2".
+func ParseDivision(entries []string) (Division, error) {
+	cut := Division{}
 	for _, entry := range entries {
 		uuid, count, named := strings.Cut(entry, "=")
 		if !named {
@@ -31,7 +31,7 @@ func ParseCut(entries []string) (Cut, error) {
 }
 
 // Of is the number of shares of a card; 1 leaves it whole.
-func (c Cut) Of(uuid string) int {
+func (c Division) Of(uuid string) int {
 	if n, named := c[uuid]; named {
 		return n
 	}
@@ -40,4 +40,4 @@ func (c Cut) Of(uuid string) int {
 
 // Divide makes the set list shares instead of the divided GPUs. It must be called before the first
 // discovery.
-func (s *Set) Divide(cut Cut) { s.cut, s.cards = cut, map[string]*card{} }
+func (s *Set) Divide(cut Division) { s.cut, s.cards = cut, map[string]*card{} }

@@ -46,7 +46,7 @@ func (s *Set) Defies(id workload.DeviceID) workload.DefianceCause {
 func (s *Set) WorkingWatts(d workload.Device) int64 {
 	driver, _ := s.Driver(d.ID)
 	if r, ok := driver.(Rester); ok {
-		return cmp.Or(r.WorkingWatts(d.UUID), d.Kind.MostWatts())
+		return cmp.Or(r.WorkingWatts(d.UUID), d.Kind.MaxWatts())
 	}
-	return d.Kind.MostWatts()
+	return d.Kind.MaxWatts()
 }

@@ -29,8 +29,8 @@ const (
 	EnvRelief = "SLUICE_MINER_RELIEF"
 )
 
-// Complainer is a driver that is given addresses to scan, and may find some unusable.
-type Complainer interface {
+// UnusableReporter is a driver that is given addresses to scan, and may find some unusable.
+type UnusableReporter interface {
 	// Unusable describes them for users; fault is set if one needs an operator's attention.
 	Unusable() (text string, fault bool)
 }

@@ -22,7 +22,7 @@ type Set struct {
 	node    workload.NodeID
 	drivers []Driver
 	limit   time.Duration
-	cut     Cut
+	cut     Division
 
 	mu      sync.Mutex
 	slots   map[string]int // by UUID; none is ever free again

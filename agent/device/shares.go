@@ -18,8 +18,8 @@ type Meter interface {
 	Held(ctx context.Context, uuid string) (map[int]int64, error)
 }
 
-// Floored is a driver whose devices have a minimum power cap.
-type Floored interface {
+// MinPowerCapper is a driver whose devices have a minimum power cap.
+type MinPowerCapper interface {
 	PowerCapper
 	LowestCap(uuid string) int64
 }
@@ -168,7 +168,7 @@ func (c *card) Sample(ctx context.Context, uuid string) (workload.Sample, error)
 // applyPowerCap caps the card at the watts that were decided for its busy shares. Shares are time-sliced, so a
 // lone job would otherwise draw the card's full power.
 func (c *card) applyPowerCap(ctx context.Context) {
-	f, can := c.Driver.(Floored)
+	f, can := c.Driver.(MinPowerCapper)
 	if !can || !c.setting.TryLock() {
 		return
 	}

@@ -10,12 +10,12 @@ import (
 )
 
 func TestParseCut(t *testing.T) {
-	cut, err := device.ParseCut([]string{"4", "GPU-a=1", "GPU-b=16"})
-	if got := fmt.Sprint(cut.Of("GPU-a"), cut.Of("GPU-b"), cut.Of("GPU-c"), device.Cut(nil).Of("GPU-c")); err != nil || got != "1 16 4 1" {
+	cut, err := device.ParseDivision([]string{"4", "GPU-a=1", "GPU-b=16"})
+	if got := fmt.Sprint(cut.Of("GPU-a"), cut.Of("GPU-b"), cut.Of("GPU-c"), device.Division(nil).Of("GPU-c")); err != nil || got != "1 16 4 1" {
 		t.Errorf("%s: %v", got, err)
 	}
 	for _, bad := range [][]string{{"0"}, {"17"}, {"=2"}, {"GPU-a"}, {"GPU-a="}, {"2", "4"}, {"GPU-a=2", "GPU-a=2"}} {
-		if _, err := device.ParseCut(bad); workload.KindOf(err) != workload.Invalid {
+		if _, err := device.ParseDivision(bad); workload.KindOf(err) != workload.Invalid {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}
@@ -25,7 +25,7 @@ func TestParseCut(t *testing.T) {
 func TestSharesDivideTheDrawOfTheirCard(t *testing.T) {
 	d := sim.New(sim.Config{Name: "n", Models: []sim.Model{{Name: "V100", Kind: workload.GPU, Memory: 16 << 30, Idle: 40, Count: 1}, {Name: "S19", Kind: workload.ASIC, Count: 1}}})
 	s := device.NewSet("n", []device.Driver{d}, nil, 0)
-	s.Divide(device.Cut{"": 4})
+	s.Divide(device.Division{"": 4})
 	s.Discover(t.Context())
 	list := s.Devices()
 	if len(list) != 5 || list[3].Model != "V100 1of4" || list[3].Memory != 3968<<20 || list[4].Model != "S19" {

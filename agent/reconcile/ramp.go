@@ -53,7 +53,7 @@ func (s *step) spendRamp(d workload.DeviceID, watts int64) bool {
 	if now == 0 {
 		now = s.now.Real
 	}
-	lasts := workload.Instant(workload.TurnLasts.Milliseconds() * max(s.now.Speed, 1))
+	lasts := workload.Instant(workload.TurnTimeout.Milliseconds() * max(s.now.Speed, 1))
 	over, begun := r.Turn(max(now-lasts, s.Plan.RampRests-1))*r.Step, r.Turn(now)*r.Step
 	if s.turns.ramp != r || s.turns.used > begun { // The ramp has changed, or the clock was set back.
 		s.turns = rampUsage{ramp: r, used: begun}
@@ -90,9 +90,9 @@ func (s *step) changeMiningOrder(run Run, a workload.Assignment) bool {
 	if a.Hold || a.Use.Kind != workload.Mining || a.Mine == nil || !s.mayBePaid(run.Mine.Wallet) {
 		return false
 	}
-	steered := mining.Steers(*run.Mine)
+	steered := mining.ControlsDevice(*run.Mine)
 	switch {
-	case steered != mining.Steers(*a.Mine), !steered && a.Epoch != run.Epochs[0]:
+	case steered != mining.ControlsDevice(*a.Mine), !steered && a.Epoch != run.Epochs[0]:
 		return false // A reassigned GPU is back at its previous draw within a second.
 	case run.Phase == RunStopping:
 	case a.Mine.Watts < run.Mine.Watts || s.spendRamp(a.Device, a.Mine.Watts):
@@ -111,7 +111,7 @@ func (s *step) mayBePaid(wallet string) bool {
 func (s *step) relieve(run Run, why string, paid int64) {
 	run.Phase, run.Why, run.Paid = RunStopping, why, paid
 	s.Runs[run.ID] = run
-	s.do(Stop{Run: run.ID, Signal: DefaultSignal, Grace: run.StopGrace, Why: why, Relieved: mining.Steers(*run.Mine)})
+	s.do(Stop{Run: run.ID, Signal: DefaultSignal, Grace: run.StopGrace, Why: why, Relieved: mining.ControlsDevice(*run.Mine)})
 }
 
 // renewControllers replaces a machine's process if the machine has another address, was put to sleep from outside, or
@@ -123,7 +123,7 @@ func (s *step) renewControllers() {
 	for _, id := range s.RunIDs() {
 		run := s.Runs[id]
 		m, known := s.machines[run.Devices[0]]
-		if !known || run.Phase != RunRunning || run.Mine == nil || !mining.Steers(*run.Mine) {
+		if !known || run.Phase != RunRunning || run.Mine == nil || !mining.ControlsDevice(*run.Mine) {
 			continue
 		}
 		if run.Address == "" || (!run.Woke && !m.Asleep) { // An older agent stored no address.
@@ -155,7 +155,7 @@ func (s *step) creditEndedRun(run Run, e Exited) {
 	watts := run.Paid
 	if run.Train != nil {
 		watts = run.Train.Watts
-	} else if watts == 0 && e.Cause == CauseOrder && run.Mine != nil && !mining.Steers(*run.Mine) {
+	} else if watts == 0 && e.Cause == CauseOrder && run.Mine != nil && !mining.ControlsDevice(*run.Mine) {
 		watts = run.Mine.Watts
 	}
 	for _, d := range run.Devices {

@@ -94,7 +94,7 @@ func (s *step) ail(e Ailing) {
 		}
 		s.waits[d] = w
 	}
-	if _, machine := s.machines[run.Devices[0]]; machine && e.Pool != SamePool && mining.Steers(*run.Mine) {
+	if _, machine := s.machines[run.Devices[0]]; machine && e.Pool != SamePool && mining.ControlsDevice(*run.Mine) {
 		return // another order of its pools needs no sleep: see renew
 	}
 	s.stop(run, e.Note)

@@ -10,14 +10,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Visit runs a command inside a live workload. In a batch job the command gets the script's environment,
+// Exec runs a command inside a live workload. In a batch job the command gets the script's environment,
 // which the keeper's program works out. Sluice's own commands get the keeper's.
-func (r *Runner) Visit(id string, c shim.Command, own bool, in, out, errOut *os.File) (*shim.Visit, error) {
+func (r *Runner) Exec(id string, c shim.Command, own bool, in, out, errOut *os.File) (*shim.ExecSession, error) {
 	var spec shim.Spec
 	if err := shim.ReadJSON(r.Dir(id), shim.SpecFile, &spec); err != nil {
 		return nil, workload.Errorf(workload.NotFound, "run %s is not on this node", id)
 	}
-	_, forwards := shim.Forwards(c.Argv)
+	_, forwards := shim.ParseForward(c.Argv)
 	if argv := scriptCommand(spec, "enter"); argv != nil && !own && !forwards {
 		c.Argv = append(append(argv, "--"), c.Argv...)
 	}
@@ -28,7 +28,7 @@ func (r *Runner) Visit(id string, c shim.Command, own bool, in, out, errOut *os.
 	if err != nil {
 		return nil, workload.Errorf(workload.Conflict, "the job has ended on this node, or is ending")
 	}
-	v, err := client.Visit(c, in, out, errOut)
+	v, err := client.Exec(c, in, out, errOut)
 	if err != nil {
 		client.Close()
 		return nil, execError(err)

@@ -24,7 +24,7 @@ func visited(t *testing.T, r *Runner, id, input string, c shim.Command) (string,
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := r.Visit(id, c, false, in, write, write)
+	v, err := r.Exec(id, c, false, in, write, write)
 	in.Close()
 	write.Close()
 	if err != nil {
@@ -72,7 +72,7 @@ func TestVisitIsInTheWorkloadsPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer null.Close()
-	if v, err := r.Visit("w1", shim.Command{Argv: []string{"/no/such"}}, false, null, null, null); err == nil || !strings.Contains(err.Error(), "/no/such") {
+	if v, err := r.Exec("w1", shim.Command{Argv: []string{"/no/such"}}, false, null, null, null); err == nil || !strings.Contains(err.Error(), "/no/such") {
 		t.Errorf("a program that is not there: %v, %v", v, err)
 	}
 	if !run.State.Work.Alive() {
@@ -91,15 +91,15 @@ func TestVisitEndsWithItsCallerAndWithTheWorkload(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer null.Close()
-	for name, hangUp := range map[string]func(*shim.Visit){
-		"hangs up":         func(v *shim.Visit) { v.Close() },
-		"signals and goes": func(v *shim.Visit) { v.Signal(int(unix.SIGTERM)); v.Close() },
+	for name, hangUp := range map[string]func(*shim.ExecSession){
+		"hangs up":         func(v *shim.ExecSession) { v.Close() },
+		"signals and goes": func(v *shim.ExecSession) { v.Signal(int(unix.SIGTERM)); v.Close() },
 	} {
 		out, write, err := os.Pipe()
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := r.Visit("w1", shim.Command{Argv: []string{"sh", "-c", "trap '' HUP; sleep 601 & echo up; wait; sleep 602"}}, false, null, write, null)
+		v, err := r.Exec("w1", shim.Command{Argv: []string{"sh", "-c", "trap '' HUP; sleep 601 & echo up; wait; sleep 602"}}, false, null, write, null)
 		write.Close()
 		if err != nil {
 			t.Fatal(err)
@@ -115,7 +115,7 @@ func TestVisitEndsWithItsCallerAndWithTheWorkload(t *testing.T) {
 		}
 		out.Close()
 	}
-	v, err := r.Visit("w1", shim.Command{Argv: []string{"sleep", "603"}}, false, null, null, null)
+	v, err := r.Exec("w1", shim.Command{Argv: []string{"sleep", "603"}}, false, null, null, null)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +129,7 @@ func TestVisitEndsWithItsCallerAndWithTheWorkload(t *testing.T) {
 	if code, err := v.Wait(); err == nil && code != 128+int(unix.SIGKILL) {
 		t.Errorf("the visitor ends with %d", code)
 	}
-	if _, err := r.Visit("w1", shim.Command{Argv: []string{"true"}}, false, null, null, null); err == nil {
+	if _, err := r.Exec("w1", shim.Command{Argv: []string{"true"}}, false, null, null, null); err == nil {
 		t.Error("a workload that has ended is visited")
 	}
 }

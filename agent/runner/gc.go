@@ -10,9 +10,9 @@ import (
 // less often.
 const ManyDevices = 100
 
-// CollectSeldom lets the heap grow to four times the live data, because nearly all of it is short-lived
+// ReduceGC lets the heap grow to four times the live data, because nearly all of it is short-lived
 // device responses. The variable GOGC takes precedence.
-var CollectSeldom = sync.OnceFunc(func() {
+var ReduceGC = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(300)
 	}

@@ -462,7 +462,7 @@ func places(r *Runner) (job, visitor string, err error) {
 		return "", "", err
 	}
 	defer out.Close()
-	v, err := r.Visit("w2", shim.Command{Argv: []string{"sh", "-c", tellPlace}}, false, os.Stdin, write, write)
+	v, err := r.Exec("w2", shim.Command{Argv: []string{"sh", "-c", tellPlace}}, false, os.Stdin, write, write)
 	write.Close()
 	if err != nil {
 		return "", "", err

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/shim"
 )
 
-// Living returns the metadata of each run that Adopt may find alive. It changes nothing.
-func (r *Runner) Living() (metas [][]byte) {
+// LiveMetas returns the metadata of each run that Adopt may find alive. It changes nothing.
+func (r *Runner) LiveMetas() (metas [][]byte) {
 	entries, _ := os.ReadDir(r.config.Root) // Adopt reports this error.
 	for _, e := range entries {
 		var spec shim.Spec

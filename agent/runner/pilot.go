@@ -280,7 +280,7 @@ func Pilot(ctx context.Context, orders io.Reader, answers io.Writer, work shim.W
 			runs.Add(1)
 			begun++
 			if begun == ManyDevices {
-				CollectSeldom()
+				ReduceGC()
 			}
 			answer := "ok"
 			life, end := context.WithCancel(ctx)

@@ -16,7 +16,7 @@ type Refusal struct {
 
 // WriteRefusal stores a refusal for the agent, without the secrets of the run.
 func WriteRefusal(dir string, spec shim.Spec, r Refusal) error {
-	r.Said = workload.OneLine(maskSecrets(workload.OneLine(r.Said, tailBytes), secretValues(spec)), workload.MaxSaid/2)
+	r.Said = workload.OneLine(maskSecrets(workload.OneLine(r.Said, tailBytes), secretValues(spec)), workload.MaxLastOutput/2)
 	return shim.WriteJSON(dir, refusalFile, r, false)
 }
 

@@ -44,9 +44,9 @@ func LastWords(dir string) string {
 	}
 	hidden := secretValues(spec)
 	for i, line := range last { // Mask before truncating: half a secret would not match.
-		last[i] = workload.OneLine(maskSecrets(line, hidden), workload.MaxSaid/2)
+		last[i] = workload.OneLine(maskSecrets(line, hidden), workload.MaxLastOutput/2)
 	}
-	return workload.OneLine(strings.Join(last, " | "), workload.MaxSaid)
+	return workload.OneLine(strings.Join(last, " | "), workload.MaxLastOutput)
 }
 
 // errorLine finds the lines that name an error.

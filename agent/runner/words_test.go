@@ -57,7 +57,7 @@ func TestLastWordsAreBounded(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "log.0"), []byte(strings.Repeat("error "+strings.Repeat("ü\xfe", 900)+"\nend\n", 7)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := LastWords(dir); len(got) > workload.MaxSaid || !utf8.ValidString(got) || !strings.HasPrefix(got, "error ü?") || !strings.HasSuffix(got, "| end") {
+	if got := LastWords(dir); len(got) > workload.MaxLastOutput || !utf8.ValidString(got) || !strings.HasPrefix(got, "error ü?") || !strings.HasSuffix(got, "| end") {
 		t.Errorf("%d bytes: %q", len(got), got)
 	}
 }

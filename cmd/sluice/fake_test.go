@@ -275,7 +275,7 @@ func (f *fakeServer) ListJobs(_ context.Context, req *sluicev1.ListJobsRequest) 
 		resp.MarketMs, resp.MarketSpeed, resp.WallMs = base, slurmSpeed, slurmNow
 	}
 	for _, j := range f.jobs {
-		if req.GetAll() || !cli.Gone(j) {
+		if req.GetAll() || !cli.JobGone(j) {
 			resp.Jobs = append(resp.Jobs, proto.CloneOf(j))
 		}
 	}

@@ -67,14 +67,14 @@ func (r Settings) Resolve(env func(string) string) (Config, error) {
 	from := "SLUICE_TOKEN"
 	tokenFile := cmp.Or(r.TokenFile, env("SLUICE_TOKEN_FILE"), file.TokenFile)
 	if token := env("SLUICE_TOKEN"); token != "" && r.TokenFile == "" {
-		c.Token = workload.TokenIn(token)
+		c.Token = workload.ExtractToken(token)
 	} else if tokenFile != "" {
 		from = tokenFile
 		raw, err := os.ReadFile(tokenFile)
 		if err != nil {
 			return Config{}, invalidf("token file: %w", err)
 		}
-		c.Token = workload.TokenIn(string(raw))
+		c.Token = workload.ExtractToken(string(raw))
 	} else {
 		c.Token = r.loginToken(env)
 	}

@@ -12,7 +12,7 @@ const maxProbes = 256
 func ProbesToProto(results []workload.ProbeResult) *pb.Probes {
 	m := &pb.Probes{}
 	for _, r := range results {
-		m.Results = append(m.Results, &pb.ProbeResult{Pool: string(r.Pool), Miner: r.Miner, Error: workload.OneLine(r.Error, workload.MaxSaid)})
+		m.Results = append(m.Results, &pb.ProbeResult{Pool: string(r.Pool), Miner: r.Miner, Error: workload.OneLine(r.Error, workload.MaxLastOutput)})
 	}
 	return m
 }
@@ -21,7 +21,7 @@ func ProbesToProto(results []workload.ProbeResult) *pb.Probes {
 func ProbesFromProto(m *pb.Probes) []workload.ProbeResult {
 	var results []workload.ProbeResult
 	for _, r := range m.GetResults()[:min(len(m.GetResults()), maxProbes)] {
-		results = append(results, workload.ProbeResult{Pool: workload.PoolName(clip(r.GetPool())), Miner: clip(r.GetMiner()), Error: workload.OneLine(r.GetError(), workload.MaxSaid)})
+		results = append(results, workload.ProbeResult{Pool: workload.PoolName(clip(r.GetPool())), Miner: clip(r.GetMiner()), Error: workload.OneLine(r.GetError(), workload.MaxLastOutput)})
 	}
 	return results
 }

@@ -19,7 +19,7 @@ func QuitFromProto(m *pb.Quit) *workload.Quit {
 	if m == nil {
 		return nil
 	}
-	q := &workload.Quit{Miner: workload.OneLine(m.GetMiner(), 64), Said: workload.OneLine(m.GetSaid(), workload.MaxSaid),
+	q := &workload.Quit{Miner: workload.OneLine(m.GetMiner(), 64), Said: workload.OneLine(m.GetSaid(), workload.MaxLastOutput),
 		Ran: workload.Instant(max(m.GetRanMs(), 0)), Wait: workload.Instant(max(m.GetWaitMs(), 0))}
 	switch r := workload.Refusal(m.GetRefused()); r {
 	case "", workload.LoginRefused:

@@ -31,6 +31,6 @@ func UsedFromProto(m *pb.Usage) *workload.Usage {
 	if m == nil {
 		return nil
 	}
-	u := UsageFromProto(m).Believed()
+	u := UsageFromProto(m).Clamped()
 	return &u
 }

@@ -57,7 +57,7 @@ func (s *Service) GetMembers(ctx context.Context, _ *sluicev1.GetMembersRequest)
 	out := s.group.Members(ctx)
 	out.Store = <-store
 	v := s.group.View()
-	if doc, frozen := leader.Freezer(v, s.Clock.At(v)); frozen {
+	if doc, frozen := leader.FreezeOverride(v, s.Clock.At(v)); frozen {
 		out.Frozen, out.FrozenBy, out.FrozenBecause = true, doc.Name, doc.Override.Reason
 	}
 	return out, nil
@@ -71,7 +71,7 @@ func (s *Service) TransferLeadership(ctx context.Context, req *sluicev1.Transfer
 // RemoveServer takes a server out of the group, one at a time.
 func (s *Service) RemoveServer(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
 	return onLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RemoveServerRequest) (*sluicev1.RemoveServerResponse, error) {
-		out, err := s.group.Remove(ctx, req, s.authority.MayGo)
+		out, err := s.group.Remove(ctx, req, s.authority.CheckRemoval)
 		_, former := s.group.View().Servers[req.Server]
 		if err != nil && (workload.KindOf(err) != workload.NotFound || !former) {
 			return nil, err
@@ -87,7 +87,7 @@ func (s *Service) RemoveServer(ctx context.Context, req *sluicev1.RemoveServerRe
 // RaiseCommands raises the version of commands, once a person has ruled out a downgrade.
 func (s *Service) RaiseCommands(ctx context.Context, req *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
 	return onLeader(ctx, s, req, func(ctx context.Context, req *sluicev1.RaiseCommandsRequest) (*sluicev1.RaiseCommandsResponse, error) {
-		return s.group.Raise(ctx, req, s.record.BackupCovers)
+		return s.group.Raise(ctx, req, s.record.CheckBackupCurrent)
 	}, sluicev1.ClusterClient.RaiseCommands)
 }
 
@@ -100,7 +100,7 @@ func (s *Service) GetAuthority(ctx context.Context, req *sluicev1.GetAuthorityRe
 
 // KeepAuthority says which servers shall hold the authority's key.
 func (s *Service) KeepAuthority(ctx context.Context, req *sluicev1.KeepAuthorityRequest) (*sluicev1.Authority, error) {
-	return onLeader(ctx, s, req, s.authority.KeepOn, sluicev1.ClusterClient.KeepAuthority)
+	return onLeader(ctx, s, req, s.authority.SetKeepers, sluicev1.ClusterClient.KeepAuthority)
 }
 
 // ReplaceAuthority takes one of the two steps that a person decides on.

@@ -33,7 +33,7 @@ func (s *Service) SaveSnapshot(req *sluicev1.SaveSnapshotRequest, stream sluicev
 		}
 		return err
 	}
-	w := bufio.NewWriterSize(&chunkWriter{send: stream.Send}, record.BackupPiece)
+	w := bufio.NewWriterSize(&chunkWriter{send: stream.Send}, record.BackupChunkSize)
 	var index uint64
 	if err != nil {
 		index, err = s.record.WriteAll(w, req.History, s.group.Replay)
@@ -57,7 +57,7 @@ type chunkWriter struct {
 }
 
 func (p *chunkWriter) Write(data []byte) (int, error) {
-	for piece := range slices.Chunk(data, record.BackupPiece) {
+	for piece := range slices.Chunk(data, record.BackupChunkSize) {
 		// Sending encodes the message before it returns, so the bytes may be reused.
 		if err := p.send(&sluicev1.SaveSnapshotResponse{Data: piece}); err != nil {
 			return 0, err

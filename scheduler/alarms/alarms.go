@@ -1,5 +1,4 @@
-// Package alarms is the part of a server that tells of trouble: the leader has the log know
-// which incidents there are, and sends notices to people elsewhere.
+// Package alarms reports trouble: the leader records incidents in the log and sends notifications.
 package alarms
 
 import (
@@ -29,12 +28,12 @@ type Service struct {
 	find   func(context.Context) []incident.Incident
 	routes []notify.Route
 	owners *notify.Route                                             // nil where owners get no mail
-	send   func(context.Context, notify.Route, notify.Message) error // from this server
+	send   func(context.Context, notify.Route, notify.Message) error // It sends from this server.
 
-	trouble atomic.Pointer[workload.Condition] // why a route is not told, while this server leads
+	trouble atomic.Pointer[workload.Condition] // It says why a route fails, while this server leads.
 }
 
-// New makes the part. find lists what is wrong now; conf is nil where nobody is told.
+// New creates the service. find lists the current incidents; conf is nil if notifications are off.
 func New(env part.Env, group Group, find func(context.Context) []incident.Incident, conf *notify.Config) *Service {
 	s := &Service{Env: env, log: group, find: find}
 	if conf != nil {
@@ -43,11 +42,11 @@ func New(env part.Env, group Group, find func(context.Context) []incident.Incide
 	return s
 }
 
-// Lead does both during a term.
-func (s *Service) Lead(ctx context.Context) error { return part.Run(ctx, s.noteIncidents, s.notify) }
+// Lead records incidents and sends notifications during a term.
+func (s *Service) Lead(ctx context.Context) error { return part.Run(ctx, s.recordIncidents, s.notify) }
 
-// Tell adds to a server's description.
-func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+// AddStatus adds any delivery failure to a server's description.
+func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	if c := s.trouble.Load(); c != nil {
 		d.NoticesTrouble, d.NoticesCondition = c.String(), wire.ConditionToProto(*c)
 	}

@@ -17,10 +17,9 @@ const (
 	incidentsLate  = 20 * time.Second
 )
 
-// noteIncidents is a duty of the leader: it has the log know which incidents there are, so
-// that every server says since when, and who sees to them. What comes new into the log is
-// also what makes pages ask again.
-func (s *Service) noteIncidents(ctx context.Context) error {
+// recordIncidents is a duty of the leader. It records the incidents in the log, so that every server
+// knows their start and their owner. A new log entry also makes pages refresh.
+func (s *Service) recordIncidents(ctx context.Context) error {
 	var watch incident.Watch
 	for {
 		began := time.Now()

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// noticesEvery is how often a server looks for what people elsewhere are to be told.
+// noticesEvery is how often a server checks for notifications to send.
 const noticesEvery = 5 * time.Second
 
 // notify is a duty of the leader. It goes on from the outbox in the log, and keeps that up to date.
@@ -27,40 +27,40 @@ func (s *Service) notify(ctx context.Context) error {
 	box := newOutbox(s.routes, v)
 	box.owners = s.owners
 	if v.Agreed() < state.Version11 {
-		box.presume(v, s.standing(ctx, v), part.Wall())
+		box.assumeSent(v, s.activeNotices(ctx, v), part.Wall())
 	}
-	return s.serve(ctx, box, func() []letter {
+	return s.sendLoop(ctx, box, func() []delivery {
 		v, wall := s.log.View(), part.Wall()
-		box.see(s.standing(ctx, v), wall)
+		box.observe(s.activeNotices(ctx, v), wall)
 		due := box.due(v, wall)
 		s.trouble.Store(new(box.trouble(wall)))
-		s.keep(ctx, box) // first: the next leader has to repeat a letter under the same ids
+		s.saveOutbox(ctx, box) // first: the next leader has to repeat a letter under the same ids
 		return due
 	})
 }
 
-// Run has a server that finds no leader say so itself, as nobody else would.
+// Run makes a server that finds no leader report that itself, since no leader can.
 func (s *Service) Run(ctx context.Context) error {
 	if len(s.routes) == 0 {
 		return nil
 	}
 	none := state.New().View()
 	box := newOutbox(s.routes, none)
-	return s.serve(ctx, box, func() []letter {
+	return s.sendLoop(ctx, box, func() []delivery {
 		var now []notify.Notice
 		if s.log.Headless(ctx) {
 			now = append(now, notify.Notice{Key: "incident/no-leader/" + s.Self, About: notify.Critical, Title: s.Self + ": " + string(incident.NoLeader),
 				Text: "Server " + s.Self + " finds no leader. Unless it alone is cut off, nothing is decided, and nodes follow their last orders", Next: "sluice doctor"})
 		}
-		box.see(now, part.Wall())
+		box.observe(now, part.Wall())
 		return box.due(none, part.Wall())
 	})
 }
 
-// serve sends the letters that each look returns, and tells the outbox how it went.
-func (s *Service) serve(ctx context.Context, box *outbox, look func() []letter) error {
+// sendLoop sends the deliveries that each poll returns, and reports the results to the outbox.
+func (s *Service) sendLoop(ctx context.Context, box *outbox, look func() []delivery) error {
 	type outcome struct {
-		letter
+		delivery
 		err error
 	}
 	outcomes := make(chan outcome)
@@ -74,7 +74,7 @@ func (s *Service) serve(ctx context.Context, box *outbox, look func() []letter) 
 		for _, l := range due {
 			sending.Go(func() {
 				select {
-				case outcomes <- outcome{l, s.deliver(ctx, l.desk.Route, l.Message)}:
+				case outcomes <- outcome{l, s.deliver(ctx, l.receiver.Route, l.Message)}:
 				case <-ctx.Done():
 				}
 			})
@@ -83,7 +83,7 @@ func (s *Service) serve(ctx context.Context, box *outbox, look func() []letter) 
 		case <-ctx.Done():
 			return ctx.Err()
 		case o := <-outcomes:
-			box.sent(o.letter, o.err, part.Wall())
+			box.recordResult(o.delivery, o.err, part.Wall())
 			if o.err != nil && ctx.Err() == nil {
 				s.Logger.Warn("no receiver could be notified; trying again", "notices", len(o.Notices), "err", o.err, "next", workload.NextOf(o.err))
 			}
@@ -92,9 +92,9 @@ func (s *Service) serve(ctx context.Context, box *outbox, look func() []letter) 
 	}
 }
 
-// keep brings the log's outbox up to date. Letters go out even where that fails: a full disk is
-// one of the things to tell.
-func (s *Service) keep(ctx context.Context, box *outbox) {
+// saveOutbox updates the log's outbox. Messages go out even if that fails, since a full disk must be reported
+// too.
+func (s *Service) saveOutbox(ctx context.Context, box *outbox) {
 	v := s.log.View()
 	if v.Agreed() < state.Version11 {
 		return
@@ -111,8 +111,8 @@ func (s *Service) keep(ctx context.Context, box *outbox) {
 	}
 }
 
-// standing lists the incidents, orders and idle jobs of this moment. By is who sees to one.
-func (s *Service) standing(ctx context.Context, v *state.View) (out []notify.Notice) {
+// activeNotices lists the current incidents, orders and idle jobs. By names an incident's owner.
+func (s *Service) activeNotices(ctx context.Context, v *state.View) (out []notify.Notice) {
 	for _, i := range s.find(ctx) {
 		out = append(out, incidentNotice(i))
 	}
@@ -135,7 +135,7 @@ func incidentNotice(i incident.Incident) notify.Notice {
 	return n
 }
 
-// orderNotice tells of orders that bind a whole site: a call of the grid, a freeze.
+// orderNotice returns the notice for an override that caps power or freezes decisions.
 func orderNotice(d config.Document, now workload.Instant) (notify.Notice, bool) {
 	o := d.Override
 	if !o.ActiveAt(now) || (o.Power == nil && !o.Freeze) {

@@ -25,7 +25,7 @@ type office struct {
 	down     bool
 }
 
-func newOffice(t *testing.T, about ...notify.About) *office {
+func newOffice(t *testing.T, about ...notify.Category) *office {
 	o := &office{t: t, st: state.New(), wall: 1_800_000_000_000, route: notify.Route{Webhook: "https://chat.example.org/x", About: about, Every: 5 * time.Minute}}
 	o.elect()
 	return o
@@ -38,10 +38,10 @@ func (o *office) pass(d time.Duration, want ...string) {
 	o.t.Helper()
 	var got []string
 	for end := o.wall.Add(d); o.wall < end; o.wall = o.wall.Add(noticesEvery) {
-		o.box.see(o.standing, o.wall)
+		o.box.observe(o.standing, o.wall)
 		for _, l := range o.box.due(o.st.View(), o.wall) {
 			if o.down {
-				o.box.sent(l, errors.New("refused"), o.wall)
+				o.box.recordResult(l, errors.New("refused"), o.wall)
 				continue
 			}
 			var words []string
@@ -49,7 +49,7 @@ func (o *office) pass(d time.Duration, want ...string) {
 				words = append(words, map[bool]string{true: "late "}[n.Late]+map[bool]string{true: "over "}[n.Over]+map[bool]string{true: "still "}[n.Again]+strings.TrimSpace(n.By+" "+n.Title))
 			}
 			got = append(got, strings.Join(words, "; "))
-			o.box.sent(l, nil, o.wall)
+			o.box.recordResult(l, nil, o.wall)
 		}
 		for _, c := range o.box.changes(o.st.Outbox) {
 			o.st.Outbox = o.st.Outbox.With(c)
@@ -60,7 +60,7 @@ func (o *office) pass(d time.Duration, want ...string) {
 	}
 }
 
-func matter(title string, about notify.About) notify.Notice {
+func matter(title string, about notify.Category) notify.Notice {
 	return notify.Notice{Key: "incident/" + title, Title: title, About: about}
 }
 
@@ -134,6 +134,6 @@ func TestBeforeTheRaise(t *testing.T) {
 	o := newOffice(t, notify.Critical, notify.Warning)
 	o.st.Incidents = []state.Incident{{Key: "a"}, {Key: "b"}}
 	o.standing = []notify.Notice{matter("a", notify.Warning), matter("b", notify.Critical), matter("c", notify.Warning)}
-	o.box.presume(o.st.View(), o.standing, o.wall)
+	o.box.assumeSent(o.st.View(), o.standing, o.wall)
 	o.pass(time.Minute, "b; c")
 }

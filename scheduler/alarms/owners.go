@@ -7,16 +7,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// seatOwners gives each owner of a standing matter a desk. It clears away the desks of other owners,
-// once their last letter holds no next one back.
-func (o *outbox) seatOwners(standing []notify.Notice, wall workload.Instant) {
+// syncOwners gives a receiver to each owner of an active alert. It removes the receivers of other
+// owners once their last message no longer delays a next one.
+func (o *outbox) syncOwners(standing []notify.Notice, wall workload.Instant) {
 	if o.owners == nil {
 		return
 	}
-	seated := map[string]*desk{}
-	for _, d := range o.desks {
+	seated := map[string]*receiver{}
+	for _, d := range o.receivers {
 		if d.Owners {
-			seated[d.id], d.matters = d, nil
+			seated[d.id], d.alerts = d, nil
 		}
 	}
 	for _, n := range standing {
@@ -26,16 +26,16 @@ func (o *outbox) seatOwners(standing []notify.Notice, wall workload.Instant) {
 		}
 		d := seated[r.Digest()]
 		if d == nil {
-			d = &desk{Route: r, id: r.Digest()}
-			seated[d.id], o.desks = d, append(o.desks, d)
+			d = &receiver{Route: r, id: r.Digest()}
+			seated[d.id], o.receivers = d, append(o.receivers, d)
 		}
-		if d.matters == nil {
-			d.matters = map[string]bool{}
+		if d.alerts == nil {
+			d.alerts = map[string]bool{}
 		}
-		d.matters[n.Key] = true
+		d.alerts[n.Key] = true
 	}
-	o.desks = slices.DeleteFunc(o.desks, func(d *desk) bool {
-		done := d.Owners && d.matters == nil && !d.busy && !within(o.Routes[d.id].Sent, d.Every, wall)
+	o.receivers = slices.DeleteFunc(o.receivers, func(d *receiver) bool {
+		done := d.Owners && d.alerts == nil && !d.busy && !within(o.Routes[d.id].Sent, d.Every, wall)
 		if done {
 			delete(o.Routes, d.id)
 		}
@@ -43,11 +43,11 @@ func (o *outbox) seatOwners(standing []notify.Notice, wall workload.Instant) {
 	})
 }
 
-// hears reports whether a matter is of the kind that a route is told. An owner hears of their own
-// jobs alone, and only while the matter stands.
-func (d *desk) hears(key string, about notify.About) bool {
+// subscribes reports whether a route receives an alert. An owner receives only the alerts of their own jobs,
+// and only while those are active.
+func (d *receiver) subscribes(key string, about notify.Category) bool {
 	if d.Owners {
-		return d.matters[key]
+		return d.alerts[key]
 	}
 	return slices.Contains(d.About, about)
 }

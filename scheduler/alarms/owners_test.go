@@ -19,7 +19,7 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 	var box *outbox
 	elect := func() {
 		box = newOutbox(nil, st.View())
-		box.owners = &notify.Route{Owners: true, Domain: "example.org", About: []notify.About{notify.Jobs}, Every: time.Minute}
+		box.owners = &notify.Route{Owners: true, Domain: "example.org", About: []notify.Category{notify.Jobs}, Every: time.Minute}
 	}
 	job := func(id workload.JobID, owner string, until workload.Instant) {
 		a := state.Attempt{Number: 1, Phase: workload.Running}
@@ -31,12 +31,12 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 		t.Helper()
 		var got []string
 		for end := wall.Add(3 * time.Minute); wall < end; wall = wall.Add(noticesEvery) {
-			box.see(append(idleNotices(st.View()), matter("hall", notify.Critical)), wall)
+			box.observe(append(idleNotices(st.View()), matter("hall", notify.Critical)), wall)
 			for _, l := range box.due(st.View(), wall) {
 				for _, n := range l.Notices {
-					got = append(got, fmt.Sprint(l.desk.Name(), ": ", n.Key, " of ", n.Owner))
+					got = append(got, fmt.Sprint(l.receiver.Name(), ": ", n.Key, " of ", n.Owner))
 				}
-				box.sent(l, nil, wall)
+				box.recordResult(l, nil, wall)
 			}
 			for _, c := range box.changes(st.Outbox) {
 				st.Outbox = st.Outbox.With(c)
@@ -64,8 +64,8 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 	job(1, "ann", 0)
 	job(2, "bob@lab.example.org", 0)
 	pass()
-	if len(box.desks)+len(st.Outbox.Matters)+len(st.Outbox.Routes) > 0 {
-		t.Errorf("%d desks stay, and the log keeps %+v", len(box.desks), st.Outbox)
+	if len(box.receivers)+len(st.Outbox.Matters)+len(st.Outbox.Routes) > 0 {
+		t.Errorf("%d desks stay, and the log keeps %+v", len(box.receivers), st.Outbox)
 	}
 }
 

@@ -45,7 +45,7 @@ type Relay struct{ s *Service }
 // Relay is this part's share of the Peer service.
 func (s *Service) Relay() Relay { return Relay{s} }
 
-// Notify sends to a route of this server's own file alone, and never passes on in turn.
+// Notify sends only to routes in this server's own configuration, and never relays further.
 func (p Relay) Notify(ctx context.Context, r *sluicev1.NotifyRequest) (*sluicev1.NotifyResponse, error) {
 	var m notify.Message
 	readable, routes := json.Unmarshal(r.Message, &m) == nil && len(m.Notices) > 0, p.s.routes

@@ -164,7 +164,7 @@ func play(t *testing.T, seed uint64) (longest time.Duration, alarms, repeats int
 	w.st.Schema = state.SchemaVersion
 	conf := &notify.Config{}
 	for _, hook := range []string{"0", "1"} {
-		conf.To = append(conf.To, notify.Route{Webhook: hook, About: []notify.About{notify.Critical}, Every: time.Hour})
+		conf.To = append(conf.To, notify.Route{Webhook: hook, About: []notify.Category{notify.Critical}, Every: time.Hour})
 	}
 	for i := range 3 {
 		s := New(part.Env{Clock: part.NewClock(1, 1), Logger: slog.New(slog.DiscardHandler)}, member{world: w, self: i}, w.find, conf)

@@ -219,7 +219,7 @@ func TestEventsNameWhatChanged(t *testing.T) {
 	var told *state.View
 	next := func() *sluicev1.WatchResponse {
 		m, v := &sluicev1.WatchResponse{}, s.View()
-		tellChanges(m, told, v)
+		addChanges(m, told, v)
 		told = v
 		return m
 	}
@@ -240,7 +240,7 @@ func TestEventsNameWhatChanged(t *testing.T) {
 	if m := next(); len(m.GetJobs()) != 0 || len(m.GetDocuments()) != 1 || m.GetDocuments()[0].GetName() != "teamx" || m.GetDocuments()[0].GetWhat() != "added" {
 		t.Errorf("after a change of policy: %v", m)
 	}
-	for range mostEvents + 1 {
+	for range maxEvents + 1 {
 		s.submit(1)
 	}
 	if m := next(); !m.GetResync() || len(m.GetJobs()) != 0 {

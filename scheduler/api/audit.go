@@ -19,7 +19,7 @@ const (
 )
 
 func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest) (*sluicev1.ListAuditResponse, error) {
-	q := trail.Question{Actor: req.GetActor(), From: workload.Instant(req.GetFromMs()), To: workload.Instant(req.GetToMs()), Most: int(req.GetLimit())}
+	q := trail.Query{Actor: req.GetActor(), From: workload.Instant(req.GetFromMs()), To: workload.Instant(req.GetToMs()), MaxRows: int(req.GetLimit())}
 	q.Kind, q.Name, _ = strings.Cut(req.GetObject(), "/")
 	switch {
 	case req.GetLimit() < 0 || req.GetLimit() > maxChanges:
@@ -27,7 +27,7 @@ func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest
 	case q.To != 0 && q.To <= q.From:
 		return nil, workload.Errorf(workload.Invalid, "to_ms: lies before from_ms")
 	case req.GetLimit() == 0:
-		q.Most = defaultChanges
+		q.MaxRows = defaultChanges
 	}
 	var err error
 	if req.GetPage() != "" {
@@ -40,15 +40,15 @@ func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest
 			return nil, err
 		}
 		q.Part++ // which comes before it in the list
-		q.Most = 1
+		q.MaxRows = 1
 	}
 	kept := o.core.Changes()
 	if kept == nil {
 		return nil, workload.Errorf(workload.Unavailable, "this server keeps no list of changes")
 	}
-	most := q.Most
-	q.Most++
-	found, err := kept.Ask(ctx, q)
+	most := q.MaxRows
+	q.MaxRows++
+	found, err := kept.Query(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest
 	for _, e := range found {
 		m.Changes = append(m.Changes, changeOf(e))
 	}
-	if err := o.outcomes(ctx, m.Changes); err != nil {
+	if err := o.addOutcomes(ctx, m.Changes); err != nil {
 		return nil, err
 	}
 	if req.GetId() == "" {

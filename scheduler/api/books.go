@@ -18,15 +18,15 @@ const maxBooksRows = 100_000
 
 func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) (*sluicev1.Books, error) {
 	v := o.core.View()
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
-	from, to, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	from, to, err := o.dateRange(v, req.GetFrom(), req.GetTo())
 	if err != nil {
 		return nil, err
 	}
-	q := books.Question{From: from.number(), To: to.number(), Known: req.GetKnown(), Most: maxBooksRows}
+	q := books.Question{From: from.number(), To: to.number(), Known: req.GetKnown(), MaxRows: maxBooksRows}
 	for _, list := range req.GetBy() { // one by one, or with commas between
 		for name := range strings.SplitSeq(list, ",") {
 			if name != "" {
@@ -34,10 +34,10 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 			}
 		}
 	}
-	if q.Where, err = conditions(req.GetWhere()); err != nil {
+	if q.Where, err = parseConditions(req.GetWhere()); err != nil {
 		return nil, err
 	}
-	rows, err := kept.Ask(ctx, q)
+	rows, err := kept.Query(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -64,10 +64,10 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 	return m, err
 }
 
-// correctedLater adds up the corrections of a question's months that were booked after its last
-// day; nil: there are none.
+// correctedLater sums the corrections to a query's months that were booked after its last day. It
+// returns nil if there are none.
 func correctedLater(ctx context.Context, kept *books.Books, q books.Question) (*sluicev1.BooksRow, error) {
-	rows, err := kept.Ask(ctx, books.Question{From: q.To + 1, To: books.LastDay, By: []books.Key{"corrects"}, Where: q.Where})
+	rows, err := kept.Query(ctx, books.Question{From: q.To + 1, To: books.LastDay, By: []books.Key{"corrects"}, Where: q.Where})
 	var sum *sluicev1.BooksRow
 	for _, r := range rows {
 		if month := r.Keys[0]; month >= state.MonthName(q.From/100) && month <= state.MonthName(q.To/100) {
@@ -81,7 +81,7 @@ func correctedLater(ctx context.Context, kept *books.Books, q books.Question) (*
 // unpricedIn is what was mined without a price in the rows of a question.
 func unpricedIn(ctx context.Context, kept *books.Books, q books.Question) ([]*sluicev1.CoinAmount, error) {
 	q.By = []books.Key{"coin"}
-	rows, err := kept.Ask(ctx, q)
+	rows, err := kept.Query(ctx, q)
 	nano := map[workload.CoinName]int64{}
 	for _, r := range rows {
 		nano[workload.CoinName(r.Keys[0])] = r.UnpricedCoins
@@ -89,15 +89,15 @@ func unpricedIn(ctx context.Context, kept *books.Books, q books.Question) ([]*sl
 	return coins(nano), err
 }
 
-func (o *operator) kept() (*books.Books, error) {
+func (o *operator) books() (*books.Books, error) {
 	if b := o.core.Books(); b != nil {
 		return b, nil
 	}
 	return nil, workload.Errorf(workload.Unavailable, "this server keeps no books")
 }
 
-// conditions reads KEY=VALUE.
-func conditions(where []string) (map[books.Key]string, error) {
+// parseConditions reads KEY=VALUE.
+func parseConditions(where []string) (map[books.Key]string, error) {
 	out := map[books.Key]string{}
 	for _, w := range where {
 		key, value, ok := strings.Cut(w, "=")
@@ -122,8 +122,8 @@ func (d date) number() int {
 
 func (d date) String() string { return time.Time(d).Format(time.DateOnly) }
 
-// daysOf are the first and the last day that a request names.
-func (o *operator) daysOf(v *state.View, from, to string) (first, last date, err error) {
+// dateRange returns the first and the last day that a request names.
+func (o *operator) dateRange(v *state.View, from, to string) (first, last date, err error) {
 	if from == "" {
 		if to != "" {
 			return first, last, workload.Errorf(workload.Invalid, "to: from when on?").Hint("give from as well")
@@ -133,17 +133,17 @@ func (o *operator) daysOf(v *state.View, from, to string) (first, last date, err
 		// Twelve hours later it is the month's first day in UTC as well.
 		from = begin.Time().Add(12 * time.Hour).UTC().Format("2006-01")
 	}
-	if first, last, err = period("from", from); err != nil || to == "" {
+	if first, last, err = parsePeriod("from", from); err != nil || to == "" {
 		return first, last, err
 	}
-	if _, last, err = period("to", to); err == nil && time.Time(last).Before(time.Time(first)) {
+	if _, last, err = parsePeriod("to", to); err == nil && time.Time(last).Before(time.Time(first)) {
 		err = workload.Errorf(workload.Invalid, "to: %s lies before %s", to, from)
 	}
 	return first, last, err
 }
 
-// period reads a day, a month or a year.
-func period(field, text string) (first, last date, err error) {
+// parsePeriod reads a day, a month or a year.
+func parsePeriod(field, text string) (first, last date, err error) {
 	for _, form := range []struct {
 		layout              string
 		years, months, days int

@@ -27,7 +27,7 @@ func (o *operator) ExportBooks(ctx context.Context, req *sluicev1.ExportBooksReq
 }
 
 func (o *operator) datev(ctx context.Context, req *sluicev1.ExportBooksRequest) (*sluicev1.BooksFile, error) {
-	m, err := o.GetBooks(ctx, &sluicev1.GetBooksRequest{From: req.GetFrom(), To: req.GetTo(), By: export.JournalBy(), Where: export.RealUnless(req.GetWhere())})
+	m, err := o.GetBooks(ctx, &sluicev1.GetBooksRequest{From: req.GetFrom(), To: req.GetTo(), By: export.JournalBy(), Where: export.ExcludeSimulated(req.GetWhere())})
 	if err != nil {
 		return nil, err
 	}

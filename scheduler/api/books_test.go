@@ -28,7 +28,7 @@ func TestBooksOfDaysMonthsAndYears(t *testing.T) {
 		at := workload.Instant(1_793_491_200_000) + day*24*hour
 		y, m, d := at.Time().UTC().Date()
 		s := &ledger.Sheet{At: at + hour}
-		s.Add(ledger.Key{Hour: at, Day: y*10000 + int(m)*100 + d, Whose: ledger.Whose{Site: "s", Entity: "Example & Sons", Use: workload.Mining, Coin: "btc"}},
+		s.Add(ledger.Key{Hour: at, Day: y*10000 + int(m)*100 + d, Dimensions: ledger.Dimensions{Site: "s", Entity: "Example & Sons", Use: workload.Mining, Coin: "btc"}},
 			ledger.Sum{Millis: workload.HourMillis, Booked: ledger.Booked{Revenue: 3, Energy: 1, WattMillis: 1000 * workload.HourMillis}})
 		kept.Applied(uint64(day)+1, s)
 	}
@@ -84,7 +84,7 @@ func TestCloseAMonth(t *testing.T) {
 	enter := func(index uint64, at workload.Instant, unpriced int64) {
 		y, m, d := at.Time().UTC().Date()
 		s := &ledger.Sheet{At: f.now}
-		s.Add(ledger.Key{Hour: at, Day: y*10000 + int(m)*100 + d, Whose: ledger.Whose{Site: "s", Use: workload.Training}}, ledger.Sum{Booked: ledger.Booked{Revenue: 3, UnpricedWattMillis: unpriced}})
+		s.Add(ledger.Key{Hour: at, Day: y*10000 + int(m)*100 + d, Dimensions: ledger.Dimensions{Site: "s", Use: workload.Training}}, ledger.Sum{Booked: ledger.Booked{Revenue: 3, UnpricedWattMillis: unpriced}})
 		kept.Applied(index, s)
 	}
 	enter(f.View().Index+1, november, 0)

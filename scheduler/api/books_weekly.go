@@ -13,16 +13,16 @@ import (
 
 func (o *operator) GetBridge(ctx context.Context, req *sluicev1.GetBridgeRequest) (*sluicev1.Bridge, error) {
 	v := o.core.View()
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
-	where, err := conditions(req.GetWhere())
+	where, err := parseConditions(req.GetWhere())
 	if err != nil {
 		return nil, err
 	}
 	var days [2][2]date // the earlier period, and the later
-	if days[1][0], days[1][1], err = o.daysOf(v, req.GetFrom(), req.GetTo()); err != nil {
+	if days[1][0], days[1][1], err = o.dateRange(v, req.GetFrom(), req.GetTo()); err != nil {
 		return nil, err
 	}
 	if today := date(kept.Until().Time().UTC().Truncate(24 * time.Hour)); days[1][0].number() <= today.number() && today.number() < days[1][1].number() {
@@ -30,7 +30,7 @@ func (o *operator) GetBridge(ctx context.Context, req *sluicev1.GetBridgeRequest
 	}
 	days[0] = periodBefore(days[1])
 	if req.GetAgainstFrom()+req.GetAgainstTo() != "" {
-		if days[0][0], days[0][1], err = o.daysOf(v, req.GetAgainstFrom(), req.GetAgainstTo()); err != nil {
+		if days[0][0], days[0][1], err = o.dateRange(v, req.GetAgainstFrom(), req.GetAgainstTo()); err != nil {
 			return nil, err
 		}
 	}
@@ -70,11 +70,11 @@ func periodBefore(days [2]date) [2]date {
 
 func (o *operator) GetTenantCosts(ctx context.Context, req *sluicev1.GetTenantCostsRequest) (*sluicev1.TenantCosts, error) {
 	v := o.core.View()
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
-	from, to, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	from, to, err := o.dateRange(v, req.GetFrom(), req.GetTo())
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (o *operator) GetTenantCosts(ctx context.Context, req *sluicev1.GetTenantCo
 	return m, err
 }
 
-// spending is what the alarms for costs and budgets judge by.
+// spending gathers the input of the alerts on costs and budgets.
 func (o *operator) spending(ctx context.Context, v *state.View, now, wall workload.Instant) (s incident.Spending) {
 	for _, b := range budgets(v, now, wall) {
 		s.Budgets = append(s.Budgets, incident.Budget{Tenant: workload.TenantName(b.GetTenant()), Amount: workload.Money(b.GetAmount()), Spent: workload.Money(b.GetSpent())})

@@ -16,12 +16,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// border stands behind the guard, and cuts answers down to what their caller may know. It names
-// the fields that stay, so a field that a message gains later is hidden until it is named here.
-func border(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+// redactResponses is an interceptor that runs after the guard and removes what the caller may not see. It lists
+// the fields that stay, so a new field is hidden until it is listed here.
+func redactResponses(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	caller := identity.CallerFrom(ctx)
 	if caller.Confined() {
-		if err := narrow(req, caller); err != nil {
+		if err := restrictRequest(req, caller); err != nil {
 			return nil, wire.ToStatus(err)
 		}
 	}
@@ -30,7 +30,7 @@ func border(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.Una
 		return m, err
 	}
 	if caller.Confined() {
-		confine(m, caller)
+		restrictResponse(m, caller)
 	}
 	switch m := m.(type) {
 	case *sluicev1.ListPoliciesResponse, *sluicev1.PolicyPlan, *sluicev1.ListProposalsResponse, *sluicev1.ApplyPolicyResponse:
@@ -44,8 +44,8 @@ func border(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.Una
 	return m, nil
 }
 
-// narrow has a request ask for the caller's tenants alone.
-func narrow(req any, caller identity.Caller) error {
+// restrictRequest limits a request to the caller's tenants.
+func restrictRequest(req any, caller identity.Caller) error {
 	own := caller.TenantNames()
 	foreign := func(tenant string) error {
 		return workload.Errorf(workload.Denied, "%s does not belong to tenant %.80q", caller.Actor(), tenant).Hint("name %s", strings.Join(own, " or "))
@@ -60,10 +60,10 @@ func narrow(req any, caller identity.Caller) error {
 		}
 	case *sluicev1.ListPoliciesRequest: // the error about a missing document would name all others
 		if req.Name != "" && (!slices.Contains(own, req.Name) || (req.Kind != "" && !strings.EqualFold(req.Kind, string(config.KindTenant)))) {
-			return caller.SeesFleet()
+			return caller.CheckFleetAccess()
 		}
 	case *sluicev1.GetBooksRequest:
-		where, err := conditions(req.Where)
+		where, err := parseConditions(req.Where)
 		switch tenant, named := where["tenant"]; {
 		case err != nil:
 			return err
@@ -78,24 +78,24 @@ func narrow(req any, caller identity.Caller) error {
 	return nil
 }
 
-// confine leaves in an answer what a tenant's people may know.
-func confine(m any, caller identity.Caller) {
+// restrictResponse removes from a response what a tenant's members may not see.
+func restrictResponse(m any, caller identity.Caller) {
 	foreign := func(tenant string) bool { return !caller.Sees(workload.TenantName(tenant)) }
 	switch m := m.(type) {
 	case *sluicev1.Status:
-		only(m, "cluster", "version", "leader", "term", "log_index", "config_revision", "nodes", "devices", "currency", "market_ms", "market_speed", "sim", "sites", "budgets")
+		keepFields(m, "cluster", "version", "leader", "term", "log_index", "config_revision", "nodes", "devices", "currency", "market_ms", "market_speed", "sim", "sites", "budgets")
 		for _, site := range m.Sites {
-			only(site, "name", "zone")
+			keepFields(site, "name", "zone")
 		}
 		m.Budgets = slices.DeleteFunc(m.Budgets, func(b *sluicev1.Budget) bool { return foreign(b.Tenant) })
 		m.Tenants = caller.TenantNames()
 	case *sluicev1.ListNodesResponse:
 		for _, n := range m.Nodes {
-			only(n, "id", "site", "hall", "rack", "state", "sim", "version", "last_seen_ms", "devices", "gpus", "processors", "memory")
+			keepFields(n, "id", "site", "hall", "rack", "state", "sim", "version", "last_seen_ms", "devices", "gpus", "processors", "memory")
 		}
 	case *sluicev1.ListGpusResponse:
 		for _, g := range m.Gpus {
-			only(g, "id", "node", "model", "kind", "site", "hall", "rack", "use", "assigned", "health", "memory", "sim", "watts", "watts_estimated")
+			keepFields(g, "id", "node", "model", "kind", "site", "hall", "rack", "use", "assigned", "health", "memory", "sim", "watts", "watts_estimated")
 		}
 	case *sluicev1.ListJobsResponse:
 		for tenant := range m.Tenants { // each alone
@@ -104,21 +104,21 @@ func confine(m any, caller identity.Caller) {
 			}
 		}
 	case *sluicev1.WatchResponse:
-		only(m, "log_index", "plan", "market_ms", "resync", "jobs", "devices")
+		keepFields(m, "log_index", "plan", "market_ms", "resync", "jobs", "devices")
 		m.Jobs = slices.DeleteFunc(m.Jobs, func(j *sluicev1.JobEvent) bool { return foreign(j.Tenant) })
 	case *sluicev1.JobExplanation:
-		only(m.Plan, "id", "at_ms", "stage", "gap_ppm")
+		keepFields(m.Plan, "id", "at_ms", "stage", "gap_ppm")
 		m.Targets = nil
 	case *sluicev1.ListPoliciesResponse:
 		m.Invalid = nil
 		m.Policies = slices.DeleteFunc(m.Policies, func(p *sluicev1.Policy) bool { return p.Kind != string(config.KindTenant) || foreign(p.Name) })
 	case *sluicev1.Books:
-		only(m, "from", "to", "by", "rows", "total", "currency", "until_ms", "coarse") // narrow has chosen the rows
+		keepFields(m, "from", "to", "by", "rows", "total", "currency", "until_ms", "coarse") // restrictRequest has chosen the rows.
 	}
 }
 
-// only clears the fields of a message that are not named.
-func only(m proto.Message, names ...protoreflect.Name) {
+// keepFields clears the fields of a message that are not named.
+func keepFields(m proto.Message, names ...protoreflect.Name) {
 	r := m.ProtoReflect()
 	r.Range(func(f protoreflect.FieldDescriptor, _ protoreflect.Value) bool {
 		if !slices.Contains(names, f.Name()) {
@@ -149,7 +149,7 @@ func maskKeys(m protoreflect.Message) {
 	masked := func(f protoreflect.FieldDescriptor, v protoreflect.Value) protoreflect.Value {
 		switch f.Kind() {
 		case protoreflect.StringKind:
-			return protoreflect.ValueOfString(workload.WithoutKeys(v.String()))
+			return protoreflect.ValueOfString(workload.MaskURLSecrets(v.String()))
 		case protoreflect.MessageKind:
 			maskKeys(v.Message())
 		}

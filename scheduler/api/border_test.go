@@ -117,14 +117,14 @@ func TestNothingCrossesTheBorder(t *testing.T) {
 func TestATenantReadsItsOwnChargesAlone(t *testing.T) {
 	rita := identity.Caller{Name: "rita", Tenants: []workload.TenantName{"red"}}
 	req := &sluicev1.GetBooksRequest{}
-	if err := narrow(req, rita); err != nil || !slices.Equal(req.Where, []string{"tenant=red"}) {
+	if err := restrictRequest(req, rita); err != nil || !slices.Equal(req.Where, []string{"tenant=red"}) {
 		t.Errorf("asks for %v: %v", req.Where, err)
 	}
-	if err := narrow(&sluicev1.GetBooksRequest{Where: []string{"tenant=blue"}}, rita); workload.KindOf(err) != workload.Denied {
+	if err := restrictRequest(&sluicev1.GetBooksRequest{Where: []string{"tenant=blue"}}, rita); workload.KindOf(err) != workload.Denied {
 		t.Errorf("another tenant: %v", err)
 	}
 	event := &sluicev1.WatchResponse{Jobs: []*sluicev1.JobEvent{{Tenant: "blue"}, {Tenant: "red"}}, Documents: []*sluicev1.DocumentEvent{{Name: "blue"}}}
-	confine(event, rita)
+	restrictResponse(event, rita)
 	if len(event.Jobs) != 1 || strings.Contains(event.String(), "blue") {
 		t.Errorf("hears %v", event)
 	}

@@ -47,7 +47,7 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 		}
 		changes, m.Notes = append(changes, c), append(m.Notes, c.Notes...)
 	}
-	days, err := daysOf(req)
+	days, err := requestedDays(req)
 	if err != nil {
 		return nil, err
 	}
@@ -75,8 +75,8 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 	return m, nil
 }
 
-// daysOf is the number of days that a request asks about.
-func daysOf(req *sluicev1.ComparePoliciesRequest) (int64, error) {
+// requestedDays is the number of days that a request asks about.
+func requestedDays(req *sluicev1.ComparePoliciesRequest) (int64, error) {
 	days := cmp.Or(req.GetDays(), 30)
 	if days < 1 || days > maxDays {
 		return 0, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDays).Hint("sluice sim run plays longer periods")
@@ -105,7 +105,8 @@ func outcomeOf(name string, days, inForce []state.PlayedDay, coins bool, zone *t
 	slices.Sort(costs)
 	for _, day := range m.Days {
 		low, high := day.Cost, day.Cost
-		if tenth := len(costs) / 10; !day.Published || !coins {
+		if !day.Published || !coins {
+			tenth := len(costs) / 10
 			low, high = min(low, costs[tenth]), max(high, costs[len(costs)-1-tenth])
 		}
 		m.CostLow, m.CostHigh = m.CostLow+low, m.CostHigh+high

@@ -125,7 +125,7 @@ type Sessions interface {
 	// it is.
 	JobLog(ctx context.Context, job workload.JobID, attempt int, offset int64, follow, progress bool, send func(data []byte, offset int64) error) error
 	// Visit opens a line to the agent of a node until hangUp is called. Errors: Unavailable.
-	Visit(ctx context.Context, node workload.NodeID) (line sessions.Visit, hangUp func(), err error)
+	Visit(ctx context.Context, node workload.NodeID) (line sessions.ExecStream, hangUp func(), err error)
 }
 
 // Keys say who is who, and keep secrets.

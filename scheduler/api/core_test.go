@@ -392,7 +392,7 @@ func (f *fake) JobLog(_ context.Context, job workload.JobID, attempt int, offset
 
 // Visit is answered by an agent that reaches a process with each signal, and gives a
 // command its own input back.
-func (f *fake) Visit(context.Context, workload.NodeID) (sessions.Visit, func(), error) {
+func (f *fake) Visit(context.Context, workload.NodeID) (sessions.ExecStream, func(), error) {
 	return &visited{f: f}, func() {}, nil
 }
 

@@ -22,7 +22,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// leader is that of core, for what only it can do: an election that is on may end first.
+// leader returns a client of the leader, after waiting briefly for a running election.
 func (o *operator) leader(ctx context.Context) (context.Context, sluicev1.OperatorClient, bool) {
 	o.core.AwaitLeader(ctx)
 	return o.core.Leader(ctx)
@@ -53,19 +53,19 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 	if size > maxCommand {
 		return workload.Errorf(workload.Invalid, "argv: a command and its variables may have %d KiB", maxCommand>>10).Hint("put longer text into a file, or pass it as input")
 	}
-	j, err := o.target(ctx, identity.Steer, c.GetId())
+	j, err := o.target(ctx, identity.Control, c.GetId())
 	if err != nil {
 		return err
 	}
-	o.while(ctx, identity.Steer, j)
+	o.while(ctx, identity.Control, j)
 	if ctx, leader, elsewhere := o.leader(ctx); elsewhere {
 		there, err := leader.ExecJob(ctx)
 		if err != nil {
 			return err
 		}
-		return between(stream, there, first)
+		return relayStreams(stream, there, first)
 	}
-	at, nodes, err := running(j)
+	at, nodes, err := runningAttempt(j)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 	if c.GetTerminal() != nil {
 		deed = "opened a terminal in"
 	}
-	if err := o.announce(ctx, "", state.DeedNoted{What: deed, Kind: "job", Name: j.ID.String(), Why: "on " + string(node) + ": " + commandWords(c.GetArgv())}); err != nil {
+	if err := o.recordAction(ctx, "", state.DeedNoted{What: deed, Kind: "job", Name: j.ID.String(), Why: "on " + string(node) + ": " + commandText(c.GetArgv())}); err != nil {
 		return err
 	}
 	line, hangUp, err := o.core.Visit(ctx, node)
@@ -89,11 +89,12 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 	defer hangUp()
 	defer context.AfterFunc(ctx, hangUp)() // the caller has gone: so does the command
 	c.Id, c.Attempt = j.ID.String(), int32(at.Number)
-	return between(stream, line, first)
+	return relayStreams(stream, line, first)
 }
 
-// announce puts a deed into the history before it takes effect. A deed that cannot be noted is not done.
-func (o *operator) announce(ctx context.Context, request string, deed state.DeedNoted) error {
+// recordAction writes an action to the history before it takes effect. An action that cannot be recorded is
+// not performed.
+func (o *operator) recordAction(ctx context.Context, request string, deed state.DeedNoted) error {
 	o.log.Info("a person's deed", "what", deed.What, "kind", deed.Kind, "name", deed.Name, "by", identity.CallerFrom(ctx).Actor())
 	if o.core.View().AtVersion4() {
 		return nil // an older server could not read it
@@ -102,14 +103,14 @@ func (o *operator) announce(ctx context.Context, request string, deed state.Deed
 	return err
 }
 
-// commandWords is a command as the history keeps it. Its end says how much of a long one is left out.
-func commandWords(argv []string) string {
+// commandText is a command as the history keeps it. Its end says how much of a long one is left out.
+func commandText(argv []string) string {
 	const most = 4 << 10
 	var words []string
 	for _, arg := range argv {
 		words = append(words, shellWord(arg))
 	}
-	text := workload.WithoutKeys(strings.Join(words, " "))
+	text := workload.MaskURLSecrets(strings.Join(words, " "))
 	if len(text) > most {
 		text = fmt.Sprintf("%s ... and %d bytes more", text[:most], len(text)-most)
 	}
@@ -118,8 +119,8 @@ func commandWords(argv []string) string {
 
 func clipped(s string) string { return s[:min(len(s), 80)] }
 
-// between passes messages both ways until the end has come or either side is gone.
-func between(caller sluicev1.Operator_ExecJobServer, node sessions.Visit, first *sluicev1.Visit) error {
+// relayStreams passes messages both ways until the end has come or either side is gone.
+func relayStreams(caller sluicev1.Operator_ExecJobServer, node sessions.ExecStream, first *sluicev1.Visit) error {
 	if err := node.Send(first); err != nil {
 		return lostNode(err)
 	}
@@ -153,8 +154,8 @@ func lostNode(err error) error {
 	return err
 }
 
-// running is the attempt of a job that runs, with its nodes by rank.
-func running(j state.Job) (state.Attempt, []workload.NodeID, error) {
+// runningAttempt returns a job's running attempt and its nodes, ordered by rank.
+func runningAttempt(j state.Job) (state.Attempt, []workload.NodeID, error) {
 	at, tried := j.Current()
 	switch {
 	case j.Phase.Final():
@@ -180,7 +181,7 @@ func nodeNames(nodes []workload.NodeID) string {
 }
 
 func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest) (*sluicev1.SignalJobResponse, error) {
-	j, err := o.target(ctx, identity.Steer, req.GetId())
+	j, err := o.target(ctx, identity.Control, req.GetId())
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +198,7 @@ func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest
 	if ctx, leader, elsewhere := o.leader(ctx); elsewhere {
 		return leader.SignalJob(ctx, req)
 	}
-	at, nodes, err := running(j)
+	at, nodes, err := runningAttempt(j)
 	if err != nil {
 		return nil, err
 	}
@@ -209,14 +210,14 @@ func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest
 	if req.Step != nil {
 		words += fmt.Sprintf(" to step %d", req.GetStep())
 	}
-	if err := o.announce(ctx, id, state.DeedNoted{What: "signalled", Kind: "job", Name: j.ID.String(), Why: words}); err != nil {
+	if err := o.recordAction(ctx, id, state.DeedNoted{What: "signalled", Kind: "job", Name: j.ID.String(), Why: words}); err != nil {
 		return nil, err
 	}
 	order := &sluicev1.JobSignal{RequestId: id, Job: uint64(j.ID), Attempt: int32(at.Number), Signal: int32(sig), Scope: req.GetScope(), Step: req.Step}
 	ends, errs := make([]*sluicev1.VisitEnd, len(nodes)), make([]error, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {
-		wg.Go(func() { ends[i], errs[i] = o.give(ctx, node, order) })
+		wg.Go(func() { ends[i], errs[i] = o.signalNode(ctx, node, order) })
 	}
 	wg.Wait()
 	out := &sluicev1.SignalJobResponse{Id: j.ID.String(), Signal: int32(sig)}
@@ -241,8 +242,8 @@ func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest
 	return out, nil
 }
 
-// give has one node send a signal and returns what came of it.
-func (o *operator) give(ctx context.Context, node workload.NodeID, order *sluicev1.JobSignal) (*sluicev1.VisitEnd, error) {
+// signalNode has one node send a signal and returns the outcome.
+func (o *operator) signalNode(ctx context.Context, node workload.NodeID, order *sluicev1.JobSignal) (*sluicev1.VisitEnd, error) {
 	line, hangUp, err := o.core.Visit(ctx, node)
 	if err != nil {
 		return nil, err

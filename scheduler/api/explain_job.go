@@ -33,7 +33,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		if lost, is := o.silence(v, j); is {
 			m.Verdict += lost.sentence(wall)
 		}
-		m.Ways = []string{"the rest is for " + subject(j).Trusted()}
+		m.Ways = []string{"the rest is for " + subject(j).Controllers()}
 		return m, nil
 	}
 	x := planner.JobExplanation{BreakEvenBid: -1}
@@ -43,14 +43,14 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 			return nil, err
 		}
 		m.BreakEvenBid = int64(max(x.BreakEvenBid, -1))
-		if err := o.expect(ctx, v, []*sluicev1.Job{m.Job}); err != nil {
+		if err := o.addForecasts(ctx, v, []*sluicev1.Job{m.Job}); err != nil {
 			return nil, err
 		}
 	}
 	if len(x.Reasons) == 0 {
 		x.Reasons = []workload.Reason{j.Reason}
 	}
-	x.Reasons[0] = dated(x.Reasons[0], j)
+	x.Reasons[0] = withSince(x.Reasons[0], j)
 	for _, why := range x.Reasons {
 		m.Reasons = append(m.Reasons, reason(why, currency))
 	}
@@ -121,7 +121,7 @@ func activeVerdict(a state.Attempt, now workload.Instant) string {
 	}
 	switch a.Phase {
 	case workload.Reserved:
-		if a.AwaitsTurn() {
+		if a.WaitsForRamp() {
 			return fmt.Sprintf("Has %s of %s.", n, nodesOf(a))
 		}
 		free := 0
@@ -167,14 +167,14 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 			way("wait for job %s, which a start now would stop: sluice job show %s", e, e)
 		}
 		if len(x.Reasons) > 0 {
-			if n := fits(x.Reasons[0]); n > 0 {
+			if n := gpusThatFit(x.Reasons[0]); n > 0 {
 				way("ask for at most %d GPUs, which fit under the cap: cancel it and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
 			}
 			switch x.Reasons[0].Code {
 			case workload.CodeNoModel, workload.CodeNoFit, workload.CodeNoProfile:
 				way("list the devices: sluice gpu list")
 			case workload.CodeDataLocal:
-				out = append(out, localWays(v, j)...)
+				out = append(out, checkpointRemedies(v, j)...)
 			case workload.CodeQuota, workload.CodeCap, workload.CodeTarget:
 				way("see the rules in force: sluice policy get")
 			}

@@ -11,8 +11,8 @@ import (
 // be kept running. To the decision it is on its way to mining; to people it is not.
 const useFailing = "failing"
 
-// addFailure says of a device what keeps it from mining. While nothing runs, that is the
-// reason for what it does: the one for which it was ordered to mine explains nothing then.
+// addFailure adds what keeps a device from mining. While nothing runs, the failure replaces the
+// device's reason, because the reason for the order to mine then explains nothing.
 func (f *fleet) addFailure(g *sluicev1.Gpu, d state.Device) {
 	failed := d.Failing(f.Wall)
 	if failed == nil {
@@ -21,7 +21,7 @@ func (f *fleet) addFailure(g *sluicev1.Gpu, d state.Device) {
 	why := failed.Reason(d.Failures)
 	said := failed.Said
 	if said == "" {
-		said = workload.OneLine(failed.Note, workload.MaxSaid)
+		said = workload.OneLine(failed.Note, workload.MaxLastOutput)
 	}
 	next := failed.At + failed.Wait
 	if failed.Kind == state.EventStartFailed {

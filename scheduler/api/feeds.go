@@ -27,9 +27,9 @@ func (o *operator) feedErrors(ctx context.Context) map[string]string {
 // readWait bounds how long the answer to an applied policy waits for its feeds.
 const readWait = 3 * time.Second
 
-// unread tells which of the feeds that were just applied cannot be read. Only the
-// leader can say; the status of any server does later.
-func (o *operator) unread(ctx context.Context, edits []config.Edit) []string {
+// unreadableFeeds reports which of the feeds just applied cannot be read. Only the leader knows that at once;
+// any server's status shows it later.
+func (o *operator) unreadableFeeds(ctx context.Context, edits []config.Edit) []string {
 	ctx, cancel := context.WithTimeout(ctx, readWait)
 	defer cancel()
 	var notes []string

@@ -12,18 +12,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// fewNodes is up to how many the nodes of a fleet are told apart without being asked for.
+// fewNodes is the largest fleet whose nodes are listed separately by default.
 const fewNodes = 256
 
-// fill is what a device does, as far as a picture of many tells it apart.
-type fill struct {
+// activity is what a device does, in as much detail as the fleet chart shows.
+type activity struct {
 	use    workload.UseKind
 	coin   workload.CoinName
 	defies bool // it works, or may, though it is to rest
 }
 
-func fillOf(u workload.Use, defies bool) fill {
-	f := fill{use: cmp.Or(u.Kind, workload.Parked)}
+func activityOf(u workload.Use, defies bool) activity {
+	f := activity{use: cmp.Or(u.Kind, workload.Parked)}
 	if f.use == workload.Mining {
 		f.coin = u.Option.Coin()
 	}
@@ -31,7 +31,7 @@ func fillOf(u workload.Use, defies bool) fill {
 	return f
 }
 
-func (f fill) compare(o fill) int {
+func (f activity) compare(o activity) int {
 	return cmp.Or(cmp.Compare(f.use, o.use), cmp.Compare(f.coin, o.coin), workload.CompareBool(f.defies, o.defies))
 }
 
@@ -41,11 +41,11 @@ type rowKey struct {
 	node  workload.NodeID
 	model workload.ModelName
 	kind  workload.DeviceKind
-	fill
+	activity
 }
 
 func (k rowKey) compare(o rowKey) int {
-	return cmp.Or(k.Place.Compare(o.Place), cmp.Compare(k.node, o.node), cmp.Compare(k.model, o.model), cmp.Compare(k.kind, o.kind), k.fill.compare(o.fill))
+	return cmp.Or(k.Place.Compare(o.Place), cmp.Compare(k.node, o.node), cmp.Compare(k.model, o.model), cmp.Compare(k.kind, o.kind), k.activity.compare(o.activity))
 }
 
 // orDash is a part of a path to a place: one without a name is "-".
@@ -67,7 +67,7 @@ func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*
 	sums := o.core.Draws.Summary(v)
 	for i, b := range sums.Booked(o.core, f.trainable) {
 		g := sums.Groups[i]
-		k := rowKey{Place: g.Place, model: g.Model, kind: g.Kind, fill: fillOf(workload.Use{Kind: g.Use, Option: g.Option}, g.Defies != "")}
+		k := rowKey{Place: g.Place, model: g.Model, kind: g.Kind, activity: activityOf(workload.Use{Kind: g.Use, Option: g.Option}, g.Defies != "")}
 		told, seen := split[k.Place]
 		if !seen {
 			told = all || slices.Contains(req.GetNodes(), pathOf(k.Place))
@@ -123,7 +123,7 @@ func (s scope) has(p metering.Place) bool {
 	return true
 }
 
-// devices lists the devices of the scope's node, which true says it names.
+// devices lists the devices of the scope's node, and reports whether the scope names a node.
 func (s scope) devices(v *state.View) (ids []workload.DeviceID, named bool) {
 	if len(s) < 4 {
 		return nil, false

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	manyLanes  = 60   // beyond them halls, and then sites, have one lane each
-	mostLanes  = 500  // that people may open
-	firstRows  = 96   // devices that are told apart before anybody opened a rack
-	mostRows   = 2000 // that are told apart at all
+	manyLanes  = 60   // Above this, halls and then sites get one lane each.
+	maxLanes   = 500  // It bounds the lanes that users may open.
+	firstRows  = 96   // So many devices get their own row by default.
+	maxRows    = 2000 // It bounds the devices with their own row.
 	wholeHall  = "/*"
 	wholeSite  = "/**"
 	hallOfNone = "(no site)"
@@ -72,12 +72,13 @@ func foldLanes(lanes []*pastLane, key func(*pastLane) string) []*shownLane {
 	return out
 }
 
-// bundle chooses what has a lane of its own: racks while they are few, else halls or sites
-// but for those that somebody opened, and in open racks every device.
-func bundle(lanes []*pastLane, choice string, all bool) (shown []*shownLane, refused []string) {
+// chooseLanes decides what gets its own lane: racks while they are few, otherwise halls or sites, except
+// those that the user opened. An open rack shows every device.
+func chooseLanes(lanes []*pastLane, choice string, all bool) (shown []*shownLane, refused []string) {
 	chosen := map[string]bool{}
 	for one := range strings.SplitSeq(choice, ",") {
-		if name, closed := strings.CutPrefix(one, "!"); one != "" {
+		if one != "" {
+			name, closed := strings.CutPrefix(one, "!")
 			chosen[name] = !closed
 		}
 	}
@@ -90,7 +91,7 @@ func bundle(lanes []*pastLane, choice string, all bool) (shown []*shownLane, ref
 	}
 	level := 0
 	for next := 1; next < len(levels) && len(shown) > manyLanes; next++ {
-		if coarser := foldLanes(lanes, levels[next]); len(coarser) > 1 || len(shown) > mostLanes {
+		if coarser := foldLanes(lanes, levels[next]); len(coarser) > 1 || len(shown) > maxLanes {
 			shown, level = coarser, next
 		}
 	}
@@ -100,7 +101,7 @@ func bundle(lanes []*pastLane, choice string, all bool) (shown []*shownLane, ref
 		for _, s := range shown {
 			parts := []*shownLane{s}
 			if len(s.lanes) > 1 && chosen[s.key] {
-				if parts = foldLanes(s.lanes, levels[level-1]); total+len(parts) > mostLanes {
+				if parts = foldLanes(s.lanes, levels[level-1]); total+len(parts) > maxLanes {
 					parts, refused = []*shownLane{s}, append(refused, s.key)
 				}
 				total += len(parts) - 1
@@ -112,8 +113,8 @@ func bundle(lanes []*pastLane, choice string, all bool) (shown []*shownLane, ref
 	return shown, append(refused, openRacks(shown, chosen)...)
 }
 
-// openRacks tells the devices of racks apart: of those that somebody opened, and of the
-// first few. What jobs could use comes first, as what that does changes most.
+// openRacks expands the racks that the user opened, and the first few. GPU racks come first, because
+// their use changes most.
 func openRacks(shown []*shownLane, chosen map[string]bool) (refused []string) {
 	free, rows := firstRows, 0
 	if len(shown) > manyLanes {
@@ -132,7 +133,7 @@ func openRacks(shown []*shownLane, chosen map[string]bool) (refused []string) {
 		if !asked {
 			open = n <= free
 		}
-		if open && rows+n > mostRows {
+		if open && rows+n > maxRows {
 			open, refused = false, append(refused, s.key)
 		}
 		s.open = open
@@ -154,10 +155,10 @@ func (s *shownLane) message() *sluicev1.FleetLane {
 	for _, l := range s.lanes {
 		m.Devices += int64(len(l.devices))
 		m.Watts += l.watts
-		for i := range l.fills {
-			f := sum.of(l.fills[i].fill)
-			f.ordered += l.fills[i].ordered
-			for k, n := range l.fills[i].count {
+		for i := range l.activities {
+			f := sum.of(l.activities[i].activity)
+			f.ordered += l.activities[i].ordered
+			for k, n := range l.activities[i].count {
 				f.count[k] += n
 			}
 		}
@@ -175,8 +176,8 @@ func (s *shownLane) message() *sluicev1.FleetLane {
 	if len(s.lanes) > 1 {
 		m.Rack, m.Racks = "", int64(len(s.lanes))
 	}
-	slices.SortFunc(sum.fills, func(a, b pastFill) int { return a.fill.compare(b.fill) })
-	for _, f := range sum.fills {
+	slices.SortFunc(sum.activities, func(a, b activityCount) int { return a.activity.compare(b.activity) })
+	for _, f := range sum.activities {
 		m.Uses = append(m.Uses, &sluicev1.FleetUse{Use: string(f.use), Coin: string(f.coin), Defies: f.defies, Ordered: f.ordered})
 	}
 	m.Past = sum.stretches()
@@ -185,14 +186,14 @@ func (s *shownLane) message() *sluicev1.FleetLane {
 
 // stretches are the steps at which something changed.
 func (l *pastLane) stretches() []*sluicev1.FleetStretch {
-	watts, net := addUp(l.draw), addUp(l.net)
-	counts := make([]int64, len(l.fills))
+	watts, net := prefixSums(l.draw), prefixSums(l.net)
+	counts := make([]int64, len(l.activities))
 	var out []*sluicev1.FleetStretch
 	for k := range pastSteps {
 		changed := k == 0 || watts[k] != watts[k-1] || net[k] != net[k-1]
-		for i := range l.fills {
-			changed = changed || l.fills[i].count[k] != 0
-			counts[i] += int64(l.fills[i].count[k])
+		for i := range l.activities {
+			changed = changed || l.activities[i].count[k] != 0
+			counts[i] += int64(l.activities[i].count[k])
 		}
 		if changed {
 			out = append(out, &sluicev1.FleetStretch{Step: int64(k), Devices: slices.Clone(counts), Watts: watts[k], Net: net[k]})
@@ -201,9 +202,9 @@ func (l *pastLane) stretches() []*sluicev1.FleetStretch {
 	return out
 }
 
-// addUp adds differences up. The sums are rounded to shades of the largest, as a
-// picture has no more, so that what hardly changes is one stretch.
-func addUp(d [pastSteps + 1]int64) (out [pastSteps]int64) {
+// prefixSums accumulates differences. It rounds the sums to the shades that a chart can show, so that a
+// nearly constant value forms one stretch.
+func prefixSums(d [pastSteps + 1]int64) (out [pastSteps]int64) {
 	var sum, most int64
 	for k := range out {
 		sum += d[k]

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	pastSteps   = 288   // five minutes each, of a day
-	pastReads   = 4096  // devices that are read at a time: the books are closed to others meanwhile
-	mostSingly  = 20000 // devices of one answer, where all are asked for
-	shadesOfSum = 64    // how finely the draw and the net of a lane are told
+	pastSteps     = 288   // five minutes each, of a day
+	pastReads     = 4096  // devices that are read at a time: the books are closed to others meanwhile
+	maxDeviceRows = 20000 // devices of one answer, where all are asked for
+	shadesOfSum   = 64    // how finely the draw and the net of a lane are told
 
-	pastLate = 15 * time.Second // of a large fleet; another place of it is shown at once
+	pastLate = 15 * time.Second // A large fleet's history may be this stale, so that browsing is instant.
 )
 
 // fleetPast is what devices did, by rack and model, in steps of equal length.
@@ -39,34 +39,35 @@ func (k laneKey) compare(o laneKey) int {
 	return cmp.Or(k.Place.Compare(o.Place), cmp.Compare(k.model, o.model))
 }
 
-// pastLane counts by differences: what begins at a step is added there, and what ends taken off.
+// pastLane stores differences: a value is added at the step where it begins, and subtracted where it
+// ends.
 type pastLane struct {
 	laneKey
-	kind    workload.DeviceKind
-	devices []workload.DeviceID
-	fills   []pastFill // few, and searched in order
-	watts   int64      // now
-	able    int64      // that a job can be given now
-	trains  int64      // of those
-	draw    [pastSteps + 1]int64
-	net     [pastSteps + 1]int64 // per hour
-	could   [pastSteps + 1]int64 // be given a job
+	kind       workload.DeviceKind
+	devices    []workload.DeviceID
+	activities []activityCount // few, and searched in order
+	watts      int64           // now
+	able       int64           // It counts the devices available to jobs now.
+	trains     int64           // It counts those of them that train.
+	draw       [pastSteps + 1]int64
+	net        [pastSteps + 1]int64 // per hour
+	could      [pastSteps + 1]int64 // It counts the devices available to jobs.
 }
 
-type pastFill struct {
-	fill
+type activityCount struct {
+	activity
 	ordered int64
 	count   [pastSteps + 1]int32
 }
 
-func (l *pastLane) of(f fill) *pastFill {
-	for i := range l.fills {
-		if l.fills[i].fill == f {
-			return &l.fills[i]
+func (l *pastLane) of(f activity) *activityCount {
+	for i := range l.activities {
+		if l.activities[i].activity == f {
+			return &l.activities[i]
 		}
 	}
-	l.fills = append(l.fills, pastFill{fill: f})
-	return &l.fills[len(l.fills)-1]
+	l.activities = append(l.activities, activityCount{activity: f})
+	return &l.activities[len(l.activities)-1]
 }
 
 // step is the first one whose middle is not before an instant.
@@ -79,7 +80,7 @@ func (p *fleetPast) step(at workload.Instant) int {
 	return int(min((2*pastSteps*int64(at-p.from)+length-1)/(2*length), pastSteps))
 }
 
-func (p *fleetPast) enter(l *pastLane, iv *ledger.Interval) {
+func (p *fleetPast) addInterval(l *pastLane, iv *ledger.Interval) {
 	to := iv.To
 	if to == 0 {
 		to = p.to
@@ -88,7 +89,7 @@ func (p *fleetPast) enter(l *pastLane, iv *ledger.Interval) {
 	if b <= a {
 		return
 	}
-	f := l.of(fillOf(iv.Use, iv.Defies))
+	f := l.of(activityOf(iv.Use, iv.Defies))
 	f.count[a]++
 	f.count[b]--
 	if l.kind == workload.GPU && couldTrain(iv) {
@@ -104,8 +105,8 @@ func (p *fleetPast) enter(l *pastLane, iv *ledger.Interval) {
 	}
 }
 
-// couldTrain reports whether a job could have been given a GPU while it did that, as far as
-// the books tell: why it rested is known, and not what kept it at its work.
+// couldTrain reports whether a GPU was available to jobs during an interval, as far as the ledger
+// shows. The ledger records why a GPU rested, but not what kept it at its work.
 func couldTrain(iv *ledger.Interval) bool {
 	switch iv.Use.Kind {
 	case workload.Training, workload.Draining:
@@ -150,15 +151,15 @@ func (o *operator) readPast(f *fleet, ids []workload.DeviceID, hours int64) *fle
 					lanes[k] = l
 				}
 				l.devices = append(l.devices, id)
-				l.of(fillOf(cmp.Or(d.Assigned, d.Use), false)).ordered++
+				l.of(activityOf(cmp.Or(d.Assigned, d.Use), false)).ordered++
 				closed := b.Closed[id]
 				for i := range closed {
 					if closed[i].To > p.from {
-						p.enter(l, &closed[i])
+						p.addInterval(l, &closed[i])
 					}
 				}
 				if iv, ok := b.Peek(id); ok {
-					p.enter(l, &iv)
+					p.addInterval(l, &iv)
 				}
 			}
 		})
@@ -202,10 +203,10 @@ func (o *operator) GetFleetPast(_ context.Context, req *sluicev1.GetFleetPastReq
 			devices += len(l.devices)
 		}
 	}
-	if req.GetSingly() && devices > mostSingly {
-		return nil, workload.Errorf(workload.Invalid, "%d devices are too many for one answer: at most %d", devices, mostSingly).Hint("ask for one site, hall or rack: scope")
+	if req.GetSingly() && devices > maxDeviceRows {
+		return nil, workload.Errorf(workload.Invalid, "%d devices are too many for one answer: at most %d", devices, maxDeviceRows).Hint("ask for one site, hall or rack: scope")
 	}
-	shown, refused := bundle(lanes, req.GetOpen(), req.GetSingly())
+	shown, refused := chooseLanes(lanes, req.GetOpen(), req.GetSingly())
 	m := &sluicev1.FleetPast{FromMs: int64(p.from), ToMs: int64(p.to), Currency: v.Policy.Cluster().Currency, Steps: pastSteps, Refused: refused, Scope: req.GetScope()}
 	m.Watts, m.Training, m.Able, m.Trainable = sumsOf(lanes)
 	sites := map[string]bool{}
@@ -227,15 +228,15 @@ func (o *operator) GetFleetPast(_ context.Context, req *sluicev1.GetFleetPastReq
 	for _, l := range shown {
 		lane := l.message()
 		if l.open {
-			lane.Past, lane.Rows = nil, o.singly(f, l.lanes[0].devices, p.from)
+			lane.Past, lane.Rows = nil, o.deviceRows(f, l.lanes[0].devices, p.from)
 		}
 		m.Lanes = append(m.Lanes, lane)
 	}
 	return m, nil
 }
 
-// singly tells devices apart, each with what it did.
-func (o *operator) singly(f *fleet, ids []workload.DeviceID, from workload.Instant) []*sluicev1.FleetDevice {
+// deviceRows returns one row for each device, with its history.
+func (o *operator) deviceRows(f *fleet, ids []workload.DeviceID, from workload.Instant) []*sluicev1.FleetDevice {
 	histories := make([][]ledger.Interval, len(ids))
 	for from0 := 0; from0 < len(ids); from0 += pastReads {
 		o.core.Book(func(b *ledger.Book) {
@@ -273,8 +274,7 @@ func (f *fleet) device(d state.Device, did []*sluicev1.Interval) *sluicev1.Fleet
 	return m
 }
 
-// sumsOf tells what a scope drew in each step, how many of its devices trained, and of how
-// many that could.
+// sumsOf returns for each step the draw of the lanes, the devices that trained, and those that could.
 func sumsOf(lanes []*pastLane) (watts, training, able []int64, trainable int64) {
 	watts, training, able = make([]int64, pastSteps), make([]int64, pastSteps), make([]int64, pastSteps)
 	var draw, trains, could [pastSteps + 1]int64
@@ -290,9 +290,9 @@ func sumsOf(lanes []*pastLane) (watts, training, able []int64, trainable int64) 
 		for k, n := range l.could {
 			could[k] += n
 		}
-		for i := range l.fills {
-			if l.fills[i].use == workload.Training {
-				for k, n := range l.fills[i].count {
+		for i := range l.activities {
+			if l.activities[i].use == workload.Training {
+				for k, n := range l.activities[i].count {
 					trains[k] += int64(n)
 				}
 			}

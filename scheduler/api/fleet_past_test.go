@@ -147,10 +147,11 @@ func TestWhatHasALaneOfItsOwn(t *testing.T) {
 		{name: "a rack is opened by hand and another closed", lanes: racks("a", "h1", 3, 90), choice: "a/h1/r002/m,!a/h1/r000/m", want: "a/h1/r000/m a/h1/r001/m+ a/h1/r002/m+", total: 3},
 		{name: "two thousand devices are the most", lanes: racks("a", "h1", 3, 900), choice: "a/h1/r000/m,a/h1/r001/m,a/h1/r002/m", want: "a/h1/r000/m+ a/h1/r001/m+ a/h1/r002/m", total: 3, refused: "a/h1/r002/m"},
 	} {
-		shown, refused := bundle(c.lanes, c.choice, false)
+		shown, refused := chooseLanes(c.lanes, c.choice, false)
 		var names []string
 		for _, s := range shown {
-			if name := s.key; s.open {
+			name := s.key
+			if s.open {
 				names = append(names, name+"+")
 			} else {
 				names = append(names, name)

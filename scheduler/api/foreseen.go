@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 )
 
-// previews remembers what the newest previews said, so that a change is noted with what it
-// was foreseen to do by who looked at it first.
+// previews remembers the newest previews, so that a change is recorded with the effect that its preview
+// predicted.
 type previews struct {
 	mu   sync.Mutex
 	list []previewed
@@ -23,7 +23,7 @@ type previewed struct {
 // keptPreviews is more than people look at between a preview and its change.
 const keptPreviews = 64
 
-func (p *previews) note(digest string, m *sluicev1.PolicyPlan) {
+func (p *previews) record(digest string, m *sluicev1.PolicyPlan) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.list = slices.DeleteFunc(p.list, func(o previewed) bool { return o.digest == digest })
@@ -31,7 +31,7 @@ func (p *previews) note(digest string, m *sluicev1.PolicyPlan) {
 	p.list = p.list[max(len(p.list)-keptPreviews, 0):]
 }
 
-func (p *previews) of(digest string) *config.Foreseen {
+func (p *previews) lookup(digest string) *config.Foreseen {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	i := slices.IndexFunc(p.list, func(o previewed) bool { return o.digest == digest })

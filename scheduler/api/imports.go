@@ -11,7 +11,7 @@ import (
 )
 
 func (o *operator) ListImports(ctx context.Context, _ *sluicev1.ListImportsRequest) (*sluicev1.ListImportsResponse, error) {
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,7 @@ func (o *operator) UndoImport(ctx context.Context, req *sluicev1.UndoImportReque
 	if err != nil {
 		return nil, err
 	}
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func (o *operator) UndoImport(ctx context.Context, req *sluicev1.UndoImportReque
 	}
 	if !i.Undone {
 		undo := &state.ImportUndone{ID: i.ID, File: i.File, Because: req.GetBecause()}
-		if _, _, err := o.commit(ctx, state.Command{Request: id, Payments: &state.PaymentsTold{Undo: undo}}); err != nil {
+		if _, _, err := o.commit(ctx, state.Command{Request: id, Payments: &state.PaymentsReported{Undo: undo}}); err != nil {
 			return nil, err
 		}
 		if i, err = kept.Import(ctx, i.ID); err != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// incidentsLife is the longest time for which the pages of a large fleet share one list.
-const incidentsLife = 2 * time.Second
+// incidentsTTL is the longest time for which the pages of a large fleet share one list.
+const incidentsTTL = 2 * time.Second
 
 func (o *operator) Incidents(ctx context.Context) []incident.Incident {
 	v := o.core.View()
@@ -27,10 +27,10 @@ func (o *operator) Incidents(ctx context.Context) []incident.Incident {
 	if v.Devices.Len() < metering.LargeFleet {
 		return list()
 	}
-	return incident.Remember(o.incidents.get("", list), v)
+	return incident.WithLogState(o.incidents.get("", list), v)
 }
 
-// facts brings together what package incident judges by.
+// facts gathers the input of package incident.
 func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 	now, wall := o.clock(v)
 	_, speed := o.core.Market()
@@ -44,11 +44,11 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 		Draws:  o.core.Draws.Overdrawn(sums, now, speed),
 	}
 	if incident.NeedsEnds(v) {
-		facts.Ends = o.ends(now - workload.Instant(incident.EndsWithin*speed))
+		facts.Ends = o.countMinerExits(now - workload.Instant(incident.EndsWithin*speed))
 	}
 	facts.Store, _, facts.Invalid = o.core.PolicyState()
 	if r := o.core.Round().Round; r != nil {
-		for _, t := range priced(r.Targets(), v) {
+		for _, t := range withCosts(r.Targets(), v) {
 			if missed(t.Code) {
 				facts.Missed = append(facts.Missed, incident.Target{Name: t.Name, Code: t.Code, Text: targetText(t, f.currency), Cost: costOf(t.Cost)})
 			}
@@ -82,9 +82,9 @@ func missed(code string) bool {
 	return slices.Contains([]decide.TargetCode{decide.TargetMissed, decide.TargetConflict, decide.TargetUnattainable}, decide.TargetCode(code))
 }
 
-// ends counts how often miners ended by themselves since an instant, of those that did so
+// countMinerExits counts how often miners ended by themselves since an instant, of those that did so
 // more than once.
-func (o *operator) ends(since workload.Instant) map[workload.DeviceID]int {
+func (o *operator) countMinerExits(since workload.Instant) map[workload.DeviceID]int {
 	out := map[workload.DeviceID]int{}
 	o.core.Book(func(b *ledger.Book) {
 		for id, past := range b.Closed { // each stands alone: order does not matter

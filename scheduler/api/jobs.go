@@ -34,12 +34,12 @@ func (o *operator) job(r identity.Rights, v *state.View, j state.Job) *sluicev1.
 	if !r.Can(identity.Read, subject(j)) {
 		m := outline(v, j, workload.Reason.Open)
 		m.SpecYaml, m.Withheld = config.Outline(j.Spec), true
-		o.addCourse(m, v, j)
+		o.addInterruptions(m, v, j)
 		return m
 	}
 	m := job(v, j)
-	o.used(m, j)
-	o.addCourse(m, v, j)
+	o.addUsage(m, j)
+	o.addInterruptions(m, v, j)
 	if j.Phase != workload.Active {
 		return m
 	}
@@ -148,7 +148,7 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		}
 	}
 	v := o.core.View()
-	spec, whole := o.capacity.parted(v, spec)
+	spec, whole := o.capacity.resolvePart(v, spec)
 	spec.Tenant = ownTenant(ctx, v, spec.Tenant)
 	if err := o.checkJob(ctx, v, spec); err != nil {
 		// A server that has just begun may not have seen the fleet or the policy
@@ -173,14 +173,14 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: append(warnings(v, spec), whole...), WholeGpu: len(whole) > 0, Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
 			Reason: workload.Why(workload.CodeNew), Actor: identity.CallerFrom(ctx).Actor()})}
 		if req.GetExpected() {
-			return m, o.expectNew(ctx, v, spec, m.Job)
+			return m, o.forecastNewJob(ctx, v, spec, m.Job)
 		}
 		return m, nil
 	}
 	if err := o.checkGroup(ctx, v, spec.Group); err != nil {
 		return nil, err
 	}
-	submit := &state.JobSubmitted{Spec: older(v, spec), YAML: req.GetDocument(), From: submitter(ctx, v, req), Reserved: reserved}
+	submit := &state.JobSubmitted{Spec: downgradeSpec(v, spec), YAML: req.GetDocument(), From: submitter(ctx, v, req), Reserved: reserved}
 	if array != nil { // each of its jobs is shown as one that was submitted by itself
 		submit.YAML = ""
 		for _, i := range array.Indices {
@@ -219,7 +219,7 @@ func placed(file, document string, err error) error {
 // checkJob refuses what the caller may not submit, and early what could never run, which
 // applying the command decides.
 func (o *operator) checkJob(ctx context.Context, v *state.View, spec workload.Spec) error {
-	if err := rights(ctx, v).Submits(spec.Default().Tenant, spec.Run.User); err != nil {
+	if err := rights(ctx, v).CheckSubmit(spec.Default().Tenant, spec.Run.User); err != nil {
 		return withTenants(ctx, v, spec.Default().Tenant, err)
 	}
 	if c, ours := spec.Value.Currency, v.Policy.Cluster().Currency; c != "" && c != ours {
@@ -238,7 +238,7 @@ func (o *operator) checkJob(ctx context.Context, v *state.View, spec workload.Sp
 	if err := v.Fits(spec.Default()); err != nil {
 		return err
 	}
-	if err := o.capacity.holds(v, spec.Default()); err != nil {
+	if err := o.capacity.checkFits(v, spec.Default()); err != nil {
 		return err
 	}
 	for i, after := range spec.After {
@@ -282,7 +282,7 @@ func find(v *state.View, idOrName string) (state.Job, error) {
 // This server may be behind the one that acknowledged it: ids stay what they are, but a
 // job that is not here yet, and the newest of a name, are told by a server that has
 // caught up alone; so is a refusal, as the policy may have changed.
-func (o *operator) target(ctx context.Context, do identity.Deed, idOrName string) (state.Job, error) {
+func (o *operator) target(ctx context.Context, do identity.Action, idOrName string) (state.Job, error) {
 	j, err := permitted(ctx, o.core.View(), do, idOrName)
 	if err == nil && j.ID.String() == idOrName || workload.KindOf(err) == workload.Invalid {
 		return j, err
@@ -294,8 +294,8 @@ func (o *operator) target(ctx context.Context, do identity.Deed, idOrName string
 }
 
 // while ends the caller's stream once they may no longer do this with the job.
-func (o *operator) while(ctx context.Context, do identity.Deed, j state.Job) {
-	identity.While(ctx, func(c identity.Caller) error {
+func (o *operator) while(ctx context.Context, do identity.Action, j state.Job) {
+	identity.RecheckStream(ctx, func(c identity.Caller) error {
 		v := o.core.View()
 		now, kept := v.Jobs.Get(j.ID) // a job that waits may go to another tenant
 		if !kept {
@@ -307,7 +307,7 @@ func (o *operator) while(ctx context.Context, do identity.Deed, j state.Job) {
 
 // permitted finds a job that the caller may do something with. People give their jobs
 // the same names, so a name is the newest job of those with which they may.
-func permitted(ctx context.Context, v *state.View, do identity.Deed, idOrName string) (state.Job, error) {
+func permitted(ctx context.Context, v *state.View, do identity.Action, idOrName string) (state.Job, error) {
 	j, err := find(v, idOrName)
 	if err != nil {
 		return j, err
@@ -344,7 +344,7 @@ func (o *operator) GetJob(ctx context.Context, req *sluicev1.GetJobRequest) (*sl
 	}
 	m := o.job(rights(ctx, v), v, j)
 	if req.GetSpent() {
-		err = o.spend(ctx, v, []*sluicev1.Job{m})
+		err = o.addSpending(ctx, v, []*sluicev1.Job{m})
 	}
 	return m, err
 }
@@ -353,7 +353,7 @@ func (o *operator) CancelJob(ctx context.Context, req *sluicev1.CancelJobRequest
 	if len(req.GetIds()) > 0 {
 		return o.cancelJobs(ctx, req)
 	}
-	j, err := o.target(ctx, identity.Steer, req.GetId())
+	j, err := o.target(ctx, identity.Control, req.GetId())
 	if err != nil {
 		return nil, err
 	}
@@ -386,7 +386,7 @@ func (o *operator) RequeueJob(ctx context.Context, req *sluicev1.RequeueJobReque
 
 // steer commits a person's word about a job's place in the queue.
 func (o *operator) steer(ctx context.Context, idOrName, requestID, verb string, c state.JobSteered) (*sluicev1.Job, error) {
-	j, err := o.target(ctx, identity.Steer, idOrName)
+	j, err := o.target(ctx, identity.Control, idOrName)
 	if err != nil {
 		return nil, err
 	}

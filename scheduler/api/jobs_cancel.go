@@ -32,7 +32,7 @@ func (o *operator) cancelJobs(ctx context.Context, req *sluicev1.CancelJobReques
 		if err != nil || id.String() != text {
 			return nil, workload.Errorf(workload.Invalid, "ids: %.80q is not the number of a job", text).Hint("sluice job list")
 		}
-		if _, err := permitted(ctx, v, identity.Steer, text); err != nil {
+		if _, err := permitted(ctx, v, identity.Control, text); err != nil {
 			return nil, err
 		}
 		ids = append(ids, id)

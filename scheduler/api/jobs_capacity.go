@@ -8,9 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// capacity remembers what the fleet could carry: counting it anew at each submission
-// would cost more than the submission. What is old may accept a job that has to wait, and
-// never refuses one.
+// capacity caches what the fleet can hold, because counting costs more than a submission. A stale count
+// may accept a job that has to wait, but never refuses one.
 type capacity struct {
 	mu      sync.Mutex
 	counted *planner.Capacity
@@ -18,17 +17,17 @@ type capacity struct {
 	index   uint64
 }
 
-// holds refuses a job that could not start if all else stood still.
-func (c *capacity) holds(v *state.View, spec workload.Spec) error {
+// checkFits refuses a job that could not start even on an idle fleet.
+func (c *capacity) checkFits(v *state.View, spec workload.Spec) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.counted == nil || c.edition != v.Edition() {
 		c.count(v)
 	}
-	err := c.counted.Holds(spec)
+	err := c.counted.CheckFits(spec)
 	if err != nil && c.index != v.Index {
 		c.count(v)
-		err = c.counted.Holds(spec)
+		err = c.counted.CheckFits(spec)
 	}
 	if err != nil {
 		return err
@@ -36,8 +35,9 @@ func (c *capacity) holds(v *state.View, spec workload.Spec) error {
 	return nil
 }
 
-// parted puts models in the place of a job's wish for a part, and warns where it gets a whole GPU.
-func (c *capacity) parted(v *state.View, spec workload.Spec) (_ workload.Spec, warnings []string) {
+// resolvePart replaces a job's request for part of a GPU with matching models, and warns if the job gets a
+// whole GPU.
+func (c *capacity) resolvePart(v *state.View, spec workload.Spec) (_ workload.Spec, warnings []string) {
 	if spec.Gang.Part == (workload.PartWish{}) {
 		return spec, nil
 	}
@@ -46,7 +46,7 @@ func (c *capacity) parted(v *state.View, spec workload.Spec) (_ workload.Spec, w
 	if c.counted == nil || c.index != v.Index { // the job keeps these models for good
 		c.count(v)
 	}
-	spec, found := c.counted.Parted(spec)
+	spec, found := c.counted.ResolvePart(spec)
 	if !found {
 		warnings = []string{"gang.part: the fleet has no part that fits, so the job gets a whole GPU and pays for it"}
 	}

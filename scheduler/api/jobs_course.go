@@ -16,12 +16,12 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// addCourse tells what has befallen a job's attempts: suspensions, and nodes that are not heard.
-func (o *operator) addCourse(m *sluicev1.Job, v *state.View, j state.Job) {
+// addInterruptions adds the suspensions of a job's attempts, and its silent nodes.
+func (o *operator) addInterruptions(m *sluicev1.Job, v *state.View, j state.Job) {
 	for i, a := range j.Attempts {
 		if a.Paused != 0 || a.Suspended != 0 {
 			_, wall := o.clock(v)
-			m.Attempts[i].SuspendedMs = int64(a.Standstill(wall))
+			m.Attempts[i].SuspendedMs = int64(a.SuspendedTime(wall))
 		}
 	}
 	if lost, is := o.silence(v, j); is && !j.Phase.Final() {
@@ -29,8 +29,8 @@ func (o *operator) addCourse(m *sluicev1.Job, v *state.View, j state.Job) {
 	}
 }
 
-// silence is the nodes of a live attempt that are not heard. Its instants are of the real clock,
-// and 0 where this leader has not heard any of them.
+// silence describes the silent nodes of a live attempt. Its instants are of the real clock, and are 0
+// if this leader has heard none of the nodes.
 type silence struct {
 	nodes        []string
 	since, until workload.Instant
@@ -103,15 +103,15 @@ func (o *operator) checkSteer(ctx context.Context, j state.Job, c *state.JobStee
 	}
 	c.Key = rand.Text()
 	if j.Actor != r.Actor() { // it runs for its owner again, whom somebody else cannot speak for
-		return r.Submits(j.Spec.Tenant, j.Spec.Run.User)
+		return r.CheckSubmit(j.Spec.Tenant, j.Spec.Run.User)
 	}
 	spec := j.Spec
 	spec.After = nil // jobs that it has waited for may be forgotten
 	return o.checkJob(ctx, v, spec)
 }
 
-// localWays are the ways out for a job that waits for the nodes of its checkpoint.
-func localWays(v *state.View, j state.Job) []string {
+// checkpointRemedies lists the remedies for a job that waits for the nodes of its checkpoint.
+func checkpointRemedies(v *state.View, j state.Job) []string {
 	dir := j.Spec.Checkpoint.Dir
 	if len(j.CheckpointNodes) == 0 {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// expect tells of jobs when they start and end at the latest, as far as time limits say.
-func (o *operator) expect(ctx context.Context, v *state.View, jobs []*sluicev1.Job) error {
+// addForecasts adds the latest start and end of each job, as far as time limits determine them.
+func (o *operator) addForecasts(ctx context.Context, v *state.View, jobs []*sluicev1.Job) error {
 	done, err := o.core.WhatIf.Acquire(ctx)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func addExpected(m *sluicev1.Job, j state.Job, all map[workload.JobID]planner.Ex
 	}
 }
 
-// expectedSentence says it in words, or that nothing can be said.
+// expectedSentence describes a job's expected start and end. It is empty if the start is unknown.
 func expectedSentence(m *sluicev1.Job) string {
 	switch {
 	case m.GetExpectedStartMs() == 0:
@@ -60,16 +60,16 @@ func expectedSentence(m *sluicev1.Job) string {
 
 func instantText(ms int64) string { return workload.When("", workload.Instant(ms)).Show("") }
 
-// dated is a reason with the instant since which it holds, where the log knows it.
-func dated(why workload.Reason, j state.Job) workload.Reason {
+// withSince adds to a reason the instant since which it holds, if the log has it.
+func withSince(why workload.Reason, j state.Job) workload.Reason {
 	if j.Since != 0 && j.Phase == workload.Queued && why.Code == j.Reason.Code {
 		why.Figures = append(slices.Clone(why.Figures), workload.When("since", j.Since))
 	}
 	return why
 }
 
-// fits is how many GPUs a cap would carry by the figures of a reason; 0 where it says none.
-func fits(why workload.Reason) int64 {
+// gpusThatFit returns how many GPUs fit under a cap according to a reason, or 0 if it does not say.
+func gpusThatFit(why workload.Reason) int64 {
 	for _, f := range why.Figures {
 		if f.Name == planner.WouldFit {
 			return f.Value

@@ -8,22 +8,22 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// folds are the jobs of an answer that stand for indices of an array, which wait for the same
-// and show the same. Of an array of thousands a list has one line.
+// folds merges the jobs of an array that wait alike, so that a list shows thousands of them as one
+// line.
 type folds struct {
 	indices *indices
-	page    *indicesPage // of the job before
+	page    *indicesPage // It is the page of the previous job.
 	of      workload.JobID
 	first   map[fold]*sluicev1.Job
 	last    fold          // indices of an array follow each other: most are like the one before
-	same    *sluicev1.Job // which stands for those; nil where none does
+	same    *sluicev1.Job // It is the line for last, or nil.
 }
 
-// fold is what indices have in common that wait alike.
+// fold is the key that jobs of an array share when they wait alike.
 type fold struct {
-	group           workload.JobID // of its array
-	array           string         // where that has no group, as older ones
-	name, partition string         // of a spec that was changed: siblings were submitted with the same
+	group           workload.JobID // It is the group of the job's array.
+	array           string         // It identifies an older array, which has no group.
+	name, partition string         // They are set only where siblings may differ.
 	actor           string
 	tenant          workload.TenantName
 	phase           workload.Phase
@@ -32,8 +32,8 @@ type fold struct {
 	priority        workload.Priority
 }
 
-// foldOf is what a job has in common with others of its array, and its index; false for
-// other jobs.
+// foldOf returns a job's key and array index. It returns false unless the job is a waiting member of an
+// array.
 func (a *folds) foldOf(j *state.Job) (f fold, index int32, ok bool) {
 	if j.Phase.Final() || j.Phase == workload.Active {
 		return fold{}, 0, false
@@ -55,8 +55,8 @@ func (a *folds) foldOf(j *state.Job) (f fold, index int32, ok bool) {
 	return f, index, true
 }
 
-// hold adds a job to one that stands for it, where there is one.
-func (a *folds) hold(j *state.Job) bool {
+// merge adds a job to the line that represents it, and reports whether there is one.
+func (a *folds) merge(j *state.Job) bool {
 	if a == nil {
 		return false
 	}
@@ -71,7 +71,7 @@ func (a *folds) hold(j *state.Job) bool {
 	return true
 }
 
-// begin lets a job stand for those like it that follow.
+// begin makes a job's line represent the similar jobs that follow.
 func (a *folds) begin(j *state.Job, m *sluicev1.Job) {
 	if a == nil {
 		return

@@ -10,16 +10,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// indices remembers which index of its array a job is. Its environment says so, but those of
-// a long queue are spread over more memory than a processor has near: reading them takes
-// longer than all else that a list of them costs.
+// indices caches the array index of each job. The environments of a long queue do not fit the
+// processor's cache, so reading the index from them would dominate the cost of a list.
 type indices struct {
 	mu    sync.Mutex
 	pages map[workload.JobID]*indicesPage
 }
 
-// indicesPage holds those of jobs whose numbers follow each other: 0 is not known yet, 1 is
-// none, and others are greater by two.
+// indicesPage holds the indices of consecutive jobs: 0 means not yet known, 1 means none, and any other
+// value is the index plus two.
 type indicesPage [1024]atomic.Int32
 
 // indicesPages bounds the memory, to 4 MiB.
@@ -47,7 +46,7 @@ func indexOf(j *state.Job) (int32, bool) {
 	return int32(n), err == nil
 }
 
-// of is the index of a job of this page. What a person has changed is read again.
+// of returns the index of a job on this page. It bypasses the cache for a job that was updated.
 func (p *indicesPage) of(j *state.Job) (int32, bool) {
 	if j.Changes > 0 {
 		return indexOf(j)

@@ -34,9 +34,9 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 	if req.GetFold() && req.GetLimit() == 0 && !req.GetExpected() {
 		arrays = &folds{indices: &o.indices, first: map[fold]*sluicev1.Job{}}
 	}
-	chosen := pick(v, req, workload.JobID(after))
+	chosen := selectJobs(v, req, workload.JobID(after))
 	for _, p := range chosen.page {
-		if !arrays.hold(p.job) {
+		if !arrays.merge(p.job) {
 			m.Jobs = append(m.Jobs, o.listedJob(r, v, *p.job, req))
 			arrays.begin(p.job, m.Jobs[len(m.Jobs)-1])
 		}
@@ -50,12 +50,12 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 	}
 	m.Phases, m.Tenants = chosen.phases, chosen.tenants
 	if req.GetSpent() {
-		if err := o.spend(ctx, v, m.Jobs); err != nil {
+		if err := o.addSpending(ctx, v, m.Jobs); err != nil {
 			return nil, err
 		}
 	}
 	if req.GetExpected() {
-		return m, o.expect(ctx, v, m.Jobs)
+		return m, o.addForecasts(ctx, v, m.Jobs)
 	}
 	return m, nil
 }
@@ -93,7 +93,7 @@ func jobsOf(v *state.View, ref slurm.JobRef, first workload.JobID) []workload.Jo
 		if array == "" && index != "" {
 			array = id.String()
 		}
-		if ref.Names(id.String(), array, index) {
+		if ref.Matches(id.String(), array, index) {
 			ids = append(ids, id)
 		}
 		switch {
@@ -127,8 +127,8 @@ func jobsOf(v *state.View, ref slurm.JobRef, first workload.JobID) []workload.Jo
 	return ids
 }
 
-// unwritten stands for a document that is not written out only to be thrown away.
-var unwritten = state.TextOf("\n")
+// placeholderYAML avoids rendering a document that would be discarded.
+var placeholderYAML = state.TextOf("\n")
 
 // listedJob is a job of a list. With its spec there is no document: reading one takes
 // longer than all else that a list of a thousand jobs costs. Rows have neither.
@@ -136,7 +136,7 @@ func (o *operator) listedJob(r identity.Rights, v *state.View, j state.Job, req 
 	if !req.GetSpecs() && !req.GetRows() {
 		return o.job(r, v, j)
 	}
-	j.YAML = unwritten
+	j.YAML = placeholderYAML
 	m := o.job(r, v, j)
 	if req.GetRows() {
 		m.SpecYaml = ""
@@ -144,7 +144,7 @@ func (o *operator) listedJob(r identity.Rights, v *state.View, j state.Job, req 
 	}
 	s := config.Outlined(j.Spec)
 	if !m.Withheld {
-		s = briefly(j.Spec)
+		s = trimSpec(j.Spec)
 	}
 	m.SpecYaml = ""
 	text, err := json.Marshal(s)
@@ -154,9 +154,9 @@ func (o *operator) listedJob(r identity.Rights, v *state.View, j state.Job, req 
 	return m
 }
 
-// briefly leaves out what no list shows and most of a spec is: the script but for its first
+// trimSpec leaves out what no list shows and most of a spec is: the script but for its first
 // line, and the environment that a person submitted from.
-func briefly(s workload.Spec) workload.Spec {
+func trimSpec(s workload.Spec) workload.Spec {
 	s.Run.Script, _, _ = strings.Cut(s.Run.Script, "\n")
 	env := make(map[string]string, len(s.Run.Env))
 	for name, value := range s.Run.Env {

@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// older says what an array asks for in the words of a cluster whose oldest server does not
-// know groups: a chain for each place at once, and conditions on each of its jobs.
-func older(v *state.View, s workload.Spec) workload.Spec {
+// downgradeSpec rewrites an array's spec for a cluster whose oldest server does not know groups. It uses one
+// chain for each parallel slot, and conditions on individual jobs.
+func downgradeSpec(v *state.View, s workload.Spec) workload.Spec {
 	if !v.AtVersion4() {
 		return s
 	}
@@ -32,8 +32,8 @@ func older(v *state.View, s workload.Spec) workload.Spec {
 	return s
 }
 
-// arrayOf lists the jobs of an array that a batch script was submitted as, ascending; of a
-// job outside one itself.
+// arrayOf lists the jobs of a batch script's array in ascending order. For a job outside an array it
+// lists that job.
 func arrayOf(v *state.View, first string) []workload.JobID {
 	var out []workload.JobID
 	for id, j := range v.Jobs.All() { // sorted below

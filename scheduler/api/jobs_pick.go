@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// choice is a page of the jobs that fit a request, in the order of ids. It goes through all
-// of them once and copies none: a page asks for fifty of a hundred thousand every second.
-type choice struct {
+// jobPage is a page of the jobs that match a request, ordered by id. It visits each job once and copies
+// none, because a web page asks for fifty of a hundred thousand every second.
+type jobPage struct {
 	req    *sluicev1.ListJobsRequest
 	search string // in small letters, as names are
 	after  workload.JobID
@@ -22,11 +22,10 @@ type choice struct {
 	total int64
 	// phases and tenants count those that another choice of phase or tenant would show.
 	phases, tenants map[string]int64
-	counted         []phaseCount // of phases: there are few, and a map takes half the time of a page
+	counted         []phaseCount // Phases are few, and a map would take half of a page's time.
 }
 
-// picked is a job of a page, the view's own. Its number stands beside it, as sorting looks at
-// nothing else.
+// picked points to a job in the view. It repeats the id, which is all that sorting reads.
 type picked struct {
 	id  workload.JobID
 	job *state.Job
@@ -37,9 +36,9 @@ type phaseCount struct {
 	n     int64
 }
 
-// pick chooses the jobs of a request.
-func pick(v *state.View, req *sluicev1.ListJobsRequest, after workload.JobID) *choice {
-	c := &choice{req: req, search: strings.ToLower(req.GetSearch()), after: after}
+// selectJobs chooses the jobs of a request.
+func selectJobs(v *state.View, req *sluicev1.ListJobsRequest, after workload.JobID) *jobPage {
+	c := &jobPage{req: req, search: strings.ToLower(req.GetSearch()), after: after}
 	if req.GetCounts() {
 		c.phases, c.tenants = map[string]int64{}, map[string]int64{}
 	}
@@ -68,17 +67,17 @@ func pick(v *state.View, req *sluicev1.ListJobsRequest, after workload.JobID) *c
 }
 
 // order is that of the pages.
-func (c *choice) order(a, b picked) int {
+func (c *jobPage) order(a, b picked) int {
 	if c.req.GetNewest() {
 		return cmp.Compare(b.id, a.id)
 	}
 	return cmp.Compare(a.id, b.id)
 }
 
-// consider takes a job where it fits. Of a page, and the first of the next one, only those
-// are kept that may be on it.
-func (c *choice) consider(j *state.Job) {
-	if !c.named(j) {
+// consider adds a job if it matches. It keeps only the candidates for this page and for the first job
+// of the next.
+func (c *jobPage) consider(j *state.Job) {
+	if !c.matchesUserAndName(j) {
 		return
 	}
 	phase, tenant := wants(c.req.GetPhases(), string(j.Phase)), wants(c.req.GetTenants(), string(j.Spec.Tenant))
@@ -114,7 +113,7 @@ func (c *choice) consider(j *state.Job) {
 	c.page = slices.Insert(c.page, at, it)
 }
 
-func (c *choice) tally(p workload.Phase) {
+func (c *jobPage) tally(p workload.Phase) {
 	for i := range c.counted {
 		if c.counted[i].phase == p {
 			c.counted[i].n++
@@ -127,9 +126,9 @@ func (c *choice) tally(p workload.Phase) {
 // wants reports whether a value is one of those that are asked for.
 func wants(wanted []string, has string) bool { return len(wanted) == 0 || slices.Contains(wanted, has) }
 
-// named reports whether a job is of the people and has the name that are asked for. It
-// looks at nothing that is not in the outline of a job, which everybody may read.
-func (c *choice) named(j *state.Job) bool {
+// matchesUserAndName reports whether a job matches the requested users and name. It reads only the job's outline,
+// which everybody may see.
+func (c *jobPage) matchesUserAndName(j *state.Job) bool {
 	if u := c.req.GetUsers(); len(u) > 0 && !slices.Contains(u, j.Actor) && !slices.Contains(u, j.Spec.Run.Env["SLURM_JOB_USER"]) {
 		return false
 	}

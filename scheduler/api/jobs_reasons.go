@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// mostRenewed is the number of waiting jobs in one list whose reason is worked out anew.
-const mostRenewed = 100
+// maxRenewed bounds the waiting jobs in one list whose reason is recomputed.
+const maxRenewed = 100
 
 // renewReasons gives the waiting jobs of a list their reasons at present prices. A list never waits
 // for a decision: while another question solves, the jobs keep the log's reason without its old price.
@@ -34,7 +34,7 @@ func (o *operator) renewReasons(v *state.View, jobs []*sluicev1.Job) {
 			}
 		}
 		why, renewed := workload.Reason{}, false
-		if waiting != nil && asked <= mostRenewed {
+		if waiting != nil && asked <= maxRenewed {
 			why, renewed = waiting.Why(id)
 		}
 		if !renewed {

@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// used adds what each attempt of a job used: in all from the log, and so far what the
-// nodes of one that runs say.
-func (o *operator) used(m *sluicev1.Job, j state.Job) {
+// addUsage adds each attempt's usage: the total from the log, or the nodes' latest report for a running
+// attempt.
+func (o *operator) addUsage(m *sluicev1.Job, j state.Job) {
 	for i, a := range j.Attempts {
 		if a.Used != nil {
 			m.Attempts[i].Usage = wire.UsageToProto(*a.Used)
@@ -28,8 +28,8 @@ func (o *operator) used(m *sluicev1.Job, j state.Job) {
 	}
 }
 
-// spend adds what the books have of jobs of which the caller may read everything.
-func (o *operator) spend(ctx context.Context, v *state.View, jobs []*sluicev1.Job) error {
+// addSpending adds the booked costs of the jobs that the caller may read in full.
+func (o *operator) addSpending(ctx context.Context, v *state.View, jobs []*sluicev1.Job) error {
 	ids := make([]workload.JobID, len(jobs))
 	first, last, since := workload.JobID(0), workload.JobID(0), workload.Instant(0)
 	for i, m := range jobs {
@@ -56,7 +56,7 @@ func (o *operator) spend(ctx context.Context, v *state.View, jobs []*sluicev1.Jo
 	// Days are those of the sites, whose clocks are up to a day apart.
 	now, _ := o.clock(v)
 	from, to := date(since.Time().UTC().Add(-24*time.Hour)), date(now.Time().UTC().Add(24*time.Hour))
-	sums, err := kept.OfJobs(ctx, first, last, from.number(), to.number())
+	sums, err := kept.JobTotals(ctx, first, last, from.number(), to.number())
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ func TestAJobShowsWhatItUsedAndSpent(t *testing.T) {
 	f.observe()
 	y, m, d := f.now.Time().UTC().Date()
 	s := &ledger.Sheet{At: f.now}
-	s.Add(ledger.Key{Hour: f.now - f.now%workload.HourMillis, Day: y*10000 + int(m)*100 + d, Job: number, Whose: ledger.Whose{Site: "s", Use: workload.Training}},
+	s.Add(ledger.Key{Hour: f.now - f.now%workload.HourMillis, Day: y*10000 + int(m)*100 + d, Job: number, Dimensions: ledger.Dimensions{Site: "s", Use: workload.Training}},
 		ledger.Sum{Millis: 1000, Booked: ledger.Booked{Revenue: 30, Energy: 20, WattMillis: 2 * workload.HourMillis}})
 	kept.Applied(1, s)
 	j, err := op.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})

@@ -24,7 +24,7 @@ func tenantsOf(ctx context.Context, v *state.View) (names []string) {
 
 // ownTenant is the tenant of a job that names none, where its submitter has only one.
 func ownTenant(ctx context.Context, v *state.View, named workload.TenantName) workload.TenantName {
-	if named != "" || rights(ctx, v).Submits("default", "") == nil {
+	if named != "" || rights(ctx, v).CheckSubmit("default", "") == nil {
 		return named
 	}
 	if own := tenantsOf(ctx, v); len(own) == 1 {
@@ -49,7 +49,7 @@ func withTenants(ctx context.Context, v *state.View, refused workload.TenantName
 func submitter(ctx context.Context, v *state.View, req *sluicev1.SubmitJobRequest) workload.AttemptID {
 	id, err := workload.ParseJobID(req.GetFromJob())
 	j, known := v.Jobs.Get(id)
-	if err != nil || !known || v.Agreed() < state.Version11 || !rights(ctx, v).Can(identity.Steer, subject(j)) {
+	if err != nil || !known || v.Agreed() < state.Version11 || !rights(ctx, v).Can(identity.Control, subject(j)) {
 		return workload.AttemptID{}
 	}
 	return workload.AttemptID{Job: id, Attempt: int(req.GetFromAttempt())}
@@ -76,9 +76,9 @@ func sharedRoot(dir string) string {
 	return path.Clean(dir)
 }
 
-// expectNew tells when a job would start that is not submitted: it decides one round with the job
-// in the queue. The start counts from m.SubmittedMs.
-func (o *operator) expectNew(ctx context.Context, v *state.View, spec workload.Spec, m *sluicev1.Job) error {
+// forecastNewJob predicts when a job would start if it were submitted, by deciding one round with the job in
+// the queue. The start counts from m.SubmittedMs.
+func (o *operator) forecastNewJob(ctx context.Context, v *state.View, spec workload.Spec, m *sluicev1.Job) error {
 	if len(spec.After) > 0 {
 		m.Reason = reason(workload.Why(workload.CodeWaitsOn), "")
 		return nil

@@ -16,7 +16,7 @@ import (
 // UpdateJob works the new spec out and checks it as a submission. Whether the job may still
 // take it, applying the command decides.
 func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest) (*sluicev1.Job, error) {
-	j, err := o.target(ctx, identity.Steer, req.GetId())
+	j, err := o.target(ctx, identity.Control, req.GetId())
 	if err != nil {
 		return nil, err
 	}
@@ -24,7 +24,7 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 	if err != nil {
 		return nil, err
 	}
-	spec, err := changed(j.Spec, req)
+	spec, err := updatedSpec(j.Spec, req)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 	}
 	v := o.core.View()
 	if a, tried := j.Current(); !tried || a.Phase.Final() || a.Phase == workload.Stopping {
-		if err := o.checkPlace(ctx, v, j.Spec, spec); err != nil {
+		if err := o.checkUpdate(ctx, v, j.Spec, spec); err != nil {
 			return nil, err
 		}
 	}
@@ -44,10 +44,10 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 	return o.after(ctx, j.ID), nil
 }
 
-// checkPlace refuses what the caller could not submit, as far as the change brings it.
-func (o *operator) checkPlace(ctx context.Context, v *state.View, old, spec workload.Spec) error {
+// checkUpdate refuses an update that the caller could not submit. It checks only what changes.
+func (o *operator) checkUpdate(ctx context.Context, v *state.View, old, spec workload.Spec) error {
 	if spec.Tenant != old.Tenant {
-		if err := rights(ctx, v).Submits(spec.Tenant, spec.Run.User); err != nil {
+		if err := rights(ctx, v).CheckSubmit(spec.Tenant, spec.Run.User); err != nil {
 			return err
 		}
 		if name := spec.Run.User; name != "" {
@@ -62,7 +62,7 @@ func (o *operator) checkPlace(ctx context.Context, v *state.View, old, spec work
 	if err := v.Fits(spec); err != nil {
 		return err
 	}
-	return o.capacity.holds(v, spec)
+	return o.capacity.checkFits(v, spec)
 }
 
 // checkGroup refuses to put a job into the group of somebody else's, which would hold
@@ -72,13 +72,13 @@ func (o *operator) checkGroup(ctx context.Context, v *state.View, g *workload.Gr
 		return nil
 	}
 	if first, err := v.FindJob(g.First); err == nil {
-		return rights(ctx, v).Check(identity.Steer, subject(v.Jobs.At(first)))
+		return rights(ctx, v).Check(identity.Control, subject(v.Jobs.At(first)))
 	}
 	return nil
 }
 
-// changed is a spec with what a request names in it.
-func changed(s workload.Spec, req *sluicev1.UpdateJobRequest) (workload.Spec, error) {
+// updatedSpec returns the spec with the request's changes applied.
+func updatedSpec(s workload.Spec, req *sluicev1.UpdateJobRequest) (workload.Spec, error) {
 	if req.Name != nil {
 		s.Name = req.GetName()
 	}

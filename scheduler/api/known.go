@@ -29,8 +29,8 @@ func texts[T ~string](words ...T) []string {
 	return out
 }
 
-// onlyKnown is an interceptor that refuses unknown names, and lists the known ones.
-func onlyKnown(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+// rejectUnknownNames is an interceptor that refuses unknown names, and lists the known ones.
+func rejectUnknownNames(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	o, ours := info.Server.(*operator)
 	if !ours {
 		return next(ctx, req)
@@ -58,23 +58,23 @@ func (o *operator) checkNames(ctx context.Context, req any) error {
 			if slices.Contains(jobPhases, phase) {
 				continue
 			}
-			next := workload.Among(phase, "phases", jobPhases)
+			next := workload.UnknownNameHint(phase, "phases", jobPhases)
 			if phase == string(workload.Running) {
-				next = "a job that runs is active; " + workload.Among("", "phases", jobPhases)
+				next = "a job that runs is active; " + workload.UnknownNameHint("", "phases", jobPhases)
 			}
 			return workload.Errorf(workload.Invalid, "phases: %.40q is no phase of a job", phase).Hint("%s", next)
 		}
 	}
 	if r, ok := req.(interface{ GetNode() string }); ok && r.GetNode() != "" && !v.Nodes.Has(workload.NodeID(r.GetNode())) {
 		return workload.Errorf(workload.NotFound, "there is no node %.80q", r.GetNode()).
-			Hint("%s; sluice node list", workload.Among(r.GetNode(), "nodes", texts(slices.Sorted(v.Nodes.Keys())...)))
+			Hint("%s; sluice node list", workload.UnknownNameHint(r.GetNode(), "nodes", texts(slices.Sorted(v.Nodes.Keys())...)))
 	}
 	for _, site := range sitesOf(req) {
 		if site == "" || site == orDash("") || v.Policy.Site(workload.SiteName(site)) != nil {
 			continue
 		}
 		if known := o.sites(ctx, v); !slices.Contains(known, site) {
-			return workload.Errorf(workload.NotFound, "there is no site %.80q", site).Hint("%s", workload.Among(site, "sites", known))
+			return workload.Errorf(workload.NotFound, "there is no site %.80q", site).Hint("%s", workload.UnknownNameHint(site, "sites", known))
 		}
 	}
 	return nil
@@ -156,5 +156,5 @@ func withDocuments(v *state.View, req any, sent error) error {
 	if slices.Contains(known, name) { // something else is missing, such as the file of a feed
 		return sent
 	}
-	return wire.ToStatus(workload.Errorf(workload.NotFound, "%s", err.Error()).Hint("%s; %s", workload.Among(name, plural, known), workload.NextOf(err)))
+	return wire.ToStatus(workload.Errorf(workload.NotFound, "%s", err.Error()).Hint("%s; %s", workload.UnknownNameHint(name, plural, known), workload.NextOf(err)))
 }

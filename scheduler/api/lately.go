@@ -6,38 +6,37 @@ import (
 	"time"
 )
 
-// lately keeps answers that many pages ask for at once. Each serves for ten times as long
-// as it took to make: in a small fleet for no time worth the name, in a large one so that
-// any number of pages takes no more than a tenth of a processor.
-type lately[T any] struct {
-	// late is for how long after that an answer still serves where making another takes
-	// longer than a person wants to wait: it is made behind.
-	late time.Duration
-	most time.Duration // that an answer serves, if shorter than latelyMost
+// cache holds answers that many pages request at once. An answer stays valid for ten times as long as
+// it took to compute, so any number of pages uses at most a tenth of a processor.
+type cache[T any] struct {
+	// staleFor is how long a slow answer is still served after it expires, while the next is computed in the
+	// background.
+	staleFor time.Duration
+	maxTTL   time.Duration // If set, it replaces cacheMaxTTL.
 
-	mu   sync.Mutex
-	made map[string]*madeAnswer[T]
+	mu      sync.Mutex
+	entries map[string]*cacheEntry[T]
 }
 
-type madeAnswer[T any] struct {
+type cacheEntry[T any] struct {
 	value   T
 	until   time.Time
 	slow    bool
-	renewed bool // somebody makes the next
+	renewed bool // The next value is being computed.
 }
 
 const (
-	latelyTimes = 10
-	latelyMost  = 10 * time.Second
-	latelySlow  = 50 * time.Millisecond
+	cacheTTLFactor = 10
+	cacheMaxTTL    = 10 * time.Second
+	cacheSlow      = 50 * time.Millisecond
 )
 
-// get returns what was made for a key, or makes it. Who asks meanwhile waits for the same.
-// What it returns is shared, and must not be changed.
-func (l *lately[T]) get(key string, make func() T) T {
+// get returns the cached value of a key, or computes it. Concurrent callers wait for the same value,
+// which is shared and must not be changed.
+func (l *cache[T]) get(key string, make func() T) T {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	m := l.made[key]
+	m := l.entries[key]
 	switch {
 	case m == nil:
 	case time.Now().Before(m.until):
@@ -50,33 +49,33 @@ func (l *lately[T]) get(key string, make func() T) T {
 				value := make()
 				l.mu.Lock()
 				defer l.mu.Unlock()
-				l.keep(key, value, time.Since(begun))
+				l.store(key, value, time.Since(begun))
 			}()
 		}
 		return m.value
 	}
 	begun := time.Now()
 	value := make()
-	l.keep(key, value, time.Since(begun))
+	l.store(key, value, time.Since(begun))
 	return value
 }
 
-// keep is called with the lock.
-func (l *lately[T]) keep(key string, value T, took time.Duration) {
-	life := min(latelyTimes*took, cmp.Or(l.most, latelyMost))
-	m := &madeAnswer[T]{value: value, until: time.Now().Add(life), slow: l.late > 0 && took > latelySlow}
+// store caches a value. The caller holds the lock.
+func (l *cache[T]) store(key string, value T, took time.Duration) {
+	life := min(cacheTTLFactor*took, cmp.Or(l.maxTTL, cacheMaxTTL))
+	m := &cacheEntry[T]{value: value, until: time.Now().Add(life), slow: l.staleFor > 0 && took > cacheSlow}
 	if m.slow {
-		life += l.late
+		life += l.staleFor
 	}
-	if l.made == nil {
-		l.made = map[string]*madeAnswer[T]{}
+	if l.entries == nil {
+		l.entries = map[string]*cacheEntry[T]{}
 	}
-	l.made[key] = m
+	l.entries[key] = m
 	time.AfterFunc(life, func() { // nothing is kept for pages that have gone
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.made[key] == m {
-			delete(l.made, key)
+		if l.entries[key] == m {
+			delete(l.entries, key)
 		}
 	})
 }

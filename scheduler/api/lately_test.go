@@ -15,7 +15,7 @@ func TestLatelyShowsWhatItHas(t *testing.T) {
 	}{"quick": {time.Minute, time.Millisecond, 2}, "slow": {time.Minute, time.Second, 1}, "slow, and late is no use": {0, time.Second, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := lately[int]{late: c.late}
+				l := cache[int]{staleFor: c.late}
 				made := 0
 				ask := func() int {
 					return l.get("x", func() int {
@@ -27,7 +27,7 @@ func TestLatelyShowsWhatItHas(t *testing.T) {
 				if got := ask(); got != 1 {
 					t.Fatalf("at first it shows %d", got)
 				}
-				time.Sleep(latelyMost + time.Second)
+				time.Sleep(cacheMaxTTL + time.Second)
 				begun := time.Now()
 				if got := ask(); got != c.second {
 					t.Errorf("later it shows %d, want %d", got, c.second)
@@ -39,10 +39,10 @@ func TestLatelyShowsWhatItHas(t *testing.T) {
 				if got := ask(); got != 2 {
 					t.Errorf("then it shows %d, want what was made behind", got)
 				}
-				time.Sleep(latelyMost + c.late + time.Second)
+				time.Sleep(cacheMaxTTL + c.late + time.Second)
 				synctest.Wait()
-				if len(l.made) > 0 {
-					t.Errorf("%d answers are kept for nobody", len(l.made))
+				if len(l.entries) > 0 {
+					t.Errorf("%d answers are kept for nobody", len(l.entries))
 				}
 			})
 		})

@@ -39,7 +39,7 @@ func hall(t *testing.T) *site {
 	s.advance(2 * time.Hour) // of accounts
 	s.observe()
 	s.mu.Lock()
-	s.state.Targets = map[string]state.TargetRecord{"ai-share": {Now: &state.TargetStood{Name: "ai-share", Reached: 0, Min: 100_000, Max: -1, Cost: 2_000_000}}}
+	s.state.Targets = map[string]state.TargetRecord{"ai-share": {Now: &state.TargetStatus{Name: "ai-share", Reached: 0, Min: 100_000, Max: -1, Cost: 2_000_000}}}
 	s.mu.Unlock()
 	for _, d := range s.View().Devices.All() {
 		sample := workload.Sample{Device: d.ID, At: workload.InstantOf(time.Now()), Watts: 280, MilliC: 61_500, Utilisation: 990_000, MemoryUsed: 5 << 30, Hashrate: 612_000_000_000, Accepted: 40, Rejected: 2,

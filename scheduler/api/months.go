@@ -16,17 +16,17 @@ func (o *operator) ListMonths(ctx context.Context, _ *sluicev1.ListMonthsRequest
 
 func (o *operator) listMonths(ctx context.Context) (*sluicev1.ListMonthsResponse, error) {
 	v := o.core.View()
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
-	rows, err := kept.Ask(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}})
+	rows, err := kept.Query(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}})
 	if err != nil {
 		return nil, err
 	}
 	now := rows
 	if len(v.Closed) > 0 {
-		if now, err = kept.Ask(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}, Known: true}); err != nil {
+		if now, err = kept.Query(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}, Known: true}); err != nil {
 			return nil, err
 		}
 	}
@@ -37,7 +37,7 @@ func (o *operator) listMonths(ctx context.Context) (*sluicev1.ListMonthsResponse
 	m := &sluicev1.ListMonthsResponse{Currency: v.Policy.Cluster().Currency}
 	for _, r := range rows {
 		month := &sluicev1.Month{Month: r.Keys[0], Total: booksRow(nil, r), Known: booksRow(nil, known[r.Keys[0]])}
-		first, _, err := period("month", r.Keys[0])
+		first, _, err := parsePeriod("month", r.Keys[0])
 		if err != nil {
 			return nil, err
 		}
@@ -53,7 +53,7 @@ func (o *operator) listMonths(ctx context.Context) (*sluicev1.ListMonthsResponse
 	return m, nil
 }
 
-// addSigned tells how a month was closed, and whether its rows are still the same.
+// addSigned adds how a month was closed, and whether its rows are still unchanged.
 func addSigned(ctx context.Context, kept *books.Books, m *sluicev1.Month, c state.ClosedMonth) error {
 	digest, _, err := kept.Digest(ctx, c.Month)
 	m.Closed, m.By, m.AtMs, m.Note, m.Digest, m.Agrees = true, c.By, int64(c.At), c.Note, c.Digest, digest == c.Digest
@@ -61,7 +61,7 @@ func addSigned(ctx context.Context, kept *books.Books, m *sluicev1.Month, c stat
 }
 
 func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthRequest) (*sluicev1.Month, error) {
-	first, last, err := period("month", req.GetMonth())
+	first, last, err := parsePeriod("month", req.GetMonth())
 	if err != nil || len(req.GetMonth()) != len("2006-01") {
 		return nil, workload.Errorf(workload.Invalid, "month: %q is no month", req.GetMonth()).Hint("such as 2026-11")
 	}
@@ -73,7 +73,7 @@ func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthReque
 		return nil, err
 	}
 	v := o.core.View()
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthReque
 	if kept.Until() < state.MonthEnd(v.Policy, month) {
 		return nil, workload.Errorf(workload.Conflict, "%s is not over at every site", req.GetMonth())
 	}
-	rows, err := kept.Ask(ctx, books.Question{From: first.number(), To: last.number()})
+	rows, err := kept.Query(ctx, books.Question{From: first.number(), To: last.number()})
 	if err != nil {
 		return nil, err
 	}

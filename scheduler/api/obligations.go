@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-const mostDaysAhead = 31
+const maxDaysAhead = 31
 
 func (o *operator) GetObligations(ctx context.Context, req *sluicev1.GetObligationsRequest) (*sluicev1.Obligations, error) {
 	v, days, only := o.core.View(), cmp.Or(req.GetDays(), 7), workload.SiteName(req.GetSite())
-	if days < 1 || days > mostDaysAhead {
-		return nil, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, mostDaysAhead).Hint("sluice policy plan --days looks further")
+	if days < 1 || days > maxDaysAhead {
+		return nil, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxDaysAhead).Hint("sluice policy plan --days looks further")
 	}
 	if only != "" && v.Policy.Site(only) == nil {
 		return nil, workload.Errorf(workload.NotFound, "there is no site %.80q", only).Hint("sluice site list")
@@ -71,7 +71,7 @@ func obligationsOf(policy *config.Set, d config.Document, from, until workload.I
 	case d.Calendar != nil:
 		for s := range policy.OfKind(config.KindSite) {
 			name := workload.SiteName(s.Name)
-			if what, watts, text := duty(d.Calendar, s.Site); what != "" && d.Calendar.Applies(name, s.Site) {
+			if what, watts, text := describeCalendar(d.Calendar, s.Site); what != "" && d.Calendar.Applies(name, s.Site) {
 				for _, w := range d.Calendar.Spans(from, until, s.Site.Location()) {
 					add(name, w, what, watts, text, d.Calendar.Reference)
 				}
@@ -128,8 +128,8 @@ func narrowed(s *config.Scope) string {
 	return " (" + scopeText(&below) + ")"
 }
 
-// duty words what a calendar asks of a site; what is empty where that is nothing.
-func duty(c *config.Calendar, site *config.Site) (what string, watts int64, text string) {
+// describeCalendar describes what a calendar requires of a site. what is empty if it requires nothing.
+func describeCalendar(c *config.Calendar, site *config.Site) (what string, watts int64, text string) {
 	money := func(a config.Amount, digits int) string { return workload.Decimal(a.Micro, digits) + " " + a.Currency }
 	var parts []string
 	bound, bounded := c.Bound(site)
@@ -176,8 +176,9 @@ func allowances(policy *config.Set, d config.Document, only workload.SiteName, n
 	return out
 }
 
-// term tells when an order or a calendar ended for good, or when it holds next where it does not now.
-func term(policy *config.Set, d config.Document, now workload.Instant) (ended, begins workload.Instant) {
+// validity returns when an order or calendar ended for good or, if it is not active now, when it next
+// begins.
+func validity(policy *config.Set, d config.Document, now workload.Instant) (ended, begins workload.Instant) {
 	if x := d.Override; x != nil && x.Until != 0 && x.Until <= now {
 		return x.Until, 0
 	} else if x != nil && x.From > now {

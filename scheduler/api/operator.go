@@ -27,9 +27,9 @@ type operator struct {
 	previews previews
 	indices  indices
 
-	pasts     lately[*fleetPast]
-	decisions lately[rounds.Info]
-	incidents lately[[]incident.Incident]
+	pasts     cache[*fleetPast]
+	decisions cache[rounds.Info]
+	incidents cache[[]incident.Incident]
 }
 
 var _ Operator = (*operator)(nil)
@@ -44,8 +44,8 @@ type Operator interface {
 // NewOperator returns the service. Its errors are gRPC statuses that carry kind,
 // text and next step.
 func NewOperator(core Core, log *slog.Logger) Operator {
-	return &operator{core: core, log: log, policies: change.Store{Cluster: core, Logger: log}, pasts: lately[*fleetPast]{late: pastLate},
-		incidents: lately[[]incident.Incident]{most: incidentsLife}}
+	return &operator{core: core, log: log, policies: change.Store{Cluster: core, Logger: log}, pasts: cache[*fleetPast]{staleFor: pastLate},
+		incidents: cache[[]incident.Incident]{maxTTL: incidentsTTL}}
 }
 
 const maxRequestID = 128

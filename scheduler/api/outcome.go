@@ -18,9 +18,9 @@ const (
 	outcomeSpan = 31 * 24 * workload.HourMillis
 )
 
-// outcomes says of changes of policy what the fleet earned before and after. Where the
-// market clock runs faster than the real one, as in a demo, the books have other hours.
-func (o *operator) outcomes(ctx context.Context, changes []*sluicev1.Change) error {
+// addOutcomes adds to policy changes what the fleet earned before and after them. It adds nothing if the
+// market clock runs fast, as in a demo, because the books then have other hours.
+func (o *operator) addOutcomes(ctx context.Context, changes []*sluicev1.Change) error {
 	kept := o.core.Books()
 	if _, speed := o.core.Market(); kept == nil || speed != 1 {
 		return nil
@@ -38,7 +38,7 @@ func (o *operator) outcomes(ctx context.Context, changes []*sluicev1.Change) err
 		t := time.UnixMilli(ms).UTC().AddDate(0, 0, days) // a day more on each side: sites have days of their own
 		return t.Year()*10_000 + int(t.Month())*100 + t.Day()
 	}
-	rows, err := kept.Ask(ctx, books.Question{From: day(of[len(of)-1].GetAtMs(), -2), To: day(of[0].GetAtMs(), 2), By: []books.Key{"hour"}})
+	rows, err := kept.Query(ctx, books.Question{From: day(of[len(of)-1].GetAtMs(), -2), To: day(of[0].GetAtMs(), 2), By: []books.Key{"hour"}})
 	if err != nil {
 		return err
 	}
@@ -50,16 +50,16 @@ func (o *operator) outcomes(ctx context.Context, changes []*sluicev1.Change) err
 	}
 	currency := o.core.View().Policy.Cluster().Currency
 	for _, c := range of {
-		if before, after, hours := around(net, workload.Instant(c.GetAtMs())); hours > 0 {
+		if before, after, hours := meansAround(net, workload.Instant(c.GetAtMs())); hours > 0 {
 			c.Outcome = &sluicev1.Outcome{BeforeMicroPerHour: before, AfterMicroPerHour: after, Hours: hours, Currency: currency}
 		}
 	}
 	return nil
 }
 
-// around is the mean of as many whole hours before an instant as after it. The hour in which
-// it lies belongs to both and to neither.
-func around(net map[workload.Instant]int64, at workload.Instant) (before, after, hours int64) {
+// meansAround returns the means of equally many whole hours before and after an instant. It leaves out the
+// hour that contains the instant.
+func meansAround(net map[workload.Instant]int64, at workload.Instant) (before, after, hours int64) {
 	hour := at - at%workload.HourMillis
 	for i := workload.Instant(1); i <= outcomeHours; i++ {
 		b, was := net[hour-i*workload.HourMillis]

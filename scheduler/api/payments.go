@@ -13,7 +13,7 @@ import (
 )
 
 func (o *operator) ImportPayments(ctx context.Context, req *sluicev1.ImportPaymentsRequest) (*sluicev1.ImportPaymentsResponse, error) {
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
@@ -84,14 +84,14 @@ func payment(l books.Lot) *sluicev1.Payment {
 
 func (o *operator) ListPayments(ctx context.Context, req *sluicev1.ListPaymentsRequest) (*sluicev1.ListPaymentsResponse, error) {
 	v := o.core.View()
-	kept, err := o.kept()
+	kept, err := o.books()
 	if err != nil {
 		return nil, err
 	}
 	if req.GetImportId() != "" {
 		return paymentsOfImport(ctx, kept, req, v.Policy.Cluster().Currency)
 	}
-	from, to, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	from, to, err := o.dateRange(v, req.GetFrom(), req.GetTo())
 	if err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ func TestPaymentsFromAPoolsExport(t *testing.T) {
 	f.must(state.Command{Policy: &state.PolicyChanged{Revision: 200, Documents: config.NewSet(docs...)}})
 	const hour, november = workload.Instant(workload.HourMillis), workload.Instant(1_793_491_200_000)
 	mined := &ledger.Sheet{At: november + 60*24*hour, Prices: map[ledger.CoinHour]ledger.CoinPrice{{Coin: "BTC", At: november + 3*24*hour}: {Micro: 100_000_000_000, Feed: "usd"}}}
-	mined.Add(ledger.Key{Hour: november, Day: 20261101, Whose: ledger.Whose{Site: "s", Use: workload.Mining, Coin: "BTC"}}, ledger.Sum{Millis: 1, Coins: 50_000_000})
+	mined.Add(ledger.Key{Hour: november, Day: 20261101, Dimensions: ledger.Dimensions{Site: "s", Use: workload.Mining, Coin: "BTC"}}, ledger.Sum{Millis: 1, Coins: 50_000_000})
 	kept.Applied(1, mined)
 	op := NewOperator(f.core(), slog.New(slog.DiscardHandler))
 	ask := func(req *sluicev1.ImportPaymentsRequest) *sluicev1.ImportPaymentsResponse {

@@ -75,7 +75,7 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 	if c := spec.Value.Currency; c != "" && c != currency {
 		return nil, workload.Errorf(workload.Invalid, "%s: value.bid is in %s but the cluster accounts in %s", file, c, currency)
 	}
-	spec, _ = o.capacity.parted(v, spec)
+	spec, _ = o.capacity.resolvePart(v, spec)
 	if err := v.Fits(spec); err != nil {
 		return nil, placed(file, document, err)
 	}

@@ -33,7 +33,7 @@ func (o *operator) ListPolicies(_ context.Context, req *sluicev1.ListPoliciesReq
 	}
 	for _, d := range docs {
 		if (kind == "" || strings.EqualFold(string(d.Kind), kind)) && (name == "" || d.Name == name) {
-			ended, begins := term(v.Policy, d, now)
+			ended, begins := validity(v.Policy, d, now)
 			m.Policies = append(m.Policies, &sluicev1.Policy{Kind: string(d.Kind), Name: d.Name, Yaml: d.ImpliedNote() + string(config.Render(d)), Revision: m.Revision,
 				EndedMs: int64(ended), BeginsMs: int64(begins)})
 		}
@@ -132,7 +132,7 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) 
 	for _, id := range p.Displaced {
 		m.Displaced = append(m.Displaced, id.String())
 	}
-	o.previews.note(c.Digest(v.Policy), m)
+	o.previews.record(c.Digest(v.Policy), m)
 	return m, nil
 }
 
@@ -166,7 +166,7 @@ func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 	case check < 0:
 		return nil, workload.Errorf(workload.Invalid, "check_index: must not be negative; 0 accepts any revision")
 	case check != 0 && check != v.Edition().Number():
-		return nil, state.Overtaken(check)
+		return nil, state.StalePolicyError(check)
 	}
 	now, _ := o.clock(v)
 	m := &sluicev1.ApplyPolicyResponse{Changes: changeMessages(c.Diff), Notes: append(c.Notes, c.PriceNotes(v, identity.CallerFrom(ctx), o.core, now)...), Absent: c.Absent()}
@@ -177,10 +177,10 @@ func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 	if err := o.priceTargets(ctx, v, c, m); err != nil {
 		return nil, err
 	}
-	b := config.Batch{Edits: c.Edits, Actor: caller.Actor(), From: caller.From, Client: caller.Client, Comment: req.GetComment(), Foreseen: o.previews.of(c.Digest(v.Policy))}
+	b := config.Batch{Edits: c.Edits, Actor: caller.Actor(), From: caller.From, Client: caller.Client, Comment: req.GetComment(), Foreseen: o.previews.lookup(c.Digest(v.Policy))}
 	if m.Revision, err = o.policies.Apply(ctx, v, b, check != 0); err != nil {
 		return nil, err
 	}
-	m.Notes = append(m.Notes, o.unread(ctx, c.Edits)...)
+	m.Notes = append(m.Notes, o.unreadableFeeds(ctx, c.Edits)...)
 	return m, nil
 }

@@ -16,7 +16,7 @@ import (
 
 const (
 	ordersAhead = 24 * workload.HourMillis
-	ordersMost  = 100
+	maxOrders   = 100
 	authorWait  = time.Second // for the policy store, all orders together
 )
 
@@ -39,7 +39,7 @@ func (o *operator) powerOrders(ctx context.Context, v *state.View, now workload.
 	slices.SortStableFunc(out, func(a, b *sluicev1.PowerOrder) int {
 		return cmp.Or(cmp.Compare(max(a.FromMs, int64(now)), max(b.FromMs, int64(now))), cmp.Compare(a.Kind+a.Name, b.Kind+b.Name))
 	})
-	out = out[:min(len(out), ordersMost)]
+	out = out[:min(len(out), maxOrders)]
 	o.addAuthors(ctx, v, out)
 	return out
 }
@@ -117,8 +117,8 @@ type author struct {
 	at    workload.Instant
 }
 
-// addAuthors says who gave each order. The log knows it of Overrides, the store of other
-// documents.
+// addAuthors adds who gave each order. The log knows the authors of Overrides, and the policy store
+// those of other documents.
 func (o *operator) addAuthors(ctx context.Context, v *state.View, list []*sluicev1.PowerOrder) {
 	ctx, cancel := context.WithTimeout(ctx, authorWait)
 	defer cancel()

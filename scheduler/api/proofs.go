@@ -20,7 +20,7 @@ import (
 
 const wattHour = workload.HourMillis // in watt-milliseconds
 
-// powerRecord is that of this server, with all that was committed.
+// powerRecord returns this server's power record, once it holds all that was committed.
 func (o *operator) powerRecord(ctx context.Context) (*state.View, *power.Record, error) {
 	v, err := part.Newest(ctx, o.core)
 	switch kept := o.core.Power(); {
@@ -60,7 +60,7 @@ func (o *operator) ListCalls(ctx context.Context, req *sluicev1.ListCallsRequest
 	if err != nil {
 		return nil, err
 	}
-	first, last, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	first, last, err := o.dateRange(v, req.GetFrom(), req.GetTo())
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (o *operator) GetQuarters(ctx context.Context, req *sluicev1.GetQuartersReq
 	if err != nil {
 		return nil, err
 	}
-	first, last, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	first, last, err := o.dateRange(v, req.GetFrom(), req.GetTo())
 	if err != nil {
 		return nil, err
 	}
@@ -161,10 +161,10 @@ func (o *operator) GetQuarters(ctx context.Context, req *sluicev1.GetQuartersReq
 	return m, q.Err()
 }
 
-func quartersOf(q *power.Reading, c power.Covered, zone *time.Location) (out []*sluicev1.Quarter) {
+func quartersOf(q *power.Reader, c power.Covered, zone *time.Location) (out []*sluicev1.Quarter) {
 	periods := proof.Periods(c.From, c.Until, metering.QuarterMillis)
 	proof.Fill(periods, q.Spans(c.Place)(c.From, c.Until), nil)
-	bounds := proof.Lowest(periods, metering.ByPlace(q.Calls(c.Site, c.From, c.Until, -1))[c.Place])
+	bounds := proof.LowestLimits(periods, metering.ByPlace(q.Calls(c.Site, c.From, c.Until, -1))[c.Place])
 	drawn, estimated := proof.Counter{Unit: wattHour}, proof.Counter{Unit: wattHour}
 	for i, p := range periods {
 		m := &sluicev1.Quarter{Site: string(c.Site), Hall: string(c.Hall), FromMs: int64(p.From), Local: proof.Local(p.From, zone),

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// proposalLife is how long a change waits for a second person.
-	proposalLife = 7 * 24 * time.Hour
+	// proposalTTL is how long a change waits for a second person.
+	proposalTTL = 7 * 24 * time.Hour
 	// maxProposed bounds what waits in the memory of every server.
 	maxProposed = 256 << 10
 )
@@ -32,7 +32,7 @@ func (o *operator) propose(ctx context.Context, v *state.View, c change.Change, 
 	}
 	digest := c.Digest(v.Policy)
 	index, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "propose"), Proposed: &state.ChangeProposed{Document: req.GetDocument(), File: req.GetFile(), Delete: req.GetDelete(),
-		Comment: req.GetComment(), Changes: c.Diff, Digest: digest, Foreseen: o.previews.of(digest), Life: workload.Instant(proposalLife.Milliseconds())}})
+		Comment: req.GetComment(), Changes: c.Diff, Digest: digest, Foreseen: o.previews.lookup(digest), Life: workload.Instant(proposalTTL.Milliseconds())}})
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (o *operator) propose(ctx context.Context, v *state.View, c change.Change, 
 	return nil
 }
 
-// proposal tells of one that waits, and what it changes now unless it is outdated.
+// proposal converts a pending proposal, and returns its change unless it is outdated.
 func (o *operator) proposal(v *state.View, caller identity.Caller, p state.Proposal) (*sluicev1.Proposal, change.Change) {
 	m := &sluicev1.Proposal{Id: strconv.FormatUint(p.ID, 10), By: p.By, AtMs: int64(p.At), ExpiresMs: int64(p.Expires), Comment: p.Comment, Digest: p.Digest, Changes: changeMessages(p.Changes), ApprovedBy: p.Approved}
 	c, err := change.FromProposal(v, p)
@@ -69,7 +69,7 @@ func (o *operator) ListProposals(ctx context.Context, req *sluicev1.ListProposal
 		}
 		return m, nil
 	}
-	p, err := waiting(v, req.GetId())
+	p, err := findProposal(v, req.GetId())
 	if err != nil {
 		return nil, err
 	}
@@ -84,8 +84,8 @@ func (o *operator) ListProposals(ctx context.Context, req *sluicev1.ListProposal
 	return m, nil
 }
 
-// waiting finds a proposal by what people call it.
-func waiting(v *state.View, id string) (state.Proposal, error) {
+// findProposal finds a pending proposal by its number, with or without the prefix "change/".
+func findProposal(v *state.View, id string) (state.Proposal, error) {
 	number, err := strconv.ParseUint(strings.TrimPrefix(id, "change/"), 10, 64)
 	if err != nil {
 		return state.Proposal{}, workload.Errorf(workload.Invalid, "id: %.40q is no proposal", id).Hint("sluice policy proposals lists them by number")
@@ -102,7 +102,7 @@ func (o *operator) JudgeProposal(ctx context.Context, req *sluicev1.JudgeProposa
 	if err != nil {
 		return nil, err
 	}
-	p, err := waiting(v, req.GetId())
+	p, err := findProposal(v, req.GetId())
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func (o *operator) JudgeProposal(ctx context.Context, req *sluicev1.JudgeProposa
 		return nil, workload.Errorf(workload.Conflict, "digest: change %d has %s", p.ID, p.Digest).Hint("look at it again: sluice policy proposals %d", p.ID)
 	}
 	caller := identity.CallerFrom(ctx)
-	judged := &state.ProposalJudged{ID: p.ID, Approve: !req.GetReject(), Why: req.GetWhy()}
+	judged := &state.ProposalDecided{ID: p.ID, Approve: !req.GetReject(), Why: req.GetWhy()}
 	if req.GetReject() {
 		if caller.Actor() != p.By { // who may not put it in force may not drop it either
 			if err := (change.Change{Diff: p.Changes, After: v.Policy}).AuthorizeApproval(v, caller, p.By); err != nil {

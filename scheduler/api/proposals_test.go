@@ -111,10 +111,10 @@ func TestWhatCameOfAChange(t *testing.T) {
 	for h := range workload.Instant(10) { // the change is made in the fifth, and in the ninth
 		net[h*hour] = int64(100 - 10*h/4)
 	}
-	if before, after, hours := around(net, 4*hour+7); before != (100+98+95+93)/4 || after != (88+85+83+80)/4 || hours != 4 {
+	if before, after, hours := meansAround(net, 4*hour+7); before != (100+98+95+93)/4 || after != (88+85+83+80)/4 || hours != 4 {
 		t.Errorf("%d -> %d in %d hours", before, after, hours)
 	}
-	if _, _, hours := around(net, 9*hour); hours != 0 {
+	if _, _, hours := meansAround(net, 9*hour); hours != 0 {
 		t.Error("the hour after is not over")
 	}
 	f, op := working(t)

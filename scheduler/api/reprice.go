@@ -26,7 +26,7 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 	case len(req.GetBecause()) > maxNote:
 		return nil, workload.Errorf(workload.Invalid, "because: is longer than %d bytes", maxNote)
 	}
-	first, last, err := o.daysOf(v, req.GetFrom(), req.GetTo())
+	first, last, err := o.dateRange(v, req.GetFrom(), req.GetTo())
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 			}
 		}
 		for _, d := range v.Policy.Prices(of, c.Tariff) {
-			if d.Feed != nil && !feed.TellsPast(d.Feed) {
+			if d.Feed != nil && !feed.HasHistory(d.Feed) {
 				return nil, workload.Errorf(workload.Invalid, "%s goes by %s, which only knows the present", of, d.Key()).Hint("give that feed a file with the past prices as its first source")
 			}
 		}

@@ -17,8 +17,8 @@ import (
 // mistake, and the state keeps up to a million of them.
 const contentBytes = 12
 
-// digested is an interceptor that notes the content of every request with a request_id.
-func digested(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+// digestRequests is an interceptor that puts a digest of every request with a request_id into the context.
+func digestRequests(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	named, ok := req.(interface {
 		proto.Message
 		GetRequestId() string

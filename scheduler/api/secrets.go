@@ -56,7 +56,7 @@ func (o *operator) ownSecret(ctx context.Context, name, tenant, person string, p
 		if !o.knowsTenant(tenant) || !r.Sees(s.Tenant) {
 			return s, workload.Errorf(workload.NotFound, "tenant: there is no tenant %.80q", tenant).Hint("sluice policy get tenant")
 		}
-		return s, r.Keeps(s.Tenant)
+		return s, r.CheckSecretAccess(s.Tenant)
 	case person == "":
 		s.Person = r.Actor()
 	case person != r.Actor() && !r.Has(identity.Operator) && !r.Has(identity.Admin):
@@ -85,7 +85,7 @@ func (o *operator) ListSecrets(ctx context.Context, _ *sluicev1.ListSecretsReque
 	r := rights(ctx, v)
 	for _, key := range slices.Sorted(maps.Keys(v.Secrets)) {
 		s := v.Secrets[key]
-		if s.Person == r.Actor() || r.Has(identity.Operator) || r.Has(identity.Admin) || (s.Tenant != "" && r.Submits(s.Tenant, "") == nil) {
+		if s.Person == r.Actor() || r.Has(identity.Operator) || r.Has(identity.Admin) || (s.Tenant != "" && r.CheckSubmit(s.Tenant, "") == nil) {
 			m.Secrets = append(m.Secrets, secret(s))
 		}
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// shadowReport answers from the record.
+// shadowReport compares the shadow policy with the one in force, from the recorded days.
 func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1.PolicyComparison, error) {
-	most, err := daysOf(req)
+	most, err := requestedDays(req)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,8 @@ func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1
 	if m.Variants[1].Cost > 0 {
 		gain = "less"
 	}
-	if cost := m.Variants[1].Cost; m.Variants[0].UnpricedHours+m.Variants[1].UnpricedHours > 0 {
+	cost := m.Variants[1].Cost
+	if m.Variants[0].UnpricedHours+m.Variants[1].UnpricedHours > 0 {
 		m.Notes = append(m.Notes, "energy has no price in some hours, so that net and cost are not known")
 	} else {
 		m.Notes = append(m.Notes, fmt.Sprintf("%s would have earned %s %s %s from %s to %s", d.Key(), workload.Decimal(max(cost, -cost), 2), m.Currency, gain, when(inForce[0].At), when(record.Until)))

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// budgets is how the tenants stand that have a budget, by name.
+// budgets returns the state of each tenant's budget, ordered by name.
 func budgets(v *state.View, now, wall workload.Instant) []*sluicev1.Budget {
 	all := planner.Budgets(v, v.Acted(), now, wall)
 	var out []*sluicev1.Budget
@@ -22,8 +22,8 @@ func budgets(v *state.View, now, wall workload.Instant) []*sluicev1.Budget {
 	return out
 }
 
-// highest is what a site pays for its highest draw; nil where that is nothing.
-func highest(v *state.View, site workload.SiteName, now workload.Instant) *sluicev1.HighestDraw {
+// peakCharge returns what a site pays for its highest draw, or nil if it pays nothing.
+func peakCharge(v *state.View, site workload.SiteName, now workload.Instant) *sluicev1.HighestDraw {
 	if v.Book == nil {
 		return nil
 	}
@@ -31,7 +31,7 @@ func highest(v *state.View, site workload.SiteName, now workload.Instant) *sluic
 	if p.MicroPerKW == 0 {
 		return nil
 	}
-	return &sluicev1.HighestDraw{Watts: p.Watts, FromMs: int64(p.From), UntilMs: int64(p.Until), MicroPerKw: p.MicroPerKW, Cost: int64(p.Owes(p.Watts)),
+	return &sluicev1.HighestDraw{Watts: p.Watts, FromMs: int64(p.From), UntilMs: int64(p.Until), MicroPerKw: p.MicroPerKW, Cost: int64(p.Cost(p.Watts)),
 		AboveMicroPerKwh: planner.PeakPrice(p.PeakTerms, now)}
 }
 
@@ -43,7 +43,7 @@ func promises(v *state.View, site workload.SiteName, now workload.Instant) []*sl
 	return out
 }
 
-// entities adds up hours by whose the sites are.
+// entities sums hours by the legal entity that owns each site.
 func entities(v *state.View, hours []ledger.Hour) []*sluicev1.EntityMoney {
 	at := map[string]ledger.Accounts{}
 	for _, h := range hours {

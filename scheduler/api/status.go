@@ -34,7 +34,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 		m.AllMining, m.AllParked = wholeNet(v.Book.Base.AllMining), wholeNet(v.Book.Base.AllParked)
 	}
 	if info.Round != nil {
-		m.Targets = targets(priced(info.Round.Targets(), v), v.Policy)
+		m.Targets = targets(withCosts(info.Round.Targets(), v), v.Policy)
 	}
 	m.FeedsFailing = o.core.FeedFaults(ctx)
 	_, wall := o.clock(v)
@@ -101,7 +101,7 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 		// By the policy itself: the last round's cap is an old one while decisions are frozen.
 		capW, _ := v.Policy.SiteCap(name, at, price)
 		s.CapW = max(capW, -1)
-		s.Highest, s.Promises = highest(v, name, at), promises(v, name, at)
+		s.Highest, s.Promises = peakCharge(v, name, at), promises(v, name, at)
 		s.Quota, s.Floors = o.quota(v, name, s.NowW, at), floors(v, s, halls[name], at)
 		s.GridMicroPerHour = int64(gridPay(v, name, booked[name]))
 		addPerHour(m.MoneyPerHour, perHour(workload.Rate(s.GridMicroPerHour), 0))
@@ -144,7 +144,7 @@ func quotes(v *state.View, now workload.Instant) []*sluicev1.Quote {
 		}
 		q, fresh := v.Quotes.Fresh(v.Policy, name, now)
 		m := &sluicev1.Quote{Feed: name, Value: q.Value, Unit: string(q.Unit), AtMs: int64(q.At), AgeMs: int64(max(now-q.At, 0)),
-			Exact: q.Exact, HashUnit: market.HashUnitOf(v.Policy, name), Stale: !fresh, Scale: int64(q.Scale), Currency: cmp.Or(feed.Money(), v.Policy.Cluster().Currency)}
+			Exact: q.Exact, HashUnit: market.HashUnitOf(v.Policy, name), Stale: !fresh, Scale: int64(q.Scale), Currency: cmp.Or(feed.ValueCurrency(), v.Policy.Cluster().Currency)}
 		if fx := q.FX; fx.Feed != "" {
 			m.Currency = v.Policy.Cluster().Currency
 			m.Converted = &sluicev1.Conversion{Currency: fx.Currency, Value: fx.Value, Scale: int64(fx.Scale), RateMicro: fx.Rate, PerOurs: fx.PerOurs,

@@ -21,7 +21,7 @@ func (o *operator) ListTargets(_ context.Context, _ *sluicev1.ListTargetsRequest
 	return &sluicev1.ListTargetsResponse{Targets: o.allTargets(v, now), Currency: v.Policy.Cluster().Currency, MarketMs: int64(now), Past: pastTargets(v)}, nil
 }
 
-// pastTargets names what was taken back and still has days on record: it has cost money.
+// pastTargets names the deleted targets that still have days on record, since they cost money.
 func pastTargets(v *state.View) []string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(v.Targets)) {
@@ -37,18 +37,18 @@ func pastTargets(v *state.View) []string {
 func (o *operator) allTargets(v *state.View, now workload.Instant) []*sluicev1.TargetStatus {
 	var list []planner.Target
 	if r := o.core.Round().Round; r != nil {
-		list = priced(r.Targets(), v)
+		list = withCosts(r.Targets(), v)
 	}
 	for d := range v.Policy.OfKind(config.KindTarget) {
 		if !slices.ContainsFunc(list, func(t planner.Target) bool { return t.Name == d.Name }) {
-			list = append(list, planner.Idle(v.Policy, d, now))
+			list = append(list, planner.InactiveTarget(v.Policy, d, now))
 		}
 	}
 	return targets(list, v.Policy)
 }
 
-// priced puts beside targets what the leader found them to cost.
-func priced(list []planner.Target, v *state.View) []planner.Target {
+// withCosts adds to targets the costs that the leader recorded.
+func withCosts(list []planner.Target, v *state.View) []planner.Target {
 	for i := range list {
 		if now := v.Targets[list[i].Name].Now; now != nil {
 			list[i].Price(planner.Cost{Rate: now.Cost, Known: !now.Unpriced, Unclear: now.Unclear})
@@ -71,7 +71,7 @@ func targets(list []planner.Target, set *config.Set) []*sluicev1.TargetStatus {
 	return out
 }
 
-var targetWords = map[string]string{
+var targetTexts = map[string]string{
 	"TARGET_NOT_BINDING":  "holds without deciding anything",
 	"TARGET_MET":          "holds, and decides",
 	"TARGET_MET_COST":     "holds at a price",
@@ -97,7 +97,7 @@ func targetText(t planner.Target, currency string) string {
 		}
 		return text
 	}
-	words, ok := targetWords[t.Code]
+	words, ok := targetTexts[t.Code]
 	if !ok {
 		words = strings.ToLower(t.Code)
 	}
@@ -205,11 +205,11 @@ func stakesOf(list []planner.Stake) []*sluicev1.TargetStake {
 
 // stakeSentence says which target has a device do what it does, and what that costs.
 func stakeSentence(s planner.Stake, currency string) string {
-	return fmt.Sprintf(" Target %s decides that: without it the device would be %s%s.", s.Target, s.Instead, worthWords(s.Cost, currency))
+	return fmt.Sprintf(" Target %s decides that: without it the device would be %s%s.", s.Target, s.Instead, costClause(s.Cost, currency))
 }
 
-// worthWords adds what it costs that a target has its way.
-func worthWords(cost workload.Rate, currency string) string {
+// costClause describes what enforcing a target costs.
+func costClause(cost workload.Rate, currency string) string {
 	verb := "costs"
 	if cost < 0 {
 		verb, cost = "gains", -cost
@@ -232,7 +232,7 @@ func targetSentence(id workload.JobID, stakes []planner.Stake, currency string) 
 			}
 		}
 	}
-	return fmt.Sprintf(" Target %s %s%s.", name, does, worthWords(cost, currency))
+	return fmt.Sprintf(" Target %s %s%s.", name, does, costClause(cost, currency))
 }
 
 func (o *operator) ExplainTarget(ctx context.Context, req *sluicev1.ExplainTargetRequest) (*sluicev1.TargetExplanation, error) {
@@ -301,7 +301,7 @@ func (o *operator) targetHistory(name string, days int64) (*sluicev1.TargetHisto
 		day := &sluicev1.TargetDay{Date: d.Day, MinPpm: int64(d.Min), MaxPpm: int64(d.Max), ReachedPpm: int64(d.Reached), Cost: int64(d.Cost),
 			Millis: d.Millis, CostMillis: d.Millis - d.Unpriced, Code: d.Code}
 		if d.Code != "" {
-			day.Text = targetWords[d.Code]
+			day.Text = targetTexts[d.Code]
 			if len(d.Limits) > 0 {
 				day.Text = strings.TrimPrefix(day.Text+", limited by "+strings.Join(d.Limits, ", "), ", ")
 			}
@@ -311,8 +311,8 @@ func (o *operator) targetHistory(name string, days int64) (*sluicev1.TargetHisto
 	return m, nil
 }
 
-// priceTargets tells with a change what the targets cost that it adds or edits, where
-// that is decided at once.
+// priceTargets adds to the response the cost of the targets that a change adds or edits, if the fleet
+// is small enough to decide at once.
 func (o *operator) priceTargets(ctx context.Context, v *state.View, c change.Change, m *sluicev1.ApplyPolicyResponse) error {
 	edited := map[string]bool{}
 	for _, d := range c.Diff {

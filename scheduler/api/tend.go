@@ -16,13 +16,13 @@ import (
 // maxTended bounds the devices of one request.
 const maxTended = 20_000
 
-// tended says each action as the history tells it.
-var tended = map[string]string{"locate": "lit the lamp of", "dark": "put out the lamp of", "reboot": "restarted"}
+// actionVerbs gives the history's wording of each action.
+var actionVerbs = map[string]string{"locate": "lit the lamp of", "dark": "put out the lamp of", "reboot": "restarted"}
 
-// TendDevices passes something that a person does past all plans on to the nodes of the
-// devices, each of which answers for its own. One that fails keeps no other from it.
+// TendDevices forwards a manual action, which bypasses plans, to the nodes of the devices. The failure
+// of one node does not affect the others.
 func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesRequest) (*sluicev1.TendDevicesResponse, error) {
-	if tended[req.GetAction()] == "" {
+	if actionVerbs[req.GetAction()] == "" {
 		return nil, workload.Errorf(workload.Invalid, "action: %.80q is not one of locate, dark, reboot", req.GetAction())
 	}
 	if n := len(req.GetDevices()); n == 0 || n > maxTended {
@@ -51,14 +51,14 @@ func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesReq
 	if more := len(req.GetDevices()) - 1; more > 0 {
 		name += fmt.Sprintf(" and %d more", more)
 	}
-	if err := o.announce(ctx, "", state.DeedNoted{What: tended[req.GetAction()], Kind: "device", Name: name, Why: clipped(strings.TrimSpace(req.GetBecause()))}); err != nil {
+	if err := o.recordAction(ctx, "", state.DeedNoted{What: actionVerbs[req.GetAction()], Kind: "device", Name: name, Why: clipped(strings.TrimSpace(req.GetBecause()))}); err != nil {
 		return nil, err
 	}
 	said := make([][]*sluicev1.TendedDevice, len(nodes))
 	var wg sync.WaitGroup
 	for i, node := range nodes {
 		wg.Go(func() {
-			said[i] = o.tendOn(ctx, node, &sluicev1.DeviceTend{Devices: byNode[node], Action: req.GetAction()})
+			said[i] = o.sendAction(ctx, node, &sluicev1.DeviceTend{Devices: byNode[node], Action: req.GetAction()})
 		})
 	}
 	wg.Wait()
@@ -79,8 +79,8 @@ func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesReq
 	return out, nil
 }
 
-// tendOn has one node see to its devices. Of a node that does not answer none is done.
-func (o *operator) tendOn(ctx context.Context, node workload.NodeID, order *sluicev1.DeviceTend) []*sluicev1.TendedDevice {
+// sendAction has one node perform the action. If the node does not answer, all its devices count as failed.
+func (o *operator) sendAction(ctx context.Context, node workload.NodeID, order *sluicev1.DeviceTend) []*sluicev1.TendedDevice {
 	failed := func(err error) (out []*sluicev1.TendedDevice) {
 		for _, id := range order.GetDevices() {
 			out = append(out, &sluicev1.TendedDevice{Id: id, Error: err.Error()})

@@ -14,7 +14,7 @@ import (
 
 func bearerToken(b state.BearerIssued, wall workload.Instant) *sluicev1.Token {
 	t := &sluicev1.Token{Id: b.ID, Kind: "person", Name: b.Name, Roles: b.Roles, Tenant: string(b.Tenant), CreatedMs: int64(b.Created), ExpiresMs: int64(b.Expires), IssuedBy: b.By, State: "good"}
-	if !b.Good(wall) {
+	if !b.ValidAt(wall) {
 		t.State = "expired"
 	}
 	return t

@@ -25,7 +25,7 @@ func (o *operator) Watch(_ *sluicev1.WatchRequest, stream grpc.ServerStreamingSe
 // and then what each change did.
 func (o *operator) watch(ctx context.Context, send func(*sluicev1.WatchResponse) error) error {
 	caller := identity.CallerFrom(ctx)
-	identity.While(ctx, func(now identity.Caller) error {
+	identity.RecheckStream(ctx, func(now identity.Caller) error {
 		if !slices.Equal(now.Tenants, caller.Tenants) {
 			return workload.Errorf(workload.Denied, "the tenants of %s have changed", now.Actor()).Hint("ask again")
 		}
@@ -37,9 +37,9 @@ func (o *operator) watch(ctx context.Context, send func(*sluicev1.WatchResponse)
 		v := o.core.View()
 		now, _ := o.clock(v)
 		m := &sluicev1.WatchResponse{LogIndex: v.Index, Plan: v.Plan.ID, MarketMs: int64(now)}
-		tellChanges(m, told, v)
+		addChanges(m, told, v)
 		if told = v; caller.Confined() {
-			confine(m, caller)
+			restrictResponse(m, caller)
 		}
 		if err := send(m); err != nil {
 			return err

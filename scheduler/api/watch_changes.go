@@ -10,24 +10,24 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// mostEvents bounds each list of an event. Every open page gets four events a second, and a
+// maxEvents bounds each list of an event. Every open page gets four events a second, and a
 // price can move a hundred thousand devices at once.
-const mostEvents = 256
+const maxEvents = 256
 
-// tellChanges enters what differs between two views. It tells no more of a job than its
-// outline does, which every reader of its tenant may know.
-func tellChanges(m *sluicev1.WatchResponse, before, now *state.View) {
+// addChanges adds the differences between two views. It reveals only a job's outline, which every
+// reader of its tenant may see.
+func addChanges(m *sluicev1.WatchResponse, before, now *state.View) {
 	if before == nil {
 		m.Resync = true
 		return
 	}
-	jobs, allJobs := differing(before.Jobs, now.Jobs, func(a, b *state.Job) bool { return reflect.DeepEqual(a, b) })
+	jobs, allJobs := diffTables(before.Jobs, now.Jobs, func(a, b *state.Job) bool { return reflect.DeepEqual(a, b) })
 	slices.SortFunc(jobs, func(a, b entry[state.Job]) int { return cmp.Compare(a.value.ID, b.value.ID) })
 	for _, e := range jobs {
 		j := e.value
 		m.Jobs = append(m.Jobs, &sluicev1.JobEvent{Id: j.ID.String(), What: changeWords[e.op], Name: j.Spec.Name, Tenant: string(j.Spec.Tenant), Phase: string(j.Phase)})
 	}
-	devices, allDevices := differing(before.Devices, now.Devices, func(a, b *state.Device) bool {
+	devices, allDevices := diffTables(before.Devices, now.Devices, func(a, b *state.Device) bool {
 		return a.Use == b.Use && a.Assigned == b.Assigned && a.Health == b.Health
 	})
 	slices.SortFunc(devices, func(a, b entry[state.Device]) int { return cmp.Compare(a.value.ID, b.value.ID) })
@@ -39,8 +39,8 @@ func tellChanges(m *sluicev1.WatchResponse, before, now *state.View) {
 	if before.Policy != now.Policy {
 		documents = config.Diff(before.Policy, now.Policy)
 	}
-	m.Resync = !allJobs || !allDevices || len(documents) > mostEvents
-	if len(documents) > mostEvents {
+	m.Resync = !allJobs || !allDevices || len(documents) > maxEvents
+	if len(documents) > maxEvents {
 		return
 	}
 	for _, d := range documents {
@@ -54,8 +54,8 @@ type entry[V any] struct {
 	op    config.Op
 }
 
-// differing lists the entries that differ between two tables; none where they are too many.
-func differing[K ~uint64 | ~string, V any](before, now *state.Table[K, V], same func(a, b *V) bool) (list []entry[V], whole bool) {
+// diffTables lists the entries that differ between two tables; none where they are too many.
+func diffTables[K ~uint64 | ~string, V any](before, now *state.Table[K, V], same func(a, b *V) bool) (list []entry[V], whole bool) {
 	for old, fresh := range now.Since(before) {
 		switch {
 		case old == nil:
@@ -65,7 +65,7 @@ func differing[K ~uint64 | ~string, V any](before, now *state.Table[K, V], same 
 		case !same(old, fresh):
 			list = append(list, entry[V]{fresh, config.Changed})
 		}
-		if len(list) > mostEvents {
+		if len(list) > maxEvents {
 			return nil, false
 		}
 	}

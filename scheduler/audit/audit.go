@@ -76,7 +76,7 @@ func limitFields(fields []Field) []Field {
 		fields = append(fields[:maxFields:maxFields], Field{Name: "and more"})
 	}
 	for i, f := range fields {
-		fields[i] = Field{f.Name, clip(workload.WithoutKeys(f.Before)), clip(workload.WithoutKeys(f.After))}
+		fields[i] = Field{f.Name, clip(workload.MaskURLSecrets(f.Before)), clip(workload.MaskURLSecrets(f.After))}
 	}
 	return fields
 }
@@ -124,7 +124,7 @@ func describeDocuments(before, after *config.Set, words []config.Word, why strin
 			e.Why = now.Override.Reason
 		}
 		if old, was := before.Get(d.Key); was && !old.HasPassword() {
-			if text := string(config.Render(old)); workload.WithoutKeys(text) == text {
+			if text := string(config.Render(old)); workload.MaskURLSecrets(text) == text {
 				e.Document = text
 			}
 		}

@@ -71,7 +71,7 @@ func fixedEntries(entries []Entry) func(state.Result) []Entry {
 }
 
 // describePayments describes imported payments by the files that they came from.
-func describePayments(c state.PaymentsTold) func(state.Result) []Entry {
+func describePayments(c state.PaymentsReported) func(state.Result) []Entry {
 	counts := map[string]int{}
 	for _, p := range c.Payments {
 		if p.Kind != ledger.Sent {
@@ -111,7 +111,7 @@ func describeJobs(s *state.State, c state.Command) func(state.Result) []Entry {
 	case c.Cancel != nil:
 		return describeCancel(s, *c.Cancel)
 	case c.Steer != nil:
-		what, before := c.Steer.Deed(), s.Jobs.At(c.Steer.Job)
+		what, before := c.Steer.Action(), s.Jobs.At(c.Steer.Job)
 		return func(state.Result) []Entry {
 			return newEntry(what, "job", before.ID.String(), "", Field{"phase", string(before.Phase), string(s.Jobs.At(before.ID).Phase)})
 		}

@@ -32,7 +32,7 @@ type Group interface {
 
 // Nodes are the agents' sessions.
 type Nodes interface {
-	Trusts(workload.NodeID) []byte
+	TrustDigest(workload.NodeID) []byte
 	EndAll(why error)
 }
 
@@ -64,8 +64,8 @@ func (s *Service) Guard() *identity.Guard { return s.guard }
 // Seal is the key to the secrets of jobs.
 func (s *Service) Seal() seal.Key { return s.keys.seal }
 
-// Tell adds the certificate's expiry, the trusted authorities and the key's absence to the server's description.
-func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+// AddStatus adds the certificate's expiry, the trusted authorities and the key's absence to the server's description.
+func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	d.CertificateUntilMs, d.Trusts, d.Keyless = s.keys.cred.Leaf().NotAfter.UnixMilli(), s.keys.cred.Digest(), s.keyless()
 }
 

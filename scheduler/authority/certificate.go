@@ -25,7 +25,7 @@ func (s *Service) Renew(ctx context.Context, now time.Time) error {
 // lacks one of the server's names is renewed at once: a server that joins without the authority's
 // key gets its first one before it knows its names.
 func (s *Service) renewCertificates(ctx context.Context) error {
-	due := !s.keys.cred.Names(s.keys.hosts())
+	due := !s.keys.cred.CoversHosts(s.keys.hosts())
 	for pause := time.Second; ; {
 		wait := time.Minute // Poll, because the clock may be set during a longer wait.
 		if now := time.Now(); due || now.After(identity.RenewAfter(s.keys.cred.Leaf())) {
@@ -48,7 +48,7 @@ func (s *Service) renewCertificates(ctx context.Context) error {
 
 // certificateFor signs a request of this server, or has it signed.
 func (s *Service) certificateFor(ctx context.Context, csr []byte, now time.Time) ([]byte, error) {
-	if s.keys.ca.Holds() {
+	if s.keys.ca.HoldsKey() {
 		return s.keys.signServer(ctx, csr, now)
 	}
 	r := &sluicev1.EnrollRequest{Csr: csr, Name: s.Self, Hosts: s.keys.hosts()}
@@ -58,7 +58,7 @@ func (s *Service) certificateFor(ctx context.Context, csr []byte, now time.Time)
 	}
 	// No server accepts the expired certificate, so this server proves itself by its key, as nodes do.
 	var err error
-	if r.Expired, r.Proof, err = s.keys.cred.Vouch(csr); err != nil {
+	if r.Expired, r.Proof, err = s.keys.cred.SignRequest(csr); err != nil {
 		return nil, err
 	}
 	err = workload.Errorf(workload.Unavailable, "no other server is known")
@@ -73,7 +73,7 @@ func (s *Service) certificateFor(ctx context.Context, csr []byte, now time.Time)
 
 // planCertificateFor does the same for the key that signs plans.
 func (s *Service) planCertificateFor(ctx context.Context, csr []byte, now time.Time) ([]byte, error) {
-	if s.keys.ca.Holds() {
+	if s.keys.ca.HoldsKey() {
 		return s.keys.signPlans(ctx, csr, now)
 	}
 	resp, err := s.certify(ctx, &sluicev1.EnrollRequest{PlanCsr: csr, Name: s.Self})

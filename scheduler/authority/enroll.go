@@ -19,7 +19,7 @@ func (a Enroller) Enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluic
 }
 
 func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
-	if !s.keys.ca.Holds() {
+	if !s.keys.ca.HoldsKey() {
 		return s.forwardEnroll(ctx, r)
 	}
 	role, now := identity.Agent, time.Now() // The time is read before the check for revocation.
@@ -37,7 +37,7 @@ func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluic
 		}
 		// Certificate times have a resolution of seconds, and this one must not seem older than the node's
 		// revocation.
-		if shut := s.group.View().ShutOut(workload.NodeID(r.Name)); shut != 0 {
+		if shut := s.group.View().RevokedUntil(workload.NodeID(r.Name)); shut != 0 {
 			now = later(now, shut.Add(time.Second).Time())
 		}
 	default:
@@ -140,7 +140,7 @@ func later(a, b time.Time) time.Time {
 // authorizeRenewal returns the role in which a machine may trade its old certificate for a new one.
 // It catches up with the log first, because the machine may have been revoked meanwhile.
 func (s *Service) authorizeRenewal(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
-	id, issued, err := s.keys.trust.Returning(r.Expired, r.Proof, r.Csr)
+	id, issued, err := s.keys.trust.VerifyExpired(r.Expired, r.Proof, r.Csr)
 	if err != nil {
 		return "", err
 	}

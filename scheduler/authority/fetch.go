@@ -50,7 +50,7 @@ func Fetch(id string, servers []string, joinToken, own, dir string) (*identity.C
 			return nil, workload.Errorf(workload.Denied, "the join token is for a node, or %s is too old to let a server in", addr).Hint("sluice token server %s", id)
 		}
 		ca, err := identity.KeepCA(dir, trust, resp.CaKey)
-		if err == nil && !ca.Holds() {
+		if err == nil && !ca.HoldsKey() {
 			err = saveCertificates(ca, req, plans, resp, own, dir)
 		}
 		if err != nil {

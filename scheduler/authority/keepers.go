@@ -83,7 +83,7 @@ func (s *Service) forwardEnroll(ctx context.Context, r *sluicev1.EnrollRequest) 
 // Certify answers a forwarded request. It never forwards the request again.
 func (p Holder) Certify(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
 	err := p.s.checkMember(ctx, identity.CallerFrom(ctx).Name)
-	if err == nil && !p.s.keys.ca.Holds() {
+	if err == nil && !p.s.keys.ca.HoldsKey() {
 		err = workload.Errorf(workload.Unavailable, "server %s does not hold the authority's key", p.s.Self)
 	}
 	if err != nil {
@@ -129,7 +129,7 @@ func (s *Service) shareAuthority(ctx context.Context, to string, next bool) (*sl
 // nextAuthority creates the successor of the authority. Only holders of the current key can decrypt
 // the new one.
 func (s *Service) nextAuthority(ctx context.Context) (*sluicev1.ShareAuthorityResponse, error) {
-	if !s.keys.ca.Holds() {
+	if !s.keys.ca.HoldsKey() {
 		return callHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
 			return p.ShareAuthority(ctx, &sluicev1.ShareAuthorityRequest{Next: true})
 		})
@@ -156,20 +156,20 @@ func (s *Service) holdersKey() (seal.Key, error) {
 func (s *Service) reconcileKey(ctx context.Context, keepers []string) error {
 	mine := len(keepers) == 0 || slices.Contains(keepers, s.Self)
 	switch {
-	case mine && s.keys.ca.Holds():
+	case mine && s.keys.ca.HoldsKey():
 		return s.keys.ca.Restore()
 	case mine:
 		r, err := callHolder(ctx, s, func(ctx context.Context, p sluicev1.PeerClient) (*sluicev1.ShareAuthorityResponse, error) {
 			return p.ShareAuthority(ctx, &sluicev1.ShareAuthorityRequest{})
 		})
 		if err == nil {
-			err = s.keys.ca.Take(r.Key)
+			err = s.keys.ca.StoreKey(r.Key)
 		}
 		if err == nil {
 			s.Logger.Info("this server holds the authority's key from now on")
 		}
 		return err
-	case s.keys.ca.Holds() && s.allHoldKey(ctx, keepers):
+	case s.keys.ca.HoldsKey() && s.allHoldKey(ctx, keepers):
 		// If two servers each rely on the other to keep the key, the flag lets at least one see that the
 		// other is about to drop it.
 		s.droppingKey.Store(true)
@@ -177,7 +177,7 @@ func (s *Service) reconcileKey(ctx context.Context, keepers []string) error {
 		if !s.allHoldKey(ctx, keepers) {
 			return nil
 		}
-		if err := s.keys.ca.Drop(); err != nil {
+		if err := s.keys.ca.DropKey(); err != nil {
 			return err
 		}
 		s.Logger.Info("this server does not hold the authority's key any more", "on", keepers)
@@ -186,7 +186,7 @@ func (s *Service) reconcileKey(ctx context.Context, keepers []string) error {
 }
 
 // keyless reports whether this server lacks the authority's key or is about to drop it.
-func (s *Service) keyless() bool { return !s.keys.ca.Holds() || s.droppingKey.Load() }
+func (s *Service) keyless() bool { return !s.keys.ca.HoldsKey() || s.droppingKey.Load() }
 
 // allHoldKey reports whether the group has at least one of the keepers, and each of those holds the key.
 func (s *Service) allHoldKey(ctx context.Context, keepers []string) bool {
@@ -213,8 +213,8 @@ func (s *Service) holders(ctx context.Context) (ids []string) {
 	return ids
 }
 
-// KeepOn says which servers shall hold the key.
-func (s *Service) KeepOn(ctx context.Context, req *sluicev1.KeepAuthorityRequest) (*sluicev1.Authority, error) {
+// SetKeepers says which servers shall hold the key.
+func (s *Service) SetKeepers(ctx context.Context, req *sluicev1.KeepAuthorityRequest) (*sluicev1.Authority, error) {
 	members := s.group.Servers()
 	var keepers []string
 	for _, m := range members {
@@ -246,7 +246,7 @@ func (s *Service) KeepOn(ctx context.Context, req *sluicev1.KeepAuthorityRequest
 func (s *Service) changeAuthority(ctx context.Context, change *state.AuthorityChanged) error {
 	c := state.Command{Request: part.RequestID(ctx, "", "authority"), Actor: identity.CallerFrom(ctx).Actor(), Via: part.Via(ctx), Authority: change}
 	if need, has := c.Needs(), s.group.View().Agreed(); need > has {
-		return part.Unraised(need, has)
+		return part.NotRaisedError(need, has)
 	}
 	index, _, err := s.group.Propose(ctx, c)
 	if err != nil {
@@ -255,8 +255,8 @@ func (s *Service) changeAuthority(ctx context.Context, change *state.AuthorityCh
 	return s.group.WaitApplied(ctx, index)
 }
 
-// MayGo refuses to remove the last server that holds the key.
-func (s *Service) MayGo(ctx context.Context, removed string) error {
+// CheckRemoval refuses to remove the last server that holds the key.
+func (s *Service) CheckRemoval(ctx context.Context, removed string) error {
 	keepers := s.group.View().Authority.Keepers
 	stay := slices.DeleteFunc(s.holders(ctx), func(id string) bool { return id == removed })
 	if len(stay) > 0 && (len(keepers) == 0 || slices.ContainsFunc(stay, func(id string) bool { return slices.Contains(keepers, id) })) {

@@ -100,7 +100,7 @@ func (k *Keys) open() error {
 	if k.cred, err = identity.LoadCredential(k.identityDir()); err != nil || k.cred.Share(k.trust) != nil {
 		k.cred = nil // An unreadable credential is replaced as a whole.
 	}
-	if !ca.Holds() {
+	if !ca.HoldsKey() {
 		return k.openWithoutKey(now)
 	}
 	if k.cred == nil || now.After(identity.RenewAfter(k.cred.Leaf())) {

@@ -67,7 +67,7 @@ func (s *Service) followAuthority(ctx context.Context, a state.Authority) error 
 	}
 	before := s.keys.trust.Wanted()
 	var key []byte
-	if s.keys.ca.Holds() {
+	if s.keys.ca.HoldsKey() {
 		by, err := s.holdersKey()
 		if err == nil {
 			key, err = by.Open(authoritySeal, a.Key)
@@ -120,7 +120,7 @@ func (s *Service) laggingMachines(ctx context.Context) (who []string) {
 		}
 	}
 	for _, id := range v.NodeIDs() {
-		if !bytes.Equal(s.nodes.Trusts(id), wanted) {
+		if !bytes.Equal(s.nodes.TrustDigest(id), wanted) {
 			who = append(who, "node/"+string(id))
 		}
 	}

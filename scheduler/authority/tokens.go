@@ -103,7 +103,7 @@ func (t tokenStore) Revoked(id identity.Identity, issued time.Time) bool {
 	if id.Role != identity.Agent {
 		return false
 	}
-	shut := t.group.View().ShutOut(workload.NodeID(id.Name))
+	shut := t.group.View().RevokedUntil(workload.NodeID(id.Name))
 	return shut != 0 && workload.InstantOf(issued) <= shut
 }
 

@@ -76,12 +76,12 @@ func WriteWith(w io.Writer, h Header, body io.WriterTo, lines iter.Seq2[[]byte, 
 type Body struct {
 	History history.Head
 	State   *state.State
-	Told    ledger.Told // which the books have and the state has not
+	Told    ledger.External // which the books have and the state has not
 }
 
 type bodyHeader struct {
-	History history.Head `json:"history"`
-	Told    ledger.Told  `json:"told,omitzero"` // programs of before pass it over
+	History history.Head    `json:"history"`
+	Told    ledger.External `json:"told,omitzero"` // programs of before pass it over
 }
 
 var _ io.WriterTo = Body{}

@@ -18,7 +18,7 @@ func sample(t testing.TB) []byte {
 	s.Apply(7, state.Command{Version: state.SchemaVersion, At: 1_700_000_000_000, Wall: 1_700_000_000_000,
 		Submit: &state.JobSubmitted{Spec: workload.Spec{Name: "a", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"true"}}}}})
 	var b bytes.Buffer
-	told := ledger.Told{Payments: []ledger.Payment{{At: 5, Coin: "BTC", Nano: 7, Kind: ledger.Paid}}}
+	told := ledger.External{Payments: []ledger.Payment{{At: 5, Coin: "BTC", Nano: 7, Kind: ledger.Paid}}}
 	if err := WriteWith(&b, Header{Cluster: "c", Server: "s1", Index: 7, Term: 3, Wall: 5}, Body{history.Head{Index: 7, Hash: history.Hash{1}}, s, told}, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -48,7 +48,7 @@ type Books struct {
 
 type dimensions struct {
 	part int
-	ledger.Whose
+	ledger.Dimensions
 }
 
 // marks records how much of the log the books cover. Entries after Base, up to Last, were booked one

@@ -33,7 +33,7 @@ func opened(t *testing.T, dir string) *Books {
 
 func key(at workload.Instant, use workload.UseKind, job workload.JobID) ledger.Key {
 	y, m, d := at.Time().UTC().Date()
-	k := ledger.Key{Hour: at, Day: y*10000 + int(m)*100 + d, Job: job, Whose: ledger.Whose{Site: "s", Hall: "h", Use: use, Model: "m"}}
+	k := ledger.Key{Hour: at, Day: y*10000 + int(m)*100 + d, Job: job, Dimensions: ledger.Dimensions{Site: "s", Hall: "h", Use: use, Model: "m"}}
 	if use == workload.Mining {
 		k.Coin = "btc"
 	}
@@ -45,7 +45,7 @@ func ask(t *testing.T, b *Books, q Question) []Row {
 	if q.From == 0 {
 		q.From, q.To = 20261101, 20261231
 	}
-	rows, err := b.Ask(t.Context(), q)
+	rows, err := b.Query(t.Context(), q)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -263,7 +263,7 @@ func TestQuestionsThatCannotBeAnswered(t *testing.T) {
 		{By: []Key{"weather"}}, {By: []Key{"hour", "job"}}, {Where: map[Key]string{"day": "1"}},
 		{Where: map[Key]string{"site; DROP TABLE days": "1"}},
 	} {
-		if _, err := b.Ask(t.Context(), q); workload.KindOf(err) != workload.Invalid {
+		if _, err := b.Query(t.Context(), q); workload.KindOf(err) != workload.Invalid {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}
@@ -359,18 +359,18 @@ func TestPackedRowsSayTheSame(t *testing.T) {
 func TestHandedWorkIsAddedUpOnce(t *testing.T) {
 	b := opened(t, t.TempDir())
 	sheet := func(day int, worker string) *ledger.Sheet {
-		return &ledger.Sheet{At: start + 50*hour, Handed: []ledger.Handed{{Day: day, Coin: "BTC", Pool: "p", Worker: worker, Figures: ledger.Figures{Millis: 10, Expected: 100, Slow: -5, Refused: 2, Accepted: 98, Rejected: 2}}}}
+		return &ledger.Sheet{At: start + 50*hour, Handed: []ledger.DeliveredWork{{Day: day, Coin: "BTC", Pool: "p", Worker: worker, Figures: ledger.Figures{Millis: 10, Expected: 100, Slow: -5, Refused: 2, Accepted: 98, Rejected: 2}}}}
 	}
 	b.From(10, func() *ledger.Sheet { return sheet(20261101, "") })
 	b.Applied(11, sheet(20261102, "n1-0"))
 	b.Applied(12, sheet(20261203, "n1-0"))
 	both := ledger.Figures{Millis: 20, Expected: 200, Slow: -10, Refused: 4, Accepted: 196, Rejected: 4}
 	for _, known := range []int64{1, 2} { // Half of the worker's work predates the books.
-		pools, workers, err := b.Handed(t.Context(), 20261101, 20261130)
+		pools, workers, err := b.DeliveredWork(t.Context(), 20261101, 20261130)
 		if err != nil || len(pools) != 1 || pools[0].Figures != both || len(workers) != 1 || workers[0].Worker != "n1-0" || workers[0].Expected != known*100 {
 			t.Errorf("%+v, %+v, %v", pools, workers, err)
 		}
-		if told, err := b.Told(t.Context()); err != nil || len(told.Handed) != 3 || told.Handed[0].Day != 20261101 {
+		if told, err := b.ExternalRecords(t.Context()); err != nil || len(told.Handed) != 3 || told.Handed[0].Day != 20261101 {
 			t.Errorf("%+v, %v", told, err)
 		}
 		if err := errors.Join(b.Refill(), b.Fill(sheet(20261101, "n1-0")), b.Filled(10)); err != nil {
@@ -389,7 +389,7 @@ func aYear(tb testing.TB, dir string) *Books {
 	}
 	r := rand.New(rand.NewPCG(1, 2))
 	type job struct {
-		ledger.Whose
+		ledger.Dimensions
 		id   workload.JobID
 		left int
 	}
@@ -407,7 +407,7 @@ func aYear(tb testing.TB, dir string) *Books {
 			running = slices.DeleteFunc(running, func(j job) bool { return j.left == 0 })
 			for range 83 + h%3/2 {
 				person := r.IntN(40)
-				w := key(at, workload.Training, 0).Whose
+				w := key(at, workload.Training, 0).Dimensions
 				w.Tenant, w.Person = workload.TenantName(fmt.Sprint("t", person%5)), fmt.Sprint("token/p", person)
 				w.Hall, w.Model = workload.HallName(fmt.Sprint("hall-", r.IntN(6))), workload.ModelName(fmt.Sprint("model-", r.IntN(3)))
 				running = append(running, job{w, next, 3 + r.IntN(2)})
@@ -415,7 +415,7 @@ func aYear(tb testing.TB, dir string) *Books {
 			}
 			for i := range running {
 				k := key(at, workload.Training, running[i].id)
-				k.Whose = running[i].Whose
+				k.Dimensions = running[i].Dimensions
 				s.Add(k, ledger.Sum{Millis: 4 * workload.HourMillis, Booked: booked(2_000_000, 50_000, 2800)})
 				running[i].left--
 			}
@@ -453,15 +453,15 @@ func BenchmarkAYear(b *testing.B) {
 	}{
 		{"months", Question{By: []Key{"month", "site", "use"}}}, {"tenants", Question{By: []Key{"month", "tenant", "person"}}},
 		{"hours", Question{By: []Key{"hour"}}}, {"hours-and-halls", Question{By: []Key{"hour", "hall"}}},
-		{"jobs", Question{By: []Key{"job"}}}, {"jobs-refused", Question{By: []Key{"job"}, Most: most}},
-		{"jobs-of-a-person", Question{By: []Key{"job"}, Where: map[Key]string{"person": "token/p7"}, Most: most}},
+		{"jobs", Question{By: []Key{"job"}}}, {"jobs-refused", Question{By: []Key{"job"}, MaxRows: most}},
+		{"jobs-of-a-person", Question{By: []Key{"job"}, Where: map[Key]string{"person": "token/p7"}, MaxRows: most}},
 		{"a-job", Question{By: []Key{"day"}, Where: map[Key]string{"job": "4711"}}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			c.From, c.To = 20261101, 20271031
 			for b.Loop() {
 				begun, used := time.Now(), processorTime(b)
-				rows, err := books.Ask(b.Context(), c.Question)
+				rows, err := books.Query(b.Context(), c.Question)
 				if c.name == "jobs-refused" {
 					if workload.KindOf(err) != workload.Invalid {
 						b.Fatal(len(rows), err)
@@ -507,7 +507,7 @@ func TestPaymentsAreKnownByTheirTransactions(t *testing.T) {
 	}
 
 	// A server that starts from a snapshot has them too, and books none twice.
-	told, err := b.Told(t.Context())
+	told, err := b.ExternalRecords(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

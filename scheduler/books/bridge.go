@@ -90,7 +90,7 @@ func (b *Books) Bridge(ctx context.Context, earlier, later Question) (out Bridge
 	var difference workload.Money
 	for i, q := range []Question{earlier, later} {
 		q.By = []Key{"site", "model", "use", "coin", "tenant", "corrects"}
-		if out.Rows[i], err = b.Ask(ctx, q); err != nil {
+		if out.Rows[i], err = b.Query(ctx, q); err != nil {
 			return Bridge{}, err
 		}
 		sign := workload.Money(2*i - 1)

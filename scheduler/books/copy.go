@@ -23,7 +23,7 @@ type Day struct {
 type Fact struct {
 	Hour workload.Instant
 	Job  workload.JobID
-	ledger.Whose
+	ledger.Dimensions
 	Sums [sumCount]int64 // SumNames gives the order.
 }
 

@@ -25,7 +25,7 @@ type FullCost struct {
 // split among a site's users by kWh.
 func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpricedWattHours int64, err error) {
 	q.By = []Key{"site", "model", "use", "coin", "tenant"}
-	rows, err := b.Ask(ctx, q)
+	rows, err := b.Query(ctx, q)
 	if err != nil {
 		return nil, 0, err
 	}

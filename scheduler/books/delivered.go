@@ -10,7 +10,7 @@ import (
 )
 
 // enterDelivered adds the work delivered to pools: monthly for each worker, and daily for all together.
-func enterDelivered(tx *sql.Tx, part int, all []ledger.Handed) error {
+func enterDelivered(tx *sql.Tx, part int, all []ledger.DeliveredWork) error {
 	type key struct {
 		day    int
 		coin   workload.CoinName
@@ -40,9 +40,9 @@ func enterDelivered(tx *sql.Tx, part int, all []ledger.Handed) error {
 	return nil
 }
 
-// Handed returns the work delivered to pools between two days (yyyymmdd). The totals for each worker
+// DeliveredWork returns the work delivered to pools between two days (yyyymmdd). The totals for each worker
 // cover the whole months of these days.
-func (b *Books) Handed(ctx context.Context, from, to int) (pools, workers []ledger.Handed, err error) {
+func (b *Books) DeliveredWork(ctx context.Context, from, to int) (pools, workers []ledger.DeliveredWork, err error) {
 	if err := b.Sync(); err != nil {
 		return nil, nil, err
 	}
@@ -55,16 +55,16 @@ func (b *Books) Handed(ctx context.Context, from, to int) (pools, workers []ledg
 	return pools, workers, err
 }
 
-func (b *Books) queryDelivered(ctx context.Context, day, where string, values ...any) ([]ledger.Handed, error) {
+func (b *Books) queryDelivered(ctx context.Context, day, where string, values ...any) ([]ledger.DeliveredWork, error) {
 	rows, err := b.db.QueryContext(ctx, "SELECT "+day+`, coin, pool, worker, sum(ms), sum(expected), sum(slow), sum(refused), sum(accepted), sum(rejected)
 		FROM handed WHERE `+where+" GROUP BY 1, 2, 3, 4 ORDER BY 1, 2, 3, 4", values...)
 	if err != nil {
 		return nil, fmt.Errorf("reading the books: %w", err)
 	}
 	defer rows.Close()
-	var out []ledger.Handed
+	var out []ledger.DeliveredWork
 	for rows.Next() {
-		var h ledger.Handed
+		var h ledger.DeliveredWork
 		if err := rows.Scan(&h.Day, &h.Coin, &h.Pool, &h.Worker, &h.Millis, &h.Expected, &h.Slow, &h.Refused, &h.Accepted, &h.Rejected); err != nil {
 			return nil, fmt.Errorf("reading the books: %w", err)
 		}

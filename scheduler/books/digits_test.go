@@ -19,7 +19,7 @@ func TestPaymentsAreValuedWithAllDigits(t *testing.T) {
 	if hours, err := b.PaidHours(t.Context(), "NEXA"); err != nil || hours[at.At] != price {
 		t.Errorf("the hour's price: got %+v, %v; want %+v", hours, err, price)
 	}
-	told, err := b.Told(t.Context())
+	told, err := b.ExternalRecords(t.Context())
 	restored := new(ledger.Sheet)
 	told.Enter(restored)
 	if err != nil || restored.Prices[at] != price {

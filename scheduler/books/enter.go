@@ -16,7 +16,7 @@ func (b *Books) enter(tx *sql.Tx, part int, sheet *ledger.Sheet) error {
 	}
 	defer add.Close()
 	for k, s := range sheet.Rows { // The order does not matter for sums.
-		who, err := b.dimensionsID(tx, dimensions{part, k.Whose})
+		who, err := b.dimensionsID(tx, dimensions{part, k.Dimensions})
 		if err != nil {
 			return err
 		}

@@ -46,7 +46,7 @@ func TestImportsCanBeTakenBack(t *testing.T) {
 	}
 	want := func(lots string) {
 		t.Helper()
-		told, err := b.Told(t.Context())
+		told, err := b.ExternalRecords(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

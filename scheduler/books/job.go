@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// OfJobs returns the totals of the jobs from first to last, including what is booked of the current
+// JobTotals returns the totals of the jobs from first to last, including what is booked of the current
 // hour. The days are written as yyyymmdd. Jobs without bookings are omitted.
-func (b *Books) OfJobs(ctx context.Context, first, last workload.JobID, from, to int) (map[workload.JobID]Totals, error) {
+func (b *Books) JobTotals(ctx context.Context, first, last workload.JobID, from, to int) (map[workload.JobID]Totals, error) {
 	if err := b.Sync(); err != nil {
 		return nil, err
 	}

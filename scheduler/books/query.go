@@ -29,8 +29,8 @@ type Question struct {
 	Where    map[Key]string
 	// Known assigns a correction of a closed month to that month, not to the day on which it was booked.
 	Known bool
-	// Most is the maximum number of rows. A larger result is an error.
-	Most int
+	// MaxRows is the maximum number of rows. A larger result is an error.
+	MaxRows int
 }
 
 // Row is one row of a result: the values of the keys and their totals.
@@ -98,8 +98,8 @@ func (q Question) check() error {
 	return nil
 }
 
-// Ask returns the totals for a query, sorted by its keys. Only completed hours count.
-func (b *Books) Ask(ctx context.Context, q Question) ([]Row, error) {
+// Query returns the totals for a query, sorted by its keys. Only completed hours count.
+func (b *Books) Query(ctx context.Context, q Question) ([]Row, error) {
 	if err := q.check(); err != nil {
 		return nil, err
 	}

@@ -10,10 +10,10 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 )
 
-// Told returns the payments, imports, prices and delivered work for a snapshot. They may be newer than
+// ExternalRecords returns the payments, imports, prices and delivered work for a snapshot. They may be newer than
 // the snapshot's state. That is harmless, because known records are not booked twice.
-func (b *Books) Told(ctx context.Context) (ledger.Told, error) {
-	var told ledger.Told
+func (b *Books) ExternalRecords(ctx context.Context) (ledger.External, error) {
+	var told ledger.External
 	if err := b.read(ctx, func(tx *sql.Tx) error {
 		all, err := reportedPayments(ctx, tx, "true")
 		if err != nil {
@@ -31,16 +31,16 @@ func (b *Books) Told(ctx context.Context) (ledger.Told, error) {
 		}
 		return err
 	}); err != nil {
-		return ledger.Told{}, err
+		return ledger.External{}, err
 	}
 	prices, err := b.allPrices(ctx)
 	if err != nil {
-		return ledger.Told{}, fmt.Errorf("reading the prices of the books: %w", err)
+		return ledger.External{}, fmt.Errorf("reading the prices of the books: %w", err)
 	}
 	b.mu.Lock()
 	past := b.marks.pastPart()
 	b.mu.Unlock()
-	told.Prices = ledger.TellPrices(prices)
+	told.Prices = ledger.PackPrices(prices)
 	told.Handed, err = b.queryDelivered(ctx, "day", "worker = '' AND part IN (0, ?)", past)
 	return told, err
 }

@@ -79,7 +79,7 @@ func (a *aggregator) loadOwners(ctx context.Context, tx *sql.Tx, past int) error
 	for rows.Next() {
 		var id int64
 		var sim string
-		var w ledger.Whose
+		var w ledger.Dimensions
 		if err := rows.Scan(&id, &w.Site, &w.Hall, &w.Entity, &w.Use, &w.Coin, &w.Model, &w.Tenant, &w.Person, &sim, &w.Fix); err != nil {
 			return err
 		}
@@ -145,8 +145,8 @@ func (a *aggregator) add(e *entry) error {
 	if len(a.sums) == 0 || a.sums[a.last].group != g {
 		i, known := a.groups[g]
 		if !known {
-			if i = len(a.sums); a.Most > 0 && i == a.Most {
-				return workload.Errorf(workload.Invalid, "more than %d rows", a.Most).Hint("ask for fewer days, by fewer keys, or for one value of a key")
+			if i = len(a.sums); a.MaxRows > 0 && i == a.MaxRows {
+				return workload.Errorf(workload.Invalid, "more than %d rows", a.MaxRows).Hint("ask for fewer days, by fewer keys, or for one value of a key")
 			}
 			a.groups[g], a.sums = i, append(a.sums, sum{group: g})
 		}

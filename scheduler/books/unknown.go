@@ -21,7 +21,7 @@ func (b *Books) UnknownMillis(ctx context.Context, q Question) (int64, error) {
 			where[k] = v
 		}
 	}
-	rows, err := b.Ask(ctx, Question{From: q.From, To: q.To, Known: q.Known, Where: where})
+	rows, err := b.Query(ctx, Question{From: q.From, To: q.To, Known: q.Known, Where: where})
 	if err != nil || len(rows) == 0 {
 		return 0, err
 	}

@@ -15,7 +15,7 @@ func TestUnknownTimeShrinksByLateReports(t *testing.T) {
 	defer b.Close()
 	const november, december = workload.Instant(1_793_491_200_000), workload.Instant(1_796_083_200_000)
 	row := func(hour workload.Instant, day, fix int) ledger.Key {
-		return ledger.Key{Hour: hour, Day: day, Whose: ledger.Whose{Site: "north", Use: workload.Unknown, Fix: fix}}
+		return ledger.Key{Hour: hour, Day: day, Dimensions: ledger.Dimensions{Site: "north", Use: workload.Unknown, Fix: fix}}
 	}
 	sheet := &ledger.Sheet{At: december + workload.HourMillis}
 	sheet.Add(row(november, 20261101, 0), ledger.Sum{Millis: 900})

@@ -39,7 +39,7 @@ func (b *Books) Unusual(ctx context.Context) ([]UnusualDay, error) {
 		return u.found, nil
 	}
 	now := b.Until().Time().UTC()
-	rows, err := b.Ask(ctx, Question{From: int(dayOf(now.AddDate(0, 0, -baselineDays-1))), To: LastDay, By: []Key{"site", "day"}, Where: map[Key]string{"corrects": ""}})
+	rows, err := b.Query(ctx, Question{From: int(dayOf(now.AddDate(0, 0, -baselineDays-1))), To: LastDay, By: []Key{"site", "day"}, Where: map[Key]string{"corrects": ""}})
 	if err != nil {
 		return u.found, err
 	}

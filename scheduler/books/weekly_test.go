@@ -130,9 +130,9 @@ func TestCorrectionsAreEntries(t *testing.T) {
 				b.Applied(1, s)
 			}
 			signed, _, _ := b.Digest(t.Context(), 202611)
-			into := ledger.Key{Whose: ledger.Whose{Fix: ledger.InMonth}}
+			into := ledger.Key{Dimensions: ledger.Dimensions{Fix: ledger.InMonth}}
 			if closed {
-				into = ledger.Key{Hour: start + 39*24*hour, Day: 20261210, Whose: ledger.Whose{Fix: 202611}}
+				into = ledger.Key{Hour: start + 39*24*hour, Day: 20261210, Dimensions: ledger.Dimensions{Fix: 202611}}
 			}
 			b.Applied(2, &ledger.Sheet{At: s.At, Corrections: []ledger.Correction{{Hour: start, Was: ledger.Line{Site: "s", Use: workload.Training}, Got: ledger.Booked{Energy: -2701}, Into: into}}})
 			if filledLater {

@@ -44,12 +44,12 @@ type Config struct {
 	Reads         int32 // newest version of commands that this server reads; 0: all that the program knows
 }
 
-// Parts is what the other parts bring to this one. They are made after it, as they need the log.
+// Parts holds what the other parts provide to this one. They are created later, as they need the log.
 type Parts struct {
-	GRPC, HTTP string // where this server is reached
-	Nodes      Nodes
-	Tellers    []Teller
-	Duties     []part.Loop // run for as long as this server leads
+	GRPC, HTTP    string // where this server is reached
+	Nodes         Nodes
+	StatusSources []StatusSource
+	Duties        []part.Loop // run for as long as this server leads
 }
 
 // Nodes are the agents' sessions, which a leader alone has.
@@ -59,25 +59,25 @@ type Nodes interface {
 	Clocks() map[workload.NodeID]time.Duration
 }
 
-// Teller adds a part's facts to the description of a server. The question may be nil.
-type Teller interface {
-	Tell(context.Context, *sluicev1.DescribeRequest, *sluicev1.DescribeResponse)
+// StatusSource adds a part's facts to the description of a server. The request may be nil.
+type StatusSource interface {
+	AddStatus(context.Context, *sluicev1.DescribeRequest, *sluicev1.DescribeResponse)
 }
 
 // Service is this server as a member of the group.
 type Service struct {
 	part.Env
-	conf    Config
-	parts   Parts
-	replica *replica.Replica
-	peers   peerConns
-	told    whereabouts
-	wall    wallWatch
+	conf      Config
+	parts     Parts
+	replica   *replica.Replica
+	peers     peerConns
+	peerAddrs addressBook
+	wall      wallWatch
 
 	coverage coverage
 
-	inOffice atomic.Bool // the duties of a term run
-	caughtUp atomic.Bool // once since the start: see watchStart
+	leading  atomic.Bool // It is set while the duties of a term run.
+	caughtUp atomic.Bool // It is set once by watchStart.
 
 	schema  int32                    // newest version of commands that this server reads
 	joining sync.Mutex               // held while a server is taken in or the agreed version rises

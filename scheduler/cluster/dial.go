@@ -61,23 +61,23 @@ func (p *peerConns) close() {
 	p.conns = nil
 }
 
-// renew has calls from now on make connections of their own, with the certificate that this
-// server has then. Those under way end on the ones before.
+// renew makes later calls open new connections, with the server's current certificate. Calls in
+// progress finish on the old ones.
 func (p *peerConns) renew() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.conns
 	p.conns = nil
-	time.AfterFunc(renewPatience, func() {
+	time.AfterFunc(renewGrace, func() {
 		for _, c := range before {
 			c.Close()
 		}
 	})
 }
 
-const renewPatience = 30 * time.Second
+const renewGrace = 30 * time.Second
 
-// Reach returns another server's service where a connection stands after a moment.
+// Reach returns a client of another server, if a connection is ready within a moment.
 func (s *Service) Reach(ctx context.Context, addr string) (sluicev1.PeerClient, bool) {
 	conn, err := s.Dial(addr)
 	if err != nil || !connected(ctx, conn) {
@@ -129,7 +129,7 @@ func (s *Service) Others() []string {
 
 // members lists the gRPC addresses of the group, the leader's first.
 func (s *Service) members() []string {
-	v, told := s.View(), s.told.all()
+	v, told := s.View(), s.peerAddrs.all()
 	out := []string{s.LeaderAddress()}
 	for _, m := range s.replica.Servers() {
 		out = append(out, v.Servers[m.ID].GRPC, told[m.ID])

@@ -23,17 +23,17 @@ import (
 // Pace of greeting: without a leader, and with one. Servers from before a restore may have elected
 // a leader of their own.
 const (
-	greetAlone = time.Second
-	greetLed   = 30 * time.Second
+	greetEveryLeaderless = time.Second
+	greetEvery           = 30 * time.Second
 )
 
-// whereabouts are the gRPC addresses that members have told this server themselves, by name.
-type whereabouts struct {
+// addressBook holds the gRPC addresses that members have reported to this server, by name.
+type addressBook struct {
 	mu sync.Mutex
 	at map[string]string
 }
 
-func (w *whereabouts) note(id, addr string) {
+func (w *addressBook) note(id, addr string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.at == nil {
@@ -42,36 +42,37 @@ func (w *whereabouts) note(id, addr string) {
 	w.at[id] = addr
 }
 
-func (w *whereabouts) all() map[string]string {
+func (w *addressBook) all() map[string]string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return maps.Clone(w.at)
 }
 
-// Greet notes where the caller is, and tells it where the others are, or that it is out.
+// Greet records the caller's addresses. It returns those of the others, or why the caller is no longer
+// a member.
 func (p Peer) Greet(ctx context.Context, r *sluicev1.JoinRequest) (*sluicev1.GreetResponse, error) {
 	if err := identity.MaySpeakFor(identity.CallerFrom(ctx), identity.Server, r.Id); err != nil {
 		return nil, wire.ToStatus(err)
 	}
-	if why := p.s.whyOut(ctx, r); why != "" {
+	if why := p.s.removalReason(ctx, r); why != "" {
 		return &sluicev1.GreetResponse{Id: p.s.Self, Out: why}, nil
 	}
-	p.s.met(replica.Server{ID: r.Id, Life: r.Life, Address: r.RaftAddress}, r.GrpcAddress)
+	p.s.recordAddresses(replica.Server{ID: r.Id, Life: r.Life, Address: r.RaftAddress}, r.GrpcAddress)
 	own := p.s.introduction()
 	return &sluicev1.GreetResponse{Id: own.Id, Life: own.Life, RaftAddress: own.RaftAddress, Others: p.s.members()}, nil
 }
 
-// met takes a member's own word about its addresses.
-func (s *Service) met(m replica.Server, grpc string) {
-	if seat, member := s.seat(m.ID); member && seat.Life == m.Life && m.ID != s.Self {
+// recordAddresses records the addresses that a member reports for itself.
+func (s *Service) recordAddresses(m replica.Server, grpc string) {
+	if seat, member := s.findMember(m.ID); member && seat.Life == m.Life && m.ID != s.Self {
 		s.replica.Detour(m)
-		s.told.note(m.ID, grpc)
+		s.peerAddrs.note(m.ID, grpc)
 	}
 }
 
-// whyOut says why a server with a log belongs to the cluster no more; "" where it does, or where
-// this server cannot be sure. A wrong word here ends a healthy server.
-func (s *Service) whyOut(ctx context.Context, r *sluicev1.JoinRequest) string {
+// removalReason says why a server with a log no longer belongs to the cluster. It is empty if the server
+// belongs, or if this server is unsure: a wrong answer stops a healthy server.
+func (s *Service) removalReason(ctx context.Context, r *sluicev1.JoinRequest) string {
 	v := s.View()
 	if n := len(v.Revived); n > 0 && 0 < r.LastIndex && r.LastIndex < v.Revived[n-1].Index {
 		return fmt.Sprintf("the cluster was rebuilt without it at %s", v.Revived[n-1].At.Time().UTC().Format(time.RFC3339))
@@ -80,7 +81,7 @@ func (s *Service) whyOut(ctx context.Context, r *sluicev1.JoinRequest) string {
 	if _, known := v.Servers[r.Id]; !known || r.LastIndex == 0 || r.LastIndex > v.Index+state.ReviveLeap/2 || !s.Leads() {
 		return ""
 	}
-	if seat, member := s.seat(r.Id); member && seat.Life == r.Life {
+	if seat, member := s.findMember(r.Id); member && seat.Life == r.Life {
 		return ""
 	}
 	if s.replica.Barrier(ctx) != nil { // it commits a removal that is under way, and fails for a deposed leader
@@ -93,13 +94,13 @@ func (s *Service) whyOut(ctx context.Context, r *sluicev1.JoinRequest) string {
 func (s *Service) greetOthers(ctx context.Context) error {
 	var last time.Time
 	for {
-		if _, led := s.replica.Leader(); !led || time.Since(last) >= greetLed {
+		if _, led := s.replica.Leader(); !led || time.Since(last) >= greetEvery {
 			last = time.Now()
 			first := s.Others()
 			named := s.greet(ctx, first)
 			s.greet(ctx, slices.DeleteFunc(named, func(addr string) bool { return addr == s.parts.GRPC || slices.Contains(first, addr) }))
 		}
-		if !part.Wait(ctx, nil, greetAlone) {
+		if !part.Wait(ctx, nil, greetEveryLeaderless) {
 			return ctx.Err()
 		}
 	}
@@ -129,7 +130,7 @@ func (s *Service) greet(ctx context.Context, addrs []string) (named []string) {
 			return nil
 		}
 		if a != nil {
-			s.met(replica.Server{ID: a.Id, Life: a.Life, Address: a.RaftAddress}, addrs[i])
+			s.recordAddresses(replica.Server{ID: a.Id, Life: a.Life, Address: a.RaftAddress}, addrs[i])
 			named = append(named, a.Others...)
 		}
 	}
@@ -142,6 +143,6 @@ func (s *Service) Headless(ctx context.Context) bool {
 	if _, led := s.replica.Leader(); led {
 		return false
 	}
-	_, member := s.seat(s.Self)
+	_, member := s.findMember(s.Self)
 	return member && !slices.ContainsFunc(s.replica.Servers(), func(m replica.Server) bool { return s.Ask(ctx, m).GetState() == "leader" })
 }

@@ -22,7 +22,7 @@ func (p Peer) Join(ctx context.Context, r *sluicev1.JoinRequest) (*sluicev1.Join
 	if err := identity.MaySpeakFor(identity.CallerFrom(ctx), identity.Server, r.Id); err != nil {
 		return nil, wire.ToStatus(err)
 	}
-	err := p.s.takeIn(ctx, r)
+	err := p.s.addMember(ctx, r)
 	if addr := p.s.LeaderAddress(); err != nil && workload.KindOf(err) == workload.NotLeader && addr != "" {
 		return &sluicev1.JoinResponse{Leader: addr}, nil
 	}
@@ -32,7 +32,7 @@ func (p Peer) Join(ctx context.Context, r *sluicev1.JoinRequest) (*sluicev1.Join
 	return &sluicev1.JoinResponse{Leader: p.s.parts.GRPC}, nil
 }
 
-func (s *Service) takeIn(ctx context.Context, r *sluicev1.JoinRequest) error {
+func (s *Service) addMember(ctx context.Context, r *sluicev1.JoinRequest) error {
 	s.joining.Lock()
 	defer s.joining.Unlock()
 	if err := s.mayJoin(r.Id, r.Schema); err != nil {
@@ -41,10 +41,10 @@ func (s *Service) takeIn(ctx context.Context, r *sluicev1.JoinRequest) error {
 	if !s.Leads() { // until then its state may lack a restore or a server
 		return workload.Errorf(workload.NotLeader, "server %s does not lead", s.Self)
 	}
-	if why := s.whyOut(ctx, r); why != "" {
+	if why := s.removalReason(ctx, r); why != "" {
 		return workload.Errorf(workload.Denied, "server %s is out of the cluster: %s", r.Id, why)
 	}
-	was, member := s.seat(r.Id)
+	was, member := s.findMember(r.Id)
 	_, known := s.View().Servers[r.Id]
 	if err := s.replica.AddVoter(ctx, replica.Server{ID: r.Id, Life: r.Life, Address: r.RaftAddress}); err != nil {
 		return err
@@ -67,18 +67,18 @@ const joinPauseMax = 2 * time.Second
 // addresses known.
 func (s *Service) join(ctx context.Context) error {
 	for pause := 100 * time.Millisecond; ; pause = min(2*pause, joinPauseMax) {
-		seat, member := s.seat(s.Self)
+		seat, member := s.findMember(s.Self)
 		moved := member && s.movedFrom(seat)
 		switch _, led := s.replica.Leader(); {
 		case !member, moved && led && !s.Leads():
 			s.askToJoin(ctx)
 		case moved && led:
-			if err := s.takeIn(identity.WithCaller(ctx, identity.Caller{Name: s.Self, Roles: []identity.Role{identity.Server}}), s.introduction()); err != nil {
+			if err := s.addMember(identity.WithCaller(ctx, identity.Caller{Name: s.Self, Roles: []identity.Role{identity.Server}}), s.introduction()); err != nil {
 				s.Logger.Warn("the log does not have this server's new address yet", "err", err, "next", workload.NextOf(err))
 			}
 		}
 		// Forwarding needs nothing but the leader's own announcement.
-		if seat, member = s.seat(s.Self); member && (s.announced() || s.announce(ctx) == nil) && !s.movedFrom(seat) && s.Started() {
+		if seat, member = s.findMember(s.Self); member && (s.announced() || s.announce(ctx) == nil) && !s.movedFrom(seat) && s.Started() {
 			return nil
 		}
 		if !part.Wait(ctx, nil, pause) {
@@ -87,8 +87,8 @@ func (s *Service) join(ctx context.Context) error {
 	}
 }
 
-// seat is the member of a name, as the newest configuration has it.
-func (s *Service) seat(id string) (replica.Server, bool) {
+// findMember returns the named member from the newest Raft configuration.
+func (s *Service) findMember(id string) (replica.Server, bool) {
 	for _, m := range s.replica.Servers() {
 		if m.ID == id {
 			return m, true
@@ -113,9 +113,9 @@ func (s *Service) announce(ctx context.Context) error {
 
 func (s *Service) askToJoin(ctx context.Context) {
 	for _, addr := range s.Others() {
-		leader, err := s.askOne(ctx, addr)
+		leader, err := s.requestJoin(ctx, addr)
 		if err == nil && leader != addr && leader != "" {
-			_, err = s.askOne(ctx, leader)
+			_, err = s.requestJoin(ctx, leader)
 		}
 		if err == nil {
 			return
@@ -132,13 +132,13 @@ func (s *Service) askToJoin(ctx context.Context) {
 // introduction is what this server says of itself to the others.
 func (s *Service) introduction() *sluicev1.JoinRequest {
 	r := &sluicev1.JoinRequest{Id: s.Self, RaftAddress: s.RaftAddress(), Life: s.replica.Life(), GrpcAddress: s.parts.GRPC, Schema: s.schema, LastIndex: s.replica.Stats().LastIndex}
-	if seat, member := s.seat(s.Self); member && !s.movedFrom(seat) {
+	if seat, member := s.findMember(s.Self); member && !s.movedFrom(seat) {
 		r.RaftAddress = seat.Address
 	}
 	return r
 }
 
-func (s *Service) askOne(ctx context.Context, addr string) (leader string, err error) {
+func (s *Service) requestJoin(ctx context.Context, addr string) (leader string, err error) {
 	conn, err := s.Dial(addr)
 	if err != nil {
 		return "", err
@@ -153,6 +153,6 @@ func (s *Service) askOne(ctx context.Context, addr string) (leader string, err e
 }
 
 func (s *Service) announcement() *state.ServerAnnounced {
-	seat, _ := s.seat(s.Self)
+	seat, _ := s.findMember(s.Self)
 	return &state.ServerAnnounced{ID: s.Self, GRPC: s.parts.GRPC, HTTP: s.parts.HTTP, Raft: seat.Address}
 }

@@ -22,11 +22,11 @@ func (s *Service) Members(ctx context.Context) *sluicev1.GetMembersResponse {
 	commits := make([]uint64, len(st.Servers))
 	var all sync.WaitGroup
 	for i, m := range st.Servers {
-		all.Go(func() { out.Members[i], commits[i] = s.member(ctx, m, v.Servers[m.ID].GRPC) })
+		all.Go(func() { out.Members[i], commits[i] = s.describeMember(ctx, m, v.Servers[m.ID].GRPC) })
 	}
 	all.Wait()
 	out.Commands, out.CommandsReady = int32(v.Agreed()), readByAll(out.Members)
-	for _, commit := range commits { // the leader's word, where it is heard
+	for _, commit := range commits { // The leader's index is the highest, if it answers.
 		out.CommitIndex = max(out.CommitIndex, commit)
 	}
 	for _, m := range out.Members {
@@ -37,11 +37,10 @@ func (s *Service) Members(ctx context.Context) *sluicev1.GetMembersResponse {
 	return out
 }
 
-// member describes one server, but for how far it is behind the others, and returns
-// the commit index that it told.
-func (s *Service) member(ctx context.Context, m replica.Server, grpc string) (out *sluicev1.Member, commit uint64) {
+// describeMember describes one server, except for its lag, and returns the commit index that it reported.
+func (s *Service) describeMember(ctx context.Context, m replica.Server, grpc string) (out *sluicev1.Member, commit uint64) {
 	out = &sluicev1.Member{Id: m.ID, State: "unreachable", Voter: m.Voter, GrpcAddress: grpc, RaftAddress: m.Address, DiskFree: -1, DiskSize: -1}
-	d, took, middle := s.ask(ctx, m)
+	d, took, middle := s.describeTimed(ctx, m)
 	if d == nil {
 		return out, 0
 	}
@@ -54,7 +53,7 @@ func (s *Service) member(ctx context.Context, m replica.Server, grpc string) (ou
 	return out, d.CommitIndex
 }
 
-// readByAll is the version of commands that every voter reads, 0 where one does not answer.
+// readByAll returns the command version that every voter reads, or 0 if one does not answer.
 func readByAll(members []*sluicev1.Member) int32 {
 	ready := int32(0)
 	for _, m := range members {
@@ -79,7 +78,8 @@ func (s *Service) HandOver(ctx context.Context, req *sluicev1.TransferLeadership
 	if len(others) == 0 {
 		return nil, workload.Errorf(workload.Conflict, "server %s is the only voter: no other server can take over", s.Self)
 	}
-	if i := slices.IndexFunc(others, func(m replica.Server) bool { return m.ID == req.Server }); req.Server != "" {
+	if req.Server != "" {
+		i := slices.IndexFunc(others, func(m replica.Server) bool { return m.ID == req.Server })
 		if i < 0 {
 			return nil, workload.Errorf(workload.NotFound, "server %q is not a voter of the group", req.Server).Hint("sluice cluster members")
 		}

@@ -25,7 +25,7 @@ func (s *Service) Peer() Peer { return Peer{s} }
 // turn: a server that no longer leads says so.
 func (p Peer) Propose(ctx context.Context, r *sluicev1.ProposeRequest) (*sluicev1.ProposeResponse, error) {
 	caller := identity.CallerFrom(ctx).Name
-	if _, member := p.s.seat(caller); !member && p.s.replica.IsLeader() { // its certificate is good for days
+	if _, member := p.s.findMember(caller); !member && p.s.replica.IsLeader() { // its certificate is good for days
 		return nil, wire.ToStatus(workload.Errorf(workload.Denied, "server %s is not of this cluster", caller))
 	}
 	index, result, err := p.s.replica.Apply(ctx, r.Command)
@@ -52,8 +52,8 @@ func (s *Service) describe(ctx context.Context, r *sluicev1.DescribeRequest) *sl
 	st := s.replica.Stats()
 	m := &sluicev1.DescribeResponse{Id: s.Self, State: st.State, Version: s.Version, Term: st.Term,
 		Applied: s.View().Index, LastIndex: st.LastIndex, CommitIndex: st.Commit, WallMs: int64(part.Wall()), Schema: s.schema, DiskLow: st.Low}
-	for _, teller := range s.parts.Tellers {
-		teller.Tell(ctx, r, m)
+	for _, teller := range s.parts.StatusSources {
+		teller.AddStatus(ctx, r, m)
 	}
 	m.DiskFree, m.DiskSize = diskSpace(s.Dir)
 	if err := s.Trouble(); err != nil {
@@ -83,9 +83,9 @@ func diskSpace(dir string) (free, size int64) {
 // describeWait bounds the question to one other server.
 const describeWait = time.Second
 
-// Ask describes a server; nil where it does not answer.
+// Ask returns a server's description, or nil if it does not answer.
 func (s *Service) Ask(ctx context.Context, m replica.Server) *sluicev1.DescribeResponse {
-	d, _, _ := s.ask(ctx, m)
+	d, _, _ := s.describeTimed(ctx, m)
 	return d
 }
 
@@ -103,8 +103,8 @@ func (s *Service) AskLeader(ctx context.Context, r *sluicev1.DescribeRequest, op
 	return d
 }
 
-// ask is Ask with the time that the answer took, and with this server's clock half way.
-func (s *Service) ask(ctx context.Context, m replica.Server) (d *sluicev1.DescribeResponse, took time.Duration, middle workload.Instant) {
+// describeTimed is Ask, and also returns the round-trip time and this server's clock at its midpoint.
+func (s *Service) describeTimed(ctx context.Context, m replica.Server) (d *sluicev1.DescribeResponse, took time.Duration, middle workload.Instant) {
 	if m.ID == s.Self {
 		return s.describe(ctx, nil), 0, part.Wall()
 	}
@@ -122,7 +122,7 @@ func (s *Service) ask(ctx context.Context, m replica.Server) (d *sluicev1.Descri
 	return d, took, wall.Add(took / 2)
 }
 
-// Host is what the log and the machine tell of this server, as series and for its health.
+// Host returns this server's log and disk status, for metrics and health checks.
 func (s *Service) Host() part.Host {
 	st := s.replica.Stats()
 	h := part.Host{Low: st.Low, ClockLead: s.wall.leads(), Commands: int(s.schema)}

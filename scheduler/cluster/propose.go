@@ -14,8 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// resendFor outlasts an election, in which a replica itself waits for the next
-// leader.
+// resendFor is longer than an election, during which a replica itself waits for the next leader.
 const resendFor = 1500 * time.Millisecond
 
 // Propose commits a command and returns its index and result. A command that
@@ -67,13 +66,13 @@ func (s *Service) propose(ctx context.Context, c state.Command) (uint64, state.R
 	return index, r, r.Err()
 }
 
-// Note puts into the history what a person did to the servers themselves. It is done
-// already: what cannot be noted is in the server's log.
+// Note records in the history an action that a person took on the servers. The action has already
+// happened, so a failure to record it is only logged.
 func (s *Service) Note(ctx context.Context, what, kind, name string) {
 	if s.View().AtVersion4() {
 		return // not every server can read it yet
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout)
 	defer cancel()
 	c := state.Command{Request: part.RequestID(ctx, "", "note"), Actor: identity.CallerFrom(ctx).Actor(), Via: part.Via(ctx), Noted: &state.DeedNoted{What: what, Kind: kind, Name: name}}
 	if _, _, err := s.Propose(ctx, c); err != nil {
@@ -81,8 +80,8 @@ func (s *Service) Note(ctx context.Context, what, kind, name string) {
 	}
 }
 
-// noteWithin bounds how long the answer waits for that.
-const noteWithin = 2 * time.Second
+// noteTimeout bounds how long Note delays the answer.
+const noteTimeout = 2 * time.Second
 
 // forwarder carries proposals to the leader.
 type forwarder Service

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Raise takes a person's word that nobody will go back to an older program. covers says whether
-// the newest backup would do for the way back. Only the leader can.
+// Raise raises the command version once a person confirms that no older program will return. covers
+// checks that the newest backup allows a rollback. Only the leader can raise it.
 func (s *Service) Raise(ctx context.Context, req *sluicev1.RaiseCommandsRequest, covers func(context.Context, *sluicev1.Backups) error) (*sluicev1.RaiseCommandsResponse, error) {
 	s.joining.Lock()
 	defer s.joining.Unlock()
@@ -23,7 +23,7 @@ func (s *Service) Raise(ctx context.Context, req *sluicev1.RaiseCommandsRequest,
 		out.To = out.From
 		return out, nil
 	}
-	s.lookBehind(ctx)
+	s.findOutdated(ctx)
 	if behind := s.behindNow(); len(behind) > 0 {
 		return nil, workload.Errorf(workload.Conflict, "server %s does not read commands of version %d, or does not answer", strings.Join(behind, ", "), to).
 			Hint("upgrade and start it, or remove it if it is gone for good: sluice cluster members")
@@ -42,7 +42,7 @@ func (s *Service) Raise(ctx context.Context, req *sluicev1.RaiseCommandsRequest,
 	return out, nil
 }
 
-// newestBackup is what the server knows that took the newest one.
+// newestBackup returns the backup status of the server that took the newest backup.
 func (s *Service) newestBackup(ctx context.Context) *sluicev1.Backups {
 	var newest *sluicev1.Backups
 	for _, m := range s.replica.Servers() {

@@ -38,7 +38,7 @@ func (s *Service) admit(command []byte) error {
 		return workload.Errorf(workload.Unavailable, "this needs version %d of the commands, and the cluster is at version %d%s", needs, v.Agreed(), behind).
 			Hint("upgrade every server, or remove those that are gone (sluice cluster members), then sluice cluster raise")
 	}
-	return part.Unraised(needs, v.Agreed())
+	return part.NotRaisedError(needs, v.Agreed())
 }
 
 // schemaText says which servers hold the cluster back.
@@ -61,7 +61,7 @@ func (s *Service) raiseSchema(ctx context.Context) error {
 	}
 	s.joining.Lock() // nobody older may come in between
 	defer s.joining.Unlock()
-	s.lookBehind(ctx)
+	s.findOutdated(ctx)
 	if len(s.behindNow()) > 0 {
 		return nil
 	}
@@ -78,8 +78,8 @@ func (s *Service) raise(ctx context.Context, actor string) error {
 	return err
 }
 
-// lookBehind asks every voter what it reads. joining is held.
-func (s *Service) lookBehind(ctx context.Context) {
+// findOutdated asks every voter which version it reads. The caller holds joining.
+func (s *Service) findOutdated(ctx context.Context) {
 	to := int(s.schema)
 	var behind []string
 	for _, m := range s.replica.Servers() {

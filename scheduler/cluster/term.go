@@ -67,14 +67,14 @@ func (s *Service) lead(ctx context.Context) error {
 	}
 	s.parts.Nodes.Open()
 	defer s.parts.Nodes.Close()
-	s.inOffice.Store(true)
-	defer s.inOffice.Store(false)
+	s.leading.Store(true)
+	defer s.leading.Store(false)
 	s.Logger.Info("leads", "server", s.Self, "index", s.View().Index)
 	return part.Run(ctx, append([]part.Loop{s.followSchema, s.logLapses}, s.parts.Duties...)...)
 }
 
 // Leads reports whether this server leads and has taken up its duties.
-func (s *Service) Leads() bool { return s.inOffice.Load() && s.replica.IsLeader() }
+func (s *Service) Leads() bool { return s.leading.Load() && s.replica.IsLeader() }
 
 // LeaderAddress is where the leader's gRPC listens, or "".
 func (s *Service) LeaderAddress() string {
@@ -95,7 +95,7 @@ const leaderWait = 2 * time.Second
 // election later. One that was elected but has not taken up its duties yet would send
 // its agents to itself.
 func (s *Service) FindLeader(ctx context.Context) (elsewhere string, here bool) {
-	came, pause := time.Now(), firstLook
+	came, pause := time.Now(), minLeaderPoll
 	late := time.NewTimer(max(leaderWait, 5*s.conf.Timers.Election))
 	defer late.Stop()
 	for !s.Leads() {
@@ -109,9 +109,9 @@ func (s *Service) FindLeader(ctx context.Context) (elsewhere string, here bool) 
 		case <-late.C:
 			return "", false
 		case <-changed:
-			pause = firstLook
+			pause = minLeaderPoll
 		case <-time.After(pause):
-			pause = min(2*pause, lastLook)
+			pause = min(2*pause, maxLeaderPoll)
 		}
 	}
 	return "", true
@@ -120,19 +120,19 @@ func (s *Service) FindLeader(ctx context.Context) (elsewhere string, here bool) 
 // A held agent looks for the leader now and then, ever more seldom: ten thousand
 // may be held at once.
 const (
-	firstLook = 10 * time.Millisecond
-	lastLook  = 250 * time.Millisecond
+	minLeaderPoll = 10 * time.Millisecond
+	maxLeaderPoll = 250 * time.Millisecond
 )
 
-// AwaitLeader lets an election end that is on, a moment at most.
+// AwaitLeader waits briefly for a running election to end.
 func (s *Service) AwaitLeader(ctx context.Context) {
 	if leader, known := s.replica.Leader(); !known || (leader.ID == s.Self && !s.Leads()) {
 		s.FindLeader(ctx)
 	}
 }
 
-// passedOn marks a request that came from another server, which goes no further.
-const passedOn = "sluice-passed-on"
+// forwardedHeader marks a request that came from another server, which goes no further.
+const forwardedHeader = "sluice-passed-on"
 
 // ToLeader returns where to pass a request on that only the leader can answer, nil
 // where this server leads. The caller's own token goes with it.
@@ -143,7 +143,7 @@ func (s *Service) ToLeader(ctx context.Context) (*grpc.ClientConn, context.Conte
 	md, _ := metadata.FromIncomingContext(ctx)
 	leader, known := s.replica.Leader()
 	addr := s.LeaderAddress()
-	if !known || leader.ID == s.Self || addr == "" || len(md.Get(passedOn)) > 0 {
+	if !known || leader.ID == s.Self || addr == "" || len(md.Get(forwardedHeader)) > 0 {
 		return nil, nil, workload.Errorf(workload.NotLeader, "server %s does not lead, and knows of none that does", s.Self).
 			Hint("wait for an election; sluice cluster status shows which servers are reachable")
 	}
@@ -151,11 +151,11 @@ func (s *Service) ToLeader(ctx context.Context) (*grpc.ClientConn, context.Conte
 	if err != nil {
 		return nil, nil, err
 	}
-	return conn, metadata.NewOutgoingContext(ctx, identity.OnBehalf(ctx, metadata.MD{"authorization": md.Get("authorization"), passedOn: {s.Self}})), nil
+	return conn, metadata.NewOutgoingContext(ctx, identity.OnBehalf(ctx, metadata.MD{"authorization": md.Get("authorization"), forwardedHeader: {s.Self}})), nil
 }
 
-// Leader is the API of the server that leads, with the context in which it hears who asks; false
-// where this server leads, or knows of none that does.
+// Leader returns a client of the leader, and a context that carries the caller's identity. It returns
+// false if this server leads or knows no leader.
 func (s *Service) Leader(ctx context.Context) (context.Context, sluicev1.OperatorClient, bool) {
 	conn, ctx, err := s.ToLeader(ctx)
 	if err != nil || conn == nil {

@@ -175,7 +175,7 @@ func (s *Service) otherClocks(ctx context.Context) []time.Duration {
 	var all sync.WaitGroup
 	for i, m := range members {
 		all.Go(func() {
-			if d, took, middle := s.ask(ctx, m); d != nil && took < WallLead/2 {
+			if d, took, middle := s.describeTimed(ctx, m); d != nil && took < WallLead/2 {
 				out[i], known[i] = time.Duration(d.WallMs-int64(middle))*time.Millisecond, true
 			}
 		})

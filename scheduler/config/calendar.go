@@ -314,7 +314,7 @@ func (v *validator) calendar(c *Calendar) {
 		v.money("strike.low", &s.Low)
 		v.money("strike.high", &s.High)
 	}
-	money := c.Money()
+	money := c.PayCurrency()
 	c.visitPayments(func(path string, a *Amount) {
 		if c.FX == "" {
 			v.foreign(path, "is in", a.Currency)

@@ -58,7 +58,7 @@ func (c *Calendar) CalledIn(at workload.Instant, zone *time.Location) Called {
 			n.Count, spans = n.Count+1, append(spans, c.callWindows(e, zone)...)
 		}
 	}
-	n.Time = Lasting(spans)
+	n.Time = CoveredTime(spans)
 	return n
 }
 
@@ -67,8 +67,8 @@ func (n Called) Exceeds(most *Calls) bool {
 	return (most.Count > 0 && n.Count > most.Count) || (most.Hours > 0 && n.Time > most.Hours)
 }
 
-// Lasting returns the time that the windows cover. Overlaps count once.
-func Lasting(spans []workload.Window) time.Duration {
+// CoveredTime returns the time that the windows cover. Overlaps count once.
+func CoveredTime(spans []workload.Window) time.Duration {
 	var sum time.Duration
 	var reached workload.Instant
 	for _, s := range slices.SortedFunc(slices.Values(spans), func(a, b workload.Window) int { return cmp.Compare(a.From, b.From) }) {

@@ -126,8 +126,8 @@ func (d *DemandCharge) Window(from, at, until workload.Instant, zone *time.Locat
 	return opens, edge(opens)
 }
 
-// Back returns how many earlier months the ratchet covers.
-func (r *Ratchet) Back() int { return cmp.Or(r.Months, ratchetMonths) }
+// LookbackMonths returns how many earlier months the ratchet covers.
+func (r *Ratchet) LookbackMonths() int { return cmp.Or(r.Months, ratchetMonths) }
 
 const ratchetMonths = 11
 

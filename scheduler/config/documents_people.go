@@ -57,9 +57,11 @@ type RoleBinding struct {
 	Scope    *Scope   `json:"scope,omitempty" doc:"scope,,everywhere,the tenant or site that the role covers; a site's operator may change that site, and control and release its devices"`
 }
 
-// Acts reports whether the binding takes effect. One that is scoped to a site does so only for
+// TakesEffect reports whether the binding takes effect. One that is scoped to a site does so only for
 // operators and admins, because a job has no site before it runs.
-func (b *RoleBinding) Acts() bool { return b.Scope == nil || b.Scope.Site == "" || b.Site() != "" }
+func (b *RoleBinding) TakesEffect() bool {
+	return b.Scope == nil || b.Scope.Site == "" || b.Site() != ""
+}
 
 // Site returns the site whose operators the binding names, or "" if there is none.
 func (b *RoleBinding) Site() workload.SiteName {

@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Money returns the currency of a feed's value: its Currency, or else the first part of its unit. It
+// ValueCurrency returns the currency of a feed's value: its Currency, or else the first part of its unit. It
 // returns "" if neither names one.
-func (f *Feed) Money() string {
+func (f *Feed) ValueCurrency() string {
 	if before, _, _ := strings.Cut(f.Unit, "/"); f.Currency == "" && workload.ValidCurrency(before) {
 		return before
 	}
@@ -18,7 +18,7 @@ func (f *Feed) Money() string {
 
 // Foreign is the currency from which a feed's number has to be converted, or "".
 func (s *Set) Foreign(f *Feed) string {
-	if money := f.Money(); f.FX != "" && money != s.Cluster().Currency {
+	if money := f.ValueCurrency(); f.FX != "" && money != s.Cluster().Currency {
 		return money
 	}
 	return ""

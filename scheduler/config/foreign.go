@@ -5,8 +5,8 @@ import "slices"
 // A Tariff or Calendar with fx is written in the money of its contract. Decisions and accounts
 // read it converted, so none of them knows of a second currency.
 
-// Money returns the currency in which a calendar pays, or "" if it pays nothing.
-func (c *Calendar) Money() (currency string) {
+// PayCurrency returns the currency in which a calendar pays, or "" if it pays nothing.
+func (c *Calendar) PayCurrency() (currency string) {
 	c.visitPayments(func(_ string, a *Amount) {
 		if currency == "" {
 			currency = a.Currency
@@ -21,7 +21,7 @@ func (d Document) FX() (feed, currency string) {
 	case d.Tariff != nil:
 		return d.Tariff.FX, d.Tariff.Currency
 	case d.Calendar != nil && d.Calendar.FX != "":
-		return d.Calendar.FX, d.Calendar.Money()
+		return d.Calendar.FX, d.Calendar.PayCurrency()
 	}
 	return "", ""
 }

@@ -2,8 +2,8 @@ package config
 
 import "github.com/sluice-project/sluice/workload"
 
-// Describes reports whether a model has a profile under its own name.
-func (s *Set) Describes(model workload.ModelName) bool {
+// HasProfile reports whether a model has a profile under its own name.
+func (s *Set) HasProfile(model workload.ModelName) bool {
 	_, ok := s.Get(Key{KindDeviceProfile, string(model)})
 	return ok
 }

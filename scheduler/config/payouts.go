@@ -90,7 +90,7 @@ func (p *Payout) check(bad report) {
 	keys := &workload.Payouts{Key: p.Key}
 	for i, k := range p.Before {
 		keys.Before = append(keys.Before, workload.PayoutKey(k))
-		if k.Key == p.Key || !payout.Follow(k.Key, keys) {
+		if k.Key == p.Key || !payout.VerifyKeyChain(k.Key, keys) {
 			bad(fmt.Sprintf("payout.before[%d]", i), "has not signed the key that followed it")
 			return
 		}
@@ -119,9 +119,9 @@ func (v *validator) signature(d Document) {
 	v.issues = append(v.issues, Issue{Document: v.key, Path: "signature", Text: text, Next: "sign it with the private key: sluice wallet sign"})
 }
 
-// Guards reports whether the set has a payout key or requires a second approver. Older servers know
+// HasSafeguards reports whether the set has a payout key or requires a second approver. Older servers know
 // neither.
-func (s *Set) Guards() bool {
+func (s *Set) HasSafeguards() bool {
 	c := s.Cluster()
 	return c.Payout != nil || len(c.SecondApprover) > 0
 }

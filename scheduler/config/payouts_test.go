@@ -58,7 +58,7 @@ func TestWalletsAreSigned(t *testing.T) {
 		t.Fatalf("without a key: %v", issues)
 	}
 	set = set.With(Edit{Put: &parse("kind: Cluster\nname: default\npayout: {key: " + public + "}\n")[0]})
-	if issues := Validate(set); len(issues) != 1 || issues[0].Document.Name != "w" || !strings.Contains(issues[0].Text, "is missing") || !set.Guards() {
+	if issues := Validate(set); len(issues) != 1 || issues[0].Document.Name != "w" || !strings.Contains(issues[0].Text, "is missing") || !set.HasSafeguards() {
 		t.Fatalf("unsigned: %v", issues)
 	}
 	signed := Document{Kind: KindWallet, Name: "w", Wallet: &Wallet{Coin: "BTC", Address: "ours", Signature: payout.Sign(key, set.PayoutTerms("w")).Signature}}

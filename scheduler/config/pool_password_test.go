@@ -54,7 +54,7 @@ func TestTheSignatureCoversThePassword(t *testing.T) {
 			edited := setWithPassword(t, used).PayoutTerms("w")
 			edited.Signature = terms.Signature
 			order := workload.MineOrder{Coin: "BTC", Algorithm: "sha256d", Pool: "p", Endpoints: terms.Endpoints, Wallet: "practice", Password: used, Command: []string{"miner", "{wallet.address}"}}
-			valid, runs := payout.Signed(public, edited), payout.Judge([]workload.PayoutTerms{terms}, order) == ""
+			valid, runs := payout.Signed(public, edited), payout.ValidateOrder([]workload.PayoutTerms{terms}, order) == ""
 			if want := signed == used; valid != want || runs != want {
 				t.Errorf("signed %q, used %q: got valid %t and runs %t, want %t", signed, used, valid, runs, want)
 			}

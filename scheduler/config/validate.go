@@ -177,7 +177,7 @@ func (v *validator) tariff(t *Tariff) {
 		_, per, _ := strings.Cut(f.Unit, "/")
 		if per != "kWh" && per != "MWh" {
 			v.bad("feed", "%q gives %s, not a price per kWh or MWh", t.Feed, unitOf(f))
-		} else if money := f.Money(); f.FX == "" && money != t.Currency && money != v.currency {
+		} else if money := f.ValueCurrency(); f.FX == "" && money != t.Currency && money != v.currency {
 			v.bad("feed", "%q is in %s but the tariff is in %s", t.Feed, money, t.Currency)
 		}
 	}
@@ -202,7 +202,7 @@ func (v *validator) coin(c *Coin) {
 		_, _, err := workload.ParseHashprice("1", f.Unit)
 		if (err == nil) != (r.path == "hashprice") || (f.Unit == UnitCoins) != (r.path == "reward") {
 			v.bad(r.path+".feed", "%q gives %s, which is no %s", r.feed.Feed, unitOf(f), r.path)
-		} else if money := f.Money(); r.path != "difficulty" && r.path != "reward" && f.FX == "" && money != "" && money != v.currency {
+		} else if money := f.ValueCurrency(); r.path != "difficulty" && r.path != "reward" && f.FX == "" && money != "" && money != v.currency {
 			v.bad(r.path+".feed", "%q is in %s but the cluster accounts in %s", r.feed.Feed, money, v.currency)
 		} else if r.path == "difficulty" {
 			v.sameDifficulty(c, f)
@@ -233,7 +233,7 @@ func (v *validator) feed(f *Feed) {
 		v.bad("unit", "is in %s but currency says %s", before, f.Currency)
 		return
 	}
-	money := f.Money()
+	money := f.ValueCurrency()
 	switch {
 	case f.FX == v.key.Name:
 		v.bad("fx", "is the feed itself")

@@ -24,8 +24,8 @@ type Past struct {
 // Past reads the feeds of a policy, each file once.
 func (p *Poller) Past(set *config.Set) *Past { return &Past{p, set, map[string]tabular.Series{}} }
 
-// TellsPast reports whether a feed can be read for past times. A URL gives only the present value.
-func TellsPast(f *config.Feed) bool {
+// HasHistory reports whether a feed can be read for past times. A URL gives only the present value.
+func HasHistory(f *config.Feed) bool {
 	return len(f.Sources) > 0 && f.Sources[0].URL == "" && f.Gate.Agree <= 1
 }
 
@@ -42,7 +42,7 @@ func Stamp(file string) (stamp string, settled bool) {
 // next value, or 0 if there is none.
 func (r *Past) At(name string, at workload.Instant) (o market.Observation, until workload.Instant, ok bool) {
 	d, found := r.set.Lookup(config.Key{Kind: config.KindFeed, Name: name})
-	if !found || !TellsPast(d.Feed) {
+	if !found || !HasHistory(d.Feed) {
 		return o, 0, false
 	}
 	f, src := d.Feed, d.Feed.Sources[0]

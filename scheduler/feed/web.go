@@ -251,7 +251,7 @@ func redactURL(address string) string {
 	if err != nil {
 		return "the address"
 	}
-	return workload.WithoutKeys(u.Scheme + "://" + u.Host + u.Path)
+	return workload.MaskURLSecrets(u.Scheme + "://" + u.Host + u.Path)
 }
 
 // expandDate fills in the date placeholders of a URL.

@@ -46,7 +46,7 @@ func (s *Service) followEvents(ctx context.Context, name string, signal *config.
 			err = s.orderEvents(ctx, name, signal, events)
 		}
 		if err == nil {
-			err = client.Unknown(ctx)
+			err = client.CheckProgram(ctx)
 		}
 		s.setFault(name, err)
 	}
@@ -72,7 +72,7 @@ func (s *Service) orderEvents(ctx context.Context, name string, signal *config.S
 	}
 	s.syncOrders(ctx, name, want, func(o state.Order) bool {
 		return (o.Override.Until == 0 || now < o.Override.Until) &&
-			slices.ContainsFunc(unread, func(u openadr.Unread) bool { return strings.HasPrefix(o.Name, prefix(u.Event)) })
+			slices.ContainsFunc(unread, func(u openadr.UnreadableEvent) bool { return strings.HasPrefix(o.Name, prefix(u.Event)) })
 	}, "its event is over, changed or cancelled")
 	if len(unread) > 0 {
 		return workload.Errorf(workload.Invalid, "event %.80q is not followed: %w", unread[0].Event, unread[0].Err).Hint("bound the site by hand meanwhile: sluice site curtail")

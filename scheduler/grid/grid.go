@@ -13,15 +13,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Looks samples what the devices of every site and hall draw.
-type Looks func(*state.View, workload.Instant) []proof.Look
+// DrawSampler samples what the devices of every site and hall draw.
+type DrawSampler func(*state.View, workload.Instant) []proof.Sample
 
 // Service records the draw of sites and follows grid signals.
 type Service struct {
 	part.Env
 	log         part.Log
 	keys        part.Keys
-	sampleDraws Looks
+	sampleDraws DrawSampler
 
 	mu     sync.Mutex
 	meters map[workload.SiteName]*surplus // It holds the meters of the running signals.
@@ -29,7 +29,7 @@ type Service struct {
 }
 
 // New returns a service that follows no signal yet.
-func New(env part.Env, log part.Log, keys part.Keys, looks Looks) *Service {
+func New(env part.Env, log part.Log, keys part.Keys, looks DrawSampler) *Service {
 	return &Service{Env: env, log: log, keys: keys, sampleDraws: looks, meters: map[workload.SiteName]*surplus{}, faults: map[string]*sluicev1.FeedFault{}}
 }
 

@@ -80,8 +80,8 @@ func (w *world) secret(value string) {
 
 func newWorld(t *testing.T, signals string) *world {
 	w := &world{t: t, state: state.New()}
-	w.Service = New(part.Env{Clock: part.NewClock(part.Wall(), 1), Logger: slog.New(slog.DiscardHandler)}, w, w, func(*state.View, workload.Instant) []proof.Look {
-		return []proof.Look{{Place: state.Place{Site: "north"}, Watts: 6000}}
+	w.Service = New(part.Env{Clock: part.NewClock(part.Wall(), 1), Logger: slog.New(slog.DiscardHandler)}, w, w, func(*state.View, workload.Instant) []proof.Sample {
+		return []proof.Sample{{Place: state.Place{Site: "north"}, Watts: 6000}}
 	})
 	w.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	w.policy(signals)

@@ -66,7 +66,7 @@ func (s *Service) commit(ctx context.Context, spans []state.Span) []state.Span {
 
 // applyMeters gives live meters the devices' draw, and replaces that sum with the reading of a grid
 // meter. While such a meter is silent, the sum serves as an estimate.
-func (s *Service) applyMeters(samples []proof.Look, at time.Time) []proof.Look {
+func (s *Service) applyMeters(samples []proof.Sample, at time.Time) []proof.Sample {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range samples {

@@ -349,7 +349,7 @@ func readFirst(file string, now crypto.Signer) (crypto.Signer, error) {
 // Next makes the authority that shall follow this one: its certificate, and its key as
 // PEM.
 func (ca *CA) Next(now time.Time) (cert *x509.Certificate, key []byte, err error) {
-	if !ca.Holds() {
+	if !ca.HoldsKey() {
 		return nil, nil, errKeyNotHeld()
 	}
 	t, signer, err := newAuthority(ca.Cluster, now)

@@ -20,8 +20,8 @@ func IssuedAt(cert *x509.Certificate) time.Time { return cert.NotBefore.Add(skew
 // Expired reports whether the certificate has expired.
 func (c *Credential) Expired(now time.Time) bool { return now.After(c.Leaf().NotAfter) }
 
-// Vouch signs a request with the credential's key.
-func (c *Credential) Vouch(csr []byte) (certificate, proof []byte, err error) {
+// SignRequest signs a request with the credential's key.
+func (c *Credential) SignRequest(csr []byte) (certificate, proof []byte, err error) {
 	key, ok := c.now.Load().PrivateKey.(crypto.Signer)
 	if !ok {
 		return nil, nil, workload.Errorf(workload.Internal, "the key cannot sign")
@@ -31,9 +31,9 @@ func (c *Credential) Vouch(csr []byte) (certificate, proof []byte, err error) {
 	return c.Leaf().Raw, proof, err
 }
 
-// Returning checks that an expired certificate's key signed a request. It returns the certificate's
+// VerifyExpired checks that an expired certificate's key signed a request. It returns the certificate's
 // identity and issue time. The error is of kind Denied.
-func (t Trust) Returning(certificate, proof, csr []byte) (Identity, time.Time, error) {
+func (t Trust) VerifyExpired(certificate, proof, csr []byte) (Identity, time.Time, error) {
 	cert, err := x509.ParseCertificate(certificate)
 	if err != nil {
 		return Identity{}, time.Time{}, workload.Errorf(workload.Denied, "the old certificate cannot be read")

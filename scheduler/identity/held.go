@@ -14,16 +14,16 @@ const (
 	heldSmall = 32 << 10
 )
 
-// Held counts the bytes of unanswered requests by address. A request may arrive slowly, and its
+// PendingBytes counts the bytes of unanswered requests by address. A request may arrive slowly, and its
 // sender is authenticated only afterwards. The zero value is ready to use.
-type Held struct {
+type PendingBytes struct {
 	mu        sync.Mutex
 	byAddress map[string]int
 }
 
 // Add changes an address's count by more, which may be negative. own is this sender's total. The
 // error is of kind Exhausted if the address is over its limit and own is not small.
-func (h *Held) Add(address string, more, own int) error {
+func (h *PendingBytes) Add(address string, more, own int) error {
 	if more == 0 {
 		return nil
 	}
@@ -42,14 +42,14 @@ func (h *Held) Add(address string, more, own int) error {
 }
 
 // Body counts what is read of a request's body until release.
-func (h *Held) Body(address string, body io.ReadCloser) (counted io.ReadCloser, release func()) {
+func (h *PendingBytes) Body(address string, body io.ReadCloser) (counted io.ReadCloser, release func()) {
 	b := &heldBody{ReadCloser: body, all: h, address: address}
 	return b, func() { _ = h.Add(address, -b.own, 0) } // A decrease never fails.
 }
 
 type heldBody struct {
 	io.ReadCloser
-	all     *Held
+	all     *PendingBytes
 	address string
 	own     int
 }

@@ -56,7 +56,7 @@ type Guard struct {
 	// Limits count what callers take, where Tap and Take are asked.
 	Limits Limits
 	// Held bounds what has been sent and is not answered yet.
-	Held Held
+	Held PendingBytes
 
 	open  openStreams
 	front *Guard // whose Watch looks after the streams; nil = its own

@@ -33,8 +33,8 @@ func errKeyNotHeld() error {
 	return workload.Errorf(workload.Unavailable, "this server does not hold the authority's key").Hint("sluice cluster authority shows which servers do")
 }
 
-// Holds reports whether this machine has the authority's key.
-func (ca *CA) Holds() bool { return ca.now.Load().key != nil }
+// HoldsKey reports whether this machine has the authority's key.
+func (ca *CA) HoldsKey() bool { return ca.now.Load().key != nil }
 
 // DerivedPEM encodes the derived keys for a server that does not get the authority's key.
 func (ca *CA) DerivedPEM() (text []byte, err error) {
@@ -48,8 +48,8 @@ func (ca *CA) DerivedPEM() (text []byte, err error) {
 	return text, nil
 }
 
-// Drop forgets the key, on disk as well.
-func (ca *CA) Drop() error {
+// DropKey forgets the key, on disk as well.
+func (ca *CA) DropKey() error {
 	text, err := ca.DerivedPEM()
 	if err == nil {
 		err = replaceSecret(filepath.Join(ca.dir, derivedFile), text)
@@ -64,9 +64,9 @@ func (ca *CA) Drop() error {
 	return nil
 }
 
-// Take stores the key that KeyPEM returned on another server. The error is of kind Unavailable if
+// StoreKey stores the key that KeyPEM returned on another server. The error is of kind Unavailable if
 // the two servers do not use the same authority yet.
-func (ca *CA) Take(key []byte) error {
+func (ca *CA) StoreKey(key []byte) error {
 	block, _ := pem.Decode(key)
 	if block == nil {
 		return workload.Errorf(workload.Invalid, "the authority's key cannot be read")
@@ -133,8 +133,8 @@ func readDerived(text []byte) map[string][]byte {
 	return keys
 }
 
-// Names reports whether a server's certificate is good for all of these hosts.
-func (c *Credential) Names(hosts []string) bool {
+// CoversHosts reports whether a server's certificate is good for all of these hosts.
+func (c *Credential) CoversHosts(hosts []string) bool {
 	leaf := c.Leaf()
 	return !slices.ContainsFunc(hosts, func(h string) bool { return h != "" && leaf.VerifyHostname(h) != nil })
 }

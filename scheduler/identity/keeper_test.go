@@ -31,7 +31,7 @@ func TestAuthorityWithoutItsKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := ca.Drop(); err != nil {
+	if err := ca.DropKey(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(ca.dir, caKeyFile)); !os.IsNotExist(err) {
@@ -61,7 +61,7 @@ func TestAuthorityWithoutItsKey(t *testing.T) {
 		}
 		key, err := ca.Derive(ForSecrets)
 		store, e := ca.Etcd()
-		if ca.Holds() || err != nil || e != nil || !bytes.Equal(key, secrets) || !bytes.Equal(store.PEM(), etcd.PEM()) {
+		if ca.HoldsKey() || err != nil || e != nil || !bytes.Equal(key, secrets) || !bytes.Equal(store.PEM(), etcd.PEM()) {
 			t.Errorf("%s: other keys follow from it: %v, %v", what, err, e)
 		}
 	}
@@ -69,10 +69,10 @@ func TestAuthorityWithoutItsKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := loaded.Take(stranger); err == nil || loaded.Holds() {
+	if err := loaded.StoreKey(stranger); err == nil || loaded.HoldsKey() {
 		t.Error("it took the key of another authority")
 	}
-	if err := loaded.Take(text); err != nil {
+	if err := loaded.StoreKey(text); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(filepath.Join(ca.dir, caKeyFile)); err != nil {
@@ -82,7 +82,7 @@ func TestAuthorityWithoutItsKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := LoadCA(ca.dir)
-	if err != nil || !again.Holds() {
+	if err != nil || !again.HoldsKey() {
 		t.Fatalf("the key is not on disk again: %v", err)
 	}
 	if _, err := again.Issue(req.CSR, Agent, "n1", nil, now); err != nil {

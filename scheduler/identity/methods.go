@@ -203,7 +203,7 @@ func Authorize(method string, c Caller) error {
 	}
 	name := method[strings.LastIndexByte(method, '/')+1:]
 	if c.Confined() && !slices.Contains(rule, Anyone) && !slices.Contains(tenantMethods, name) {
-		return c.SeesFleet()
+		return c.CheckFleetAccess()
 	}
 	for _, r := range rule {
 		if r == Anyone || c.Has(r) {

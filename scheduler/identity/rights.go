@@ -9,17 +9,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Deed is an action on a job.
-type Deed int
+// Action is an action on a job.
+type Action int
 
 const (
 	// See covers a job's existence, owner, devices and phase. Every caller may see them, unless
 	// confined to other tenants.
-	See Deed = iota
+	See Action = iota
 	// Read covers a job's command line, environment, checkpoints, process messages and log.
 	Read
-	// Steer covers cancelling, holding, releasing and requeueing a job.
-	Steer
+	// Control covers cancelling, holding, releasing and requeueing a job.
+	Control
 )
 
 // Job holds the fields of a job that determine the rights to it.
@@ -29,8 +29,8 @@ type Job struct {
 	Tenant workload.TenantName
 }
 
-// Trusted names the people who may read and control the job.
-func (j Job) Trusted() string {
+// Controllers names the people who may read and control the job.
+func (j Job) Controllers() string {
 	others := "the leads of tenant " + string(j.Tenant) + " and operators"
 	if j.Owner == "" {
 		return others
@@ -82,7 +82,7 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 	var tenants []workload.TenantName // It lists the tenants of the person's bindings, with "" for an unscoped one.
 	for d := range policy.OfKind(config.KindRoleBinding) {
 		b := d.RoleBinding
-		if !b.Acts() {
+		if !b.TakesEffect() {
 			continue
 		}
 		tenant, role := b.Tenant(), bindingRole(b.Role)
@@ -156,7 +156,7 @@ func (r Rights) confineTo(tenant workload.TenantName) Rights {
 		r.Tenants = []workload.TenantName{tenant}
 	}
 	here, everywhere := r.grants[tenant], r.grants[""]
-	leads, submits := r.operates() || here.leads, r.Submits(tenant, "") == nil
+	leads, submits := r.operates() || here.leads, r.CheckSubmit(tenant, "") == nil
 	r.named, r.grants, r.Sites = true, map[workload.TenantName]tenantGrant{}, nil
 	if submits {
 		r.grants[tenant] = tenantGrant{leads: leads, users: slices.Concat(here.users, everywhere.users)}
@@ -199,18 +199,18 @@ func covered(roles []Role) []Role {
 func (r Rights) operates() bool { return r.Has(Operator) || r.Has(Admin) }
 
 // Can reports whether the caller may do something with a job.
-func (r Rights) Can(do Deed, j Job) bool {
+func (r Rights) Can(do Action, j Job) bool {
 	if do == See || (r.Tenant != "" && r.Tenant != j.Tenant) {
 		return do == See && r.Sees(j.Tenant)
 	}
 	// A job has its tenant's account and secrets: its owner keeps it only while they belong there.
-	owns := j.Owner != "" && SameName(j.Owner, r.Actor()) && (!r.required || r.Submits(j.Tenant, "") == nil)
+	owns := j.Owner != "" && SameName(j.Owner, r.Actor()) && (!r.required || r.CheckSubmit(j.Tenant, "") == nil)
 	return owns || r.operates() || (r.grants[j.Tenant].leads && r.Has(Submitter))
 }
 
 // Check is Can with an error of kind Denied that says whose the job is. A job that the caller may
 // not see is NotFound.
-func (r Rights) Check(do Deed, j Job) error {
+func (r Rights) Check(do Action, j Job) error {
 	if r.Can(do, j) {
 		return nil
 	}
@@ -218,17 +218,17 @@ func (r Rights) Check(do Deed, j Job) error {
 		return workload.Errorf(workload.NotFound, "there is no job %s", j.ID).Hint("sluice job list --all")
 	}
 	what := "read what it runs and writes"
-	if do == Steer {
+	if do == Control {
 		what = "act on it"
 	}
 	return workload.Errorf(workload.Denied, "job %s belongs to %s: %s may not %s", j.ID, cmp.Or(j.Owner, "nobody who is known"), r.Actor(), what).
-		Hint("that is for %s", j.Trusted())
+		Hint("that is for %s", j.Controllers())
 }
 
-// Submits says whether the caller may submit a job of a tenant that runs as one of
+// CheckSubmit says whether the caller may submit a job of a tenant that runs as one of
 // the tenant's users; an empty user is the tenant's own account. The error is of kind
 // Denied and names the field of the job's document that it is about.
-func (r Rights) Submits(tenant workload.TenantName, user string) error {
+func (r Rights) CheckSubmit(tenant workload.TenantName, user string) error {
 	if r.operates() || (!r.named && !r.staffed[tenant]) {
 		return nil
 	}
@@ -245,10 +245,10 @@ func (r Rights) Submits(tenant workload.TenantName, user string) error {
 		Hint("leave it out, or have an admin list %s under users of a RoleBinding of %s", user, r.Actor())
 }
 
-// Keeps checks that the caller may change a tenant's shared secrets. Its leads may, and so may its
+// CheckSecretAccess checks that the caller may change a tenant's shared secrets. Its leads may, and so may its
 // submitters if no binding gives the tenant its own people. The error is of kind Denied.
-func (r Rights) Keeps(tenant workload.TenantName) error {
-	if err := r.Submits(tenant, ""); err != nil {
+func (r Rights) CheckSecretAccess(tenant workload.TenantName) error {
+	if err := r.CheckSubmit(tenant, ""); err != nil {
 		return err
 	}
 	if r.operates() || r.grants[tenant].leads || (!r.required && !r.staffed[tenant] && !r.staffed[""]) {

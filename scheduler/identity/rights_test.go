@@ -47,13 +47,13 @@ func TestSubmits(t *testing.T) {
 		{"eve", Submitter, "lab", "", "tenant: "}, {"eve", Submitter, "open", "", ""}, // No binding names her, so she may use tenants without their own people.
 		{"oscar", Operator, "lab", "zoe", ""}, {"lea", Operator, "open", "", "tenant: "},
 	} {
-		err := RightsOf(Caller{Name: c.name, Roles: []Role{c.role}, TokenID: "t"}, policy).Submits(c.tenant, c.user)
+		err := RightsOf(Caller{Name: c.name, Roles: []Role{c.role}, TokenID: "t"}, policy).CheckSubmit(c.tenant, c.user)
 		if (err == nil) != (c.want == "") || (err != nil && (workload.KindOf(err) != workload.Denied || !strings.HasPrefix(err.Error(), c.want) || workload.NextOf(err) == "")) {
 			t.Errorf("%s (%s) for %s as %q: %v, want %q", c.name, c.role, c.tenant, c.user, err, c.want)
 		}
 	}
 	// Without bindings the role of the token is all that counts.
-	if err := RightsOf(Caller{Name: "eve", Roles: []Role{Submitter}, TokenID: "t"}, bindings(t)).Submits("lab", "zoe"); err != nil {
+	if err := RightsOf(Caller{Name: "eve", Roles: []Role{Submitter}, TokenID: "t"}, bindings(t)).CheckSubmit("lab", "zoe"); err != nil {
 		t.Error(err)
 	}
 }
@@ -91,7 +91,7 @@ func TestJobsWithoutAnOwnerAreTheOperators(t *testing.T) {
 	j := Job{ID: 7, Tenant: "lab"}
 	for role, want := range map[Role]bool{Operator: true, Admin: true, Submitter: false, Viewer: false} {
 		r := RightsOf(Caller{Name: "x", Roles: []Role{role}, TokenID: "t"}, bindings(t))
-		if err := r.Check(Steer, j); (err == nil) != want || !r.Can(See, j) {
+		if err := r.Check(Control, j); (err == nil) != want || !r.Can(See, j) {
 			t.Errorf("%s: %v", role, err)
 		}
 	}
@@ -138,14 +138,14 @@ func TestTokenOfOneTenant(t *testing.T) {
 		c := Caller{Name: "ann", Roles: []Role{role}, TokenID: "t", Tenant: "lab"}
 		r := RightsOf(RightsOf(c, policy).Caller, policy)
 		its, others := Job{ID: 1, Owner: "zoe", Tenant: "lab"}, Job{ID: 2, Owner: "ann", Tenant: "open"}
-		if r.Can(Steer, its) != leads || r.Can(Steer, others) || r.Can(Read, others) || !r.Can(See, others) {
-			t.Errorf("%s: its tenant's job %v, another's %v", role, r.Can(Steer, its), r.Can(Steer, others))
+		if r.Can(Control, its) != leads || r.Can(Control, others) || r.Can(Read, others) || !r.Can(See, others) {
+			t.Errorf("%s: its tenant's job %v, another's %v", role, r.Can(Control, its), r.Can(Control, others))
 		}
-		if r.Submits("lab", "") != nil || r.Submits("open", "") == nil || r.Submits("free", "") == nil || r.Has(Admin) || r.Has(Operator) {
-			t.Errorf("%s: submits for others: %v, roles %v", role, r.Submits("free", ""), r.Roles)
+		if r.CheckSubmit("lab", "") != nil || r.CheckSubmit("open", "") == nil || r.CheckSubmit("free", "") == nil || r.Has(Admin) || r.Has(Operator) {
+			t.Errorf("%s: submits for others: %v, roles %v", role, r.CheckSubmit("free", ""), r.Roles)
 		}
-		if (r.Keeps("lab") == nil) != true || r.Keeps("open") == nil {
-			t.Errorf("%s: secrets: %v, %v", role, r.Keeps("lab"), r.Keeps("open"))
+		if (r.CheckSecretAccess("lab") == nil) != true || r.CheckSecretAccess("open") == nil {
+			t.Errorf("%s: secrets: %v, %v", role, r.CheckSecretAccess("lab"), r.CheckSecretAccess("open"))
 		}
 	}
 	if r := RightsOf(Caller{Name: "ann", Roles: []Role{Viewer}, TokenID: "t", Tenant: "lab"}, policy); r.Has(Submitter) {

@@ -33,8 +33,8 @@ func (c Caller) TenantNames() (names []string) {
 	return names
 }
 
-// SeesFleet refuses a caller without a right to figures of the whole fleet. The error is of kind Denied.
-func (c Caller) SeesFleet() error {
+// CheckFleetAccess refuses a caller without a right to figures of the whole fleet. The error is of kind Denied.
+func (c Caller) CheckFleetAccess() error {
 	switch {
 	case c.Confined():
 		return workload.Errorf(workload.Denied, "%s belongs to tenant %s, and this is about the whole fleet", c.Actor(), strings.Join(c.TenantNames(), " and ")).
@@ -50,8 +50,8 @@ func (c Caller) unboundError() error {
 		Hint("an admin applies a RoleBinding with subjects: [%s]; see docs/tenants.md", c.Actor())
 }
 
-// Words lists what the rights allow, so that people can compare two of them.
-func (r Rights) Words(tenants []workload.TenantName) (words []string) {
+// Describe lists what the rights allow, so that people can compare two of them.
+func (r Rights) Describe(tenants []workload.TenantName) (words []string) {
 	for _, role := range PeopleRoles() {
 		if role != Submitter && role != Viewer && r.Has(role) {
 			words = append(words, "the role "+string(role))
@@ -64,9 +64,9 @@ func (r Rights) Words(tenants []workload.TenantName) (words []string) {
 		words = append(words, "orders at site "+string(site))
 	}
 	for _, t := range tenants {
-		submits := slices.Contains(covered(r.Roles), Submitter) && r.Submits(t, "") == nil
+		submits := slices.Contains(covered(r.Roles), Submitter) && r.CheckSubmit(t, "") == nil
 		switch {
-		case submits && r.Can(Steer, Job{Tenant: t}):
+		case submits && r.Can(Control, Job{Tenant: t}):
 			words = append(words, "jobs and secrets of tenant "+string(t), "the lead of tenant "+string(t))
 		case submits:
 			words = append(words, "jobs and secrets of tenant "+string(t))
@@ -87,5 +87,5 @@ func (r Rights) SubmitsFor(policy *config.Set) []workload.TenantName {
 		names = append(names, d.RoleBinding.Tenant())
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(t workload.TenantName) bool { return t == "" || r.Submits(t, "") != nil })
+	return slices.DeleteFunc(slices.Compact(names), func(t workload.TenantName) bool { return t == "" || r.CheckSubmit(t, "") != nil })
 }

@@ -28,9 +28,9 @@ func allowedTo(c Caller, bindings []config.Document) (may []string) {
 	submits := Authorize("/sluice.v1.Operator/SubmitJob", r.Caller) == nil
 	reads := Authorize("/sluice.v1.Operator/GetJob", r.Caller) == nil
 	for _, t := range []workload.TenantName{"red", "blue"} {
-		say(submits && r.Submits(t, "") == nil, "submits", t)
-		say(submits && r.Keeps(t) == nil, "keeps", t)
-		for _, do := range []Deed{See, Read, Steer} {
+		say(submits && r.CheckSubmit(t, "") == nil, "submits", t)
+		say(submits && r.CheckSecretAccess(t) == nil, "keeps", t)
+		for _, do := range []Action{See, Read, Control} {
 			say(reads && r.Can(do, Job{Tenant: t, Owner: c.Name}), "own", do, t)
 			say(reads && r.Can(do, Job{Tenant: t, Owner: "other"}), "other", do, t)
 		}
@@ -73,7 +73,7 @@ func TestAStreamEndsWithItsRight(t *testing.T) {
 	open := &openStream{method: "/sluice.v1.Operator/ExecJob", caller: Caller{Name: "lena", TokenID: "t"}, end: end}
 	defer g.open.add(open)()
 	looks := 0
-	While(context.WithValue(ctx, streamKey{}, open), func(c Caller) error {
+	RecheckStream(context.WithValue(ctx, streamKey{}, open), func(c Caller) error {
 		looks++
 		if looks == 1 {
 			return nil

@@ -32,9 +32,9 @@ type openStream struct {
 
 type streamKey struct{}
 
-// While ends the stream in ctx once its caller's current rights fail a check. It serves rights that
+// RecheckStream ends the stream in ctx once its caller's current rights fail a check. It serves rights that
 // depend on an object, such as a job.
-func While(ctx context.Context, right func(Caller) error) {
+func RecheckStream(ctx context.Context, right func(Caller) error) {
 	if s, ok := ctx.Value(streamKey{}).(*openStream); ok {
 		s.right.Store(&right)
 	}

@@ -18,9 +18,9 @@ type outage struct {
 	resting int
 }
 
-// choices lists the pools and miners that devices avoid. A pool makes one incident for the fleet.
+// findAvoided lists the pools and miners that devices avoid. A pool makes one incident for the fleet.
 // The first of a device's incidents bears all that the device loses.
-func (l *list) choices() {
+func (l *list) findAvoided() {
 	var outages []*outage
 	byKey := map[string]*outage{}
 	for _, d := range l.Suspects {
@@ -91,7 +91,7 @@ func (o *outage) describe() Incident {
 	if len(o.nodes) > 1 {
 		where = count(len(o.nodes), "node")
 	}
-	i.What, i.Command = Pack(i.Devices), getDocument(i.Document)
+	i.What, i.Command = FormatDevices(i.Devices), getDocument(i.Document)
 	switch a.Cause {
 	case market.PoolUnreachable:
 		i.Text = fmt.Sprintf("Pool %s cannot be reached from %s: %s", a.Pool, where, a.Detail)
@@ -127,7 +127,7 @@ func clause(devices int, singular, plural string) string {
 	return fmt.Sprintf("; %d devices %s", devices, plural)
 }
 
-// forgone is what a device nets less than it would with all its choices.
+// forgone returns how much less a device nets because of the choices that it avoids.
 func (l *list) forgone(d state.Device) workload.Rate {
 	if d.Assigned.Kind == workload.Training {
 		return 0

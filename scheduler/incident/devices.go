@@ -14,12 +14,12 @@ import (
 
 // Spans of the real clock, in milliseconds.
 const (
-	// patience is how long a device may be on its way from one use to another, or be off
+	// switchTimeout is how long a device may be on its way from one use to another, or be off
 	// its node's list: a change takes seconds.
-	patience = 2 * 60_000
-	// warmUp is how long a miner may take until it hashes, and to be seen to.
+	switchTimeout = 2 * 60_000
+	// warmUp is how long a miner may take until a hashrate is observed.
 	warmUp = 10 * 60_000
-	// EndsWithin is how far back the ends of miners count whose nodes tell nothing of them.
+	// EndsWithin is the window in which miner exits are counted for nodes that do not report them.
 	EndsWithin = 10 * 60_000
 )
 
@@ -44,7 +44,7 @@ type fault struct {
 // should, as agents name it.
 const payoutCode = "payout"
 
-// idle costs what a working device of the model earns more.
+// idle marks a cost as the difference to what a working device of the same model earns.
 const idle workload.Rate = -2
 
 // Suspect reports whether a device's state may be the cause of an incident. It must hold for every
@@ -73,8 +73,8 @@ func (l *list) candidates() []*state.Device {
 	return slices.Compact(all)
 }
 
-// devices finds those that are not well, and says what that costs.
-func (l *list) devices() {
+// findDeviceFaults finds the faulty devices and prices their faults.
+func (l *list) findDeviceFaults() {
 	type ill struct {
 		d state.Device
 		f fault
@@ -121,12 +121,12 @@ func (l *list) devices() {
 		i.Cost = addCosts(i.Cost, cost)
 	}
 	for _, n := range at { // each stands alone: order does not matter
-		l.found[n].What = Pack(l.found[n].Devices)
+		l.found[n].What = FormatDevices(l.found[n].Devices)
 	}
 }
 
-// turn is how long a device may wait for its site's ramp. Miners come after the jobs.
-func (l *list) turn(d state.Device) workload.Instant {
+// rampWait is how long a device may wait for its site's ramp. Miners come after the jobs.
+func (l *list) rampWait(d state.Device) workload.Instant {
 	var jobs workload.Instant
 	if rest := nodeplan.RestsUntil(l.View, l.View.Nodes.At(d.Node)); rest > d.Since {
 		jobs = rest - d.Since
@@ -153,7 +153,7 @@ func (l *list) fault(d state.Device) fault {
 	lasts := l.Now - d.Since
 	switch {
 	case d.Use.Kind == workload.Offline:
-		if lasts < l.real(patience) {
+		if lasts < l.marketSpan(switchTimeout) {
 			return fault{}
 		}
 		f.kind, f.code, f.text = Offline, "OFFLINE", "Its node no longer lists it"
@@ -164,10 +164,10 @@ func (l *list) fault(d state.Device) fault {
 		f.next, f.command = "find the change to the wallet, pool or miner; if the change was right, sign it", "sluice audit list --from 24h"
 	case blamesPool(d) && d.Usable() && d.Defies.Cause == "":
 		return fault{}
-	case d.Looping(l.Wall):
+	case d.NeedsAttention(l.Wall):
 		return l.failure(d)
-	case l.defies(d, lasts, &f):
-	case d.Failed == nil && l.loops(d):
+	case l.checkDisobedience(d, lasts, &f):
+	case d.Failed == nil && l.isCrashLooping(d):
 		return l.loop(d, f)
 	case d.Health == workload.InQuarantine:
 		f.kind, f.next, f.command = Quarantined, "repair it, then release it", "sluice gpu release "+string(d.ID)
@@ -186,7 +186,7 @@ func (l *list) fault(d state.Device) fault {
 		return fault{}
 	case d.Health == workload.Degraded:
 		f.kind, f.next = Degraded, "check the device when its node is empty"
-	case d.Use.Kind == workload.Draining && lasts >= l.real(patience) && d.Failing(l.Wall) == nil && lasts >= l.real(patience)+l.turn(d):
+	case d.Use.Kind == workload.Draining && lasts >= l.marketSpan(switchTimeout) && d.Failing(l.Wall) == nil && lasts >= l.marketSpan(switchTimeout)+l.rampWait(d):
 		f.kind, f.code, f.text = Stuck, "STUCK", "It has been switching to "+d.Assigned.String()+" for longer than usual"
 		f.next = "check the node's processes and its agent's log"
 	case l.lacksProfile(d):
@@ -227,9 +227,8 @@ func (l *list) failure(d state.Device) fault {
 	return f
 }
 
-// loops reports whether a miner fails again and again whose node does not tell how: an
-// older agent.
-func (l *list) loops(d state.Device) bool {
+// isCrashLooping reports whether a miner keeps failing under an older agent, which does not report the cause.
+func (l *list) isCrashLooping(d state.Device) bool {
 	if l.View.Measures() && l.View.Nodes.At(d.Node).Paces {
 		return false // Such an agent reports each failure, and an avoided choice explains this one.
 	}
@@ -246,11 +245,11 @@ func (l *list) loop(d state.Device, f fault) fault {
 	return f
 }
 
-// defies is a device that works against orders, or is seen to do other than it shall. Of
-// what it books as earned or pays for power nothing comes back.
-func (l *list) defies(d state.Device, lasts workload.Instant, f *fault) bool {
+// checkDisobedience reports whether a device is seen to act against its orders, and fills in f. The cost is its
+// booked revenue while it should mine, and otherwise its energy.
+func (l *list) checkDisobedience(d state.Device, lasts workload.Instant, f *fault) bool {
 	seen, cause := l.Seen(d), d.Defies.Cause
-	if seen == "" || ((cause == "" || cause == workload.StillAwake) && lasts < l.real(warmUp)+l.turn(d)) {
+	if seen == "" || ((cause == "" || cause == workload.StillAwake) && lasts < l.marketSpan(warmUp)+l.rampWait(d)) {
 		return false
 	}
 	if cause == "" && l.hasNoPool(d) {
@@ -300,8 +299,8 @@ func Ends(past []ledger.Interval, since workload.Instant) int {
 	return n
 }
 
-// nodes finds those that are not heard, and drivers that do not do their work.
-func (l *list) nodes() {
+// findNodeFaults finds silent and fenced nodes, and failing drivers.
+func (l *list) findNodeFaults() {
 	for _, id := range l.View.NodeIDs() {
 		n := l.View.Nodes.At(id)
 		i := Incident{Place: Place{n.Site, n.Hall, n.Rack}, Node: id, Devices: n.Devices, What: string(id)}
@@ -327,7 +326,7 @@ func (l *list) nodes() {
 			continue
 		}
 		for _, s := range n.Drivers {
-			if ails(s) {
+			if driverFails(s) {
 				l.add(Incident{Key: key(Driver, string(id), s.Driver), Kind: Driver, Code: "DRIVER_" + strings.ToUpper(strings.ReplaceAll(string(s.State), "-", "_")), Place: i.Place, Node: id,
 					What: string(id) + " " + s.Driver, Text: fmt.Sprintf("Driver %s on %s is %s: %s", s.Driver, id, s.State, s.Text), Cost: Unpriced,
 					Next: s.Next, Command: "sluice node show " + string(id)})
@@ -336,16 +335,16 @@ func (l *list) nodes() {
 	}
 }
 
-// standsStill reports whether a device that is not heard does nothing for certain: a job
-// ends with its lease, and miners go on alone for as long as a plan lives.
+// standsStill reports whether a silent device is certainly idle: a job ends with its lease, and miners
+// continue only until the plan expires.
 func (l *list) standsStill(d state.Device) bool {
-	return d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.real(nodeplan.PlanLife.Milliseconds())
+	return d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.marketSpan(nodeplan.PlanLife.Milliseconds())
 }
 
-// isolation is how nodes call what they can set workloads apart by, which they tell among
-// their drivers. That it is less than it could be is how a node was set up: doctor tells.
+// isolation is the entry among a node's drivers that describes how it isolates workloads. Weak
+// isolation is a matter of setup, which doctor reports.
 const isolation = "isolation"
 
-func ails(s workload.DriverStatus) bool {
+func driverFails(s workload.DriverStatus) bool {
 	return s.Driver != isolation && s.State != workload.DriverOK && s.State != workload.DriverAbsent && s.State != workload.DriverNotBuilt && s.State != ""
 }

@@ -21,7 +21,7 @@ func FailureText(d state.Device, f *state.Failure) string {
 	var text string
 	switch {
 	case f.Kind == state.EventStartFailed:
-		return fmt.Sprintf("%s could not be started%s: %s", miner, often, workload.OneLine(f.Note, workload.MaxSaid))
+		return fmt.Sprintf("%s could not be started%s: %s", miner, often, workload.OneLine(f.Note, workload.MaxLastOutput))
 	case f.Refused == workload.LoginRefused:
 		text = "The device refuses Sluice's login" + often
 	case f.Refused != "":
@@ -46,11 +46,10 @@ func FailureText(d state.Device, f *state.Failure) string {
 	return text + ": " + f.Said
 }
 
-// steadyRun is how long a miner runs whose command line is right.
+// steadyRun is the run time after which a miner's command line counts as correct.
 const steadyRun = 60_000
 
-// FailureNext is what a person can do about it, and the command that helps; it may be
-// empty.
+// FailureNext returns what a person can do about a failure, and a command that helps, if any.
 func FailureNext(d state.Device, f *state.Failure) (next, command string) {
 	entry := "sluice policy get Miner/" + f.Miner
 	switch {

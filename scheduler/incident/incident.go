@@ -71,7 +71,7 @@ var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnhear
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
 	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CostUnusual, BudgetLow}
 
-// Critical reports whether a limit or a person's word is not kept, or nobody decides.
+// Critical reports whether a limit or a person's order is violated, or nothing is being decided.
 func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }
 
 // Unpriced is the cost that nobody can tell.
@@ -87,14 +87,14 @@ type Incident struct {
 	Node workload.NodeID
 	// Devices are all on Node, in the order of their slots.
 	Devices  []workload.DeviceID
-	Document config.Key // of policy that it is about
+	Document config.Key // It names the policy document concerned.
 	What     string     // what it is about, in short
 	Text     string     // what is wrong, in a sentence
 	Since    workload.Instant
 	Cost     workload.Rate // or Unpriced
 	Next     string        // what a person can do
-	Command  string        // that helps with it; may be empty
-	// Log has who sees to it.
+	Command  string        // It is a command that helps, and may be empty.
+	// Log holds the log's record of the incident, with its owner.
 	Log state.Incident
 }
 
@@ -136,15 +136,15 @@ type Facts struct {
 
 	Draws    []Draw
 	Missed   []Target
-	Feeds    map[string]string  // that cannot be read, with the reason
+	Feeds    map[string]string  // It gives the error of each unreadable feed.
 	Store    workload.Condition // It says whether the leader can follow the policy store.
-	Invalid  []config.Issue     // of stored documents
+	Invalid  []config.Issue     // It lists the issues of stored documents.
 	Leader   string             // empty: none leads
 	Lost     []string           // servers that are not reached
 	Backup   workload.Condition // It fails while the backup that is due cannot be taken.
 	Notices  workload.Condition // It fails while notifications cannot be delivered.
 	Servers  []Server
-	Clocks   map[workload.NodeID]time.Duration // of nodes, where they are off: ahead of the leader's by so much
+	Clocks   map[workload.NodeID]time.Duration // It says how far each wrong node clock is ahead of the leader's.
 	Spending Spending
 }
 
@@ -152,7 +152,7 @@ type Facts struct {
 type Server struct {
 	ID      string
 	Trouble string             // why it takes no commands
-	DiskLow bool               // that is its disk
+	DiskLow bool               // The trouble is a full disk.
 	Store   workload.Condition // It fails while the server cannot read the policy store.
 }
 
@@ -164,33 +164,32 @@ type Draw struct {
 	Since              workload.Instant // market clock
 }
 
-// Target is one that is missed. Cost is what the fleet earns less for its sake, or
-// Unpriced.
+// Target describes a missed target. Cost is what the fleet loses for its sake, or Unpriced.
 type Target struct {
 	Name, Code, Text string
 	Cost             workload.Rate
 	Kind             config.Kind // of the document, where it is a Calendar with a floor
 }
 
-// List tells everything that is broken, the worst first: what is critical, then by what it
-// costs. What cannot be priced stands above what costs nothing.
+// List returns all incidents: critical ones first, then by cost. An unknown cost ranks above a cost of
+// zero.
 func List(f Facts) []Incident {
 	l := &list{Facts: f}
 	l.worth.list = l
-	l.servers()
-	l.machines()
-	l.policy()
-	l.choices() // first: a miner that is avoided needs no second incident
-	l.devices() // whose worth the others are priced by
-	l.draws()
-	l.targets()
-	l.feeds()
-	l.signals()
-	l.nodes()
-	l.upkeep()
-	l.orders()
-	l.spending()
-	l.found = Remember(l.found, f.View)
+	l.findLostServers()
+	l.findMachineFaults()
+	l.findPolicyFaults()
+	l.findAvoided()      // first: a miner that is avoided needs no second incident
+	l.findDeviceFaults() // The later steps use its result for their prices.
+	l.findOverCap()
+	l.findMissedTargets()
+	l.findFeedFaults()
+	l.findSignalFaults()
+	l.findNodeFaults()
+	l.findMaintenanceFaults()
+	l.findUnheardOrders()
+	l.findOverspending()
+	l.found = WithLogState(l.found, f.View)
 	slices.SortFunc(l.found, func(a, b Incident) int {
 		return cmp.Or(rank(a.Kind)-rank(b.Kind), cmp.Compare(weight(b.Cost), weight(a.Cost)), cmp.Compare(a.Key, b.Key))
 	})
@@ -204,7 +203,7 @@ func rank(k Kind) int {
 	return 1
 }
 
-// weight puts what is not known between a millionth and nothing.
+// weight sorts an unknown cost between zero and the smallest positive cost.
 func weight(cost workload.Rate) workload.Rate {
 	if cost == Unpriced {
 		return 1
@@ -212,9 +211,9 @@ func weight(cost workload.Rate) workload.Rate {
 	return 2 * cost
 }
 
-// Remember adds to a copy of the list what the log has now. What the log does not have yet
-// has just begun.
-func Remember(list []Incident, v *state.View) []Incident {
+// WithLogState returns a copy of the list with the log's current record of each incident. An incident that
+// the log lacks has just begun.
+func WithLogState(list []Incident, v *state.View) []Incident {
 	out := slices.Clone(list)
 	for n := range out {
 		i := &out[n]
@@ -237,8 +236,8 @@ type list struct {
 
 func (l *list) add(i Incident) { l.found = append(l.found, i) }
 
-// real turns a span of the real clock into one of the market clock.
-func (l *list) real(ms int64) workload.Instant { return workload.Instant(ms * max(l.Speed, 1)) }
+// marketSpan turns a span of the real clock into one of the market clock.
+func (l *list) marketSpan(ms int64) workload.Instant { return workload.Instant(ms * max(l.Speed, 1)) }
 
 // key joins a kind and names. Names of places may be any text; what a shell or an address
 // would read in its own way is written as its number.
@@ -258,8 +257,8 @@ func key(kind Kind, names ...string) string {
 	return b.String()
 }
 
-// Pack joins the devices of one node: n07/0-3, 5.
-func Pack(ids []workload.DeviceID) string {
+// FormatDevices joins the devices of one node: n07/0-3, 5.
+func FormatDevices(ids []workload.DeviceID) string {
 	if len(ids) == 0 {
 		return ""
 	}

@@ -294,7 +294,7 @@ func TestBeginningsAndEndsAreToldOnce(t *testing.T) {
 	}{
 		{0, "a b", "a b", ""}, {1000, "a b", "", ""},
 		{2000, "b", "", ""}, {60_000, "a b", "", ""}, // away for a moment
-		{61_000, "b", "", ""}, {61_000 + farewell - 1, "b", "", ""}, {61_000 + farewell, "b", "", "a"},
+		{61_000, "b", "", ""}, {61_000 + resolveAfter - 1, "b", "", ""}, {61_000 + resolveAfter, "b", "", "a"},
 		{400_000, "a", "a", ""},
 	} {
 		var list []Incident

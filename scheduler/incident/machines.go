@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// machines finds servers and nodes that run, but not as they should.
-func (l *list) machines() {
+// findMachineFaults finds servers and nodes that run, but not as they should.
+func (l *list) findMachineFaults() {
 	for _, s := range l.Servers {
 		switch {
 		case s.DiskLow:

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// servers finds those that are not reached.
-func (l *list) servers() {
+// findLostServers reports a missing leader, unreachable servers and failing backups.
+func (l *list) findLostServers() {
 	if l.Leader == "" {
 		l.add(Incident{Key: key(NoLeader), Kind: NoLeader, Code: "NO_LEADER", What: "servers", Cost: Unpriced,
 			Text: "No server leads: nothing is decided, and nodes follow their last orders",
@@ -30,8 +30,8 @@ func (l *list) servers() {
 	}
 }
 
-// draws finds places beyond their caps.
-func (l *list) draws() {
+// findOverCap finds places beyond their caps.
+func (l *list) findOverCap() {
 	// Inner places first: what is paid for in them is not paid for again.
 	for _, d := range slices.SortedStableFunc(slices.Values(l.Draws), func(a, b Draw) int { return len(b.parts()) - len(a.parts()) }) {
 		parts := d.parts()
@@ -66,7 +66,7 @@ func (l *list) excess(d Draw) workload.Rate {
 	return max(cost, 0)
 }
 
-func (l *list) targets() {
+func (l *list) findMissedTargets() {
 	for _, t := range l.Missed {
 		doc, id := config.Key{Kind: config.KindTarget, Name: t.Name}, t.Name
 		if t.Kind != "" {
@@ -79,9 +79,8 @@ func (l *list) targets() {
 
 func getDocument(k config.Key) string { return "sluice policy get " + k.String() }
 
-// feeds finds those that cannot be read, and those whose last value is too old to decide
-// by.
-func (l *list) feeds() {
+// findFeedFaults finds feeds that cannot be read, or whose last value is too old to use.
+func (l *list) findFeedFaults() {
 	type cause struct {
 		source, why string
 		late        bool
@@ -131,8 +130,8 @@ func (l *list) feeds() {
 	}
 }
 
-// unstarted is what the devices would net that wait for a price, as much as others of
-// their models do.
+// unstarted estimates what the devices that wait for a price would net, from the others of their
+// models.
 func (l *list) unstarted() workload.Rate {
 	sum, some := workload.Rate(0), false
 	for _, node := range l.View.NodeIDs() {
@@ -141,7 +140,7 @@ func (l *list) unstarted() workload.Rate {
 			if d.Use.Kind != workload.Parked || d.Reason.Code != workload.CodeNoPrice {
 				continue
 			}
-			net, known := l.worth.peers(d)
+			net, known := l.worth.peerNet(d)
 			if !known {
 				return Unpriced
 			}
@@ -154,8 +153,8 @@ func (l *list) unstarted() workload.Rate {
 	return sum
 }
 
-// policy finds what people wrote that is not in force.
-func (l *list) policy() {
+// findPolicyFaults finds what people wrote that is not in force.
+func (l *list) findPolicyFaults() {
 	if l.Store.Fails() {
 		next := cmp.Or(l.Store.Next, "check etcd")
 		l.add(Incident{Key: key(PolicyStore), Kind: PolicyStore, Code: "POLICY_STORE", What: "policy store", Cost: Unpriced, Next: next, Command: "sluice doctor",
@@ -175,8 +174,8 @@ func (l *list) policy() {
 	}
 }
 
-// orders finds what people ordered of devices that cannot hear it.
-func (l *list) orders() {
+// findUnheardOrders finds overrides that cover silent devices.
+func (l *list) findUnheardOrders() {
 	if len(l.silent) == 0 {
 		return
 	}
@@ -205,8 +204,7 @@ func (l *list) orders() {
 	}
 }
 
-// contradicts reports whether an order wants other than a device was told before it fell
-// silent.
+// contradicts reports whether an override conflicts with a device's last order before it fell silent.
 func contradicts(o *config.Override, last workload.UseKind) bool {
 	switch o.Use {
 	case config.OverridePark:

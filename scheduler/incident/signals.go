@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 )
 
-// signals tells of those that cannot be followed: the site may miss a call.
-func (l *list) signals() {
+// findSignalFaults finds signals that cannot be followed, so that a site may miss a call.
+func (l *list) findSignalFaults() {
 	for d := range l.View.Policy.OfKind(config.KindSignal) {
 		name := config.SignalActor + d.Name
 		if why, failed := l.Feeds[name]; failed {

@@ -20,7 +20,7 @@ type UnusualCost struct {
 	Cost, Usual workload.Money
 }
 
-// Budget is how far a tenant has spent this month's.
+// Budget is a tenant's budget for this month, and how much of it is spent.
 type Budget struct {
 	Tenant        workload.TenantName
 	Amount, Spent workload.Money
@@ -29,7 +29,7 @@ type Budget struct {
 // NearlySpent is the part of a budget, in per cent, from which people are told.
 const NearlySpent = 90
 
-func (l *list) spending() {
+func (l *list) findOverspending() {
 	currency := l.View.Policy.Cluster().Currency
 	show := func(m workload.Money) string { return workload.Decimal(int64(m), 2) + " " + currency }
 	for _, u := range l.Spending.Unusual {

@@ -13,9 +13,9 @@ import (
 // overdue is how long a step of a maintenance may take before a person should look.
 var overdue = map[workload.ServiceStep]time.Duration{workload.StepUpdating: time.Hour, workload.StepRebooting: 20 * time.Minute, workload.StepTesting: 20 * time.Minute}
 
-// upkeep finds nodes that fail jobs or their maintenance. It drops what a maintenance explains,
+// findMaintenanceFaults finds nodes that fail jobs or their maintenance. It drops what a maintenance explains,
 // and tells a driver's trouble once, with the cost of its devices.
-func (l *list) upkeep() {
+func (l *list) findMaintenanceFaults() {
 	for _, id := range l.View.NodeIDs() {
 		n := l.View.Nodes.At(id)
 		i := Incident{Place: Place{n.Site, n.Hall, n.Rack}, Node: id, Devices: n.Devices, What: string(id), Cost: Unpriced}
@@ -51,7 +51,7 @@ func (l *list) checkText(i Incident) string {
 	for _, s := range l.View.Nodes.At(i.Node).Drivers {
 		switch {
 		case i.Key != key(Driver, string(i.Node), s.Driver):
-		case s.Stops():
+		case s.BlocksJobs():
 			return fmt.Sprintf("Node %s takes no new job: %s", i.Node, s.Text)
 		case s.Driver == workload.CheckCDI:
 			return fmt.Sprintf("On node %s %s", i.Node, s.Text)

@@ -13,9 +13,9 @@ type Watch struct {
 	gone map[string]workload.Instant // since when, by the real clock
 }
 
-// farewell is how long an incident must be gone to be over, in milliseconds of the real
+// resolveAfter is how long an incident must be gone to be over, in milliseconds of the real
 // clock. One that comes back sooner goes on, and its owner keeps it.
-const farewell = 2 * 60_000
+const resolveAfter = 2 * 60_000
 
 // Changes compares what the log has with what is broken now; false: nothing is new.
 func (w *Watch) Changes(logged []state.Incident, now []Incident, wall workload.Instant) (state.IncidentsChanged, bool) {
@@ -36,7 +36,7 @@ func (w *Watch) Changes(logged []state.Incident, now []Incident, wall workload.I
 		if !known {
 			since = wall
 		}
-		if wall-since >= farewell {
+		if wall-since >= resolveAfter {
 			c.Ended = append(c.Ended, i.Key)
 		}
 		gone[i.Key] = since

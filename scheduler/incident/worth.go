@@ -7,20 +7,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// worth says what a device would earn if it were well: as much as those of its model do
-// that work, or where none does what it would net by mining.
+// worth estimates what a healthy device would earn: the mean of the working devices of its model or, if
+// none works, what it would net by mining.
 type worth struct {
 	*list
 	faulty  map[workload.DeviceID]bool // It is nil until the devices have been judged.
 	working map[workload.ModelName]mean
-	mining  map[kin]workload.Rate
+	mining  map[miningClass]workload.Rate
 	ramps   map[workload.SiteName]nodeplan.Ramps // once a device waits
 }
 
 type mean struct{ n, net workload.Rate }
 
-// kin are devices that mine for the same money.
-type kin struct {
+// miningClass identifies devices that earn the same by mining.
+type miningClass struct {
 	model   workload.ModelName
 	devices string
 	site    workload.SiteName
@@ -46,8 +46,8 @@ func (w *worth) meanOf(model workload.ModelName) mean {
 	return w.working[model]
 }
 
-// peers is what the devices of its model net that do work.
-func (w *worth) peers(d state.Device) (workload.Rate, bool) {
+// peerNet returns the mean net of the working devices of the same model.
+func (w *worth) peerNet(d state.Device) (workload.Rate, bool) {
 	m := w.meanOf(d.Model)
 	if m.n == 0 {
 		return 0, false
@@ -55,12 +55,12 @@ func (w *worth) peers(d state.Device) (workload.Rate, bool) {
 	return max(m.net/m.n, 0), true
 }
 
-// sum is what devices would net that do nothing at all. It is Unpriced where some may
-// work, as still tells, or where nothing tells what they would.
+// sum returns what idle devices would net. It is Unpriced if still says that one may be working, or if
+// a net is unknown.
 func (w *worth) sum(ids []workload.DeviceID, still func(state.Device) bool) (sum workload.Rate) {
 	for _, id := range ids {
 		d := w.View.Devices.At(id)
-		net, known := w.peers(d)
+		net, known := w.peerNet(d)
 		if !known {
 			net, known = w.best(d)
 		}
@@ -72,7 +72,7 @@ func (w *worth) sum(ids []workload.DeviceID, still func(state.Device) bool) (sum
 	return sum
 }
 
-// lost is what a device that is not well earns less; Unpriced where nothing tells.
+// lost returns how much less a faulty device earns, or Unpriced if that is unknown.
 func (w *worth) lost(d state.Device) workload.Rate {
 	revenue, energy := w.Money(d.ID)
 	m := w.meanOf(d.Model)
@@ -88,7 +88,7 @@ func (w *worth) lost(d state.Device) workload.Rate {
 
 // best is what the device would net by mining at the prices now.
 func (w *worth) best(d state.Device) (workload.Rate, bool) {
-	k := kin{d.Model, market.DeviceClassOf(d.Device), d.Site, d.Hall, d.Pools(w.View.Policy)}
+	k := miningClass{d.Model, market.DeviceClassOf(d.Device), d.Site, d.Hall, d.Pools(w.View.Policy)}
 	if best, known := w.mining[k]; known {
 		return best, best != Unpriced
 	}
@@ -106,7 +106,7 @@ func (w *worth) best(d state.Device) (workload.Rate, bool) {
 		best, some = max(best, net), true
 	}
 	if w.mining == nil {
-		w.mining = map[kin]workload.Rate{}
+		w.mining = map[miningClass]workload.Rate{}
 	}
 	w.mining[k] = best
 	return best, some

@@ -50,9 +50,9 @@ func solveAndVerify(board *planner.Board, warm *solve.Warm, budget decide.Budget
 	return r, next, nil
 }
 
-// Freezer returns the Override that freezes the whole cluster, if any. A frozen cluster carries out
+// FreezeOverride returns the Override that freezes the whole cluster, if any. A frozen cluster carries out
 // only required stops, and starts no job.
-func Freezer(v *state.View, market workload.Instant) (config.Document, bool) {
+func FreezeOverride(v *state.View, market workload.Instant) (config.Document, bool) {
 	for d := range v.Policy.OfKind(config.KindOverride) {
 		if o := d.Override; o.Freeze && o.Scope == nil && o.ActiveAt(market) {
 			return d, true
@@ -67,11 +67,11 @@ func requiredStops(v *state.View, now Now) (state.Command, bool) {
 	if !decidable(v) || !frozen(v, now) {
 		return state.Command{}, false
 	}
-	plan, some := planner.Owed(v, v.Policy, now.Market, now.Real)
+	plan, some := planner.FrozenPlan(v, v.Policy, now.Market, now.Real)
 	return state.Command{Actor: "scheduler", Plan: &plan}, some
 }
 
 func frozen(v *state.View, now Now) bool {
-	_, is := Freezer(v, now.Market)
+	_, is := FreezeOverride(v, now.Market)
 	return is
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Handed adds up, from samples, the work that miners deliver to their pools. It reports to the books
+// DeliveredWork adds up, from samples, the work that miners deliver to their pools. It reports to the books
 // hourly, and less often in large fleets, so that it stays a small part of the log. The zero value is
 // ready.
-type Handed struct {
+type DeliveredWork struct {
 	seen       map[workload.DeviceID]workTally
-	finished   []state.MinerHanded // These finished rows wait for the next report.
+	finished   []state.MinerWork // These finished rows wait for the next report.
 	reportedAt workload.Instant
 }
 
@@ -25,7 +25,7 @@ type workTally struct {
 	miner              string
 	at                 workload.Instant // It is the time of the last sample.
 	accepted, rejected int64            // They are the miner's counters at that sample.
-	row                state.MinerHanded
+	row                state.MinerWork
 	real               int64 // It is the mean reported hashrate, before fees.
 	measured           int64 // It is the milliseconds that the mean covers.
 }
@@ -34,7 +34,7 @@ type workTally struct {
 const maxRowsPerHour = 10_000
 
 // Look takes the newest samples, and returns the commands that are due.
-func (h *Handed) Look(v *state.View, now workload.Instant, sample func(workload.DeviceID) (workload.Sample, bool)) []state.Command {
+func (h *DeliveredWork) Look(v *state.View, now workload.Instant, sample func(workload.DeviceID) (workload.Sample, bool)) []state.Command {
 	if h.seen == nil {
 		h.seen = map[workload.DeviceID]workTally{}
 	}
@@ -52,7 +52,7 @@ func (h *Handed) Look(v *state.View, now workload.Instant, sample func(workload.
 		if !was || old.since != d.Since || old.row.Hash != hash || old.at > now {
 			h.finishRow(v.Policy, old)
 			option, _ := v.Rate(v.Policy, d).Option()
-			old = workTally{since: d.Since, miner: option.Miner, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerHanded{Device: id, Coin: d.Work.Coin, Pool: option.Pool, Hash: hash}}
+			old = workTally{since: d.Since, miner: option.Miner, at: now, accepted: s.Accepted, rejected: max(s.Rejected, 0), row: state.MinerWork{Device: id, Coin: d.Work.Coin, Pool: option.Pool, Hash: hash}}
 		}
 		old.addSample(now, s)
 		h.seen[id] = old
@@ -92,7 +92,7 @@ func (h *workTally) addSample(now workload.Instant, s workload.Sample) {
 }
 
 // finishRow keeps a device's finished row for the next report.
-func (h *Handed) finishRow(policy *config.Set, old workTally) {
+func (h *DeliveredWork) finishRow(policy *config.Set, old workTally) {
 	row := old.row
 	if row.Millis <= 0 {
 		return
@@ -103,7 +103,7 @@ func (h *Handed) finishRow(policy *config.Set, old workTally) {
 	h.finished = append(h.finished, row)
 }
 
-func (h *Handed) report(v *state.View, now workload.Instant) []state.Command {
+func (h *DeliveredWork) report(v *state.View, now workload.Instant) []state.Command {
 	every := workload.Instant(workload.HourMillis * int64(1+len(h.seen)/maxRowsPerHour))
 	if h.reportedAt == 0 || h.reportedAt > now {
 		h.reportedAt = now
@@ -117,12 +117,12 @@ func (h *Handed) report(v *state.View, now workload.Instant) []state.Command {
 		old.row.Millis, old.row.Accepted, old.row.Rejected, old.real, old.measured = 0, 0, 0, 0, 0
 		h.seen[id] = old
 	}
-	slices.SortStableFunc(h.finished, func(a, b state.MinerHanded) int {
+	slices.SortStableFunc(h.finished, func(a, b state.MinerWork) int {
 		return cmp.Or(cmp.Compare(a.Device.Node(), b.Device.Node()), cmp.Compare(a.Device.Slot(), b.Device.Slot()))
 	})
 	var out []state.Command
-	for some := range slices.Chunk(h.finished, state.MostHanded) {
-		out = append(out, state.Command{Actor: "scheduler", Handed: &state.MinersHanded{Miners: some}})
+	for some := range slices.Chunk(h.finished, state.MaxDeliveredRows) {
+		out = append(out, state.Command{Actor: "scheduler", Handed: &state.WorkDelivered{Miners: some}})
 	}
 	h.finished = nil
 	return out

@@ -25,9 +25,9 @@ func TestHandedWorkIsToldByTheHour(t *testing.T) {
 	if d := v.Devices.At("n1/0"); !d.Settled() || d.Use.Kind != workload.Mining {
 		t.Fatalf("%+v", d)
 	}
-	var handed Handed
+	var handed DeliveredWork
 	begin := noon - noon%workload.HourMillis
-	var told []state.MinerHanded
+	var told []state.MinerWork
 	for minute, counts := range [][2]int64{{100, 5}, {110, 5}, {120, 7}, {3, 0}, {9, 1}, {9, 1}} { // the fourth is of a new process
 		now := begin + workload.Instant(minute)*15*60_000
 		for _, cmd := range handed.Look(v, now, func(workload.DeviceID) (workload.Sample, bool) {

@@ -129,7 +129,7 @@ func (c *nodeCheck) lasted(since workload.Instant, span time.Duration) bool {
 // return, or under a scout, counts as a relapse.
 func (c *nodeCheck) avoid(a market.Avoid, concerns func(state.Device) bool) {
 	a.At, a.Digest = c.now, digest(c.view.Policy, a.Choice())
-	a.Detail = workload.OneLine(a.Detail, workload.MaxSaid)
+	a.Detail = workload.OneLine(a.Detail, workload.MaxLastOutput)
 	if a.Digest == "" {
 		return // The document has gone, and the choice with it.
 	}

@@ -298,7 +298,7 @@ func (c *nodeCheck) minerAtFault(d state.Device, f *state.Failure, a market.Avoi
 	if p := c.probes[market.Choice{Pool: f.Pool}]; f.Kind == state.EventExited && p.down() && !c.lasted(p.since, unreachableAfter) {
 		return false
 	}
-	if mining.Steers(c.view.Policy.MinerOrder(f.Miner)) {
+	if mining.ControlsDevice(c.view.Policy.MinerOrder(f.Miner)) {
 		return false // The machine mines by itself, so the failure is its own.
 	}
 	if c.worksOn(a.Choice(), d.Model, shortRun+2*f.Ran.Sub(0)) {

@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Idlers watches the GPUs of jobs with Limits.Idle. It counts only measured time, so a silent node or a
+// IdleWatcher watches the GPUs of jobs with Limits.Idle. It counts only measured time, so a silent node or a
 // driver without utilisation never makes a job idle. A new leader counts from zero.
-type Idlers struct {
+type IdleWatcher struct {
 	seen map[workload.AttemptID]idleState
 }
 
@@ -28,7 +28,7 @@ const busyDivisor = 50
 
 // Due returns the idle warnings, withdrawals and stops to log now. used holds the usage of running
 // attempts.
-func (w *Idlers) Due(v *state.View, used map[workload.AttemptID]workload.Usage, now Now) []state.JobSteered {
+func (w *IdleWatcher) Due(v *state.View, used map[workload.AttemptID]workload.Usage, now Now) []state.JobSteered {
 	seen := map[workload.AttemptID]idleState{}
 	var out []state.JobSteered
 	for _, id := range slices.SortedFunc(maps.Keys(used), func(a, b workload.AttemptID) int { return int(a.Job) - int(b.Job) }) {

@@ -32,7 +32,7 @@ func TestAnIdleJobIsWarnedAndStopped(t *testing.T) {
 		}
 		tell(state.EventFreed)
 		tell(state.EventStarted)
-		var idlers Idlers
+		var idlers IdleWatcher
 		var used workload.Usage
 		look := func(minute int) {
 			now := Now{Real: noon.Add(time.Duration(minute) * time.Minute)}

@@ -44,9 +44,9 @@ func (n *Nodes[S]) Depose() []S {
 // Leads reports whether agents are accepted.
 func (n *Nodes[S]) Leads() bool { return n.leading }
 
-// Woke restarts every node's silence timer after this server was paused. Messages of connected nodes
+// ResetSilence restarts every node's silence timer after this server was paused. Messages of connected nodes
 // have yet to be read, and the others need time to reconnect, as after a takeover.
-func (n *Nodes[S]) Woke(at time.Duration) {
+func (n *Nodes[S]) ResetSilence(at time.Duration) {
 	n.since = at
 	clear(n.heard)
 	for id := range n.sessions {
@@ -84,15 +84,15 @@ func (n *Nodes[S]) indexOf(id workload.NodeID) int {
 
 // Leave forgets a session that has ended, unless its node has another by now.
 func (n *Nodes[S]) Leave(id workload.NodeID, s S) {
-	if n.Speaks(id, s) {
+	if n.IsCurrent(id, s) {
 		delete(n.sessions, id)
 		i := n.indexOf(id)
 		n.order = slices.Delete(n.order, i, i+1)
 	}
 }
 
-// Speaks reports whether a session is its node's current one.
-func (n *Nodes[S]) Speaks(id workload.NodeID, s S) bool {
+// IsCurrent reports whether a session is its node's current one.
+func (n *Nodes[S]) IsCurrent(id workload.NodeID, s S) bool {
 	is := n.sessions[id]
 	return is != nil && is.session == s
 }
@@ -100,7 +100,7 @@ func (n *Nodes[S]) Speaks(id workload.NodeID, s S) bool {
 // Heard records a sign of life. It reports false for a replaced session, whose messages must be
 // ignored.
 func (n *Nodes[S]) Heard(id workload.NodeID, s S, at time.Duration) bool {
-	if !n.Speaks(id, s) {
+	if !n.IsCurrent(id, s) {
 		return false
 	}
 	n.heard[id] = at
@@ -136,10 +136,10 @@ func (n *Nodes[S]) All() []S {
 	return out
 }
 
-// Concerned lists the sessions to check with Session.Due after a change. These are the sessions of the
+// Affected lists the sessions to check with Session.Due after a change. These are the sessions of the
 // touched nodes, so that a change does not scan the whole fleet. After a policy change or a clock tick
 // it lists all sessions.
-func (n *Nodes[S]) Concerned(v *state.View, touched []workload.NodeID, clock bool) []S {
+func (n *Nodes[S]) Affected(v *state.View, touched []workload.NodeID, clock bool) []S {
 	if clock || v.Edition() != n.edition {
 		n.edition = v.Edition()
 		return n.All()

@@ -83,7 +83,7 @@ func TestWhomAChangeConcerns(t *testing.T) {
 		{"the clock", 1, []workload.NodeID{"n2"}, true, all},
 		{"the next policy", 2, []workload.NodeID{"n2"}, false, all},
 	} {
-		if got := n.Concerned(&state.View{Revision: tt.revision}, tt.touched, tt.clock); !slices.Equal(got, tt.want) {
+		if got := n.Affected(&state.View{Revision: tt.revision}, tt.touched, tt.clock); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
 		}
 	}
@@ -111,7 +111,7 @@ func TestALeadersOwnSleepIsNobodysSilence(t *testing.T) {
 	if nodeplan.Awake(slept) || !nodeplan.Awake(3*time.Second) {
 		t.Error("an hour between two looks is a sleep, a slow second is not")
 	}
-	n.Woke(slept)
+	n.ResetSilence(slept)
 	if got := Conclude(v, silence(&n, slept)); len(got) != 0 {
 		t.Errorf("concluded after the leader woke: %+v", got)
 	}

@@ -29,8 +29,8 @@ func isPending(v *state.View, o config.PostedOrder) bool {
 	return (o.Revision > v.Revision && !o.Unreadable) || (inForce && !known)
 }
 
-// Done lists the Overrides that may be deleted from the store. An unreadable one stays for its author.
-func Done(v *state.View, s config.Snapshot) []config.PostedOrder {
+// ProcessedOrders lists the Overrides that may be deleted from the store. An unreadable one stays for its author.
+func ProcessedOrders(v *state.View, s config.Snapshot) []config.PostedOrder {
 	if !v.HoldsOrders() || s.Regressed {
 		return nil
 	}

@@ -18,9 +18,9 @@ const (
 	maxUnchangedPause = 5 * time.Second // It applies while nothing has changed.
 )
 
-// RestAfter returns the pause after a round that took the given time. changed says that the state has
+// PauseAfter returns the pause after a round that took the given time. changed says that the state has
 // changed since the round began, and hurried that a job waits for the next round.
-func RestAfter(took time.Duration, changed, hurried bool) time.Duration {
+func PauseAfter(took time.Duration, changed, hurried bool) time.Duration {
 	rest := min(max(took, minPause), maxPause)
 	switch {
 	case !changed:

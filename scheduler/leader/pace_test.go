@@ -14,7 +14,7 @@ func TestRestAfterARound(t *testing.T) {
 		{400 * ms, 400 * ms, time.Second, 5 * time.Second},
 		{time.Minute, time.Second, time.Second, 5 * time.Second},
 	} {
-		if a, b, c := RestAfter(tt.took, true, true), RestAfter(tt.took, true, false), RestAfter(tt.took, false, false); a != tt.hurried || b != tt.changed || c != tt.unchanged {
+		if a, b, c := PauseAfter(tt.took, true, true), PauseAfter(tt.took, true, false), PauseAfter(tt.took, false, false); a != tt.hurried || b != tt.changed || c != tt.unchanged {
 			t.Errorf("after a round of %s: %s where a job waits, %s after a change, %s without one", tt.took, a, b, c)
 		}
 	}

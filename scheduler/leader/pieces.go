@@ -24,10 +24,10 @@ const (
 // atom is an indivisible unit of a plan: a group, or a part without a group.
 type atom struct{ order, size, piece int }
 
-// Pieces splits a plan that is too long for one command into plans of about `most` bytes, which are
+// SplitPlan splits a plan that is too long for one command into plans of about `most` bytes, which are
 // committed in order. One price change may move every device of a large fleet. v is the view on which
 // the plan is committed.
-func Pieces(p *state.Plan, v *state.View, most int) []*state.Plan {
+func SplitPlan(p *state.Plan, v *state.View, most int) []*state.Plan {
 	parts := len(p.Stops) + len(p.Moves) + len(p.Starts) + len(p.Waits) + len(p.Reasons)
 	for _, st := range p.Starts {
 		parts += len(st.Devices)

@@ -17,7 +17,7 @@ func TestALongPlanIsCommittedInPieces(t *testing.T) {
 		c.node(workload.NodeID(fmt.Sprintf("n%d", i+2)), each)
 	}
 	plan, _ := c.decide().Plan()
-	pieces := Pieces(&plan, c.s.View(), most)
+	pieces := SplitPlan(&plan, c.s.View(), most)
 	if len(plan.Moves) != nodes*each || len(pieces) < 3 {
 		t.Fatalf("%d moves in %d pieces, want %d in some", len(plan.Moves), len(pieces), nodes*each)
 	}
@@ -58,7 +58,7 @@ func TestPiecesPassNoCap(t *testing.T) {
 		}
 		swap.Moves = append(swap.Moves, m)
 	}
-	pieces := Pieces(&swap, v, 32<<10)
+	pieces := SplitPlan(&swap, v, 32<<10)
 	raised, moves, gangs := false, 0, 0
 	for _, p := range pieces {
 		grouped := 0

@@ -97,7 +97,7 @@ func booksStalePrice(v *state.View, now workload.Instant) bool {
 func Curves(v *state.View, read map[string]market.Curve) (state.Command, bool) {
 	q := state.QuotesObserved{Curves: map[string]market.Curve{}}
 	for name, c := range read { // Entries are independent, so order does not matter.
-		if news, some := v.Curves[name].News(c); some && v.Agreed() >= state.Version11 {
+		if news, some := v.Curves[name].Changes(c); some && v.Agreed() >= state.Version11 {
 			q.Curves[name] = news
 		}
 	}

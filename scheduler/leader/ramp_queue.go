@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Turns returns the commands that start the gangs that a ramp limit now allows.
-func Turns(v *state.View, now Now) (due []state.Command) {
-	late := workload.Instant(now.toMarket(workload.TurnLasts.Milliseconds(), workload.Up))
+// RampStarts returns the commands that start the gangs that a ramp limit now allows.
+func RampStarts(v *state.View, now Now) (due []state.Command) {
+	late := workload.Instant(now.toMarket(workload.TurnTimeout.Milliseconds(), workload.Up))
 	for _, site := range slices.Sorted(maps.Keys(v.Lines)) {
 		if given, news := nodeplan.Turns(v, site, now.Market, late); news {
 			due = append(due, state.Command{Actor: "scheduler", Turns: &given})

@@ -104,8 +104,8 @@ func savedOn(node workload.NodeID, s *checkpoint.Saved, at workload.Instant) sta
 	return state.Save{Node: node, Step: s.Step, Path: s.Path, Bytes: s.Bytes, Proof: s.Proof, At: at}
 }
 
-// Told converts a run's final progress into its form in the log.
-func Told(node workload.NodeID, p *checkpoint.Progress, now Now) *state.Told {
+// FinalProgress converts a run's final progress into its form in the log.
+func FinalProgress(node workload.NodeID, p *checkpoint.Progress, now Now) *state.Told {
 	if p == nil {
 		return nil
 	}

@@ -142,7 +142,7 @@ func TestAnEarlierCheckpointDoesNotFollowTheLastWords(t *testing.T) {
 	var s Saves
 	s.Take("n1", saved(job, 1, 7, 0), at(0))
 	heard := s.Due(c.s.View(), at(0))
-	report(state.EventExited, "n1/0", Told("n1", saved(job, 1, 8, time.Minute).Progress, at(0)))
+	report(state.EventExited, "n1/0", FinalProgress("n1", saved(job, 1, 8, time.Minute).Progress, at(0)))
 	c.do(state.Command{Saved: &state.CheckpointsSaved{Saves: heard}})
 	a, _ := c.s.Jobs.At(job).Current()
 	if len(heard) != 1 || a.Phase != workload.Running || len(a.Saves) != 1 || a.Saves[0].Step != 8 {
@@ -154,16 +154,16 @@ func TestAnEarlierCheckpointDoesNotFollowTheLastWords(t *testing.T) {
 func TestLastWords(t *testing.T) {
 	now := at(0)
 	now.Speed = 60
-	if Told("n1", nil, now) != nil {
+	if FinalProgress("n1", nil, now) != nil {
 		t.Error("nothing was said, and is told")
 	}
-	got := Told("n1", &checkpoint.Progress{LostMs: 500}, now)
+	got := FinalProgress("n1", &checkpoint.Progress{LostMs: 500}, now)
 	if got.Save != nil || got.Lost != 30_000 {
 		t.Errorf("nothing saved: %+v", got)
 	}
 	p := saved(7, 1, 8, 2*time.Second).Progress
 	p.Saved.SaveMs = 40
-	if got = Told("n1", p, now); got.Save.Step != 8 || got.Save.Node != "n1" || got.Save.At != noon.Add(-2*time.Minute) || got.SaveMs != 40 {
+	if got = FinalProgress("n1", p, now); got.Save.Step != 8 || got.Save.Node != "n1" || got.Save.At != noon.Add(-2*time.Minute) || got.SaveMs != 40 {
 		t.Errorf("saved two seconds ago: %+v, %+v", got, got.Save)
 	}
 }

@@ -31,8 +31,8 @@ func (s *Session) Due(v *state.View, id workload.NodeID, now Now) bool {
 	return s.sent && (v.Nodes.At(id).Touched != s.touched || v.Edition() != s.edition || now.Steady-s.at > planRenewal/time.Duration(max(now.Speed, 1)))
 }
 
-// Told records that the node is sent its plan for this view.
-func (s *Session) Told(v *state.View, id workload.NodeID, now Now) {
+// MarkSent records that the node is sent its plan for this view.
+func (s *Session) MarkSent(v *state.View, id workload.NodeID, now Now) {
 	s.sent, s.touched, s.edition, s.at = true, v.Nodes.At(id).Touched, v.Edition(), now.Steady
 }
 
@@ -53,8 +53,8 @@ func (s *Session) Uncommitted() []state.WorkloadEvent {
 	return events
 }
 
-// Changed returns the devices that differ from the log. The others need no log entry.
-func Changed(v *state.View, devices []workload.Device) []workload.Device {
+// ChangedDevices returns the devices that differ from the log. The others need no log entry.
+func ChangedDevices(v *state.View, devices []workload.Device) []workload.Device {
 	var out []workload.Device
 	for _, d := range devices {
 		if v.Devices.At(d.ID).Device != d {

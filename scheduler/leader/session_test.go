@@ -28,7 +28,7 @@ func TestWhoIsDueANewPlan(t *testing.T) {
 	} {
 		var s Session
 		if !tt.first {
-			s.Told(view(3, 40), "n1", at(0))
+			s.MarkSent(view(3, 40), "n1", at(0))
 		}
 		now := at(tt.after)
 		now.Speed = max(tt.speed, 1)
@@ -63,10 +63,10 @@ func TestOnlyChangedDevicesAreTold(t *testing.T) {
 	v := &state.View{Devices: tableOf(map[workload.DeviceID]state.Device{"n1/0": {Device: known}})}
 	failing, unknown := known, workload.Device{ID: "n1/1"}
 	failing.Health = workload.Failing
-	if got := Changed(v, []workload.Device{known}); got != nil {
+	if got := ChangedDevices(v, []workload.Device{known}); got != nil {
 		t.Errorf("told again: %+v", got)
 	}
-	if got := Changed(v, []workload.Device{failing, unknown}); len(got) != 2 {
+	if got := ChangedDevices(v, []workload.Device{failing, unknown}); len(got) != 2 {
 		t.Errorf("told: %+v", got)
 	}
 }

@@ -26,11 +26,11 @@ func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Co
 		return state.Command{}, false
 	}
 	trial := r.Trial()
-	told := state.TargetsStood{Targets: []state.TargetStood{}}
+	told := state.TargetsReported{Targets: []state.TargetStatus{}}
 	for _, t := range list {
 		t.Price(trial.Cost(t.Name))
 		day, ends := dayOf(r.Board.Policy, t.Name, market)
-		told.Targets = append(told.Targets, state.TargetStood{Name: t.Name, Day: day, Ends: ends, Min: t.Min, Max: t.Max, Reached: t.Actual,
+		told.Targets = append(told.Targets, state.TargetStatus{Name: t.Name, Day: day, Ends: ends, Min: t.Min, Max: t.Max, Reached: t.Actual,
 			Cost: t.Cost.Rate, Unpriced: !t.Cost.Known, Unclear: t.Cost.Unclear, Code: t.Code, Limits: t.Limits})
 	}
 	return state.Command{Actor: "scheduler", Targets: &told}, true
@@ -53,7 +53,7 @@ func statusOutdated(v *state.View, list []planner.Target, market workload.Instan
 			return true
 		}
 		moved := max(t.Actual-r.Now.Reached, r.Now.Reached-t.Actual)
-		missed := state.TargetStood{Min: t.Min, Max: t.Max, Reached: t.Actual}.Missed() > 0
+		missed := state.TargetStatus{Min: t.Min, Max: t.Max, Reached: t.Actual}.Missed() > 0
 		return market >= r.Now.Ends || market-r.Since >= statusEvery || t.Min != r.Now.Min || t.Max != r.Now.Max || (moved > minShareChange && missed != (r.Now.Missed() > 0))
 	})
 }

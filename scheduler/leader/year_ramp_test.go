@@ -218,7 +218,7 @@ func (r *ramped) unsettled() bool {
 // second is what the leader and the nodes do in one. A node gets a plan only when the log says so.
 func (r *ramped) second(now workload.Instant) {
 	v := r.s.View()
-	for _, c := range leader.Turns(v, leader.Now{Market: now, Real: now}) {
+	for _, c := range leader.RampStarts(v, leader.Now{Market: now, Real: now}) {
 		r.apply(now, c)
 		v = r.s.View()
 	}

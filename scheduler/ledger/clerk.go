@@ -13,8 +13,8 @@ type Clerk interface {
 	Corrected(hour workload.Instant, was Line, got Booked)
 }
 
-// Tell sets the clerk. Copies of the book have none.
-func (b *Book) Tell(c Clerk) { b.clerk = c }
+// SetClerk sets the clerk. Copies of the book have none.
+func (b *Book) SetClerk(c Clerk) { b.clerk = c }
 
 // reportSiteEntry passes the revenue or cost of a whole site to the clerk.
 func (b *Book) reportSiteEntry(hour workload.Instant, site workload.SiteName, use workload.UseKind, got Booked) {

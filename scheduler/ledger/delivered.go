@@ -2,9 +2,9 @@ package ledger
 
 import "github.com/sluice-project/sluice/workload"
 
-// Handed compares the work that one worker delivered to a pool, in a part of a day, with the booked
+// DeliveredWork compares the work that one worker delivered to a pool, in a part of a day, with the booked
 // work. Coins are in billionths, after the fees that the policy lists.
-type Handed struct {
+type DeliveredWork struct {
 	Day    int               `json:"day"` // It is the worker's local date, as yyyymmdd.
 	Coin   workload.CoinName `json:"coin"`
 	Pool   workload.PoolName `json:"pool"`

@@ -8,14 +8,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Told holds the external data of the books, which the state does not keep: payments, coin prices and
+// External holds the external data of the books, which the state does not keep: payments, coin prices and
 // delivered work. Every snapshot includes it, because a server that starts from one may have no earlier
 // history.
-type Told struct {
-	Payments []Payment    `json:"payments,omitempty"`
-	Imports  []Import     `json:"imports,omitempty"`
-	Prices   []CoinPrices `json:"prices,omitempty"`
-	Handed   []Handed     `json:"handed,omitempty"` // It is summed over all workers.
+type External struct {
+	Payments []Payment       `json:"payments,omitempty"`
+	Imports  []Import        `json:"imports,omitempty"`
+	Prices   []CoinPrices    `json:"prices,omitempty"`
+	Handed   []DeliveredWork `json:"handed,omitempty"` // It is summed over all workers.
 }
 
 // CoinPrices are one feed's prices of one coin in micro-units. Hours are counted from 1970.
@@ -28,8 +28,8 @@ type CoinPrices struct {
 	Exact map[int64]string `json:"exact,omitempty" since:"12"`
 }
 
-// TellPrices converts hourly prices to their form in a snapshot.
-func TellPrices(prices map[CoinHour]CoinPrice) []CoinPrices {
+// PackPrices converts hourly prices to their form in a snapshot.
+func PackPrices(prices map[CoinHour]CoinPrice) []CoinPrices {
 	type source struct {
 		coin workload.CoinName
 		feed string
@@ -60,7 +60,7 @@ func TellPrices(prices map[CoinHour]CoinPrice) []CoinPrices {
 }
 
 // Enter adds the data to a sheet.
-func (t Told) Enter(s *Sheet) {
+func (t External) Enter(s *Sheet) {
 	s.Payments = append(s.Payments, t.Payments...)
 	s.Imports = append(s.Imports, t.Imports...)
 	s.Handed = append(s.Handed, t.Handed...)

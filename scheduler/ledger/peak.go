@@ -38,8 +38,8 @@ func (t PeakTerms) Counts(at workload.Instant) bool {
 	return t.Closes == 0 || (at >= t.Opens && at < t.Closes)
 }
 
-// Owes returns the total charge for a peak draw.
-func (t PeakTerms) Owes(watts int64) workload.Money {
+// Cost returns the total charge for a peak draw.
+func (t PeakTerms) Cost(watts int64) workload.Money {
 	return workload.Money(workload.MulDiv(t.MicroPerKW, max(watts, t.Minimum), 1000, workload.Up))
 }
 
@@ -68,7 +68,7 @@ func (p Peak) Billed() int64 {
 }
 
 // Bill is all that the period costs so far.
-func (p Peak) Bill() workload.Money { return p.Owes(p.Billed()) + p.Fixed }
+func (p Peak) Bill() workload.Money { return p.Cost(p.Billed()) + p.Fixed }
 
 // withEarlier returns p with the peaks of the earlier periods, taken from old.
 func (p Peak) withEarlier(old Peak) Peak {

@@ -89,10 +89,10 @@ func TestAPeriodCostsItsHighestDraw(t *testing.T) {
 		}
 		b.SetPeak("north", terms, PeakTerms{})
 		b.Advance(terms.Until - 1)
-		want := terms.Owes(b.Peaks["north"].Watts)
+		want := terms.Cost(b.Peaks["north"].Watts)
 		last := b.Peaks["north"] // the span under way may still be the highest
 		if now := (last.WattMillis + b.drawing()["north"]) / last.Span; now > last.Watts {
-			want = terms.Owes(now)
+			want = terms.Cost(now)
 		}
 		b.Advance(terms.Until)
 		if got := charged(b); got != want || len(b.Peaks) != 0 {

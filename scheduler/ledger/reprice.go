@@ -99,9 +99,9 @@ func (b *Book) BookedAt(site workload.SiteName, coin workload.CoinName, hour wor
 	return m, true
 }
 
-// Mend reprices a past hour, and returns the changes of its lines. Energy costs its kWh at the new
+// Reprice reprices a past hour, and returns the changes of its lines. Energy costs its kWh at the new
 // mean. Mining revenue is scaled by the ratio of the new mean to the old.
-func (b *Book) Mend(hour workload.Instant, to Mean) []Correction {
+func (b *Book) Reprice(hour workload.Instant, to Mean) []Correction {
 	if to.Coin != "" {
 		to = meanOf(to.Coin, workload.Hashprice{MicroPerHour: to.Micro, Scale: to.Scale})
 	}

@@ -33,10 +33,10 @@ func TestMendedHoursEqualRightOnes(t *testing.T) {
 		before := copied.Totals()
 		for at, means := range mends { // each hour alone: order does not matter
 			for _, m := range means {
-				for _, c := range wrong.Mend(at, m) {
+				for _, c := range wrong.Reprice(at, m) {
 					told.add(c.Got)
 				}
-				if again := wrong.Mend(at, m); again != nil {
+				if again := wrong.Reprice(at, m); again != nil {
 					t.Fatalf("mended twice: %+v", again)
 				}
 			}

@@ -6,8 +6,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Whose holds the dimensions by which reports group entries, except for the time and the job.
-type Whose struct {
+// Dimensions holds the dimensions by which reports group entries, except for the time and the job.
+type Dimensions struct {
 	Site   workload.SiteName
 	Hall   workload.HallName
 	Entity string // It is the legal entity that the site's money belongs to.
@@ -28,7 +28,7 @@ type Key struct {
 	Hour workload.Instant
 	Day  int
 	Job  workload.JobID
-	Whose
+	Dimensions
 }
 
 // Sum holds the amounts of a row. Lost is the work that no checkpoint saved, in device-milliseconds,
@@ -71,7 +71,7 @@ type Sheet struct {
 	Payments    []Payment
 	Imports     []Import
 	Prices      map[CoinHour]CoinPrice // It holds each coin's newest price of each hour.
-	Handed      []Handed
+	Handed      []DeliveredWork
 }
 
 // Add adds a sum to the row of a key.

@@ -96,11 +96,11 @@ type admission struct {
 	credentials.TransportCredentials
 	slots   chan struct{}
 	limiter *connLimiter
-	held    *identity.Held
+	held    *identity.PendingBytes
 }
 
 // Admission returns the TLS credentials of a server's gRPC, with limits on unauthenticated callers.
-func Admission(cred *identity.Credential, held *identity.Held) credentials.TransportCredentials {
+func Admission(cred *identity.Credential, held *identity.PendingBytes) credentials.TransportCredentials {
 	return &admission{TransportCredentials: credentials.NewTLS(identity.ListenTLS(cred)), slots: make(chan struct{}, maxHandshakes), limiter: &connLimiter{}, held: held}
 }
 

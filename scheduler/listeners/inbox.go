@@ -20,7 +20,7 @@ import (
 // frames, with gRPC's own HTTP/2 library.
 type inbox struct {
 	net.Conn
-	all  *identity.Held
+	all  *identity.PendingBytes
 	from string
 
 	mu      sync.Mutex
@@ -34,7 +34,7 @@ type inbox struct {
 // up to a window of it still arrives and must be decrypted.
 const tooLongPause = 100 * time.Millisecond
 
-func newInbox(conn net.Conn, all *identity.Held) *inbox {
+func newInbox(conn net.Conn, all *identity.PendingBytes) *inbox {
 	return &inbox{Conn: conn, all: all, from: identity.AddressOf(conn.RemoteAddr()), in: frames{skip: len(http2.ClientPreface)}, calls: map[uint32]*message{}}
 }
 

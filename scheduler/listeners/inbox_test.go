@@ -58,7 +58,7 @@ func TestInboxCountsWhatIsNotAnswered(t *testing.T) {
 	const want = 3000 + 700 + 10 + 5 + 20 + 4 + 1 // Padding counts, with its length byte.
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		b := newInbox(silent{in: bytes.NewReader(wire.Bytes())}, &identity.Held{})
+		b := newInbox(silent{in: bytes.NewReader(wire.Bytes())}, &identity.PendingBytes{})
 		for {
 			if _, err := b.Read(make([]byte, 1+r.IntN(1500))); err == io.EOF {
 				break

@@ -64,9 +64,9 @@ func (c Curve) With(news Curve, now workload.Instant) Curve {
 	return Curve{From: kept.From, Micro: slices.Concat(kept.Micro, gap, news.Micro)}
 }
 
-// News returns the part of a fetched curve that differs from this one, for With. An hour without a fetched price
+// Changes returns the part of a fetched curve that differs from this one, for With. An hour without a fetched price
 // keeps its old one.
-func (c Curve) News(read Curve) (news Curve, some bool) {
+func (c Curve) Changes(read Curve) (news Curve, some bool) {
 	if len(read.Micro) == 0 {
 		return Curve{}, false
 	}

@@ -16,7 +16,7 @@ func TestACurveLearnsWhatIsRead(t *testing.T) {
 			read := Curve{From: workload.Instant(rapid.IntRange(0, 12).Draw(t, "from")) * workload.HourMillis,
 				Micro: rapid.SliceOfN(rapid.SampledFrom([]int64{NoPrice, -1, 2}), 1, 8).Draw(t, "prices")}
 			before := c
-			if news, some := c.News(read); some {
+			if news, some := c.Changes(read); some {
 				c = c.With(news, 0)
 			}
 			for at := workload.Instant(0); at < 24*workload.HourMillis; at += workload.HourMillis {
@@ -28,7 +28,7 @@ func TestACurveLearnsWhatIsRead(t *testing.T) {
 					t.Fatalf("hour %d of %v after %v: %v", at/workload.HourMillis, before, read, c)
 				}
 			}
-			if news, some := c.News(read); some {
+			if news, some := c.Changes(read); some {
 				t.Fatalf("%v has news after %v: %v", c, read, news)
 			}
 		}

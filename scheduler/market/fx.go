@@ -150,8 +150,8 @@ func Rates(set *config.Set, quotes Quotes, fresh []Observation) Quotes {
 	return rates
 }
 
-// Words formats a conversion's exchange rate, such as "1 EUR = 1.0850 USD".
-func (c Conversion) Words(ours string) string {
+// FormatRate formats a conversion's exchange rate, such as "1 EUR = 1.0850 USD".
+func (c Conversion) FormatRate(ours string) string {
 	money, of := ours, c.Currency
 	if c.PerOurs {
 		money, of = of, money

@@ -112,7 +112,7 @@ func TestARateOfTwoSteps(t *testing.T) {
 			rates[name] = Quote{Observation: Observation{Feed: name, Value: micro, Unit: UnitPrice, At: now}}
 		}
 		if c, err := RateOf(set, rates, set.Feed("power"), now); got == "" && err == nil {
-			got = c.Words("USD")
+			got = c.FormatRate("USD")
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%q: %s, want %s", change, got, want)

@@ -77,7 +77,7 @@ func (r Rating) WorkingWatts() int64 {
 		}
 	}
 	if most == 0 {
-		return r.Device.Kind.MostWatts()
+		return r.Device.Kind.MaxWatts()
 	}
 	return most
 }

@@ -10,13 +10,13 @@ import (
 
 // GridSamples samples the draw for signed proofs. It covers sites, halls,
 // transformers and the Targets that promise a share.
-func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []proof.Look) {
+func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []proof.Sample) {
 	snap, summary := NewSnapshot(v, r.source), r.Summary(v)
 	for _, d := range summary.Draws(now) {
 		if d.Rack != "" || d.Site == "" || d.Devices == 0 {
 			continue
 		}
-		l := proof.Look{Place: state.Place{Site: d.Site, Hall: d.Hall}, Watts: d.Watts, Estimated: d.estimated, Mining: d.mining, Pooled: d.pooled}
+		l := proof.Sample{Place: state.Place{Site: d.Site, Hall: d.Hall}, Watts: d.Watts, Estimated: d.estimated, Mining: d.mining, Pooled: d.pooled}
 		if d.sim {
 			l.Source = state.FromSimulated
 		}
@@ -33,7 +33,7 @@ func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []pro
 	for d := range v.Policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
 		for _, ramp := range d.Site.Ramps(site) {
-			if at := proof.Under(site, ramp); at.Group != "" {
+			if at := proof.RampPlace(site, ramp); at.Group != "" {
 				looks = append(looks, snap.groupDraw(at, func(d *state.Device) bool { return d.Site == site && ramp.Covers(d.Hall, d.Rack) }))
 			}
 		}
@@ -42,8 +42,8 @@ func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []pro
 }
 
 // groupDraw samples the draw of a group of devices.
-func (snap *Snapshot) groupDraw(group state.Place, belongs func(*state.Device) bool) proof.Look {
-	l := proof.Look{Place: group}
+func (snap *Snapshot) groupDraw(group state.Place, belongs func(*state.Device) bool) proof.Sample {
+	l := proof.Sample{Place: group}
 	var parts drawParts
 	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
 		if belongs(d) {

@@ -71,7 +71,7 @@ func Prove(ctx context.Context, source ProofSource, v *state.View, id string, mi
 	return r, origin, nil
 }
 
-func findCall(q *power.Reading, id string) (proof.Call, error) {
+func findCall(q *power.Reader, id string) (proof.Call, error) {
 	found := q.Find(id)
 	switch {
 	case q.Err() != nil:
@@ -120,7 +120,7 @@ func authorOf(ctx context.Context, source ProofSource, step proof.Edge) (audit.E
 	if record == nil {
 		return audit.Entry{}, nil
 	}
-	found, err := record.Ask(ctx, trail.Question{Kind: string(step.Document.Kind), Name: step.Document.Name, Before: step.Index + 1, Most: 1})
+	found, err := record.Query(ctx, trail.Query{Kind: string(step.Document.Kind), Name: step.Document.Name, Before: step.Index + 1, MaxRows: 1})
 	if len(found) == 0 {
 		return audit.Entry{}, err
 	}

@@ -75,7 +75,7 @@ func (r *Recorder) Load(ctx context.Context, now workload.Instant) error {
 		}
 		periods := proof.Periods(from, now, SpanMillis)
 		proof.Fill(periods, q.Spans(c.Place)(from, now), nil)
-		for i, bound := range proof.Lowest(periods, calls[c.Place]) {
+		for i, bound := range proof.LowestLimits(periods, calls[c.Place]) {
 			if p := periods[i]; p.Known > 0 {
 				draws[i] = append(draws[i], Draw{Place: Place{Site: c.Site, Hall: c.Hall}, Watts: p.High, CapW: bound})
 			}

@@ -87,7 +87,9 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 }
 
 // Takes returns how long a node's miner may wait for its slot, by the market clock.
-func (r Ramps) Takes(node workload.NodeID) workload.Instant { return r[node].ramp.Takes(r[node].load) }
+func (r Ramps) Takes(node workload.NodeID) workload.Instant {
+	return r[node].ramp.StartDuration(r[node].load)
+}
 
 // ramp is a node's part of its site's ramp. The view may be newer than the outlook: a hall that
 // has just joined must not start at once.

@@ -25,22 +25,22 @@ type rampState struct {
 
 // Turns says which of a site's waiting gangs start now, and until when its miners rest. It reports false if the
 // log already knows that. late is how long a message to a node may take, by the market clock.
-func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (state.TurnsGiven, bool) {
+func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (state.RampStarts, bool) {
 	line := v.Lines[site]
 	if len(line.Waiting) == 0 {
-		return state.TurnsGiven{}, false
+		return state.RampStarts{}, false
 	}
-	given := state.TurnsGiven{Site: site, Paid: line.Paid}
+	given := state.RampStarts{Site: site, Paid: line.Paid}
 	gauges := rampStates(v, site, line.Since+late)
 	for _, id := range line.Waiting {
-		a, waits := v.InLine(id)
+		a, waits := v.InRampQueue(id)
 		if !waits {
 			continue
 		}
 		turn, lasts := workload.Instant(0), workload.Instant(0)
 		for _, g := range gauges {
 			if rise := g.rise(v, a); rise > 0 {
-				before, after := workload.Room(g.Limit, rise)
+				before, after := workload.RampGap(g.Limit, rise)
 				turn, lasts = max(turn, max(given.Paid, g.free)+before), max(lasts, after)
 			}
 		}
@@ -54,7 +54,7 @@ func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (s
 		given.Start, given.Paid = append(given.Start, id), max(given.Paid, max(turn, now-late)+lasts)
 	}
 	for _, g := range gauges {
-		before, _ := workload.Room(g.Limit, g.step)
+		before, _ := workload.RampGap(g.Limit, g.step)
 		given.Rest = max(given.Rest, given.Paid+before)
 	}
 	return given, true
@@ -84,7 +84,7 @@ func rampStates(v *state.View, site workload.SiteName, told workload.Instant) []
 				if g := &gauges[i]; g.Covers(d.Hall, d.Rack) {
 					g.step = max(g.step, step)
 					if d.Settled() {
-						_, after := workload.Room(g.Limit, step)
+						_, after := workload.RampGap(g.Limit, step)
 						g.free = max(g.free, min(d.Since, told)+after)
 					}
 				}

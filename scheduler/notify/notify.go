@@ -20,33 +20,33 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// About is the category of a notice. Receivers subscribe by category.
-type About string
+// Category is the category of a notice. Receivers subscribe by category.
+type Category string
 
 const (
-	Critical About = "critical" // A limit or a person's order is violated, or nobody decides.
-	Warning  About = "warning"  // A device, target or feed costs money, or soon may.
-	Orders   About = "orders"   // People gave an order, such as a grid call or a freeze.
-	Jobs     About = "jobs"     // A job has ended.
+	Critical Category = "critical" // A limit or a person's order is violated, or nobody decides.
+	Warning  Category = "warning"  // A device, target or feed costs money, or soon may.
+	Orders   Category = "orders"   // People gave an order, such as a grid call or a freeze.
+	Jobs     Category = "jobs"     // A job has ended.
 )
 
-var abouts = []About{Critical, Warning, Orders, Jobs}
+var abouts = []Category{Critical, Warning, Orders, Jobs}
 
 // Notice is one thing that happened. Its texts may hold arbitrary user input.
 type Notice struct {
 	// ID is the same wherever this notice is repeated, also by another server.
-	ID    string `json:"id"`
-	Key   string `json:"key"` // Key names the incident, order or job, also when it is over.
-	About About  `json:"about"`
-	Title string `json:"title"`
-	Text  string `json:"text,omitempty"`
-	Next  string `json:"next,omitempty"`  // Next says what a person can do.
-	Over  bool   `json:"over,omitempty"`  // It was reported before, and has ended.
-	Late  bool   `json:"late,omitempty"`  // It ended before it could be reported.
-	By    string `json:"by,omitempty"`    // This person has acknowledged it since the report.
-	Again bool   `json:"again,omitempty"` // It was reported before, and nobody has acknowledged it.
-	Owner string `json:"owner,omitempty"` // Owner owns the idle job.
-	At    int64  `json:"at_ms"`           // At is wall time.
+	ID    string   `json:"id"`
+	Key   string   `json:"key"` // Key names the incident, order or job, also when it is over.
+	About Category `json:"about"`
+	Title string   `json:"title"`
+	Text  string   `json:"text,omitempty"`
+	Next  string   `json:"next,omitempty"`  // Next says what a person can do.
+	Over  bool     `json:"over,omitempty"`  // It was reported before, and has ended.
+	Late  bool     `json:"late,omitempty"`  // It ended before it could be reported.
+	By    string   `json:"by,omitempty"`    // This person has acknowledged it since the report.
+	Again bool     `json:"again,omitempty"` // It was reported before, and nobody has acknowledged it.
+	Owner string   `json:"owner,omitempty"` // Owner owns the idle job.
+	At    int64    `json:"at_ms"`           // At is wall time.
 }
 
 // Message is what one route gets at once, the most pressing first.
@@ -84,7 +84,7 @@ type Route struct {
 	PasswordFile string        `yaml:"passwordFile"`
 	OAuth        *OAuth        `yaml:"oauth"` // OAuth replaces the password.
 	Hello        string        `yaml:"hello"` // Hello is the name in the SMTP greeting.
-	About        []About       `yaml:"about"`
+	About        []Category    `yaml:"about"`
 	Every        time.Duration `yaml:"every"` // Every is the minimum gap between messages, except critical ones.
 
 	recipient string // It is the address in Mail that gets this copy; see Config.Routes.
@@ -256,10 +256,10 @@ func (r *Route) check() error {
 		if _, ok := r.For("name"); !ok && r.Domain != "" {
 			return bad("domain: %q is not the part of an address behind the @", r.Domain)
 		}
-		r.About, r.Every = []About{Jobs}, cmp.Or(r.Every, ownersEvery)
+		r.About, r.Every = []Category{Jobs}, cmp.Or(r.Every, ownersEvery)
 	}
 	if len(r.About) == 0 {
-		r.About = []About{Critical, Warning, Orders}
+		r.About = []Category{Critical, Warning, Orders}
 	}
 	for _, a := range r.About {
 		if !slices.Contains(abouts, a) {

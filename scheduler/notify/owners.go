@@ -32,8 +32,8 @@ func (r Route) For(owner string) (Route, bool) {
 	return r, true
 }
 
-// Trials returns the routes for a test message. The owners' entry sends it to its own From address.
-func (c *Config) Trials() []Route {
+// TestRoutes returns the routes for a test message. The owners' entry sends it to its own From address.
+func (c *Config) TestRoutes() []Route {
 	routes := c.Routes()
 	if owners := c.Owners(); owners != nil {
 		r := *owners

@@ -9,7 +9,7 @@ func TestMailToOwners(t *testing.T) {
 	addr, letters := relay(t, "")
 	server := `from: sluice@example.org, server: "` + addr + `"`
 	c, err := read(t, "to: [{owners: true, domain: example.org, "+server+"}]")
-	if err != nil || len(c.Routes()) != 0 || len(c.Trials()) != 1 {
+	if err != nil || len(c.Routes()) != 0 || len(c.TestRoutes()) != 1 {
 		t.Fatalf("%+v: %v", c, err)
 	}
 	r, has := c.Owners().For("ann")

@@ -23,7 +23,7 @@ func Maintenance(v *state.View, n state.Node, wall workload.Instant) *sluicev1.N
 	}
 	if d == nil {
 		m.State, m.Reason = "closed", "jobs fail there quickly"
-		if i := slices.IndexFunc(n.Drivers, workload.DriverStatus.Stops); i >= 0 {
+		if i := slices.IndexFunc(n.Drivers, workload.DriverStatus.BlocksJobs); i >= 0 {
 			m.Reason = n.Drivers[i].Driver + ": " + n.Drivers[i].Text
 		}
 		m.Text = "takes no new job: " + why.Sentence("")

@@ -43,8 +43,8 @@ func Content(ctx context.Context, v *state.View) string {
 	return digest
 }
 
-// Unraised returns the error for a command that the log cannot hold before the cluster is raised.
-func Unraised(needs, agreed int) error {
+// NotRaisedError returns the error for a command that the log cannot hold before the cluster is raised.
+func NotRaisedError(needs, agreed int) error {
 	return workload.Errorf(workload.Conflict, "this needs version %d of the commands, and the cluster is at version %d", needs, agreed).
 		Hint("once every server is upgraded an admin types: sluice cluster raise")
 }

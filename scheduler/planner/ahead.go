@@ -136,8 +136,8 @@ func HoursAhead(v *state.View, policy *config.Set, name string, now workload.Ins
 	return out
 }
 
-// Idle describes a target that has no effect now: it has not begun, is over, or has an empty scope.
-func Idle(policy *config.Set, d config.Document, now workload.Instant) Target {
+// InactiveTarget describes a target that has no effect now: it has not begun, is over, or has an empty scope.
+func InactiveTarget(policy *config.Set, d config.Document, now workload.Instant) Target {
 	t := Target{Name: d.Name, Use: d.Target.Use, Min: -1, Max: -1, Code: TargetEmpty}
 	if _, _, hasMin, hasMax := d.Target.BoundsAt(now, TargetZone(policy, d.Target)); hasMin || hasMax {
 		return t

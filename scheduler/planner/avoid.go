@@ -48,7 +48,7 @@ func (ob *offerBuilder) avoidanceOf(j state.Job, local []workload.NodeID, bound 
 
 // failedOn lists the nodes that have just failed a job, the oldest failure first.
 func (b *base) failedOn(j state.Job) (nodes []workload.NodeID) {
-	if b.Wall >= j.NotBefore.Add(state.StrikeLife) {
+	if b.Wall >= j.NotBefore.Add(state.StrikeTTL) {
 		return nil
 	}
 	for _, a := range slices.Backward(j.Attempts) {

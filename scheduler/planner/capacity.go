@@ -113,9 +113,9 @@ type shortage struct {
 	cap    int64
 }
 
-// Holds refuses a job that could not start even in an idle fleet, and says what would fit. It assumes that
+// CheckFits refuses a job that could not start even in an idle fleet, and says what would fit. It assumes that
 // state.Fits has found enough devices in total.
-func (c *Capacity) Holds(spec workload.Spec) *workload.Error {
+func (c *Capacity) CheckFits(spec workload.Spec) *workload.Error {
 	width := narrowest(spec.Gang)
 	if t := c.policy.Tenant(spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && width > t.Guarantee+t.Borrow {
 		most := t.Guarantee + t.Borrow

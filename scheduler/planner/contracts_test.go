@@ -172,7 +172,7 @@ func TestALevyFallsOnMiningAlone(t *testing.T) {
 		}
 	}
 	costs(20)
-	w.s.Book.Mend(start, ledger.Mean{Site: "north", Micro: 30_000})
+	w.s.Book.Reprice(start, ledger.Mean{Site: "north", Micro: 30_000})
 	costs(30)
 }
 

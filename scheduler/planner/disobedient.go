@@ -52,7 +52,7 @@ func (s *sites) atRest(d state.Device) market.Money {
 // failingOption returns the assigned option that a device fails to run, because its miner keeps exiting or it
 // refuses control. The device earns nothing until the option runs.
 func (b *base) failingOption(d state.Device) workload.OptionID {
-	if d.Assigned.Kind != workload.Mining || !d.Looping(b.Wall) || d.Failed.Again != 0 {
+	if d.Assigned.Kind != workload.Mining || !d.NeedsAttention(b.Wall) || d.Failed.Again != 0 {
 		return ""
 	}
 	return d.Assigned.Option

@@ -92,7 +92,7 @@ func (eb *energyBuilder) promisedEnergy(name workload.SiteName, site *config.Sit
 		for i := range spans {
 			spans[i].From = max(spans[i].From.Add(-c.Lead()), eb.Now)
 		}
-		wattHours = workload.AddClamped(wattHours, workload.MulDiv(eb.floorExtraWatts(name, *c.Floor), config.Lasting(spans).Milliseconds(), workload.HourMillis, workload.Up))
+		wattHours = workload.AddClamped(wattHours, workload.MulDiv(eb.floorExtraWatts(name, *c.Floor), config.CoveredTime(spans).Milliseconds(), workload.HourMillis, workload.Up))
 	}
 	return wattHours
 }

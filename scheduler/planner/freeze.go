@@ -16,8 +16,8 @@ import (
 // stageFrozen marks a plan that was made while the whole fleet was frozen.
 const stageFrozen = "frozen"
 
-// Owed returns a plan of what must stop although the whole fleet is frozen, and whether there is any such work.
-func Owed(v *state.View, policy *config.Set, now, wall workload.Instant) (state.Plan, bool) {
+// FrozenPlan returns a plan of what must stop although the whole fleet is frozen, and whether there is any such work.
+func FrozenPlan(v *state.View, policy *config.Set, now, wall workload.Instant) (state.Plan, bool) {
 	policy = v.Acting(policy)
 	in, _ := newBase(v, policy, now, wall, terms{})
 	s := newSites(in)

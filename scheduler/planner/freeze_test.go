@@ -14,12 +14,12 @@ const halt = "\nkind: Override\nname: halt\nfreeze: true\nreason: looked into\n"
 // owed carries out what a frozen fleet owes, and returns whether that was anything.
 func (w *world) owed() bool {
 	w.t.Helper()
-	p, some := Owed(w.s.View(), w.docs, w.at, w.at-w.ahead)
+	p, some := FrozenPlan(w.s.View(), w.docs, w.at, w.at-w.ahead)
 	if some {
 		w.do(state.Command{Plan: &p})
 		w.obey()
 	}
-	if again, more := Owed(w.s.View(), w.docs, w.at, w.at-w.ahead); more {
+	if again, more := FrozenPlan(w.s.View(), w.docs, w.at, w.at-w.ahead); more {
 		w.t.Fatalf("it owes more once it has paid: %+v", again)
 	}
 	return some

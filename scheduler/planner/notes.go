@@ -15,7 +15,7 @@ func NotActedOn(d config.Document) []string {
 	}
 	switch {
 	case d.RoleBinding != nil:
-		note(!d.RoleBinding.Acts(), "the whole document (a site is for operators alone)")
+		note(!d.RoleBinding.TakesEffect(), "the whole document (a site is for operators alone)")
 	}
 	return keys
 }

@@ -25,13 +25,13 @@ func mayHave(policy *config.Set, spec workload.Spec, d state.Device) bool {
 	case part.Shared:
 		return named && widest(spec.Gang) == 1
 	}
-	return named || policy.Describes(d.Model)
+	return named || policy.HasProfile(d.Model)
 }
 
-// Parted turns a job's request for a part into models: the smallest sufficient part of each card. The decision
+// ResolvePart turns a job's request for a part into models: the smallest sufficient part of each card. The decision
 // would otherwise pick the largest, for which the job pays most. If no part fits, the job asks for a whole GPU and
 // found is false.
-func (c *Capacity) Parted(spec workload.Spec) (_ workload.Spec, found bool) {
+func (c *Capacity) ResolvePart(spec workload.Spec) (_ workload.Spec, found bool) {
 	g := &spec.Gang
 	least := g.Part.Share
 	g.Memory, g.Part = max(g.Memory, g.Part.Memory), workload.PartWish{}

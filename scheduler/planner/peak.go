@@ -74,7 +74,7 @@ func PeakTerms(set *config.Set, name workload.SiteName, at workload.Instant) [2]
 			t.Opens, t.Closes = d.Window(t.From, at, t.Until, zone)
 		}
 		if r := d.Ratchet; r != nil {
-			t.Ratchet, t.Months = r.Share, r.Back()
+			t.Ratchet, t.Months = r.Share, r.LookbackMonths()
 		}
 		if tariff.Fixed != nil {
 			t.Fixed = workload.Money(workload.MulDiv(tariff.Fixed.Micro, months, 1, workload.Up))
@@ -371,14 +371,14 @@ func (e *energy) peakCost(name workload.SiteName, watts int64) workload.Rate {
 	if !p.Counts(e.Now) {
 		watts = 0
 	}
-	owed := int64(p.Owes(max(watts, p.Watts)) + p.Fixed - booked)
+	owed := int64(p.Cost(max(watts, p.Watts)) + p.Fixed - booked)
 	return workload.Rate(workload.MulDiv(owed, workload.HourMillis, max(int64(p.Until-e.Now), workload.HourMillis), workload.Up))
 }
 
 // steadyPeakCost returns the demand charge per hour of a draw that lasts a whole period.
 func (e *energy) steadyPeakCost(name workload.SiteName, watts int64) workload.Rate {
 	p := e.peaks[name]
-	return workload.Rate(workload.MulDiv(int64(p.Owes(watts)+p.Fixed), workload.HourMillis, max(int64(p.Until-p.From), 1), workload.Up))
+	return workload.Rate(workload.MulDiv(int64(p.Cost(watts)+p.Fixed), workload.HourMillis, max(int64(p.Until-p.From), 1), workload.Up))
 }
 
 // peakLimits returns, for each site's zone, the draw up to which new jobs do not change the peak.

@@ -74,7 +74,7 @@ func callPays(set *config.Set, name workload.SiteName, from, until workload.Inst
 			continue
 		}
 		for _, windows := range c.CallsBetween(from, until, site.Location()) {
-			rate := workload.Rate(workload.MulDiv(min(c.Calls.Pay.Micro, maxBidMicro), workload.HourMillis, max(config.Lasting(windows).Milliseconds(), 1), workload.Up))
+			rate := workload.Rate(workload.MulDiv(min(c.Calls.Pay.Micro, maxBidMicro), workload.HourMillis, max(config.CoveredTime(windows).Milliseconds(), 1), workload.Up))
 			for _, w := range windows {
 				out = append(out, callPay{w, rate})
 			}

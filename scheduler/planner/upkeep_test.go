@@ -233,7 +233,7 @@ func TestFailuresOfSeveralOwnersCloseANodeForAWhile(t *testing.T) {
 		w.crash(id + 1)
 	}
 	w.wantClosed("n1", true)
-	w.pass(state.StrikeLife)
+	w.pass(state.StrikeTTL)
 	w.wantClosed("n1", false)
 }
 
@@ -346,7 +346,7 @@ func TestGPUsThatTheirNodeCannotSee(t *testing.T) {
 	hello := func(driver workload.DriverState, devices ...workload.Device) {
 		c := &state.NodeRegistered{Node: "n1", Site: "north", Boot: "b1", Devices: devices, Drivers: []workload.DriverStatus{{Driver: "sim", State: driver}},
 			Running: []state.Running{{Devices: []workload.DeviceID{held}, Epoch: w.current(job).Epoch}}}
-		c.Devices = w.s.Complete(c)
+		c.Devices = w.s.CompleteDevices(c)
 		w.do(state.Command{Node: c})
 		w.run()
 	}

@@ -31,7 +31,7 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 		}
 		return
 	}
-	snap.Invalid = append(snap.Invalid, s.orders.Faulty(v, snap)...)
+	snap.Invalid = append(snap.Invalid, s.orders.Issues(v, snap)...)
 	s.status.lastRead, s.status.failingSince, s.status.invalid = time.Now(), time.Time{}, snap.Invalid
 	switch {
 	case snap.Regressed:
@@ -69,7 +69,7 @@ func (s *Service) probeStore(ctx context.Context) {
 		s.setState(snap, err)
 	}
 	if _, news := leader.Policy(s.group.View(), snap); err == nil && !news && !snap.Regressed {
-		s.orders.Saw(snap)
+		s.orders.MarkSeen(snap)
 	}
 }
 
@@ -155,7 +155,7 @@ func (s *Service) commitRevision(ctx context.Context, snap config.Snapshot) erro
 	if snap.Regressed {
 		return s.settle(ctx)
 	}
-	byHand := s.orders.Date(&snap)
+	byHand := s.orders.DateOrders(&snap)
 	for {
 		cmd, newer := leader.Policy(s.group.View(), snap)
 		if !newer {
@@ -174,8 +174,8 @@ func (s *Service) commitRevision(ctx context.Context, snap config.Snapshot) erro
 		s.orders.NoteLeftOut(cmd.Policy.Orders, byHand, index)
 		break
 	}
-	s.orders.Saw(snap)
-	return s.orders.Tidy(ctx, snap)
+	s.orders.MarkSeen(snap)
+	return s.orders.Prune(ctx, snap)
 }
 
 // settle handles a store that holds an older copy. If a person must decide, the policy in force

@@ -49,8 +49,8 @@ func New(env part.Env, group Group, store *Store) *Service {
 // Policy returns the store of the documents.
 func (s *Service) Policy() config.Source { return s.source.Source }
 
-// Tell adds the condition of the store to the server's description.
-func (s *Service) Tell(ctx context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+// AddStatus adds the condition of the store to the server's description.
+func (s *Service) AddStatus(ctx context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	d.Policy = r.GetPolicy() && s.canReadStore(ctx)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,7 +68,7 @@ func (s *Service) Dismiss(ctx context.Context, server string) error {
 	if !s.source.own {
 		return nil
 	}
-	return s.source.Dismiss(ctx, server)
+	return s.source.RemoveMember(ctx, server)
 }
 
 // StoreMembers asks the members of etcd about themselves. An embedded etcd has none to show.

@@ -298,7 +298,7 @@ func (m *corrector) valueLots(ctx context.Context, version string) error {
 		}
 	}
 	if len(worth) > 0 {
-		if _, _, err := m.group.Propose(ctx, state.Command{Actor: "scheduler", Earned: &state.CoinPriced{Coin: coin, Worth: ledger.TellPrices(worth)}}); err != nil {
+		if _, _, err := m.group.Propose(ctx, state.Command{Actor: "scheduler", Earned: &state.CoinPriced{Coin: coin, Worth: ledger.PackPrices(worth)}}); err != nil {
 			return err
 		}
 	}

@@ -156,7 +156,7 @@ func (c *company) want(q books.Question, cents string) {
 			busy = busy || w.next != 0
 		}
 	}
-	rows, err := c.books.Ask(c.Context(), q)
+	rows, err := c.books.Query(c.Context(), q)
 	if err != nil || len(rows) != 1 {
 		c.Fatal(rows, err)
 	}
@@ -240,7 +240,7 @@ func TestWhatIsNotBelievedMendsNothing(t *testing.T) {
 func TestPastPaymentsGetTheValueOfTheirDay(t *testing.T) {
 	c := newCompany(t)
 	c.work(3)
-	c.must(state.Command{Payments: &state.PaymentsTold{Payments: []ledger.Payment{
+	c.must(state.Command{Payments: &state.PaymentsReported{Payments: []ledger.Payment{
 		{At: november - 90*24*hour, Coin: "BTC", Nano: 1e9, Kind: ledger.Paid}, {At: november - 9*24*hour, Coin: "BTC", Nano: 5e8, Kind: ledger.Paid}, {At: november + 30*hour, Coin: "BTC", Nano: 1e8, Kind: ledger.Paid}}}})
 	for _, want := range []string{"[0 45000 9000]", "[0 45000 8000]"} {
 		c.want(the29th, "1.44 48.00")

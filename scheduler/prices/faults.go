@@ -21,8 +21,8 @@ type feedFaults struct {
 	also     func() []*sluicev1.FeedFault
 }
 
-// AlsoTell registers the faults of other sources, to be reported with those of feeds. Call it before Lead.
-func (s *Service) AlsoTell(faults func() []*sluicev1.FeedFault) { s.feeds.also = faults }
+// AddFaultSource registers the faults of other sources, to be reported with those of feeds. Call it before Lead.
+func (s *Service) AddFaultSource(faults func() []*sluicev1.FeedFault) { s.feeds.also = faults }
 
 func (f *feedFaults) others() []*sluicev1.FeedFault {
 	if f.also == nil {

@@ -128,8 +128,8 @@ func (s *Service) proposeCurves(ctx context.Context, now workload.Instant) (told
 	return err == nil
 }
 
-// Tell adds the failing feeds to a server's description.
-func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+// AddStatus adds the failing feeds to a server's description.
+func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	d.FeedsFailing = s.ownFaults()
 }
 

@@ -99,8 +99,8 @@ func pieceOf(s state.Span, from, until workload.Instant) state.Span {
 	return p
 }
 
-// Lowest returns, for each of the ascending periods, the lowest power limit that a call sets, or -1.
-func Lowest(periods []Period, calls []Call) []int64 {
+// LowestLimits returns, for each of the ascending periods, the lowest power limit that a call sets, or -1.
+func LowestLimits(periods []Period, calls []Call) []int64 {
 	out := slices.Repeat([]int64{-1}, len(periods))
 	for _, c := range calls {
 		for n, step := range c.Steps {

@@ -38,7 +38,7 @@ func TestSpansKeepEveryMinute(t *testing.T) {
 		at, want, above := noon, map[workload.Instant]int64{}, int64(0)
 		for range rapid.IntRange(1, 60).Draw(t, "looks") {
 			watts, seconds := rapid.Int64Range(3, 7).Draw(t, "watts")*100, rapid.Int64Range(1, 150).Draw(t, "seconds")
-			r.Look(at, day, []Look{{Place: north, Watts: watts}}, call)
+			r.Look(at, day, []Sample{{Place: north, Watts: watts}}, call)
 			if take := rapid.IntRange(0, 5).Draw(t, "take"); take < 2 {
 				spans = append(spans, r.Take(take == 0)...)
 			}
@@ -50,7 +50,7 @@ func TestSpansKeepEveryMinute(t *testing.T) {
 				at += 1000
 			}
 		}
-		r.Look(at, day, []Look{{Place: north}}, call)
+		r.Look(at, day, []Sample{{Place: north}}, call)
 		report, _ := Plan(Call{Steps: []Edge{{Subject: call[0].Subject, Terms: call[0].Terms, At: noon}}, Until: at}, at, 1)
 		report.Measure(of(append(spans, r.Take(true)...)))
 		for _, row := range report.Rows {
@@ -67,7 +67,7 @@ func TestSpansKeepEveryMinute(t *testing.T) {
 func TestAStallIsAGap(t *testing.T) {
 	var r Recorder
 	for _, second := range []workload.Instant{0, 1, 41, 42} {
-		r.Look(noon+second*1000, 30_000, []Look{{Place: north, Watts: 5}}, nil)
+		r.Look(noon+second*1000, 30_000, []Sample{{Place: north, Watts: 5}}, nil)
 	}
 	if spans := r.Take(true); len(spans) != 2 || spans[0].Millis != 1000 || spans[1].From != noon+41_000 {
 		t.Errorf("%+v", spans)

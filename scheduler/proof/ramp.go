@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Under returns the place at which the draw under a site's ramp limit is recorded.
-func Under(site workload.SiteName, r config.Ramp) state.Place {
+// RampPlace returns the place at which the draw under a site's ramp limit is recorded.
+func RampPlace(site workload.SiteName, r config.Ramp) state.Place {
 	if r.Whole() || r.Hall != "" {
 		return state.Place{Site: site, Hall: r.Hall}
 	}
@@ -18,7 +18,7 @@ func Under(site workload.SiteName, r config.Ramp) state.Place {
 
 func (l *listing) ramps(month workload.Instant) {
 	for _, r := range l.site.Site.Ramps(l.name) {
-		l.all = append(l.all, Obligation{Subject{Under(l.name, r), Rise, l.site.Key()}, Terms{Watts: r.Limit, Period: month}, l.site})
+		l.all = append(l.all, Obligation{Subject{RampPlace(l.name, r), Rise, l.site.Key()}, Terms{Watts: r.Limit, Period: month}, l.site})
 	}
 }
 

@@ -27,7 +27,7 @@ func TestTheProofOfARampHasTheSteepestMinute(t *testing.T) {
 		draws, want := rapid.SliceOfN(rapid.Int64Range(0, 1300), 1, 50).Draw(t, "watts, every 10 s"), int64(0)
 		var r Recorder
 		for i, watts := range append(draws, 0) {
-			r.Look(noon+workload.Instant(i)*10_000, day, []Look{{Place: north, Watts: watts}}, holds)
+			r.Look(noon+workload.Instant(i)*10_000, day, []Sample{{Place: north, Watts: watts}}, holds)
 			if i > 0 {
 				want = max(want, watts-slices.Min(draws[max(i-6, 0):i]))
 			}

@@ -9,8 +9,8 @@ import (
 
 const minute = 60_000
 
-// Look is the draw of a place at one moment, in watts at the meter. Its parts are those of state.Span.
-type Look struct {
+// Sample is the draw of a place at one moment, in watts at the meter. Its parts are those of state.Span.
+type Sample struct {
 	state.Place
 	Watts, Estimated, Mining, Pooled int64
 	Source                           state.Source
@@ -28,11 +28,11 @@ type Recorder struct {
 
 // track is the recording state of one place.
 type track struct {
-	sample   Look
+	sample   Sample
 	bounds   []bound
 	lows     lows // It is kept only under a ramp limit.
 	open     state.Span
-	constant Look // It is the open span's only sample value, or zero.
+	constant Sample // It is the open span's only sample value, or zero.
 }
 
 type bound struct {
@@ -43,7 +43,7 @@ type bound struct {
 // Look records the draws and the obligations of an instant. The previous samples count up to it, unless
 // they are older than hold, in which case the time between is unknown. It reports whether an obligation
 // began, changed or ended.
-func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []Obligation) (changed bool) {
+func (r *Recorder) Look(at workload.Instant, hold int64, looks []Sample, holds []Obligation) (changed bool) {
 	if at <= r.at {
 		return false
 	}
@@ -94,7 +94,7 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Look, holds []O
 	return changed
 }
 
-func (b bound) brokenBy(l Look) bool {
+func (b bound) brokenBy(l Sample) bool {
 	return b.broken(b.Kind, state.Span{Low: l.Watts, High: l.Watts, Rise: l.rise, Mining: l.Mining, Pooled: l.Pooled, Count: l.Count})
 }
 
@@ -108,7 +108,7 @@ func (r *Recorder) add(t *track, until workload.Instant) {
 			*s, t.constant = state.Span{Place: l.Place, From: from, Low: l.Watts, High: l.Watts, Source: l.Source, Count: l.Count}, l
 		case t.constant == l:
 		case from < end:
-			to, t.constant = min(until, end), Look{}
+			to, t.constant = min(until, end), Sample{}
 		default:
 			r.close(t)
 			continue

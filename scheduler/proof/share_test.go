@@ -33,7 +33,7 @@ func TestAShareIsProvenByTheDevicesThatWork(t *testing.T) {
 			for _, use := range look {
 				census.Add(&state.Device{Site: "north", Device: workload.Device{Kind: workload.ASIC, Health: workload.Healthy}, Use: workload.Use{Kind: uses[use]}})
 			}
-			r.Look(at, day, []Look{{Place: holds[0].Place, Watts: 9000, Count: census.Count()}}, holds)
+			r.Look(at, day, []Sample{{Place: holds[0].Place, Watts: 9000, Count: census.Count()}}, holds)
 			at += 20_000
 		}
 		report, _ := Plan(Call{Steps: []Edge{{Subject: holds[0].Subject, Terms: holds[0].Terms, At: noon}}, Until: noon + minute}, at, 1)

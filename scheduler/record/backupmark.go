@@ -34,8 +34,8 @@ func (s *Service) lastBackup() backupMark {
 	return s.backupMark
 }
 
-// Backed returns when this server took its newest backup, and whether scheduled backups fail.
-func (s *Service) Backed() (at time.Time, fails bool) {
+// LastBackup returns when this server took its newest backup, and whether scheduled backups fail.
+func (s *Service) LastBackup() (at time.Time, fails bool) {
 	return s.lastBackup().at, s.backups().GetTrouble() != ""
 }
 

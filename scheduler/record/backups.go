@@ -34,8 +34,8 @@ const (
 	backupStamp         = "20060102T150405Z"
 )
 
-// BackupPiece is how much of a backup is written or sent at once.
-const BackupPiece = 64 << 10
+// BackupChunkSize is how much of a backup is written or sent at once.
+const BackupChunkSize = 64 << 10
 
 // Lead takes scheduled backups. The files at the destination determine when the next is due, so a
 // change of leader does not disturb the schedule.
@@ -168,7 +168,7 @@ func writeFile(file string, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	w := bufio.NewWriterSize(f, BackupPiece)
+	w := bufio.NewWriterSize(f, BackupChunkSize)
 	if err = write(w); err == nil {
 		err = w.Flush()
 	}
@@ -212,8 +212,8 @@ func (s *Service) backups() *sluicev1.Backups {
 	return m
 }
 
-// BackupCovers returns an error if a rollback to the newest backup would lose something that people have set up.
-func (s *Service) BackupCovers(ctx context.Context, newest *sluicev1.Backups) error {
+// CheckBackupCurrent returns an error if a rollback to the newest backup would lose something that people have set up.
+func (s *Service) CheckBackupCurrent(ctx context.Context, newest *sluicev1.Backups) error {
 	const save, without = "sluice cluster snapshot save FILE, then sluice cluster raise", "; --without-backup does without"
 	if newest.GetNewestMs() == 0 {
 		return workload.Errorf(workload.Conflict, "there is no backup, and the program before can only come back by one").Hint(save + without)

@@ -43,11 +43,11 @@ func TestBooksComeFromTheHistory(t *testing.T) {
 		}
 		now := newMachine("s1", h, func(err error) { t.Error(err) })
 		now.state, now.books = old.clone(), kept
-		now.attachBooks(ledger.Told{})
+		now.attachBooks(ledger.External{})
 		server := &Service{Env: part.Env{Logger: slog.New(slog.DiscardHandler)}, machine: now}
 		ask := func() books.Row {
 			t.Helper()
-			rows, err := kept.Ask(t.Context(), books.Question{From: 20261101, To: 20261231, By: []books.Key{"model"}})
+			rows, err := kept.Query(t.Context(), books.Question{From: 20261101, To: 20261231, By: []books.Key{"model"}})
 			if err != nil || len(rows) != 1 {
 				t.Fatal(rows, err)
 			}
@@ -76,7 +76,7 @@ func TestClosedMonthsAreProvenByTheHistory(t *testing.T) {
 	const november, hour = workload.Instant(1_793_491_200_000), workload.Instant(workload.HourMillis)
 	sheet := func(revenue workload.Money) *ledger.Sheet {
 		s := &ledger.Sheet{At: november + hour}
-		s.Add(ledger.Key{Hour: november, Day: 20261101, Whose: ledger.Whose{Site: "s", Use: workload.Training}}, ledger.Sum{Booked: ledger.Booked{Revenue: revenue}})
+		s.Add(ledger.Key{Hour: november, Day: 20261101, Dimensions: ledger.Dimensions{Site: "s", Use: workload.Training}}, ledger.Sum{Booked: ledger.Booked{Revenue: revenue}})
 		return s
 	}
 	signed, err := books.Open(t.TempDir())

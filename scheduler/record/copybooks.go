@@ -45,7 +45,7 @@ func (s *Service) copyBooks(ctx context.Context) error {
 	for {
 		state := workload.Condition{State: workload.ConditionOK}
 		switch err := s.copyChangedDays(ctx); {
-		case errors.Is(err, postgres.ErrOther): // The server that copies reports the condition.
+		case errors.Is(err, postgres.ErrLeaseHeld): // The server that copies reports the condition.
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil:

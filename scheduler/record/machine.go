@@ -73,7 +73,7 @@ func Open(self, dir string, fatal func(error)) (*Machine, error) {
 	if err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
-	m.attachBooks(ledger.Told{})
+	m.attachBooks(ledger.External{})
 	return m, nil
 }
 
@@ -249,10 +249,10 @@ func (s *snapshotWriter) WriteTo(w io.Writer) (int64, error) {
 	if err := s.history.Sync(); err != nil {
 		return 0, err
 	}
-	var told ledger.Told
+	var told ledger.External
 	if s.books != nil {
 		var err error
-		if told, err = s.books.Told(context.Background()); err != nil && s.whole { // For a snapshot, the history can restore it.
+		if told, err = s.books.ExternalRecords(context.Background()); err != nil && s.whole { // For a snapshot, the history can restore it.
 			return 0, err
 		}
 	}
@@ -286,7 +286,7 @@ func (m *Machine) Restore(r io.Reader) error {
 
 // attachBooks makes the books and journals follow the state from its current index. The caller
 // holds mu, or the machine is not shared yet.
-func (m *Machine) attachBooks(told ledger.Told) {
+func (m *Machine) attachBooks(told ledger.External) {
 	if m.books != nil {
 		m.state.KeepSheet()
 		m.books.From(m.state.Index, func() *ledger.Sheet {

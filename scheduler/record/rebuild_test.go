@@ -104,7 +104,7 @@ func BenchmarkRebuild(b *testing.B) {
 		}
 		now := newMachine("s1", h, func(err error) { b.Error(err) })
 		now.state, now.books = m.clone(), kept
-		now.attachBooks(ledger.Told{})
+		now.attachBooks(ledger.External{})
 		if err := kept.Sync(); err != nil {
 			b.Fatal(err)
 		}

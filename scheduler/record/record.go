@@ -71,8 +71,8 @@ func (s *Service) Run(ctx context.Context) error {
 	return part.Run(ctx, s.maintainHistory, s.maintainBooks, s.copyBooks, s.compareStates)
 }
 
-// Tell adds the condition of the history, the backups and the database copy to the server's description.
-func (s *Service) Tell(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+// AddStatus adds the condition of the history, the backups and the database copy to the server's description.
+func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	copied := s.copier.condition()
 	d.BooksCopy, d.BooksCondition = copied.String(), wire.ConditionToProto(copied)
 	d.HistoryComplete, d.Backups = s.historyComplete(), s.backups()

@@ -83,9 +83,9 @@ var transientKinds = []string{"job", "device", "node", "incident", "person", "cl
 // secrets, servers or books. It returns 0 if there is none.
 func (s *Service) lastSetupChange(ctx context.Context) (index uint64, what string, err error) {
 	unread := s.machine.trail.Missing() // Changes up to this index are unknown.
-	q := trail.Question{Most: 500}
+	q := trail.Query{MaxRows: 500}
 	for {
-		page, err := s.machine.trail.Ask(ctx, q)
+		page, err := s.machine.trail.Query(ctx, q)
 		if err != nil {
 			return 0, "", err
 		}
@@ -97,7 +97,7 @@ func (s *Service) lastSetupChange(ctx context.Context) (index uint64, what strin
 				return e.Index, strings.Join([]string{e.Actor, e.What, e.Kind, e.Name}, " "), nil
 			}
 		}
-		if len(page) < q.Most || page[len(page)-1].Index <= unread {
+		if len(page) < q.MaxRows || page[len(page)-1].Index <= unread {
 			return unread, "this server knows of none since then, and not yet of those before", nil
 		}
 		q.Before, q.Part = page[len(page)-1].Index, page[len(page)-1].Part

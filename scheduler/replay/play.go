@@ -145,7 +145,7 @@ func (p *play) round() {
 	if r != nil {
 		plan, changes = r.Plan()
 	} else { // frozen
-		plan, changes = planner.Owed(v, v.Policy, p.now, p.wall())
+		plan, changes = planner.FrozenPlan(v, v.Policy, p.now, p.wall())
 	}
 	if changes {
 		p.count(v, &plan)

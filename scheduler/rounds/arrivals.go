@@ -16,8 +16,8 @@ type arrivals struct {
 	waiting chan struct{} // has one while some job needs the next round
 }
 
-// forget closes what a round of an earlier term had left.
-func (a *arrivals) forget() {
+// reset discards what a round of an earlier term left.
+func (a *arrivals) reset() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.rounds = leader.Rounds{}
@@ -43,8 +43,8 @@ func (s *Service) startArrivals(ctx context.Context) {
 	s.startFitting(ctx)
 }
 
-// startFitting starts those of the jobs not looked at yet that fit what the last round left.
-// The lock of the arrivals is held.
+// startFitting starts the new jobs that fit into what the last round left free. The caller holds the
+// lock of the arrivals.
 func (s *Service) startFitting(ctx context.Context) {
 	a := &s.arrivals
 	defer a.hurry()

@@ -67,7 +67,7 @@ func (s *Service) Begin() { close(s.begun) }
 
 // Lead decides rounds, starts arrivals between them, and records how the targets stand.
 func (s *Service) Lead(ctx context.Context) error {
-	s.arrivals.forget()
+	s.arrivals.reset()
 	return part.Run(ctx, s.decide, s.watchArrivals, s.recordTargets, s.giveTurns)
 }
 
@@ -94,7 +94,7 @@ func (s *Service) decide(ctx context.Context) error {
 		}
 		last := time.Now()
 		rest := func(changed, hurried bool) time.Duration {
-			return leader.RestAfter(last.Sub(begun), changed, hurried) - time.Since(last)
+			return leader.PauseAfter(last.Sub(begun), changed, hurried) - time.Since(last)
 		}
 		if !part.Wait(ctx, changed, rest(false, false)) || !part.Wait(ctx, nil, rest(true, true)) || !part.Wait(ctx, s.arrivals.waiting, rest(true, false)) {
 			return ctx.Err()
@@ -125,7 +125,7 @@ func (s *Service) proposePlan(ctx context.Context, v *state.View, cmd state.Comm
 		_, all, err = s.group.Propose(ctx, cmd)
 		return all, err
 	}
-	for _, piece := range leader.Pieces(cmd.Plan, v, replica.MaxCommand/2) {
+	for _, piece := range leader.SplitPlan(cmd.Plan, v, replica.MaxCommand/2) {
 		cmd.Plan = piece
 		_, result, err := s.group.Propose(ctx, cmd)
 		all.Refused = append(all.Refused, result.Refused...)

@@ -12,8 +12,8 @@ import (
 // Pricing the targets decides the fleet once more for each of them. It may take a
 // fiftieth of the time, so that the leader's own rounds do not wait for it.
 const (
-	targetsRest  = 50
-	targetsLeast = 250 * time.Millisecond
+	targetsRest     = 50
+	targetsMinPause = 250 * time.Millisecond
 )
 
 // recordTargets puts into the log how the targets stand after the newest round.
@@ -33,7 +33,7 @@ func (s *Service) recordTargets(ctx context.Context) error {
 				}
 			}
 		}
-		if !part.Wait(ctx, nil, max(targetsLeast, targetsRest*took)) {
+		if !part.Wait(ctx, nil, max(targetsMinPause, targetsRest*took)) {
 			return ctx.Err()
 		}
 	}

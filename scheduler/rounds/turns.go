@@ -18,7 +18,7 @@ const (
 func (s *Service) giveTurns(ctx context.Context) error {
 	for rest := turnsEvery; part.Wait(ctx, nil, rest); {
 		v, begun := s.group.View(), time.Now()
-		due := leader.Turns(v, s.Clock.Read(v))
+		due := leader.RampStarts(v, s.Clock.Read(v))
 		rest = max(turnsEvery, turnsRest*time.Since(begun))
 		for _, cmd := range due {
 			if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {

@@ -56,12 +56,12 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 		return err
 	}
 	told := s.group.View()
-	if err := told.MayStand(*cmd); err != nil {
+	if err := told.CheckLocation(*cmd); err != nil {
 		s.Logger.Warn("a node was refused", "err", err)
 		return err
 	}
-	reported := told.Complete(cmd)
-	cmd.Devices = told.Tellable(reported)
+	reported := told.CompleteDevices(cmd)
+	cmd.Devices = told.LoggableDevices(reported)
 	cmd.Drivers = told.LoggableDrivers(cmd.Drivers)
 	ses.withheld.update(ses.node, reported, cmd.Devices)
 	if !told.AtVersion4() {
@@ -228,13 +228,13 @@ func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Repo
 func (s *Service) proposeDevices(ctx context.Context, ses *session, devices []workload.Device, r *sluicev1.Report) {
 	v := s.group.View()
 	measured := s.hub.measured(v, r.Benchmarks)
-	ses.withheld.update(ses.node, devices, v.Tellable(devices))
+	ses.withheld.update(ses.node, devices, v.LoggableDevices(devices))
 	devices = slices.DeleteFunc(devices, v.Forgotten)
 	if slices.ContainsFunc(devices, func(d workload.Device) bool { return d.ID.Node() == ses.node && !v.Devices.Has(d.ID) }) {
 		ses.cancel(workload.Errorf(workload.Unavailable, "a forgotten device is back: node %s must register again", ses.node))
 		return
 	}
-	changed := leader.Changed(v, v.Tellable(devices))
+	changed := leader.ChangedDevices(v, v.LoggableDevices(devices))
 	drivers := v.LoggableDrivers(wire.DriversFromProto(r.Drivers))
 	if slices.Equal(drivers, v.Nodes.At(ses.node).Drivers) {
 		drivers = nil

@@ -42,7 +42,7 @@ func (s *Service) sendPlan(ses *session, v *state.View, now leader.Now, first bo
 	ses.mu.Lock()
 	due := first || ses.rules.Due(v, ses.node, now)
 	if due {
-		ses.rules.Told(v, ses.node, now)
+		ses.rules.MarkSent(v, ses.node, now)
 	}
 	ses.mu.Unlock()
 	if !due {

@@ -15,7 +15,7 @@ func (s *Service) recordDraws(ctx context.Context) error {
 	defer tick.Stop()
 	var draws leader.Draws
 	var readings leader.Readings
-	var handed leader.Handed
+	var handed leader.DeliveredWork
 	for {
 		select {
 		case <-ctx.Done():

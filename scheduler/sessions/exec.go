@@ -30,14 +30,14 @@ type pendingExec struct {
 // callbackTimeout is how long an agent may take to call back.
 const callbackTimeout = 15 * time.Second
 
-// Visit is a stream to a node's agent, for one command or signal.
-type Visit interface {
+// ExecStream is a stream to a node's agent, for one command or signal.
+type ExecStream interface {
 	Send(*sluicev1.Visit) error
 	Recv() (*sluicev1.VisitReply, error)
 }
 
 // Visit opens a stream to a node's agent. The returned function closes it.
-func (s *Service) Visit(ctx context.Context, node workload.NodeID) (Visit, func(), error) {
+func (s *Service) Visit(ctx context.Context, node workload.NodeID) (ExecStream, func(), error) {
 	ses := s.awaitSession(ctx, node)
 	if ses == nil {
 		return nil, nil, workload.Errorf(workload.Unavailable, "node %s is not connected", node).Hint("sluice node show %s says since when", node)

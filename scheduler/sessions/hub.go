@@ -129,7 +129,7 @@ func (h *hub) leads() bool {
 func (h *hub) resetSilence() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.nodes.Woke(h.steady())
+	h.nodes.ResetSilence(h.steady())
 }
 
 // join adds a session and ends the one that it replaces.
@@ -192,7 +192,7 @@ func (h *hub) all() []*session {
 func (h *hub) concerned(v *state.View, touched []workload.NodeID, clock bool) []*session {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.nodes.Concerned(v, touched, clock)
+	return h.nodes.Affected(v, touched, clock)
 }
 
 // session returns a node's session, or nil.

@@ -9,7 +9,7 @@ import (
 )
 
 // recordIdle commits warnings and stops for jobs whose GPUs are idle.
-func (s *Service) recordIdle(ctx context.Context, v *state.View, idlers *leader.Idlers) {
+func (s *Service) recordIdle(ctx context.Context, v *state.View, idlers *leader.IdleWatcher) {
 	used := map[workload.AttemptID]workload.Usage{}
 	for _, id := range s.usage.attempts() {
 		if j := v.Jobs.Ref(id.Job); j != nil && j.Spec.Limits.Idle > 0 {

@@ -48,7 +48,7 @@ func (s *Service) storeProgress(node workload.NodeID, runs []*sluicev1.RunProgre
 func (s *Service) recordSaves(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	var idlers leader.Idlers
+	var idlers leader.IdleWatcher
 	for {
 		select {
 		case <-ctx.Done():
@@ -76,7 +76,7 @@ func (s *Service) finalProgress(node workload.NodeID, m *sluicev1.JobProgress) *
 		return nil
 	}
 	now := s.Clock.Read(s.group.View())
-	return leader.Told(node, wire.ProgressFromProto(m, now.Real.Time()), now)
+	return leader.FinalProgress(node, wire.ProgressFromProto(m, now.Real.Time()), now)
 }
 
 // Progress returns the last report of a job's running attempt, and the image pulls that are under

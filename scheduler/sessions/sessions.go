@@ -78,8 +78,8 @@ func (s *Service) Lead(ctx context.Context) error {
 	return part.Run(ctx, s.dispatch, s.watchLiveness, s.recordSaves, s.recordDraws, s.avoidFailures)
 }
 
-// Tell adds live data to the server's description, if the request asks for it.
-func (s *Service) Tell(_ context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+// AddStatus adds live data to the server's description, if the request asks for it.
+func (s *Service) AddStatus(_ context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	if r.GetLive() {
 		d.Live = s.addRuns(s.hub.live())
 	}

@@ -25,8 +25,8 @@ func (s *Service) wantedTrustDigest() []byte {
 	return s.conf.Keys.Trust().Wanted()
 }
 
-// Trusts returns the digest of the authorities that a node trusts, or nil if it is not connected.
-func (s *Service) Trusts(node workload.NodeID) []byte {
+// TrustDigest returns the digest of the authorities that a node trusts, or nil if it is not connected.
+func (s *Service) TrustDigest(node workload.NodeID) []byte {
 	if ses := s.hub.session(node); ses != nil {
 		return ses.trustDigest()
 	}

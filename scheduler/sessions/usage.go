@@ -39,7 +39,7 @@ func (b *usageStore) store(node workload.NodeID, runs []*sluicev1.RunUsage) {
 		if b.parts[id] == nil {
 			b.parts[id] = map[workload.NodeID]workload.Usage{}
 		}
-		b.parts[id][node] = wire.UsageFromProto(r.GetUsage()).Believed()
+		b.parts[id][node] = wire.UsageFromProto(r.GetUsage()).Clamped()
 	}
 }
 

@@ -19,8 +19,8 @@ type NodeRemoved struct {
 	Revoke bool            `json:"revoke,omitempty"`
 }
 
-// Good reports whether a person's token may be used at an instant of the real clock.
-func (b BearerIssued) Good(now workload.Instant) bool { return b.Expires == 0 || now < b.Expires }
+// ValidAt reports whether a person's token may be used at an instant of the real clock.
+func (b BearerIssued) ValidAt(now workload.Instant) bool { return b.Expires == 0 || now < b.Expires }
 
 // applyBearer stores a token. A login also deletes the expired logins, as there are many. An identity
 // provider may not use the name of a local token.
@@ -35,7 +35,7 @@ func (s *State) applyBearer(c BearerIssued) Result {
 					Hint("an admin revokes that token, or takes the name from another claim: --oidc-name"))
 			}
 		}
-		maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return b.Login && !b.Good(s.Wall) })
+		maps.DeleteFunc(s.Bearers, func(_ string, b BearerIssued) bool { return b.Login && !b.ValidAt(s.Wall) })
 	}
 	s.Bearers[c.ID] = c
 	return Result{}
@@ -54,7 +54,7 @@ func (s *State) applyRevoke(c TokensRevoked) Result {
 			logins++
 		case c.revokes(b):
 			ended++
-		case slices.Contains(b.Roles, "admin") && b.Tenant == "" && b.Good(s.Wall):
+		case slices.Contains(b.Roles, "admin") && b.Tenant == "" && b.ValidAt(s.Wall):
 			admins++
 		}
 	}
@@ -73,8 +73,8 @@ func (s *State) applyRevoke(c TokensRevoked) Result {
 	return Result{}
 }
 
-// ShutOut returns the real time up to which a node's certificates are revoked, or 0 if none is.
-func (s *State) ShutOut(id workload.NodeID) workload.Instant { return s.Shut[id] }
+// RevokedUntil returns the real time up to which a node's certificates are revoked, or 0 if none is.
+func (s *State) RevokedUntil(id workload.NodeID) workload.Instant { return s.Shut[id] }
 
 // applyRemove removes a node once nothing can run on it: a silent node's work may run until its lease
 // expires. A revoked node is removed automatically at that point.

@@ -63,7 +63,7 @@ func (s *State) advance(c Command) {
 		s.Book = ledger.New(s.At)
 	}
 	if s.memo.sheet != nil {
-		s.Book.Tell((*clerk)(s))
+		s.Book.SetClerk((*clerk)(s))
 	}
 	if before == 0 && s.At > MaxLeap { // nearer, it is a clock that began at 0, as a simulation does
 		s.Book.Begin(s.At)

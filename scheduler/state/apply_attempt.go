@@ -68,12 +68,12 @@ func (s *State) seatFreed(d Device) {
 		return
 	}
 	a, ok := j.Current()
-	if !ok || a.Phase != workload.Reserved || !d.holds(j.ID, a) || a.AwaitsTurn() {
+	if !ok || a.Phase != workload.Reserved || !d.holds(j.ID, a) || a.WaitsForRamp() {
 		return
 	}
 	a.Freed = slices.Clone(a.Freed)
 	a.Freed[d.Assigned.Rank] = true
-	if a.AwaitsTurn() && !s.joinRampQueue(j.ID, a) {
+	if a.WaitsForRamp() && !s.joinRampQueue(j.ID, a) {
 		s.startGang(j.ID, a)
 		return
 	}
@@ -82,7 +82,7 @@ func (s *State) seatFreed(d Device) {
 
 // startedOn notes that a job's process on a node runs.
 func (s *State) startedOn(id workload.JobID, number int, node workload.NodeID, pid int64) {
-	if a, waits := s.InLine(workload.AttemptID{Job: id, Attempt: number}); waits { // a replay's nodes know no ramp
+	if a, waits := s.InRampQueue(workload.AttemptID{Job: id, Attempt: number}); waits { // a replay's nodes know no ramp
 		s.startGang(id, a)
 	}
 	a, ok := s.Jobs.At(id).Current()

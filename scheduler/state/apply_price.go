@@ -28,7 +28,7 @@ func (s *State) applyPriced(c EnergyPriced) Result {
 	var mended []ledger.Correction
 	for _, h := range c.Hours {
 		if c.Anew {
-			mended = append(mended, s.Book.Mend(h.At, ledger.Mean{Site: c.Site, Micro: h.MicroPerKWh})...)
+			mended = append(mended, s.Book.Reprice(h.At, ledger.Mean{Site: c.Site, Micro: h.MicroPerKWh})...)
 		} else {
 			s.Book.PriceLate(c.Site, h.At, h.MicroPerKWh)
 		}
@@ -56,7 +56,7 @@ type EarnedHour struct {
 
 func (s *State) applyEarned(c CoinPriced) Result {
 	if s.memo.sheet != nil {
-		ledger.Told{Prices: c.Worth}.Enter(s.memo.sheet)
+		ledger.External{Prices: c.Worth}.Enter(s.memo.sheet)
 	}
 	if c.Worth == nil || c.Hours != nil {
 		s.markLateChange()
@@ -64,7 +64,7 @@ func (s *State) applyEarned(c CoinPriced) Result {
 	var mended []ledger.Correction
 	for _, h := range c.Hours {
 		if c.Anew {
-			mended = append(mended, s.Book.Mend(h.At, ledger.Mean{Coin: c.Coin, Micro: h.Price.MicroPerHour, Scale: h.Price.Scale})...)
+			mended = append(mended, s.Book.Reprice(h.At, ledger.Mean{Coin: c.Coin, Micro: h.Price.MicroPerHour, Scale: h.Price.Scale})...)
 		} else {
 			s.Book.EarnLate(c.Coin, h.At, h.Price)
 		}

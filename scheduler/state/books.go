@@ -41,7 +41,7 @@ func (s *State) SheetOfHours() *ledger.Sheet {
 	for _, m := range s.Pricing.Moved { // The hours include late corrections, but a closed month must not.
 		from, into := s.sheetKey(m.Hour, m.Site), s.sheetKey(m.Into, m.Site)
 		from.Use, from.Coin, from.Tenant, from.Sim = m.Use, m.Coin, m.Tenant, m.Sim
-		into.Whose = from.Whose
+		into.Dimensions = from.Dimensions
 		into.Fix = from.Day / 100
 		sheet.Add(from, m.sum(-1))
 		sheet.Add(into, m.sum(1))
@@ -165,7 +165,7 @@ func (s *State) sheetKey(hour workload.Instant, site workload.SiteName) ledger.K
 	if known {
 		return k
 	}
-	k = ledger.Key{Hour: hour, Whose: ledger.Whose{Site: site}}
+	k = ledger.Key{Hour: hour, Dimensions: ledger.Dimensions{Site: site}}
 	local := hour.Time()
 	if d := s.Policy.Site(site); d != nil {
 		k.Entity, local = d.LegalEntity, local.In(d.Location())

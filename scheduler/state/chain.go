@@ -57,7 +57,7 @@ func afterEndOf(after []workload.After, id workload.JobID) []workload.After {
 // recordSuccessor records the successor that a job has submitted.
 func (s *State) recordSuccessor(j Job, next workload.JobID) {
 	a, _ := j.Current()
-	lead, asked := slurm.Lead(j.Spec)
+	lead, asked := slurm.SignalLead(j.Spec)
 	limit := j.Spec.Limits.Time
 	late := asked && limit > 0 && a.Started != 0 && a.RunTime(s.Wall) >= workload.Instant((limit-lead-chainSlack).Milliseconds())
 	// A silent node stops the job by itself when its lease expires.

@@ -67,8 +67,8 @@ type Command struct {
 
 	Backdated *TermsBackdated `json:"backdated,omitempty" since:"11"`
 
-	Targets *TargetsStood `json:"targets,omitempty"`
-	Shadow  *Shadow       `json:"shadow,omitempty" since:"11"`
+	Targets *TargetsReported `json:"targets,omitempty"`
+	Shadow  *Shadow          `json:"shadow,omitempty" since:"11"`
 
 	Drain    *NodesDrained     `json:"drain,omitempty" since:"11"`
 	Resume   *NodesResumed     `json:"resume,omitempty" since:"11"`
@@ -85,17 +85,17 @@ type Command struct {
 	Placed  *NodePlaced    `json:"placed,omitempty" since:"11"`
 	Closed  *MonthClosed   `json:"closed,omitempty"`
 
-	Payments *PaymentsTold `json:"payments,omitempty"`
-	Noted    *DeedNoted    `json:"noted,omitempty"`
-	Drew     *DevicesDrew  `json:"drew,omitempty"`
+	Payments *PaymentsReported `json:"payments,omitempty"`
+	Noted    *DeedNoted        `json:"noted,omitempty"`
+	Drew     *DevicesDrew      `json:"drew,omitempty"`
 
-	Handed    *MinersHanded     `json:"handed,omitempty"`
+	Handed    *WorkDelivered    `json:"handed,omitempty"`
 	Proposed  *ChangeProposed   `json:"proposed,omitempty"`
-	Judged    *ProposalJudged   `json:"judged,omitempty"`
+	Judged    *ProposalDecided  `json:"judged,omitempty"`
 	Authority *AuthorityChanged `json:"authority,omitempty"`
 
 	Metered *PowerMetered `json:"metered,omitempty" since:"11"`
-	Turns   *TurnsGiven   `json:"turns,omitempty" since:"11"`
+	Turns   *RampStarts   `json:"turns,omitempty" since:"11"`
 
 	Readings  *ReadingsChanged `json:"readings,omitempty" since:"12"`
 	Avoided   *ChoicesAvoided  `json:"avoided,omitempty" since:"12"`

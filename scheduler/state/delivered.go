@@ -8,15 +8,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// MinersHanded reports the work that miners delivered to their pools. The state keeps none of it. The
+// WorkDelivered reports the work that miners delivered to their pools. The state keeps none of it. The
 // books use it to explain why a pool paid more or less than expected.
-type MinersHanded struct {
-	Miners []MinerHanded `json:"miners"`
+type WorkDelivered struct {
+	Miners []MinerWork `json:"miners"`
 }
 
-// MinerHanded is the work of one device during one use. Hashrates are means in milli-hashes/s, after
+// MinerWork is the work of one device during one use. Hashrates are means in milli-hashes/s, after
 // pool and developer fees.
-type MinerHanded struct {
+type MinerWork struct {
 	Device workload.DeviceID `json:"d"`
 	Coin   workload.CoinName `json:"c"`
 	Pool   workload.PoolName `json:"p"`
@@ -28,12 +28,12 @@ type MinerHanded struct {
 	Rejected int64 `json:"x,omitempty"`
 }
 
-// MostHanded is the maximum number of miners in one command.
-const MostHanded = 5000
+// MaxDeliveredRows is the maximum number of miners in one command.
+const MaxDeliveredRows = 5000
 
-func (s *State) applyDeliveredWork(c MinersHanded) Result {
-	if len(c.Miners) > MostHanded {
-		return refuse(workload.Errorf(workload.Invalid, "%d miners are more than the %d of one command", len(c.Miners), MostHanded))
+func (s *State) applyDeliveredWork(c WorkDelivered) Result {
+	if len(c.Miners) > MaxDeliveredRows {
+		return refuse(workload.Errorf(workload.Invalid, "%d miners are more than the %d of one command", len(c.Miners), MaxDeliveredRows))
 	}
 	for _, m := range c.Miners {
 		if m.Device == "" || m.Coin == "" || min(m.Millis, m.Hash) <= 0 || min(m.Real, m.Accepted, m.Rejected) < 0 {
@@ -48,7 +48,7 @@ func (s *State) applyDeliveredWork(c MinersHanded) Result {
 	hour -= hour % workload.HourMillis
 	for _, m := range c.Miners {
 		d, _ := s.Devices.Get(m.Device)
-		h := ledger.Handed{Day: s.sheetKey(hour, d.Site).Day, Coin: m.Coin, Pool: m.Pool, Worker: strings.ReplaceAll(string(m.Device), "/", "-"),
+		h := ledger.DeliveredWork{Day: s.sheetKey(hour, d.Site).Day, Coin: m.Coin, Pool: m.Pool, Worker: strings.ReplaceAll(string(m.Device), "/", "-"),
 			Figures: ledger.Figures{Millis: m.Millis, Accepted: m.Accepted, Rejected: m.Rejected, Expected: market.Mined(s.Policy, m.Coin, s.Quotes, ledger.WorkOf(m.Hash, m.Millis))}}
 		done := h.Expected
 		if m.Real > 0 {

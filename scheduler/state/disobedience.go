@@ -23,8 +23,8 @@ func anyDisobeys(devices []workload.Device) bool {
 	return slices.ContainsFunc(devices, func(d workload.Device) bool { return d.Defies != workload.Defiance{} })
 }
 
-// Tellable returns the devices without the fields that older servers cannot read.
-func (s *State) Tellable(devices []workload.Device) []workload.Device {
+// LoggableDevices returns the devices without the fields that older servers cannot read.
+func (s *State) LoggableDevices(devices []workload.Device) []workload.Device {
 	if s.Measures() {
 		return devices
 	}

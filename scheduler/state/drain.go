@@ -103,7 +103,7 @@ func (s *State) NodeClosed(n Node, wall workload.Instant) (workload.Reason, bool
 	if n.Drained() {
 		return workload.Why(workload.CodeDrain, s.nodeFigure(n.ID), workload.Name("reason", n.Drain.Reason)), true
 	}
-	if i := slices.IndexFunc(n.Drivers, workload.DriverStatus.Stops); i >= 0 {
+	if i := slices.IndexFunc(n.Drivers, workload.DriverStatus.BlocksJobs); i >= 0 {
 		return workload.Why(workload.CodeNodeFault, s.nodeFigure(n.ID), workload.Name("failed", n.Drivers[i].Driver)), true
 	}
 	if v := s.Verdict(n, wall); v.Closed {
@@ -121,7 +121,7 @@ func (s *State) closedTo(id workload.DeviceID, use workload.UseKind) bool {
 	if use == workload.Mining {
 		return s.Emptied(n) && s.Devices.At(id).Local()
 	}
-	return n.Drained() || slices.ContainsFunc(n.Drivers, workload.DriverStatus.Stops)
+	return n.Drained() || slices.ContainsFunc(n.Drivers, workload.DriverStatus.BlocksJobs)
 }
 
 // checkDrainable returns an error unless all nodes can accept a new drain or resume order.

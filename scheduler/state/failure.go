@@ -123,9 +123,9 @@ func (d Device) parkedBroken(wall workload.Instant) bool {
 		(d.Failures > 1 || (f.Kind == EventExited && f.Again == 0 && f.Ran < steadyRunMillis))
 }
 
-// Looping reports whether a failure needs a person's attention: it has repeated, a retry would not
+// NeedsAttention reports whether a failure needs a person's attention: it has repeated, a retry would not
 // help, or no retry will come.
-func (d Device) Looping(wall workload.Instant) bool {
+func (d Device) NeedsAttention(wall workload.Instant) bool {
 	f := d.Failing(wall)
 	return f != nil && (d.Failures > 1 || f.Refused != "" || d.parkedBroken(wall))
 }

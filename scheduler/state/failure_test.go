@@ -29,8 +29,8 @@ func (c *cluster) failing(want workload.Code, row int, looping bool) {
 	if f != nil {
 		code = f.Reason(d.Failures).Code
 	}
-	if code != want || d.Failures != row || d.Looping(c.s.Wall) != looping {
-		c.t.Errorf("%q after %d failures, a loop: %v; want %q after %d, %v", code, d.Failures, d.Looping(c.s.Wall), want, row, looping)
+	if code != want || d.Failures != row || d.NeedsAttention(c.s.Wall) != looping {
+		c.t.Errorf("%q after %d failures, a loop: %v; want %q after %d, %v", code, d.Failures, d.NeedsAttention(c.s.Wall), want, row, looping)
 	}
 }
 

@@ -23,8 +23,8 @@ type Course struct {
 	IdleUntil workload.Instant `json:"idle_until,omitempty"`
 }
 
-// Standstill returns the total milliseconds for which the attempt has been suspended.
-func (a Attempt) Standstill(wall workload.Instant) workload.Instant {
+// SuspendedTime returns the total milliseconds for which the attempt has been suspended.
+func (a Attempt) SuspendedTime(wall workload.Instant) workload.Instant {
 	if a.Suspended != 0 {
 		return a.Paused + max(wall-a.Suspended, 0)
 	}
@@ -33,11 +33,13 @@ func (a Attempt) Standstill(wall workload.Instant) workload.Instant {
 
 // RunTime returns the milliseconds for which a started attempt has run.
 func (a Attempt) RunTime(wall workload.Instant) workload.Instant {
-	return wall - a.Began - a.Standstill(wall)
+	return wall - a.Began - a.SuspendedTime(wall)
 }
 
 // endSuspension ends a suspension, if there is one.
-func (a *Attempt) endSuspension(wall workload.Instant) { a.Paused, a.Suspended = a.Standstill(wall), 0 }
+func (a *Attempt) endSuspension(wall workload.Instant) {
+	a.Paused, a.Suspended = a.SuspendedTime(wall), 0
+}
 
 // supportsJobControl reports whether every server supports chains, suspension and idle limits.
 func (s *State) supportsJobControl() bool { return s.Agreed() >= Version11 }
@@ -134,8 +136,8 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	return Result{Job: j.ID}
 }
 
-// Deed returns the name of the command's action in the audit trail.
-func (c JobSteered) Deed() string {
+// Action returns the name of the command's action in the audit trail.
+func (c JobSteered) Action() string {
 	switch {
 	case c.Idle != nil && c.Idle.Over:
 		return "stopped idle"

@@ -120,16 +120,16 @@ func (m *machine) command() Command {
 		case 4:
 			c.Taken = &IncidentTaken{Key: oneOf(m, []string{"a", "b", ""}), Note: fmt.Sprint(len(m.log)), Drop: m.chance(30)}
 			if m.chance(30) {
-				c.Taken, c.Payments = nil, &PaymentsTold{Payments: []ledger.Payment{{At: m.at, Coin: "KAS", Nano: int64(m.n(0, 9)), Kind: ledger.Paid}}}
+				c.Taken, c.Payments = nil, &PaymentsReported{Payments: []ledger.Payment{{At: m.at, Coin: "KAS", Nano: int64(m.n(0, 9)), Kind: ledger.Paid}}}
 			} else if m.chance(30) {
-				c.Taken, c.Handed = nil, &MinersHanded{Miners: []MinerHanded{{Device: oneOf(m, []workload.DeviceID{"n1/0", "gone/1", ""}), Coin: "KAS", Millis: int64(m.n(0, 9)), Hash: 5, Accepted: 1, Rejected: int64(m.n(0, 1))}}}
+				c.Taken, c.Handed = nil, &WorkDelivered{Miners: []MinerWork{{Device: oneOf(m, []workload.DeviceID{"n1/0", "gone/1", ""}), Coin: "KAS", Millis: int64(m.n(0, 9)), Hash: 5, Accepted: 1, Rejected: int64(m.n(0, 1))}}}
 			} else if m.chance(10) {
-				c.Taken, c.Turns = nil, &TurnsGiven{Site: "north", Start: []workload.AttemptID{{Job: workload.JobID(m.n(0, 9)), Attempt: 1}}, Rest: m.at}
+				c.Taken, c.Turns = nil, &RampStarts{Site: "north", Start: []workload.AttemptID{{Job: workload.JobID(m.n(0, 9)), Attempt: 1}}, Rest: m.at}
 			} else if m.chance(30) {
 				c.Taken, c.Proposed = nil, &ChangeProposed{Document: "x", Digest: fmt.Sprint(m.n(0, 3)), Life: workload.Instant(m.n(0, 9_000_000))}
 			} else if len(m.s.Proposals) > 0 && m.chance(60) {
 				m.reached["judged"]++
-				c.Taken, c.Judged = nil, &ProposalJudged{ID: m.s.Proposals[0].ID, Approve: m.chance(60), Stored: m.chance(30)}
+				c.Taken, c.Judged = nil, &ProposalDecided{ID: m.s.Proposals[0].ID, Approve: m.chance(60), Stored: m.chance(30)}
 			}
 		case 0:
 			c.Policy = &PolicyChanged{Revision: int64(len(m.log)), Documents: policy()}
@@ -181,11 +181,11 @@ func (m *machine) readings() *ReadingsChanged {
 	return &ReadingsChanged{Lists: []ReadingList{list}}
 }
 
-func (m *machine) targets() *TargetsStood {
-	out := &TargetsStood{}
+func (m *machine) targets() *TargetsReported {
+	out := &TargetsReported{}
 	for _, name := range []string{"a", "b", "a"}[:m.n(0, 3)] { // three name one twice
 		day := m.at.Time().UTC()
-		out.Targets = append(out.Targets, TargetStood{Name: name, Day: day.Format(time.DateOnly), Ends: workload.InstantOf(day.Truncate(24 * time.Hour).Add(24 * time.Hour)),
+		out.Targets = append(out.Targets, TargetStatus{Name: name, Day: day.Format(time.DateOnly), Ends: workload.InstantOf(day.Truncate(24 * time.Hour).Add(24 * time.Hour)),
 			Min: workload.PPM(m.n(-1, 9)), Max: -1, Reached: workload.PPM(m.n(0, 9)), Cost: workload.Rate(m.n(-9, 9)), Unpriced: m.chance(20), Code: "TARGET_MET"})
 	}
 	return out

@@ -90,8 +90,8 @@ func (e Edition) Number() int64 { return e.Revision + int64(e.Order) }
 // Edition returns the edition of the policy in force.
 func (s *State) Edition() Edition { return Edition{s.Revision, s.newestOrder} }
 
-// Overtaken returns the error for a change that was planned against another edition of the policy.
-func Overtaken(number int64) *workload.Error {
+// StalePolicyError returns the error for a change that was planned against another edition of the policy.
+func StalePolicyError(number int64) *workload.Error {
 	return workload.Errorf(workload.Conflict, "the policy changed after revision %d", number).Hint("plan again against the policy of now")
 }
 
@@ -114,7 +114,7 @@ func (s *State) applyOrders(c OrdersGiven, actor string, at workload.Instant) Re
 		checked.Order = *c.After
 	}
 	if (c.Check != 0 && c.Check != s.Revision) || (c.After != nil && *c.After != s.newestOrder) {
-		return refuse(Overtaken(checked.Number()))
+		return refuse(StalePolicyError(checked.Number()))
 	}
 	seen := map[string]bool{}
 	for _, g := range c.Orders {

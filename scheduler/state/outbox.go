@@ -9,27 +9,27 @@ import (
 // Outbox lets a new leader continue the notifications of the previous one. Its instants use the real
 // clock. Its maps are replaced, never edited.
 type Outbox struct {
-	Matters map[string]Matter `json:"matters,omitempty"` // The key is that of the incident or order.
-	Routes  map[string]Route  `json:"routes,omitempty"`  // The key is the digest of the address.
+	Matters map[string]Alert `json:"matters,omitempty"` // The key is that of the incident or order.
+	Routes  map[string]Route `json:"routes,omitempty"`  // The key is the digest of the address.
 }
 
-// Matter tracks an incident or an order from its detection until every route was notified of its end.
-type Matter struct {
+// Alert tracks an incident or an order from its detection until every route was notified of its end.
+type Alert struct {
 	About string `json:"about"`
 	Title string `json:"title"`
 	Text  string `json:"text,omitempty"`
 	Next  string `json:"next,omitempty"`
 
-	Stand   Stand            `json:"stand"`
+	Stand   AlertStatus      `json:"stand"`
 	Changed workload.Instant `json:"changed"` // It is when the status last changed.
 	// Ripe says that the alert has lasted long enough to be sent, or that a message has named it.
 	Ripe bool `json:"ripe,omitempty"`
 	// Told holds the newest status that each route has received.
-	Told map[string]Stand `json:"told,omitempty"`
+	Told map[string]AlertStatus `json:"told,omitempty"`
 }
 
-// Stand is one status of an alert. A route is notified of each status once.
-type Stand struct {
+// AlertStatus is one status of an alert. A route is notified of each status once.
+type AlertStatus struct {
 	Began workload.Instant `json:"began"`
 	By    string           `json:"by,omitempty"`    // It is the owner.
 	Again int              `json:"again,omitempty"` // It counts the reminders.
@@ -46,8 +46,8 @@ type Route struct {
 
 // OutboxChanged replaces entries of the outbox. A nil value removes its entry.
 type OutboxChanged struct {
-	Matters map[string]*Matter `json:"matters,omitempty"`
-	Routes  map[string]*Route  `json:"routes,omitempty"`
+	Matters map[string]*Alert `json:"matters,omitempty"`
+	Routes  map[string]*Route `json:"routes,omitempty"`
 }
 
 // With returns the outbox after a change.

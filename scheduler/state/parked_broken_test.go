@@ -21,7 +21,7 @@ func TestAPlanThatParksHidesNoCrash(t *testing.T) {
 	} {
 		parked := workload.Use{Kind: workload.Parked}
 		d := Device{Use: parked, Assigned: parked, Reason: workload.Why(c.why), Failures: c.failures, Failed: &Failure{Kind: EventExited, At: 1, Quit: workload.Quit{Ran: c.ran}}}
-		if d.Looping(1+c.ago) != c.named || (d.Failing(1+c.ago) != nil) != c.named {
+		if d.NeedsAttention(1+c.ago) != c.named || (d.Failing(1+c.ago) != nil) != c.named {
 			t.Errorf("%s: named %v", name, !c.named)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// PaymentsTold lists incoming coins that pools and wallets report. The state keeps none of them. They
+// PaymentsReported lists incoming coins that pools and wallets report. The state keeps none of them. They
 // are for the books, which identify them by transaction.
-type PaymentsTold struct {
+type PaymentsReported struct {
 	Payments []ledger.Payment `json:"payments"`
 	// Undo reverts an earlier import in the same step.
 	Undo *ImportUndone `json:"undo,omitempty" since:"11"`
@@ -21,12 +21,12 @@ type ImportUndone struct {
 	Because string `json:"because,omitempty"`
 }
 
-// MostPayments is the maximum number of payments in one command.
-const MostPayments = 2000
+// MaxPayments is the maximum number of payments in one command.
+const MaxPayments = 2000
 
-func (s *State) applyPayments(c PaymentsTold, by string) Result {
-	if len(c.Payments) > MostPayments {
-		return refuse(workload.Errorf(workload.Invalid, "%d payments are more than the %d of one command", len(c.Payments), MostPayments))
+func (s *State) applyPayments(c PaymentsReported, by string) Result {
+	if len(c.Payments) > MaxPayments {
+		return refuse(workload.Errorf(workload.Invalid, "%d payments are more than the %d of one command", len(c.Payments), MaxPayments))
 	}
 	for _, p := range c.Payments {
 		if p.Coin == "" || p.Nano <= 0 || (p.Kind != ledger.Credited && p.Kind != ledger.Paid && (p.Kind != ledger.Sent || p.Import == "")) {

@@ -33,7 +33,7 @@ func TestDevicesStandApartFromTheirNode(t *testing.T) {
 	}
 	old := New()
 	old.Apply(1, Command{Version: 2, Raise: &SchemaRaised{To: Version4}})
-	if got := old.Tellable(devices); got[1].Seat != (workload.Seat{}) || got[1].UUID != "b" || devices[1].Seat.Hall != "east" {
+	if got := old.LoggableDevices(devices); got[1].Seat != (workload.Seat{}) || got[1].UUID != "b" || devices[1].Seat.Hall != "east" {
 		t.Errorf("an older server is told %+v", got)
 	}
 }

@@ -39,10 +39,10 @@ func (s *State) clearMovePermission(c NodeRegistered) {
 	}
 }
 
-// MayStand refuses a node that names a site or hall other than its last one, or the one that an admin
+// CheckLocation refuses a node that names a site or hall other than its last one, or the one that an admin
 // allowed. The location decides the node's tariff, bans and jobs. A node whose token named no location
 // chooses one at its first registration.
-func (s *State) MayStand(c NodeRegistered) error {
+func (s *State) CheckLocation(c NodeRegistered) error {
 	old, known := s.Nodes.Get(c.Node)
 	p, told := s.Placed[c.Node]
 	if s.Agreed() < Version11 || (!known && !told) || (known && old.Site == c.Site && old.Hall == c.Hall) || (told && p.covers(c)) {

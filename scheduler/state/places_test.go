@@ -12,7 +12,7 @@ func TestANodeMovesByAnAdminsWord(t *testing.T) {
 	at := func(site workload.SiteName, hall workload.HallName, want bool) {
 		t.Helper()
 		c := NodeRegistered{Node: "n1", Site: site, Hall: hall}
-		if err := s.MayStand(c); (err == nil) != want {
+		if err := s.CheckLocation(c); (err == nil) != want {
 			t.Fatalf("at %s/%s: %v", site, hall, err)
 		} else if want {
 			s.applyNode(c)

@@ -33,8 +33,8 @@ type Proposal struct {
 	ApprovedAt workload.Instant `json:"approved_at,omitempty"`
 }
 
-// ProposalJudged is a person's decision on a proposal.
-type ProposalJudged struct {
+// ProposalDecided is a person's decision on a proposal.
+type ProposalDecided struct {
 	ID      uint64 `json:"id"`
 	Approve bool   `json:"approve,omitempty"` // False rejects it, or withdraws it for its author.
 	Stored  bool   `json:"stored,omitempty"`  // The policy store now has the approved change.
@@ -71,7 +71,7 @@ func (s *State) applyProposed(c ChangeProposed, by string) Result {
 	return Result{}
 }
 
-func (s *State) applyProposalDecision(c ProposalJudged, by string) Result {
+func (s *State) applyProposalDecision(c ProposalDecided, by string) Result {
 	p, waits := s.Proposal(c.ID)
 	if !waits {
 		return refuse(workload.Errorf(workload.NotFound, "no change %d waits", c.ID).Hint("sluice policy proposals"))

@@ -17,32 +17,32 @@ func TestProposals(t *testing.T) {
 	propose := func(by, digest string) workload.Kind {
 		return do(by, Command{Proposed: &ChangeProposed{Document: "x", Digest: digest, Life: 1000}})
 	}
-	judge := func(by string, j ProposalJudged) workload.Kind { return do(by, Command{Judged: &j}) }
+	judge := func(by string, j ProposalDecided) workload.Kind { return do(by, Command{Judged: &j}) }
 	if propose("ann", "d") != 0 || propose("bob", "d") != workload.Conflict || propose("", "e") != workload.Invalid {
 		t.Fatalf("%+v", s.Proposals)
 	}
 	id := s.Proposals[0].ID
-	if judge("ann", ProposalJudged{ID: id, Approve: true}) != workload.Conflict || judge("bob", ProposalJudged{ID: id, Stored: true}) != workload.Conflict {
+	if judge("ann", ProposalDecided{ID: id, Approve: true}) != workload.Conflict || judge("bob", ProposalDecided{ID: id, Stored: true}) != workload.Conflict {
 		t.Error("one person did")
 	}
-	if judge("bob", ProposalJudged{ID: id, Approve: true}) != 0 || s.Proposals[0].Approved != "bob" {
+	if judge("bob", ProposalDecided{ID: id, Approve: true}) != 0 || s.Proposals[0].Approved != "bob" {
 		t.Errorf("%+v", s.Proposals)
 	}
-	if judge("ann", ProposalJudged{ID: id}) != workload.Conflict {
+	if judge("ann", ProposalDecided{ID: id}) != workload.Conflict {
 		t.Error("taken back while it is being stored")
 	}
-	if judge("bob", ProposalJudged{ID: id, Stored: true}) != 0 || s.Proposals != nil {
+	if judge("bob", ProposalDecided{ID: id, Stored: true}) != 0 || s.Proposals != nil {
 		t.Errorf("%+v", s.Proposals)
 	}
-	if judge("bob", ProposalJudged{ID: id, Approve: true}) != workload.NotFound {
+	if judge("bob", ProposalDecided{ID: id, Approve: true}) != workload.NotFound {
 		t.Error("approved twice")
 	}
-	if propose("ann", "d") != 0 || judge("ann", ProposalJudged{ID: s.Proposals[0].ID}) != 0 || s.Proposals != nil {
+	if propose("ann", "d") != 0 || judge("ann", ProposalDecided{ID: s.Proposals[0].ID}) != 0 || s.Proposals != nil {
 		t.Error("not taken back")
 	}
 	propose("ann", "old")
 	id, wall = s.Proposals[0].ID, wall+1000
-	if judge("bob", ProposalJudged{ID: id, Approve: true}) != workload.NotFound || propose("ann", "new") != 0 || len(s.Proposals) != 1 {
+	if judge("bob", ProposalDecided{ID: id, Approve: true}) != workload.NotFound || propose("ann", "new") != 0 || len(s.Proposals) != 1 {
 		t.Errorf("a change outlives its time: %+v", s.Proposals)
 	}
 	for range maxProposals {

@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Line queues the gangs of one site whose devices are free, but which a ramp limit delays. Its instants
+// RampQueue queues the gangs of one site whose devices are free, but which a ramp limit delays. Its instants
 // use the market clock.
-type Line struct {
+type RampQueue struct {
 	// Waiting is in order of arrival. An ended attempt stays listed until the next start slot.
 	Waiting []workload.AttemptID `json:"waiting,omitempty"`
 	Since   workload.Instant     `json:"since,omitempty"` // It is when the first of them arrived.
@@ -17,23 +17,23 @@ type Line struct {
 	Rest    workload.Instant     `json:"rest,omitempty"`  // The site's miners skip their start slots until then.
 }
 
-// TurnsGiven starts gangs from a site's ramp queue.
-type TurnsGiven struct {
+// RampStarts starts gangs from a site's ramp queue.
+type RampStarts struct {
 	Site  workload.SiteName    `json:"site"`
 	Start []workload.AttemptID `json:"start,omitempty"`
 	Paid  workload.Instant     `json:"paid"`
 	Rest  workload.Instant     `json:"rest"`
 }
 
-// AwaitsTurn reports whether only a ramp keeps an attempt from starting.
-func (a Attempt) AwaitsTurn() bool {
+// WaitsForRamp reports whether only a ramp keeps an attempt from starting.
+func (a Attempt) WaitsForRamp() bool {
 	return a.Phase == workload.Reserved && !slices.Contains(a.Freed, false)
 }
 
-// InLine returns an attempt if it waits in a ramp queue.
-func (s *State) InLine(id workload.AttemptID) (Attempt, bool) {
+// InRampQueue returns an attempt if it waits in a ramp queue.
+func (s *State) InRampQueue(id workload.AttemptID) (Attempt, bool) {
 	a, ok := s.Jobs.At(id.Job).Current()
-	return a, ok && a.Number == id.Attempt && a.AwaitsTurn()
+	return a, ok && a.Number == id.Attempt && a.WaitsForRamp()
 }
 
 // joinRampQueue queues a gang that is subject to a ramp limit. It reports false for any other gang.
@@ -81,18 +81,18 @@ func (s *State) startGang(id workload.JobID, a Attempt) {
 	}
 }
 
-func (s *State) applyRampStarts(c TurnsGiven) Result {
+func (s *State) applyRampStarts(c RampStarts) Result {
 	line, known := s.Lines[c.Site]
 	if !known {
 		return refuse(workload.Errorf(workload.Conflict, "no job has waited for a ramp of site %s", c.Site))
 	}
 	for _, id := range c.Start {
-		if a, waits := s.InLine(id); waits {
+		if a, waits := s.InRampQueue(id); waits {
 			s.startGang(id.Job, a)
 		}
 	}
 	line.Waiting = slices.DeleteFunc(slices.Clone(line.Waiting), func(id workload.AttemptID) bool {
-		_, waits := s.InLine(id)
+		_, waits := s.InRampQueue(id)
 		return !waits
 	})
 	if len(line.Waiting) == 0 {
@@ -118,8 +118,8 @@ func (s *State) touchWaitingMiners(site workload.SiteName) {
 	}
 }
 
-func (s *State) putRampQueue(site workload.SiteName, line Line) {
-	lines := make(map[workload.SiteName]Line, len(s.Lines)+1)
+func (s *State) putRampQueue(site workload.SiteName, line RampQueue) {
+	lines := make(map[workload.SiteName]RampQueue, len(s.Lines)+1)
 	maps.Copy(lines, s.Lines)
 	lines[site], s.Lines = line, lines
 }

@@ -63,8 +63,8 @@ func (c Command) newField() bool {
 			slices.ContainsFunc(spec.After, func(a workload.After) bool { return a.On == workload.OnFailure || a.On == workload.OnStart })
 	case c.Policy != nil:
 		docs := c.Policy.Documents
-		return c.Policy.Batch != 0 || c.Policy.Over != nil || c.Policy.Words != nil || docs.Guards() || docs.ChecksByCoin() || docs.CountsCoins() ||
-			docs.Cluster().SecondCloser || docs.ChoosesWords() || docs.ReadsSeries() || bindsUsers(docs)
+		return c.Policy.Batch != 0 || c.Policy.Over != nil || c.Policy.Words != nil || docs.HasSafeguards() || docs.ChecksByCoin() || docs.CountsCoins() ||
+			docs.Cluster().SecondCloser || docs.MapsMinerValues() || docs.ReadsSeries() || bindsUsers(docs)
 	case c.Node != nil:
 		return c.Node.Machine != workload.Machine{} || c.Node.Paces || anyHasPlacement(c.Node.Devices) || anyDisobeys(c.Node.Devices)
 	case c.Devices != nil:

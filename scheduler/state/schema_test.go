@@ -56,11 +56,11 @@ func TestDefianceWaitsForTheOldestServer(t *testing.T) {
 			t.Errorf("it needs version %d", c.Needs())
 		}
 	}
-	if got := s.Tellable(devices); got[0].Defies.Cause != "" || got[0].Model != "a" || devices[0].Defies.Cause == "" {
+	if got := s.LoggableDevices(devices); got[0].Defies.Cause != "" || got[0].Model != "a" || devices[0].Defies.Cause == "" {
 		t.Errorf("told is %+v", got)
 	}
 	s.Apply(1, Command{Version: 2, Raise: &SchemaRaised{To: Version10}})
-	if got := s.Tellable(devices); got[0] != devices[0] {
+	if got := s.LoggableDevices(devices); got[0] != devices[0] {
 		t.Errorf("told is %+v", got)
 	}
 }

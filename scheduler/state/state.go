@@ -49,7 +49,7 @@ type State struct {
 	// Groups are the jobs that share a limit, by the first of them.
 	Groups *Table[workload.JobID, Group] `json:"groups,omitempty"`
 	// Lines are the gangs that wait for a ramp, by site; replaced, never edited.
-	Lines map[workload.SiteName]Line `json:"lines,omitempty"`
+	Lines map[workload.SiteName]RampQueue `json:"lines,omitempty"`
 	// Finished lists the jobs in a final phase, the earliest end first.
 	Finished []workload.JobID           `json:"finished,omitempty"`
 	Plan     PlanRecord                 `json:"plan"`

@@ -23,9 +23,9 @@ type Strike struct {
 const (
 	// quickFailureMillis is the run time below which a failure is a strike.
 	quickFailureMillis = 60_000
-	// StrikeLife is the window within which strikes add up. A suspect node stays closed for the same
+	// StrikeTTL is the window within which strikes add up. A suspect node stays closed for the same
 	// time, and a job avoids a node on which it failed.
-	StrikeLife = 10 * time.Minute
+	StrikeTTL = 10 * time.Minute
 
 	strikesToClose = 3
 	provenToHold   = 2 // This many proven strikes close a node until it is resumed or rebooted.
@@ -65,7 +65,7 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 			v.Jobs = append(v.Jobs, j.ID)
 		}
 		owners[[3]string{j.Actor, string(j.Spec.Tenant), j.Spec.Run.User}] = true
-		v.Until = strike.At.Add(StrikeLife)
+		v.Until = strike.At.Add(StrikeTTL)
 	}
 	switch {
 	case v.Strikes < strikesToClose:
@@ -223,7 +223,7 @@ func (s *State) attributeFailure(id workload.JobID, a Attempt, phase workload.At
 	if n, known := s.Nodes.Get(a.FailedOn()); known && a.isStrike() {
 		strikes := slices.Clone(n.Strikes)
 		if !s.Verdict(n, s.Wall).Closed {
-			strikes = slices.DeleteFunc(strikes, func(old Strike) bool { return old.At.Add(StrikeLife) <= s.Wall })
+			strikes = slices.DeleteFunc(strikes, func(old Strike) bool { return old.At.Add(StrikeTTL) <= s.Wall })
 		}
 		if len(strikes) >= strikesKept { // Keep the oldest, which have had time to be proven.
 			strikes = slices.Delete(strikes, strikesKept/2, strikesKept/2+1)

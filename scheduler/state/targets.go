@@ -7,15 +7,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// TargetsStood is the leader's report on the status of the targets from now on. The log holds it so
+// TargetsReported is the leader's report on the status of the targets from now on. The log holds it so
 // that every server can show goals, results and costs for years. Recomputing them would need every
 // round.
-type TargetsStood struct {
-	Targets []TargetStood `json:"targets"`
+type TargetsReported struct {
+	Targets []TargetStatus `json:"targets"`
 }
 
-// TargetStood is the status of one target.
-type TargetStood struct {
+// TargetStatus is the status of one target.
+type TargetStatus struct {
 	Name string `json:"name"`
 	// Day is the date in the target's time zone, and Ends is the end of that day. Later time counts
 	// only after the leader's next report.
@@ -34,7 +34,7 @@ type TargetStood struct {
 }
 
 // Missed returns the distance by which the target misses a bound.
-func (t TargetStood) Missed() workload.PPM {
+func (t TargetStatus) Missed() workload.PPM {
 	missed := workload.PPM(0)
 	if t.Min >= 0 {
 		missed = max(missed, t.Min-t.Reached)
@@ -62,7 +62,7 @@ type TargetDay struct {
 
 // TargetRecord is the history of a target. It outlives the target.
 type TargetRecord struct {
-	Now   *TargetStood     `json:"now,omitempty"`
+	Now   *TargetStatus    `json:"now,omitempty"`
 	Since workload.Instant `json:"since"` // Today counts up to this instant.
 	Today TargetDay        `json:"today"`
 	Sum   int64            `json:"sum,omitempty"` // It is today's sum of share times milliseconds.
@@ -74,9 +74,9 @@ type TargetRecord struct {
 const TargetDaysKept = 10 * 366
 
 // applyTargets applies the leader's report. The previous status counts up to now.
-func (s *State) applyTargets(c TargetsStood) Result {
+func (s *State) applyTargets(c TargetsReported) Result {
 	for i, t := range c.Targets {
-		if t.Name == "" || t.Day == "" || slices.ContainsFunc(c.Targets[:i], func(o TargetStood) bool { return o.Name == t.Name }) {
+		if t.Name == "" || t.Day == "" || slices.ContainsFunc(c.Targets[:i], func(o TargetStatus) bool { return o.Name == t.Name }) {
 			return refuse(workload.Errorf(workload.Invalid, "an account of the targets names %q twice, or no day for it", t.Name))
 		}
 	}

@@ -28,7 +28,7 @@ func TestTypedFieldsWaitForVersion12(t *testing.T) {
 			"the field of a refusal":  field == "gang.gpus",
 			"the node of a failure":   attempt.FailedOn() == "n1",
 			"the isolation of a node": drivers[0].Isolation.OwnAccounts,
-			"the partition of a GPU":  c.s.Tellable([]workload.Device{{Partitioned: true}})[0].Partitioned,
+			"the partition of a GPU":  c.s.LoggableDevices([]workload.Device{{Partitioned: true}})[0].Partitioned,
 		} {
 			if got != want {
 				t.Errorf("version %d: %s is typed: got %t, want %t", version, name, got, want)

@@ -6,10 +6,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Complete returns a node's device list for the log, with the GPUs that its driver hides. These stay as
+// CompleteDevices returns a node's device list for the log, with the GPUs that its driver hides. These stay as
 // failing, because marking them absent would end their workloads. If a driver hides only some GPUs,
 // only those with a running workload stay.
-func (s *State) Complete(c *NodeRegistered) []workload.Device {
+func (s *State) CompleteDevices(c *NodeRegistered) []workload.Device {
 	devices := slices.DeleteFunc(slices.Clone(c.Devices), s.Forgotten)
 	listed, running := map[workload.DeviceID]bool{}, map[workload.DeviceID]bool{}
 	for _, d := range devices {

@@ -68,7 +68,7 @@ func newRig(ctx context.Context) (r *rig, err error) {
 		return nil, err
 	}
 	r = &rig{dir: dir, stop: func() {}, ran: make(chan error, 1), nodes: *fleetNodes, devices: 1}
-	sessions.CollectSeldom() // as `sluice server`
+	sessions.TuneGC() // as `sluice server`
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, r.close())

@@ -80,8 +80,8 @@ func (s *gpuSite) node(t *testing.T, name, model string, cards int) *gpuNode {
 	}
 	n.config = agent.Config{Node: workload.NodeID(name), Site: "hall", Hall: "air", Address: "127.0.0.1", DataDir: s.h.path(name), Servers: servers, Cluster: cred.Trust().Cluster,
 		SelfPath: s.h.exe, StartPath: s.h.exe + "-slurm", Available: &s.available, VerifyPlan: identity.NewPlanVerifier(cred.Trust()).Verify,
-		TLS:  func() (*tls.Config, error) { return identity.AgentTLS(cred), nil },
-		Care: agent.Care{Reboot: "touch " + s.h.path(name+".reboot")}}
+		TLS:         func() (*tls.Config, error) { return identity.AgentTLS(cred), nil },
+		Maintenance: agent.Maintenance{Reboot: "touch " + s.h.path(name+".reboot")}}
 	t.Cleanup(func() { n.stop() })
 	return n
 }
@@ -117,7 +117,7 @@ func (n *gpuNode) reboot(lost string) {
 	if err = errors.Join(err, os.RemoveAll(filepath.Join(n.config.DataDir, lost))); err != nil {
 		n.t.Error(err)
 	}
-	n.config.Care.Boot = workload.BootID(fmt.Sprint("boot-", n.boots.Add(1)))
+	n.config.Maintenance.Boot = workload.BootID(fmt.Sprint("boot-", n.boots.Add(1)))
 	n.script.Set(nil, n.cards...)
 	n.script.Events("", 0, 0) // no event outlives the driver
 	n.restart()
@@ -172,8 +172,8 @@ func TestGuideToMaintenance(t *testing.T) {
 		n := s.node(t, fmt.Sprintf("n%02d", i+1), "V100", 1)
 		n.config.SampleEvery = 300 * time.Millisecond
 		// The update replaces the library under the running driver.
-		n.config.Care.Update = "sed -i '1i ret.nvmlInit_v2=18' " + n.script.Path
-		n.config.Care.Check = `echo "$SLUICE_NODE $SLUICE_CHECK" >> ` + s.h.path("checks")
+		n.config.Maintenance.Update = "sed -i '1i ret.nvmlInit_v2=18' " + n.script.Path
+		n.config.Maintenance.Check = `echo "$SLUICE_NODE $SLUICE_CHECK" >> ` + s.h.path("checks")
 		n.reboot("runs")
 		n.obeyReboots()
 		nodes = append(nodes, n)
@@ -237,7 +237,7 @@ func TestMaintenanceThatFails(t *testing.T) {
 	bad, next := s.node(t, "n01", "V100", 2), s.node(t, "n02", "V100", 1)
 	sick := s.h.path("sick")
 	bad.config.SampleEvery = 200 * time.Millisecond
-	bad.config.Care = agent.Care{Update: "echo E: broken packages; exit 100", Reboot: bad.config.Care.Reboot, TestFor: time.Millisecond, CheckEvery: 200 * time.Millisecond,
+	bad.config.Maintenance = agent.Maintenance{Update: "echo E: broken packages; exit 100", Reboot: bad.config.Maintenance.Reboot, TestFor: time.Millisecond, CheckEvery: 200 * time.Millisecond,
 		Check: fmt.Sprintf(`if [ "$SLUICE_CHECK" = start ] && [ -e %[1]s.soon ]; then mv %[1]s.soon %[1]s; fi; ! cat %[1]s 2>/dev/null`, sick)}
 	for _, n := range []*gpuNode{bad, next} {
 		n.reboot("runs")

@@ -151,7 +151,7 @@ func (w *world) health(n *node, h workload.Health) {
 				return
 			}
 			l.reads.take(func() {
-				changed := leader.Changed(w.view(), []workload.Device{d})
+				changed := leader.ChangedDevices(w.view(), []workload.Device{d})
 				if len(changed) == 0 {
 					l.reads.release()
 					return

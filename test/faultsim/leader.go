@@ -166,7 +166,7 @@ func (s *server) liveness() bool {
 
 func (s *server) dispatch(clock bool) bool {
 	v := s.w.view()
-	for _, l := range s.nodes.Concerned(v, s.w.state.TakeTouched(), clock) {
+	for _, l := range s.nodes.Affected(v, s.w.state.TakeTouched(), clock) {
 		if l.session.Due(v, l.node.id, s.now(v)) {
 			l.plan(v)
 		}

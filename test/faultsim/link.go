@@ -67,7 +67,7 @@ func (l *link) plan(v *state.View) {
 		return
 	}
 	now := l.server.now(v)
-	l.session.Told(v, l.node.id, now)
+	l.session.MarkSent(v, l.node.id, now)
 	p := l.server.plans.Plan(v, "sim", l.node.id, now)
 	l.toAgent(func(n *node) { n.planned(&p) })
 }

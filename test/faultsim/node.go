@@ -333,7 +333,7 @@ func (n *node) pump() {
 		l.toServer(func(s *server) {
 			if s.heardFrom(l) {
 				if progress != nil {
-					e.Told = leader.Told(n.id, s.hears(progress, age), s.now(s.w.view()))
+					e.Told = leader.FinalProgress(n.id, s.hears(progress, age), s.now(s.w.view()))
 				}
 				s.report(l, e)
 			}

@@ -65,7 +65,7 @@ func (p *pace) set(s *server) {
 	}
 	p.alarm++
 	alarm := p.alarm
-	s.w.after(p.ended+leader.RestAfter(p.ended-p.began, p.changed, p.hurried)-s.w.now, s.inTerm(func() {
+	s.w.after(p.ended+leader.PauseAfter(p.ended-p.began, p.changed, p.hurried)-s.w.now, s.inTerm(func() {
 		if p.resting && p.alarm == alarm {
 			s.round()
 		}

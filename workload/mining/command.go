@@ -49,7 +49,7 @@ func Command(order workload.MineOrder, local Local) ([]string, error) {
 			return nil, workload.Errorf(workload.Invalid, "miner %q argument %d: %w", order.Miner, i+1, err)
 		}
 	}
-	if Steers(order) {
+	if ControlsDevice(order) {
 		if argv, err = withAllPools(argv, order, local); err != nil {
 			return nil, err
 		}

@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Steers reports whether an order runs `sluice agent steer`, under any path. Such a device mines by
+// ControlsDevice reports whether an order runs `sluice agent steer`, under any path. Such a device mines by
 // itself, and the process only enforces its settings.
-func Steers(order workload.MineOrder) bool {
+func ControlsDevice(order workload.MineOrder) bool {
 	return len(order.Command) > 2 && order.Command[1] == "agent" && order.Command[2] == "steer"
 }
 

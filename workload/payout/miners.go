@@ -43,9 +43,9 @@ func explainOpaque(command []string) string {
 	return ""
 }
 
-// Foreign finds, in the command line of a process that a miner has started, an address or a
+// FindForeignAddress finds, in the command line of a process that a miner has started, an address or a
 // server that the miner's own command line does not name. It returns "" where there is none.
-func Foreign(live, ordered []string) string {
+func FindForeignAddress(live, ordered []string) string {
 	own := strings.Join(ordered, " ")
 	for _, arg := range live[min(1, len(live)):] {
 		for _, word := range words(arg) {

@@ -30,13 +30,13 @@ func TestTheKeySignsWhatRuns(t *testing.T) {
 	} {
 		changed := order
 		c.change(&changed)
-		if Judge([]workload.PayoutTerms{terms}, changed) == "" || (Judge([]workload.PayoutTerms{older}, changed) != "") != c.older {
+		if ValidateOrder([]workload.PayoutTerms{terms}, changed) == "" || (ValidateOrder([]workload.PayoutTerms{older}, changed) != "") != c.older {
 			t.Errorf("%s is judged wrongly", name)
 		}
 	}
 	order.Command = shell
 	terms.Miners = []string{Miner(order)}
-	if why := Judge([]workload.PayoutTerms{terms}, order); why != "" {
+	if why := ValidateOrder([]workload.PayoutTerms{terms}, order); why != "" {
 		t.Errorf("a shell that the owners have signed: %s", why)
 	}
 }
@@ -45,7 +45,7 @@ func TestAChildNamesNoOtherAddress(t *testing.T) {
 	const ours, theirs = "kaspa:qqoursoursoursoursoursoursours00", "kaspa:qqotherotherotherotherother00"
 	ordered := []string{"start.sh", "--user", ours, "--pool", "stratum+tcp://pool.example:1"}
 	for line, want := range map[string]string{"miner -u " + ours + ".rig -o pool.example:1": "", "miner --config /etc/miner.json": "", "miner -u=" + theirs: theirs} {
-		if got := Foreign(strings.Fields(line), ordered); got != want {
+		if got := FindForeignAddress(strings.Fields(line), ordered); got != want {
 			t.Errorf("%s: %q", line, got)
 		}
 	}

@@ -79,8 +79,8 @@ func Signed(public string, t workload.PayoutTerms) bool {
 	return verified(public, signedText(t), t.Signature)
 }
 
-// Succeed signs the public key that replaces key.
-func Succeed(key ed25519.PrivateKey, next string) workload.PayoutKey {
+// SignSuccessor signs the public key that replaces key.
+func SignSuccessor(key ed25519.PrivateKey, next string) workload.PayoutKey {
 	return workload.PayoutKey{Key: Public(key), Signature: encode(ed25519.Sign(key, succession(next)))}
 }
 
@@ -110,8 +110,8 @@ func signedText(t workload.PayoutTerms) []byte {
 
 func succession(next string) []byte { return fmt.Appendf(nil, "sluice payout key 1\nnext %q\n", next) }
 
-// Follow reports whether a chain of signatures leads from a known key to the key in force.
-func Follow(known string, p *workload.Payouts) bool {
+// VerifyKeyChain reports whether a chain of signatures leads from a known key to the key in force.
+func VerifyKeyChain(known string, p *workload.Payouts) bool {
 	if p == nil {
 		return false
 	}
@@ -131,17 +131,17 @@ func Follow(known string, p *workload.Payouts) bool {
 	return at >= 0
 }
 
-// Good returns the terms that a key has signed.
-func Good(key string, p *workload.Payouts) []workload.PayoutTerms {
+// SignedTerms returns the terms that a key has signed.
+func SignedTerms(key string, p *workload.Payouts) []workload.PayoutTerms {
 	if p == nil {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(p.Terms), func(t workload.PayoutTerms) bool { return !Signed(key, t) })
 }
 
-// Judge says why an order must not run, or returns "". It refuses an order whose payee or miner no
+// ValidateOrder says why an order must not run, or returns "". It refuses an order whose payee or miner no
 // signed terms cover, and one whose command line contains an address of its own.
-func Judge(good []workload.PayoutTerms, order workload.MineOrder) string {
+func ValidateOrder(good []workload.PayoutTerms, order workload.MineOrder) string {
 	good = slices.DeleteFunc(slices.Clone(good), func(t workload.PayoutTerms) bool {
 		return t.Coin != order.Coin || t.Address != order.Wallet || !isSubset(order.Endpoints, t.Endpoints)
 	})

@@ -57,21 +57,21 @@ func TestSignatureCoversAllItSays(t *testing.T) {
 // A node that was away for two changes of key follows them; nobody else's key is followed.
 func TestKeysSucceedOneAnother(t *testing.T) {
 	first, second, third, thief := key(t), key(t), key(t), key(t)
-	p := &workload.Payouts{Key: Public(third), Before: []workload.PayoutKey{Succeed(second, Public(third)), Succeed(first, Public(second))}}
+	p := &workload.Payouts{Key: Public(third), Before: []workload.PayoutKey{SignSuccessor(second, Public(third)), SignSuccessor(first, Public(second))}}
 	for _, k := range []ed25519.PrivateKey{first, second, third} {
-		if !Follow(Public(k), p) {
+		if !VerifyKeyChain(Public(k), p) {
 			t.Errorf("%s is not followed", Public(k))
 		}
 	}
-	if Follow(Public(thief), p) || Follow(Public(first), nil) || Follow("", p) {
+	if VerifyKeyChain(Public(thief), p) || VerifyKeyChain(Public(first), nil) || VerifyKeyChain("", p) {
 		t.Error("a stranger's key is followed")
 	}
 	for name, forged := range map[string]*workload.Payouts{
 		"another successor": {Key: Public(thief), Before: p.Before},
-		"his own word":      {Key: Public(thief), Before: []workload.PayoutKey{{Key: Public(first), Signature: Succeed(thief, Public(thief)).Signature}}},
+		"his own word":      {Key: Public(thief), Before: []workload.PayoutKey{{Key: Public(first), Signature: SignSuccessor(thief, Public(thief)).Signature}}},
 		"no word":           {Key: Public(thief), Before: []workload.PayoutKey{{Key: Public(first)}}},
 	} {
-		if Follow(Public(first), forged) {
+		if VerifyKeyChain(Public(first), forged) {
 			t.Errorf("%s is followed", name)
 		}
 	}
@@ -98,11 +98,11 @@ func TestJudge(t *testing.T) {
 	} {
 		o := order
 		c.change(&o)
-		if !strings.Contains(Judge(Good(p.Key, p), o), c.want) || (c.want == "") != (Judge(Good(p.Key, p), o) == "") {
-			t.Errorf("%+v: %q, want %q", o, Judge(Good(p.Key, p), o), c.want)
+		if !strings.Contains(ValidateOrder(SignedTerms(p.Key, p), o), c.want) || (c.want == "") != (ValidateOrder(SignedTerms(p.Key, p), o) == "") {
+			t.Errorf("%+v: %q, want %q", o, ValidateOrder(SignedTerms(p.Key, p), o), c.want)
 		}
 	}
-	if Judge(Good(p.Key, nil), order) == "" {
+	if ValidateOrder(SignedTerms(p.Key, nil), order) == "" {
 		t.Error("without terms all is well")
 	}
 }

@@ -24,8 +24,8 @@ func Succeeds(next, job workload.Spec) bool {
 		(same(VarSignal) && next.Gang.GPUs == job.Gang.GPUs)
 }
 
-// Lead returns how long before its time limit a script gets its --signal, or false if it asks for none.
-func Lead(job workload.Spec) (time.Duration, bool) {
+// SignalLead returns how long before its time limit a script gets its --signal, or false if it asks for none.
+func SignalLead(job workload.Spec) (time.Duration, bool) {
 	_, text, asked := strings.Cut(job.Run.Env[VarSignal], "@")
 	seconds, err := strconv.ParseInt(text, 10, 32)
 	return time.Duration(seconds) * time.Second, asked && err == nil
@@ -34,7 +34,7 @@ func Lead(job workload.Spec) (time.Duration, bool) {
 // EndGrace returns the time between SIGTERM and SIGKILL for a job that ends for good. The longer time
 // of --signal applies only to a job that saves and resumes.
 func EndGrace(job workload.Spec, grace time.Duration) time.Duration {
-	if _, asked := Lead(job); asked {
+	if _, asked := SignalLead(job); asked {
 		return min(grace, killWait)
 	}
 	return grace

@@ -88,10 +88,10 @@ func (r JobRef) Step() string {
 	return step
 }
 
-// Names reports whether the reference matches a job, either by its own id or by its array's id, with
+// Matches reports whether the reference matches a job, either by its own id or by its array's id, with
 // or without the index. An array's id is that of its first job. Outside an array, array and index are
 // empty.
-func (r JobRef) Names(id, array, index string) bool {
+func (r JobRef) Matches(id, array, index string) bool {
 	if !r.hasIndices {
 		return r.job != "" && (r.job == id || r.job == array)
 	}

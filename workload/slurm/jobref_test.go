@@ -21,7 +21,7 @@ func TestJobRefs(t *testing.T) {
 		var got []string
 		for _, ref := range JobRefs(typed) {
 			for _, j := range jobs {
-				if ref.Names(j.id, j.array, j.index) {
+				if ref.Matches(j.id, j.array, j.index) {
 					got = append(got, j.id)
 				}
 			}
@@ -41,7 +41,7 @@ func FuzzJobRefs(f *testing.F) {
 			if ref.Text == "" || !strings.Contains(s, ref.Text) {
 				t.Errorf("%q holds %q", s, ref.Text)
 			}
-			ref.Names("1", "1", "3")
+			ref.Matches("1", "1", "3")
 		}
 	})
 }

@@ -111,9 +111,9 @@ func compileParts(in Input) ([]Job, error) {
 	return jobs, nil
 }
 
-// Line parses only the options of sbatch, so that a wrong one is reported before waiting for the
+// CheckOptions parses only the options of sbatch, so that a wrong one is reported before waiting for the
 // script. It reports whether --wrap is among them.
-func Line(options []string) (wrapped bool, err error) {
+func CheckOptions(options []string) (wrapped bool, err error) {
 	for _, section := range splitSections(options) {
 		c := &compiler{set: map[string]option{}, own: map[string]bool{}}
 		var words []word
@@ -202,7 +202,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 		of := p.Spec.Run.Env
 		for _, name := range PartVars {
 			if v := of[name]; v != "" {
-				env[name+OfPart+strconv.Itoa(i)] = v
+				env[name+PartInfix+strconv.Itoa(i)] = v
 			}
 		}
 		tasks, _ := strconv.Atoi(cmpOr(of["SLURM_NTASKS"], strconv.Itoa(asked[i].nodes)))
@@ -222,7 +222,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 
 // hostLimit returns the job's limit of processors or memory on a node. One limit applies to all nodes,
 // so it is that of the node whose parts ask for the most. If any part has no limit, the job has none.
-func hostLimit(parts []Job, asked []claim, seats [][]Seat, nodes int, of func(workload.Run) workload.HostShare) workload.HostShare {
+func hostLimit(parts []Job, asked []claim, seats [][]Placement, nodes int, of func(workload.Run) workload.HostShare) workload.HostShare {
 	sums, free := make([]int64, nodes), false
 	for i, p := range parts {
 		n := of(p.Spec.Run).On(asked[i].gpus)

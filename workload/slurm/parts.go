@@ -16,19 +16,19 @@ import (
 type Part struct {
 	Tasks int // Tasks is the total.
 	CPUs  int // CPUs is the number per task.
-	Seats []Seat
+	Seats []Placement
 }
 
-// Seat is a part's share of one node. Node and First are indices among the job's nodes and GPUs.
-type Seat struct{ Node, First, GPUs int }
+// Placement is a part's share of one node. Node and First are indices among the job's nodes and GPUs.
+type Placement struct{ Node, First, GPUs int }
 
 // These name the variables of a heterogeneous job.
 const (
-	VarParts    = "SLUICE_BATCH_PARTS" // Parts parses its value.
-	VarHetSize  = "SLURM_HET_SIZE"     // It holds the number of parts.
-	OfPart      = "_HET_GROUP_"        // It joins a variable's name and a part's number.
-	OldOfPart   = "_PACK_GROUP_"       // This is Slurm's former spelling.
-	VarPackSize = "SLURM_PACK_SIZE"
+	VarParts     = "SLUICE_BATCH_PARTS" // Parts parses its value.
+	VarHetSize   = "SLURM_HET_SIZE"     // It holds the number of parts.
+	PartInfix    = "_HET_GROUP_"        // It joins a variable's name and a part's number.
+	OldPartInfix = "_PACK_GROUP_"       // This is Slurm's former spelling.
+	VarPackSize  = "SLURM_PACK_SIZE"
 )
 
 // PartVars are the variables that each part has for itself.
@@ -50,7 +50,7 @@ func formatParts(parts []Part) string {
 		fmt.Fprintf(&b, "%dx%d@", p.Tasks, p.CPUs)
 		for k := 0; k < len(p.Seats); k++ {
 			from, to := p.Seats[k], p.Seats[k]
-			for k+1 < len(p.Seats) && p.Seats[k+1] == (Seat{to.Node + 1, to.First, to.GPUs}) {
+			for k+1 < len(p.Seats) && p.Seats[k+1] == (Placement{to.Node + 1, to.First, to.GPUs}) {
 				k++
 				to = p.Seats[k]
 			}
@@ -85,7 +85,7 @@ func Parts(text string, nodes, gpus int) ([]Part, error) {
 			span, share, _ := strings.Cut(text, ":")
 			from, to, _ := strings.Cut(span, "-")
 			first, count, _ := strings.Cut(share, "+")
-			s := Seat{number(from), number(first), number(count)}
+			s := Placement{number(from), number(first), number(count)}
 			last := number(to)
 			if s.Node < 0 || last < s.Node || last >= nodes || s.First < 0 || s.GPUs < 0 || s.First+s.GPUs > gpus {
 				return nil, bad
@@ -108,13 +108,13 @@ type claim struct{ nodes, gpus int }
 // placeParts places the parts on nodes with perNode GPUs each, and returns how many nodes that takes.
 // A part spans as many nodes as it asks for, and different parts share a node that has room. The first
 // node belongs to the first part.
-func placeParts(asked []claim, perNode int) (seats [][]Seat, nodes int) {
+func placeParts(asked []claim, perNode int) (seats [][]Placement, nodes int) {
 	order := make([]int, len(asked))
 	for i := range order {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(asked[b].gpus, asked[a].gpus) }) // Large parts are hard to fit later.
-	seats = make([][]Seat, len(asked))
+	seats = make([][]Placement, len(asked))
 	var taken []int // This counts the used GPUs of each node.
 	for _, i := range order {
 		at := 0
@@ -125,7 +125,7 @@ func placeParts(asked []claim, perNode int) (seats [][]Seat, nodes int) {
 			if at == len(taken) {
 				taken = append(taken, 0)
 			}
-			s := Seat{Node: at, GPUs: asked[i].gpus}
+			s := Placement{Node: at, GPUs: asked[i].gpus}
 			if s.GPUs > 0 {
 				s.First = taken[at]
 			}
@@ -150,7 +150,7 @@ func placeParts(asked []claim, perNode int) (seats [][]Seat, nodes int) {
 
 // packParts chooses the job's GPUs per node, which is the same on all nodes. Among the sizes that the
 // fleet has, it picks the one with the fewest GPUs in total. room is as for Join.
-func packParts(asked []claim, room func(nodes int) int) (seats [][]Seat, nodes, perNode int) {
+func packParts(asked []claim, room func(nodes int) int) (seats [][]Placement, nodes, perNode int) {
 	widest, sum := 1, 0
 	for _, c := range asked {
 		widest, sum = max(widest, c.gpus), sum+c.gpus
@@ -187,7 +187,7 @@ func PartNodes(parts []Part, job string, nodes []string) map[string]string {
 		if i == 0 {
 			maps.Copy(env, vars)
 		}
-		id, suffix := job, OfPart+strconv.Itoa(i)
+		id, suffix := job, PartInfix+strconv.Itoa(i)
 		if i > 0 {
 			id += "+" + strconv.Itoa(i)
 		}

@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	_ device.Meter   = (*Driver)(nil)
-	_ device.Floored = (*Driver)(nil)
+	_ device.Meter          = (*Driver)(nil)
+	_ device.MinPowerCapper = (*Driver)(nil)
 )
 
 // Held implements device.Meter.

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// Lasts is how long a device must be low before it is reported.
-	Lasts = 10 * time.Minute
+	// ReportAfter is how long a device must be low before it is reported.
+	ReportAfter = 10 * time.Minute
 	// lowBelow is the share of the usual rate below which a device is low. Short averages
 	// scatter by a few percent.
 	lowBelow workload.PPM = 900_000
@@ -59,15 +59,15 @@ func (m *mean) add(rate int64, d time.Duration) {
 	m.rate += workload.MulDiv(rate-m.rate, d.Milliseconds(), m.over.Milliseconds(), workload.Down)
 }
 
-// Judge takes a sample of a device at a monotonic time; order is nil if it is not mining. It returns the
+// Observe takes a sample of a device at a monotonic time; order is nil if it is not mining. It returns the
 // sample with its shortfall, and without a rate that the draw cannot explain.
-func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Duration) workload.Sample {
+func (w *Watch) Observe(s workload.Sample, order *workload.MineOrder, now time.Duration) workload.Sample {
 	if order == nil {
 		w.window, w.since = mean{}, 0
 		return s
 	}
 	rate := s.Hashrate
-	if mining.Steers(*order) && s.Watts >= 0 && order.Watts > 0 && order.Hashrate > 0 {
+	if mining.ControlsDevice(*order) && s.Watts >= 0 && order.Watts > 0 && order.Hashrate > 0 {
 		explained := workload.MulDiv(order.Hashrate, min(s.Watts, order.Watts*100), order.Watts, workload.Down)
 		if rate/maxEfficiencyGain > explained || (rate < 0 && s.Watts < order.Watts/maxEfficiencyGain) {
 			s.Hashrate, rate = -1, explained
@@ -89,7 +89,7 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 		w.window, w.since, passed = mean{}, 0, 0
 	}
 	w.window.add(rate, passed)
-	if w.window.over >= Lasts {
+	if w.window.over >= ReportAfter {
 		w.best, w.window = max(w.best, w.window.rate), mean{}
 	}
 	usual := max(w.best, s.Rated)
@@ -109,7 +109,7 @@ func (w *Watch) Judge(s workload.Sample, order *workload.MineOrder, now time.Dur
 	w.low.add(rate, passed)
 	if w.low.rate >= bound || now-w.dipped >= recoveredAfter {
 		w.since = 0
-	} else if w.low.over >= Lasts && rate < usual {
+	} else if w.low.over >= ReportAfter && rate < usual {
 		s.Shortfall = workload.Shortfall{Usual: usual, Missing: usual - rate, Since: w.since}
 	}
 	return s

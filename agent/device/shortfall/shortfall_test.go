@@ -42,13 +42,13 @@ func TestWhoIsBelowItsUsualRate(t *testing.T) {
 		for _, p := range c.spans {
 			for range p.minutes * 6 {
 				now += 10 * time.Second
-				s = w.Judge(workload.Sample{At: workload.Instant(now.Milliseconds()), Hashrate: p.rate * th, Rated: p.rated * th, Watts: p.watts, Setting: p.setting}, order, now)
+				s = w.Observe(workload.Sample{At: workload.Instant(now.Milliseconds()), Hashrate: p.rate * th, Rated: p.rated * th, Watts: p.watts, Setting: p.setting}, order, now)
 			}
 		}
 		if s.Shortfall.Missing != c.missing*th || (s.Watts == 920) != (s.Hashrate == -1) {
 			t.Errorf("%s: %+v", name, s)
 		}
-		if s = w.Judge(workload.Sample{}, nil, now); s.Shortfall != (workload.Shortfall{}) {
+		if s = w.Observe(workload.Sample{}, nil, now); s.Shortfall != (workload.Shortfall{}) {
 			t.Errorf("%s, parked: %+v", name, s)
 		}
 	}

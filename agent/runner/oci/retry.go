@@ -55,9 +55,9 @@ func retryAfter(header string, now time.Time) time.Duration {
 	return 0
 }
 
-// Passing reports whether a failed pull may succeed later with the same reference, and how long the
+// Retryable reports whether a failed pull may succeed later with the same reference, and how long the
 // registry asked to wait.
-func Passing(err error) (wait time.Duration, passes bool) {
+func Retryable(err error) (wait time.Duration, passes bool) {
 	if l, asked := errors.AsType[*retryAfterError](err); asked {
 		return l.wait, true
 	}

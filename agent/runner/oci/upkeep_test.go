@@ -52,7 +52,7 @@ func TestARegistryIsLeftAloneForAsLongAsItAsks(t *testing.T) {
 		}))
 		err := Puller{Store: Store{Dir: t.TempDir()}}.Pull(t.Context(), strings.TrimPrefix(server.URL, "http://")+"/lab/train@sha256:"+strings.Repeat("a", 64), nil)
 		server.Close()
-		if wait, passes := Passing(err); wait != want || passes != (want > 0) || asked.Load() != 1 {
+		if wait, passes := Retryable(err); wait != want || passes != (want > 0) || asked.Load() != 1 {
 			t.Errorf("%d: wait %s, passes %v after %d requests: %v", status, wait, passes, asked.Load(), err)
 		}
 	}

@@ -307,18 +307,18 @@ func inMemory(v any) (*os.File, error) {
 	return f, nil
 }
 
-// Visit is the caller's handle on a command that runs inside a workload.
-type Visit struct {
+// ExecSession is the caller's handle on a command that runs inside a workload.
+type ExecSession struct {
 	client *Client
 	exit   *os.File
 }
 
-// Visit runs a command inside the workload, with the given standard files. Close ends it.
-func (c *Client) Visit(command Command, in, out, errOut *os.File) (*Visit, error) {
+// Exec runs a command inside the workload, with the given standard files. Close ends it.
+func (c *Client) Exec(command Command, in, out, errOut *os.File) (*ExecSession, error) {
 	return c.begin(command, in, out, errOut)
 }
 
-func (c *Client) begin(command any, in, out, errOut *os.File) (*Visit, error) {
+func (c *Client) begin(command any, in, out, errOut *os.File) (*ExecSession, error) {
 	conn, ok := c.conn.(*net.UnixConn)
 	if !ok {
 		return nil, errors.New("not a socket")
@@ -350,7 +350,7 @@ func (c *Client) begin(command any, in, out, errOut *os.File) (*Visit, error) {
 		return nil, err
 	}
 	conn.SetDeadline(time.Time{})
-	return &Visit{client: c, exit: exit}, nil
+	return &ExecSession{client: c, exit: exit}, nil
 }
 
 // execStartTimeout bounds the start of a command.
@@ -358,7 +358,7 @@ const execStartTimeout = 30 * time.Second
 
 // Wait returns the exit code. An error says that the workload's shim is gone, and the
 // command with it.
-func (v *Visit) Wait() (int, error) {
+func (v *ExecSession) Wait() (int, error) {
 	text, err := io.ReadAll(v.exit)
 	if err != nil {
 		return 0, err
@@ -371,10 +371,10 @@ func (v *Visit) Wait() (int, error) {
 }
 
 // Signal reaches the command and what it has started in its group.
-func (v *Visit) Signal(sig int) error {
+func (v *ExecSession) Signal(sig int) error {
 	_, err := v.client.Do(Request{Op: "visit-signal", Signal: sig}, 5*time.Second)
 	return err
 }
 
 // Close ends the command where it still runs.
-func (v *Visit) Close() error { return errors.Join(v.client.Close(), v.exit.Close()) }
+func (v *ExecSession) Close() error { return errors.Join(v.client.Close(), v.exit.Close()) }

@@ -53,7 +53,7 @@ func execCommand(dir string) error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("no_new_privs: %w", err)
 	}
-	port, forwards := Forwards(c.Argv)
+	port, forwards := ParseForward(c.Argv)
 	if i != nil && i.Runtime && !forwards {
 		return execInContainer(dir, spec, c)
 	}

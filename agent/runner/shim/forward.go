@@ -19,8 +19,8 @@ const forwardVerb = "sluice:forward"
 // Forward is the command that connects to a TCP port of the job.
 func Forward(port int) []string { return []string{forwardVerb, strconv.Itoa(port)} }
 
-// Forwards parses a command that Forward has built.
-func Forwards(argv []string) (port int, ok bool) {
+// ParseForward parses a command that Forward has built.
+func ParseForward(argv []string) (port int, ok bool) {
 	if len(argv) != 2 || argv[0] != forwardVerb {
 		return 0, false
 	}

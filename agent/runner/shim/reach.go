@@ -108,7 +108,7 @@ func (r Reach) open(path string, flags int) (*os.File, error) {
 	}
 	f := os.NewFile(uintptr(fd), path)
 	// Links and .. may have led anywhere, so check the real path.
-	at := Place(f)
+	at := RealPath(f)
 	inside := func(dir string) bool { return Below(at, resolved(dir)) }
 	if at == "" || (!slices.ContainsFunc(r.Doors, inside) && (door != "" || slices.ContainsFunc(r.Closed, inside))) {
 		f.Close()
@@ -130,8 +130,8 @@ func (r Reach) door(path string) (nearest string) {
 // Via is a path to an open file that nobody can redirect.
 func Via(f *os.File) string { return "/proc/self/fd/" + strconv.Itoa(int(f.Fd())) }
 
-// Place returns the real path of an open file, or "" if the kernel does not report it.
-func Place(f *os.File) string {
+// RealPath returns the real path of an open file, or "" if the kernel does not report it.
+func RealPath(f *os.File) string {
 	at, _ := os.Readlink(Via(f))
 	return at
 }

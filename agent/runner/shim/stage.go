@@ -43,7 +43,7 @@ func (s Staged) mount(reach Reach, allowed workload.Mountable) error {
 	}
 	defer f.Close()
 	if s.Asked {
-		if err := s.permitted(Place(f), reach, allowed); err != nil {
+		if err := s.permitted(RealPath(f), reach, allowed); err != nil {
 			return err
 		}
 	}

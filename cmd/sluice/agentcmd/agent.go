@@ -59,7 +59,7 @@ func Command(a *command.App) *cobra.Command {
 					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
 				}
 			}
-			if conf.Shares, err = device.ParseCut(shares); err != nil {
+			if conf.Shares, err = device.ParseDivision(shares); err != nil {
 				return cli.Usagef("--gpu-shares: %v", err)
 			}
 			ports, err := ParsePorts(serialPorts)
@@ -107,7 +107,7 @@ func Command(a *command.App) *cobra.Command {
 	f.Int64Var(&hotASIC, "hot-asic", 105, "the same of an ASIC")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")
-	maintenanceFlags(f, &conf.Care)
+	maintenanceFlags(f, &conf.Maintenance)
 	logs.Add(f)
 	cmd.AddCommand(agentDevicesCommand(a), agentImageCommand(a), agentClearCommand(a), agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a), agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a))
 	return cmd

@@ -16,7 +16,7 @@ var errGone = errors.New("the job is gone")
 func Await(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 	var j *sluicev1.Job
 	err := c.Repeat(ctx, func() (err error) {
-		if j, err = c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id}); err == nil && Gone(j) {
+		if j, err = c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id}); err == nil && JobGone(j) {
 			return errGone
 		}
 		return err
@@ -27,9 +27,9 @@ func Await(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, err
 	return j, nil
 }
 
-// Gone reports whether a job and its processes have ended. A cancelled job may still be saving what
+// JobGone reports whether a job and its processes have ended. A cancelled job may still be saving what
 // the next job of a chain will read.
-func Gone(j *sluicev1.Job) bool {
+func JobGone(j *sluicev1.Job) bool {
 	n := len(j.GetAttempts())
 	return workload.Phase(j.GetPhase()).Final() && (n == 0 || workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase()).Final())
 }

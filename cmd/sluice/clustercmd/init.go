@@ -96,7 +96,7 @@ func clusterInitWith(a *command.App, n *clusterAnswers) *cobra.Command {
 		Example: "  sluice cluster init\n  sluice cluster init --rig\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := n.machine.Writable(); err != nil {
+			if err := n.machine.CheckWritable(); err != nil {
 				return err
 			}
 			if err := n.collect(a, cmd); err != nil {
@@ -130,7 +130,7 @@ func (n *clusterAnswers) collect(a *command.App, cmd *cobra.Command) error {
 	v := interview{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), interactive: a.InTTY && a.ErrTTY && n.file != "-",
 		given: func(name string) bool { return cmd.Flags().Changed(name) || told[name] }}
 	if n.rig.wanted {
-		if err := n.machine.CanBeRig(); err != nil {
+		if err := n.machine.CheckRig(); err != nil {
 			return err
 		}
 	} else if i := slices.IndexFunc(rigFlags, v.given); i >= 0 {
@@ -244,7 +244,7 @@ func localZone(a *command.App) string {
 // write sets up this machine and prints the next steps.
 func (n *clusterAnswers) write(a *command.App) error {
 	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.seats, Nodes: n.nodeNames(), Etcd: n.etcd.config(a),
-		Policy: firstPolicy(n.site, n.zone, n.cap, n.currency), TokenLife: n.life}
+		Policy: firstPolicy(n.site, n.zone, n.cap, n.currency), TokenTTL: n.life}
 	if n.rig.wanted {
 		if err := n.rig.describe(&c, n.site); err != nil {
 			return err

@@ -56,7 +56,7 @@ func clusterJoinCommand(a *command.App) *cobra.Command {
 			if err := j.args(cmd, args); err != nil {
 				return err
 			}
-			if err := errors.Join(j.etcd.check(), j.machine.Writable()); err != nil {
+			if err := errors.Join(j.etcd.check(), j.machine.CheckWritable()); err != nil {
 				return err
 			}
 			return j.server(cmd.Context(), a)
@@ -114,7 +114,7 @@ func NodeJoinCommand(a *command.App) *cobra.Command {
 			if err := j.args(cmd, args); err != nil {
 				return err
 			}
-			if err := j.machine.Writable(); err != nil {
+			if err := j.machine.CheckWritable(); err != nil {
 				return err
 			}
 			return j.node(a)

@@ -36,7 +36,7 @@ func clusterMoveCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := machine.Writable(); err != nil {
+			if err := machine.CheckWritable(); err != nil {
 				return err
 			}
 			units, err := machine.Move(cmd.Context(), all, newEtcd, time.Now())

@@ -73,7 +73,7 @@ func finishRestore(a *command.App, o scheduler.Restore, r scheduler.Restored, ma
 	if noCA != nil {
 		next = "sluice server --id " + o.ID + " --data-dir " + o.Dir + " --bootstrap   (makes a new authority: enrol every node again; or copy the old one to " + caDir + ")"
 	} else if installed {
-		units, err := machine.Alone(in, time.Now())
+		units, err := machine.MakeSoleServer(in, time.Now())
 		if err != nil {
 			return workload.Errorf(workload.KindOf(err), "the cluster is restored, but the machine's settings are as before: %w", err).Hint("fix that, then: sluice cluster recover")
 		}
@@ -92,7 +92,7 @@ func finishRestore(a *command.App, o scheduler.Restore, r scheduler.Restored, ma
 		if len(m.GetRevoked()) > 0 {
 			fmt.Fprintf(a.Out, "revoked since, and still so: %s\n", cli.Clean(strings.Join(m.GetRevoked(), ", ")))
 		}
-		if noCA == nil && !ca.Holds() {
+		if noCA == nil && !ca.HoldsKey() {
 			fmt.Fprintf(a.Out, "this server lacks the authority's key: put a copy of ca.key into %s, or all certificates end within a week\n", caDir)
 		}
 		fmt.Fprintf(a.Out, "an admin's token is in %s\nnext: %s\nthen: sluice cluster thaw, when the nodes are back\n", token, next)

@@ -422,7 +422,7 @@ func (d *cluster) announce(_ context.Context, took time.Duration, fl fleet) erro
 		}
 		d.onClose(func() error { return os.Remove(d.o.ready) })
 	}
-	sessions.CollectSeldom() // This comes last, because starting makes much garbage.
+	sessions.TuneGC() // This comes last, because starting makes much garbage.
 	return nil
 }
 

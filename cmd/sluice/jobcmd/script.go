@@ -20,7 +20,7 @@ func submitScript(ctx context.Context, a *command.App, file string, script []byt
 	if err != nil {
 		return err
 	}
-	in.Command = slurmtools.Path(SlurmWorld(a), file)
+	in.Command = slurmtools.ScriptPath(SlurmWorld(a), file)
 	j, err := slurm.Compile(in)
 	if err != nil {
 		return err

@@ -79,7 +79,7 @@ func submit(ctx context.Context, a *command.App, file string, args []string, o s
 	if err != nil {
 		return err
 	}
-	resp, err := c.SubmitJob(ctx, cli.FromHere(a.Env, &sluicev1.SubmitJobRequest{
+	resp, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{
 		Document: string(data), File: file, DryRun: o.dryRun,
 	}))
 	if err != nil {

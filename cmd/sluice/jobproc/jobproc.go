@@ -63,7 +63,7 @@ func visitOf(args []string) (verb string, rest []string) {
 
 func visit(verb string, args []string) int {
 	if verb == "signal" {
-		scope, step, sig, err := batch.ParseOrder(args)
+		scope, step, sig, err := batch.ParseSignalArgs(args)
 		if err == nil {
 			var reached int
 			if reached, err = batch.Signal(os.Getenv, scope, step, sig); err == nil {

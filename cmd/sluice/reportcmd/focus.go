@@ -19,7 +19,7 @@ func showFocus(ctx context.Context, a *command.App, c *client.Client, r report, 
 		return cli.Usagef("-o focus is for the reports tenants and energy, which have charges")
 	}
 	req.By = f.By()
-	req.Where = export.RealUnless(req.Where)
+	req.Where = export.ExcludeSimulated(req.Where)
 	m, err := c.GetBooks(ctx, req)
 	if err != nil {
 		return err

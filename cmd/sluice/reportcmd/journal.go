@@ -56,7 +56,7 @@ func reportJournalCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			req.Where = export.RealUnless(req.Where)
+			req.Where = export.ExcludeSimulated(req.Where)
 			m, err := c.GetBooks(cmd.Context(), req)
 			if err != nil {
 				return err

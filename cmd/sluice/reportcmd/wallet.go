@@ -240,7 +240,7 @@ func clusterWithKey(set *config.Set, key ed25519.PrivateKey, f payoutFiles) (*co
 		if payout.Public(old) != c.Payout.Key {
 			return nil, cli.Usagef("--old-key: %s holds %s, and the policy names %s", f.old, payout.Public(old), c.Payout.Key)
 		}
-		next.Before = append([]config.PayoutKey{config.PayoutKey(payout.Succeed(old, next.Key))}, c.Payout.Before...)
+		next.Before = append([]config.PayoutKey{config.PayoutKey(payout.SignSuccessor(old, next.Key))}, c.Payout.Before...)
 	case c.Payout != nil && !f.lost:
 		return nil, cli.Usagef("--key: %s holds %s, and the policy names %s", f.key, next.Key, c.Payout.Key).Hint("to change the key, give the old key with --old-key, or --lost if it is lost")
 	}

@@ -25,7 +25,7 @@ func NotifyCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			failed, routes, now := 0, c.Trials(), time.Now().UnixMilli()
+			failed, routes, now := 0, c.TestRoutes(), time.Now().UnixMilli()
 			for _, r := range routes {
 				test := notify.Notice{ID: fmt.Sprint("test@", now), Key: "test", About: r.About[0], Title: "a test of notifications", At: now,
 					Text: fmt.Sprintf("Nothing happened. You are notified of: %v", r.About)}

@@ -127,7 +127,7 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	conf.Fatal, conf.Doctor = func(err error) { cancel(err) }, doctor.Examine
-	sessions.CollectSeldom()
+	sessions.TuneGC()
 	s, err := scheduler.New(conf)
 	if err != nil {
 		return withOwnerHint(err)

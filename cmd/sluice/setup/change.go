@@ -68,10 +68,10 @@ func (m Machine) Identity() (dirs, servers []string) {
 	return dirs, servers
 }
 
-// Alone makes a server the only one of its cluster, after a restore. The cluster's own etcd is reset
+// MakeSoleServer makes a server the only one of its cluster, after a restore. The cluster's own etcd is reset
 // to one member, since its majority was lost with the same machines. It returns the units to restart,
 // in order.
-func (m Machine) Alone(in Installed, now time.Time) (units []string, err error) {
+func (m Machine) MakeSoleServer(in Installed, now time.Time) (units []string, err error) {
 	set := []setting{{"SLUICE_JOIN", ""}, {"SLUICE_JOIN_TOKEN", ""}}
 	var files []file
 	if ca, err := identity.LoadCA(in.CADir); err == nil && m.ownsEtcd(ca, in.set) {

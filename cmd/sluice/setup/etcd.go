@@ -168,7 +168,7 @@ func (m Machine) joinEtcd(ctx context.Context, ca *identity.CA, s Server, ask []
 	dir, blank := m.etcdDir()
 	at := etcdStart{state: "existing", token: ca.Cluster, dir: dir}
 	for _, o := range ask {
-		if at.cluster, fresh, err = etcd.Join(ctx, []string{clientURL(o)}, conf, etcd.Seat{Name: s.ID, Peer: peerURL(s), Blank: blank}); !errors.Is(err, etcd.ErrNoMajority) {
+		if at.cluster, fresh, err = etcd.Join(ctx, []string{clientURL(o)}, conf, etcd.Membership{Name: s.ID, Peer: peerURL(s), Blank: blank}); !errors.Is(err, etcd.ErrNoMajority) {
 			break
 		}
 	}

@@ -30,8 +30,8 @@ const (
 
 func (m Machine) rooted(path string) string { return filepath.Join(m.Root, path) }
 
-// Writable returns an error if the caller may not set up the machine. It precedes every step.
-func (m Machine) Writable() error {
+// CheckWritable returns an error if the caller may not set up the machine. It precedes every step.
+func (m Machine) CheckWritable() error {
 	if m.Root == "" && os.Geteuid() != 0 {
 		return workload.Errorf(workload.Denied, "this sets up the machine: only root may").Hint("type it with sudo")
 	}

@@ -25,9 +25,9 @@ type Rig struct {
 	Logins string
 }
 
-// CanBeRig reports what would keep Init from setting up a rig. It lets a caller refuse before it
+// CheckRig reports what would keep Init from setting up a rig. It lets a caller refuse before it
 // asks its questions.
-func (m Machine) CanBeRig() error {
+func (m Machine) CheckRig() error {
 	if err := m.checkNotServer(); err != nil {
 		return err
 	}

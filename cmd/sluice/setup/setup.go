@@ -24,7 +24,7 @@ type Cluster struct {
 	Nodes       []string
 	Etcd        Etcd
 	Policy      string        // Policy holds the first policy documents.
-	TokenLife   time.Duration // This is how long the join tokens are valid.
+	TokenTTL    time.Duration // This is how long the join tokens are valid.
 	Rig         *Rig          // Rig is nil unless this machine is a node too.
 }
 
@@ -44,7 +44,7 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 		return Tokens{}, err
 	}
 	if c.Rig != nil {
-		if err := m.CanBeRig(); err != nil {
+		if err := m.CheckRig(); err != nil {
 			return Tokens{}, err
 		}
 		if !slices.Contains(c.Nodes, c.Rig.Node) {
@@ -83,7 +83,7 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 		return Tokens{}, err
 	}
 	first := scheduler.First{Admin: c.Admin, Policy: c.Policy}
-	tokens := Tokens{Servers: map[string]string{}, Nodes: map[string]string{}, Until: now.Add(c.TokenLife)}
+	tokens := Tokens{Servers: map[string]string{}, Nodes: map[string]string{}, Until: now.Add(c.TokenTTL)}
 	for i, name := range slices.Concat(IDs(c.Servers[1:]), c.Nodes) {
 		role, texts := identity.Server, tokens.Servers
 		if i >= len(c.Servers)-1 {

@@ -33,7 +33,7 @@ func TestServers(t *testing.T) {
 // A failed start leaves no authority behind, so the next one works.
 func TestInitIsWholeOrNothing(t *testing.T) {
 	m := Machine{Root: t.TempDir()}
-	c := Cluster{Name: "hall", Admin: "ann", Servers: []Server{{"a", "a.example.org"}, {"b", "b.example.org"}}, Nodes: []string{"b"}, TokenLife: time.Hour,
+	c := Cluster{Name: "hall", Admin: "ann", Servers: []Server{{"a", "a.example.org"}, {"b", "b.example.org"}}, Nodes: []string{"b"}, TokenTTL: time.Hour,
 		Etcd: Etcd{Endpoints: "https://etcd.example.org:2379", Key: "key", Read: func(string) ([]byte, error) { return nil, fs.ErrPermission }}}
 	if _, err := m.Init(c, time.Now()); !errors.Is(err, fs.ErrPermission) {
 		t.Fatalf("a key that cannot be read: %v", err)
@@ -54,7 +54,7 @@ func TestInitIsWholeOrNothing(t *testing.T) {
 // Old addresses leave the settings, and all else stays as people wrote it.
 func TestMove(t *testing.T) {
 	m := Machine{Root: t.TempDir()}
-	c := Cluster{Name: "hall", Admin: "ann", Servers: []Server{{"s1", "192.0.2.1"}, {"s2", "192.0.2.2"}}, TokenLife: time.Hour}
+	c := Cluster{Name: "hall", Admin: "ann", Servers: []Server{{"s1", "192.0.2.1"}, {"s2", "192.0.2.2"}}, TokenTTL: time.Hour}
 	if _, err := m.Init(c, time.Now()); err != nil {
 		t.Fatal(err)
 	}

@@ -65,7 +65,7 @@ const inCallerDirectory = `cd "$0" 2> /dev/null || echo "srun: warning: couldn't
 
 // runStepInJob runs a step of srun in a running job, from outside that job.
 func runStepInJob(ctx context.Context, a *command.App, s slurm.Step) error {
-	id, err := slurmtools.Confirm(ctx, jobcmd.SlurmWorld(a), s.Job)
+	id, err := slurmtools.ResolveJob(ctx, jobcmd.SlurmWorld(a), s.Job)
 	if err != nil {
 		return err
 	}
@@ -290,7 +290,7 @@ func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id stri
 		if err != nil {
 			return err
 		}
-		if n := len(j.GetAttempts()); cli.Gone(j) || (n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0) {
+		if n := len(j.GetAttempts()); cli.JobGone(j) || (n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0) {
 			at = j
 			return command.ErrDone
 		}
@@ -301,7 +301,7 @@ func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id stri
 		return nil, workload.Errorf(workload.Conflict, "Unable to allocate resources: Requested nodes are busy").Hint("without --immediate the job waits for them")
 	case at == nil:
 		return nil, err
-	case cli.Gone(at):
+	case cli.JobGone(at):
 		return nil, workload.Errorf(workload.Conflict, "job %s has ended before it ran: %s", id, at.GetPhase()).Hint("sluice explain job %s", id)
 	}
 	return at, nil

@@ -191,7 +191,7 @@ func expandStep(a *command.App, s *slurm.Step, part int) error {
 		if len(s.Groups) > 0 {
 			part = s.Groups[0]
 		}
-		nodes, err := slurm.Expand(cmp.Or(a.Env("SLURM_JOB_NODELIST"+slurm.OfPart+strconv.Itoa(part)), a.Env("SLURM_JOB_NODELIST")))
+		nodes, err := slurm.Expand(cmp.Or(a.Env("SLURM_JOB_NODELIST"+slurm.PartInfix+strconv.Itoa(part)), a.Env("SLURM_JOB_NODELIST")))
 		n := max(s.NodeCount, 1)
 		if err != nil || s.From+n > len(nodes) {
 			return workload.Errorf(workload.Invalid, "srun: --relative: the job has %d nodes, not %d behind the first %d", len(nodes), n, s.From)

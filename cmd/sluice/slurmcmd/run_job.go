@@ -129,7 +129,7 @@ func followLogs(ctx context.Context, a *command.App, c *client.Client, id string
 			started = true
 			return command.ErrDone
 		}
-		if cli.Gone(j) {
+		if cli.JobGone(j) {
 			return command.ErrDone
 		}
 		return nil

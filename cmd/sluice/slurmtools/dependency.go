@@ -70,7 +70,7 @@ func resolveDependencies(j slurm.Job, jobs []slurmJob) []workload.After {
 	}
 	n := len(out)
 	for _, o := range jobs {
-		if !cli.Gone(o.Job) && o.name() == j.Spec.Run.Env["SLURM_JOB_NAME"] && o.user() == j.Spec.Run.Env["SLURM_JOB_USER"] {
+		if !cli.JobGone(o.Job) && o.name() == j.Spec.Run.Env["SLURM_JOB_NAME"] && o.user() == j.Spec.Run.Env["SLURM_JOB_USER"] {
 			out = append(out, workload.After{Job: o.GetId(), On: workload.OnEnd, Way: j.SingletonWay})
 		}
 	}

@@ -95,7 +95,7 @@ func (j slurmJob) belongsTo(user string) bool { return user == j.user() || user 
 func (j slurmJob) matches(typed slurm.JobRef) bool {
 	first, index := j.array()
 	part := typed.Part()
-	return typed.Names(j.GetId(), first, index) && (part < 0 || (part < len(j.parts) && (j.part == 0 || j.part == part+1)))
+	return typed.Matches(j.GetId(), first, index) && (part < 0 || (part < len(j.parts) && (j.part == 0 || j.part == part+1)))
 }
 
 // everyJob returns a request that includes ended jobs.

@@ -39,7 +39,7 @@ func expandParts(jobs []slurmJob) []slurmJob {
 func (j slurmJob) partEntry(n int) slurmJob {
 	p, env := j.parts[n], maps.Clone(j.spec.Run.Env)
 	for _, name := range slurm.PartVars {
-		if v := env[name+slurm.OfPart+strconv.Itoa(n)]; v != "" {
+		if v := env[name+slurm.PartInfix+strconv.Itoa(n)]; v != "" {
 			env[name] = v
 		} else if !slices.Contains(slurm.Listed, name) { // Listed variables stay, as another user's job shows no others.
 			delete(env, name)

@@ -83,9 +83,9 @@ func Test(ctx context.Context, w World, j slurm.Job) error {
 	return rejected("Unable to allocate resources", j.Spec.Name, a.testOnly(ctx, c, j))
 }
 
-// Confirm resolves a typed reference to the id of exactly one unfinished job. Its errors are worded as
+// ResolveJob resolves a typed reference to the id of exactly one unfinished job. Its errors are worded as
 // srun's.
-func Confirm(ctx context.Context, w World, typed string) (string, error) {
+func ResolveJob(ctx context.Context, w World, typed string) (string, error) {
 	a := newApp(w)
 	refs := slurm.JobRefs(typed)
 	jobs, err := a.fetchJobs(ctx, everyJob(), refs...)
@@ -106,8 +106,8 @@ func Confirm(ctx context.Context, w World, typed string) (string, error) {
 	return jobs[0].GetId(), nil
 }
 
-// Path returns a script's path as Slurm shows it.
-func Path(w World, file string) string { return newApp(w).scriptPath(file) }
+// ScriptPath returns a script's path as Slurm shows it.
+func ScriptPath(w World, file string) string { return newApp(w).scriptPath(file) }
 
 // Warn prints the job's warnings about options that do less than under Slurm.
 func Warn(w World, j slurm.Job) { newApp(w).warnSlurm(j) }

@@ -575,7 +575,7 @@ const minJobAge = 5 * time.Minute
 
 func (j slurmJob) forgotten() bool {
 	end := j.finishedMs()
-	return end != 0 && cli.Gone(j.Job) && j.wall()-end > minJobAge.Milliseconds()
+	return end != 0 && cli.JobGone(j.Job) && j.wall()-end > minJobAge.Milliseconds()
 }
 
 // noSuchJob returns Slurm's exact message, which scripts look for.

@@ -106,7 +106,7 @@ func (j slurmJob) endState() (string, bool) {
 // queueState returns the state that squeue shows. A job leaves the queue with its last process.
 func (j slurmJob) queueState() string {
 	if state, ended := j.endState(); ended {
-		if !cli.Gone(j.Job) {
+		if !cli.JobGone(j.Job) {
 			return "COMPLETING"
 		}
 		return state

@@ -42,7 +42,7 @@ func TestSlurmStates(t *testing.T) {
 			t.Errorf("%s, attempt %q (%s): %s and %s, want %s and %s", tt.phase, tt.attempt, tt.why, queue, records, tt.queue, tt.records)
 		}
 		_, ended := j.endState()
-		if phases, over := phasesOf([]string{j.queueState()}); !slices.Contains(phases, string(tt.phase)) || over != (ended && cli.Gone(m)) {
+		if phases, over := phasesOf([]string{j.queueState()}); !slices.Contains(phases, string(tt.phase)) || over != (ended && cli.JobGone(m)) {
 			t.Errorf("who asks for %s asks the server for %v, ended ones too: %t, which leaves out %s", queue, phases, over, tt.phase)
 		}
 	}

@@ -25,7 +25,7 @@ import (
 // sbatch submits a script and prints Submitted batch job N.
 func (a *app) sbatch(ctx context.Context, args []string) error {
 	options, file, rest, wrap := slurm.Split(args)
-	wrapped, err := slurm.Line(options)
+	wrapped, err := slurm.CheckOptions(options)
 	if err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func (a *app) testOnly(ctx context.Context, c *client.Client, j slurm.Job) error
 
 // submit submits one document.
 func (a *app) submit(ctx context.Context, c *client.Client, document, name string, dry bool) (*sluicev1.SubmitJobResponse, error) {
-	resp, err := c.SubmitJob(ctx, cli.FromHere(a.env, &sluicev1.SubmitJobRequest{Document: document, File: name, DryRun: dry, Expected: a.dryRunJob != nil}))
+	resp, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.env, &sluicev1.SubmitJobRequest{Document: document, File: name, DryRun: dry, Expected: a.dryRunJob != nil}))
 	if a.dryRunJob != nil && resp.GetJob() != nil {
 		a.dryRunJob = resp.GetJob()
 	}

@@ -85,7 +85,7 @@ func (m *Metrics) collectFailing(gauge gaugeFunc, sums *metering.Summary) {
 	_, wall := part.Now(m.source, sums.View)
 	count := map[workload.Code]int{}
 	for _, d := range sums.Suspects {
-		if d.Looping(wall) {
+		if d.NeedsAttention(wall) {
 			count[d.Failed.Reason(d.Failures).Code]++
 		}
 	}

@@ -53,7 +53,7 @@ func (h *Handler) requireFleetAccess(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		caller, err := h.authenticate(r)
 		if err == nil {
-			err = caller.SeesFleet()
+			err = caller.CheckFleetAccess()
 		}
 		if err != nil {
 			writeError(w, http.StatusForbidden, err)

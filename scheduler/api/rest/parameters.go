@@ -80,7 +80,7 @@ func (e endpoint) addForm(given url.Values, r *http.Request) error {
 	}
 	form, err := url.ParseQuery(text)
 	if err != nil || text[0] == '{' || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
-		return workload.Errorf(workload.Invalid, "this call takes no body").Hint("put its parameters into the address; %s", workload.Among("", "parameters", e.names()))
+		return workload.Errorf(workload.Invalid, "this call takes no body").Hint("put its parameters into the address; %s", workload.UnknownNameHint("", "parameters", e.names()))
 	}
 	for name, values := range form { // The result is a map, so the order does not matter.
 		given[name] = append(given[name], values...)
@@ -100,7 +100,7 @@ func (e endpoint) names() (names []string) {
 // unknownParameter returns the error for a parameter that the endpoint does not have.
 func (e endpoint) unknownParameter(name string) error {
 	err := workload.Errorf(workload.Invalid, "there is no parameter %.100q", name)
-	known := workload.Among(name, "parameters", e.names())
+	known := workload.UnknownNameHint(name, "parameters", e.names())
 	if e.OperationID == "Operator_ApplyPolicy" && foldName(name) == "dryrun" {
 		return err.Hint("POST /api/v1/policies/plan checks documents and changes nothing; %s", known)
 	}
@@ -133,7 +133,7 @@ func (p parameter) parse(text string) ([]string, error) {
 		return values, nil
 	}
 	if p.Enum != nil && !slices.Contains(p.Enum, text) {
-		return nil, workload.Errorf(workload.Invalid, "%s: there is no %[1]s %.40q", p.Name, text).Hint("%s", workload.Among(text, p.Name+"s", p.Enum))
+		return nil, workload.Errorf(workload.Invalid, "%s: there is no %[1]s %.40q", p.Name, text).Hint("%s", workload.UnknownNameHint(text, p.Name+"s", p.Enum))
 	}
 	return []string{text}, nil
 }

@@ -48,8 +48,8 @@ func Coins(nano int64) string {
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%s%d.%09d", sign, whole, part), "0"), ".")
 }
 
-// RealUnless adds a filter that excludes simulated work, unless where already filters by kind.
-func RealUnless(where []string) []string {
+// ExcludeSimulated adds a filter that excludes simulated work, unless where already filters by kind.
+func ExcludeSimulated(where []string) []string {
 	if slices.ContainsFunc(where, func(w string) bool { return strings.HasPrefix(w, "kind=") }) {
 		return where
 	}

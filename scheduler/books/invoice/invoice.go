@@ -28,13 +28,13 @@ func CompareTotal(m *sluicev1.Books, amount, wattHours int64) *sluicev1.InvoiceC
 	return out
 }
 
-// Left counts what a comparison skipped: readings for hours that the books lack, and booked hours
+// Skipped counts what a comparison skipped: readings for hours that the books lack, and booked hours
 // without a reading.
-type Left struct{ Readings, Hours int }
+type Skipped struct{ Readings, Hours int }
 
 // CompareReadings compares day by day. The books must be grouped by day and hour. It returns an
 // Invalid error for bad readings.
-func CompareReadings(m *sluicev1.Books, amount int64, in Readings) (out *sluicev1.InvoiceComparison, left Left, err error) {
+func CompareReadings(m *sluicev1.Books, amount int64, in Readings) (out *sluicev1.InvoiceComparison, left Skipped, err error) {
 	out, days := newComparison(m, amount)
 	hours := map[int64]*hour{}
 	for _, r := range m.GetRows() {

@@ -27,7 +27,7 @@ func TestReadingsOfPower(t *testing.T) {
 		{At: 23 * hour, Value: "1"}, {At: 23*hour + hour/2, Value: "3.5"}, {At: 24 * hour, Value: "4"}, {At: 30 * hour, Value: "9"},
 	}}}}}
 	got, left, err := CompareReadings(books, 0, in)
-	if err != nil || left != (Left{Readings: 1}) || got.Rows[0].InvoicedWh != 2250 || got.Rows[1].InvoicedWh != 4000 || got.Total.InvoicedWh != 6250 {
+	if err != nil || left != (Skipped{Readings: 1}) || got.Rows[0].InvoicedWh != 2250 || got.Rows[1].InvoicedWh != 4000 || got.Total.InvoicedWh != 6250 {
 		t.Errorf("%v, %v left, %v", got, left, err)
 	}
 	in.Meters[0].Column = "Load"
@@ -43,7 +43,7 @@ func TestSeveralMeters(t *testing.T) {
 		return tabular.Meter{Unit: "kWh", Series: tabular.Series{Points: []tabular.Point{{At: 23 * hour, Value: value}, {At: 23*hour + hour/2, Value: value}}}}
 	}
 	got, left, err := CompareReadings(books, 0, Readings{Meters: []tabular.Meter{meter("0.601"), meter("0.433")}})
-	if err != nil || left != (Left{Hours: 1}) || got.Total.InvoicedWh != 2068 || got.Total.MeteredWh != 2000 {
+	if err != nil || left != (Skipped{Hours: 1}) || got.Total.InvoicedWh != 2068 || got.Total.MeteredWh != 2000 {
 		t.Errorf("%v, %v left, %v", got, left, err)
 	}
 }

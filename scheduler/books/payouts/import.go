@@ -84,12 +84,12 @@ func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version
 			payments[i].Import = plan.ImportID
 		}
 	}
-	chunks := slices.Collect(slices.Chunk(payments, state.MostPayments))
+	chunks := slices.Collect(slices.Chunk(payments, state.MaxPayments))
 	if len(chunks) == 0 && undo != nil {
 		chunks = append(chunks, nil)
 	}
 	for n, chunk := range chunks {
-		entry := &state.PaymentsTold{Payments: chunk}
+		entry := &state.PaymentsReported{Payments: chunk}
 		if n == 0 { // The undo goes first, so that nothing counts twice if a later command fails.
 			entry.Undo = undo
 		}

@@ -48,7 +48,7 @@ type Reconciliation struct {
 	Causes  []Cause
 	Summary string
 	// Workers are those that deliver clearly less than the books count, the worst first.
-	Workers []ledger.Handed
+	Workers []ledger.DeliveredWork
 }
 
 // Cause is a part of the difference between mined and paid coins.
@@ -76,7 +76,7 @@ func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to
 			r.Paid = workload.AddClamped(r.Paid, l.Nano)
 		}
 	}
-	mined, err := b.Ask(ctx, books.Question{From: from, To: to, By: []books.Key{"coin"}, Where: map[books.Key]string{"kind": "real", "use": string(workload.Mining)}})
+	mined, err := b.Query(ctx, books.Question{From: from, To: to, By: []books.Key{"coin"}, Where: map[books.Key]string{"kind": "real", "use": string(workload.Mining)}})
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to
 			of(row.Keys[0]).Expected = row.Coins
 		}
 	}
-	pools, workers, err := b.Handed(ctx, from, to)
+	pools, workers, err := b.DeliveredWork(ctx, from, to)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to
 
 // explainDifference splits the difference between mined and paid coins into measured losses, the pool's
 // reported fee and an unknown rest. The expected amount is already net of the policy's fee.
-func explainDifference(policy *config.Set, s *Reconciliation, pools, workers []ledger.Handed) {
+func explainDifference(policy *config.Set, s *Reconciliation, pools, workers []ledger.DeliveredWork) {
 	var scheme config.Scheme
 	for d := range policy.OfKind(config.KindPool) {
 		if string(d.Pool.Coin) == s.Coin {
@@ -204,14 +204,14 @@ func formatSigned(nano int64) string {
 
 // worstWorkers returns the workers of a coin that deliver clearly less than the books count, with the largest
 // loss first.
-func worstWorkers(coin string, workers []ledger.Handed) []ledger.Handed {
-	var out []ledger.Handed
+func worstWorkers(coin string, workers []ledger.DeliveredWork) []ledger.DeliveredWork {
+	var out []ledger.DeliveredWork
 	for _, h := range workers {
 		if string(h.Coin) == coin && h.Refused+h.Slow > 0 && h.Refused+h.Slow >= minWorkerLoss.Of(h.Expected, workload.Up) {
 			out = append(out, h)
 		}
 	}
-	slices.SortStableFunc(out, func(a, b ledger.Handed) int {
+	slices.SortStableFunc(out, func(a, b ledger.DeliveredWork) int {
 		return cmp.Compare(b.Refused+b.Slow, a.Refused+a.Slow)
 	})
 	return out[:min(len(out), maxWorkers)]

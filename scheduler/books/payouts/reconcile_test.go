@@ -29,10 +29,10 @@ func TestWhyPaidIsNotMined(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	handed := []ledger.Handed{{Coin: "BTC", Pool: "p", Figures: ledger.Figures{Expected: 1000, Slow: 10, Refused: 20}}, {Coin: "KAS", Pool: "q", Figures: ledger.Figures{Expected: 9, Refused: 9}}}
+	handed := []ledger.DeliveredWork{{Coin: "BTC", Pool: "p", Figures: ledger.Figures{Expected: 1000, Slow: 10, Refused: 20}}, {Coin: "KAS", Pool: "q", Figures: ledger.Figures{Expected: 9, Refused: 9}}}
 	for _, c := range []struct {
 		policy                     []config.Document
-		handed                     []ledger.Handed
+		handed                     []ledger.DeliveredWork
 		mined, credited, paid, fee int64
 		want, parts                string
 	}{
@@ -64,10 +64,10 @@ func TestWhyPaidIsNotMined(t *testing.T) {
 
 // Workers that deliver clearly less than the books count are named, the worst first.
 func TestWorkersThatStandOut(t *testing.T) {
-	h := func(worker string, refused, slow int64) ledger.Handed {
-		return ledger.Handed{Coin: "BTC", Pool: "p", Worker: worker, Figures: ledger.Figures{Expected: 1000, Refused: refused, Slow: slow}}
+	h := func(worker string, refused, slow int64) ledger.DeliveredWork {
+		return ledger.DeliveredWork{Coin: "BTC", Pool: "p", Worker: worker, Figures: ledger.Figures{Expected: 1000, Refused: refused, Slow: slow}}
 	}
-	got := worstWorkers("BTC", []ledger.Handed{h("well", 5, 5), h("fast", 30, -50), h("refused", 30, 0), h("slow", 1, 400), {Coin: "KAS", Worker: "other", Figures: ledger.Figures{Expected: 1, Refused: 1}}})
+	got := worstWorkers("BTC", []ledger.DeliveredWork{h("well", 5, 5), h("fast", 30, -50), h("refused", 30, 0), h("slow", 1, 400), {Coin: "KAS", Worker: "other", Figures: ledger.Figures{Expected: 1, Refused: 1}}})
 	if len(got) != 2 || got[0].Worker != "slow" || got[1].Worker != "refused" {
 		t.Errorf("%v", got)
 	}

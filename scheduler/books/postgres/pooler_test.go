@@ -96,7 +96,7 @@ func TestOneCopyBehindAPooler(t *testing.T) {
 	if errs[0] != nil {
 		servers[0], servers[1], errs[0], errs[1] = servers[1], servers[0], errs[1], errs[0]
 	}
-	if errs[0] != nil || !errors.Is(errs[1], ErrOther) {
+	if errs[0] != nil || !errors.Is(errs[1], ErrLeaseHeld) {
 		t.Fatal(errs)
 	}
 	rows(1)
@@ -109,7 +109,7 @@ func TestOneCopyBehindAPooler(t *testing.T) {
 	if fresh, err := servers[1].Open(t.Context()); !fresh || err != nil {
 		t.Fatal(fresh, err)
 	}
-	if err := servers[0].Copy(t.Context(), books.Day{Date: day.Date}, false); !errors.Is(err, ErrOther) {
+	if err := servers[0].Copy(t.Context(), books.Day{Date: day.Date}, false); !errors.Is(err, ErrLeaseHeld) {
 		t.Fatal(err)
 	}
 	servers[1].Close()

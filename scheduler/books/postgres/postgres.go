@@ -87,8 +87,8 @@ func (c *Copier) Close() {
 	}
 }
 
-// ErrOther says that another server writes the copy.
-var ErrOther = errors.New("another server copies the books")
+// ErrLeaseHeld says that another server writes the copy.
+var ErrLeaseHeld = errors.New("another server copies the books")
 
 // Open connects and creates the tables if needed, then takes or renews the lease. If fresh is true,
 // the copy may have changed, and the caller must offer every day again.
@@ -130,7 +130,7 @@ func (c *Copier) lease(ctx context.Context, tx pgx.Tx) (held bool, err error) {
 		return false, err
 	}
 	if !held && !free {
-		return false, ErrOther
+		return false, ErrLeaseHeld
 	}
 	_, err = tx.Exec(ctx, "UPDATE sluice.copier SET name = $1, until = clock_timestamp() + interval '"+leaseTime+"'", c.name)
 	return held, err
@@ -199,13 +199,13 @@ func (c *Copier) Copy(ctx context.Context, d books.Day, coarse bool) error {
 		return err
 	}
 	if c.conn == nil {
-		return ErrOther
+		return ErrLeaseHeld
 	}
 	date := time.Date(d.Date/10000, time.Month(d.Date/100%100), d.Date%100, 0, 0, 0, 0, time.UTC)
 	err = pgx.BeginFunc(ctx, c.conn, func(tx pgx.Tx) error {
 		held, err := c.lease(ctx, tx)
 		if err != nil || !held { // Another server may have written since.
-			return cmp.Or(err, ErrOther)
+			return cmp.Or(err, ErrLeaseHeld)
 		}
 		same := false
 		if coarse && c.copied[d.Date] != "" {
@@ -255,7 +255,7 @@ func digestOf(d books.Day) (string, error) {
 func explainError(err error) error {
 	var told *pgconn.PgError
 	switch {
-	case err == nil || errors.Is(err, ErrOther) || workload.NextOf(err) != "":
+	case err == nil || errors.Is(err, ErrLeaseHeld) || workload.NextOf(err) != "":
 		return err
 	case errors.As(err, &told) && strings.HasPrefix(told.Code, "28"):
 		return workload.Errorf(workload.Denied, "PostgreSQL: %s", told.Message).Hint("check the user of --postgres, and SLUICE_POSTGRES_PASSWORD")

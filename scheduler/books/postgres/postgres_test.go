@@ -102,7 +102,7 @@ func kept(t *testing.T) *books.Books {
 		Prices: map[ledger.CoinHour]ledger.CoinPrice{{Coin: "BTC", At: start + 8*hour}: {Micro: 100_000_000_000, Feed: "usd"}}}
 	for h := range workload.Instant(48) {
 		for i, use := range []workload.UseKind{workload.Mining, workload.Training, ledger.Peaked, ledger.Undrawn} {
-			k := ledger.Key{Hour: start + h*hour, Day: 20261101 + int(h/24), Whose: ledger.Whose{Site: "s", Hall: "h", Entity: "Ex\x00ample; & 'Sons'", Use: use, Model: "m"}}
+			k := ledger.Key{Hour: start + h*hour, Day: 20261101 + int(h/24), Dimensions: ledger.Dimensions{Site: "s", Hall: "h", Entity: "Ex\x00ample; & 'Sons'", Use: use, Model: "m"}}
 			if use == workload.Training {
 				k.Job, k.Person = workload.JobID(h%5+1), "ann"
 			}
@@ -163,7 +163,7 @@ func TestTheCopySaysWhatTheBooksSay(t *testing.T) {
 	}
 	same := func() {
 		t.Helper()
-		rows, err := b.Ask(t.Context(), books.Question{From: 20261101, To: 20261130})
+		rows, err := b.Query(t.Context(), books.Question{From: 20261101, To: 20261130})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +175,7 @@ func TestTheCopySaysWhatTheBooksSay(t *testing.T) {
 				t.Errorf("%s: %s, want %s", table, got, want)
 			}
 		}
-		jobs, err := b.Ask(t.Context(), books.Question{From: 20261101, To: 20261130, By: []books.Key{"job"}})
+		jobs, err := b.Query(t.Context(), books.Question{From: 20261101, To: 20261130, By: []books.Key{"job"}})
 		if err != nil || len(jobs) != 5 {
 			t.Fatal(jobs, err)
 		}
@@ -199,7 +199,7 @@ func TestTheCopySaysWhatTheBooksSay(t *testing.T) {
 		t.Errorf("days that are there were written again: %s, before %s", now, before)
 	}
 	more := &ledger.Sheet{At: start + 60*hour}
-	more.Add(ledger.Key{Hour: start + 47*hour, Day: 20261102, Whose: ledger.Whose{Site: "s", Use: workload.Training, Fix: 202610}}, ledger.Sum{Booked: ledger.Booked{Revenue: 5}})
+	more.Add(ledger.Key{Hour: start + 47*hour, Day: 20261102, Dimensions: ledger.Dimensions{Site: "s", Use: workload.Training, Fix: 202610}}, ledger.Sum{Booked: ledger.Booked{Revenue: 5}})
 	b.Touched()
 	b.Applied(2, more)
 	if err := b.Sync(); err != nil {
@@ -236,7 +236,7 @@ func TestTheCopySaysWhatTheBooksSay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := other.Open(t.Context()); !errors.Is(err, ErrOther) {
+	if _, err := other.Open(t.Context()); !errors.Is(err, ErrLeaseHeld) {
 		t.Errorf("beside another server: %v", err)
 	}
 	c.Close()

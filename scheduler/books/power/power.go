@@ -72,16 +72,16 @@ func enter(tx *sql.Tx, entries []proof.Entry) error {
 	return nil
 }
 
-// Reading runs queries on the record. It keeps the first error, so the caller checks only once.
-type Reading struct {
+// Reader runs queries on the record. It keeps the first error, so the caller checks only once.
+type Reader struct {
 	ctx context.Context
 	db  *sql.DB
 	err error
 }
 
 // Read returns a reader that sees everything the server has applied.
-func (r *Record) Read(ctx context.Context) *Reading {
-	q := &Reading{ctx: ctx, db: r.DB}
+func (r *Record) Read(ctx context.Context) *Reader {
+	q := &Reader{ctx: ctx, db: r.DB}
 	if r.Pending() {
 		q.err = r.Sync()
 	}
@@ -89,7 +89,7 @@ func (r *Record) Read(ctx context.Context) *Reading {
 }
 
 // Err returns the first error of any query.
-func (q *Reading) Err() error {
+func (q *Reader) Err() error {
 	if q.err != nil {
 		return fmt.Errorf("reading the record of power: %w", q.err)
 	}
@@ -97,7 +97,7 @@ func (q *Reading) Err() error {
 }
 
 // rows scans each row of a query into the same variables.
-func (q *Reading) rows(query string, values []any, into ...any) func(yield func() bool) {
+func (q *Reader) rows(query string, values []any, into ...any) func(yield func() bool) {
 	return func(yield func() bool) {
 		if q.err != nil {
 			return
@@ -118,7 +118,7 @@ func (q *Reading) rows(query string, values []any, into ...any) func(yield func(
 }
 
 // Spans returns the spans of a place.
-func (q *Reading) Spans(p state.Place) proof.Spans {
+func (q *Reader) Spans(p state.Place) proof.Spans {
 	return func(from, until workload.Instant) iter.Seq[state.Span] {
 		return func(yield func(state.Span) bool) {
 			s := state.Span{Place: p}
@@ -140,7 +140,7 @@ type Covered struct {
 }
 
 // Places lists the places that have spans, in order. It seeks to each place without scanning its spans.
-func (q *Reading) Places() (all []Covered) {
+func (q *Reader) Places() (all []Covered) {
 	for after := (state.Place{}); ; {
 		var c Covered
 		for range q.rows(`SELECT site, hall, grp, until - ms, (SELECT max(until) FROM spans WHERE site = s.site AND hall = s.hall AND grp = s.grp) FROM spans s
@@ -160,14 +160,14 @@ const begins = `SELECT subject, entry, part FROM edges b WHERE NOT ends AND
 	coalesce((SELECT ends FROM edges WHERE subject = b.subject AND (entry, part) < (b.entry, b.part) ORDER BY entry DESC, part DESC LIMIT 1), 1) AND `
 
 // Calls lists the calls in force between two instants, oldest first. An empty site selects all sites.
-func (q *Reading) Calls(site workload.SiteName, from, until workload.Instant, most int) []proof.Call {
+func (q *Reader) Calls(site workload.SiteName, from, until workload.Instant, most int) []proof.Call {
 	return q.calls(`at < ?1 AND ?3 IN ('', site) AND
 		coalesce((SELECT at > max(?2, b.at) FROM edges WHERE subject = b.subject AND ends AND (entry, part) > (b.entry, b.part) ORDER BY entry, part LIMIT 1), 1)
 		ORDER BY at, subject LIMIT ?4`, until, from, site, most)
 }
 
 // Find returns the call with an ID, or else the newest call of each subject whose document has that name.
-func (q *Reading) Find(id string) []proof.Call {
+func (q *Reader) Find(id string) []proof.Call {
 	if found := q.calls("id = ? ORDER BY entry DESC, part DESC LIMIT 1", id); len(found) > 0 {
 		return found
 	}
@@ -183,7 +183,7 @@ func (q *Reading) Find(id string) []proof.Call {
 	return found
 }
 
-func (q *Reading) calls(where string, values ...any) (all []proof.Call) {
+func (q *Reader) calls(where string, values ...any) (all []proof.Call) {
 	type key struct {
 		subject     string
 		entry, part int64

@@ -121,12 +121,12 @@ func (y *year) play(from, until time.Time) {
 	dice := rand.New(rand.NewPCG(1, 2))
 	y.restart()
 	y.apply(from, state.Command{Policy: &state.PolicyChanged{Revision: 1, Documents: policy(y.t)}})
-	looks := make([]proof.Look, len(zones))
+	looks := make([]proof.Sample, len(zones))
 	for at, restarted := from, from; ; {
 		for i := range looks {
 			watts := 1_000_000 + dice.Int64N(7_000_000)
 			if at == from || dice.IntN(2) == 0 {
-				looks[i] = proof.Look{Place: state.Place{Site: workload.SiteName(fmt.Sprint("s", i))}, Watts: watts}
+				looks[i] = proof.Sample{Place: state.Place{Site: workload.SiteName(fmt.Sprint("s", i))}, Watts: watts}
 				y.meters[i].draw(at, watts)
 			}
 		}
@@ -148,7 +148,7 @@ func (y *year) play(from, until time.Time) {
 }
 
 // check reads a proof as a spreadsheet does, and holds each row and the sum against the meter.
-func (y *year) check(q *Reading, c proof.Call, minutes int64) (rows int, worst float64) {
+func (y *year) check(q *Reader, c proof.Call, minutes int64) (rows int, worst float64) {
 	first := c.Steps[0]
 	r, err := proof.Plan(c, 0, minutes)
 	if err != nil {

@@ -13,18 +13,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Question selects entries, newest first. A zero field does not filter.
-type Question struct {
+// Query selects entries, newest first. A zero field does not filter.
+type Query struct {
 	Actor, Kind, Name string
 	From, To          workload.Instant // Both are wall-clock times, and To is exclusive.
 	// Before and Part name the last entry of the previous page. Only older entries are returned.
-	Before uint64
-	Part   int
-	Most   int
+	Before  uint64
+	Part    int
+	MaxRows int
 }
 
-// Ask returns the entries that match a query.
-func (t *Trail) Ask(ctx context.Context, q Question) ([]audit.Entry, error) {
+// Query returns the entries that match a query.
+func (t *Trail) Query(ctx context.Context, q Query) ([]audit.Entry, error) {
 	if t.Pending() {
 		if err := t.Sync(); err != nil {
 			return nil, err
@@ -58,8 +58,8 @@ func (t *Trail) Ask(ctx context.Context, q Question) ([]audit.Entry, error) {
 		text += " WHERE " + strings.Join(where, " AND ")
 	}
 	text += " ORDER BY entry DESC, part DESC"
-	if q.Most > 0 {
-		text += fmt.Sprintf(" LIMIT %d", q.Most)
+	if q.MaxRows > 0 {
+		text += fmt.Sprintf(" LIMIT %d", q.MaxRows)
 	}
 	var out []audit.Entry
 	err := t.each(ctx, text, values, func(e audit.Entry) error {

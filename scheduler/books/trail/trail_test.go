@@ -16,9 +16,9 @@ func entry(index uint64, part int, actor, kind, name string) audit.Entry {
 		Fields: []audit.Field{{Name: "cap", Before: "1 MW", After: "2 MW"}}}
 }
 
-func ids(t *testing.T, kept *Trail, q Question) []uint64 {
+func ids(t *testing.T, kept *Trail, q Query) []uint64 {
 	t.Helper()
-	found, err := kept.Ask(t.Context(), q)
+	found, err := kept.Query(t.Context(), q)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,18 +41,18 @@ func TestAsk(t *testing.T) {
 	kept.Applied(5, all[2:3])
 	kept.Applied(9, all[3:])
 	for _, c := range []struct {
-		q    Question
+		q    Query
 		want []uint64
 	}{
-		{Question{}, []uint64{90, 50, 31, 30}}, {Question{Actor: "ann"}, []uint64{90, 31, 30}}, {Question{Kind: "site"}, []uint64{31, 30}}, {Question{Kind: "job", Name: "31", Actor: "bob"}, []uint64{50}},
-		{Question{From: 5000, To: 9000}, []uint64{50}}, {Question{Most: 2}, []uint64{90, 50}}, {Question{Before: 5, Most: 1}, []uint64{31}}, {Question{Before: 3, Part: 1}, []uint64{30}},
-		{Question{Actor: "' OR 1=1 --"}, nil},
+		{Query{}, []uint64{90, 50, 31, 30}}, {Query{Actor: "ann"}, []uint64{90, 31, 30}}, {Query{Kind: "site"}, []uint64{31, 30}}, {Query{Kind: "job", Name: "31", Actor: "bob"}, []uint64{50}},
+		{Query{From: 5000, To: 9000}, []uint64{50}}, {Query{MaxRows: 2}, []uint64{90, 50}}, {Query{Before: 5, MaxRows: 1}, []uint64{31}}, {Query{Before: 3, Part: 1}, []uint64{30}},
+		{Query{Actor: "' OR 1=1 --"}, nil},
 	} {
 		if got := ids(t, kept, c.q); !slices.Equal(got, c.want) {
 			t.Errorf("%+v: %v, want %v", c.q, got, c.want)
 		}
 	}
-	found, err := kept.Ask(t.Context(), Question{Most: 1})
+	found, err := kept.Query(t.Context(), Query{MaxRows: 1})
 	if err != nil || found[0].Fields[0] != all[3].Fields[0] || found[0].Why != "=1+1" {
 		t.Errorf("%+v, %v", found, err)
 	}
@@ -87,7 +87,7 @@ func TestWhatIsMissing(t *testing.T) {
 	kept = open()
 	kept.From(2) // This is the newest snapshot.
 	kept.Applied(3, []audit.Entry{entry(3, 0, "ann", "job", "1")})
-	if got := ids(t, kept, Question{}); !slices.Equal(got, []uint64{30}) || kept.Missing() != 0 {
+	if got := ids(t, kept, Query{}); !slices.Equal(got, []uint64{30}) || kept.Missing() != 0 {
 		t.Errorf("%v, missing up to %d", got, kept.Missing())
 	}
 	kept.From(7) // This snapshot comes from another server.
@@ -109,7 +109,7 @@ func TestWhatIsMissing(t *testing.T) {
 	if err := kept.Filled(7); err != nil {
 		t.Fatal(err)
 	}
-	if got := ids(t, kept, Question{}); !slices.Equal(got, []uint64{80, 60, 30}) || kept.Missing() != 0 {
+	if got := ids(t, kept, Query{}); !slices.Equal(got, []uint64{80, 60, 30}) || kept.Missing() != 0 {
 		t.Errorf("%v, missing up to %d", got, kept.Missing())
 	}
 	if err := kept.Close(); err != nil {

@@ -25,8 +25,8 @@ const (
 	dismissTimeout = 7 * time.Second
 )
 
-// Seat describes one machine's membership in an etcd cluster.
-type Seat struct {
+// Membership describes one machine's membership in an etcd cluster.
+type Membership struct {
 	Name, Peer string // Peer is the URL by which the other members reach it.
 	Blank      bool   // Blank is true if the machine has no etcd data.
 }
@@ -38,7 +38,7 @@ var ErrNoMajority = errors.New("no majority of its members answers")
 // A member that still has its data and address is left alone. Any other member of that name is removed
 // first. If fresh is true, the member must start without data. Its vote counts at once, so it must
 // start soon.
-func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Seat) (cluster string, fresh bool, err error) {
+func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Membership) (cluster string, fresh bool, err error) {
 	at, name, peer := strings.Join(endpoints, ", "), seat.Name, seat.Peer
 	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: conf, DialTimeout: joinTimeout, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{keepHandshake}})
 	if err != nil {
@@ -117,8 +117,8 @@ func isStillStarting(err error) bool {
 	return errors.Is(err, rpctypes.ErrUnhealthy) || errors.Is(err, rpctypes.ErrMemberNotEnoughStarted)
 }
 
-// Dismiss removes the named member from etcd, if it exists.
-func (s *Source) Dismiss(ctx context.Context, name string) error {
+// RemoveMember removes the named member from etcd, if it exists.
+func (s *Source) RemoveMember(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, dismissTimeout)
 	defer cancel()
 	list, err := s.client.MemberList(ctx)

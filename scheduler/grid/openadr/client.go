@@ -86,8 +86,8 @@ func (c *Client) Events(ctx context.Context) ([]Event, error) {
 	return all, nil
 }
 
-// Unknown returns an error if the VTN lacks the program. The list of events would just be empty.
-func (c *Client) Unknown(ctx context.Context) error {
+// CheckProgram returns an error if the VTN lacks the program. The list of events would just be empty.
+func (c *Client) CheckProgram(ctx context.Context) error {
 	if c.known {
 		return nil
 	}

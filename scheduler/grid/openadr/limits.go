@@ -24,8 +24,8 @@ type Limit struct {
 	Why         string
 }
 
-// Unread is an event that may bound the site, and cannot be read.
-type Unread struct {
+// UnreadableEvent is an event that may bound the site, and cannot be read.
+type UnreadableEvent struct {
 	Event string
 	Err   error
 }
@@ -39,7 +39,7 @@ type claim struct {
 
 // Limits lists the limits that apply now or begin within two days, in order and without overlap.
 // Where events overlap, the higher priority wins, and then the lower limit.
-func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits []Limit, unread []Unread) {
+func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits []Limit, unread []UnreadableEvent) {
 	var claims []claim
 	for i := range events {
 		e := &events[i]
@@ -51,7 +51,7 @@ func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits 
 			err = errors.New("it has no id")
 		}
 		if err = cmp.Or(e.malformed, err); err != nil {
-			unread = append(unread, Unread{e.ID, err})
+			unread = append(unread, UnreadableEvent{e.ID, err})
 			continue
 		}
 		rank := int64(math.MaxInt64)

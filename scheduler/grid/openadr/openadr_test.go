@@ -40,7 +40,7 @@ func at(start, duration string) string {
 	return fmt.Sprintf(`"intervalPeriod": {"start": %q, "duration": %q},`, start, duration)
 }
 
-func told(limits []Limit, unread []Unread) string {
+func told(limits []Limit, unread []UnreadableEvent) string {
 	clock := func(at workload.Instant) string {
 		if at == 0 {
 			return ""
@@ -152,8 +152,8 @@ func TestAMistypedProgramIsNoQuietDay(t *testing.T) {
 	for program, unknown := range map[string]bool{"44": false, "flex": true} {
 		c := NewClient(&config.OpenADR{URL: vtn.URL, Program: program}, &http.Transport{}, gridtest.User, func() (string, error) { return gridtest.Password, nil })
 		defer c.Close()
-		if events, err := c.Events(t.Context()); err != nil || len(events) > 0 || (c.Unknown(t.Context()) != nil) != unknown {
-			t.Errorf("%s: %v, %v, %v", program, events, err, c.Unknown(t.Context()))
+		if events, err := c.Events(t.Context()); err != nil || len(events) > 0 || (c.CheckProgram(t.Context()) != nil) != unknown {
+			t.Errorf("%s: %v, %v, %v", program, events, err, c.CheckProgram(t.Context()))
 		}
 	}
 }

@@ -111,7 +111,7 @@ func renewExpired(ctx context.Context, servers []string, cred *identity.Credenti
 		if err != nil {
 			return err
 		}
-		old, proof, err := cred.Vouch(req.CSR)
+		old, proof, err := cred.SignRequest(req.CSR)
 		if err != nil {
 			return err
 		}
@@ -203,7 +203,7 @@ func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}
 			return err
 		}
 		// The server may forward the request to another one, which needs the proof.
-		old, proof, err := cred.Vouch(req.CSR)
+		old, proof, err := cred.SignRequest(req.CSR)
 		if err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func (c Change) check(before *config.Set, file, document string) error {
 // CheckVersion refuses documents that the log cannot hold before the cluster is raised.
 func (c Change) CheckVersion(v *state.View) error {
 	if needs := (state.Command{Policy: &state.PolicyChanged{Documents: c.After}}).Needs(); needs > v.Agreed() {
-		return part.Unraised(needs, v.Agreed())
+		return part.NotRaisedError(needs, v.Agreed())
 	}
 	return nil
 }

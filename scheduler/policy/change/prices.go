@@ -109,7 +109,7 @@ func (c *Change) rateNotes(quotes market.Quotes, now workload.Instant) []string 
 			rate = fmt.Sprintf("1 %s is as many %s as %s says", ours, money, by)
 		}
 		if known, err := market.RateOf(c.After, quotes, d.Feed, now); err == nil {
-			rate = fmt.Sprintf("%s (%s)", known.Words(ours), by)
+			rate = fmt.Sprintf("%s (%s)", known.FormatRate(ours), by)
 		} else if workload.KindOf(err) == workload.Invalid {
 			rate = err.Error()
 		}

@@ -38,8 +38,8 @@ func (c Change) RightsNotes(v *state.View, caller identity.Caller) (notes []stri
 	for _, name := range slices.Sorted(maps.Keys(people)) {
 		var had, has []string
 		for _, token := range people[name] {
-			had = append(had, identity.RightsOf(token, before).Words(tenants)...)
-			has = append(has, identity.RightsOf(token, after).Words(tenants)...)
+			had = append(had, identity.RightsOf(token, before).Describe(tenants)...)
+			has = append(has, identity.RightsOf(token, after).Describe(tenants)...)
 		}
 		if gained := added(had, has); len(gained) > 0 {
 			notes = append(notes, name+" gains "+joinRights(gained))
@@ -74,7 +74,7 @@ func joinRights(sorted []string) (text string) {
 func callersByPerson(v *state.View, policies ...*config.Set) map[string][]identity.Caller {
 	people := map[string][]identity.Caller{}
 	for _, b := range v.Bearers { // The caller sorts the result.
-		if b.Good(v.Wall) {
+		if b.ValidAt(v.Wall) {
 			c := identity.Caller{Name: b.Name, TokenID: b.ID, Tenant: b.Tenant, Login: b.Login, Groups: b.Groups}
 			for _, role := range b.Roles {
 				c.Roles = append(c.Roles, identity.Role(role))

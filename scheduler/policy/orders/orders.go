@@ -36,15 +36,15 @@ func New(log part.Log, source *etcd.Source, logger *slog.Logger) *Intake {
 	return &Intake{log: log, source: source, logger: logger, leftOut: map[string]uint64{}}
 }
 
-// Saw notes that the log has dealt with all Overrides of a snapshot.
-func (in *Intake) Saw(snap config.Snapshot) {
+// MarkSeen notes that the log has dealt with all Overrides of a snapshot.
+func (in *Intake) MarkSeen(snap config.Snapshot) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.seen = max(in.seen, snap.Seen)
 }
 
-// Date gives each Override without an index the earliest possible one, and returns their names.
-func (in *Intake) Date(snap *config.Snapshot) (byHand map[string]bool) {
+// DateOrders gives each Override without an index the earliest possible one, and returns their names.
+func (in *Intake) DateOrders(snap *config.Snapshot) (byHand map[string]bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	byHand = map[string]bool{}
@@ -70,9 +70,9 @@ func (in *Intake) NoteLeftOut(offered []state.TakenOrder, byHand map[string]bool
 	}
 }
 
-// Faulty lists the edits by hand that are not in force, and the orders that name what the
+// Issues lists the edits by hand that are not in force, and the orders that name what the
 // policy lacks.
-func (in *Intake) Faulty(v *state.View, snap config.Snapshot) (issues []config.Issue) {
+func (in *Intake) Issues(v *state.View, snap config.Snapshot) (issues []config.Issue) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	maps.DeleteFunc(in.leftOut, func(name string, index uint64) bool { o, _ := v.Order(name); return o.Index != index })
@@ -95,11 +95,11 @@ func (in *Intake) Faulty(v *state.View, snap config.Snapshot) (issues []config.I
 	return issues
 }
 
-// Tidy removes processed Overrides from the store, and the oldest withdrawn orders from the log. If
+// Prune removes processed Overrides from the store, and the oldest withdrawn orders from the log. If
 // the store refuses writes, they merely stay longer.
-func (in *Intake) Tidy(ctx context.Context, snap config.Snapshot) error {
+func (in *Intake) Prune(ctx context.Context, snap config.Snapshot) error {
 	v := in.log.View()
-	if err := in.source.Remove(ctx, leader.Done(v, snap)); err != nil && ctx.Err() == nil {
+	if err := in.source.Remove(ctx, leader.ProcessedOrders(v, snap)); err != nil && ctx.Err() == nil {
 		in.logger.Debug("orders stay in the policy store; trying again", "err", err)
 	}
 	if cmd, some := leader.ForgetOrders(v, snap.Seen); some {

@@ -70,7 +70,7 @@ func TestAddressesOfNoUseAreNamed(t *testing.T) {
 		}
 		d.Close()
 		b.Plug(minertest.SecondAddr, minertest.IceRiver("another"))
-		var c device.Complainer = b.StartFleet("127.0.0.3", "127.0.0.4")
+		var c device.UnusableReporter = b.StartFleet("127.0.0.3", "127.0.0.4")
 		defer c.(io.Closer).Close()
 		if text, fault := c.Unusable(); !fault || text != minertest.SecondAddr+": iceriver that cannot be read; 127.0.0.3-127.0.0.4: nothing answers" {
 			b.Errorf("%q, fault %v", text, fault)

@@ -32,7 +32,7 @@ func (f *Fleet) markUnusable(addr netip.Addr, why string, detail error) {
 // maxUnusableText limits the length of the list, which is sent in the driver's status.
 const maxUnusableText = 400
 
-var _ device.Complainer = (*Driver)(nil)
+var _ device.UnusableReporter = (*Driver)(nil)
 
 // Unusable implements device.Complainer. Routers and empty addresses within a range are no fault.
 func (d *Driver) Unusable() (text string, fault bool) {

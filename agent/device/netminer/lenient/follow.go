@@ -1,7 +1,7 @@
 package lenient
 
-// Follow starts tracking which of the value's scalars are read.
-func (v *Value) Follow() {
+// TrackReads starts tracking which of the value's scalars are read.
+func (v *Value) TrackReads() {
 	marks := make([]bool, v.scalars())
 	v.follow(&marks)
 }

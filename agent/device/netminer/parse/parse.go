@@ -73,7 +73,7 @@ func (b *builder) readReply(body []byte) error {
 		return err
 	}
 	for _, r := range list {
-		r.Value.Follow()
+		r.Value.TrackReads()
 		b.replies = append(b.replies, r.Value)
 		for _, f := range r.Fixes {
 			b.warn("reply", "", "%s", f)
