@@ -100,7 +100,7 @@ func openTab(ctx context.Context, dir string) (*tab, error) {
 	t := &tab{ctx: at, close: func() { kill(); stop() }}
 	// The first use starts the browser for the life of its context, so a deadline there would end the browser later.
 	defer time.AfterFunc(*pagePatient, kill).Stop()
-	if _, err := inTime(t, *pagePatient, chromedp.Navigate("about:blank")); err != nil {
+	if _, err := chromedp.Run(at, chromedp.Navigate("about:blank")); err != nil {
 		t.close()
 		return nil, fmt.Errorf("%s has %s to start: %w", exe, *pagePatient, err)
 	}
