@@ -8,8 +8,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/scheduler/replay"
@@ -18,7 +20,35 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, strategies []replay.Strategy, plots string) error {
+// reportFlags say what the report compares, and where it goes.
+type reportFlags struct {
+	plots string
+	alone bool
+}
+
+func (r *reportFlags) add(a *command.App, run *cobra.Command) {
+	f := run.Flags()
+	f.StringVar(&r.plots, "plots", "sim-plots", "`FOLDER` for the plots of power, use and money; '' writes none")
+	f.BoolVar(&r.alone, "no-baselines", false, "play Sluice alone, in a sixth of the time")
+	a.AddViewFlags(run)
+}
+
+func (r *reportFlags) check(a *command.App) error {
+	if err := a.CheckView(); err != nil {
+		return err
+	}
+	if f := a.View.Format; f == "csv" || f == "name" {
+		return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure")
+	}
+	return nil
+}
+
+func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) error {
+	plots := flags.plots
+	strategies := []replay.Strategy{replay.Sluice}
+	if !flags.alone {
+		strategies = append(strategies, replay.Baselines...)
+	}
 	if err := plotFolder(plots); err != nil { // The folder is checked before the long run.
 		return err
 	}

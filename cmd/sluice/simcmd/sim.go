@@ -13,7 +13,6 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/replay/scenario"
 )
 
@@ -31,8 +30,7 @@ every assumption.`
 func Command(a *command.App) *cobra.Command {
 	var in scenario.Inputs
 	var policy policycmd.FileFlags
-	var plots string
-	var alone bool
+	var report reportFlags
 	run := &cobra.Command{
 		Use:   "run",
 		Short: "Replay a fleet on recorded prices and jobs, against simpler rules",
@@ -41,11 +39,8 @@ func Command(a *command.App) *cobra.Command {
 			"  sluice sim run --history /var/lib/sluice --policy new-contract.yaml",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if err := a.CheckView(); err != nil {
+			if err := report.check(a); err != nil {
 				return err
-			}
-			if f := a.View.Format; f == "csv" || f == "name" {
-				return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure")
 			}
 			if in.Fleet == "" && in.History == "" {
 				return cli.Usagef("%s: --fleet is missing", cmd.CommandPath()).Hint("sluice gpu list -o csv > fleet.csv; --history DIR takes a cluster's own")
@@ -62,11 +57,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			strategies := []replay.Strategy{replay.Sluice}
-			if !alone {
-				strategies = append(strategies, replay.Baselines...)
-			}
-			return simRun(cmd.Context(), a, s, strategies, plots)
+			return simRun(cmd.Context(), a, s, report)
 		},
 	}
 	f := run.Flags()
@@ -85,9 +76,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&in.Bid, "bid", "", "price for jobs without a bid, such as '1.20 USD/GPU-h'; default: their tenant's price, or 0.30")
 	f.DurationVar(&in.Slack, "slack", 0, "how long jobs without a deadline may wait")
 	f.DurationVar(&in.Step, "step", 0, "how soon a round follows a job's arrival or end; default 1h")
-	f.StringVar(&plots, "plots", "sim-plots", "`FOLDER` for the plots of power, use and money; '' writes none")
-	f.BoolVar(&alone, "no-baselines", false, "play Sluice alone, in a sixth of the time")
-	a.AddViewFlags(run)
+	report.add(a, run)
 	return command.Noun("sim", "Replay a hall on recorded prices and jobs, without a cluster", run)
 }
 
