@@ -53,6 +53,7 @@ func (a *Agent) progressLoop(ctx context.Context) {
 		}
 		heard := map[reconcile.RunID]*checkpoint.Progress{}
 		used := map[reconcile.RunID]*shim.Usage{}
+		replicas := map[reconcile.RunID]workload.ReplicaStatus{}
 		for _, run := range runs {
 			if state, err := a.runner.Status(string(run.ID)); err == nil {
 				if state.Progress != nil {
@@ -61,10 +62,14 @@ func (a *Agent) progressLoop(ctx context.Context) {
 				if state.Usage != nil {
 					used[run.ID] = state.Usage
 				}
+				if state.Replica != nil {
+					replicas[run.ID] = *state.Replica
+				}
 			}
 		}
 		a.call(ctx, func() {
 			a.progressed(heard)
+			a.reportReplicas(replicas)
 			a.usage.recordShimUsage(used, a.controller.State.Runs)
 		})
 	}

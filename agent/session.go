@@ -37,6 +37,7 @@ type session struct {
 	trusts []byte        // digest of the authorities that this node goes by, once it was asked
 	// progress is what this server has been told of each training run.
 	progress map[reconcile.RunID]*checkpoint.Progress
+	replicas map[reconcile.RunID]workload.ReplicaStatus
 	service  maintenanceProgress // as this server has been told
 	pulling  map[workload.AttemptID]workload.ImageProgress
 }

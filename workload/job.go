@@ -25,6 +25,8 @@ type Spec struct {
 	NotBefore  Instant    `json:"not_before,omitempty"` // by the real clock; 0 = at once
 	// Reserve promises the job its GPUs from NotBefore on, for Limits.Time.
 	Reserve bool `json:"reserve,omitempty" since:"11"`
+	// Replica is set for the jobs of a service.
+	Replica *Replica `json:"replica,omitempty" since:"12"`
 }
 
 // Gang is the set of devices that a job needs all at once or not at all.

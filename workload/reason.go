@@ -80,6 +80,12 @@ const (
 	CodeCrashLoop    Code = "CRASH_LOOP"    // its miner keeps exiting
 	CodeLoginRefused Code = "LOGIN_REFUSED" // the device refuses Sluice's login
 	CodeOrderRefused Code = "ORDER_REFUSED" // the device refuses Sluice's orders
+
+	CodeDemand        Code = "DEMAND"         // A service's demand asks for this number of replicas.
+	CodeDemandUnknown Code = "DEMAND_UNKNOWN" // A service's demand cannot be read, so its replicas stay.
+	CodeReplicaLimit  Code = "REPLICA_LIMIT"  // A service's minimum or maximum decides.
+	CodeUpdate        Code = "UPDATE"         // A newer revision replaces a service's replicas.
+	CodeReplaced      Code = "REPLACED"       // A new replica takes the place of one that was cancelled.
 )
 
 // Unit says how a figure is to be shown.
@@ -255,6 +261,12 @@ var sentences = map[Code]string{
 	CodeCrashLoop:    "its miner keeps exiting",
 	CodeLoginRefused: "the device refuses Sluice's login",
 	CodeOrderRefused: "the device refuses Sluice's orders",
+
+	CodeDemand:        "the replicas follow the demand",
+	CodeDemandUnknown: "the demand is unknown, so the replicas stay",
+	CodeReplicaLimit:  "the service's minimum or maximum decides",
+	CodeUpdate:        "a newer revision replaces the replicas",
+	CodeReplaced:      "a new replica replaces a cancelled one",
 }
 
 // rejections are what PRICE means where it speaks against a use or a job, by the

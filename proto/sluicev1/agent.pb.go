@@ -1249,6 +1249,7 @@ type Report struct {
 	Runs          []*RunProgress         `protobuf:"bytes,21,rep,name=runs,proto3" json:"runs,omitempty"`             // training runs that have something new to say
 	Probes        *Probes                `protobuf:"bytes,70,opt,name=probes,proto3" json:"probes,omitempty"`         // absent where nothing changed
 	Work          *WorkReport            `protobuf:"bytes,71,opt,name=work,proto3" json:"work,omitempty"`             // answers Welcome.unseen_from_ms
+	Replicas      []*ReplicaReport       `protobuf:"bytes,80,rep,name=replicas,proto3" json:"replicas,omitempty"`     // those that changed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1335,6 +1336,13 @@ func (x *Report) GetProbes() *Probes {
 func (x *Report) GetWork() *WorkReport {
 	if x != nil {
 		return x.Work
+	}
+	return nil
+}
+
+func (x *Report) GetReplicas() []*ReplicaReport {
+	if x != nil {
+		return x.Replicas
 	}
 	return nil
 }
@@ -3193,7 +3201,7 @@ var File_sluice_v1_agent_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/agent.proto\x12\tsluice.v1\x1a\x1bsluice/v1/maintenance.proto\x1a\x15sluice/v1/usage.proto\x1a\x14sluice/v1/exec.proto\"\xac\x01\n" +
+	"\x15sluice/v1/agent.proto\x12\tsluice.v1\x1a\x1bsluice/v1/maintenance.proto\x1a\x17sluice/v1/replica.proto\x1a\x15sluice/v1/usage.proto\x1a\x14sluice/v1/exec.proto\"\xac\x01\n" +
 	"\rEnrollRequest\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x10\n" +
 	"\x03csr\x18\x02 \x01(\fR\x03csr\x12\x12\n" +
@@ -3297,7 +3305,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\aattempt\x18\x06 \x01(\x05R\aattempt\x12\x10\n" +
 	"\x03pid\x18\a \x01(\x03R\x03pid\x12\x1f\n" +
 	"\vstart_ticks\x18\b \x01(\x04R\n" +
-	"startTicks\"\x81\x03\n" +
+	"startTicks\"\xb7\x03\n" +
 	"\x06Report\x12+\n" +
 	"\asamples\x18\x01 \x03(\v2\x11.sluice.v1.SampleR\asamples\x12+\n" +
 	"\adevices\x18\x02 \x03(\v2\x11.sluice.v1.DeviceR\adevices\x121\n" +
@@ -3309,7 +3317,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"benchmarks\x12*\n" +
 	"\x04runs\x18\x15 \x03(\v2\x16.sluice.v1.RunProgressR\x04runs\x12)\n" +
 	"\x06probes\x18F \x01(\v2\x11.sluice.v1.ProbesR\x06probes\x12)\n" +
-	"\x04work\x18G \x01(\v2\x15.sluice.v1.WorkReportR\x04work\":\n" +
+	"\x04work\x18G \x01(\v2\x15.sluice.v1.WorkReportR\x04work\x124\n" +
+	"\breplicas\x18P \x03(\v2\x18.sluice.v1.ReplicaReportR\breplicas\":\n" +
 	"\x06Probes\x120\n" +
 	"\aresults\x18\x01 \x03(\v2\x16.sluice.v1.ProbeResultR\aresults\"M\n" +
 	"\vProbeResult\x12\x12\n" +
@@ -3525,10 +3534,11 @@ var file_sluice_v1_agent_proto_goTypes = []any{
 	(*LogRequest)(nil),      // 32: sluice.v1.LogRequest
 	(*LogChunk)(nil),        // 33: sluice.v1.LogChunk
 	(*ServiceReport)(nil),   // 34: sluice.v1.ServiceReport
-	(*Vitals)(nil),          // 35: sluice.v1.Vitals
-	(*Usage)(nil),           // 36: sluice.v1.Usage
-	(*VisitReply)(nil),      // 37: sluice.v1.VisitReply
-	(*Visit)(nil),           // 38: sluice.v1.Visit
+	(*ReplicaReport)(nil),   // 35: sluice.v1.ReplicaReport
+	(*Vitals)(nil),          // 36: sluice.v1.Vitals
+	(*Usage)(nil),           // 37: sluice.v1.Usage
+	(*VisitReply)(nil),      // 38: sluice.v1.VisitReply
+	(*Visit)(nil),           // 39: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
 	4,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
@@ -3556,30 +3566,31 @@ var file_sluice_v1_agent_proto_depIdxs = []int32{
 	18, // 22: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
 	12, // 23: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
 	14, // 24: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
-	13, // 25: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
-	15, // 26: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
-	16, // 27: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
-	20, // 28: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
-	19, // 29: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
-	21, // 30: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
-	35, // 31: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
-	20, // 32: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
-	36, // 33: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
-	24, // 34: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
-	22, // 35: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
-	26, // 36: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
-	36, // 37: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
-	0,  // 38: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
-	2,  // 39: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
-	37, // 40: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	1,  // 41: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	3,  // 42: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	38, // 43: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	41, // [41:44] is the sub-list for method output_type
-	38, // [38:41] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	35, // 25: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
+	13, // 26: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
+	15, // 27: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
+	16, // 28: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
+	20, // 29: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
+	19, // 30: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
+	21, // 31: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
+	36, // 32: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
+	20, // 33: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
+	37, // 34: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
+	24, // 35: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
+	22, // 36: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
+	26, // 37: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
+	37, // 38: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
+	0,  // 39: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
+	2,  // 40: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
+	38, // 41: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
+	1,  // 42: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	3,  // 43: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	39, // 44: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	42, // [42:45] is the sub-list for method output_type
+	39, // [39:42] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_agent_proto_init() }
@@ -3588,6 +3599,7 @@ func file_sluice_v1_agent_proto_init() {
 		return
 	}
 	file_sluice_v1_maintenance_proto_init()
+	file_sluice_v1_replica_proto_init()
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_exec_proto_init()
 	file_sluice_v1_agent_proto_msgTypes[2].OneofWrappers = []any{

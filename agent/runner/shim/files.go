@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -103,6 +104,8 @@ type State struct {
 	Reached int `json:"reached,omitempty"`
 	// Usage is what its processes use, in answers to "status" alone.
 	Usage *Usage `json:"usage,omitempty"`
+	// Replica is the readiness and load of a service's replica, in answers to "status" alone.
+	Replica *workload.ReplicaStatus `json:"replica,omitempty"`
 }
 
 // Causes of an end.
