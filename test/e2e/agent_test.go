@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/sandbox"
 )
 
 // The lease of leasedJob, which no busy machine shall outlast between two
@@ -42,7 +43,7 @@ func (c *cluster) work(job string) work {
 }
 
 func (w work) lives() bool {
-	ticks, state := startTicks(w.pid)
+	ticks, state := sandbox.StartTicks(w.pid)
 	return ticks == w.ticks && state != 'Z' && state != 'X'
 }
 

@@ -20,6 +20,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/sandbox"
 )
 
 // binary is the program under test, built by TestMain.
@@ -32,8 +34,8 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	case len(os.Args) == 3 && os.Args[1] == abuseVerb:
 		os.Exit(abuseMain(os.Args[2]))
-	case len(os.Args) == 3 && os.Args[1] == sweepVerb:
-		os.Exit(sweepMain(os.Args[2]))
+	case len(os.Args) == 3 && os.Args[1] == sandbox.SweepVerb:
+		os.Exit(sandbox.SweepMain(os.Args[2]))
 	}
 	flag.Parse()
 	setDefaults()
@@ -79,7 +81,7 @@ func buildAndRun(m *testing.M) int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	tidy, err := sweeper(dir)
+	tidy, err := sandbox.Sweeper(dir)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
@@ -175,7 +177,7 @@ func (h *home) environ(extra ...string) []string {
 }
 
 func (h *home) close() {
-	endAll(h.dir)
+	sandbox.EndAll(h.dir)
 	h.mu.Lock()
 	procs := slices.Clone(h.procs)
 	h.mu.Unlock()
@@ -449,22 +451,11 @@ type alive struct {
 func (p alive) String() string { return fmt.Sprintf("%d %s", p.pid, strings.Join(p.args, " ")) }
 
 // left lists every live process of this home.
-func (h *home) left() []alive { return below(h.dir) }
-
-// startTicks is field 22 of /proc/PID/stat, which with the pid names a process
-// for as long as the machine is up, and its state; 0 when there is none.
-func startTicks(pid int) (uint64, byte) {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	i := bytes.LastIndexByte(data, ')')
-	if err != nil || i < 0 {
-		return 0, 0
+func (h *home) left() (all []alive) {
+	for _, p := range sandbox.Below(h.dir) {
+		all = append(all, alive{p.Pid, p.Ticks, p.Args, p.Dir})
 	}
-	f := bytes.Fields(data[i+1:])
-	if len(f) < 20 {
-		return 0, 0
-	}
-	ticks, _ := strconv.ParseUint(string(f[19]), 10, 64)
-	return ticks, f[0][0]
+	return all
 }
 
 // noneLeft fails when a process of this home still lives after a moment.

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,16 +19,10 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/sandbox"
 )
 
-// hosts counts loopback addresses: each server has one of its own, so that no
-// outgoing connection can take its port while it is down.
-var hosts atomic.Uint32
-
-func ownHost() string {
-	n, pid := hosts.Add(1), os.Getpid()
-	return fmt.Sprintf("127.%d.%d.%d", 2+pid%250, pid/250%250, 1+n%254) // the hosts of the round before are long gone
-}
+func ownHost() string { return sandbox.OwnHost() }
 
 // server is one scheduler server, which may be killed and started again.
 type server struct {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/sandbox"
 )
 
 // says runs one of Slurm's tools until it prints a text.
@@ -112,7 +114,7 @@ func TestJobsEndResumeAndWaitAsTheirOwnersExpect(t *testing.T) {
 		is := func(want byte) {
 			poll(t, 20*time.Second, "its process is "+string(want), func() (bool, string) {
 				for _, p := range s.h.left() {
-					if _, state := startTicks(p.pid); strings.Join(p.args, " ") == "sleep 4711" {
+					if _, state := sandbox.StartTicks(p.pid); strings.Join(p.args, " ") == "sleep 4711" {
 						return state == want, string(state)
 					}
 				}
