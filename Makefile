@@ -17,7 +17,7 @@ $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages try-clients test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots reference generate lint
+.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots reference generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone)
 run: build
@@ -50,6 +50,10 @@ generators: $(GENERATORS)/node_modules/.package-lock.json
 	@cmp -s $(GENERATORS)/requirements.txt .tmp/generators/requirements.txt || { python3 -m venv .tmp/generators && \
 	  .tmp/generators/bin/pip install -q --retries 0 -r $(GENERATORS)/requirements.txt && cp $(GENERATORS)/requirements.txt .tmp/generators/; } || \
 	  echo "generators: openapi-python-client is not installed; its test will skip"
+
+## test-real: real PyTorch, Slurm clients and others on Sluice (needs micromamba; ARGS="-all -stops 100" for every program and more stops)
+test-real:
+	@$(PRIVATE) TMPDIR=/tmp $(GO) test -tags real -count=1 -timeout 0 -v $(TESTFLAGS) ./test/real -args $(ARGS)
 
 ## race: the whole program once more, each of its processes under the race detector (10 minutes)
 race: deps
@@ -146,11 +150,6 @@ bench: build
 bench-hall: build
 	@$(PRIVATE) $(GO) run ./test/bench -sluice ./sluice -only hall $(ARGS)
 
-## try-clients: public clients of Slurm that this machine's Python has (submitit, Snakemake, ...) against
-## the tools here (ARGS="-python venv/bin/python submitit" for one of them)
-try-clients: build
-	@$(GO) run ./test/tools/clients $(ARGS)
-
 ## bench-scale: a million devices, 10,000 agents and the first page, on all processors (needs chromium and 6 GB; ROWS=solver,file,memory,whole,agents,page for some)
 bench-scale: build
 	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./test/bench -sluice ./sluice -only scale $(if $(ROWS),-rows $(ROWS)) $(ARGS)
@@ -201,6 +200,6 @@ ESLINT = test/tools/eslint
 lint: export STATICCHECK_CACHE = $(CURDIR)/.tmp/staticcheck
 lint: $(BIN)/staticcheck $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
 	@test -z "$$(gofmt -l $$(git ls-files '*.go' | grep -v '\.pb\.'))" || { gofmt -l $$(git ls-files '*.go'); exit 1; }
-	@$(PRIVATE) $(GO) vet ./... && $(BIN)/staticcheck ./...
+	@$(PRIVATE) $(GO) vet -tags real ./... && $(BIN)/staticcheck -tags real ./...
 	@cd $(WEB) && node_modules/.bin/tsc --noEmit
 	@$(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js .

@@ -7,10 +7,11 @@ from typing import Callable, TypeVar
 T = TypeVar("T")
 
 
-def told(step: str, want: object, got: object) -> None:
-    """Says whether a step gave what it has to."""
-    line = ["ok", step] if want == got else ["no", step, repr(want), repr(got)]
-    print("\t".join(part.replace("\t", " ").replace("\n", " ") for part in line), flush=True)
+def expect(step: str, want: object, got: object) -> None:
+    """Ends the script unless a step gave what it has to."""
+    if got != want:
+        raise SystemExit(f"{step}: got {got!r}, want {want!r}")
+    print("ok:", step, flush=True)
 
 
 def until(get: Callable[[], T], reached: Callable[[T], object], seconds: float = 600) -> T:
@@ -27,8 +28,3 @@ def records(*options: str) -> list[str]:
     """The states of jobs by their records, for clients that do not tell them."""
     out = subprocess.run(["sacct", "-X", "-n", "-P", "-o", "State", *options], check=True, stdout=subprocess.PIPE, text=True)
     return out.stdout.split()
-
-
-def end() -> None:
-    """The last step has been."""
-    print("end", flush=True)

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from steps import end, told
+from steps import expect
 
 TRAIN = """
 import torch
@@ -30,6 +30,5 @@ srun --ntasks-per-node=1 bash -c 'accelerate launch --multi_gpu --num_machines=$
 Path("train.py").write_text(TRAIN)
 Path("train.sh").write_text(BATCH)
 os.environ["GLOO_SOCKET_IFNAME"] = "lo"
-told("a training ends well", 0, subprocess.run(["sbatch", "--wait", "train.sh"], stdout=sys.stderr).returncode)
-told("two nodes share their gradients", True, "weights [1.5, 1.5]" in Path("O-multinode").read_text())
-end()
+expect("a training ends well", 0, subprocess.run(["sbatch", "--wait", "train.sh"], stdout=sys.stderr).returncode)
+expect("two nodes share their gradients", True, "weights [1.5, 1.5]" in Path("O-multinode").read_text())

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from steps import end, records, told, until
+from steps import records, expect, until
 
 TRAIN = """
 import os, sys, torch, torch.distributed as dist
@@ -37,7 +37,6 @@ Path("train.py").write_text(TRAIN)
 Path("train.sh").write_text(BATCH)
 os.environ["GLOO_SOCKET_IFNAME"] = "lo"
 good, bad = submit("good"), submit("bad", "--export=ALL,FAILS=3")
-told("a training ends well", ["COMPLETED"], ended(good))
-told("its processes on two nodes", True, "sum 3 of 2" in Path("good.log").read_text())
-told("a training fails", ["FAILED"], ended(bad))
-end()
+expect("a training ends well", ["COMPLETED"], ended(good))
+expect("its processes on two nodes", True, "sum 3 of 2" in Path("good.log").read_text())
+expect("a training fails", ["FAILED"], ended(bad))

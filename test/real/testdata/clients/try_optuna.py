@@ -7,7 +7,7 @@ from pathlib import Path
 import optuna
 from optuna.storages.journal import JournalFileBackend
 
-from steps import end, told
+from steps import expect
 
 WORKER = """
 import os, optuna
@@ -24,6 +24,5 @@ optuna.load_study(study_name="try", storage=storage).optimize(objective, n_trial
 Path("worker.py").write_text(WORKER)
 study = optuna.create_study(study_name="try", storage=optuna.storages.JournalStorage(JournalFileBackend("journal.log")))
 done = subprocess.run(["sbatch", "--wait", "--array=0-2", "--gpus=1", "--wrap", f"{sys.executable} worker.py"], stdout=sys.stderr)
-told("an array of workers ends well", 0, done.returncode)
-told("each has added its trials", sorted("012" * 4), sorted(trial.user_attrs["index"] for trial in study.trials))
-end()
+expect("an array of workers ends well", 0, done.returncode)
+expect("each has added its trials", sorted("012" * 4), sorted(trial.user_attrs["index"] for trial in study.trials))

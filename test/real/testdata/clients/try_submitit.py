@@ -5,7 +5,7 @@ import signal
 import time
 
 import submitit
-from steps import end, told, until
+from steps import expect, until
 
 
 def multiply(a: int, b: int) -> int:
@@ -63,23 +63,22 @@ ex = executor(job_name="submitit")
 one, bad, gone, long = ex.submit(multiply, 6, 7), ex.submit(fail), ex.submit(vanish), ex.submit(time.sleep, 600)
 late = executor(additional_parameters={"time": "0:15"}).submit(overrun)
 saves = ex.submit(Resumes())
-told("result of a function", 42, one.result())
-told("state of a job that ended well", "COMPLETED", until(lambda: state(one), lambda s: s != "RUNNING"))
-told("exception of a function", "FailedJobError", type(bad.exception()).__name__)
-told("state of a program that crashed", "FAILED", ended(gone))
-told("exception of a program that crashed", "UncompletedJobError", type(gone.exception()).__name__)
-told("state of a job that runs", "RUNNING", until(lambda: state(long), lambda s: s == "RUNNING"))
+expect("result of a function", 42, one.result())
+expect("state of a job that ended well", "COMPLETED", until(lambda: state(one), lambda s: s != "RUNNING"))
+expect("exception of a function", "FailedJobError", type(bad.exception()).__name__)
+expect("state of a program that crashed", "FAILED", ended(gone))
+expect("exception of a program that crashed", "UncompletedJobError", type(gone.exception()).__name__)
+expect("state of a job that runs", "RUNNING", until(lambda: state(long), lambda s: s == "RUNNING"))
 long.cancel()
-told("state of a cancelled job", "CANCELLED", ended(long).split()[0])
+expect("state of a cancelled job", "CANCELLED", ended(long).split()[0])
 with ex.batch():
     several = [ex.submit(multiply, n, n) for n in range(4)]
-told("results of an array", [0, 1, 4, 9], [job.result() for job in several])
+expect("results of an array", [0, 1, 4, 9], [job.result() for job in several])
 wide = executor(nodes=2, ntasks_per_node=2).submit(rank)
-told("ranks on two nodes", [(n, 4, 2) for n in range(4)], wide.results())
+expect("ranks on two nodes", [(n, 4, 2) for n in range(4)], wide.results())
 until(lambda: state(saves), lambda s: s == "RUNNING")
 until(lambda: saves.stdout() or "", lambda text: "Loading pickle" in text or "Starting" in text, 30)
 time.sleep(3)  # until the function sleeps
 saves._interrupt(timeout=True)
-told("a checkpoint, requeued", 2, saves.result())
-told("state of a job beyond its time", "TIMEOUT", ended(late))
-end()
+expect("a checkpoint, requeued", 2, saves.result())
+expect("state of a job beyond its time", "TIMEOUT", ended(late))

@@ -8,7 +8,7 @@ from parsl.executors import HighThroughputExecutor
 from parsl.jobs.states import JobState
 from parsl.launchers import SimpleLauncher, SrunLauncher
 from parsl.providers import SlurmProvider
-from steps import end, told, until
+from steps import expect, until
 
 
 variable = parsl.python_app(os.getenv)  # which workers know without this file
@@ -30,11 +30,10 @@ bad = failing.submit("exit 3", 1)
 late = provider(launcher=SimpleLauncher(), walltime="00:01:00")
 overdue = late.submit("sleep 600", 1)
 long = alone.submit("sleep 600", 1)
-told("a job that runs", JobState.RUNNING, becomes(alone, long, JobState.RUNNING))
-told("a job that fails", JobState.FAILED, becomes(failing, bad, JobState.FAILED))
-told("it cancels one", [True], alone.cancel([long]))
-told("a cancelled job", JobState.CANCELLED, alone.status([long])[0].state)
+expect("a job that runs", JobState.RUNNING, becomes(alone, long, JobState.RUNNING))
+expect("a job that fails", JobState.FAILED, becomes(failing, bad, JobState.FAILED))
+expect("it cancels one", [True], alone.cancel([long]))
+expect("a cancelled job", JobState.CANCELLED, alone.status([long])[0].state)
 with parsl.load(Config(executors=[HighThroughputExecutor(label="two", address="127.0.0.1", max_workers_per_node=1, provider=provider(nodes_per_block=2, launcher=SrunLauncher()))])):
-    told("a function on two nodes", "2", variable("SLURM_NNODES").result(timeout=600))
-told("a job beyond its time", JobState.TIMEOUT, becomes(late, overdue, JobState.TIMEOUT))
-end()
+    expect("a function on two nodes", "2", variable("SLURM_NNODES").result(timeout=600))
+expect("a job beyond its time", JobState.TIMEOUT, becomes(late, overdue, JobState.TIMEOUT))
