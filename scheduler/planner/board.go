@@ -104,6 +104,7 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 		energy: &energy{base: in, sites: b.sites, zones: b.zones, excluded: b.excluded, inventory: b.inventory}}
 	b.energy, p.Zones = prices.build()
 	p.Mining = b.energy.withHorizons(p.Mining)
+	b.excuseJobs()
 	rows := rowBuilder{base: in, zones: b.zones, excluded: b.excluded, inventory: b.inventory, energy: b.energy}
 	rules := rows.build(b.mining.coins, jobs.tenants)
 	p.Rows, p.Coins, p.Tenants = rules.rows, len(rules.coins), len(rules.tenants)

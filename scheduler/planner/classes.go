@@ -125,6 +125,10 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	if d.Slow() && !noTrain {
 		by = unhealthy(d)
 	}
+	if rule := &s.terms.rule; rule.FixedUses && d.Kind == workload.GPU {
+		noMine = !rule.MiningGPUs[d.ID]
+		noTrain = noTrain || rule.MiningGPUs[d.ID]
+	}
 	for _, doc := range s.overrides {
 		o := doc.Override
 		if (o.Use == config.OverrideTrain || o.Use == config.OverrideMine) && inScope(o.Scope, d) {

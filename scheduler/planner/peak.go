@@ -137,7 +137,7 @@ func (eb *energyBuilder) peak(name workload.SiteName, quota int64) (p Peak, char
 		}
 	}
 	p.side.beyond = standing > p.Watts
-	if terms.MicroPerKW == 0 || eb.terms.rule.Myopic {
+	if terms.MicroPerKW == 0 || eb.terms.rule.Myopic || eb.terms.rule.IgnoresPeaks {
 		return p, false
 	}
 	if ahead, sees := eb.terms.forecasts[name]; sees {

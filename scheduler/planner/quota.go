@@ -75,6 +75,12 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 	q.LimitW = floor + over(spare, min(rest, workload.HourMillis))
 	ahead, sees := eb.terms.forecasts[name]
 	switch {
+	case spare > 0 && eb.terms.rule.DailyBudget:
+		worth := eb.spendBudget(name, used)
+		q.MicroPerKWh = worth.Price
+		if worth.Shared {
+			q.LimitW = min(q.LimitW, worth.Watts)
+		}
 	case spare <= 0 || !sees && !eb.terms.rule.Myopic: // without a price an even pace is all that can be said
 		q.LimitW = over(max(q.LeftWh-promised, 0), rest)
 	case sees:

@@ -90,7 +90,7 @@ func (eb *energyBuilder) addReliefs() {
 	for _, name := range slices.Sorted(maps.Keys(eb.sites.byName)) {
 		r := eb.sites.byName[name].offer
 		root, ok := eb.zones.at[zoneKey{site: name}]
-		if r.micro == 0 || !ok || eb.terms.declined[name] {
+		if r.micro == 0 || !ok || eb.terms.declined[name] || eb.terms.rule.IgnoresOffers {
 			continue
 		}
 		r.root, r.aside = root, eb.excluded.watts(name)

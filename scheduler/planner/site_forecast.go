@@ -113,7 +113,7 @@ func (l *forecaster) futureUntil(end workload.Instant, guess bool) *lookahead.Fu
 		for _, c := range l.calendars {
 			if (c.Reduce == nil || c.Offer != nil) && c.ActiveAt(at, zone) {
 				s.Banned = s.Banned || c.Forbidding(config.ActivityMine) || (c.Forbidding(config.ActivityPool) && !l.minesSolo())
-				if c.Offer != nil {
+				if c.Offer != nil && !l.terms.rule.IgnoresOffers {
 					pay = max(pay, min(c.Offer.Pay.Micro, maxEnergyMicro))
 				}
 			}

@@ -17,6 +17,7 @@ type Outcome struct {
 	Hours              []Hour
 	Moves, Preemptions int64 // devices that took up another use; running jobs that were stopped
 	Jobs               JobCounts
+	Waits              Waits
 	Broken             Broken
 	Unkept             *Unkept // the first reservation that was not kept
 }
@@ -26,6 +27,9 @@ type JobCounts struct {
 	Submitted int64 `json:"submitted"`
 	Done      int64 `json:"done"`
 	Refused   int64 `json:"refused"`
+	// Running and Queued are the jobs that the play leaves unfinished.
+	Running int64 `json:"running"`
+	Queued  int64 `json:"queued"`
 }
 
 // Hour is one hour of the accounts.
@@ -35,6 +39,9 @@ type Hour struct {
 	Mining, Training, Resting int64 // device-milliseconds
 	Binds                     []string
 	Turns                     []Turn
+	// FromMining, FromJobs and FromGrid are the parts of Gross.
+	FromMining, FromJobs, FromGrid workload.Money
+	Prices                         []ledger.Mean // Prices are those at which the hour is booked.
 }
 
 // Sum is money and energy. Its Risk is the gross that miners miss until they reach their hashrate:
@@ -138,6 +145,7 @@ func (p *play) count(v *state.View, plan *state.Plan) {
 		}
 	}
 	for _, st := range plan.Starts {
+		p.waits.add(v.Jobs.Ref(st.Job), p.From, p.now)
 		for _, seat := range st.Devices {
 			moved(v.Devices.Ref(seat.Device), workload.Use{Kind: workload.Training}, st.Reason)
 		}
@@ -189,7 +197,9 @@ func (p *play) tally() {
 			}
 		}
 		h.WattHours = drawn / workload.HourMillis
-		h.Add(ledger.Total(booked).Totals)
+		total := ledger.Total(booked)
+		h.Add(total.Totals)
+		h.FromMining, h.FromJobs, h.FromGrid, h.Prices = total.Mining, total.Training, total.Grid, booked.Means
 		if p.Evenly {
 			h.Peaks = 0
 		}
@@ -199,6 +209,7 @@ func (p *play) tally() {
 			}
 		}
 	}
+	p.countUnfinished()
 	p.checkQuotas()
 	p.checkDeadlines()
 }

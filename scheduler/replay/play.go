@@ -32,13 +32,18 @@ type play struct {
 	work      map[workload.JobID]int64 // ms on the reference GPU that a job of the scene has left
 
 	out   Outcome
+	waits waits
 	bills map[period]workload.Money
 }
 
 // Play runs a scene. It calls each before every hour, and ends with its error.
 func Play(scene Scene, strategy Strategy, each func() error) (*Outcome, error) {
-	p := &play{now: scene.From, due: scene.From, work: map[workload.JobID]int64{}, bills: map[period]workload.Money{}}
-	p.Scene, p.rule = scene.under(strategy)
+	scene, rule := scene.under(strategy)
+	return playBy(scene, rule, each)
+}
+
+func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error) {
+	p := &play{Scene: scene, rule: rule, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}, bills: map[period]workload.Money{}}
 	p.s, p.edges = state.Fork(p.Start, p.Past, p.From), edgesOf(p.Policy, p.From, p.Until)
 	p.s.Orders, p.s.Curves = nil, nil // the policy has the orders laid over it already
 	for d := range p.Policy.OfKind(config.KindSite) {
@@ -134,6 +139,7 @@ func (p *play) round() {
 		p.due = min(p.due, p.edges[0])
 	}
 	v := p.s.View()
+	p.rule = p.rule.WithBudgets(v, p.now)
 	r, warm, err := leader.DecideBy(p.rule, v, p.warm, leader.Now{Market: p.now, Real: p.wall()})
 	if err != nil {
 		p.err = fmt.Errorf("at %s: %w", p.now.Time(), err)

@@ -11,22 +11,46 @@ import (
 type Strategy string
 
 const (
-	Sluice    Strategy = "sluice"
-	AllMining Strategy = "all_mining" // mines at any price and takes no job
-	AllAI     Strategy = "all_ai"     // runs every job at any price and mines nothing
-	Greedy    Strategy = "greedy"     // takes what pays best in this hour
-	Threshold Strategy = "threshold"  // the same, but takes up mining only for a gain of 5 % of its gross
-	Foresight Strategy = "foresight"  // Sluice, with all prices of energy and coins known beforehand
+	Sluice Strategy = "sluice"
+	// WithoutSluice is the hall as operators run it: ASICs mine below their break-even price, GPUs run jobs or idle,
+	// and an even daily budget spends a quota. Every gain is stated against it.
+	WithoutSluice Strategy = "without_sluice"
+	FixedSplit    Strategy = "fixed_split" // the same, but the GPUs of DefaultSplit only mine
+	AllMining     Strategy = "all_mining"  // mines at any price and takes no job
+	AllAI         Strategy = "all_ai"      // runs every job at any price and mines nothing
+	Greedy        Strategy = "greedy"      // takes what pays best in this hour
+	Threshold     Strategy = "threshold"   // the same, but takes up mining only for a gain of 5 % of its gross
+	Foresight     Strategy = "foresight"   // Sluice, with all prices of energy and coins known beforehand
+
+	// These lead from WithoutSluice to Sluice. Each has one ability more than the one before; see Steps.
+	withGPUMining Strategy = "with_gpu_mining"
+	withDearHours Strategy = "with_dear_hours"
+	withQuota     Strategy = "with_quota"
+	withPeaks     Strategy = "with_peaks"
 )
 
 // Baselines are the strategies that Sluice is held against.
-var Baselines = []Strategy{AllMining, AllAI, Greedy, Threshold, Foresight}
+var Baselines = []Strategy{WithoutSluice, FixedSplit, AllMining, AllAI, Greedy, Threshold, Foresight}
 
 const threshold = 5 * workload.One / 100
 
+// rules lacks Sluice and Foresight, which decide by the zero rule.
+var rules = map[Strategy]planner.Rule{
+	WithoutSluice: {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
+	FixedSplit:    {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
+	withGPUMining: {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true},
+	withDearHours: {IgnoresOffers: true, IgnoresPeaks: true, DailyBudget: true},
+	withQuota:     {IgnoresOffers: true, IgnoresPeaks: true},
+	withPeaks:     {IgnoresOffers: true},
+	AllMining:     {Myopic: true, Heedless: true},
+	AllAI:         {Myopic: true, Heedless: true},
+	Greedy:        {Myopic: true},
+	Threshold:     {Myopic: true, Threshold: threshold},
+}
+
 // under returns the scene as a strategy meets it, and its rule.
 func (s Scene) under(strategy Strategy) (Scene, planner.Rule) {
-	rule := planner.Rule{Myopic: strategy != Sluice && strategy != Foresight, Heedless: strategy == AllMining || strategy == AllAI}
+	rule := rules[strategy]
 	if s.Alone {
 		rule.From, rule.Until = s.From, s.Until
 	}
@@ -42,8 +66,8 @@ func (s Scene) under(strategy Strategy) (Scene, planner.Rule) {
 		s.Jobs = nil
 	case AllAI:
 		s.Policy = s.Policy.Without(config.KindPool)
-	case Threshold:
-		rule.Threshold = threshold
+	case FixedSplit:
+		rule.MiningGPUs = s.DefaultSplit()
 	case Foresight:
 		s.Prices.Published, rule.Yields = s.Until, s.yields()
 	}

@@ -1,0 +1,71 @@
+package replay
+
+import (
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Source is one cause of the gain over WithoutSluice.
+type Source string
+
+const (
+	SourceGPUMining Source = "idle_gpus"  // GPUs mine while no job needs them.
+	SourceDearHours Source = "dear_hours" // Jobs avoid dear hours, and miners skip starts that do not pay.
+	SourceQuota     Source = "quota"      // The quota goes to the best hours of its whole period.
+	SourcePeaks     Source = "peaks"      // The draw heeds the demand charge.
+	SourceGridPay   Source = "grid_pay"   // The site takes up the grid's offers.
+)
+
+// Step measures a source: its gain is the net of After less the net of Before. Both are the same strategy if the
+// scene has nothing that the source could act on.
+type Step struct {
+	Source        Source
+	Before, After Strategy
+}
+
+// Steps leads from WithoutSluice to Sluice, one source at a time, so that their gains add up to the whole gain
+// exactly. What two sources bring only together counts for the later one.
+func (s Scene) Steps() []Step {
+	var quota, peaks, offers bool
+	for d := range s.Policy.All() {
+		quota = quota || (d.Site != nil && d.Site.EnergyQuota != nil)
+		peaks = peaks || (d.Tariff != nil && d.Tariff.DemandCharge != nil)
+		offers = offers || (d.Kind == config.KindCalendar && d.Calendar.Offer != nil)
+	}
+	ladder := []struct {
+		source  Source
+		after   Strategy
+		applies bool
+	}{
+		{SourceGPUMining, withGPUMining, len(s.gpusByModel()) > 0},
+		{SourceDearHours, withDearHours, true},
+		{SourceQuota, withQuota, quota},
+		{SourcePeaks, withPeaks, peaks},
+		{SourceGridPay, Sluice, offers},
+	}
+	for i := len(ladder) - 1; i >= 0; i-- {
+		ladder[i].after = Sluice // No later ability changes anything.
+		if ladder[i].applies {
+			break
+		}
+	}
+	var steps []Step
+	before := WithoutSluice
+	for _, rung := range ladder {
+		step := Step{Source: rung.source, Before: before, After: before}
+		if rung.applies {
+			step.After = rung.after
+		}
+		steps = append(steps, step)
+		before = step.After
+	}
+	return steps
+}
+
+// HoursAYear is the length of the year to which a gain is scaled.
+const HoursAYear = 8760
+
+// PerYear scales an amount of some hours to a year.
+func PerYear(amount workload.Money, hours int) workload.Money {
+	return workload.Money(workload.MulDiv(int64(amount), HoursAYear, int64(max(hours, 1)), workload.Down))
+}

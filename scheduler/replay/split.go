@@ -1,0 +1,82 @@
+package replay
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Split is the set of GPUs that only mine. All others run jobs or idle.
+type Split map[workload.DeviceID]bool
+
+// PlaySplit plays FixedSplit with a split of the caller's choice.
+func PlaySplit(scene Scene, split Split, each func() error) (*Outcome, error) {
+	scene, rule := scene.under(WithoutSluice)
+	rule.MiningGPUs = split
+	return playBy(scene, rule, each)
+}
+
+// SplitAt keeps a share of each model's GPUs for jobs.
+func (s Scene) SplitAt(share workload.PPM) Split {
+	split := Split{}
+	for _, ids := range s.gpusByModel() { // Order does not matter for a set.
+		for _, id := range ids[share.Of(int64(len(ids)), workload.Up):] {
+			split[id] = true
+		}
+	}
+	return split
+}
+
+// DefaultSplit keeps twice the jobs' mean demand for them. Each model also keeps enough GPUs for the widest job that
+// it could run.
+func (s Scene) DefaultSplit() Split {
+	split := s.SplitAt(s.jobShare())
+	for model, ids := range s.gpusByModel() { // Order does not matter for a set.
+		widest := 0
+		for _, j := range s.Jobs {
+			gang := j.Spec.Gang
+			suits := len(gang.Models) == 0 || slices.Contains(gang.Models, model)
+			if suits && gang.GPUs <= len(ids) {
+				widest = max(widest, gang.GPUs)
+			}
+		}
+		for _, id := range ids[:widest] {
+			delete(split, id)
+		}
+	}
+	return split
+}
+
+func (s Scene) gpusByModel() map[workload.ModelName][]workload.DeviceID {
+	out := map[workload.ModelName][]workload.DeviceID{}
+	for _, id := range s.Start.DeviceIDs() {
+		if d := s.Start.Devices.Ref(id); d.Kind == workload.GPU {
+			out[d.Model] = append(out[d.Model], id)
+		}
+	}
+	return out
+}
+
+// GPUs counts the scene's GPUs.
+func (s Scene) GPUs() (n int) {
+	for _, ids := range s.gpusByModel() { // Order does not matter for a sum.
+		n += len(ids)
+	}
+	return n
+}
+
+// jobShare is twice the mean demand of the jobs, as a share of the GPUs.
+func (s Scene) jobShare() workload.PPM {
+	var demand int64 // It counts GPU-milliseconds.
+	for _, j := range s.Jobs {
+		lasts := int64(s.Until - j.At)
+		for _, bound := range []int64{j.Work.Milliseconds(), j.Spec.Limits.Time.Milliseconds()} {
+			if bound > 0 {
+				lasts = min(lasts, bound)
+			}
+		}
+		demand = workload.AddClamped(demand, lasts*int64(j.Spec.Gang.GPUs))
+	}
+	supply := max(int64(s.GPUs())*int64(s.Until-s.From), 1)
+	return min(workload.PPM(workload.MulDiv(demand, 2*int64(workload.One), supply, workload.Up)), workload.One)
+}
