@@ -62,6 +62,7 @@ type keeper struct {
 	signal  signalPlan
 	warning warning
 	last    saveDeadline
+	leaving departure
 	usual   func() []Ulimit
 
 	mu      sync.Mutex
@@ -320,7 +321,7 @@ func (k *keeper) follow(ctx context.Context) (int, error) {
 	stop := k.onSignal(func(sig syscall.Signal) {
 		k.killBeforeDeadline(func(time.Duration) { k.tasks.signal(-1, syscall.SIGKILL) })
 		if sig == syscall.SIGTERM || !k.signal.shell {
-			k.tasks.signal(-1, sig)
+			k.tasks.requestSave(-1, sig)
 		}
 	})
 	defer stop()
@@ -335,7 +336,7 @@ func (k *keeper) follow(ctx context.Context) (int, error) {
 				k.tasks.launch(m.Step, *m.Launch)
 			}
 		case kindSignal:
-			k.tasks.signal(m.Step, syscall.Signal(m.Signal))
+			k.tasks.deliver(m)
 		case kindInput:
 			k.tasks.input(m.Step, m.Data)
 		case kindFence:

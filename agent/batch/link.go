@@ -36,6 +36,8 @@ type message struct {
 	Code    int    `json:"code,omitempty"` // of a task: 128 + signal where one ended it
 	Signal  int    `json:"signal,omitempty"`
 	Text    string `json:"text,omitempty"` // of a task's end: what ended it
+	// Save says that Signal asks the tasks to save; see tasks.requestSave.
+	Save bool `json:"save,omitempty"`
 	// Pairs are keys and values of an MPI program's ranks, see pmi.
 	Pairs map[string]string `json:"pairs,omitempty"`
 }
@@ -54,6 +56,8 @@ const (
 	kindDone   = "done"   // the script, or the step, has ended
 	kindOrder  = "order"  // a signal from outside the job: Text says for whom; done answers with their number as Code
 	kindLimit  = "limit"  // the job's time limit is now Code seconds; done answers
+	// kindRequeued says that the job has requeued itself.
+	kindRequeued = "requeued"
 )
 
 // Launch is one step.

@@ -81,28 +81,43 @@ func (k *keeper) script() (int, error) {
 	}
 	shell := func(sig syscall.Signal) { syscall.Kill(-cmd.Process.Pid, sig) }
 	ask := func() {
+		k.leaving.record(func() { k.leaving.warned = true })
 		if k.signal.shell {
 			// The shell alone: its children get the signal from it, or not at all.
 			syscall.Kill(cmd.Process.Pid, k.signal.sig)
 		} else {
-			k.broadcast(-1, k.signal.sig)
+			k.signalNodes(message{Kind: kindSignal, Step: -1, Signal: int(k.signal.sig), Save: true})
 		}
 	}
+	terminate := func() {
+		tell()
+		k.broadcast(-1, syscall.SIGTERM)
+		k.terminateScript(cmd.Process.Pid)
+	}
+	kill := func(rest time.Duration) {
+		tell()
+		k.broadcast(-1, syscall.SIGKILL)
+		// By then each srun has shown what its tasks have written, and the rest is for what
+		// is on its way from there.
+		time.AfterFunc(rest*3/4, func() { shell(syscall.SIGKILL) })
+	}
+	k.leaving.record(func() {
+		k.leaving.end = func() {
+			terminate()
+			time.AfterFunc(k.conf.KillWait, func() { kill(flushReserve) })
+		}
+	})
 	stop := k.onSignal(func(sig syscall.Signal) {
-		k.killBeforeDeadline(func(rest time.Duration) {
-			tell()
-			k.broadcast(-1, syscall.SIGKILL)
-			// By then each srun has shown what its tasks have written, and the rest is for what
-			// is on its way from there.
-			time.AfterFunc(rest*3/4, func() { shell(syscall.SIGKILL) })
-		})
+		k.leaving.record(func() { k.leaving.stopping = true })
+		k.killBeforeDeadline(kill)
 		// SIGTERM ends the job: it always goes to the script as well.
 		if sig == k.signal.sig && sig != syscall.SIGTERM {
 			asked.Do(ask)
 			return
 		}
 		if sig == syscall.SIGTERM {
-			tell()
+			terminate()
+			return
 		}
 		k.broadcast(-1, sig)
 		shell(sig)
@@ -115,6 +130,7 @@ func (k *keeper) script() (int, error) {
 	}
 	k.setScriptPID(cmd.Process.Pid)
 	k.endBackgroundSteps(cmd.Process.Pid)
+	k.awaitSavers()
 	k.setScriptPID(0)
 	err = cmd.Wait()
 	written.finish()

@@ -25,6 +25,11 @@ func (k *keeper) serve(l *link) {
 		l.send(message{Kind: kindDone})
 		return
 	}
+	if err == nil && m.Kind == kindRequeued {
+		// A job that uses the checkpoint protocol says there when it has saved.
+		k.leaving.record(func() { k.leaving.requeued = k.leaving.warned && !reports(k.env) })
+		return
+	}
 	if err == nil && m.Kind == kindOrder {
 		reached, err := k.deliverSignal(m)
 		if err != nil {
@@ -487,14 +492,22 @@ func (k *keeper) lost(rank int) {
 
 // broadcast signals the tasks of a step on all nodes; -1 is every step.
 func (k *keeper) broadcast(id int, sig syscall.Signal) {
-	k.tasks.signal(id, sig)
+	m := message{Kind: kindSignal, Step: id, Signal: int(sig)}
+	// During a stop SIGTERM also comes through each srun, and again when the script ends.
+	k.leaving.record(func() { m.Save = k.leaving.stopping && sig == syscall.SIGTERM })
+	k.signalNodes(m)
+}
+
+// signalNodes has every node deliver a signal.
+func (k *keeper) signalNodes(m message) {
+	k.tasks.deliver(m)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if _, live := k.steps[id]; !live && id >= 0 {
+	if _, live := k.steps[m.Step]; !live && m.Step >= 0 {
 		return
 	}
 	for _, l := range k.peers {
-		l.send(message{Kind: kindSignal, Step: id, Signal: int(sig)})
+		l.send(m)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/sluice-project/sluice/workload/slurm"
+	"github.com/sluice-project/sluice/workload/training"
 )
 
 // tasks starts and signals the tasks of one node.
@@ -153,6 +154,9 @@ func (t *tasks) environ(step int, l Launch, local int) map[string]string {
 		k, v, _ := strings.Cut(kv, "=")
 		env[k] = v
 	}
+	if env[training.VarTorchrunProcesses] == env["SLURM_GPUS_ON_NODE"] { // It is the default for srun's caller.
+		delete(env, training.VarTorchrunProcesses)
+	}
 	// The shims lie elsewhere on each node.
 	if there := env[binVar]; there != "" {
 		env["PATH"] = strings.ReplaceAll(env["PATH"], there, t.own[binVar])
@@ -196,7 +200,23 @@ func (t *tasks) environ(step int, l Launch, local int) map[string]string {
 		places := l.Bind.Visible(local, strings.Count(all, ",")+1, l.GPUs)
 		env["CUDA_VISIBLE_DEVICES"], env["NVIDIA_VISIBLE_DEVICES"] = pick(all, places), pick(env["NVIDIA_VISIBLE_DEVICES"], places)
 	}
+	t.setTorchrunDefaults(env, l)
 	return env
+}
+
+// setTorchrunDefaults lets a step of one task per node run a bare torchrun. Only the address of the job's
+// first node is known, so a step of several nodes must begin there.
+func (t *tasks) setTorchrunDefaults(env map[string]string, l Launch) {
+	gpus := env["CUDA_VISIBLE_DEVICES"]
+	if gpus == "" || slices.ContainsFunc(l.Counts, func(n int) bool { return n != 1 }) {
+		return
+	}
+	nodes, _ := slurm.Expand(t.own[varNodes]) // The keeper has checked the list.
+	if len(l.List) > 1 && slices.Index(nodes, l.List[0]) != 0 {
+		return
+	}
+	training.Torchrun{Nodes: len(l.List), NodeRank: l.NodeID, GPUs: strings.Count(gpus, ",") + 1,
+		MasterAddr: t.own["MASTER_ADDR"], MasterPort: t.own["MASTER_PORT"]}.SetDefaults(env, l.Argv)
 }
 
 // gtids lists the tasks of a step on this node.
@@ -215,6 +235,15 @@ func (t *tasks) release(m message) {
 	t.mu.Unlock()
 	if p != nil {
 		p.release(m.Pairs)
+	}
+}
+
+// deliver carries out a message of kindSignal.
+func (t *tasks) deliver(m message) {
+	if m.Save {
+		t.requestSave(m.Step, syscall.Signal(m.Signal))
+	} else {
+		t.signal(m.Step, syscall.Signal(m.Signal))
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // checkpoint: those it ran on and, where their site shares the directory, every
 // node of that site. bound is false when any node will do.
 func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
-	if j.Spec.Checkpoint.Dir == "" {
+	if !j.UsesCheckpointDir() {
 		return nil, false
 	}
 	saved := j.SavedOn()

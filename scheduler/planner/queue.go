@@ -209,7 +209,7 @@ func (b *base) kinOf(j *state.Job) kinKey {
 		}
 		k.models = strings.Join(names, ",")
 	}
-	if j.Spec.Checkpoint.Dir == "" || len(j.CheckpointNodes) == 0 {
+	if len(j.CheckpointNodes) == 0 || !j.UsesCheckpointDir() {
 		return k
 	}
 	if nodes, bound := b.localTo(*j); bound {

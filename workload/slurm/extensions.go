@@ -1,6 +1,7 @@
 package slurm
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -59,5 +60,23 @@ func (c *compiler) idle(j *Job) error {
 		return o.bad("needs --idle, such as --idle=30")
 	}
 	limits.OnIdle = o.value
+	return nil
+}
+
+// checkpointDir applies --checkpoint-dir, which older versions of Slurm had. A relative path starts at the
+// job's working directory.
+func (c *compiler) checkpointDir(j *Job) error {
+	o, ok := c.set["checkpoint-dir"]
+	if !ok {
+		return nil
+	}
+	if o.value == "" {
+		return o.bad("names no directory")
+	}
+	dir := strings.ReplaceAll(o.value, "%j", "{job}")
+	if !path.IsAbs(dir) {
+		dir = path.Join(j.Spec.Run.Workdir, dir)
+	}
+	j.Spec.Checkpoint.Dir = dir
 	return nil
 }

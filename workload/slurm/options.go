@@ -37,6 +37,7 @@ var kinds = []kind{
 	{name: "comment", takes: value},
 	{name: "constraint", short: 'C', takes: value, env: "SBATCH_CONSTRAINT", hint: "counts only where it names a model of GPU that the fleet has"},
 	{name: "cpus-per-gpu", takes: value, env: "SBATCH_CPUS_PER_GPU", hint: "bounds the processors that the job uses of a node; it reserves none"},
+	{name: "checkpoint-dir", takes: value},
 	{name: "cpus-per-task", short: 'c', takes: value, hint: "bounds the processors that the job uses of a node; it reserves none"},
 	{name: "dependency", short: 'd', takes: value},
 	{name: "error", short: 'e', takes: value, env: "SBATCH_ERROR"},

@@ -116,6 +116,7 @@ func TestEveryOption(t *testing.T) {
 		{"nodes=1", "-N 1", nil, false, "0"},
 		{"ntasks=4", "-n 4", all(env("SLURM_NTASKS", "4"), env("SLURM_NPROCS", "4")), false, "0"},
 		{"ntasks-per-node=4", "", all(env("SLURM_NTASKS", "4"), env("SLURM_NTASKS_PER_NODE", "4")), false, "x"},
+		{"checkpoint-dir=/ckpt/%j", "", is(func(j Job) any { return j.Spec.Checkpoint.Dir }, "/ckpt/{job}"), false, "''"},
 		{"idle=30", "", is(func(j Job) any { return j.Spec.Limits.Idle }, 30*time.Minute), false, "soon"},
 		{"on-idle=hold --idle=30", "", is(func(j Job) any { return j.Spec.Limits.OnIdle }, workload.IdleHold), false, "hold"},
 		{"secret=hf-token", "", is(func(j Job) any { return j.Spec.Run.Secrets }, []string{"hf-token"}), false, "A"},

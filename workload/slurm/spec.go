@@ -46,7 +46,7 @@ const restarts = 1
 // job maps the options to a Spec.
 func (c *compiler) job() (Job, error) {
 	j := Job{Spec: workload.Spec{Run: workload.Run{Env: map[string]string{}}}}
-	for _, step := range []func(*Job) error{c.identity, c.size, c.times, c.files, c.container, c.dependencies, c.idle, c.secrets, c.export} {
+	for _, step := range []func(*Job) error{c.identity, c.size, c.times, c.files, c.checkpointDir, c.container, c.dependencies, c.idle, c.secrets, c.export} {
 		if err := step(&j); err != nil {
 			return Job{}, err
 		}

@@ -129,6 +129,11 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 		delete(env, "LOCAL_RANK")
 		delete(env, "LOCAL_WORLD_SIZE")
 	}
+	torchrun := Torchrun{Nodes: len(nodes), NodeRank: rank, GPUs: len(uuids), MasterAddr: order.Master, MasterPort: env["MASTER_PORT"]}
+	if spec.Run.Script != "" {
+		torchrun.Nodes = 1 // The script runs on one node, and its keeper tells each step the rest.
+	}
+	torchrun.SetDefaults(env, spec.Run.Command)
 	addShare(env, order, local)
 	maps.Copy(env, slurmEnv(order, local, nodes, rank))
 	if spec.Run.User != "" && order.Account == "" {
@@ -173,9 +178,16 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 	return p, nil
 }
 
+// DefaultCheckpointDir serves a batch script that names no directory. It lies on each node's own disk.
+const DefaultCheckpointDir = "checkpoints/{job}"
+
 // CheckpointDir is the job's directory above those of its epochs, or "".
 func CheckpointDir(order workload.TrainOrder) string {
-	return strings.TrimRight(expand(order.Spec.Checkpoint.Dir, order.Job.String()), "/")
+	dir := order.Spec.Checkpoint.Dir
+	if dir == "" && order.Spec.Run.Script != "" {
+		dir = DefaultCheckpointDir
+	}
+	return strings.TrimRight(expand(dir, order.Job.String()), "/")
 }
 
 // IsEpochDir reports whether a name is one that EpochDir gives.

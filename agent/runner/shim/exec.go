@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload/proctree"
 )
 
 // Command is a program that runs inside a live workload: as its account, in its namespaces, cgroups and
@@ -264,9 +266,9 @@ func (k *keeper) hangUp(guest *execProcess) {
 func (k *keeper) signalSession(guest *execProcess, sig unix.Signal) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for pid, p := range processes() {
-		if p.session == guest.pid || guest.holds(pid) {
-			unix.Kill(p.local, sig)
+	for pid, p := range proctree.Read() {
+		if p.Session == guest.pid || guest.holds(pid) {
+			unix.Kill(p.Local, sig)
 		}
 	}
 }
@@ -282,9 +284,9 @@ func (k *keeper) signalExec(guest *execProcess, sig unix.Signal) {
 		unix.Kill(-guest.pid, sig)
 		return
 	}
-	for pid, p := range processes() { // each gets it once: order does not matter
+	for pid, p := range proctree.Read() { // each gets it once: order does not matter
 		if guest.holds(pid) {
-			unix.Kill(p.local, sig)
+			unix.Kill(p.Local, sig)
 		}
 	}
 }

@@ -48,11 +48,11 @@ func (k *keeper) stopLocked(cause string, sig int, grace time.Duration) {
 	k.suspend(false)
 	term := unix.Signal(sig) == unix.SIGTERM
 	if !k.ended {
-		k.ended, k.cause, k.termed, k.until = true, cause, term, time.Now().Add(grace)
+		k.ended, k.cause, k.until = true, cause, time.Now().Add(grace)
 		close(k.stopped)
 		k.talk.prepare(grace)
-		k.requestSave(unix.Signal(sig))
-		go k.handOver(unix.Signal(sig), k.until, grace)
+		k.termed = k.requestSave(unix.Signal(sig))
+		go k.handOver(k.termed, k.until, grace)
 	} else if term && !k.termed {
 		if until := time.Now().Add(grace); until.Before(k.until) {
 			k.talk.tell(checkpoint.Order{Order: checkpoint.Prepare, GraceMs: grace.Milliseconds(), UntilMs: until.UnixMilli()})
@@ -81,14 +81,13 @@ func (k *keeper) killIn(d time.Duration, note string) {
 }
 
 // handOver waits for the checkpoint that was asked for and releases the
-// workload once it is acknowledged. One that was asked by another signal than
+// workload once it is acknowledged. One whose main process has not had
 // SIGTERM may save and go on, so that it is told to end then, and in any case
 // in the last quarter of its grace.
-func (k *keeper) handOver(sig unix.Signal, deadline time.Time, grace time.Duration) {
+func (k *keeper) handOver(terminated bool, deadline time.Time, grace time.Duration) {
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
 	last := deadline.Add(-min(grace/4, 5*time.Second))
-	terminated := sig == unix.SIGTERM
 	for ctx.Err() == nil && !k.over() {
 		now := time.Now()
 		k.talk.listen(ctx, false)

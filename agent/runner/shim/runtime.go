@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload/proctree"
 )
 
 // PIDFile is where an OCI runtime writes the pid of the container's first
@@ -69,7 +71,7 @@ func awaitContainer(dir string, over func() bool, begun func(pid int)) bool {
 // innerPID is the pid that a process of the machine has in its own namespace; 0 where it
 // has none.
 func innerPID(pid int) int {
-	list := statusOf(strconv.Itoa(pid))["NSpid"]
+	list := proctree.Status(strconv.Itoa(pid))["NSpid"]
 	if len(list) < 2 {
 		return 0
 	}

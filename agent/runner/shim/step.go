@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-project/sluice/workload/proctree"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -146,19 +147,19 @@ func (k *keeper) followStep(guest *execProcess) {
 	awaitContainer(StepDir(k.dir, guest.pid), over, func(first int) {
 		for lives := true; lives && guest.mountNS == "" && !over(); time.Sleep(10 * time.Millisecond) {
 			k.mu.Lock()
-			guest.mountNS, lives = processes().containerMountNS(first, guest.pid)
+			guest.mountNS, lives = containerMountNS(proctree.Read(), first, guest.pid)
 			k.mu.Unlock()
 		}
 	})
 	for !over() {
 		k.mu.Lock()
-		all := processes()
+		all := proctree.Read()
 		if guest.mountNS == "" { // The first process exited before it was found.
-			guest.mountNS = all.orphanMountNS(guest.pid)
+			guest.mountNS = orphanMountNS(all, guest.pid)
 		}
 		for pid, p := range all { // each by itself: order does not matter
-			if p.local != guest.pid && guest.holds(pid) { // The runtime must live to report the first process's exit.
-				unix.Kill(p.local, unix.SIGKILL)
+			if p.Local != guest.pid && guest.holds(pid) { // The runtime must live to report the first process's exit.
+				unix.Kill(p.Local, unix.SIGKILL)
 			}
 		}
 		k.mu.Unlock()
@@ -171,10 +172,10 @@ func (k *keeper) followStep(guest *execProcess) {
 
 // containerMountNS returns the mount namespace of a container's first process. It returns "" while that is still
 // the runtime's, which must not be mistaken for a part of the container.
-func (f processTree) containerMountNS(first, runtime int) (files string, lives bool) {
+func containerMountNS(f proctree.Tree, first, runtime int) (files string, lives bool) {
 	own := ""
 	for pid, p := range f { // Pids are unique, so order does not matter.
-		switch p.local {
+		switch p.Local {
 		case first:
 			files = mountNSOf(pid)
 		case runtime:
@@ -195,12 +196,12 @@ func mountNSOf(pid int) string {
 
 // orphanMountNS returns the mount namespace of the orphans that a container's runtime has adopted, or "" if
 // there are none. The runtime's own helpers share its namespace and do not count.
-func (f processTree) orphanMountNS(runtime int) string {
+func orphanMountNS(f proctree.Tree, runtime int) string {
 	for pid, p := range f { // All orphans have the same one, so order does not matter.
-		if f[p.parent].local != runtime {
+		if f[p.Parent].Local != runtime {
 			continue
 		}
-		if files, own := mountNSOf(pid), mountNSOf(p.parent); files != own && own != "" {
+		if files, own := mountNSOf(pid), mountNSOf(p.Parent); files != own && own != "" {
 			return files
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/sluice-project/sluice/workload/proctree"
 )
 
 // A container's first process begins among the files of its runtime: what has those is not
@@ -19,11 +21,11 @@ func TestRuntimeIsNoPartOfItsContainer(t *testing.T) {
 	}
 	defer first.Process.Kill()
 	const runtimePID, firstPID = 5, 7
-	f := processTree{os.Getpid(): {local: runtimePID}, first.Process.Pid: {local: firstPID, parent: os.Getpid()}}
-	if files, lives := f.containerMountNS(firstPID, runtimePID); files != "" || !lives {
+	f := proctree.Tree{os.Getpid(): {Local: runtimePID}, first.Process.Pid: {Local: firstPID, Parent: os.Getpid()}}
+	if files, lives := containerMountNS(f, firstPID, runtimePID); files != "" || !lives {
 		t.Errorf("while it has its runtime's files: %q, lives %v", files, lives)
 	}
-	if files, lives := f.containerMountNS(firstPID, 0); files != "" || !lives {
+	if files, lives := containerMountNS(f, firstPID, 0); files != "" || !lives {
 		t.Errorf("while its runtime is not seen: %q, lives %v", files, lives)
 	}
 	apart := exec.Command("sleep", "1000")
@@ -31,18 +33,18 @@ func TestRuntimeIsNoPartOfItsContainer(t *testing.T) {
 	if err := apart.Start(); err == nil { // as root
 		defer apart.Process.Kill()
 		const apartPID = 9
-		f[apart.Process.Pid] = processStatus{local: apartPID, parent: os.Getpid()}
-		if files, lives := f.containerMountNS(apartPID, runtimePID); files != mountNSOf(apart.Process.Pid) || !lives {
+		f[apart.Process.Pid] = proctree.Process{Local: apartPID, Parent: os.Getpid()}
+		if files, lives := containerMountNS(f, apartPID, runtimePID); files != mountNSOf(apart.Process.Pid) || !lives {
 			t.Errorf("with files of its own: %q, lives %v", files, lives)
 		}
 		delete(f, apart.Process.Pid)
 	}
 	first.Process.Kill()
 	first.Wait()
-	if files, lives := f.containerMountNS(firstPID, runtimePID); files != "" || lives {
+	if files, lives := containerMountNS(f, firstPID, runtimePID); files != "" || lives {
 		t.Errorf("once it has ended: %q, lives %v", files, lives)
 	}
-	if files := f.orphanMountNS(runtimePID); files != "" {
+	if files := orphanMountNS(f, runtimePID); files != "" {
 		t.Errorf("what the runtime has left is %q", files)
 	}
 }

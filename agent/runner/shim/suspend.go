@@ -6,6 +6,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload/proctree"
 )
 
 // suspend stops or resumes every process of the workload. The caller holds k.mu.
@@ -22,10 +24,10 @@ func (k *keeper) suspend(still bool) {
 	done := map[int]bool{os.Getpid(): true}
 	for found := true; found; {
 		found = false
-		for _, p := range processes() { // each gets it once: order does not matter
-			if !done[p.local] {
-				done[p.local], found = true, still
-				unix.Kill(p.local, sig)
+		for _, p := range proctree.Read() { // each gets it once: order does not matter
+			if !done[p.Local] {
+				done[p.Local], found = true, still
+				unix.Kill(p.Local, sig)
 			}
 		}
 	}

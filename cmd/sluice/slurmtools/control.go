@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/sluice-project/sluice/agent/batch"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
@@ -168,6 +169,9 @@ func (a *app) scontrolJob(ctx context.Context, c *client.Client, verb string, j 
 		err = suspend(ctx, c, j.GetId(), verb == "suspend")
 	default:
 		_, err = a.requeue(ctx, c, j.GetId(), verb == "requeuehold")
+		if err == nil && batch.Inside(a.env) && j.GetId() == a.env("SLUICE_JOB") {
+			batch.Requeued(a.env)
+		}
 	}
 	if workload.KindOf(err) == workload.Denied {
 		return workload.Errorf(workload.Denied, "%s for job %s", slurmDenied, j.id()).Hint("%s", workload.NextOf(err))

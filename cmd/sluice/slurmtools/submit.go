@@ -324,6 +324,9 @@ func documentOf(s workload.Spec) fields {
 	doc := fields{"kind": "Job", "name": s.Name, "gang": gang, "limits": limits,
 		"run":        fields{"command": s.Run.Command, "workdir": s.Run.Workdir, "env": s.Run.Env, "script": s.Run.Script},
 		"checkpoint": fields{"signal": s.Checkpoint.Signal, "grace": span(s.Checkpoint.Grace)}}
+	if s.Checkpoint.Dir != "" {
+		doc["checkpoint"].(fields)["dir"] = s.Checkpoint.Dir
+	}
 	run := doc["run"].(fields)
 	if s.Run.Image != "" {
 		run["image"] = s.Run.Image

@@ -1,6 +1,6 @@
 //go:build linux
 
-package shim
+package proctree
 
 import (
 	"maps"
@@ -13,10 +13,10 @@ import (
 // Another job's script has the local pid of this job's. A signal that is meant for it would
 // reach this job's script.
 func TestOtherJobsAreNoFamily(t *testing.T) {
-	machine := processTree{
-		100: {local: 1, parent: 7}, 101: {local: 2, parent: 100}, 102: {local: 3, parent: 101},
-		200: {local: 1, parent: 7}, 201: {local: 2, parent: 200},
-		300: {local: 5, parent: 301}, 301: {local: 6, parent: 300},
+	machine := Tree{
+		100: {Local: 1, Parent: 7}, 101: {Local: 2, Parent: 100}, 102: {Local: 3, Parent: 101},
+		200: {Local: 1, Parent: 7}, 201: {Local: 2, Parent: 200},
+		300: {Local: 5, Parent: 301}, 301: {Local: 6, Parent: 300},
 	}
 	if got := slices.Sorted(maps.Keys(machine.subtree(100))); !slices.Equal(got, []int{100, 101, 102}) {
 		t.Errorf("the family of 100 is %v", got)
@@ -29,8 +29,8 @@ func TestOtherJobsAreNoFamily(t *testing.T) {
 	defer child.Wait()
 	defer child.Process.Kill()
 	local := map[int]bool{}
-	for _, p := range processes() {
-		local[p.local] = true
+	for _, p := range Read() {
+		local[p.Local] = true
 	}
 	if !local[child.Process.Pid] || local[os.Getppid()] {
 		t.Errorf("of child %d and parent %d it knows %v", child.Process.Pid, os.Getppid(), local)
