@@ -238,7 +238,7 @@ func withKaspa(t *testing.T, s Scene) Scene {
 	return s
 }
 
-// Three jobs of ten hours share the two GPUs that the split leaves them, and a fourth never gets its turn.
+// Jobs of ten hours follow each other on the two GPUs that the split leaves them. The fourth never gets its turn.
 func TestAFixedSplitMakesJobsWait(t *testing.T) {
 	s := withKaspa(t, hall(t, "g1", 1))
 	s.Jobs = slices.Repeat([]Job{job(begin, 2, 10*time.Hour, 500_000)}, 4)
@@ -252,6 +252,9 @@ func TestAFixedSplitMakesJobsWait(t *testing.T) {
 	const hour = workload.HourMillis
 	if want := (Waits{Mean: 54 * hour / 4, Median: 10 * hour, P95: 24 * hour, Max: 24 * hour}); o.Waits != want {
 		t.Errorf("got waits %+v, want %+v", o.Waits, want)
+	}
+	if o.Preemptions != 0 {
+		t.Errorf("got %d preemptions, want none", o.Preemptions)
 	}
 	if got := o.Hours[5].Mining / hour; got != 8 {
 		t.Errorf("%d GPUs mine, want 8", got)
@@ -280,7 +283,9 @@ func TestTheDefaultSplitHoldsTheJobs(t *testing.T) {
 func TestAWaitIncludesTheTimeAfterAPreemption(t *testing.T) {
 	s := hall(t, "g1", 1, "kind: Calendar\nname: call\nreduce: {to: 200W}\nwindow: {hours: \"02:00-04:00\"}")
 	s.Jobs = []Job{job(begin, 2, 5*time.Hour, 500_000)}
-	if got := played(t, s, Sluice).Waits.Max; got != 2*workload.HourMillis {
-		t.Errorf("the job waited %d ms, want two hours", got)
+	for _, strategy := range []Strategy{Sluice, WithoutSluice} {
+		if got := played(t, s, strategy).Waits.Max; got != 2*workload.HourMillis {
+			t.Errorf("%s: the job waited %d ms, want two hours", strategy, got)
+		}
 	}
 }

@@ -1,6 +1,9 @@
 package replay
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -61,6 +64,13 @@ func (s Scene) under(strategy Strategy) (Scene, planner.Rule) {
 		edits = append(edits, config.Edit{Put: &d})
 	}
 	s.Policy = s.Policy.With(edits...)
+	if rule.JobsAtAnyPrice { // A batch scheduler lets a job run to its end.
+		s.Jobs = slices.Clone(s.Jobs)
+		for i := range s.Jobs {
+			limits := &s.Jobs[i].Spec.Limits
+			limits.Protected = cmp.Or(limits.Time, s.Until.Sub(s.From))
+		}
+	}
 	switch strategy {
 	case AllMining:
 		s.Jobs = nil

@@ -1,78 +1,128 @@
 package simcmd
 
 import (
-	"io"
-	"os"
-	"path/filepath"
 	"slices"
+	"time"
 
-	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/replay/plot"
-	"github.com/sluice-project/sluice/scheduler/replay/scenario"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxHourlyPlot is the largest number of hours that a plot shows one by one. A longer plot shows
-// days.
-const maxHourlyPlot = 14 * 24
+const (
+	// maxHourlyPlot is the largest number of hours that a plot shows one by one. A longer plot shows
+	// days.
+	maxHourlyPlot = 14 * 24
+	// maxPriceLines is the largest number of sites whose prices a plot shows.
+	maxPriceLines = 4
+)
 
-func plotFolder(dir string) error {
-	if dir == "" {
-		return nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return workload.Errorf(workload.Invalid, "--plots: %w", err).Hint("name another folder, or '' for no plots")
-	}
-	return nil
+type namedChart struct {
+	name string
+	plot.Chart
 }
 
-// writePlots draws the power and the money of every strategy, and the use of the devices under the first.
-func writePlots(a *command.App, dir string, s *scenario.Scenario, strategies []replay.Strategy, outcomes []*replay.Outcome) ([]string, error) {
-	written := []string{}
-	if dir == "" {
-		return written, nil
+// timeline cuts the hours of a replay into the periods of its plots.
+type timeline struct {
+	unit   string
+	bounds []int // Period i has the hours from bounds[i] up to bounds[i+1].
+	times  []time.Time
+}
+
+func (c *comparison) timeline() timeline {
+	zone := c.Policy.Zone()
+	t, periods := timeline{unit: "hour", bounds: []int{0}}, slices.Collect(slices.Chunk(c.hours(), 1))
+	if len(periods) > maxHourlyPlot {
+		t.unit, periods = "day", replay.Days(c.hours(), zone)
 	}
-	zone, each := s.Policy.Zone(), "hour"
-	cut := func(hours []replay.Hour) [][]replay.Hour { return slices.Collect(slices.Chunk(hours, 1)) }
-	if len(outcomes[0].Hours) > maxHourlyPlot {
-		each, cut = "day", func(hours []replay.Hour) [][]replay.Hour { return replay.Days(hours, zone) }
+	for i, hours := range periods {
+		t.bounds = append(t.bounds, t.bounds[i]+len(hours))
+		t.times = append(t.times, hours[0].At.Time().In(zone))
 	}
-	power := plot.Chart{Title: "Power in kW, mean of each " + each}
-	money := plot.Chart{Title: "Net in " + s.Policy.Cluster().Currency + ", added up", Running: true}
-	use := plot.Chart{Title: "Devices by use under Sluice, mean of each " + each, Stacked: true, Series: []plot.Series{{Name: "jobs"}, {Name: "mining"}, {Name: "rest"}}}
-	for i, o := range outcomes {
-		kW, net, sum := plot.Series{Name: describeStrategy(strategies[i])}, plot.Series{Name: describeStrategy(strategies[i])}, 0.0
-		for _, hours := range cut(o.Hours) {
-			t := replay.Total(hours)
-			sum += float64(t.Net()) / 1e6
-			kW.Values, net.Values = append(kW.Values, float64(t.WattHours)/1000/float64(len(hours))), append(net.Values, sum)
+	t.times = append(t.times, c.Until.Time().In(zone))
+	return t
+}
+
+// means is a series of each period's mean.
+func (t timeline) means(name string, value func(hour int) float64) plot.Series {
+	s := plot.Series{Name: name}
+	for i, end := range t.bounds[1:] {
+		sum := 0.0
+		for hour := t.bounds[i]; hour < end; hour++ {
+			sum += value(hour)
 		}
-		money.Series = append(money.Series, net)
-		if i == 0 || strategies[i] == replay.Greedy { // More lines would hide each other.
-			power.Series = append(power.Series, kW)
+		s.Values = append(s.Values, sum/float64(end-t.bounds[i]))
+	}
+	return s
+}
+
+// sums is a series of the money up to each period's end.
+func (t timeline) sums(name string, amount func(hour int) workload.Money) plot.Series {
+	s, sum := plot.Series{Name: name}, workload.Money(0)
+	for i, end := range t.bounds[1:] {
+		for hour := t.bounds[i]; hour < end; hour++ {
+			sum += amount(hour)
+		}
+		s.Values = append(s.Values, float64(sum)/1e6)
+	}
+	return s
+}
+
+// charts draws power, the use of devices and money, each above the price of energy.
+func (c *comparison) charts() []namedChart {
+	t, own := c.timeline(), c.hours()
+	price := c.priceChart(t)
+	power := plot.Chart{Title: "Power in kW, mean of each " + t.unit, Times: t.times, Below: price}
+	for _, s := range []replay.Strategy{replay.Sluice, replay.WithoutSluice} {
+		if o := c.outcomes[s]; o != nil {
+			power.Series = append(power.Series, t.means(strategyNames[s], func(i int) float64 { return float64(o.Hours[i].WattHours) / 1000 }))
 		}
 	}
-	for _, hours := range cut(outcomes[0].Hours) {
-		var millis [3]int64
-		for _, h := range hours {
-			millis = [3]int64{millis[0] + h.Training, millis[1] + h.Mining, millis[2] + h.Resting}
-		}
-		for i, ms := range millis {
-			use.Series[i].Values = append(use.Series[i].Values, float64(ms)/workload.HourMillis/float64(len(hours)))
-		}
-		use.Times = append(use.Times, hours[0].At.Time().In(zone))
+	use := plot.Chart{Title: "Devices by use under Sluice, mean of each " + t.unit, Times: t.times, Stacked: true, Below: price, Series: []plot.Series{
+		t.means("jobs", func(i int) float64 { return float64(own[i].Training) / workload.HourMillis }),
+		t.means("mining", func(i int) float64 { return float64(own[i].Mining) / workload.HourMillis }),
+		t.means("rest", func(i int) float64 { return float64(own[i].Resting) / workload.HourMillis }),
+	}}
+	money := c.moneyChart(t)
+	money.Below = price
+	return []namedChart{{"power", power}, {"use", use}, {"money", money}}
+}
+
+// moneyChart shows the gain with its sources, or Sluice's net if it played alone.
+func (c *comparison) moneyChart(t timeline) plot.Chart {
+	if len(c.steps) == 0 {
+		net := t.sums("Sluice", func(i int) workload.Money { return c.hours()[i].Net() })
+		return plot.Chart{Title: "Net in " + c.currency() + ", added up", Times: t.times, Running: true, Series: []plot.Series{net}}
 	}
-	use.Times = append(use.Times, s.Until.Time().In(zone))
-	power.Times, money.Times = use.Times, use.Times
-	for _, f := range []struct {
-		name string
-		fill func(io.Writer) error
-	}{{"power.svg", power.SVG}, {"power.png", power.PNG}, {"use.svg", use.SVG}, {"use.png", use.PNG}, {"money.svg", money.SVG}, {"money.png", money.PNG}} {
-		written = append(written, filepath.Join(dir, f.name))
-		if err := writeTo(a, written[len(written)-1], f.fill); err != nil {
-			return nil, err
+	chart := plot.Chart{Title: "Gain over the hall without Sluice in " + c.currency() + ", added up", Times: t.times, Running: true,
+		Series: []plot.Series{t.sums("total", c.hourlyGain(replay.WithoutSluice, replay.Sluice))}}
+	for _, step := range c.steps {
+		if step.Before != step.After {
+			chart.Series = append(chart.Series, t.sums(sourceNames[step.Source], c.hourlyGain(step.Before, step.After)))
 		}
 	}
-	return written, nil
+	return chart
+}
+
+// priceChart returns nil if no site has a price. An hour without a price repeats the one before.
+func (c *comparison) priceChart(t timeline) *plot.Chart {
+	sites := c.pricedSites()
+	if len(sites) == 0 {
+		return nil
+	}
+	chart := &plot.Chart{Title: "Price of energy in " + c.currency() + "/MWh", Times: t.times}
+	for _, site := range sites[:min(len(sites), maxPriceLines)] {
+		name, last := string(site), 0.0
+		if len(sites) == 1 {
+			name = "price"
+		}
+		chart.Series = append(chart.Series, t.means(name, func(i int) float64 {
+			if m, known := priceIn(c.hours()[i], ledger.Mean{Site: site}); known {
+				last = float64(m.Micro) / 1000
+			}
+			return last
+		}))
+	}
+	return chart
 }

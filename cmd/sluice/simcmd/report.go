@@ -3,17 +3,14 @@ package simcmd
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"runtime"
-	"strings"
-	"sync"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
-	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/replay/scenario"
 	"github.com/sluice-project/sluice/workload"
@@ -22,67 +19,65 @@ import (
 
 // reportFlags say what the report compares, and where it goes.
 type reportFlags struct {
-	plots string
-	alone bool
+	plots, split string
+	alone        bool
+	jobShare     workload.PPM // check reads it from split.
 }
 
 func (r *reportFlags) add(a *command.App, run *cobra.Command) {
 	f := run.Flags()
-	f.StringVar(&r.plots, "plots", "sim-plots", "`FOLDER` for the plots of power, use and money; '' writes none")
-	f.BoolVar(&r.alone, "no-baselines", false, "play Sluice alone, in a sixth of the time")
+	f.StringVar(&r.plots, "plots", "sim-plots", "`FOLDER` for report.html, hours.csv and the plots; '' writes none")
+	f.StringVar(&r.split, "split", "", "`SHARE` of the GPUs that the fixed split keeps for jobs, such as 60%; default: twice the jobs' mean demand")
+	f.BoolVar(&r.alone, "no-baselines", false, "play Sluice alone, which is quicker and states no gain")
 	a.AddViewFlags(run)
 }
 
-func (r *reportFlags) check(a *command.App) error {
+func (r *reportFlags) check(a *command.App) (err error) {
 	if err := a.CheckView(); err != nil {
 		return err
 	}
 	if f := a.View.Format; f == "csv" || f == "name" {
-		return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure")
+		return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure, and hours.csv in the folder of --plots has every hour")
+	}
+	if r.split == "" {
+		return nil
+	}
+	if r.alone {
+		return cli.Usagef("--split sets a baseline, and --no-baselines plays none").Hint("leave one of them out")
+	}
+	if r.jobShare, err = workload.ParseShare(r.split); err != nil {
+		return cli.Usagef("--split %q is no share between 0%% and 100%%", r.split).Hint("--split 60%%")
 	}
 	return nil
 }
 
+// comparison is a scenario with its outcome under each strategy that was played.
+type comparison struct {
+	*scenario.Scenario
+	outcomes map[replay.Strategy]*replay.Outcome
+	steps    []replay.Step // It is empty if Sluice played alone.
+	split    replay.Split
+}
+
+func (c *comparison) currency() string { return c.Policy.Cluster().Currency }
+
+// hours are those of Sluice. Every outcome has the same hours.
+func (c *comparison) hours() []replay.Hour { return c.outcomes[replay.Sluice].Hours }
+
 func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) error {
-	plots := flags.plots
-	strategies := []replay.Strategy{replay.Sluice}
-	if !flags.alone {
-		strategies = append(strategies, replay.Baselines...)
-	}
-	if err := plotFolder(plots); err != nil { // The folder is checked before the long run.
+	if err := plotFolder(flags.plots); err != nil { // The folder is checked before the long run.
 		return err
 	}
-	bar := &progressBar{a: a, all: int64(s.Until-s.From) / workload.HourMillis * int64(len(strategies))}
-	outcomes := make([]*replay.Outcome, len(strategies))
-	plays, ctx := errgroup.WithContext(ctx)
-	plays.SetLimit(runtime.GOMAXPROCS(0))
-	for i, strategy := range strategies {
-		plays.Go(func() (err error) {
-			outcomes[i], err = replay.Play(s.Scene, strategy, func() error { bar.step(); return ctx.Err() })
-			return err
-		})
-	}
-	err := plays.Wait()
-	bar.end()
+	c, err := compare(ctx, a, s, flags)
 	if err != nil {
 		return err
 	}
-	report := simReport{simResult: resultOf(outcomes[0]), Baselines: map[replay.Strategy]simResult{}, Currency: s.Policy.Cluster().Currency,
-		FromMs: s.From, ToMs: s.Until, Devices: s.Start.Devices.Len(), RecordedNet: s.Recorded, Notes: s.Notes}
-	for i, o := range outcomes[1:] {
-		report.Baselines[strategies[i+1]] = resultOf(o)
-	}
-	if n := report.Jobs.Refused; n > 0 {
-		report.Notes = append(report.Notes, display.Count(n, "job")+" asked for more than the fleet has, and did not run")
-	}
-	if n := replay.Total(outcomes[0].Hours).Unpriced; n > 0 {
-		report.Notes = append(report.Notes, "energy had no price in "+display.Count(n, "hour")+", and the net is without it")
-	}
-	if report.Plots, err = writePlots(a, plots, s, strategies, outcomes); err != nil {
+	report := c.report()
+	if err := writeFolder(a, flags.plots, c, &report); err != nil {
 		return err
 	}
 	if a.HumanReadable() {
-		showSim(a, report, strategies[1:])
+		showSim(a, report)
 		return nil
 	}
 	raw, err := json.Marshal(report)
@@ -90,6 +85,54 @@ func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, flags rep
 		return err
 	}
 	return a.ShowJSON(raw)
+}
+
+// compare plays the strategies that the report needs, on all processors.
+func compare(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) (*comparison, error) {
+	c := &comparison{Scenario: s, outcomes: map[replay.Strategy]*replay.Outcome{}}
+	strategies := []replay.Strategy{replay.Sluice}
+	if !flags.alone {
+		c.steps, c.split = s.Steps(), s.DefaultSplit()
+		if flags.split != "" {
+			c.split = s.SplitAt(flags.jobShare)
+		}
+		for _, strategy := range replay.Baselines {
+			if strategy != replay.Threshold || !a.HumanReadable() { // Only JSON has that rule.
+				strategies = append(strategies, strategy)
+			}
+		}
+	}
+	for _, step := range c.steps {
+		if !slices.Contains(strategies, step.After) {
+			strategies = append(strategies, step.After)
+		}
+	}
+	bar := &progressBar{a: a, all: int64(s.Until-s.From) / workload.HourMillis * int64(len(strategies))}
+	defer bar.end()
+	outcomes := make([]*replay.Outcome, len(strategies))
+	plays, ctx := errgroup.WithContext(ctx)
+	plays.SetLimit(runtime.GOMAXPROCS(0))
+	eachHour := func() error {
+		bar.step()
+		return ctx.Err()
+	}
+	for i, strategy := range strategies {
+		plays.Go(func() (err error) {
+			if strategy == replay.FixedSplit {
+				outcomes[i], err = replay.PlaySplit(s.Scene, c.split, eachHour)
+			} else {
+				outcomes[i], err = replay.Play(s.Scene, strategy, eachHour)
+			}
+			return err
+		})
+	}
+	if err := plays.Wait(); err != nil {
+		return nil, err
+	}
+	for i, strategy := range strategies {
+		c.outcomes[strategy] = outcomes[i]
+	}
+	return c, nil
 }
 
 // simResult is one strategy's figures. Money is in micro-units.
@@ -103,85 +146,88 @@ type simResult struct {
 	Charges     workload.Money   `json:"charges"`
 	WattHours   int64            `json:"watt_hours"`
 	Jobs        replay.JobCounts `json:"jobs"`
+	Waits       replay.Waits     `json:"waits"`
 	Broken      replay.Broken    `json:"broken"`
+}
+
+// simAmount is money in the hours that were played, and the same scaled to a year.
+type simAmount struct {
+	Amount  workload.Money `json:"amount"`
+	PerYear workload.Money `json:"per_year"`
+}
+
+// simGain is Sluice's net less that of the hall without it.
+type simGain struct {
+	Against replay.Strategy `json:"against"`
+	simAmount
+	Sources []simSource `json:"sources"`
+}
+
+type simSource struct {
+	Source replay.Source `json:"source"`
+	simAmount
+}
+
+// simSplit counts the GPUs on both sides of the fixed split.
+type simSplit struct {
+	JobGPUs    int `json:"job_gpus"`
+	MiningGPUs int `json:"mining_gpus"`
 }
 
 type simReport struct {
 	simResult
+	Gain        *simGain                      `json:"gain,omitempty"`
 	Baselines   map[replay.Strategy]simResult `json:"baselines"`
+	Split       *simSplit                     `json:"split,omitempty"`
 	RecordedNet *workload.Money               `json:"recorded_net,omitempty"`
 	Currency    string                        `json:"currency"`
 	FromMs      workload.Instant              `json:"from_ms"`
 	ToMs        workload.Instant              `json:"to_ms"`
+	Hours       int                           `json:"hours"`
 	Devices     int                           `json:"devices"`
-	Notes       []string                      `json:"notes"`
-	Plots       []string                      `json:"plots"`
+	// Notes are about this scenario's input and outcome, and Assumptions about the method.
+	Notes       []string `json:"notes"`
+	Assumptions []string `json:"assumptions"`
+	Plots       []string `json:"plots"`
+	HTML        string   `json:"html,omitempty"`
+	CSV         string   `json:"csv,omitempty"`
+}
+
+func (c *comparison) report() simReport {
+	r := simReport{simResult: resultOf(c.outcomes[replay.Sluice]), Baselines: map[replay.Strategy]simResult{}, Currency: c.currency(),
+		FromMs: c.From, ToMs: c.Until, Hours: len(c.hours()), Devices: c.Start.Devices.Len(), RecordedNet: c.Recorded,
+		Notes: slices.Clone(c.Notes), Plots: []string{}}
+	for _, strategy := range replay.Baselines {
+		if o := c.outcomes[strategy]; o != nil {
+			r.Baselines[strategy] = resultOf(o)
+		}
+	}
+	if len(c.steps) > 0 {
+		r.Gain = &simGain{Against: replay.WithoutSluice, simAmount: c.gainOf(replay.WithoutSluice, replay.Sluice)}
+		for _, step := range c.steps {
+			r.Gain.Sources = append(r.Gain.Sources, simSource{step.Source, c.gainOf(step.Before, step.After)})
+		}
+		if gpus := c.GPUs(); gpus > 0 {
+			r.Split = &simSplit{JobGPUs: gpus - len(c.split), MiningGPUs: len(c.split)}
+		}
+	}
+	if n := r.Jobs.Refused; n > 0 {
+		r.Notes = append(r.Notes, display.Count(n, "job")+" asked for more than the fleet has, and did not run")
+	}
+	if n := replay.Total(c.hours()).Unpriced; n > 0 {
+		r.Notes = append(r.Notes, "energy had no price in "+display.Count(n, "hour")+", and the net is without it")
+	}
+	r.Assumptions = c.assumptions(r)
+	return r
+}
+
+func (c *comparison) gainOf(before, after replay.Strategy) simAmount {
+	gain := c.outcomes[after].Net() - c.outcomes[before].Net()
+	return simAmount{Amount: gain, PerYear: replay.PerYear(gain, len(c.hours()))}
 }
 
 func resultOf(o *replay.Outcome) simResult {
 	t := replay.Total(o.Hours)
 	return simResult{Net: t.Net(), Violations: o.Broken.Sum(), Moves: o.Moves, Preemptions: o.Preemptions, Revenue: t.Revenue(),
-		Energy: t.Energy, Charges: t.Peaks, WattHours: t.WattHours, Jobs: o.Jobs, Broken: o.Broken}
-}
-
-func describeStrategy(s replay.Strategy) string {
-	return strings.NewReplacer("all_ai", "all AI", "_", " ", "threshold", "5 % threshold", "sluice", "Sluice").Replace(string(s))
-}
-
-func showSim(a *command.App, r simReport, baselines []replay.Strategy) {
-	const form = "2006-01-02 15:04"
-	fmt.Fprintf(a.Out, "%s and %s from %s to %s UTC\n\n", display.Count(int64(r.Devices), "device"), display.Count(r.Jobs.Submitted, "job"), r.FromMs.Time().Format(form), r.ToMs.Time().Format(form))
-	gain := func(net workload.Money) string {
-		if net <= 0 {
-			return display.Unknown
-		}
-		return fmt.Sprintf("%+.2f %%", 100*float64(r.Net-net)/float64(net))
-	}
-	rows := [][]output.Cell{output.NumberRow(output.Bold, "RULE", "NET "+r.Currency, "SLUICE GAINS", "REVENUE", "ENERGY", "CHARGES", "MWh", "JOBS DONE", "MOVES", "PREEMPTIONS", "VIOLATIONS")}
-	add := func(s replay.Strategy, o simResult, gain string) {
-		rows = append(rows, output.NumberRow(output.Plain, describeStrategy(s), display.Cents(o.Net), gain, display.Cents(o.Revenue), display.Cents(o.Energy), display.Cents(o.Charges), workload.Decimal(o.WattHours, 1),
-			fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Moves), fmt.Sprint(o.Preemptions), fmt.Sprint(o.Violations)))
-	}
-	add(replay.Sluice, r.simResult, "")
-	for _, s := range baselines {
-		add(s, r.Baselines[s], gain(r.Baselines[s].Net))
-	}
-	if r.RecordedNet != nil {
-		rows = append(rows, output.NumberRow(output.Plain, "as recorded", display.Cents(*r.RecordedNet), gain(*r.RecordedNet)))
-	}
-	a.Table(rows)
-	fmt.Fprintln(a.Out)
-	l := &output.Lines{Printer: &a.Printer}
-	if b := r.Broken; r.Violations > 0 {
-		l.Add("broken", "caps %d, quotas %d, bans %d, dwell times %d, deadlines %d", b.Caps, b.Quotas, b.Bans, b.Dwells, b.Deadlines)
-	}
-	for _, n := range r.Notes {
-		l.Add("note", "%s", n)
-	}
-	if len(r.Plots) > 0 {
-		l.Add("plots", "%s", strings.Join(r.Plots, " "))
-	}
-	l.Print()
-}
-
-// progressBar shows progress only on a terminal, so that scripts get nothing but the answer.
-type progressBar struct {
-	a         *command.App
-	mu        sync.Mutex
-	done, all int64
-}
-
-func (b *progressBar) step() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.done++
-	if percent := b.done * 100 / b.all; b.a.ErrTTY && (b.done == 1 || percent != (b.done-1)*100/b.all) {
-		fmt.Fprintf(b.a.Err, "\r[%-25s] %3d %%", strings.Repeat("#", int(percent/4)), percent)
-	}
-}
-
-func (b *progressBar) end() {
-	if b.a.ErrTTY {
-		fmt.Fprintf(b.a.Err, "\r%34s\r", "")
-	}
+		Energy: t.Energy, Charges: t.Peaks, WattHours: t.WattHours, Jobs: o.Jobs, Waits: o.Waits, Broken: o.Broken}
 }

@@ -28,6 +28,8 @@ type Chart struct {
 	Series  []Series
 	Stacked bool // areas on top of each other; else lines
 	Running bool // a value is a sum up to the end of its stretch
+	// Below is a smaller chart over the same times, drawn underneath.
+	Below *Chart
 }
 
 // Series is one line or area.
@@ -42,8 +44,9 @@ var palette = []color.RGBA{{0, 114, 178, 255}, {230, 159, 0, 255}, {153, 153, 15
 var ink, grid = color.RGBA{40, 40, 40, 255}, color.RGBA{225, 225, 225, 255}
 
 const (
-	width, height            = 960, 420
-	left, right, top, bottom = 90, 820, 50, 380
+	width, mainHeight        = 960, 420
+	left, right, top, bottom = 90, 780, 50, 380
+	belowHeight              = 180
 	textSize                 = 13
 )
 
@@ -58,8 +61,24 @@ type mark struct {
 	anchor float64 // of a text: 0 at its left end, 1 at its right
 }
 
+func (c Chart) height() int {
+	if c.Below == nil {
+		return mainHeight
+	}
+	return mainHeight + belowHeight
+}
+
 // layout lists the marks in the order in which they are drawn.
 func (c Chart) layout() []mark {
+	marks := c.panel(top, bottom)
+	if c.Below != nil {
+		marks = append(marks, c.Below.panel(mainHeight+35, bottom+belowHeight)...)
+	}
+	return marks
+}
+
+// panel lays one chart out between two heights.
+func (c Chart) panel(top, bottom float64) []mark {
 	n := len(c.Times) - 1
 	tops, low, high := make([][]float64, len(c.Series)), 0.0, 0.0
 	for s, series := range c.Series {
@@ -76,16 +95,19 @@ func (c Chart) layout() []mark {
 		return left + (right-left)*c.Times[i].Sub(c.Times[0]).Seconds()/c.Times[n].Sub(c.Times[0]).Seconds()
 	}
 	y := func(v float64) float64 { return bottom - (bottom-top)*(v-low)/(high-low) }
-	marks := []mark{{points: []point{{left, 28}}, colour: ink, text: c.Title}}
+	marks := []mark{{points: []point{{left, top - 18}}, colour: ink, text: c.Title}}
 	for v := low; v < high+step/2; v += step {
 		label := strconv.FormatFloat(float64(int64(math.Round(v/step)))*step, 'f', max(0, int(math.Ceil(-math.Log10(step)))), 64)
 		marks = append(marks, mark{points: []point{{left, y(v)}, {right, y(v)}}, colour: grid}, mark{points: []point{{left - 8, y(v) + 4}}, colour: ink, text: label, anchor: 1})
 	}
-	form := time.DateOnly
-	if c.Times[n].Sub(c.Times[0]) < 7*24*time.Hour {
+	form, every := time.DateOnly, max((n+5)/6, 1)
+	if c.Times[1].Sub(c.Times[0]) <= time.Hour && c.Times[n].Sub(c.Times[0]) <= 15*24*time.Hour {
 		form = "01-02 15:04"
+		if every > 12 {
+			every = (every + 23) / 24 * 24 // Each tick falls on the same hour of the day.
+		}
 	}
-	for i := 0; i <= n; i += max((n+5)/6, 1) {
+	for i := 0; i <= n; i += every {
 		marks = append(marks, mark{points: []point{{x(i), bottom}, {x(i), bottom + 5}}, colour: ink}, mark{points: []point{{x(i), bottom + 20}}, colour: ink, text: c.Times[i].Format(form), anchor: 0.5})
 	}
 	for s := len(c.Series) - 1; s >= 0; s-- { // the first lies on top
@@ -102,7 +124,7 @@ func (c Chart) layout() []mark {
 		if c.Stacked {
 			m.points = append(m.points, point{right, y(0)})
 		}
-		at := float64(top + 20*s)
+		at := top + float64(20*s)
 		key := mark{points: []point{{right + 14, at}, {right + 26, at}, {right + 26, at + 12}, {right + 14, at + 12}}, colour: m.colour, filled: true}
 		marks = append(marks, m, key, mark{points: []point{{right + 32, at + 11}}, colour: ink, text: c.Series[s].Name})
 	}
@@ -126,7 +148,7 @@ func roundStep(span float64) float64 {
 // SVG writes the chart.
 func (c Chart) SVG(w io.Writer) error {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" font-family="sans-serif" font-size="%d">`+"\n", width, height, textSize)
+	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" font-family="sans-serif" font-size="%d">`+"\n", width, c.height(), textSize)
 	fmt.Fprintf(&b, `<title>%s</title><rect width="100%%" height="100%%" fill="white"/>`+"\n", html.EscapeString(c.Title))
 	for _, m := range c.layout() {
 		colour := fmt.Sprintf("#%02x%02x%02x", m.colour.R, m.colour.G, m.colour.B)
@@ -163,7 +185,8 @@ func (c Chart) PNG(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	img := image.NewRGBA(image.Rect(0, 0, width*scale, height*scale))
+	height := int(float64(c.height()) * scale)
+	img := image.NewRGBA(image.Rect(0, 0, width*scale, height))
 	draw.Draw(img, img.Bounds(), image.White, image.Point{}, draw.Src)
 	var r vector.Rasterizer
 	polygon := func(points ...point) {
@@ -180,7 +203,7 @@ func (c Chart) PNG(w io.Writer) error {
 			d.DrawString(m.text)
 			continue
 		}
-		r.Reset(width*scale, height*scale)
+		r.Reset(width*scale, height)
 		if m.filled {
 			polygon(m.points...)
 		}

@@ -43,7 +43,7 @@ func (r *recorded) write(name, text string) (string, error) {
 }
 
 // hall draws a market, months, days of the hashprice, a fleet and jobs. A seed gives every row
-// the same hall, but that halls with deadlines have GPUs alone.
+// the same hall, but that halls with deadlines have GPUs alone, and those of the row asics have none.
 func (r *recorded) hall(row string, seed int) (in scenario.Inputs, err error) {
 	rng := rand.New(rand.NewPCG(uint64(seed), 1))
 	begins, err := time.Parse("2006-01-02T15", r.power[1][0])
@@ -53,7 +53,7 @@ func (r *recorded) hall(row string, seed int) (in scenario.Inputs, err error) {
 	whole := (len(r.power) - 1) / 731 // months; the first is the forecast's past
 	from := time.Date(begins.Year(), begins.Month()+time.Month(1+rng.IntN(max(whole-*months, 1))), 1, 0, 0, 0, 0, time.UTC)
 	in = scenario.Inputs{Power: filepath.Join(r.dir, powerFile), PowerColumn: r.power[0][1+seed%(len(r.power[0])-1)],
-		From: from.Format(time.DateOnly), To: from.AddDate(0, *months, -1).Format(time.DateOnly)}
+		Step: time.Minute, From: from.Format(time.DateOnly), To: from.AddDate(0, *months, -1).Format(time.DateOnly)}
 
 	days := 31 * *months
 	hashprice := "date,usd_per_th_day\n"
@@ -62,6 +62,9 @@ func (r *recorded) hall(row string, seed int) (in scenario.Inputs, err error) {
 	}
 	gpus := []int{8 * (1 + rng.IntN(2)), 8 * (1 + rng.IntN(2))}
 	fleet := fmt.Sprintf("model,count\nRTX 3080,%d\nV100,%d\n", gpus[0], gpus[1])
+	if row == "asics" {
+		fleet = "model,count\n"
+	}
 	for _, model := range []string{"S19 XP", "S19j Pro", "M30S", "S9"} {
 		if n := 2 + rng.IntN(9); row != "deadlines" {
 			fleet += fmt.Sprintf("%s,%d\n", model, n)
@@ -70,7 +73,7 @@ func (r *recorded) hall(row string, seed int) (in scenario.Inputs, err error) {
 	jobs := r.trace(rng, float64(gpus[0]+gpus[1])*(0.15+0.15*rng.Float64()), days-3)
 	quota, charge := 60+rng.IntN(21), 10+rng.IntN(11)
 	switch row {
-	case "quota":
+	case "quota", "asics":
 		in.Quota = fmt.Sprint(quota, "%")
 	case "peak":
 		in.DemandCharge = fmt.Sprint(charge, " USD/kW")
@@ -82,7 +85,9 @@ func (r *recorded) hall(row string, seed int) (in scenario.Inputs, err error) {
 	var failed [3]error
 	in.Fleet, failed[0] = r.write(fmt.Sprint(seed, "-fleet.csv"), fleet)
 	in.Hashprice, failed[1] = r.write(fmt.Sprint(seed, "-hashprice.csv"), hashprice)
-	in.Jobs, failed[2] = r.write(fmt.Sprint(seed, "-jobs.csv"), jobs)
+	if row != "asics" {
+		in.Jobs, failed[2] = r.write(fmt.Sprint(seed, "-jobs.csv"), jobs)
+	}
 	return in, errors.Join(err, errors.Join(failed[:]...))
 }
 

@@ -1,9 +1,8 @@
-// Replay measures the worth of looking ahead: drawn fleets and jobs on recorded prices, under
-// Sluice and under simpler rules. It prints one line a row and exits 1 where a goal is missed.
+// Replay measures Sluice's gain: drawn fleets and jobs on recorded prices, with Sluice and
+// without it. It prints one line a row and exits 1 where a goal is missed.
 package main
 
 import (
-	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"text/tabwriter"
@@ -23,8 +23,8 @@ import (
 )
 
 var (
-	rows   = flag.String("rows", "quota,peak,deadlines,none,bans,speed", "the rows to play; year plays all of the year that speed samples")
-	seeds  = flag.Int("seeds", 0, "halls for each row; 0: 24, and 72 with peak charges")
+	rows   = flag.String("rows", "asics,quota,peak,deadlines,none,bans,speed", "the rows to play; year plays all of the year that speed samples")
+	seeds  = flag.Int("seeds", 24, "halls for each row")
 	first  = flag.Int("first", 1, "the first seed")
 	months = flag.Int("months", 1, "months for each hall")
 	each   = flag.Bool("v", false, "print every hall")
@@ -42,7 +42,7 @@ func main() {
 }
 
 func run() (met bool, err error) {
-	if os.Getenv("SLUICE_DATA") == "" || *seeds < 0 || *seeds == 1 || *months < 1 || *months > 10 {
+	if os.Getenv("SLUICE_DATA") == "" || *seeds < 2 || *months < 1 || *months > 10 {
 		return false, fmt.Errorf("SLUICE_DATA has to name the folder with replay/*.csv, -seeds at least 2 and -months 1 to 10")
 	}
 	data, err := readRecorded(filepath.Join(os.Getenv("SLUICE_DATA"), "replay"))
@@ -55,7 +55,7 @@ func run() (met bool, err error) {
 	defer os.RemoveAll(data.work)
 	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	defer table.Flush()
-	fmt.Fprintln(table, "ROW\tHALLS\tABOVE GREEDY % (95 %)\tABOVE THRESHOLD % (95 %)\tWORST HALL %\tOF FORESIGHT % (WORST)\tBROKEN\tCPU\tGOALS")
+	fmt.Fprintln(table, "ROW\tHALLS\tNET WITHOUT\tGAIN\tWORST HALL\tGAIN % (95 %)\tBEYOND IDLE GPUS % (95 %)\tOF FORESIGHT %\tBROKEN\tCPU\tGOALS")
 	met = true
 	for row := range strings.SplitSeq(*rows, ",") {
 		var line string
@@ -63,7 +63,7 @@ func run() (met bool, err error) {
 		switch begun := processorTime(); {
 		case row == "speed" || row == "year":
 			line, ok, err = data.speed(row == "year")
-		case goals[row] != nil:
+		case slices.Contains(hallRows, row):
 			line, ok, err = data.row(row)
 			line += "\t" + (processorTime() - begun).Round(time.Second).String()
 		default:
@@ -79,77 +79,77 @@ func run() (met bool, err error) {
 	return met, nil
 }
 
-// goals judge the mean gain over a simpler rule and the low end of its interval, in percent.
-var goals = map[string]func(mean, low float64) bool{
-	"quota":     func(mean, low float64) bool { return mean >= 5 && low > 0 },
-	"peak":      func(_, low float64) bool { return low > 0 },
-	"deadlines": func(_, low float64) bool { return low > 0 },
-	"none":      func(mean, _ float64) bool { return mean >= -0.2 },
-	"bans":      func(mean, _ float64) bool { return mean >= -0.2 },
+var hallRows = []string{"asics", "quota", "peak", "deadlines", "none", "bans"}
+
+// result is one hall's net under four strategies, in its currency a year.
+type result struct {
+	sluice, without, gpusMining, foresight float64
+	broken                                 int64
 }
 
-var strategies = []replay.Strategy{replay.Sluice, replay.Greedy, replay.Threshold, replay.Foresight}
-
+// row has no goal for the gain, which is published as it comes out. Sluice has to keep all rules, lose nothing on
+// average, and come within 5 % of foresight.
 func (r *recorded) row(name string) (line string, met bool, err error) {
-	n := cmp.Or(*seeds, 24)
-	if name == "peak" { // most halls have nothing to gain and a few much, so the mean needs more of them
-		n = cmp.Or(*seeds, 72)
-	}
-	outcomes := make([][4]*replay.Outcome, n)
+	results := make([]result, *seeds)
 	plays, ctx := errgroup.WithContext(context.Background())
 	plays.SetLimit(runtime.GOMAXPROCS(0))
-	for i := range outcomes {
-		plays.Go(func() error {
-			in, err := r.hall(name, *first+i)
-			if err != nil {
-				return err
-			}
-			s, err := scenario.Load(in)
-			for k := 0; k < len(strategies) && err == nil; k++ {
-				outcomes[i][k], err = replay.Play(s.Scene, strategies[k], ctx.Err)
-			}
-			if o := outcomes[i]; err == nil && *each {
-				fmt.Fprintf(os.Stderr, "%s %2d %-32s net %8.0f, over greedy %+6.2f threshold %+6.2f foresight %+6.2f, %+v %+v\n", name, *first+i,
-					in.PowerColumn+" "+in.From+" "+in.Quota+in.DemandCharge, float64(o[0].Net())/1e6, gain(o[0], o[1]), gain(o[0], o[2]), gain(o[0], o[3]), o[0].Jobs, o[0].Broken)
-			}
+	for i := range results {
+		plays.Go(func() (err error) {
+			results[i], err = r.play(ctx, name, *first+i)
 			return err
 		})
 	}
 	if err := plays.Wait(); err != nil {
 		return "", false, err
 	}
-	broken := int64(0)
-	for _, o := range outcomes {
-		broken += o[0].Broken.Sum()
+	var gains, beyond []float64
+	var without, sluice, foresight float64
+	var broken int64
+	for _, h := range results {
+		gains, beyond = append(gains, h.sluice-h.without), append(beyond, h.sluice-h.gpusMining)
+		without, sluice, foresight, broken = without+h.without, sluice+h.sluice, foresight+h.foresight, broken+h.broken
 	}
-	line, met = fmt.Sprint(n), broken == 0
-	for _, k := range []int{1, 2} {
-		mean, half, _ := against(outcomes, k)
-		line, met = line+fmt.Sprintf("\t%+.2f (%+.2f to %+.2f)", mean, mean-half, mean+half), met && goals[name](mean, mean-half)
+	without /= float64(len(results))
+	// A mean of the halls' own percentages would hang on the halls that net next to nothing.
+	percent := func(differences []float64) string {
+		mean, half := interval(differences)
+		return fmt.Sprintf("%+.2f (%+.2f to %+.2f)", 100*mean/without, 100*(mean-half)/without, 100*(mean+half)/without)
 	}
-	_, _, worst := against(outcomes, 1)
-	short, _, shortest := against(outcomes, 3)
-	return line + fmt.Sprintf("\t%+.2f\t%.1f (%.1f)\t%d", worst, 100+short, 100+shortest, broken), met && short >= -5, nil
+	gain, _ := interval(gains)
+	line = fmt.Sprintf("%d\t%.0f\t%+.0f\t%+.0f\t%s\t%s\t%.1f\t%d", len(results), without, gain, slices.Min(gains), percent(gains), percent(beyond), 100*sluice/foresight, broken)
+	return line, broken == 0 && gain >= 0 && sluice >= 0.95*foresight, nil
 }
 
-// against compares Sluice with strategy k. The mean difference in money and its interval are in
-// percent of that strategy's mean net. A mean of the halls' own percentages would hang on the
-// halls that net next to nothing.
-func against(outcomes [][4]*replay.Outcome, k int) (mean, half, worst float64) {
-	var differences []float64
-	base, worst := 0.0, math.Inf(1)
-	for _, o := range outcomes {
-		differences = append(differences, float64(o[0].Net()-o[k].Net()))
-		base += math.Abs(float64(o[k].Net())) / float64(len(outcomes))
-		worst = min(worst, gain(o[0], o[k]))
+func (r *recorded) play(ctx context.Context, row string, seed int) (result, error) {
+	in, err := r.hall(row, seed)
+	if err != nil {
+		return result{}, err
 	}
-	mean, half = interval(differences)
-	return 100 * mean / base, 100 * half / base, worst
-}
-
-// gain is in percent of the other rule's net.
-func gain(own, other *replay.Outcome) float64 {
-	return 100 * float64(own.Net()-other.Net()) / math.Abs(float64(other.Net()))
+	s, err := scenario.Load(in)
+	if err != nil {
+		return result{}, err
+	}
+	gpusMining := s.Steps()[0].After
+	outcomes := map[replay.Strategy]*replay.Outcome{}
+	for _, strategy := range []replay.Strategy{replay.Sluice, replay.WithoutSluice, gpusMining, replay.Foresight} {
+		if outcomes[strategy] != nil {
+			continue
+		}
+		if outcomes[strategy], err = replay.Play(s.Scene, strategy, ctx.Err); err != nil {
+			return result{}, err
+		}
+	}
+	net := func(strategy replay.Strategy) float64 {
+		o := outcomes[strategy]
+		return float64(replay.PerYear(o.Net(), len(o.Hours))) / 1e6
+	}
+	own, other := outcomes[replay.Sluice], outcomes[replay.WithoutSluice]
+	h := result{net(replay.Sluice), net(replay.WithoutSluice), net(gpusMining), net(replay.Foresight), own.Broken.Sum()}
+	if *each {
+		fmt.Fprintf(os.Stderr, "%s %2d %-32s without %8.0f, gain %+7.0f, beyond idle GPUs %+7.0f, over foresight %+7.0f, %+v %+v; without: %+v %+v\n", row, seed,
+			in.PowerColumn+" "+in.From+" "+in.Quota+in.DemandCharge, h.without, h.sluice-h.without, h.sluice-h.gpusMining, h.sluice-h.foresight, own.Jobs, own.Broken, other.Jobs, other.Broken)
+	}
+	return h, nil
 }
 
 // interval is the mean and the half width of its 95 % interval, by Student's t.
@@ -186,7 +186,7 @@ func (r *recorded) speed(year bool) (line string, met bool, err error) {
 	}
 	wall := aYear(time.Since(begun))
 	fmt.Fprintf(os.Stderr, "%d hours of %d devices and %d jobs: a year at this rate takes %s, and %s of processor time\n", len(o.Hours), s.Start.Devices.Len(), o.Jobs.Submitted, wall, aYear(used))
-	return fmt.Sprintf("1\t%s a year\t\t\t\t%d\t%s", wall, o.Broken.Sum(), used.Round(time.Second)), wall <= 10*time.Minute && o.Broken.Sum() == 0, nil
+	return fmt.Sprintf("1\t%s a year\t\t\t\t\t\t%d\t%s", wall, o.Broken.Sum(), used.Round(time.Second)), wall <= 10*time.Minute && o.Broken.Sum() == 0, nil
 }
 
 func processorTime() time.Duration {

@@ -1,0 +1,82 @@
+package simcmd
+
+import (
+	"bytes"
+	_ "embed"
+	"encoding/base64"
+	"html/template"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/workload"
+)
+
+//go:embed report.html
+var pageTemplate string
+
+// page is what report.html shows. The file holds its plots and hours, and loads nothing.
+type page struct {
+	Subject, Claim, Detail, Broken string
+	Compared                       bool
+	Tables                         []table
+	Plots                          []template.HTML
+	Notes, Assumptions             []string
+	CSV                            template.URL
+	Currency                       string
+	Hours, LastRow, HoursAYear     int
+}
+
+func plotFolder(dir string) error {
+	if dir == "" {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return workload.Errorf(workload.Invalid, "--plots: %w", err).Hint("name another folder, or '' for no plots")
+	}
+	return nil
+}
+
+// writeFolder writes the plots, the hours and the HTML file, and enters their paths into the report.
+func writeFolder(a *command.App, dir string, c *comparison, r *simReport) error {
+	if dir == "" {
+		return nil
+	}
+	p := page{Subject: r.subject(), Broken: r.broken(), Compared: r.Gain != nil, Tables: r.tables(), Notes: r.Notes, Assumptions: r.Assumptions,
+		Currency: strings.ToLower(r.Currency), Hours: r.Hours, LastRow: r.Hours + 1, HoursAYear: replay.HoursAYear}
+	p.Claim, p.Detail = r.headline()
+	for _, chart := range c.charts() {
+		svgPath, pngPath := filepath.Join(dir, chart.name+".svg"), filepath.Join(dir, chart.name+".png")
+		svg, err := writeAndKeep(a, svgPath, chart.SVG)
+		if err != nil {
+			return err
+		}
+		if err := writeTo(a, pngPath, chart.PNG); err != nil {
+			return err
+		}
+		r.Plots = append(r.Plots, svgPath, pngPath)
+		p.Plots = append(p.Plots, template.HTML(svg)) // A chart escapes its texts.
+	}
+	r.CSV, r.HTML = filepath.Join(dir, "hours.csv"), filepath.Join(dir, "report.html")
+	hours, err := writeAndKeep(a, r.CSV, func(w io.Writer) error { return sheet.WriteCSV(w, c.hourRows()) })
+	if err != nil {
+		return err
+	}
+	p.CSV = template.URL("data:text/csv;base64," + base64.StdEncoding.EncodeToString(hours))
+	t, err := template.New("report").Parse(pageTemplate)
+	if err != nil {
+		return err
+	}
+	return writeTo(a, r.HTML, func(w io.Writer) error { return t.Execute(w, p) })
+}
+
+// writeAndKeep writes a file, and returns its content.
+func writeAndKeep(a *command.App, path string, fill func(io.Writer) error) ([]byte, error) {
+	var kept bytes.Buffer
+	err := writeTo(a, path, func(w io.Writer) error { return fill(io.MultiWriter(w, &kept)) })
+	return kept.Bytes(), err
+}
