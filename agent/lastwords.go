@@ -39,9 +39,16 @@ const (
 	exitRefused   = 5
 )
 
-// lastWords adds to the end of a miner what it left in its log. A job's log is kept.
+// lastWords adds to the end of a miner what it left in its log. A job's log is kept, and only tells whether a
+// GPU ran out of memory. A batch script then fails as under Slurm.
 func lastWords(e *reconcile.Exited, end runner.Ended) {
 	m, err := decodeMeta(end.Meta)
+	if job := m.Run.Train; err == nil && job != nil && job.Spec.Run.Script == "" {
+		if e.Cause == reconcile.CauseSelf && e.Code != 0 && runner.RanOutOfGPUMemory(end.Dir) {
+			e.Cause, e.Note = reconcile.CauseOOM, "a GPU ran out of memory; use a smaller batch, or ask for more with gang.memory"
+		}
+		return
+	}
 	if err != nil || m.Run.Mine == nil || (e.Cause != reconcile.CauseSelf && e.Cause != reconcile.CauseOOM) {
 		return
 	}

@@ -277,6 +277,9 @@ func (k *keeper) begin(id int, s *step) {
 	k.mu.Lock()
 	peers := maps.Clone(k.peers)
 	k.mu.Unlock()
+	if warning := singletonWarning(s.req, len(s.order)); warning != "" {
+		s.srun.send(message{Kind: kindTell, Text: warning})
+	}
 	for i, part := range k.launches(s) {
 		if s.req.Verbose {
 			s.srun.send(message{Kind: kindTell, Text: fmt.Sprintf("launching StepId=%s.%d on host %s, %d tasks: %s", k.env["SLURM_JOB_ID"], id, k.nodes[s.ranks[i]], part.Count, gtids(part))})

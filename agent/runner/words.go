@@ -52,6 +52,13 @@ func LastWords(dir string) string {
 // errorLine finds the lines that name an error.
 var errorLine = pattern.New(`(?i)\b(?:panic|fatal|error|err|failed|cannot|can't|could not|unable to|unknown|unrecogni[sz]ed|invalid|denied|refused|not found|no such)\b`)
 
+// gpuOutOfMemory matches the last line of a traceback of PyTorch or JAX whose GPU was full. A warning of a
+// program that has caught the error does not match.
+var gpuOutOfMemory = pattern.New(`(?m)^(\[\w+\]: ?)*(torch\.(cuda\.)?OutOfMemoryError|[\w.]+Error: (CUDA (error: )?out of memory|RESOURCE_EXHAUSTED: Out of memory))`)
+
+// RanOutOfGPUMemory reports whether a workload's log ends with such a traceback.
+func RanOutOfGPUMemory(dir string) bool { return gpuOutOfMemory.Get().Match(tail(dir)) }
+
 // tail reads the end of a log. It drops a partial first line, in which a secret could be cut in two.
 func tail(dir string) []byte {
 	parts, err := shim.LogParts(dir)

@@ -61,3 +61,17 @@ func TestLastWordsAreBounded(t *testing.T) {
 		t.Errorf("%d bytes: %q", len(got), got)
 	}
 }
+
+func TestGPUOutOfMemoryIsRecognised(t *testing.T) {
+	t.Parallel()
+	for log, want := range map[string]bool{
+		"step 3\n[rank1]: torch.OutOfMemoryError: CUDA out of memory. Tried to allocate 2.00 GiB\n": true,
+		"RuntimeError: CUDA error: out of memory\n":                                                 true,
+		"WARNING: CUDA out of memory, halving the batch\nKeyError: 'lr'\n":                          false,
+		"    except torch.OutOfMemoryError:\nNameError: name 'torch' is not":                        false,
+	} {
+		if got := gpuOutOfMemory.MatchString(log); got != want {
+			t.Errorf("%q: got %t, want %t", log, got, want)
+		}
+	}
+}

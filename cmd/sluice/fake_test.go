@@ -384,7 +384,7 @@ func (f *fakeServer) JobLogs(req *sluicev1.JobLogsRequest, s grpc.ServerStreamin
 	}
 	for at := req.GetOffset(); at < int64(len(fakeLog)); at += 18 {
 		end := min(at+18, int64(len(fakeLog)))
-		if err := s.Send(&sluicev1.JobLogsResponse{Data: []byte(fakeLog[at:end]), Offset: at}); err != nil {
+		if err := s.Send(&sluicev1.JobLogsResponse{Data: []byte(fakeLog[at:end]), Offset: at, Node: req.GetNode()}); err != nil {
 			return err
 		}
 		if broken {

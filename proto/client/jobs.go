@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/workload"
 )
 
 // pollInterval is the pause between checks of a job that is not running.
@@ -19,43 +18,10 @@ func (c *Client) Submit(ctx context.Context, document string) (id string, err er
 	return m.GetId(), err
 }
 
-// Follow copies a job's log, attempt after attempt, and returns the job once it has ended. If a
-// server goes away, the log resumes after the last byte received.
+// Follow copies a job's log, attempt after attempt, and returns the job once it has ended. The logs of
+// its nodes are merged as LogWriter says. If a server goes away, each resumes after the last byte received.
 func (c *Client) Follow(ctx context.Context, id string, log io.Writer) (*Job, error) {
-	req := &sluicev1.JobLogsRequest{Id: id, Attempt: 1, Follow: true}
-	write := func(m *sluicev1.JobLogsResponse) error {
-		if _, err := log.Write(m.GetData()); err != nil {
-			return workload.Errorf(workload.Invalid, "the log cannot be passed on: %w", err)
-		}
-		return nil
-	}
-	for {
-		job, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
-		if err != nil {
-			return nil, err
-		}
-		if !hasStarted(job, int(req.Attempt)) {
-			if int(req.Attempt) < len(job.GetAttempts()) {
-				req.Attempt++ // The attempt ended before it started.
-			} else if job.GetEndedMs() != 0 {
-				return job, nil
-			} else if !sleep(ctx, pollInterval) {
-				return job, ctx.Err()
-			}
-			continue
-		}
-		err = c.ReadLog(ctx, req, write)
-		if err == nil || workload.KindOf(err) == workload.NotFound { // NotFound means that the log is gone with its node.
-			req.Attempt, req.Offset = req.Attempt+1, 0
-		} else if !isTemporary(err) || !sleep(ctx, max(pause, workload.WaitOf(err))) {
-			return job, err
-		}
-	}
-}
-
-// hasStarted reports whether an attempt has started, and so has a log.
-func hasStarted(job *Job, attempt int) bool {
-	return attempt <= len(job.GetAttempts()) && job.GetAttempts()[attempt-1].GetStartedMs() != 0
+	return c.FollowFrom(ctx, id, 1, "", &LogWriter{Out: log})
 }
 
 // ReadLog hands the log of one attempt to piece, and moves req.Offset behind each piece.

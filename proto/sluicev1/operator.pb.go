@@ -223,10 +223,13 @@ type Status struct {
 	// feeds_failing are the feeds that cannot be read now.
 	FeedsFailing []*FeedFault `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
 	// tenants are those of a caller who sees nothing of other tenants: power, prices and money are left out.
-	Tenants       []string         `protobuf:"bytes,90,rep,name=tenants,proto3" json:"tenants,omitempty"`
-	Hashprices    []*CoinHashprice `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Tenants    []string         `protobuf:"bytes,90,rep,name=tenants,proto3" json:"tenants,omitempty"`
+	Hashprices []*CoinHashprice `protobuf:"bytes,60,rep,name=hashprices,proto3" json:"hashprices,omitempty"`
+	// gain_micro_per_hour is what the plan nets above the hall without Sluice, whose ASICs mine while
+	// it pays and whose GPUs run jobs or idle. It is unset until every server is upgraded.
+	GainMicroPerHour *int64 `protobuf:"varint,70,opt,name=gain_micro_per_hour,json=gainMicroPerHour,proto3,oneof" json:"gain_micro_per_hour,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Status) Reset() {
@@ -474,6 +477,13 @@ func (x *Status) GetHashprices() []*CoinHashprice {
 		return x.Hashprices
 	}
 	return nil
+}
+
+func (x *Status) GetGainMicroPerHour() int64 {
+	if x != nil && x.GainMicroPerHour != nil {
+		return *x.GainMicroPerHour
+	}
+	return 0
 }
 
 // Budget is what the jobs of a tenant may pay in a calendar month, in micro-units.
@@ -4117,7 +4127,7 @@ type ListJobsRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	All      bool                   `protobuf:"varint,1,opt,name=all,proto3" json:"all,omitempty"`            // finished jobs too; phases that name a final one need no all
 	Expected bool                   `protobuf:"varint,80,opt,name=expected,proto3" json:"expected,omitempty"` // and when they start and end, see Job.expected_start_ms
-	// 12; of an array of sbatch 12_3 and 12_[1-4] too, and its first id for all of it
+	// 12; of an array of sbatch 12_3 and 12_[1-4] too, and its first id or its name for all of it
 	Ids     []string `protobuf:"bytes,40,rep,name=ids,proto3" json:"ids,omitempty"`
 	Phases  []string `protobuf:"bytes,41,rep,name=phases,proto3" json:"phases,omitempty"`
 	Tenants []string `protobuf:"bytes,42,rep,name=tenants,proto3" json:"tenants,omitempty"`
@@ -4986,6 +4996,10 @@ type Job struct {
 	// tasks are the indices of its array for which this job stands, its own among them. Only
 	// where ListJobsRequest.fold asks for it.
 	Tasks []int32 `protobuf:"varint,62,rep,packed,name=tasks,proto3" json:"tasks,omitempty"`
+	// sweep is the id of the first job of its array, and sweep_index its index there. sweep is empty for a
+	// job of no array.
+	Sweep      string `protobuf:"bytes,110,opt,name=sweep,proto3" json:"sweep,omitempty"`
+	SweepIndex int32  `protobuf:"varint,111,opt,name=sweep_index,json=sweepIndex,proto3" json:"sweep_index,omitempty"`
 	// withheld: the caller is told that the job exists, what it holds and its phase. The
 	// rest is for who submitted it (actor), its tenant's lead and operators.
 	Withheld bool `protobuf:"varint,60,opt,name=withheld,proto3" json:"withheld,omitempty"`
@@ -5195,6 +5209,20 @@ func (x *Job) GetTasks() []int32 {
 		return x.Tasks
 	}
 	return nil
+}
+
+func (x *Job) GetSweep() string {
+	if x != nil {
+		return x.Sweep
+	}
+	return ""
+}
+
+func (x *Job) GetSweepIndex() int32 {
+	if x != nil {
+		return x.SweepIndex
+	}
+	return 0
 }
 
 func (x *Job) GetWithheld() bool {
@@ -5775,7 +5803,9 @@ type JobLogsRequest struct {
 	Attempt int32                  `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"` // 0 = newest
 	// In place of what the job wrote, the lines by which it told how far it is, thinned out
 	// where they are many.
-	Progress      bool `protobuf:"varint,100,opt,name=progress,proto3" json:"progress,omitempty"`
+	Progress bool `protobuf:"varint,100,opt,name=progress,proto3" json:"progress,omitempty"`
+	// The node whose log is read; empty means the attempt's first. Each node has its own offsets.
+	Node          string `protobuf:"bytes,110,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5845,13 +5875,21 @@ func (x *JobLogsRequest) GetProgress() bool {
 	return false
 }
 
+func (x *JobLogsRequest) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
 type JobLogsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Data   []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
 	Offset int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"` // of the first byte of data
 	// end marks the last message, which has no data. A stream without it broke off: ask again
 	// from the last offset.
-	End           bool `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
+	End           bool   `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
+	Node          string `protobuf:"bytes,110,opt,name=node,proto3" json:"node,omitempty"` // as the request named it; older servers ignore that name, and leave this empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5905,6 +5943,13 @@ func (x *JobLogsResponse) GetEnd() bool {
 		return x.End
 	}
 	return false
+}
+
+func (x *JobLogsResponse) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
 }
 
 type ExplainGpuRequest struct {
@@ -6385,6 +6430,7 @@ type JobExplanation struct {
 	Verdict       string                 `protobuf:"bytes,4,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	Reasons       []*Reason              `protobuf:"bytes,5,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	BreakEvenBid  int64                  `protobuf:"varint,6,opt,name=break_even_bid,json=breakEvenBid,proto3" json:"break_even_bid,omitempty"` // micro per GPU-h; -1 = no bid helps
+	BidUnknown    bool                   `protobuf:"varint,31,opt,name=bid_unknown,json=bidUnknown,proto3" json:"bid_unknown,omitempty"`        // bids were not tried, or not all: break_even_bid is an estimate, or -1
 	Ways          []string               `protobuf:"bytes,7,rep,name=ways,proto3" json:"ways,omitempty"`                                        // sentences with the command to type
 	Targets       []*TargetStake         `protobuf:"bytes,30,rep,name=targets,proto3" json:"targets,omitempty"`                                 // because of which it runs or waits, and what they cost there
 	unknownFields protoimpl.UnknownFields
@@ -6461,6 +6507,13 @@ func (x *JobExplanation) GetBreakEvenBid() int64 {
 		return x.BreakEvenBid
 	}
 	return 0
+}
+
+func (x *JobExplanation) GetBidUnknown() bool {
+	if x != nil {
+		return x.BidUnknown
+	}
+	return false
 }
 
 func (x *JobExplanation) GetWays() []string {
@@ -7337,6 +7390,7 @@ type PolicyPlan struct {
 	Unpriced      []string   `protobuf:"bytes,31,rep,name=unpriced,proto3" json:"unpriced,omitempty"`
 	AnywayDevices int64      `protobuf:"varint,32,opt,name=anyway_devices,json=anywayDevices,proto3" json:"anyway_devices,omitempty"` // change their use with the change as without it, and are in no other figure
 	Day           *DayCost   `protobuf:"bytes,40,opt,name=day,proto3" json:"day,omitempty"`                                           // of the next 24 hours; absent for a fleet of more than 2,000 devices
+	Total         *DayCost   `protobuf:"bytes,42,opt,name=total,proto3" json:"total,omitempty"`                                       // of a change that ends, or of a glide path: from now to its end
 	FirstDays     []*DayCost `protobuf:"bytes,41,rep,name=first_days,json=firstDays,proto3" json:"first_days,omitempty"`              // on which calendars, tariffs and orders of the change hold
 	Absent        []string   `protobuf:"bytes,110,rep,name=absent,proto3" json:"absent,omitempty"`                                    // Kind/name of the documents that stay in force although the request lacks them
 	Pruned        bool       `protobuf:"varint,111,opt,name=pruned,proto3" json:"pruned,omitempty"`                                   // the plan honours prune; an older server ignores it
@@ -7489,6 +7543,13 @@ func (x *PolicyPlan) GetAnywayDevices() int64 {
 func (x *PolicyPlan) GetDay() *DayCost {
 	if x != nil {
 		return x.Day
+	}
+	return nil
+}
+
+func (x *PolicyPlan) GetTotal() *DayCost {
+	if x != nil {
+		return x.Total
 	}
 	return nil
 }
@@ -9043,6 +9104,8 @@ type MoneyPoint struct {
 	UnpricedMiningMs int64                  `protobuf:"varint,23,opt,name=unpriced_mining_ms,json=unpricedMiningMs,proto3" json:"unpriced_mining_ms,omitempty"` // device time that the revenue is without
 	Wh               int64                  `protobuf:"varint,24,opt,name=wh,proto3" json:"wh,omitempty"`                                                       // drawn
 	EstimatedWh      int64                  `protobuf:"varint,25,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"`                  // of it: nobody measured it
+	GainMicro        int64                  `protobuf:"varint,30,opt,name=gain_micro,json=gainMicro,proto3" json:"gain_micro,omitempty"`                        // net above that of the hall without Sluice
+	ComparedMs       int64                  `protobuf:"varint,31,opt,name=compared_ms,json=comparedMs,proto3" json:"compared_ms,omitempty"`                     // the part of millis for which the gain is known
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -9189,6 +9252,20 @@ func (x *MoneyPoint) GetEstimatedWh() int64 {
 	return 0
 }
 
+func (x *MoneyPoint) GetGainMicro() int64 {
+	if x != nil {
+		return x.GainMicro
+	}
+	return 0
+}
+
+func (x *MoneyPoint) GetComparedMs() int64 {
+	if x != nil {
+		return x.ComparedMs
+	}
+	return 0
+}
+
 type MoneyTotals struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Revenue          int64                  `protobuf:"varint,1,opt,name=revenue,proto3" json:"revenue,omitempty"`
@@ -9206,6 +9283,8 @@ type MoneyTotals struct {
 	UnpricedCoins    []*CoinAmount          `protobuf:"bytes,24,rep,name=unpriced_coins,json=unpricedCoins,proto3" json:"unpriced_coins,omitempty"` // as far as a difficulty tells
 	Wh               int64                  `protobuf:"varint,25,opt,name=wh,proto3" json:"wh,omitempty"`
 	EstimatedWh      int64                  `protobuf:"varint,26,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"`
+	GainMicro        int64                  `protobuf:"varint,30,opt,name=gain_micro,json=gainMicro,proto3" json:"gain_micro,omitempty"`
+	ComparedMs       int64                  `protobuf:"varint,31,opt,name=compared_ms,json=comparedMs,proto3" json:"compared_ms,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -9341,6 +9420,20 @@ func (x *MoneyTotals) GetWh() int64 {
 func (x *MoneyTotals) GetEstimatedWh() int64 {
 	if x != nil {
 		return x.EstimatedWh
+	}
+	return 0
+}
+
+func (x *MoneyTotals) GetGainMicro() int64 {
+	if x != nil {
+		return x.GainMicro
+	}
+	return 0
+}
+
+func (x *MoneyTotals) GetComparedMs() int64 {
+	if x != nil {
+		return x.ComparedMs
 	}
 	return 0
 }
@@ -10518,7 +10611,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
 	"\x04unit\x18\x04 \x01(\tR\x04unit\"\x12\n" +
-	"\x10GetStatusRequest\"\xde\t\n" +
+	"\x10GetStatusRequest\"\xaa\n" +
+	"\n" +
 	"\x06Status\x12+\n" +
 	"\aservers\x18\x01 \x03(\v2\x11.sluice.v1.ServerR\aservers\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x12\n" +
@@ -10556,7 +10650,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\atenants\x18Z \x03(\tR\atenants\x128\n" +
 	"\n" +
 	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
-	"hashprices\"\x87\x01\n" +
+	"hashprices\x122\n" +
+	"\x13gain_micro_per_hour\x18F \x01(\x03H\x00R\x10gainMicroPerHour\x88\x01\x01B\x16\n" +
+	"\x14_gain_micro_per_hour\"\x87\x01\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x14\n" +
@@ -10999,7 +11095,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02on\x18\x02 \x01(\tR\x02on\x12\x19\n" +
 	"\bdelay_ms\x18\x03 \x01(\x03R\adelayMs\x12\x14\n" +
 	"\x05whole\x18\x04 \x01(\bR\x05whole\x12\x10\n" +
-	"\x03way\x18\x05 \x01(\x03R\x03way\"\x9d\a\n" +
+	"\x03way\x18\x05 \x01(\x03R\x03way\"\xd4\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -11028,7 +11124,10 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\bgrace_ms\x18+ \x01(\x03R\agraceMs\x12*\n" +
 	"\x05pulls\x18, \x03(\v2\x14.sluice.v1.ImagePullR\x05pulls\x12\x12\n" +
 	"\x04spec\x18= \x01(\tR\x04spec\x12\x14\n" +
-	"\x05tasks\x18> \x03(\x05R\x05tasks\x12\x1a\n" +
+	"\x05tasks\x18> \x03(\x05R\x05tasks\x12\x14\n" +
+	"\x05sweep\x18n \x01(\tR\x05sweep\x12\x1f\n" +
+	"\vsweep_index\x18o \x01(\x05R\n" +
+	"sweepIndex\x12\x1a\n" +
 	"\bwithheld\x18< \x01(\bR\bwithheld\x12*\n" +
 	"\x11expected_start_ms\x18P \x01(\x03R\x0fexpectedStartMs\x12&\n" +
 	"\x0fexpected_end_ms\x18Q \x01(\x03R\rexpectedEndMs\x12\x1f\n" +
@@ -11087,17 +11186,19 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\arefused\x18\x06 \x01(\x05R\arefused\x12\x1f\n" +
 	"\vrefused_why\x18\a \x01(\tR\n" +
 	"refusedWhyB\a\n" +
-	"\x05_loss\"\x86\x01\n" +
+	"\x05_loss\"\x9a\x01\n" +
 	"\x0eJobLogsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\x05R\aattempt\x12\x1a\n" +
-	"\bprogress\x18d \x01(\bR\bprogress\"O\n" +
+	"\bprogress\x18d \x01(\bR\bprogress\x12\x12\n" +
+	"\x04node\x18n \x01(\tR\x04node\"c\n" +
 	"\x0fJobLogsResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x10\n" +
-	"\x03end\x18\x03 \x01(\bR\x03end\"#\n" +
+	"\x03end\x18\x03 \x01(\bR\x03end\x12\x12\n" +
+	"\x04node\x18n \x01(\tR\x04node\"#\n" +
 	"\x11ExplainGpuRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\xd0\x05\n" +
 	"\x0eGpuExplanation\x12 \n" +
@@ -11146,14 +11247,16 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fwould_win_at\x18\a \x01(\tR\n" +
 	"wouldWinAt\"#\n" +
 	"\x11ExplainJobRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xad\x02\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xce\x02\n" +
 	"\x0eJobExplanation\x12 \n" +
 	"\x03job\x18\x01 \x01(\v2\x0e.sluice.v1.JobR\x03job\x12*\n" +
 	"\x04plan\x18\x02 \x01(\v2\x16.sluice.v1.PlanSummaryR\x04plan\x12\x1a\n" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x18\n" +
 	"\averdict\x18\x04 \x01(\tR\averdict\x12+\n" +
 	"\areasons\x18\x05 \x03(\v2\x11.sluice.v1.ReasonR\areasons\x12$\n" +
-	"\x0ebreak_even_bid\x18\x06 \x01(\x03R\fbreakEvenBid\x12\x12\n" +
+	"\x0ebreak_even_bid\x18\x06 \x01(\x03R\fbreakEvenBid\x12\x1f\n" +
+	"\vbid_unknown\x18\x1f \x01(\bR\n" +
+	"bidUnknown\x12\x12\n" +
 	"\x04ways\x18\a \x03(\tR\x04ways\x120\n" +
 	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\"=\n" +
 	"\x13ListPoliciesRequest\x12\x12\n" +
@@ -11225,7 +11328,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04what\x18\x03 \x01(\tR\x04what\x12\x16\n" +
-	"\x06fields\x18\x04 \x03(\tR\x06fields\"\xa1\x06\n" +
+	"\x06fields\x18\x04 \x03(\tR\x06fields\"\xcb\x06\n" +
 	"\n" +
 	"PolicyPlan\x12\x1f\n" +
 	"\vcheck_index\x18\x01 \x01(\x03R\n" +
@@ -11246,7 +11349,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05dates\x18\x1e \x03(\v2\x15.sluice.v1.TargetDateR\x05dates\x12\x1a\n" +
 	"\bunpriced\x18\x1f \x03(\tR\bunpriced\x12%\n" +
 	"\x0eanyway_devices\x18  \x01(\x03R\ranywayDevices\x12$\n" +
-	"\x03day\x18( \x01(\v2\x12.sluice.v1.DayCostR\x03day\x121\n" +
+	"\x03day\x18( \x01(\v2\x12.sluice.v1.DayCostR\x03day\x12(\n" +
+	"\x05total\x18* \x01(\v2\x12.sluice.v1.DayCostR\x05total\x121\n" +
 	"\n" +
 	"first_days\x18) \x03(\v2\x12.sluice.v1.DayCostR\tfirstDays\x12\x16\n" +
 	"\x06absent\x18n \x03(\tR\x06absent\x12\x16\n" +
@@ -11379,7 +11483,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\arevenue\x18\x02 \x01(\x03R\arevenue\x12\x16\n" +
 	"\x06energy\x18\x03 \x01(\x03R\x06energy\x12\x10\n" +
 	"\x03net\x18\x04 \x01(\x03R\x03net\x12!\n" +
-	"\fpeak_charges\x18\x05 \x01(\x03R\vpeakCharges\"\xf6\x03\n" +
+	"\fpeak_charges\x18\x05 \x01(\x03R\vpeakCharges\"\xb6\x04\n" +
 	"\n" +
 	"MoneyPoint\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
@@ -11402,7 +11506,11 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"unpricedWh\x12,\n" +
 	"\x12unpriced_mining_ms\x18\x17 \x01(\x03R\x10unpricedMiningMs\x12\x0e\n" +
 	"\x02wh\x18\x18 \x01(\x03R\x02wh\x12!\n" +
-	"\festimated_wh\x18\x19 \x01(\x03R\vestimatedWh\"\x88\x04\n" +
+	"\festimated_wh\x18\x19 \x01(\x03R\vestimatedWh\x12\x1d\n" +
+	"\n" +
+	"gain_micro\x18\x1e \x01(\x03R\tgainMicro\x12\x1f\n" +
+	"\vcompared_ms\x18\x1f \x01(\x03R\n" +
+	"comparedMs\"\xc8\x04\n" +
 	"\vMoneyTotals\x12\x18\n" +
 	"\arevenue\x18\x01 \x01(\x03R\arevenue\x12\x16\n" +
 	"\x06energy\x18\x02 \x01(\x03R\x06energy\x12\x10\n" +
@@ -11422,7 +11530,11 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x12unpriced_mining_ms\x18\x17 \x01(\x03R\x10unpricedMiningMs\x12<\n" +
 	"\x0eunpriced_coins\x18\x18 \x03(\v2\x15.sluice.v1.CoinAmountR\runpricedCoins\x12\x0e\n" +
 	"\x02wh\x18\x19 \x01(\x03R\x02wh\x12!\n" +
-	"\festimated_wh\x18\x1a \x01(\x03R\vestimatedWh\"'\n" +
+	"\festimated_wh\x18\x1a \x01(\x03R\vestimatedWh\x12\x1d\n" +
+	"\n" +
+	"gain_micro\x18\x1e \x01(\x03R\tgainMicro\x12\x1f\n" +
+	"\vcompared_ms\x18\x1f \x01(\x03R\n" +
+	"comparedMs\"'\n" +
 	"\x0fGetPowerRequest\x12\x14\n" +
 	"\x05hours\x18\x01 \x01(\x03R\x05hours\"\xb4\x02\n" +
 	"\x05Power\x12\x17\n" +
@@ -11906,173 +12018,174 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	21,  // 83: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
 	30,  // 84: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
 	124, // 85: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	124, // 86: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	83,  // 87: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	85,  // 88: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	84,  // 89: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 90: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	88,  // 91: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	85,  // 92: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	91,  // 93: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	92,  // 94: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	93,  // 95: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	94,  // 96: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	84,  // 97: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	98,  // 98: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	99,  // 99: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	97,  // 100: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	125, // 101: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	102, // 102: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	103, // 103: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	85,  // 104: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	104, // 105: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	125, // 106: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	111, // 107: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	112, // 108: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	113, // 109: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 110: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	31,  // 111: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	36,  // 112: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	126, // 113: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	41,  // 114: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	43,  // 115: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	45,  // 116: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	46,  // 117: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	47,  // 118: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	48,  // 119: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	49,  // 120: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	50,  // 121: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 122: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	127, // 123: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	128, // 124: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	62,  // 125: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	66,  // 126: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	27,  // 127: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 128: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 129: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	68,  // 130: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	71,  // 131: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	129, // 132: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	130, // 133: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	131, // 134: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	132, // 135: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	133, // 136: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	72,  // 137: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	75,  // 138: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	77,  // 139: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	81,  // 140: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	86,  // 141: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	89,  // 142: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	95,  // 143: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	134, // 144: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	135, // 145: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	136, // 146: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	137, // 147: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	138, // 148: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	139, // 149: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	140, // 150: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	141, // 151: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	142, // 152: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	143, // 153: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	144, // 154: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	100, // 155: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	105, // 156: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 157: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	107, // 158: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	145, // 159: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	146, // 160: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	147, // 161: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	148, // 162: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	149, // 163: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	150, // 164: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	151, // 165: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	152, // 166: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	153, // 167: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	154, // 168: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	155, // 169: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	156, // 170: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	157, // 171: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	158, // 172: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	159, // 173: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	160, // 174: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	161, // 175: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	162, // 176: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	163, // 177: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	109, // 178: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 179: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 180: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 181: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	164, // 182: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 183: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 184: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 185: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 186: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 187: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 188: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 189: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 190: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 191: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	165, // 192: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	166, // 193: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	63,  // 194: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 195: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 196: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 197: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 198: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 199: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	79,  // 200: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	167, // 201: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	168, // 202: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	169, // 203: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	170, // 204: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	171, // 205: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	73,  // 206: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	76,  // 207: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	73,  // 208: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	82,  // 209: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	87,  // 210: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	90,  // 211: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	96,  // 212: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	172, // 213: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	173, // 214: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	174, // 215: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	175, // 216: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	176, // 217: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	177, // 218: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	178, // 219: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	179, // 220: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	180, // 221: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	181, // 222: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	182, // 223: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	101, // 224: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	106, // 225: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 226: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	108, // 227: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	183, // 228: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	184, // 229: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	185, // 230: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	186, // 231: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	185, // 232: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	187, // 233: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	188, // 234: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	189, // 235: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	189, // 236: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	190, // 237: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	191, // 238: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	192, // 239: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	193, // 240: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	194, // 241: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	195, // 242: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	196, // 243: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	197, // 244: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	198, // 245: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	199, // 246: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	110, // 247: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	179, // [179:248] is the sub-list for method output_type
-	110, // [110:179] is the sub-list for method input_type
-	110, // [110:110] is the sub-list for extension type_name
-	110, // [110:110] is the sub-list for extension extendee
-	0,   // [0:110] is the sub-list for field type_name
+	124, // 86: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	124, // 87: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	83,  // 88: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	85,  // 89: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	84,  // 90: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 91: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	88,  // 92: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	85,  // 93: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	91,  // 94: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	92,  // 95: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	93,  // 96: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	94,  // 97: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	84,  // 98: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	98,  // 99: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	99,  // 100: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	97,  // 101: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	125, // 102: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	102, // 103: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	103, // 104: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	85,  // 105: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	104, // 106: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	125, // 107: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	111, // 108: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	112, // 109: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	113, // 110: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 111: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	31,  // 112: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	36,  // 113: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	126, // 114: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	41,  // 115: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	43,  // 116: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	45,  // 117: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	46,  // 118: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	47,  // 119: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	48,  // 120: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	49,  // 121: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	50,  // 122: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	60,  // 123: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	127, // 124: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	128, // 125: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	62,  // 126: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	66,  // 127: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	27,  // 128: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 129: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 130: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	68,  // 131: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	71,  // 132: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	129, // 133: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	130, // 134: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	131, // 135: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	132, // 136: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	133, // 137: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	72,  // 138: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	75,  // 139: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	77,  // 140: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	81,  // 141: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	86,  // 142: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	89,  // 143: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	95,  // 144: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	134, // 145: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	135, // 146: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	136, // 147: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	137, // 148: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	138, // 149: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	139, // 150: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	140, // 151: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	141, // 152: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	142, // 153: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	143, // 154: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	144, // 155: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	100, // 156: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	105, // 157: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 158: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	107, // 159: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	145, // 160: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	146, // 161: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	147, // 162: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	148, // 163: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	149, // 164: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	150, // 165: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	151, // 166: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	152, // 167: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	153, // 168: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	154, // 169: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	155, // 170: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	156, // 171: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	157, // 172: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	158, // 173: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	159, // 174: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	160, // 175: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	161, // 176: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	162, // 177: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	163, // 178: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	109, // 179: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 180: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 181: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 182: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	164, // 183: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 184: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 185: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 186: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 187: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 188: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 189: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 190: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 191: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 192: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	165, // 193: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	166, // 194: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	63,  // 195: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 196: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 197: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 198: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 199: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 200: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	79,  // 201: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	167, // 202: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	168, // 203: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	169, // 204: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	170, // 205: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	171, // 206: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	73,  // 207: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	76,  // 208: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	73,  // 209: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	82,  // 210: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	87,  // 211: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	90,  // 212: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	96,  // 213: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	172, // 214: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	173, // 215: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	174, // 216: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	175, // 217: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	176, // 218: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	177, // 219: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	178, // 220: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	179, // 221: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	180, // 222: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	181, // 223: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	182, // 224: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	101, // 225: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	106, // 226: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 227: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	108, // 228: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	183, // 229: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	184, // 230: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	185, // 231: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	186, // 232: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	185, // 233: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	187, // 234: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	188, // 235: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	189, // 236: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	189, // 237: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	190, // 238: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	191, // 239: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	192, // 240: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	193, // 241: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	194, // 242: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	195, // 243: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	196, // 244: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	197, // 245: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	198, // 246: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	199, // 247: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	110, // 248: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	180, // [180:249] is the sub-list for method output_type
+	111, // [111:180] is the sub-list for method input_type
+	111, // [111:111] is the sub-list for extension type_name
+	111, // [111:111] is the sub-list for extension extendee
+	0,   // [0:111] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -12094,6 +12207,7 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_secret_proto_init()
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_usage_proto_init()
+	file_sluice_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
 	file_sluice_v1_operator_proto_msgTypes[50].OneofWrappers = []any{}
 	file_sluice_v1_operator_proto_msgTypes[59].OneofWrappers = []any{}
 	type x struct{}

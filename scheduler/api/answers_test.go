@@ -186,7 +186,7 @@ func TestBrokenLogsHaveNoEnd(t *testing.T) {
 
 type breakingLog struct{ *fake }
 
-func (breakingLog) JobLog(_ context.Context, _ workload.JobID, _ int, _ int64, _, _ bool, send func([]byte, int64) error) error {
+func (breakingLog) JobLog(_ context.Context, _ workload.JobID, _ *sluicev1.JobLogsRequest, send func([]byte, int64) error) error {
 	if err := send([]byte("half"), 5); err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func TestLogsSayWhenTheyEnd(t *testing.T) {
 	s.work()
 	for _, query := range []string{"", "?offset=102400", "?plain=false"} {
 		_, body, head := s.do("GET", logs+query, identity.Admin, "")
-		if head.Get("Content-Type") != "application/x-ndjson" || !strings.HasSuffix(body, `{"result":{"data":"","offset":102400,"end":true}}`+"\n") || strings.Count(body, `"end":true`) != 1 {
+		if head.Get("Content-Type") != "application/x-ndjson" || !strings.HasSuffix(body, `{"result":{"data":"","offset":102400,"end":true,"node":""}}`+"\n") || strings.Count(body, `"end":true`) != 1 {
 			t.Errorf("%s: %v %s", query, head, body[max(len(body)-200, 0):])
 		}
 	}

@@ -119,11 +119,11 @@ type Sessions interface {
 	Progress(job workload.JobID) (*checkpoint.Progress, []workload.ImagePull)
 	// Usage is what the running attempt of a job has used so far; false where nobody told.
 	Usage(job workload.JobID) (workload.Usage, bool)
-	// JobLog sends a job's log from an offset on until it ends or, with follow,
+	// JobLog sends the log of one of a job's nodes from an offset on until it ends or, with follow,
 	// until ctx does. attempt 0 is the newest. Errors: NotFound, Unavailable
 	// when the node is silent. With progress it is the lines by which the job told how far
 	// it is.
-	JobLog(ctx context.Context, job workload.JobID, attempt int, offset int64, follow, progress bool, send func(data []byte, offset int64) error) error
+	JobLog(ctx context.Context, job workload.JobID, req *sluicev1.JobLogsRequest, send func(data []byte, offset int64) error) error
 	// Visit opens a line to the agent of a node until hangUp is called. Errors: Unavailable.
 	Visit(ctx context.Context, node workload.NodeID) (line sessions.ExecStream, hangUp func(), err error)
 }

@@ -383,11 +383,11 @@ func (f *fake) Usage(id workload.JobID) (workload.Usage, bool) {
 
 func (f *fake) LastSeen(workload.NodeID) (time.Time, bool) { return time.UnixMilli(77), true }
 
-func (f *fake) JobLog(_ context.Context, job workload.JobID, attempt int, offset int64, follow, progress bool, send func([]byte, int64) error) error {
+func (f *fake) JobLog(_ context.Context, job workload.JobID, req *sluicev1.JobLogsRequest, send func([]byte, int64) error) error {
 	if f.logErr != nil {
 		return f.logErr
 	}
-	return send(bytes.Repeat([]byte("x"), 100<<10)[offset:], offset)
+	return send(bytes.Repeat([]byte("x"), 100<<10)[req.GetOffset():], req.GetOffset())
 }
 
 // Visit is answered by an agent that reaches a process with each signal, and gives a

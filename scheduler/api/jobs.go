@@ -112,6 +112,8 @@ func outline(v *state.View, j state.Job, open func(workload.Reason) workload.Rea
 	if j.ID == 0 { // a dry run
 		m.Id = ""
 	}
+	first, index := sweepOf(&j)
+	m.Sweep, m.SweepIndex = first, int32(index)
 	for _, model := range j.Spec.Gang.Models {
 		m.Models = append(m.Models, string(model))
 	}
@@ -428,15 +430,15 @@ func (o *operator) jobLogs(ctx context.Context, req *sluicev1.JobLogsRequest, se
 		return workload.Errorf(workload.Invalid, "attempt: must not be negative; 0 is the newest")
 	case len(j.Attempts) == 0 && !req.GetFollow():
 		return workload.Errorf(workload.NotFound, "job %s has not run yet", j.ID).Hint("sluice explain job %s", j.ID)
-	case int(req.GetAttempt()) > len(j.Attempts):
-		return workload.Errorf(workload.NotFound, "job %s has no attempt %d, only %d", j.ID, req.GetAttempt(), len(j.Attempts))
+	case req.GetAttempt() > attempt(j):
+		return workload.Errorf(workload.NotFound, "job %s has no attempt %d, only %d", j.ID, req.GetAttempt(), attempt(j))
 	}
 	o.while(ctx, identity.Read, j)
 	end := req.GetOffset()
-	err = o.core.JobLog(ctx, j.ID, int(req.GetAttempt()), req.GetOffset(), req.GetFollow() && !req.GetProgress(), req.GetProgress(), func(data []byte, offset int64) error {
+	err = o.core.JobLog(ctx, j.ID, req, func(data []byte, offset int64) error {
 		for len(data) > 0 {
 			n := min(len(data), maxChunk)
-			if err := send(&sluicev1.JobLogsResponse{Data: data[:n], Offset: offset}); err != nil {
+			if err := send(&sluicev1.JobLogsResponse{Data: data[:n], Offset: offset, Node: req.GetNode()}); err != nil {
 				return err
 			}
 			data, offset = data[n:], offset+int64(n)
@@ -448,5 +450,5 @@ func (o *operator) jobLogs(ctx context.Context, req *sluicev1.JobLogsRequest, se
 		return err
 	}
 	// Many HTTP clients report a connection that broke as the end of the body.
-	return send(&sluicev1.JobLogsResponse{Offset: end, End: true})
+	return send(&sluicev1.JobLogsResponse{Offset: end, End: true, Node: req.GetNode()})
 }

@@ -34,7 +34,7 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 	if req.GetFold() && req.GetLimit() == 0 && !req.GetExpected() {
 		arrays = &folds{indices: &o.indices, first: map[fold]*sluicev1.Job{}}
 	}
-	chosen := selectJobs(v, req, workload.JobID(after))
+	chosen := selectJobs(v, req, resolveSweepNames(v, r, req.GetIds()), workload.JobID(after))
 	for _, p := range chosen.page {
 		if !arrays.merge(p.job) {
 			m.Jobs = append(m.Jobs, o.listedJob(r, v, *p.job, req))

@@ -36,14 +36,14 @@ type phaseCount struct {
 	n     int64
 }
 
-// selectJobs chooses the jobs of a request.
-func selectJobs(v *state.View, req *sluicev1.ListJobsRequest, after workload.JobID) *jobPage {
+// selectJobs chooses the jobs of a request. refs takes the place of its ids.
+func selectJobs(v *state.View, req *sluicev1.ListJobsRequest, refs []string, after workload.JobID) *jobPage {
 	c := &jobPage{req: req, search: strings.ToLower(req.GetSearch()), after: after}
 	if req.GetCounts() {
 		c.phases, c.tenants = map[string]int64{}, map[string]int64{}
 	}
-	if len(req.GetIds()) > 0 {
-		for _, id := range jobsNamed(v, req.GetIds()) {
+	if len(refs) > 0 {
+		for _, id := range jobsNamed(v, refs) {
 			if j := v.Jobs.Ref(id); j != nil {
 				c.consider(j)
 			}

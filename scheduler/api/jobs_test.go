@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -273,4 +274,35 @@ func TestScriptInAnImageIsTaken(t *testing.T) {
 	if err != nil || r.GetId() == "" || bytes.Equal(before, f.bytes()) {
 		t.Errorf("%v, %v", r, err)
 	}
+}
+
+func TestAnArrayIsListedByItsName(t *testing.T) {
+	f, op := working(t)
+	f.must(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	sue, bob := as(t, "sue", identity.Submitter), as(t, "bob", identity.Submitter)
+	submit := func(ctx context.Context, array string) string {
+		m, err := op.SubmitJob(ctx, &sluicev1.SubmitJobRequest{Document: jobText("ft", 1, "0.2") + array})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return m.Id
+	}
+	expect := func(name, want string) {
+		t.Helper()
+		list, err := op.ListJobs(sue, &sluicev1.ListJobsRequest{Ids: []string{name}, All: true})
+		var got []string
+		for _, j := range list.GetJobs() {
+			got = append(got, fmt.Sprintf("%s_%d", j.Sweep, j.SweepIndex))
+		}
+		if err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%s: got %q, %v; want %q", name, got, err, want)
+		}
+	}
+	submit(sue, "array: {indices: 0-1}\n")
+	id := submit(sue, "array: {indices: 4-5}\n")
+	submit(bob, "array: {indices: 7-8}\n")
+	expect("ft", id+"_4 "+id+"_5")
+	expect("ft-4", "")
+	submit(sue, "")
+	expect("ft", "")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -14,12 +15,15 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/sluice-project/sluice/workload/training"
 	"google.golang.org/grpc/metadata"
 )
 
-// JobLog reads a job's log from the node of its first rank. It goes through the leader, which holds
+// JobLog reads a job's log from one of its nodes, by default the first. It goes through the leader, which holds
 // the agents' sessions.
-func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, offset int64, follow, progress bool, send func([]byte, int64) error) error {
+func (s *Service) JobLog(ctx context.Context, id workload.JobID, req *sluicev1.JobLogsRequest, send func([]byte, int64) error) error {
+	attempt, offset, progress := int(req.GetAttempt()), req.GetOffset(), req.GetProgress()
+	follow := req.GetFollow() && !progress
 	if follow {
 		if err := awaitLog(ctx, s.group, id, attempt); err != nil {
 			return err
@@ -27,7 +31,7 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 	}
 	s.group.AwaitLeader(ctx)
 	if !s.group.Leads() {
-		return s.proxyLog(ctx, &sluicev1.JobLogsRequest{Id: id.String(), Attempt: int32(attempt), Offset: offset, Follow: follow, Progress: progress}, send)
+		return s.proxyLog(ctx, &sluicev1.JobLogsRequest{Id: id.String(), Attempt: int32(attempt), Offset: offset, Follow: follow, Progress: progress, Node: req.GetNode()}, send)
 	}
 	j, ok := s.group.View().Jobs.Get(id)
 	if !ok {
@@ -46,7 +50,10 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 		return workload.Errorf(workload.NotFound, "job %d has no attempt %d", id, max(attempt, 1)).Hint("sluice explain job %d says why it waits", id)
 	}
 	attempt = chosen.Number
-	node := chosen.Devices[0].Node()
+	node, err := logNode(id, chosen, workload.NodeID(req.GetNode()))
+	if err != nil {
+		return err
+	}
 	ses := s.awaitSession(ctx, node)
 	if ses == nil {
 		return workload.Errorf(workload.Unavailable, "node %s, which has the log, is not connected", node)
@@ -102,6 +109,18 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, attempt int, of
 	}
 }
 
+// logNode returns the node whose log a caller asks for.
+func logNode(id workload.JobID, a state.Attempt, named workload.NodeID) (workload.NodeID, error) {
+	nodes := training.Nodes(a.Devices)
+	if named == "" {
+		return nodes[0], nil
+	}
+	if !slices.Contains(nodes, named) {
+		return "", workload.Errorf(workload.NotFound, "attempt %d of job %d has no node %.80q", a.Number, id, named).Hint("sluice job show %d lists its devices", id)
+	}
+	return named, nil
+}
+
 // awaitLog waits while the job is queued or its attempt is still to start: no node has a log
 // before that. Attempt 0 is the newest.
 func awaitLog(ctx context.Context, log part.Log, id workload.JobID, attempt int) error {
@@ -125,12 +144,12 @@ func (s *Service) proxyLog(ctx context.Context, req *sluicev1.JobLogsRequest, se
 	if err != nil {
 		return wire.FromStatus(err)
 	}
-	return copyLog(stream, send)
+	return copyLog(stream, req.GetNode(), send)
 }
 
 // copyLog forwards a log to its end. A broken connection is an error, so that the reader does not
 // mistake half a log for the whole.
-func copyLog(stream grpc.ServerStreamingClient[sluicev1.JobLogsResponse], send func([]byte, int64) error) error {
+func copyLog(stream grpc.ServerStreamingClient[sluicev1.JobLogsResponse], node string, send func([]byte, int64) error) error {
 	for {
 		m, err := stream.Recv()
 		if err != nil {
@@ -138,6 +157,9 @@ func copyLog(stream grpc.ServerStreamingClient[sluicev1.JobLogsResponse], send f
 				return nil
 			}
 			return wire.FromStatus(err)
+		}
+		if m.GetNode() != node {
+			return workload.Errorf(workload.Invalid, "node: the leader is an older server, which reads only a job's first node").Hint("upgrade it: sluice cluster status")
 		}
 		if err := send(m.Data, m.Offset); err != nil {
 			return err

@@ -38,7 +38,7 @@ func TestALogThatIsCutOffIsNotWhole(t *testing.T) {
 		"it was stopped halfway": {status.Error(codes.Unavailable, "closing transport due to: connection error: desc = \"error reading from server: EOF\""), workload.Unavailable},
 	} {
 		read := ""
-		err := copyLog(&someLog{end: c.end}, func(data []byte, _ int64) error { read += string(data); return nil })
+		err := copyLog(&someLog{end: c.end}, "", func(data []byte, _ int64) error { read += string(data); return nil })
 		if (err == nil) != (c.end == io.EOF) || (err != nil && workload.KindOf(err) != c.want) || read != "step 1\n" {
 			t.Errorf("%s: %q, %v", text, read, err)
 		}

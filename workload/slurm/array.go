@@ -17,11 +17,16 @@ func (a Array) Vars() map[string]string {
 		"SLURM_ARRAY_TASK_MAX": strconv.Itoa(a.Indices[len(a.Indices)-1]), "SLURM_ARRAY_TASK_STEP": strconv.Itoa(a.Step)}
 }
 
+// TaskName returns the name of one index of an array.
+func TaskName(array string, index int) string {
+	suffix := "-" + strconv.Itoa(index)
+	return array[:min(len(array), 63-len(suffix))] + suffix
+}
+
 // Task returns the spec for one index of an array, based on s. first is the id of the array's first
 // job, and is empty for that job itself.
 func Task(s workload.Spec, index int, first string) workload.Spec {
-	suffix := "-" + strconv.Itoa(index)
-	s.Name = s.Name[:min(len(s.Name), 63-len(suffix))] + suffix
+	s.Name = TaskName(s.Name, index)
 	env := make(map[string]string, len(s.Run.Env)+2)
 	maps.Copy(env, s.Run.Env)
 	env["SLURM_ARRAY_TASK_ID"] = strconv.Itoa(index)

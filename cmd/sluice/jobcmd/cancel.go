@@ -3,11 +3,13 @@ package jobcmd
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,6 +20,7 @@ func cancelCommand(a *command.App) *cobra.Command {
 		Use:     "cancel JOB...",
 		Aliases: []string{"rm"},
 		Short:   "Cancel jobs; asks before it cancels several",
+		Long:    "Cancel jobs. It asks first if several are named.\n\n" + sweepHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
 		},
@@ -40,6 +43,16 @@ func cancel(ctx context.Context, a *command.App, ids []string) error {
 		return err
 	}
 	for _, id := range ids {
+		sweep, err := listSweep(ctx, c, id, ids...)
+		if err != nil {
+			return err
+		}
+		if len(sweep) > 0 {
+			if err := cancelSweep(ctx, a, c, sweep); err != nil {
+				return err
+			}
+			continue
+		}
 		j, err := c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: id})
 		if err != nil {
 			return err
@@ -55,4 +68,23 @@ func cancel(ctx context.Context, a *command.App, ids []string) error {
 		}
 	}
 	return nil
+}
+
+// cancelSweep cancels the unfinished jobs of an array. The last go first, so that none starts in the place
+// of a cancelled one.
+func cancelSweep(ctx context.Context, a *command.App, c *client.Client, sweep []*sluicev1.Job) error {
+	ids, first := idsOf(sweep, unfinished), sweep[0].GetSweep()
+	if len(ids) == 0 {
+		return workload.Errorf(workload.Conflict, "array %s has already ended: %s", first, countPhases(sweep))
+	}
+	var j *sluicev1.Job
+	for _, batch := range slices.Backward(slices.Collect(slices.Chunk(ids, workload.MaxCancelled))) {
+		var err error
+		if j, err = c.CancelJob(ctx, &sluicev1.CancelJobRequest{Id: batch[0], Ids: batch[1:]}); err != nil {
+			return err
+		}
+	}
+	return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(*sluicev1.Job) {
+		fmt.Fprintf(a.Out, "array %s: %d of %d jobs cancelled\n", first, len(ids), len(sweep))
+	})
 }

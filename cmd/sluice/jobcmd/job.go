@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -68,11 +69,22 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			j, err := c.GetJob(cmd.Context(), &sluicev1.GetJobRequest{Id: args[0], Spent: true})
+			sweep, err := listSweep(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
 			}
-			return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) { showJob(a, j) })
+			req := &sluicev1.GetJobRequest{Id: args[0], Spent: true}
+			if len(sweep) > 0 {
+				req.Id = sweep[0].GetId()
+			}
+			j, err := c.GetJob(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) {
+				showJob(a, j, sweep)
+				printFailure(cmd.Context(), c, a.Out, j)
+			})
 		},
 	}
 	return a.WithClientFlags(command.Noun("job", "Submit, watch and cancel jobs", submitCommand(a), ls, show, logsCommand(a), execCommand(a), forwardCommand(a), signalCommand(a), cancelCommand(a), holdCommand(a), releaseCommand(a), requeueCommand(a), waitCommand(a)))
@@ -106,6 +118,9 @@ func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
 	}
 }
 
+// staleProgress is the age from which a report of progress is shown with its age.
+const staleProgress = 20 * time.Second
+
 func describeProgress(p *sluicev1.Progress) string {
 	var parts []string
 	switch {
@@ -120,13 +135,16 @@ func describeProgress(p *sluicev1.Progress) string {
 	return strings.Join(parts, ", ")
 }
 
-func showJob(a *command.App, j *sluicev1.Job) {
+func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	l := &output.Lines{Printer: &a.Printer}
 	why := output.DescribeReason(j.GetReason())
 	if r := j.GetReason(); r.GetCode() == string(workload.CodeJob) && len(r.GetFigures()) > 0 {
 		why += " (at its start)" // `sluice explain` shows the current figures.
 	}
 	l.Add("job", "%s %s  %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()), why)
+	if len(sweep) > 0 {
+		l.Add("array", "this is %s; of all %d jobs %s", indexName(j), len(sweep), countPhases(sweep))
+	}
 	l.Add("tenant", "%s, submitted by %s at %s", j.GetTenant(), display.OrUnknown(j.GetActor()), a.Time(j.GetSubmittedMs()))
 	models := "any model"
 	if len(j.GetModels()) > 0 {
@@ -134,6 +152,9 @@ func showJob(a *command.App, j *sluicev1.Job) {
 	}
 	l.Add("gang", "%s of %s, holds %d, bids %s per GPU-h", display.Count(j.GetGpus(), "GPU"), models, j.GetWidth(), workload.Decimal(j.GetBidMicroPerHour(), 4))
 	if p := describeProgress(j.GetProgress()); p != "" {
+		if age := time.Duration(j.GetProgress().GetAgeMs()) * time.Millisecond; age >= staleProgress {
+			p += "; no step for " + workload.FormatSpan(age.Truncate(time.Second))
+		}
 		l.Add("progress", "%s", p)
 	}
 	for _, p := range j.GetPulls() {

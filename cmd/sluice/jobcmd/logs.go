@@ -1,16 +1,23 @@
 package jobcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func logsCommand(a *command.App) *cobra.Command {
@@ -18,20 +25,126 @@ func logsCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logs JOB",
 		Short: "Print a job's output",
-		Args:  command.Arguments("JOB"),
+		Long: "Print the output of all nodes of a job. Lines of the first node come as they are, and\n" +
+			"those of the others begin with the node's name. --node, --offset, --progress and\n" +
+			"-o json read one node and one attempt.\n\n" + sweepHelp,
+		Args: command.Arguments("JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req.Id = args[0]
-			return CopyLogs(cmd.Context(), a, req)
+			return printLogs(cmd.Context(), a, req)
 		},
 	}
 	cmd.Flags().BoolVarP(&req.Follow, "follow", "f", false, "follow the log until the job ends")
+	cmd.Flags().StringVar(&req.Node, "node", "", "only the output of this node")
 	cmd.Flags().Int64Var(&req.Offset, "offset", 0, "start at this byte")
 	cmd.Flags().Int32Var(&req.Attempt, "attempt", 0, "attempt number; 0 = the newest")
 	cmd.Flags().BoolVar(&req.Progress, "progress", false, "the job's reported steps, losses and checkpoints, thinned out")
 	return cmd
 }
 
-// CopyLogs copies a job's log to standard output. On a terminal it removes control characters.
+// printLogs prints the logs of a job or of a whole array.
+func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest) error {
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	sweep, err := listSweep(ctx, c, req.GetId())
+	if err != nil {
+		return err
+	}
+	if req.GetNode() != "" || req.GetOffset() != 0 || req.GetProgress() || !a.HumanReadable() {
+		if len(sweep) > 1 {
+			req.Id = sweep[0].GetId()
+			fmt.Fprintf(a.Err, "this is %s, the first of %d jobs of an array\n", indexName(sweep[0]), len(sweep))
+		}
+		return CopyLogs(ctx, a, req)
+	}
+	w := &client.LogWriter{Out: logOutput(a), Notice: func(text string) { fmt.Fprintln(a.Err, cli.Clean(text)) }}
+	if len(sweep) > 0 {
+		return printSweepLogs(ctx, a, c, sweep, req, w)
+	}
+	j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: req.GetId()})
+	if err != nil {
+		return err
+	}
+	return printJobLogs(ctx, a, c, j, req, "", w)
+}
+
+// printJobLogs prints the logs of all nodes of one job.
+func printJobLogs(ctx context.Context, a *command.App, c *client.Client, j *sluicev1.Job, req *sluicev1.JobLogsRequest, prefix string, w *client.LogWriter) error {
+	attempt := chooseAttempt(j, req.GetAttempt())
+	switch {
+	case j.GetWithheld(), attempt == nil && (req.GetAttempt() != 0 || !req.GetFollow()):
+		// The server says why there is no log.
+		return CopyLogs(ctx, a, &sluicev1.JobLogsRequest{Id: j.GetId(), Attempt: req.GetAttempt()})
+	case req.GetFollow() && (req.GetAttempt() == 0 || attempt.GetEndedMs() == 0):
+		_, err := c.FollowFrom(ctx, j.GetId(), attempt.GetNumber(), prefix, w)
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, a.Remote.Timeout*time.Duration(max(len(client.Nodes(attempt)), 1)))
+	defer cancel()
+	return c.CopyLog(ctx, j.GetId(), attempt, prefix, w)
+}
+
+// chooseAttempt returns the attempt with a number, or nil. Number 0 means the newest that has a log.
+func chooseAttempt(j *sluicev1.Job, number int32) *sluicev1.Attempt {
+	for _, a := range slices.Backward(j.GetAttempts()) {
+		if a.GetNumber() == number || (number == 0 && (a.GetStartedMs() != 0 || a.GetEndedMs() != 0)) {
+			return a
+		}
+	}
+	return nil
+}
+
+// followedAtOnce is how many jobs of an array are followed at a time. The others get their turn as these end.
+const followedAtOnce = 16
+
+// printSweepLogs prints the logs of an array, and marks each line with its index. It fails only if no log
+// can be read.
+func printSweepLogs(ctx context.Context, a *command.App, c *client.Client, sweep []*sluicev1.Job, req *sluicev1.JobLogsRequest, w *client.LogWriter) error {
+	ready := slices.DeleteFunc(slices.Clone(sweep), func(j *sluicev1.Job) bool {
+		return chooseAttempt(j, req.GetAttempt()) == nil && (req.GetAttempt() != 0 || !req.GetFollow())
+	})
+	if len(ready) == 0 || ready[0].GetWithheld() {
+		return printJobLogs(ctx, a, c, sweep[0], req, "", w)
+	}
+	turns := make(chan struct{}, 1)
+	if req.GetFollow() {
+		turns = make(chan struct{}, followedAtOnce)
+	}
+	errs := make([]error, len(ready))
+	var wg sync.WaitGroup
+	for i, j := range ready {
+		turns <- struct{}{}
+		wg.Go(func() {
+			errs[i] = printJobLogs(ctx, a, c, j, req, indexName(j)+": ", w)
+			<-turns
+		})
+	}
+	wg.Wait()
+	if ctx.Err() != nil || !slices.Contains(errs, nil) {
+		return cmp.Or(ctx.Err(), errs[0])
+	}
+	for i, err := range errs {
+		if err != nil {
+			w.Notice(fmt.Sprintf("%s: [the log cannot be read: %v]", indexName(ready[i]), err))
+		}
+	}
+	if left := len(sweep) - len(ready); left > 0 {
+		w.Notice(fmt.Sprintf("[%d of %d jobs have no log yet]", left, len(sweep)))
+	}
+	return nil
+}
+
+// logOutput returns standard output, without control characters on a terminal.
+func logOutput(a *command.App) io.Writer {
+	if a.OutTTY {
+		return &output.SafeWriter{W: a.Out}
+	}
+	return a.Out
+}
+
+// CopyLogs copies one node's log to standard output. On a terminal it removes control characters.
 // With -f it resumes at the same byte when a server fails.
 func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest) error {
 	c, err := a.Connect()
@@ -43,11 +156,11 @@ func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest)
 		ctx, cancel = context.WithTimeout(ctx, a.Remote.Timeout)
 		defer cancel()
 	}
-	var out io.Writer = a.Out
-	if a.OutTTY {
-		out = &output.SafeWriter{W: a.Out}
-	}
+	out := logOutput(a)
 	return c.ReadLog(ctx, req, func(chunk *sluicev1.JobLogsResponse) (err error) {
+		if chunk.GetNode() != req.GetNode() {
+			return workload.Errorf(workload.Invalid, "--node: this server reads only a job's first node").Hint("upgrade it: sluice cluster status")
+		}
 		if !a.HumanReadable() {
 			_, err = a.Out.Write(append(wire.JSON(chunk), '\n'))
 			return err

@@ -42,6 +42,7 @@ func queueCommand(a *command.App, verb, short string, steer func(context.Context
 	return &cobra.Command{
 		Use:   verb + " JOB...",
 		Short: short,
+		Long:  short + ".\n\n" + sweepHelp,
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
 		},
@@ -50,7 +51,11 @@ func queueCommand(a *command.App, verb, short string, steer func(context.Context
 			if err != nil {
 				return err
 			}
-			for _, id := range args {
+			ids, err := expandSweeps(cmd.Context(), c, args, verb == "requeue")
+			if err != nil {
+				return err
+			}
+			for _, id := range ids {
 				j, err := steer(cmd.Context(), c, id)
 				if err != nil {
 					return err

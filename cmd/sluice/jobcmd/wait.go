@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -20,7 +22,9 @@ func waitCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "wait JOB",
 		Short: "Wait until a job has ended; exits with the job's own exit code",
-		Args:  command.Arguments("JOB"),
+		Long: "Wait until a job has ended, and exit with the job's own exit code. For an array that is\n" +
+			"the code of the first index that failed.\n\n" + sweepHelp,
+		Args: command.Arguments("JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			if limit > 0 {
@@ -40,7 +44,7 @@ func wait(ctx context.Context, a *command.App, id string, limit time.Duration) e
 	if err != nil {
 		return err
 	}
-	ended, err := cli.Await(ctx, c, id)
+	jobs, err := awaitAll(ctx, c, id)
 	if err != nil {
 		if limit > 0 && ctx.Err() == context.DeadlineExceeded {
 			return workload.Errorf(workload.Unavailable, "job %s has not ended within %s", id, limit).Hint("it keeps running; sluice job wait %s", id)
@@ -50,8 +54,14 @@ func wait(ctx context.Context, a *command.App, id string, limit time.Duration) e
 		}
 		return err
 	}
+	// The first job that did not succeed speaks for an array. One that failed says more than a cancelled one.
+	ended := jobs[max(slices.IndexFunc(jobs, func(j *sluicev1.Job) bool { return cli.JobExitCode(j) != 0 }), 0)]
+	if i := slices.IndexFunc(jobs, func(j *sluicev1.Job) bool { return j.GetPhase() == string(workload.Failed) }); i >= 0 {
+		ended = jobs[i]
+	}
 	if a.HumanReadable() {
-		fmt.Fprintf(a.Err, "job %s %s, exit code %d\n", ended.GetId(), ended.GetPhase(), ended.GetExitCode())
+		printEnd(a, jobs, ended)
+		printFailure(ctx, c, a.Err, ended)
 	} else if err := output.ShowOne(&a.Printer, ended, (*sluicev1.Job).GetId, nil); err != nil {
 		return err
 	}
@@ -59,4 +69,36 @@ func wait(ctx context.Context, a *command.App, id string, limit time.Duration) e
 		return &cli.Exit{Code: code}
 	}
 	return nil
+}
+
+// awaitAll waits for the end of a job, or of all jobs of an array.
+func awaitAll(ctx context.Context, c *client.Client, id string) ([]*sluicev1.Job, error) {
+	jobs, err := listSweep(ctx, c, id)
+	if err != nil {
+		return nil, err
+	}
+	if len(jobs) == 0 {
+		j, err := cli.Await(ctx, c, id)
+		return []*sluicev1.Job{j}, err
+	}
+	for i, j := range jobs {
+		if cli.JobGone(j) {
+			continue
+		}
+		if jobs[i], err = cli.Await(ctx, c, j.GetId()); err != nil {
+			return nil, err
+		}
+	}
+	return jobs, nil
+}
+
+func printEnd(a *command.App, jobs []*sluicev1.Job, ended *sluicev1.Job) {
+	name := ended.GetId()
+	if len(jobs) > 1 {
+		fmt.Fprintf(a.Err, "array %s has ended: %s\n", ended.GetSweep(), countPhases(jobs))
+		name = indexName(ended)
+	}
+	if len(jobs) == 1 || cli.JobExitCode(ended) != 0 {
+		fmt.Fprintf(a.Err, "job %s %s, exit code %d\n", name, ended.GetPhase(), ended.GetExitCode())
+	}
 }

@@ -1,0 +1,60 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/slurm"
+)
+
+// sweepOf returns the id of the first job of a job's array, and the job's index. The id is empty for a job
+// of no array.
+func sweepOf(j *state.Job) (first string, index int) {
+	text := j.Spec.Run.Env["SLURM_ARRAY_TASK_ID"]
+	if text == "" || j.ID == 0 {
+		return "", 0
+	}
+	index, err := strconv.Atoi(text)
+	if err != nil {
+		return "", 0
+	}
+	return cmp.Or(j.Spec.Run.Env["SLURM_ARRAY_JOB_ID"], j.ID.String()), index
+}
+
+// maxSweepNames bounds the names that one request resolves, because each costs a pass over all jobs.
+const maxSweepNames = 8
+
+// resolveSweepNames replaces the names of arrays by the ids of their first jobs.
+func resolveSweepNames(v *state.View, r identity.Rights, refs []string) []string {
+	refs, left := slices.Clone(refs), maxSweepNames
+	for i, ref := range refs {
+		if _, err := workload.ParseJobID(ref); err != nil && workload.ValidName(ref) && left > 0 {
+			refs[i] = cmp.Or(sweepNamed(v, r, ref), ref)
+			left--
+		}
+	}
+	return refs
+}
+
+// sweepNamed returns the id of the newest array of a name that the caller may read. It is empty if there is
+// none, or if a single job of that name is newer.
+func sweepNamed(v *state.View, r identity.Rights, name string) (sweep string) {
+	newest := workload.JobID(0)
+	for id, j := range v.Jobs.Refs() { // The loop finds a maximum, so order does not matter.
+		if id < newest {
+			continue
+		}
+		first, index := sweepOf(j)
+		if first == "" || j.Spec.Name != slurm.TaskName(name, index) {
+			first = ""
+		}
+		if (first != "" || j.Spec.Name == name) && r.Can(identity.Read, subject(*j)) {
+			newest, sweep = id, first
+		}
+	}
+	return sweep
+}
