@@ -202,6 +202,8 @@ type Agent struct {
 	fresh         chan struct{} // asks for a search for devices
 	pendingEvents eventBatch
 	execSessions  *execSessions
+	defaultDirs   sync.RWMutex // It keeps a script's default checkpoint directory from being removed while it starts.
+	expiring      sync.Mutex   // It guards the notes of superseded checkpoints, outside the loop.
 
 	secretsKey wire.SecretsKey
 	sealed     map[workload.JobID][]byte // secrets of jobs, of the newest plan
@@ -293,6 +295,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.wg.Go(func() { a.progressLoop(ctx) })
 	a.wg.Go(func() { a.discoverLoop(ctx) })
 	a.wg.Go(func() { a.maintenanceLoop(ctx) })
+	a.wg.Go(func() { a.expiryLoop(ctx) })
 	for _, d := range a.config.Drivers {
 		if w, ok := d.(device.Watcher); ok {
 			a.wg.Go(func() { a.watch(ctx, d.Name(), w) })

@@ -72,6 +72,8 @@ func (w *worker) startFailedEvent(err error) reconcile.StartFailed {
 		if missing := findProgram(programOf(w.meta.Run.Mine)); missing != nil {
 			e.Cause, e.Note = workload.CauseMissing, missing.Error()
 		}
+	case errors.As(err, new(checkpointMissing)):
+		e.Cause = workload.CauseCheckpointMissing
 	case errors.As(err, new(oci.HostError)):
 		e.Cause, e.Note = workload.CauseImage, faultOf(err)
 	case errors.As(err, new(nodeFault)) || w.agent.checkDisk() != nil:

@@ -39,7 +39,7 @@ func (a *Agent) execute(effects []reconcile.Effect) {
 		case reconcile.Emit:
 			a.logReport(e.Report)
 		case reconcile.Fetch:
-			a.fetch(e)
+			a.prepare(e)
 		case reconcile.Wake:
 			a.applyRestOrders()
 		case reconcile.Stop:
@@ -331,6 +331,10 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 	spec.User, spec.Root = order.Account, order.Root
 	w.isolate(spec, false)
 	if dir := training.CheckpointDir(order); dir != "" {
+		if order.Spec.Checkpoint.Dir == "" {
+			a.defaultDirs.RLock()
+			defer a.defaultDirs.RUnlock()
+		}
 		saves, err := a.runner.OpenSaves(*spec, dir, spec.Tenant, order.Job)
 		if err != nil {
 			return err
@@ -340,6 +344,12 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 		if err = errors.Join(err, saves.Begin(training.EpochDir(local.Epoch))); err != nil {
 			return err
 		}
+		order.Resume = training.Required(order.Course, local)
+		from, err := training.ResumeFrom(order.Resume, local, slices.Index(training.Nodes(order.Devices), local.Node))
+		if workload.KindOf(err) == workload.NotFound {
+			return checkpointMissing{err}
+		}
+		a.retire(order, training.Superseded(local.Saved, from.Dir, order.Spec.Checkpoint.Keep))
 		order.Spec.Checkpoint.Dir, spec.Doors = saves.Dir, saves.Doors(append(local.Earlier, training.EpochDir(local.Epoch)))
 	}
 	p, err := training.Build(order, local)
@@ -354,6 +364,7 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 		spec.Signal = s
 	}
 	spec.Checkpoints, spec.Progress, spec.Orders, spec.NodeRank = p.CheckpointDir, local.Progress, local.Orders, p.NodeRank
+	spec.Nodes = len(training.Nodes(order.Devices))
 	spec.Files = map[string]string{"hostfile": p.Hostfile}
 	w.capPower(run.Train.PowerCap)
 	for _, id := range run.Devices {
@@ -412,6 +423,7 @@ func (a *Agent) release(end runner.Ended) {
 		a.clearing <- struct{}{}
 		defer func() { <-a.clearing }()
 		a.runner.Release(end.ID, m.Run.Train != nil)
+		a.removeUnusedDir(m.Run)
 	})
 }
 

@@ -108,6 +108,8 @@ func (v *execSession) serve() {
 		v.end(e)
 	case first.GetSignal() != nil:
 		v.end(v.agent.signal(v.ctx, first.GetSignal()))
+	case first.GetCheckpoint() != nil:
+		v.end(v.sendCheckpoint(first.GetCheckpoint()))
 	case first.GetTend() != nil:
 		v.end(v.agent.runDeviceAction(v.ctx, first.GetTend()))
 	default:

@@ -2,14 +2,8 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
-	"io"
-	"os"
-	"path/filepath"
 	"reflect"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
@@ -17,7 +11,6 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
-	"github.com/sluice-project/sluice/workload/training"
 )
 
 // progressEvery is how often the shims of training runs are asked how far they
@@ -110,52 +103,4 @@ func (a *Agent) progressed(heard map[reconcile.RunID]*checkpoint.Progress) {
 	if len(report.Runs) > 0 {
 		a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Report{Report: &report}})
 	}
-}
-
-// maxMarker bounds what is read of a marker, which lies in a directory of the
-// job's.
-const maxMarker = 16 << 10
-
-// readEpochs reads the markers in each epoch of a job.
-func readEpochs(dir string, epochs []string) map[string]training.Markers {
-	saved := map[string]training.Markers{}
-	for _, epoch := range epochs {
-		files, _ := os.ReadDir(filepath.Join(dir, epoch)) // one that is gone has nothing to resume from
-		for _, f := range files {
-			rank, is := checkpoint.MarkerRank(f.Name())
-			if !is {
-				continue
-			}
-			if s, err := readMarker(filepath.Join(dir, epoch, f.Name())); err == nil {
-				if saved[epoch] == nil {
-					saved[epoch] = training.Markers{}
-				}
-				saved[epoch][rank] = s
-			}
-		}
-	}
-	return saved
-}
-
-// readMarker reads a file that the job could have replaced: no link is followed
-// and no pipe waited for, and a path that leads out of the directory is dropped.
-func readMarker(path string) (checkpoint.Saved, error) {
-	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return checkpoint.Saved{}, err
-	}
-	f := os.NewFile(uintptr(fd), path)
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxMarker))
-	if err != nil {
-		return checkpoint.Saved{}, err
-	}
-	var s checkpoint.Saved
-	if err := json.Unmarshal(data, &s); err != nil {
-		return s, err
-	}
-	return s.Present(func(below string) bool {
-		_, err := os.Lstat(filepath.Join(filepath.Dir(path), below))
-		return err == nil && filepath.IsLocal(below)
-	}), nil
 }

@@ -8,6 +8,11 @@ type Course struct {
 	// Resume is the checkpoint from which a gang resumes. It is nil if the leader knows no more than the
 	// checkpoint directory shows.
 	Resume *Resume `json:"resume,omitempty"`
+	// Saved is the newest checkpoint that the leader knows of, if Resume is nil. The node may have a
+	// newer one, and must not start with less.
+	Saved *Resume `json:"saved,omitempty"`
+	// Retention is how long superseded checkpoints stay if the job has no Checkpoint.Keep. 0 means for ever.
+	Retention time.Duration `json:"retention,omitempty"`
 	// Freed and Started say that this node has freed the device for the attempt, and started it.
 	// A node that does not know of that has lost its disk, and must not start it a second time.
 	Freed   bool `json:"freed,omitempty"`
@@ -25,9 +30,32 @@ type Resume struct {
 	Step  int64 `json:"step,omitempty"`
 	// Savers are the ranks of the nodes that saved in that attempt.
 	Savers []int `json:"savers,omitempty"`
+	// Nodes are their names.
+	Nodes []NodeID `json:"nodes,omitempty"`
+	// Pathless says that the job named no files, which may therefore lie anywhere.
+	Pathless bool `json:"pathless,omitempty"`
+	// AllowOlder lets an older step replace a missing one: a person has released the job since it was missed.
+	AllowOlder bool `json:"allow_older,omitempty"`
 	// First is the epoch of the job's first attempt. Lower epochs in its directory belong to other jobs.
 	First Epoch `json:"first"`
 }
+
+// Checkpoint returns the checkpoint that the attempt's nodes need, or nil.
+func (c Course) Checkpoint() *Resume {
+	if c.Resume != nil && c.Resume.Epoch != 0 {
+		return c.Resume
+	}
+	return c.Saved
+}
+
+// CheckpointRetention is how long a checkpoint stays once its job has resumed from a newer one.
+const CheckpointRetention = 7 * 24 * time.Hour
+
+// A node reports these causes if it cannot start an attempt for want of its checkpoint.
+const (
+	CauseCheckpointMissing = "checkpoint missing" // No node has it.
+	CauseCheckpointCopy    = "checkpoint copy"    // It could not be brought from another node.
+)
 
 // CauseForgotten is the cause that a node reports for an attempt of which it has no record.
 const CauseForgotten = "run missing"

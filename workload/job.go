@@ -143,6 +143,8 @@ type Checkpoint struct {
 	Grace  time.Duration `json:"grace,omitempty"`  // time to save after the signal; default 30 s
 	Every  time.Duration `json:"every,omitempty"`  // how often it saves by itself
 	Dir    string        `json:"dir,omitempty"`    // "{job}" stands for the job id; relative: below the node's data directory
+	// Keep is the number of earlier attempts whose checkpoints stay. With 0, Course.Retention decides.
+	Keep int `json:"keep,omitempty" since:"12"`
 }
 
 // Value is what the job is worth and by when.
@@ -185,6 +187,8 @@ type Limits struct {
 	// Idle is how long all its GPUs may do nothing; 0 = no limit. OnIdle says what happens then.
 	Idle   time.Duration `json:"idle,omitempty" since:"11"`
 	OnIdle string        `json:"on_idle,omitempty" since:"11"`
+	// Stall is how long a job that has reported a step may take for the next; 0 = no limit.
+	Stall time.Duration `json:"stall,omitempty" since:"12"`
 }
 
 // After makes a job wait on another.
@@ -366,6 +370,9 @@ func (s Spec) Validate() []Problem {
 		if d.d < 0 {
 			bad(d.path, "must not be negative")
 		}
+	}
+	if s.Checkpoint.Keep < 0 {
+		bad("checkpoint.keep", "must not be negative")
 	}
 	if s.Limits.Attempts < 0 {
 		bad("limits.attempts", "must not be negative")

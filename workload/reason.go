@@ -65,6 +65,12 @@ const (
 	CodeEnergyQuota Code = "ENERGY_QUOTA"  // the site's quota of energy earns more in other hours
 	CodeLater       Code = "CHEAPER_LATER" // cheaper hours come before its deadline
 
+	CodeStalled Code = "STALLED"      // it reported no new step, see Limits.Stall
+	CodeRepeats Code = "WOULD_REPEAT" // another attempt would fail alike
+
+	CodeCheckpointMissing Code = "CHECKPOINT_MISSING"    // No node has the checkpoint that it resumes from.
+	CodeCheckpointCopy    Code = "CHECKPOINT_NOT_COPIED" // Its checkpoint could not be brought to one of its nodes.
+
 	CodeRamp Code = "RAMP" // its devices are free, and it waits for its turn of a ramp
 
 	CodeNever Code = "DEPENDENCY_NEVER" // its dependency can no longer be met
@@ -245,6 +251,12 @@ var sentences = map[Code]string{
 
 	CodeEnergyQuota: "the site's quota of energy earns more in other hours",
 	CodeLater:       "cheaper hours come before its deadline",
+
+	CodeStalled: "it has stopped making steps",
+	CodeRepeats: "another attempt would fail in the same way",
+
+	CodeCheckpointMissing: "its checkpoint is missing",
+	CodeCheckpointCopy:    "its checkpoint could not be copied to one of its nodes",
 
 	CodeRamp: "waits for its turn, as the draw may rise only so fast",
 

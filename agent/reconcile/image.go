@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// image is how far this node is with the image of an attempt.
+// image is how far this node is with the image and the checkpoint of an attempt.
 type image struct {
 	there bool
 	fault string // why it cannot be had
@@ -14,17 +14,21 @@ type image struct {
 	wait  workload.Instant
 }
 
-// ready reports whether the image of the job that a device is meant for is here,
-// and asks for it once. A job without an image has all that it needs.
+// ready reports whether the image and the checkpoint of the job that a device is meant for are here,
+// and asks for them once. No device is freed before, so no rank of the gang starts.
 func (s *step) ready(a workload.Assignment) bool {
-	if a.Train == nil || a.Train.Spec.Run.Image == "" {
+	if a.Train == nil || (a.Train.Spec.Run.Image == "" && a.Train.Checkpoint() == nil) {
 		return true
 	}
 	at := attemptOf(a)
 	i, asked := s.images[at]
 	if !asked {
 		s.images[at] = image{}
-		s.do(Fetch{Attempt: at, Image: a.Train.Spec.Run.Image, Tenant: a.Train.Spec.Default().Tenant, Registry: a.Train.Registry})
+		fetch := Fetch{Attempt: at, Image: a.Train.Spec.Run.Image, Tenant: a.Train.Spec.Default().Tenant, Registry: a.Train.Registry}
+		if a.Train.Checkpoint() != nil {
+			fetch.Resumes, fetch.Epoch = a.Train, a.Epoch
+		}
+		s.do(fetch)
 	}
 	return i.there
 }
@@ -35,7 +39,7 @@ func attemptOf(a workload.Assignment) workload.AttemptID {
 
 func (s *step) fetched(e Fetched) {
 	if _, asked := s.images[e.Attempt]; asked {
-		i := image{there: e.Fault == "", fault: e.Fault, wait: e.Wait}
+		i := image{there: e.Fault == "", fault: e.Fault, wait: e.Wait, cause: e.Cause}
 		if e.Passes {
 			i.cause = workload.CauseImage
 		}
@@ -43,7 +47,7 @@ func (s *step) fetched(e Fetched) {
 	}
 }
 
-// without tells once that a device cannot do its part for want of an image. What
+// without tells once that a device cannot do its part for want of an image or a checkpoint. What
 // it mines meanwhile goes on until the leader has decided anew.
 func (s *step) without(a workload.Assignment) bool {
 	if a.Train == nil || s.images[attemptOf(a)].fault == "" {

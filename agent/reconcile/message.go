@@ -66,6 +66,8 @@ type (
 		// Passes says that the image may be had later, and Wait after how many milliseconds.
 		Passes bool
 		Wait   workload.Instant
+		// Cause is set if the fault is about the checkpoint.
+		Cause string
 	}
 	// HeartbeatAcked carries when the acknowledged heartbeat was sent.
 	HeartbeatAcked struct{ SentAt time.Duration }
@@ -113,7 +115,7 @@ type (
 		Durable Durable
 		Plan    bool
 	}
-	// Fetch brings the image of an attempt to this node. Its answer is Fetched; it
+	// Fetch brings the image and the checkpoint of an attempt to this node. Its answer is Fetched; it
 	// may be given up once the state no longer Awaits it.
 	Fetch struct {
 		Attempt workload.AttemptID
@@ -121,6 +123,9 @@ type (
 		// Registry names the secret of the tenant with which it is pulled; empty: it has none.
 		Tenant   workload.TenantName
 		Registry string
+		// Resumes is the attempt's order if it resumes from a checkpoint, and Epoch its epoch.
+		Resumes *workload.TrainOrder
+		Epoch   workload.Epoch
 	}
 	// Start starts a run. Its answer is Started or StartFailed.
 	Start struct{ Run Run }
@@ -134,8 +139,8 @@ type (
 		// Relieved: the run steers a machine, and shall end without another word to it.
 		Relieved bool
 	}
-	// Dismiss ends the wait for a checkpoint of a run that is being stopped and
-	// tells of none: its job has saved on another node.
+	// Dismiss ends the wait for a checkpoint of a run that is being stopped: all
+	// parts of its job's checkpoint are saved.
 	Dismiss struct{ Run RunID }
 	// Extend moves the lease of a run, and takes it over into an epoch. Within one
 	// epoch it only ever moves it forward, unless Exact: that cuts it short, and is

@@ -110,6 +110,7 @@ type Spec struct {
 	Progress string
 	Orders   string
 	NodeRank int
+	Nodes    int // This is the number of nodes in the gang.
 	Files    map[string]string
 	// Secrets go to the workload alone, and into no file on a disk.
 	Secrets *shim.Secrets
@@ -459,8 +460,7 @@ func (r *Runner) Insist(ctx context.Context, id string, sig unix.Signal, grace t
 	}
 }
 
-// Dismiss tells a workload that is being stopped to end at once, unless it tells
-// of checkpoints itself.
+// Dismiss tells a workload that is being stopped to end at once, as its job's checkpoint is complete.
 func (r *Runner) Dismiss(id string) error {
 	_, err := r.ask(id, shim.Request{Op: "dismiss"})
 	return err

@@ -354,9 +354,8 @@ func TestLauncherOutlivesTheQuestion(t *testing.T) {
 	}
 }
 
-// A job that has saved on another node needs nothing of a process here that
-// tells of no checkpoints; one that tells of them is waited for.
-func TestDismissalEndsWhoTellsNothing(t *testing.T) {
+// A job whose checkpoint is complete needs nothing more of a process here, even if that tells of its steps.
+func TestDismissalEndsAStoppingWorkload(t *testing.T) {
 	t.Parallel()
 	for _, tells := range []bool{false, true} {
 		r := newRunner(t, t.TempDir(), "")
@@ -378,14 +377,7 @@ func TestDismissalEndsWhoTellsNothing(t *testing.T) {
 		if err := r.Dismiss("w1"); err != nil {
 			t.Fatal(err)
 		}
-		if tells {
-			time.Sleep(100 * time.Millisecond)
-			if state, err := r.Status("w1"); err != nil || !state.Work.Alive() {
-				t.Errorf("a process that tells of its steps is not waited for: %v", err)
-			}
-			r.Stop("w1", 0, 0)
-		}
-		if e := end(t, r); !tells && (e.Exit.Code != 75 || e.Exit.Cause != shim.CauseOrder) {
+		if e := end(t, r); e.Exit.Code != 75 || e.Exit.Cause != shim.CauseOrder {
 			t.Errorf("end %+v", e.Exit)
 		}
 	}

@@ -265,6 +265,29 @@ func (s *Saves) Begin(epoch string) error {
 	return nil
 }
 
+// RemoveIfEmpty removes one of the job's epochs if nothing is left in it.
+func (s *Saves) RemoveIfEmpty(epoch string) error {
+	return s.reach.As(func() error {
+		if !training.IsEpochDir(epoch) || !s.ownsEpoch(epoch) || unix.Rmdir(filepath.Join(shim.Via(s.dir), epoch)) != nil {
+			return nil
+		}
+		if err := os.Remove(s.record(epoch)); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	})
+}
+
+// RemoveDirIfEmpty removes the folder itself if nothing is left in it.
+func (s *Saves) RemoveDirIfEmpty() {
+	parent, err := s.reach.Open(filepath.Dir(s.Dir), unix.O_PATH|unix.O_DIRECTORY)
+	if err != nil {
+		return
+	}
+	defer parent.Close()
+	s.reach.As(func() error { return unix.Rmdir(filepath.Join(shim.Via(parent), filepath.Base(s.Dir))) }) // It fails unless the folder is empty.
+}
+
 // Doors lists the folders through which the workload reaches the given epochs.
 func (s *Saves) Doors(epochs []string) (doors []string) {
 	if s.reach.Switch {

@@ -1954,6 +1954,7 @@ type JobProgress struct {
 	Why           string                 `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`                      // of the newest refusal
 	Answered      bool                   `protobuf:"varint,8,opt,name=answered,proto3" json:"answered,omitempty"`           // a checkpoint was acknowledged after the order to prepare
 	LostMs        int64                  `protobuf:"varint,9,opt,name=lost_ms,json=lostMs,proto3" json:"lost_ms,omitempty"` // of a run that has ended: not in any acknowledged checkpoint
+	Finished      bool                   `protobuf:"varint,10,opt,name=finished,proto3" json:"finished,omitempty"`          // the job has said that its work is complete
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2051,6 +2052,13 @@ func (x *JobProgress) GetLostMs() int64 {
 	return 0
 }
 
+func (x *JobProgress) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
 // SavedCheckpoint has been verified by the node and is on its disk.
 type SavedCheckpoint struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2060,6 +2068,9 @@ type SavedCheckpoint struct {
 	Proof         string                 `protobuf:"bytes,4,opt,name=proof,proto3" json:"proof,omitempty"` // digest | size | word
 	AgeMs         int64                  `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
 	SaveMs        int64                  `protobuf:"varint,6,opt,name=save_ms,json=saveMs,proto3" json:"save_ms,omitempty"` // 0 = not known
+	Parts         int32                  `protobuf:"varint,7,opt,name=parts,proto3" json:"parts,omitempty"`                 // of the whole job's checkpoint; 0 = not declared
+	Held          []int32                `protobuf:"varint,8,rep,packed,name=held,proto3" json:"held,omitempty"`            // the parts on this node
+	Answer        bool                   `protobuf:"varint,9,opt,name=answer,proto3" json:"answer,omitempty"`               // it answers the order to prepare
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2134,6 +2145,27 @@ func (x *SavedCheckpoint) GetSaveMs() int64 {
 		return x.SaveMs
 	}
 	return 0
+}
+
+func (x *SavedCheckpoint) GetParts() int32 {
+	if x != nil {
+		return x.Parts
+	}
+	return 0
+}
+
+func (x *SavedCheckpoint) GetHeld() []int32 {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+func (x *SavedCheckpoint) GetAnswer() bool {
+	if x != nil {
+		return x.Answer
+	}
+	return false
 }
 
 // Sample: negative means not known.
@@ -3366,7 +3398,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x05image\x18\x04 \x01(\v2\x18.sluice.v1.ImageProgressR\x05image\"9\n" +
 	"\rImageProgress\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\x03R\x04done\x12\x14\n" +
-	"\x05total\x18\x02 \x01(\x03R\x05total\"\x83\x02\n" +
+	"\x05total\x18\x02 \x01(\x03R\x05total\"\x9f\x02\n" +
 	"\vJobProgress\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x03R\x04step\x12\x14\n" +
 	"\x05steps\x18\x02 \x01(\x03R\x05steps\x12\x17\n" +
@@ -3376,15 +3408,20 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\arefused\x18\x06 \x01(\x05R\arefused\x12\x10\n" +
 	"\x03why\x18\a \x01(\tR\x03why\x12\x1a\n" +
 	"\banswered\x18\b \x01(\bR\banswered\x12\x17\n" +
-	"\alost_ms\x18\t \x01(\x03R\x06lostMsB\a\n" +
-	"\x05_loss\"\x95\x01\n" +
+	"\alost_ms\x18\t \x01(\x03R\x06lostMs\x12\x1a\n" +
+	"\bfinished\x18\n" +
+	" \x01(\bR\bfinishedB\a\n" +
+	"\x05_loss\"\xd7\x01\n" +
 	"\x0fSavedCheckpoint\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x03R\x04step\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x14\n" +
 	"\x05proof\x18\x04 \x01(\tR\x05proof\x12\x15\n" +
 	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12\x17\n" +
-	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\"\xa2\x04\n" +
+	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\x12\x14\n" +
+	"\x05parts\x18\a \x01(\x05R\x05parts\x12\x12\n" +
+	"\x04held\x18\b \x03(\x05R\x04held\x12\x16\n" +
+	"\x06answer\x18\t \x01(\bR\x06answer\"\xa2\x04\n" +
 	"\x06Sample\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -3479,11 +3516,12 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x10\n" +
 	"\x03end\x18\x04 \x01(\bR\x03end\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error2\xc6\x01\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error2\x8c\x02\n" +
 	"\fAgentService\x12=\n" +
 	"\x06Enroll\x12\x18.sluice.v1.EnrollRequest\x1a\x19.sluice.v1.EnrollResponse\x12@\n" +
 	"\aSession\x12\x17.sluice.v1.AgentMessage\x1a\x18.sluice.v1.ServerMessage(\x010\x01\x125\n" +
-	"\x06Attend\x12\x15.sluice.v1.VisitReply\x1a\x10.sluice.v1.Visit(\x010\x01B:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
+	"\x06Attend\x12\x15.sluice.v1.VisitReply\x1a\x10.sluice.v1.Visit(\x010\x01\x12D\n" +
+	"\x0eReadCheckpoint\x12\x19.sluice.v1.CheckpointRead\x1a\x15.sluice.v1.VisitReply0\x01B:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
 	file_sluice_v1_agent_proto_rawDescOnce sync.Once
@@ -3538,7 +3576,8 @@ var file_sluice_v1_agent_proto_goTypes = []any{
 	(*Vitals)(nil),          // 36: sluice.v1.Vitals
 	(*Usage)(nil),           // 37: sluice.v1.Usage
 	(*VisitReply)(nil),      // 38: sluice.v1.VisitReply
-	(*Visit)(nil),           // 39: sluice.v1.Visit
+	(*CheckpointRead)(nil),  // 39: sluice.v1.CheckpointRead
+	(*Visit)(nil),           // 40: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
 	4,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
@@ -3583,11 +3622,13 @@ var file_sluice_v1_agent_proto_depIdxs = []int32{
 	0,  // 39: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
 	2,  // 40: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
 	38, // 41: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	1,  // 42: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	3,  // 43: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	39, // 44: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	42, // [42:45] is the sub-list for method output_type
-	39, // [39:42] is the sub-list for method input_type
+	39, // 42: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
+	1,  // 43: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	3,  // 44: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	40, // 45: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	38, // 46: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
+	43, // [43:47] is the sub-list for method output_type
+	39, // [39:43] is the sub-list for method input_type
 	39, // [39:39] is the sub-list for extension type_name
 	39, // [39:39] is the sub-list for extension extendee
 	0,  // [0:39] is the sub-list for field type_name

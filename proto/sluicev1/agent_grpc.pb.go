@@ -19,9 +19,10 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	AgentService_Enroll_FullMethodName  = "/sluice.v1.AgentService/Enroll"
-	AgentService_Session_FullMethodName = "/sluice.v1.AgentService/Session"
-	AgentService_Attend_FullMethodName  = "/sluice.v1.AgentService/Attend"
+	AgentService_Enroll_FullMethodName         = "/sluice.v1.AgentService/Enroll"
+	AgentService_Session_FullMethodName        = "/sluice.v1.AgentService/Session"
+	AgentService_Attend_FullMethodName         = "/sluice.v1.AgentService/Attend"
+	AgentService_ReadCheckpoint_FullMethodName = "/sluice.v1.AgentService/ReadCheckpoint"
 )
 
 // AgentServiceClient is the client API for AgentService service.
@@ -39,6 +40,8 @@ type AgentServiceClient interface {
 	Session(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AgentMessage, ServerMessage], error)
 	// Attend answers one visit to a job of the node, which the leader has announced.
 	Attend(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[VisitReply, Visit], error)
+	// ReadCheckpoint relays a checkpoint from the node that has it to a node of the job's next attempt.
+	ReadCheckpoint(ctx context.Context, in *CheckpointRead, opts ...grpc.CallOption) (grpc.ServerStreamingClient[VisitReply], error)
 }
 
 type agentServiceClient struct {
@@ -85,6 +88,25 @@ func (c *agentServiceClient) Attend(ctx context.Context, opts ...grpc.CallOption
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type AgentService_AttendClient = grpc.BidiStreamingClient[VisitReply, Visit]
 
+func (c *agentServiceClient) ReadCheckpoint(ctx context.Context, in *CheckpointRead, opts ...grpc.CallOption) (grpc.ServerStreamingClient[VisitReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &AgentService_ServiceDesc.Streams[2], AgentService_ReadCheckpoint_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[CheckpointRead, VisitReply]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type AgentService_ReadCheckpointClient = grpc.ServerStreamingClient[VisitReply]
+
 // AgentServiceServer is the server API for AgentService service.
 // All implementations must embed UnimplementedAgentServiceServer
 // for forward compatibility.
@@ -100,6 +122,8 @@ type AgentServiceServer interface {
 	Session(grpc.BidiStreamingServer[AgentMessage, ServerMessage]) error
 	// Attend answers one visit to a job of the node, which the leader has announced.
 	Attend(grpc.BidiStreamingServer[VisitReply, Visit]) error
+	// ReadCheckpoint relays a checkpoint from the node that has it to a node of the job's next attempt.
+	ReadCheckpoint(*CheckpointRead, grpc.ServerStreamingServer[VisitReply]) error
 	mustEmbedUnimplementedAgentServiceServer()
 }
 
@@ -118,6 +142,9 @@ func (UnimplementedAgentServiceServer) Session(grpc.BidiStreamingServer[AgentMes
 }
 func (UnimplementedAgentServiceServer) Attend(grpc.BidiStreamingServer[VisitReply, Visit]) error {
 	return status.Error(codes.Unimplemented, "method Attend not implemented")
+}
+func (UnimplementedAgentServiceServer) ReadCheckpoint(*CheckpointRead, grpc.ServerStreamingServer[VisitReply]) error {
+	return status.Error(codes.Unimplemented, "method ReadCheckpoint not implemented")
 }
 func (UnimplementedAgentServiceServer) mustEmbedUnimplementedAgentServiceServer() {}
 func (UnimplementedAgentServiceServer) testEmbeddedByValue()                      {}
@@ -172,6 +199,17 @@ func _AgentService_Attend_Handler(srv interface{}, stream grpc.ServerStream) err
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type AgentService_AttendServer = grpc.BidiStreamingServer[VisitReply, Visit]
 
+func _AgentService_ReadCheckpoint_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(CheckpointRead)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(AgentServiceServer).ReadCheckpoint(m, &grpc.GenericServerStream[CheckpointRead, VisitReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type AgentService_ReadCheckpointServer = grpc.ServerStreamingServer[VisitReply]
+
 // AgentService_ServiceDesc is the grpc.ServiceDesc for AgentService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -196,6 +234,11 @@ var AgentService_ServiceDesc = grpc.ServiceDesc{
 			Handler:       _AgentService_Attend_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
+		},
+		{
+			StreamName:    "ReadCheckpoint",
+			Handler:       _AgentService_ReadCheckpoint_Handler,
+			ServerStreams: true,
 		},
 	},
 	Metadata: "sluice/v1/agent.proto",

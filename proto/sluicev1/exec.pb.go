@@ -34,6 +34,7 @@ type Visit struct {
 	//	*Visit_Size
 	//	*Visit_Kill
 	//	*Visit_Tend
+	//	*Visit_Checkpoint
 	Body          isVisit_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -139,6 +140,15 @@ func (x *Visit) GetTend() *DeviceTend {
 	return nil
 }
 
+func (x *Visit) GetCheckpoint() *CheckpointRead {
+	if x != nil {
+		if x, ok := x.Body.(*Visit_Checkpoint); ok {
+			return x.Checkpoint
+		}
+	}
+	return nil
+}
+
 type isVisit_Body interface {
 	isVisit_Body()
 }
@@ -171,6 +181,10 @@ type Visit_Tend struct {
 	Tend *DeviceTend `protobuf:"bytes,7,opt,name=tend,proto3,oneof"`
 }
 
+type Visit_Checkpoint struct {
+	Checkpoint *CheckpointRead `protobuf:"bytes,20,opt,name=checkpoint,proto3,oneof"`
+}
+
 func (*Visit_Command) isVisit_Body() {}
 
 func (*Visit_Signal) isVisit_Body() {}
@@ -185,6 +199,135 @@ func (*Visit_Kill) isVisit_Body() {}
 
 func (*Visit_Tend) isVisit_Body() {}
 
+func (*Visit_Checkpoint) isVisit_Body() {}
+
+// CheckpointRead asks a node for the checkpoint that an attempt resumes from. Without paths, the
+// output is the JSON of the node's markers. With paths, it is a tar archive of their files.
+type CheckpointRead struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Job     uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt int32                  `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Reader  string                 `protobuf:"bytes,3,opt,name=reader,proto3" json:"reader,omitempty"` // the node that asks
+	Holder  string                 `protobuf:"bytes,4,opt,name=holder,proto3" json:"holder,omitempty"` // the node that is asked
+	Paths   []string               `protobuf:"bytes,5,rep,name=paths,proto3" json:"paths,omitempty"`   // below the epoch's directory
+	Skip    []string               `protobuf:"bytes,6,rep,name=skip,proto3" json:"skip,omitempty"`     // files that the reader has
+	// The server fills in the rest from the job.
+	Epoch         uint64 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Dir           string `protobuf:"bytes,8,opt,name=dir,proto3" json:"dir,omitempty"`
+	Tenant        string `protobuf:"bytes,9,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Account       string `protobuf:"bytes,10,opt,name=account,proto3" json:"account,omitempty"`
+	Root          bool   `protobuf:"varint,11,opt,name=root,proto3" json:"root,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckpointRead) Reset() {
+	*x = CheckpointRead{}
+	mi := &file_sluice_v1_exec_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckpointRead) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckpointRead) ProtoMessage() {}
+
+func (x *CheckpointRead) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_exec_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckpointRead.ProtoReflect.Descriptor instead.
+func (*CheckpointRead) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *CheckpointRead) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *CheckpointRead) GetAttempt() int32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *CheckpointRead) GetReader() string {
+	if x != nil {
+		return x.Reader
+	}
+	return ""
+}
+
+func (x *CheckpointRead) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *CheckpointRead) GetPaths() []string {
+	if x != nil {
+		return x.Paths
+	}
+	return nil
+}
+
+func (x *CheckpointRead) GetSkip() []string {
+	if x != nil {
+		return x.Skip
+	}
+	return nil
+}
+
+func (x *CheckpointRead) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *CheckpointRead) GetDir() string {
+	if x != nil {
+		return x.Dir
+	}
+	return ""
+}
+
+func (x *CheckpointRead) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *CheckpointRead) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *CheckpointRead) GetRoot() bool {
+	if x != nil {
+		return x.Root
+	}
+	return false
+}
+
 // DeviceTend is something done to devices by hand, past all plans.
 type DeviceTend struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -196,7 +339,7 @@ type DeviceTend struct {
 
 func (x *DeviceTend) Reset() {
 	*x = DeviceTend{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[1]
+	mi := &file_sluice_v1_exec_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -208,7 +351,7 @@ func (x *DeviceTend) String() string {
 func (*DeviceTend) ProtoMessage() {}
 
 func (x *DeviceTend) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[1]
+	mi := &file_sluice_v1_exec_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -221,7 +364,7 @@ func (x *DeviceTend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceTend.ProtoReflect.Descriptor instead.
 func (*DeviceTend) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{1}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *DeviceTend) GetDevices() []string {
@@ -249,7 +392,7 @@ type TendedDevice struct {
 
 func (x *TendedDevice) Reset() {
 	*x = TendedDevice{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[2]
+	mi := &file_sluice_v1_exec_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -261,7 +404,7 @@ func (x *TendedDevice) String() string {
 func (*TendedDevice) ProtoMessage() {}
 
 func (x *TendedDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[2]
+	mi := &file_sluice_v1_exec_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -274,7 +417,7 @@ func (x *TendedDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TendedDevice.ProtoReflect.Descriptor instead.
 func (*TendedDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{2}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *TendedDevice) GetId() string {
@@ -304,7 +447,7 @@ type TendDevicesRequest struct {
 
 func (x *TendDevicesRequest) Reset() {
 	*x = TendDevicesRequest{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[3]
+	mi := &file_sluice_v1_exec_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -316,7 +459,7 @@ func (x *TendDevicesRequest) String() string {
 func (*TendDevicesRequest) ProtoMessage() {}
 
 func (x *TendDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[3]
+	mi := &file_sluice_v1_exec_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -329,7 +472,7 @@ func (x *TendDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TendDevicesRequest.ProtoReflect.Descriptor instead.
 func (*TendDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{3}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TendDevicesRequest) GetDevices() []string {
@@ -362,7 +505,7 @@ type TendDevicesResponse struct {
 
 func (x *TendDevicesResponse) Reset() {
 	*x = TendDevicesResponse{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[4]
+	mi := &file_sluice_v1_exec_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -374,7 +517,7 @@ func (x *TendDevicesResponse) String() string {
 func (*TendDevicesResponse) ProtoMessage() {}
 
 func (x *TendDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[4]
+	mi := &file_sluice_v1_exec_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -387,7 +530,7 @@ func (x *TendDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TendDevicesResponse.ProtoReflect.Descriptor instead.
 func (*TendDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{4}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TendDevicesResponse) GetDevices() []*TendedDevice {
@@ -414,7 +557,7 @@ type VisitReply struct {
 
 func (x *VisitReply) Reset() {
 	*x = VisitReply{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[5]
+	mi := &file_sluice_v1_exec_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -426,7 +569,7 @@ func (x *VisitReply) String() string {
 func (*VisitReply) ProtoMessage() {}
 
 func (x *VisitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[5]
+	mi := &file_sluice_v1_exec_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -439,7 +582,7 @@ func (x *VisitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VisitReply.ProtoReflect.Descriptor instead.
 func (*VisitReply) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *VisitReply) GetBody() isVisitReply_Body {
@@ -545,7 +688,7 @@ type JobCommand struct {
 
 func (x *JobCommand) Reset() {
 	*x = JobCommand{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[6]
+	mi := &file_sluice_v1_exec_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -557,7 +700,7 @@ func (x *JobCommand) String() string {
 func (*JobCommand) ProtoMessage() {}
 
 func (x *JobCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[6]
+	mi := &file_sluice_v1_exec_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -570,7 +713,7 @@ func (x *JobCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCommand.ProtoReflect.Descriptor instead.
 func (*JobCommand) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *JobCommand) GetId() string {
@@ -632,7 +775,7 @@ type TerminalSize struct {
 
 func (x *TerminalSize) Reset() {
 	*x = TerminalSize{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[7]
+	mi := &file_sluice_v1_exec_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +787,7 @@ func (x *TerminalSize) String() string {
 func (*TerminalSize) ProtoMessage() {}
 
 func (x *TerminalSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[7]
+	mi := &file_sluice_v1_exec_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +800,7 @@ func (x *TerminalSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TerminalSize.ProtoReflect.Descriptor instead.
 func (*TerminalSize) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TerminalSize) GetRows() int32 {
@@ -689,7 +832,7 @@ type JobSignal struct {
 
 func (x *JobSignal) Reset() {
 	*x = JobSignal{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[8]
+	mi := &file_sluice_v1_exec_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -701,7 +844,7 @@ func (x *JobSignal) String() string {
 func (*JobSignal) ProtoMessage() {}
 
 func (x *JobSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[8]
+	mi := &file_sluice_v1_exec_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -714,7 +857,7 @@ func (x *JobSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSignal.ProtoReflect.Descriptor instead.
 func (*JobSignal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *JobSignal) GetRequestId() string {
@@ -767,13 +910,14 @@ type VisitEnd struct {
 	Reached       int32                  `protobuf:"varint,3,opt,name=reached,proto3" json:"reached,omitempty"`                   // tasks and scripts
 	NotFound      bool                   `protobuf:"varint,4,opt,name=not_found,json=notFound,proto3" json:"not_found,omitempty"` // the error: there is no such step
 	Tended        []*TendedDevice        `protobuf:"bytes,5,rep,name=tended,proto3" json:"tended,omitempty"`
+	Sha256        []byte                 `protobuf:"bytes,20,opt,name=sha256,proto3" json:"sha256,omitempty"` // of the output of a CheckpointRead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VisitEnd) Reset() {
 	*x = VisitEnd{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[9]
+	mi := &file_sluice_v1_exec_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +929,7 @@ func (x *VisitEnd) String() string {
 func (*VisitEnd) ProtoMessage() {}
 
 func (x *VisitEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[9]
+	mi := &file_sluice_v1_exec_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +942,7 @@ func (x *VisitEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VisitEnd.ProtoReflect.Descriptor instead.
 func (*VisitEnd) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *VisitEnd) GetCode() int32 {
@@ -836,6 +980,13 @@ func (x *VisitEnd) GetTended() []*TendedDevice {
 	return nil
 }
 
+func (x *VisitEnd) GetSha256() []byte {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
 type SignalJobRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -851,7 +1002,7 @@ type SignalJobRequest struct {
 
 func (x *SignalJobRequest) Reset() {
 	*x = SignalJobRequest{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[10]
+	mi := &file_sluice_v1_exec_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -863,7 +1014,7 @@ func (x *SignalJobRequest) String() string {
 func (*SignalJobRequest) ProtoMessage() {}
 
 func (x *SignalJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[10]
+	mi := &file_sluice_v1_exec_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -876,7 +1027,7 @@ func (x *SignalJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJobRequest.ProtoReflect.Descriptor instead.
 func (*SignalJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SignalJobRequest) GetId() string {
@@ -926,7 +1077,7 @@ type SignalJobResponse struct {
 
 func (x *SignalJobResponse) Reset() {
 	*x = SignalJobResponse{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[11]
+	mi := &file_sluice_v1_exec_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1089,7 @@ func (x *SignalJobResponse) String() string {
 func (*SignalJobResponse) ProtoMessage() {}
 
 func (x *SignalJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[11]
+	mi := &file_sluice_v1_exec_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1102,7 @@ func (x *SignalJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJobResponse.ProtoReflect.Descriptor instead.
 func (*SignalJobResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SignalJobResponse) GetId() string {
@@ -986,7 +1137,7 @@ var File_sluice_v1_exec_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/exec.proto\x12\tsluice.v1\"\x9f\x02\n" +
+	"\x14sluice/v1/exec.proto\x12\tsluice.v1\"\xdc\x02\n" +
 	"\x05Visit\x121\n" +
 	"\acommand\x18\x01 \x01(\v2\x15.sluice.v1.JobCommandH\x00R\acommand\x12.\n" +
 	"\x06signal\x18\x02 \x01(\v2\x14.sluice.v1.JobSignalH\x00R\x06signal\x12\x16\n" +
@@ -995,8 +1146,24 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"inputEnded\x12-\n" +
 	"\x04size\x18\x05 \x01(\v2\x17.sluice.v1.TerminalSizeH\x00R\x04size\x12\x14\n" +
 	"\x04kill\x18\x06 \x01(\x05H\x00R\x04kill\x12+\n" +
-	"\x04tend\x18\a \x01(\v2\x15.sluice.v1.DeviceTendH\x00R\x04tendB\x06\n" +
-	"\x04body\">\n" +
+	"\x04tend\x18\a \x01(\v2\x15.sluice.v1.DeviceTendH\x00R\x04tend\x12;\n" +
+	"\n" +
+	"checkpoint\x18\x14 \x01(\v2\x19.sluice.v1.CheckpointReadH\x00R\n" +
+	"checkpointB\x06\n" +
+	"\x04body\"\x84\x02\n" +
+	"\x0eCheckpointRead\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x16\n" +
+	"\x06reader\x18\x03 \x01(\tR\x06reader\x12\x16\n" +
+	"\x06holder\x18\x04 \x01(\tR\x06holder\x12\x14\n" +
+	"\x05paths\x18\x05 \x03(\tR\x05paths\x12\x12\n" +
+	"\x04skip\x18\x06 \x03(\tR\x04skip\x12\x14\n" +
+	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x10\n" +
+	"\x03dir\x18\b \x01(\tR\x03dir\x12\x16\n" +
+	"\x06tenant\x18\t \x01(\tR\x06tenant\x12\x18\n" +
+	"\aaccount\x18\n" +
+	" \x01(\tR\aaccount\x12\x12\n" +
+	"\x04root\x18\v \x01(\bR\x04root\">\n" +
 	"\n" +
 	"DeviceTend\x12\x18\n" +
 	"\adevices\x18\x01 \x03(\tR\adevices\x12\x16\n" +
@@ -1038,13 +1205,14 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\x06signal\x18\x04 \x01(\x05R\x06signal\x12\x14\n" +
 	"\x05scope\x18\x05 \x01(\tR\x05scope\x12\x17\n" +
 	"\x04step\x18\x06 \x01(\x05H\x00R\x04step\x88\x01\x01B\a\n" +
-	"\x05_step\"\x9c\x01\n" +
+	"\x05_step\"\xb4\x01\n" +
 	"\bVisitEnd\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x18\n" +
 	"\areached\x18\x03 \x01(\x05R\areached\x12\x1b\n" +
 	"\tnot_found\x18\x04 \x01(\bR\bnotFound\x12/\n" +
-	"\x06tended\x18\x05 \x03(\v2\x17.sluice.v1.TendedDeviceR\x06tended\"\x91\x01\n" +
+	"\x06tended\x18\x05 \x03(\v2\x17.sluice.v1.TendedDeviceR\x06tended\x12\x16\n" +
+	"\x06sha256\x18\x14 \x01(\fR\x06sha256\"\x91\x01\n" +
 	"\x10SignalJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\tR\x06signal\x12\x14\n" +
@@ -1071,35 +1239,37 @@ func file_sluice_v1_exec_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_exec_proto_rawDescData
 }
 
-var file_sluice_v1_exec_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_sluice_v1_exec_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_sluice_v1_exec_proto_goTypes = []any{
 	(*Visit)(nil),               // 0: sluice.v1.Visit
-	(*DeviceTend)(nil),          // 1: sluice.v1.DeviceTend
-	(*TendedDevice)(nil),        // 2: sluice.v1.TendedDevice
-	(*TendDevicesRequest)(nil),  // 3: sluice.v1.TendDevicesRequest
-	(*TendDevicesResponse)(nil), // 4: sluice.v1.TendDevicesResponse
-	(*VisitReply)(nil),          // 5: sluice.v1.VisitReply
-	(*JobCommand)(nil),          // 6: sluice.v1.JobCommand
-	(*TerminalSize)(nil),        // 7: sluice.v1.TerminalSize
-	(*JobSignal)(nil),           // 8: sluice.v1.JobSignal
-	(*VisitEnd)(nil),            // 9: sluice.v1.VisitEnd
-	(*SignalJobRequest)(nil),    // 10: sluice.v1.SignalJobRequest
-	(*SignalJobResponse)(nil),   // 11: sluice.v1.SignalJobResponse
+	(*CheckpointRead)(nil),      // 1: sluice.v1.CheckpointRead
+	(*DeviceTend)(nil),          // 2: sluice.v1.DeviceTend
+	(*TendedDevice)(nil),        // 3: sluice.v1.TendedDevice
+	(*TendDevicesRequest)(nil),  // 4: sluice.v1.TendDevicesRequest
+	(*TendDevicesResponse)(nil), // 5: sluice.v1.TendDevicesResponse
+	(*VisitReply)(nil),          // 6: sluice.v1.VisitReply
+	(*JobCommand)(nil),          // 7: sluice.v1.JobCommand
+	(*TerminalSize)(nil),        // 8: sluice.v1.TerminalSize
+	(*JobSignal)(nil),           // 9: sluice.v1.JobSignal
+	(*VisitEnd)(nil),            // 10: sluice.v1.VisitEnd
+	(*SignalJobRequest)(nil),    // 11: sluice.v1.SignalJobRequest
+	(*SignalJobResponse)(nil),   // 12: sluice.v1.SignalJobResponse
 }
 var file_sluice_v1_exec_proto_depIdxs = []int32{
-	6, // 0: sluice.v1.Visit.command:type_name -> sluice.v1.JobCommand
-	8, // 1: sluice.v1.Visit.signal:type_name -> sluice.v1.JobSignal
-	7, // 2: sluice.v1.Visit.size:type_name -> sluice.v1.TerminalSize
-	1, // 3: sluice.v1.Visit.tend:type_name -> sluice.v1.DeviceTend
-	2, // 4: sluice.v1.TendDevicesResponse.devices:type_name -> sluice.v1.TendedDevice
-	9, // 5: sluice.v1.VisitReply.end:type_name -> sluice.v1.VisitEnd
-	7, // 6: sluice.v1.JobCommand.terminal:type_name -> sluice.v1.TerminalSize
-	2, // 7: sluice.v1.VisitEnd.tended:type_name -> sluice.v1.TendedDevice
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	7,  // 0: sluice.v1.Visit.command:type_name -> sluice.v1.JobCommand
+	9,  // 1: sluice.v1.Visit.signal:type_name -> sluice.v1.JobSignal
+	8,  // 2: sluice.v1.Visit.size:type_name -> sluice.v1.TerminalSize
+	2,  // 3: sluice.v1.Visit.tend:type_name -> sluice.v1.DeviceTend
+	1,  // 4: sluice.v1.Visit.checkpoint:type_name -> sluice.v1.CheckpointRead
+	3,  // 5: sluice.v1.TendDevicesResponse.devices:type_name -> sluice.v1.TendedDevice
+	10, // 6: sluice.v1.VisitReply.end:type_name -> sluice.v1.VisitEnd
+	8,  // 7: sluice.v1.JobCommand.terminal:type_name -> sluice.v1.TerminalSize
+	3,  // 8: sluice.v1.VisitEnd.tended:type_name -> sluice.v1.TendedDevice
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_exec_proto_init() }
@@ -1115,23 +1285,24 @@ func file_sluice_v1_exec_proto_init() {
 		(*Visit_Size)(nil),
 		(*Visit_Kill)(nil),
 		(*Visit_Tend)(nil),
+		(*Visit_Checkpoint)(nil),
 	}
-	file_sluice_v1_exec_proto_msgTypes[5].OneofWrappers = []any{
+	file_sluice_v1_exec_proto_msgTypes[6].OneofWrappers = []any{
 		(*VisitReply_Ticket)(nil),
 		(*VisitReply_Node)(nil),
 		(*VisitReply_Output)(nil),
 		(*VisitReply_ErrorOutput)(nil),
 		(*VisitReply_End)(nil),
 	}
-	file_sluice_v1_exec_proto_msgTypes[8].OneofWrappers = []any{}
-	file_sluice_v1_exec_proto_msgTypes[10].OneofWrappers = []any{}
+	file_sluice_v1_exec_proto_msgTypes[9].OneofWrappers = []any{}
+	file_sluice_v1_exec_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_exec_proto_rawDesc), len(file_sluice_v1_exec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

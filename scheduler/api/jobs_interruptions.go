@@ -86,8 +86,8 @@ func (s silence) sentence(wall workload.Instant) string {
 	return fmt.Sprintf(" %s silent for %s. The attempt is given up in %s.", who, workload.FormatSpan(wall.Sub(s.since)), workload.FormatSpan(max(s.until.Sub(wall), 0)))
 }
 
-// checkSteer refuses what a person may not do with a job that they may steer, and gives a script
-// that has ended and is requeued its new key.
+// checkSteer refuses what a person may not do with a job that they may steer, and prepares the
+// requeue of a job that has ended.
 func (o *operator) checkSteer(ctx context.Context, j state.Job, c *state.JobSteered) error {
 	v := o.core.View()
 	r := rights(ctx, v)
@@ -96,12 +96,16 @@ func (o *operator) checkSteer(ctx context.Context, j state.Job, c *state.JobStee
 		// As under Slurm: a suspended job keeps its devices past its time limit and its budget.
 		return workload.Errorf(workload.Denied, "%s may not suspend or resume job %s: it needs the role operator", r.Actor(), j.ID).
 			Hint("sluice job requeue --hold %s lets it save and wait, and costs nothing meanwhile", j.ID)
-	case !c.Requeue || !j.Phase.Final() || j.Spec.Run.Script == "":
+	case !c.Requeue || !j.Phase.Final() || (j.Spec.Run.Script == "" && !v.Measures()):
 		return nil
 	case j.Spec.Run.Env[slurm.VarNoRequeue] != "":
 		return workload.Errorf(workload.Conflict, "job %s was submitted with --no-requeue", j.ID).Hint("to run it again, submit it again")
 	}
-	c.Key = rand.Text()
+	if j.Spec.Run.Script == "" {
+		c.Ended = true
+	} else {
+		c.Key = rand.Text()
+	}
 	if j.Actor != r.Actor() { // it runs for its owner again, whom somebody else cannot speak for
 		return r.CheckSubmit(j.Spec.Tenant, j.Spec.Run.User)
 	}

@@ -65,7 +65,30 @@ func warnings(v *state.View, spec workload.Spec) (all []string) {
 		all = append(all, fmt.Sprintf("checkpoint.dir: %s is in no Site's sharedPaths, so the job restarts only on the nodes where it has run; "+
 			"if all nodes see the directory, have an admin list %s there", dir, sharedRoot(dir)))
 	}
+	if j, ok := earlierUser(v, spec); ok {
+		save, _, _ := j.Checkpoint()
+		all = append(all, fmt.Sprintf("checkpoint.dir: job %s saved step %d there, and a new job starts from the beginning; "+
+			"to continue from that step, use sluice job requeue %[1]s", j.ID, save.Step))
+	}
 	return all
+}
+
+// earlierUser finds the tenant's newest ended job with a checkpoint in the fixed directory that a new job names.
+func earlierUser(v *state.View, spec workload.Spec) (state.Job, bool) {
+	dir := spec.Checkpoint.Dir
+	if dir == "" || strings.Contains(dir, "{job}") {
+		return state.Job{}, false
+	}
+	for _, id := range slices.Backward(v.Finished) {
+		j := v.Jobs.Ref(id)
+		if j == nil || j.Spec.Checkpoint.Dir != dir || j.Spec.Tenant != spec.Default().Tenant || j.Spec.Run.User != spec.Run.User {
+			continue
+		}
+		if _, _, saved := j.Checkpoint(); saved {
+			return *j, true
+		}
+	}
+	return state.Job{}, false
 }
 
 // sharedRoot is the part of a checkpoint directory that is the same for all jobs.

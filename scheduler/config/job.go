@@ -79,6 +79,7 @@ type jobCheckpoint struct {
 	Grace  time.Duration `doc:"grace,span,=30s,the time to save; slow savers get more, up to Cluster.maxGrace"`
 	Every  time.Duration `doc:"every,span,not known,the interval of periodic saves, for estimating a stop's loss"`
 	Dir    string        `doc:"dir,nodePath,none,the directory for checkpoints; {job} is the id; a relative path lies in each node's own data directory"`
+	Keep   int           `doc:"keep,int,all for 7 days,the number of earlier attempts whose checkpoints stay"`
 }
 
 type jobValue struct {
@@ -250,7 +251,7 @@ func (d jobDoc) spec() workload.Spec {
 	s.Run = workload.Run{Command: d.Run.Command, Image: d.Run.Image, Mounts: d.Run.Mounts, Isolation: d.Run.Isolation, Workdir: d.Run.Workdir, Env: d.Run.Env, User: d.Run.User, CPUs: d.Run.CPUs, Memory: d.Run.Memory, Script: d.Run.Script,
 		Secrets: d.Run.Secrets, SecretFiles: d.Run.SecretFiles}
 	if c := d.Checkpoint; c != nil {
-		s.Checkpoint = workload.Checkpoint{Signal: c.Signal, Grace: c.Grace, Every: c.Every, Dir: c.Dir}
+		s.Checkpoint = workload.Checkpoint{Signal: c.Signal, Grace: c.Grace, Every: c.Every, Dir: c.Dir, Keep: c.Keep}
 	}
 	if v := d.Value; v != nil {
 		s.Value = workload.Value{Bid: workload.Rate(v.Bid.Micro), Currency: v.Bid.Currency, Deadline: v.Deadline, Priority: workload.Priority(v.Priority), Flex: v.Flex}

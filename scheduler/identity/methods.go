@@ -28,9 +28,10 @@ var (
 // here nobody may call. What a caller may do with the job that a request names is
 // decided by Rights.
 var Methods = map[string]Rule{
-	"/sluice.v1.AgentService/Enroll":  {Anyone}, // checks a join token, or the certificate to be renewed
-	"/sluice.v1.AgentService/Session": nodes,
-	"/sluice.v1.AgentService/Attend":  nodes,
+	"/sluice.v1.AgentService/Enroll":         {Anyone}, // checks a join token, or the certificate to be renewed
+	"/sluice.v1.AgentService/Session":        nodes,
+	"/sluice.v1.AgentService/Attend":         nodes,
+	"/sluice.v1.AgentService/ReadCheckpoint": nodes,
 
 	"/sluice.v1.Peer/Propose":      servers,
 	"/sluice.v1.Peer/Join":         servers,

@@ -67,13 +67,25 @@ func (s *Saves) Take(node workload.NodeID, r Run, now Now) {
 		n = partReport{attempt: r.Attempt}
 	}
 	p := *r.Progress.Clone()
-	if old := n.progress.Saved; p.Saved != nil && old != nil && old.Step == p.Saved.Step && old.Path == p.Saved.Path && p.Saved.AtMs-old.AtMs < saveToleranceMillis {
+	if old := n.progress.Saved; p.Saved != nil && old != nil && sameSave(*old, *p.Saved) {
 		p.Saved.AtMs = old.AtMs
 	} else if p.Saved != nil {
 		n.at = now.ago(int64(now.Real) - p.Saved.AtMs)
+		if p.Saved.Parts > 0 { // Two parts may be complete in the same millisecond.
+			n.recorded = 0
+		}
+		if p.Saved.Parts > 0 && p.Saved.Answer { // The job's other processes wait for it.
+			n.next = 0
+		}
 	}
 	n.image, n.progress = nil, p
 	s.parts[key] = n
+}
+
+// sameSave reports whether a node tells of the same checkpoint again.
+func sameSave(old, s checkpoint.Saved) bool {
+	sameParts := len(old.Held) == len(s.Held) && (old.Answer == s.Answer || s.Parts == 0)
+	return old.Step == s.Step && old.Path == s.Path && sameParts && s.AtMs-old.AtMs < saveToleranceMillis
 }
 
 // saveEvery is the minimum time between two logged checkpoints of one part. The newest is logged.
@@ -94,14 +106,18 @@ func (s *Saves) Due(v *state.View, now Now) []state.JobSave {
 		}
 		n.recorded, n.next = saved.AtMs, now.Steady+saveEvery
 		s.parts[key] = n
-		out = append(out, state.JobSave{Job: key.job, Attempt: n.attempt, SaveMs: saved.SaveMs, Save: savedOn(key.node, saved, n.at)})
+		save := savedOn(key.node, saved, n.at)
+		if !v.Measures() {
+			save = save.Undeclared()
+		}
+		out = append(out, state.JobSave{Job: key.job, Attempt: n.attempt, SaveMs: saved.SaveMs, Save: save})
 	}
 	slices.SortFunc(out, func(a, b state.JobSave) int { return cmp.Or(cmp.Compare(a.Job, b.Job), cmp.Compare(a.Node, b.Node)) })
 	return out
 }
 
 func savedOn(node workload.NodeID, s *checkpoint.Saved, at workload.Instant) state.Save {
-	return state.Save{Node: node, Step: s.Step, Path: s.Path, Bytes: s.Bytes, Proof: s.Proof, At: at}
+	return state.Save{Node: node, Step: s.Step, Path: s.Path, Bytes: s.Bytes, Proof: s.Proof, At: at, Parts: s.Parts, Held: s.Held, Answer: s.Answer && s.Parts > 0}
 }
 
 // FinalProgress converts a run's final progress into its form in the log.

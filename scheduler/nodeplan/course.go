@@ -28,6 +28,10 @@ func endingAttempts(v *state.View, node state.Node) []workload.AttemptID {
 }
 
 // course returns the state of an attempt that is sent to the device with the given rank.
-func course(j state.Job, a state.Attempt, rank int) workload.Course {
-	return workload.Course{Resume: j.Resume(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
+func course(v *state.View, j state.Job, a state.Attempt, rank int) workload.Course {
+	c := workload.Course{Resume: j.Resume(), Saved: j.Saved(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
+	if v.Founded >= state.Version12 { // An upgrade must not begin to delete what its users expect to stay.
+		c.Retention = workload.CheckpointRetention
+	}
+	return c
 }

@@ -69,13 +69,13 @@ func payouts(set *config.Set, orders []workload.Assignment) *workload.Payouts {
 }
 
 // savedElsewhere reports whether the attempt of a job that is told to stop has
-// ended on one of its nodes with a checkpoint acknowledged.
+// answered with all parts of a checkpoint.
 func savedElsewhere(v *state.View, job workload.JobID) (workload.AttemptID, bool) {
 	if job == 0 {
 		return workload.AttemptID{}, false
 	}
 	a, ok := v.Jobs.At(job).Current()
-	return workload.AttemptID{Job: job, Attempt: a.Number}, ok && a.Phase == workload.Stopping && a.Saved
+	return workload.AttemptID{Job: job, Attempt: a.Number}, ok && a.Phase == workload.Stopping && a.Released
 }
 
 func assignment(v *state.View, d state.Device) workload.Assignment {
@@ -110,7 +110,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		a.Train = &workload.TrainOrder{Job: j.ID, Attempt: at.Number, Spec: spec, Rank: d.Assigned.Rank, World: len(at.Devices),
 			Devices: at.Devices, Master: v.Nodes.At(at.Devices[0].Node()).Address, Watts: trainingWatts(v.Policy, d), PowerCap: d.Work.PowerCap, Key: j.Key,
 			Isolation: isolation(v.Policy, spec)}
-		a.Train.Course = course(j, at, d.Assigned.Rank)
+		a.Train.Course = course(v, j, at, d.Assigned.Rank)
 		if u, ok := v.Policy.Tenant(spec.Tenant).User(spec.Run.User); ok {
 			a.Train.Account, a.Train.Root = u.Account, u.Root
 		}

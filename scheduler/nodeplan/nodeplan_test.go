@@ -150,7 +150,7 @@ func TestOrdersOfAGang(t *testing.T) {
 	}
 }
 
-// When a gang that is being stopped has saved on one node, the others hear of it.
+// When a gang that is being stopped has saved all parts of its checkpoint, its nodes hear of it.
 func TestOthersHearThatAGangHasSaved(t *testing.T) {
 	o := newOrdering(t, "")
 	job := o.do(state.Command{Actor: "ann", Submit: &state.JobSubmitted{Spec: workload.Spec{Name: "j", Gang: workload.Gang{GPUs: 2}, Run: workload.Run{Command: []string{"x"}}}}}).Job
@@ -172,8 +172,16 @@ func TestOthersHearThatAGangHasSaved(t *testing.T) {
 	if p := o.plan("n2"); len(p.Saved) > 0 {
 		t.Errorf("nothing has saved, and n2 hears %v", p.Saved)
 	}
-	before := o.s.Nodes.At("n2").Touched
+	save := func(s state.Save) {
+		o.do(state.Command{Saved: &state.CheckpointsSaved{Saves: []state.JobSave{{Job: job, Attempt: 1, Save: s}}}})
+	}
+	save(state.Save{Node: "n1", Step: 5, Parts: 2, Held: []int{0}, Answer: true})
 	tell(3, state.EventStopped, true, "n1")
+	if p := o.plan("n2"); len(p.Saved) > 0 {
+		t.Errorf("n2 has yet to save, and hears %v", p.Saved)
+	}
+	before := o.s.Nodes.At("n2").Touched
+	save(state.Save{Node: "n2", Step: 5, Parts: 2, Held: []int{1}, Answer: true})
 	if p := o.plan("n2"); len(p.Saved) != 1 || p.Saved[0] != (workload.AttemptID{Job: job, Attempt: 1}) || o.s.Nodes.At("n2").Touched == before {
 		t.Errorf("n2 hears %v, touched %d as before %d", p.Saved, o.s.Nodes.At("n2").Touched, before)
 	}

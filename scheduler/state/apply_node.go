@@ -255,6 +255,7 @@ func (s *State) applyEvent(d Device, e WorkloadEvent) {
 		s.seatFreed(s.Devices.At(d.ID))
 	case e.Job != 0:
 		s.handleNodeFault(e)
+		s.handleCheckpointFault(e)
 		s.applyTrainingEvent(e)
 	case e.Kind == EventStarted:
 		if !current || d.Assigned.Kind != workload.Mining {

@@ -69,6 +69,9 @@ func (s *State) start(st Start) {
 		a.Devices = append(a.Devices, seat.Device)
 		s.order(s.Devices.At(seat.Device), workload.Use{Kind: workload.Training, Job: st.Job, Rank: rank}, seat.Work, st.Reason, s.Index)
 	}
+	if s.Measures() {
+		j.keepOrigin()
+	}
 	j.Attempts = append(slices.Clone(j.Attempts[max(0, len(j.Attempts)-AttemptsKept+1):]), a)
 	j.Phase, j.Reason = workload.Active, st.Reason
 	s.putJob(j)

@@ -18,7 +18,7 @@ func (s *State) applySteer(c JobSteered, actor string) Result {
 		return s.applySuspend(j, c.Suspend, actor)
 	case c.Suspend || c.Resume || c.Hold && c.Release || c.Requeue && c.Release || !c.Hold && !c.Release && !c.Requeue:
 		return refuse(workload.Errorf(workload.Invalid, "job %d: one of hold, release and requeue, or requeue with hold", c.Job))
-	case j.Phase.Final() && c.Requeue && c.Key != "":
+	case j.Phase.Final() && c.Requeue && (c.Key != "" || c.Ended):
 		return s.requeueEnded(j, c, actor)
 	case j.Phase.Final():
 		return refuse(workload.Errorf(workload.Conflict, "job %d has already %s", c.Job, j.Phase).Hint("to run it again, submit it again"))
@@ -61,6 +61,9 @@ func (s *State) settleHold(id workload.JobID) {
 	switch {
 	case j.Held && (j.Phase == workload.Queued || j.Phase == workload.Waiting):
 		j.Phase, j.Reason = workload.Held, workload.Why(workload.CodeOnHold, workload.Name("by", j.HeldBy))
+		if a, _ := j.Current(); j.HeldBy == heldForCheckpoint {
+			j.Reason = a.Reason
+		}
 		s.putJob(j)
 		s.dropWaiting(id)
 		s.updateGroup(id)

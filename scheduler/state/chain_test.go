@@ -209,13 +209,13 @@ func TestAGangResumesFromItsLastWholeCheckpoint(t *testing.T) {
 	attempt := func(number int, steps ...int64) Attempt {
 		a := Attempt{Number: number, Epoch: workload.Epoch(10 * number), Devices: []workload.DeviceID{"n1/0", "n2/0", "n3/0"}}
 		for rank, step := range steps {
-			a.Saves = append(a.Saves, Save{Node: a.Devices[rank].Node(), Step: step})
+			a.Saves = append(a.Saves, Save{Node: a.Devices[rank].Node(), Step: step, Path: "a"})
 		}
 		return a
 	}
 	for want, attempts := range map[string][]Attempt{
-		`{"epoch":10,"step":30,"savers":[0,1,2],"first":10}`: {attempt(1, 40, 30, 30), attempt(2, 50), attempt(3, 60, 60), attempt(4)},
-		`{"epoch":20,"step":50,"savers":[0],"first":10}`:     {attempt(1, 40), attempt(2, 50), attempt(3, 60)},
+		`{"epoch":10,"step":30,"savers":[0,1,2],"nodes":["n1","n2","n3"],"first":10}`: {attempt(1, 40, 30, 30), attempt(2, 50), attempt(3, 60, 60), attempt(4)},
+		`{"epoch":20,"step":50,"savers":[0],"nodes":["n1"],"first":10}`:               {attempt(1, 40), attempt(2, 50), attempt(3, 60)},
 		`{"first":10}`: {attempt(1), attempt(2)},
 		`null`:         {attempt(7), attempt(8)}, // the attempts that saved are forgotten
 	} {

@@ -8,7 +8,7 @@ func (j Job) UsesCheckpointDir() bool {
 	if j.Spec.Checkpoint.Dir != "" {
 		return true
 	}
-	return j.Spec.Run.Script != "" && slices.ContainsFunc(j.Attempts, func(a Attempt) bool {
+	return j.Spec.Run.Script != "" && slices.ContainsFunc(j.history(), func(a Attempt) bool {
 		return slices.ContainsFunc(a.Saves, func(s Save) bool { return s.Path != "" })
 	})
 }

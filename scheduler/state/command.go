@@ -279,9 +279,10 @@ type WorkloadEvent struct {
 
 // Told is how a node's part of an attempt ended, by its own account.
 type Told struct {
-	Save   *Save            `json:"save,omitempty"`    // newest acknowledged
-	SaveMs int64            `json:"save_ms,omitempty"` // how long it took, real clock; 0 = not known
-	Lost   workload.Instant `json:"lost,omitempty"`    // run time in no acknowledged checkpoint, in milliseconds of the market clock
+	Save     *Save            `json:"save,omitempty"`                // newest acknowledged
+	SaveMs   int64            `json:"save_ms,omitempty"`             // how long it took, real clock; 0 = not known
+	Lost     workload.Instant `json:"lost,omitempty"`                // run time in no acknowledged checkpoint, in milliseconds of the market clock
+	Finished bool             `json:"finished,omitempty" since:"12"` // The run said that its work is complete.
 }
 
 // JobSubmitted adds a job, or one for each index of an array.
@@ -321,6 +322,10 @@ type JobSteered struct {
 	Resume  bool `json:"resume,omitempty" since:"11"`  // let them go on
 	// Key is the new secret of a batch script that had ended and is queued again.
 	Key string `json:"key,omitempty" since:"11"`
+	// Stalled is the number of an attempt that has exceeded Limits.Stall.
+	Stalled int `json:"stalled,omitempty" since:"12"`
+	// Ended lets Requeue take a job that has ended and is no batch script.
+	Ended bool `json:"ended,omitempty" since:"12"`
 	// Idle is the leader's finding about a job with Limits.Idle.
 	Idle *Idleness `json:"idle,omitempty" since:"11"`
 }

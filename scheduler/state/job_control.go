@@ -112,7 +112,7 @@ func (s *State) applyIdle(j Job, c Idleness) Result {
 // scripts rely on that: their next line changes the job's start time.
 const requeuePause = 5 * time.Second
 
-// requeueEnded puts a batch script that has ended back into the queue, as Slurm does.
+// requeueEnded puts a job that has ended back into the queue, as Slurm does. It resumes from its checkpoint.
 func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	if j.Completing() { // This also keeps a SIGTERM handler from undoing the cancellation.
 		return refuse(workload.Errorf(workload.Conflict, "job %d was cancelled, and has not left its devices yet", j.ID).Hint("requeue it once it has: sluice job wait %d", j.ID))
@@ -123,6 +123,9 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	s.Finished = slices.DeleteFunc(slices.Clone(s.Finished), func(id workload.JobID) bool { return id == j.ID })
 	j.Phase, j.Reason, j.Queued = workload.Queued, workload.Why(workload.CodeRequeued, workload.Name("by", actor)), s.At
 	j.Ended, j.ExitCode, j.Failures, j.Key, j.NotBefore = 0, 0, 0, c.Key, max(j.Spec.NotBefore, s.Wall.Add(requeuePause))
+	if last, _ := j.Current(); c.Ended {
+		j.Renewed, j.NotBefore = last.Number, j.Spec.NotBefore
+	}
 	j.Held, j.HeldBy = c.Hold, ""
 	if c.Hold {
 		j.HeldBy = actor

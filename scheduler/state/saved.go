@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -19,6 +20,28 @@ type Save struct {
 	Bytes int64            `json:"bytes,omitempty"`
 	Proof checkpoint.Proof `json:"proof"`
 	At    workload.Instant `json:"at"` // market clock
+	// Parts is the number of parts that the job has declared, or 0. Held lists those of this node.
+	Parts int   `json:"parts,omitempty" since:"12"`
+	Held  []int `json:"held,omitempty" since:"12"`
+	// Answer says that a declared checkpoint answers the order to prepare.
+	Answer bool `json:"answer,omitempty" since:"12"`
+}
+
+// Undeclared returns the save as servers before version 12 know it.
+func (s Save) Undeclared() Save {
+	s.Parts, s.Held, s.Answer = 0, nil, false
+	return s
+}
+
+// Completion is what the log knows of an attempt's checkpoints beyond the newest of each node.
+type Completion struct {
+	// Complete is the newest checkpoint of which all declared parts are acknowledged, with the node that
+	// is furthest behind. It outlasts a later step that only some nodes finish.
+	Complete *Save `json:"complete,omitempty"`
+	// Released says that Complete answers the order to prepare, so no process has more to save.
+	Released bool `json:"released,omitempty"`
+	// Unsaved holds, for each node that saved and has ended, its run time after its newest checkpoint.
+	Unsaved map[workload.NodeID]workload.Instant `json:"unsaved,omitempty"`
 }
 
 // Lost is run time that no acknowledged checkpoint held when it ended.
@@ -31,15 +54,52 @@ type Lost struct {
 // Acknowledged is the checkpoint that the attempt as a whole could resume from:
 // of the nodes that save, the one that is furthest behind.
 func (a Attempt) Acknowledged() (Save, bool) {
-	if len(a.Saves) == 0 {
+	if a.Complete != nil {
+		return *a.Complete, true
+	}
+	if len(a.Saves) == 0 || a.declaresParts() {
 		return Save{}, false
 	}
-	return slices.MinFunc(a.Saves, func(x, y Save) int { return cmp.Or(cmp.Compare(x.Step, y.Step), cmp.Compare(x.At, y.At)) }), true
+	return furthestBehind(a.Saves), true
+}
+
+func furthestBehind(saves []Save) Save {
+	return slices.MinFunc(saves, func(x, y Save) int { return cmp.Or(cmp.Compare(x.Step, y.Step), cmp.Compare(x.At, y.At)) })
+}
+
+func (a Attempt) declaresParts() bool {
+	return slices.ContainsFunc(a.Saves, func(s Save) bool { return s.Parts > 0 })
+}
+
+// countParts updates Completion after a node's save.
+func (a *Attempt) countParts(save Save) {
+	if save.Parts == 0 {
+		if !a.declaresParts() {
+			a.Complete = nil
+		}
+		return
+	}
+	shares := []Save{save}
+	if !checkpoint.Covers(save.Held, save.Parts) {
+		shares = slices.DeleteFunc(slices.Clone(a.Saves), func(s Save) bool { return s.Parts != save.Parts })
+	}
+	var held []int
+	answered := true
+	for _, share := range shares {
+		held = append(held, share.Held...)
+		answered = answered && share.Answer && share.Step == save.Step
+	}
+	if !checkpoint.Covers(held, save.Parts) {
+		return
+	}
+	complete := furthestBehind(shares)
+	complete.Held = nil
+	a.Complete, a.Released = &complete, a.Released || answered
 }
 
 // Checkpoint is the newest whole checkpoint of a job and the number of its attempt.
 func (j Job) Checkpoint() (Save, int, bool) {
-	a, _ := lastCompleteCheckpoint(j.Attempts)
+	a, _ := lastCompleteCheckpoint(j.history())
 	s, ok := a.Acknowledged()
 	return s, a.Number, ok
 }
@@ -117,13 +177,18 @@ func (s *State) saved(id workload.JobID, save Save, saveMs int64) {
 		if old.At > save.At {
 			return // an older one, told late
 		}
-		if old.Step == save.Step && old.Path == save.Path { // told again
+		if old.Step == save.Step && old.Path == save.Path && len(old.Held) == len(save.Held) { // told again
 			saveMs = 0
 		}
 		a.Saves[i] = save
 	} else {
 		a.Saves = append(a.Saves, save)
 		slices.SortFunc(a.Saves, func(x, y Save) int { return cmp.Compare(rank(x.Node), rank(y.Node)) })
+	}
+	released := a.Released
+	a.countParts(save)
+	if a.Released && !released { // The other processes need not wait: see NodePlan.Saved.
+		s.touchAll(a)
 	}
 	if saveMs > 0 {
 		j.SaveMs = append(slices.Clone(j.SaveMs[max(len(j.SaveMs)-savesKept+1, 0):]), min(saveMs, maxSaveMs))
@@ -157,12 +222,43 @@ func (s *State) told(id workload.JobID, node workload.NodeID, t *Told) {
 	if a.Lost == nil || a.Lost.DeviceMillis < lost {
 		a.Lost = &Lost{DeviceMillis: lost}
 	}
+	if t.Save != nil && s.Measures() {
+		unsaved := map[workload.NodeID]workload.Instant{node: max(t.Lost, 0)}
+		maps.Copy(unsaved, a.Unsaved)
+		a.Unsaved = unsaved
+	}
 	s.attempt(id, a)
+}
+
+// unsavedTime returns how much of an ending attempt's run time its job's checkpoint does not hold.
+// Only the nodes that save can tell: another node knows of no checkpoint.
+func (s *State) unsavedTime(j Job, a Attempt) workload.Instant {
+	ran := s.At - a.Started
+	kept, number, ok := j.Checkpoint()
+	if !ok || number != a.Number {
+		return ran
+	}
+	var most workload.Instant
+	for _, save := range a.Saves {
+		unsaved, told := a.Unsaved[save.Node]
+		if !told {
+			unsaved = s.At - save.At
+		}
+		if save.Step != kept.Step {
+			unsaved += max(save.At-kept.At, 0)
+		}
+		most = max(most, unsaved)
+	}
+	return min(most, ran)
 }
 
 // bookLoss enters what the end of an attempt has cost. Of a node that is gone
 // with its account the log knows the last acknowledged checkpoint.
 func (s *State) bookLoss(j *Job, a *Attempt) {
+	if s.Measures() && a.Started != 0 && len(a.Saves) > 0 {
+		a.Lost = &Lost{DeviceMillis: int64(s.unsavedTime(*j, *a)) * int64(len(a.Devices))}
+	}
+	a.Unsaved = nil
 	switch {
 	case a.Phase == workload.Exited && a.Code == 0:
 		a.Lost = nil

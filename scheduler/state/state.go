@@ -208,6 +208,12 @@ type Job struct {
 	ExitCode  int              `json:"exit_code,omitempty"`
 	// CheckpointNodes are the nodes that may hold its checkpoints.
 	CheckpointNodes []workload.NodeID `json:"checkpoint_nodes,omitempty"`
+	// Origin is the newest attempt with a complete checkpoint among those that Attempts has dropped.
+	Origin *Attempt `json:"origin,omitempty"`
+	// Gone lists the newest epochs whose checkpoints were given up as missing.
+	Gone []workload.Epoch `json:"gone,omitempty"`
+	// Renewed is the last attempt before the job was requeued after its end. The time limit counts from the next.
+	Renewed int `json:"renewed,omitempty"`
 	// Held: a person keeps it from being started (again). HeldBy is who.
 	Held   bool   `json:"held,omitempty"`
 	HeldBy string `json:"held_by,omitempty"`
@@ -256,6 +262,7 @@ type Attempt struct {
 	// Saves are the newest acknowledged checkpoints, one for each node that has
 	// any, in the order of ranks.
 	Saves []Save `json:"saves,omitempty"`
+	Completion
 	// Lost is what its end has cost: nil while it runs, where it succeeded, and
 	// where the job told nothing.
 	Lost *Lost `json:"lost,omitempty"`

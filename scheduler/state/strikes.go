@@ -206,7 +206,7 @@ func (s *State) attributeFailure(id workload.JobID, a Attempt, phase workload.At
 	if s.Agreed() < Version11 {
 		return phase, why
 	}
-	if phase == workload.Exited && (why.Code == workload.CodeNodeFault || why.Code == workload.CodeImage) {
+	if phase == workload.Exited && (why.Code == workload.CodeNodeFault || why.Code == workload.CodeImage || lacksCheckpoint(why)) {
 		return workload.Lost, why
 	}
 	a.Phase, a.Reason = phase, why

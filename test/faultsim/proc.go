@@ -34,6 +34,10 @@ type proc struct {
 // fetch brings the image of a job, or does not.
 func (n *node) fetch(e reconcile.Fetch) {
 	instance, answer := n.instance, reconcile.Fetched{Attempt: e.Attempt}
+	if e.Image == "" { // The checkpoint is judged at the start.
+		n.w.after(time.Millisecond, func() { n.awake(instance, func() { n.step(answer); n.pump() }) })
+		return
+	}
 	if n.w.chance(5) && !n.w.calm {
 		answer.Fault = "no such image"
 	}

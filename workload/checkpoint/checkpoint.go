@@ -11,7 +11,8 @@
 //
 // The second says that the state after step 120 is complete below
 // SLUICE_CHECKPOINT_DIR. It is acknowledged once the node has found it there
-// in that length and with that digest, and has it on disk. A job that must
+// in that length and with that digest, and has it on disk. With "part" and "parts" it is one
+// process's share, and the step counts when all parts are acknowledged. A job that must
 // leave is told, in this order,
 //
 //	{"order":"prepare","grace_ms":30000,"until_ms":1764590400000}
@@ -36,6 +37,9 @@ import (
 // MaxLine bounds one line, in bytes. Longer ones are passed over.
 const MaxLine = 4 << 10
 
+// MaxParts bounds the parts of one checkpoint.
+const MaxParts = 1 << 16
+
 // Line is one message of a job.
 type Line struct {
 	Step  int64
@@ -50,6 +54,11 @@ type Line struct {
 	// Answer: whether the job had seen the order to prepare when it began to
 	// save; nil = not told.
 	Answer *bool
+	// Part numbers this report among the checkpoint's Parts, over the whole job and from 0. Parts is 1
+	// for the whole job's checkpoint, and 0 if the job does not say.
+	Part, Parts int
+	// Finished says that the job's work is complete.
+	Finished bool
 }
 
 // ParseLine reads one line. Jobs are foreign programs: whatever does not make
@@ -69,11 +78,15 @@ func ParseLine(line []byte) (Line, error) {
 		SHA256     string   `json:"sha256"`
 		SaveMs     int64    `json:"save_ms"`
 		Answer     *bool    `json:"answer"`
+		Part       int      `json:"part"`
+		Parts      int      `json:"parts"`
+		Finished   bool     `json:"finished"`
 	}
 	if err := json.Unmarshal(bytes.TrimSpace(line), &raw); err != nil {
 		return Line{}, err
 	}
-	l := Line{Steps: raw.Steps, Loss: raw.Loss, Checkpoint: raw.Checkpoint, Path: raw.Path, Bytes: raw.Bytes, SHA256: strings.ToLower(raw.SHA256), SaveMs: raw.SaveMs, Answer: raw.Answer}
+	l := Line{Steps: raw.Steps, Loss: raw.Loss, Checkpoint: raw.Checkpoint, Path: raw.Path, Bytes: raw.Bytes, SHA256: strings.ToLower(raw.SHA256), SaveMs: raw.SaveMs, Answer: raw.Answer,
+		Part: raw.Part, Parts: raw.Parts, Finished: raw.Finished}
 	switch {
 	case raw.Step == nil:
 		return Line{}, fmt.Errorf("no step")
@@ -85,6 +98,10 @@ func ParseLine(line []byte) (Line, error) {
 		return Line{}, fmt.Errorf("sha256 is not 64 hexadecimal digits")
 	case l.SHA256 != "" && l.Path == "":
 		return Line{}, fmt.Errorf("a digest without a path")
+	case raw.Parts < 0 || raw.Parts > MaxParts:
+		return Line{}, fmt.Errorf("parts is not between 1 and %d", MaxParts)
+	case raw.Part < 0 || raw.Part >= max(raw.Parts, 1):
+		return Line{}, fmt.Errorf("part %d is not one of %d parts, which count from 0", raw.Part, raw.Parts)
 	case raw.SaveMs > math.MaxInt32:
 		return Line{}, fmt.Errorf("a save of more than 24 days")
 	}
@@ -108,7 +125,10 @@ func (l Line) Encode() []byte {
 		SHA256     string   `json:"sha256,omitempty"`
 		SaveMs     int64    `json:"save_ms,omitempty"`
 		Answer     *bool    `json:"answer,omitempty"`
-	}{l.Step, l.Steps, l.Loss, l.Checkpoint, l.Path, l.Bytes, l.SHA256, l.SaveMs, l.Answer})
+		Part       int      `json:"part,omitempty"`
+		Parts      int      `json:"parts,omitempty"`
+		Finished   bool     `json:"finished,omitempty"`
+	}{l.Step, l.Steps, l.Loss, l.Checkpoint, l.Path, l.Bytes, l.SHA256, l.SaveMs, l.Answer, l.Part, l.Parts, l.Finished})
 	if err != nil { // a loss that is no number: the rest still counts
 		l.Loss = nil
 		return l.Encode()
@@ -137,6 +157,9 @@ type Saved struct {
 	// SaveMs is how long the save took: from the order to prepare where there
 	// was one, else as the job told; 0 = not known.
 	SaveMs int64 `json:"save_ms,omitempty"`
+	Share
+	// Answer says that the job saved it in answer to the order to prepare.
+	Answer bool `json:"answer,omitempty"`
 	// Earlier are the checkpoints before it, the newest last. Only the marker has them.
 	Earlier []Kept `json:"earlier,omitempty"`
 }
@@ -154,6 +177,8 @@ type Progress struct {
 	Why     string `json:"why,omitempty"`
 	// Answered: a checkpoint was acknowledged after the order to prepare.
 	Answered bool `json:"answered,omitempty"`
+	// Finished says that the job has reported its work as complete.
+	Finished bool `json:"finished,omitempty"`
 	// LostMs is, of a job that has ended, how much of its run time no
 	// acknowledged checkpoint holds, in real milliseconds.
 	LostMs int64 `json:"lost_ms,omitempty"`

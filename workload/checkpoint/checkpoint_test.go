@@ -17,6 +17,8 @@ func TestParseLine(t *testing.T) {
 		{line: `{"step":3}`, want: Line{Step: 3}},
 		{line: ` {"step":3,"steps":9,"other":[1]}` + "\r\n", want: Line{Step: 3, Steps: 9}},
 		{line: `{"step":0,"checkpoint":true}`, want: Line{Checkpoint: true}},
+		{line: `{"step":4,"checkpoint":true,"part":3,"parts":8}`, want: Line{Step: 4, Checkpoint: true, Part: 3, Parts: 8}},
+		{line: `{"step":4,"finished":true}`, want: Line{Step: 4, Finished: true}},
 		{line: `{"step":4,"checkpoint":true,"path":"a/b","bytes":7,"sha256":"` + digest + `","save_ms":12}`,
 			want: Line{Step: 4, Checkpoint: true, Path: "a/b", Bytes: 7, SHA256: strings.ToLower(digest), SaveMs: 12}},
 		{line: `{"steps":3}`, bad: "no step"},
@@ -86,4 +88,12 @@ func FuzzParseLine(f *testing.F) {
 			t.Errorf("%+v is written and read as %+v: %v", l, again, err)
 		}
 	})
+}
+
+func TestAPartMustBeOneOfItsParts(t *testing.T) {
+	for _, keys := range []string{`"part":2,"parts":2`, `"part":1`, `"part":-1,"parts":2`, `"parts":-1`, `"parts":65537`} {
+		if l, err := ParseLine([]byte(`{"step":1,"checkpoint":true,` + keys + `}`)); err == nil {
+			t.Errorf("%s is read as %+v", keys, l)
+		}
+	}
 }

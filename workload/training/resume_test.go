@@ -30,7 +30,14 @@ func TestEveryNodeGoesOnAtTheLeadersStep(t *testing.T) {
 	}{
 		"a node that was further":           {both, Markers{0: marker("a-N", 20, 30, 40)}, 0, "30 a-30"},
 		"its own shard in a shared place":   {both, Markers{0: marker("a-N", 30), 1: marker("b-N", 30, 40)}, 1, "30 b-30"},
-		"a node that does not save":         {first, nil, 1, "30 "},
+		"a node that does not save":         {first, nil, 1, "does not find whole"},
+		"and the job names no files":        {&workload.Resume{Epoch: 9, Step: 30, Savers: []int{0}, Pathless: true}, nil, 1, "30 "},
+		"only an older step is left":        {first, Markers{0: marker("a-N", 20)}, 0, "does not find whole"},
+		"which a person has accepted":       {&workload.Resume{Epoch: 9, Step: 30, Savers: []int{0}, AllowOlder: true}, Markers{0: marker("a-N", 20)}, 0, "20 a-20"},
+		"one of two declared parts":         {both, Markers{0: part(0, 2, 30)}, 0, "does not find whole"},
+		"both declared parts":               {both, Markers{0: part(0, 2, 30, 40), 1: part(1, 2, 30)}, 1, "30 step-30"},
+		"the same part twice":               {both, Markers{0: part(0, 2, 30), 1: part(0, 2, 30)}, 1, "does not find whole"},
+		"alone, with a step half saved":     {nil, Markers{0: part(0, 2, 10, 20), 1: part(1, 2, 10)}, 0, "10 step-10"},
 		"and sees the first one's":          {first, Markers{0: marker("a-N", 30, 40)}, 1, "30 a-30"},
 		"all have deleted the step":         {both, Markers{0: marker("a-N", 40, 50), 1: marker("b-N", 30, 40)}, 1, "40 b-40"},
 		"a node has overwritten the step":   {both, Markers{0: marker("latest", 30, 40)}, 0, "does not find whole"},
@@ -62,8 +69,78 @@ func TestAMarkerStaysSmallAndForgetsWhatIsDeleted(t *testing.T) {
 	if short, long := marker("N", steps...), marker(strings.Repeat("x", 1000)+"N", steps...); len(short.Earlier) != 32 || len(long.Earlier) != 2 || short.Earlier[31].Step != 98 {
 		t.Errorf("markers remember %d and %d steps", len(short.Earlier), len(long.Earlier))
 	}
-	left := marker("N", 1, 2, 3).Present(func(path string) bool { return path == "2" })
-	if got := fmt.Sprint(left.All()); got != "[{2 2} {3 }]" {
-		t.Errorf("%s is left", got)
+	left, _ := marker("N", 1, 2, 3).Present(func(path string) bool { return path == "2" })
+	if got := left.All(); len(got) != 1 || got[0].Step != 2 {
+		t.Errorf("%v is left, want step 2", got)
+	}
+}
+
+// part returns the marker of a node that has written one part into each step's common directory.
+func part(index, parts int, steps ...int64) checkpoint.Saved {
+	var kept []checkpoint.Kept
+	for _, step := range steps {
+		kept = checkpoint.Add(kept, checkpoint.Line{Step: step, Path: fmt.Sprint("step-", step), Part: index, Parts: parts}, 1)
+	}
+	return checkpoint.MarkerOf(kept)
+}
+
+func TestANodeCopiesWhatItLacks(t *testing.T) {
+	r := workload.Resume{Epoch: 9, Step: 30, Savers: []int{0, 1}}
+	for name, tt := range map[string]struct {
+		own, other Markers
+		want       string
+	}{
+		"the other's part":           {Markers{0: part(0, 2, 30)}, Markers{1: part(1, 2, 30, 40)}, "rank 1 step 30;"},
+		"its own too, from a copy":   {nil, Markers{0: part(0, 2, 30), 1: part(1, 2, 30)}, "rank 0 step 30;rank 1 step 30;"},
+		"a newer step that all have": {Markers{0: part(0, 2, 40, 50)}, Markers{1: part(1, 2, 30, 40)}, "rank 1 step 40;"},
+		"no older step":              {Markers{0: part(0, 2, 20)}, Markers{1: part(1, 2, 20, 30)}, "missing"},
+		"no other undeclared step":   {Markers{0: marker("a-N", 40)}, Markers{1: marker("b-N", 30, 40)}, "missing"},
+	} {
+		offers := []Offer{{Node: "n2", Markers: tt.other}}
+		copies, ok := Copies(tt.own, offers, r.Step, r.Savers)
+		if !ok {
+			copies, ok = SubstituteCopies(tt.own, offers, r)
+		}
+		got := ""
+		for _, c := range copies {
+			got += fmt.Sprintf("rank %d step %d;", c.Rank, c.Step)
+		}
+		if !ok {
+			got = "missing"
+		}
+		if got != tt.want {
+			t.Errorf("%s: got %s, want %s", name, got, tt.want)
+		}
+	}
+}
+
+func TestAJobOnOneNodeStartsWithNoLessThanTheLeaderKnows(t *testing.T) {
+	course := workload.Course{Saved: &workload.Resume{Epoch: 9, Step: 30, Savers: []int{0}}}
+	for want, saved := range map[string]map[string]Markers{
+		"epoch-9 40":  {"epoch-9": {0: marker("N", 30, 40)}},
+		"epoch-12 35": {"epoch-9": {0: marker("N", 30)}, "epoch-12": {0: marker("N", 35)}},
+		"missing":     {"epoch-5": {0: marker("N", 10)}},
+	} {
+		local := Local{Epoch: 20, Saved: saved}
+		p, err := ResumeFrom(Required(course, local), local, 0)
+		got := fmt.Sprint(p.Dir, " ", p.Step)
+		if workload.KindOf(err) == workload.NotFound {
+			got = "missing"
+		}
+		if got != want {
+			t.Errorf("got %s, %v; want %s", got, err, want)
+		}
+	}
+}
+
+func TestOnlyEpochsBeforeTheResumedOneAreSuperseded(t *testing.T) {
+	saved := map[string]Markers{"epoch-2": nil, "epoch-5": nil, "epoch-9": nil, "epoch-12": nil}
+	for keep, want := range []string{"[epoch-2 epoch-5]", "[epoch-2 epoch-5]", "[epoch-2]", "[]"} {
+		if got := fmt.Sprint(Superseded(saved, "epoch-9", keep)); got != want {
+			t.Errorf("keep %d: got %s, want %s", keep, got, want)
+		}
+	}
+	if got := Superseded(saved, "", 1); got != nil {
+		t.Errorf("a job that starts anew supersedes %v", got)
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
 // Request is one line to a shim's socket.
@@ -245,7 +247,8 @@ func (k *keeper) handle(r Request) (State, error) {
 	case "suspend", "resume":
 		k.suspend(r.Op == "suspend" && !k.ended)
 	case "dismiss":
-		if k.ended && !k.reaped && k.talk.snapshot() == nil {
+		if k.ended && !k.reaped {
+			k.talk.tell(checkpoint.Order{Order: checkpoint.Release})
 			unix.Kill(-k.work, unix.SIGTERM)
 			k.killIn(leaveLimit, "")
 		}

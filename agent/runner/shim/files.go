@@ -52,6 +52,7 @@ type Spec struct {
 	Orders      string `json:"orders,omitempty"`
 	Checkpoints string `json:"checkpoints,omitempty"`
 	NodeRank    int    `json:"node_rank,omitempty"`
+	Nodes       int    `json:"nodes,omitempty"` // of its gang; 0 counts as 1
 	// UID and GID of the workload where Switch is set.
 	Switch bool   `json:"switch,omitempty"`
 	UID    uint32 `json:"uid,omitempty"`

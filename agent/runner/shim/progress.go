@@ -5,8 +5,10 @@ package shim
 import (
 	"bytes"
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -41,10 +43,11 @@ type listener struct {
 	orders *os.File // nil = none
 	began  time.Time
 
-	mu     sync.Mutex        // one reader at a time: verifying may take minutes
-	offset int64             // of the first byte not read yet
-	kept   []checkpoint.Kept // up to the newest acknowledged
-	looked time.Time         // when what was there had been read
+	mu      sync.Mutex                  // one reader at a time: verifying may take minutes
+	offset  int64                       // of the first byte not read yet
+	kept    []checkpoint.Kept           // up to the newest acknowledged
+	checked map[string]checkpoint.Saved // what was verified of the newest step, by path
+	looked  time.Time                   // when what was there had been read
 
 	sum      sync.Mutex
 	progress checkpoint.Progress
@@ -54,6 +57,7 @@ type listener struct {
 	answers  int64     // offset at which its answers to that begin
 	after    bool      // a checkpoint was acknowledged that it told of since
 	free     time.Time // from when on one of those is the answer; zero = none is
+	whole    bool      // no other process of the job can have more of the newest step to save
 	torn     bool      // the newest that it told of was refused: it may save again
 }
 
@@ -100,7 +104,7 @@ func (l *listener) prepare(grace time.Duration) {
 func (l *listener) saved(then time.Time) bool {
 	l.sum.Lock()
 	defer l.sum.Unlock()
-	return !l.free.IsZero() && !then.Before(l.free) && !l.torn
+	return !l.free.IsZero() && !then.Before(l.free) && !l.torn && l.whole
 }
 
 // snapshot is what is known now, nil where the workload has said nothing.
@@ -126,48 +130,104 @@ func (l *listener) listen(ctx context.Context, last bool) {
 		if err == nil {
 			l.note(m)
 			if m.Checkpoint {
+				if rel, err := filepath.Rel(l.spec.Checkpoints, m.Path); err == nil && filepath.IsAbs(m.Path) && filepath.IsLocal(rel) {
+					m.Path = rel
+				}
 				claims = append(claims, claim{m, at})
 			}
 		}
 		at += int64(len(line))
 	}
-	// The newest that is whole counts; one that is torn leaves the one before.
-	for i := len(claims) - 1; i >= 0; i-- {
-		c := claims[i]
-		saved := checkpoint.Saved{Step: c.Step, Path: c.Path, Bytes: c.Bytes, SHA256: c.SHA256, SaveMs: c.SaveMs}
-		kept := l.keep(claims[:i+1])
-		saved.Earlier = kept[:len(kept)-1]
-		written, err := l.verify(ctx, &saved)
-		if err == nil {
-			l.kept, saved.Earlier = kept, nil
-			l.acknowledge(saved, claims[:i+1], before, written)
-			l.sum.Lock()
-			l.torn = i < len(claims)-1
-			l.sum.Unlock()
-			return
-		}
-		if ctx.Err() != nil && !last {
-			// Time was up, which is no fault of the claim: whoever looks next, at
-			// the latest after the end, judges all of it anew.
-			l.looked, l.offset = before, from
-			return
-		}
-		l.refuse(c.Step, err)
+	if !l.judge(ctx, claims, before, last) {
+		// Time was up, which is no fault of a claim: whoever looks next, at
+		// the latest after the end, judges all of it anew.
+		l.looked, l.offset = before, from
 	}
 }
 
-// keep lists what the workload has saved once the last of some claims is acknowledged. The claims
-// before it were told within one look, and are taken at their word.
-func (l *listener) keep(claims []claim) []checkpoint.Kept {
-	kept := l.kept
-	for _, c := range claims {
-		path := c.Path
-		if rel, err := filepath.Rel(l.spec.Checkpoints, path); err == nil && filepath.IsAbs(path) {
-			path = rel
+// judge verifies the claims of one look, which were not there before. The newest step with a good claim
+// counts, and all its claims are verified; a torn step leaves the one before. Older steps are taken at
+// their word. It returns false if time was up before it could tell.
+func (l *listener) judge(ctx context.Context, claims []claim, before time.Time, last bool) bool {
+	var good []claim // The newest is first.
+	var verified []checkpoint.Saved
+	var written time.Time
+	torn := false
+	for _, c := range slices.Backward(claims) {
+		repeated := func(g claim) bool { return g.Step == c.Step && g.Part == c.Part && g.Path == c.Path }
+		if len(good) > 0 && (c.Step != good[0].Step || slices.ContainsFunc(good, repeated)) {
+			good = append(good, c)
+			continue
 		}
-		kept = checkpoint.Keep(kept, checkpoint.Kept{Step: c.Step, Path: path})
+		saved := checkpoint.Saved{Step: c.Step, Path: c.Path, Bytes: c.Bytes, SHA256: c.SHA256}
+		at, err := l.verify(ctx, &saved)
+		if err != nil && ctx.Err() != nil && !last {
+			return false
+		}
+		if err != nil {
+			torn = true
+			l.refuse(c.Step, err)
+			continue
+		}
+		good, verified = append(good, c), append(verified, saved)
+		if at.After(written) {
+			written = at
+		}
 	}
-	return kept
+	if len(good) == 0 {
+		return true
+	}
+	slices.Reverse(good)
+	kept := l.kept
+	for _, c := range good {
+		kept = checkpoint.Add(kept, c.Line, len(l.spec.Devices))
+	}
+	step := good[len(good)-1].Step
+	if err := l.mark(checkpoint.MarkerOf(kept)); err != nil {
+		l.refuse(step, err)
+		return true
+	}
+	l.kept = kept
+	if l.checked == nil {
+		l.checked = map[string]checkpoint.Saved{}
+	}
+	maps.DeleteFunc(l.checked, func(_ string, s checkpoint.Saved) bool { return s.Step != step })
+	for _, s := range verified[:min(len(verified), checkpoint.MaxNodeParts)] {
+		if _, known := l.checked[s.Path]; known || len(l.checked) < checkpoint.MaxNodeParts {
+			l.checked[s.Path] = s
+		}
+	}
+	l.acknowledge(good, torn, before, written)
+	return true
+}
+
+// counted returns the newest step that all of this node's writers have reported, as far as the node can tell.
+func (l *listener) counted() checkpoint.Saved {
+	k := l.kept[len(l.kept)-1]
+	if k.Short && len(l.kept) > 1 {
+		k = l.kept[len(l.kept)-2]
+	}
+	s := checkpoint.Saved{Step: k.Step, Path: k.Path, Share: k.Share, Proof: checkpoint.ByWord}
+	for i, path := range k.Paths() {
+		c, ok := l.checked[path]
+		if !ok || c.Step != k.Step {
+			continue
+		}
+		s.Bytes += c.Bytes
+		if i == 0 || c.Proof == checkpoint.BySize {
+			s.Proof, s.SHA256 = c.Proof, c.SHA256
+		}
+	}
+	return s
+}
+
+// isWhole reports whether this node has all of a checkpoint. Without declared parts, that is certain
+// only if the job has no other node, and no device without a report.
+func (l *listener) isWhole(s checkpoint.Saved) bool {
+	if s.Parts > 0 {
+		return checkpoint.Covers(s.Held, s.Parts)
+	}
+	return l.spec.Nodes <= 1 && 1+len(s.More) >= len(l.spec.Devices)
 }
 
 func (l *listener) note(m checkpoint.Line) {
@@ -176,6 +236,7 @@ func (l *listener) note(m checkpoint.Line) {
 	l.told = true
 	p := &l.progress
 	p.Step, p.AtMs = m.Step, time.Now().UnixMilli()
+	p.Finished = p.Finished || m.Finished
 	if m.Steps > 0 {
 		p.Steps = m.Steps
 	}
@@ -193,22 +254,31 @@ func (l *listener) refuse(step int64, why error) {
 	l.tell(checkpoint.Order{Order: checkpoint.Refused, Step: step, Why: why.Error()})
 }
 
-// acknowledge notes and answers a checkpoint that was found whole, the last of
-// claims. Its claim was not there yet before; its newest file was last written
-// then.
-func (l *listener) acknowledge(saved checkpoint.Saved, claims []claim, before, written time.Time) {
+// acknowledge notes and answers the step of the last of claims, which was found whole. Its claims were
+// not there yet before; its newest file was last written then.
+func (l *listener) acknowledge(claims []claim, torn bool, before, written time.Time) {
 	now := time.Now()
+	newest, saved := claims[len(claims)-1], l.counted()
+	saved.SaveMs = newest.SaveMs
 	// First the answer, as the release may follow at once from the rest.
-	l.tell(checkpoint.Order{Order: checkpoint.Acknowledged, Step: saved.Step})
+	l.tell(checkpoint.Order{Order: checkpoint.Acknowledged, Step: newest.Step})
 	l.sum.Lock()
 	defer l.sum.Unlock()
+	ahead := saved.Step != l.kept[len(l.kept)-1].Step // Some writers have begun a later step.
+	l.torn, l.whole = torn, !ahead && l.isWhole(saved)
+	old := l.progress.Saved
+	again := old != nil && old.Step == saved.Step
+	grown := again && len(saved.Held)+len(saved.More) > len(old.Held)+len(old.More)
+	if ahead && again && !grown {
+		return
+	}
 	// The file's own time tells when within the pause between two looks it was
 	// complete. It is the job's to set, and therefore believed no further.
 	l.held = before
 	if written.After(before) && written.Before(now) {
 		l.held = written
 	}
-	if !l.prepared.IsZero() && claims[len(claims)-1].at >= l.answers {
+	if !l.prepared.IsZero() && newest.at >= l.answers && !ahead {
 		if l.held.Before(l.prepared) { // file systems count time in ticks
 			l.held = l.prepared
 		}
@@ -219,9 +289,10 @@ func (l *listener) acknowledge(saved checkpoint.Saved, claims []claim, before, w
 				l.answered(c, now)
 			}
 		}
-		if waiting && !l.free.IsZero() {
+		if (waiting || grown) && !l.free.IsZero() {
 			saved.SaveMs = max(now.Sub(l.prepared).Milliseconds(), 1)
 		}
+		saved.Answer = !l.free.IsZero() && !torn
 	}
 	saved.AtMs = l.held.UnixMilli()
 	l.progress.Saved = &saved

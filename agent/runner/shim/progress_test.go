@@ -288,3 +288,62 @@ func TestOrdersFollowNoLink(t *testing.T) {
 		}
 	}
 }
+
+func TestTheReleaseWaitsForEveryWriter(t *testing.T) {
+	for name, tt := range map[string]struct {
+		nodes, devices int
+		reports        []string // Only the last may release the node.
+		released       bool
+	}{
+		"the whole job's":             {2, 2, []string{`"path":"a","parts":1`}, true},
+		"two parts":                   {1, 2, []string{`"path":"b","part":1,"parts":2`, `"path":"b","part":1,"parts":2`, `"path":"a","parts":2`}, true},
+		"a part on another node":      {2, 1, []string{`"path":"a","parts":2`}, false},
+		"undeclared, on one device":   {1, 1, []string{`"path":"a"`}, true},
+		"undeclared, for each device": {1, 2, []string{`"path":"a"`, `"path":"b"`}, true},
+		"undeclared, on two nodes":    {2, 1, []string{`"path":"a"`}, false},
+	} {
+		w := newTold(t)
+		w.spec.Nodes, w.spec.Devices = tt.nodes, make([]string, tt.devices)
+		w.file("a", "one")
+		w.file("b", "two")
+		w.l.prepare(time.Minute)
+		for i, report := range tt.reports {
+			w.say(`{"step":7,"checkpoint":true,"answer":true,` + report + "}\n")
+			want := tt.released && i == len(tt.reports)-1
+			if got := w.l.saved(time.Now()); got != want {
+				t.Errorf("%s: released after report %d: got %v, want %v", name, i+1, got, want)
+			}
+		}
+	}
+}
+
+func TestAStepCountsOnceAllItsWritersHaveReported(t *testing.T) {
+	for _, parts := range []int{0, 4} {
+		w := newTold(t)
+		w.spec.Devices = make([]string, 2)
+		report := func(step int64, index int) string {
+			name := fmt.Sprint(step, "-", index)
+			w.file(name, "shard")
+			return string(checkpoint.Line{Step: step, Checkpoint: true, Path: name, Part: min(index, parts), Parts: parts}.Encode())
+		}
+		w.say(report(10, 0) + report(10, 1))
+		w.say(report(20, 1))
+		if got := w.l.snapshot().Saved; got.Step != 10 || got.Bytes != 10 {
+			t.Errorf("%d parts: got %+v, want 10 bytes of step 10", parts, got)
+		}
+		w.say(report(20, 0))
+		if got := w.l.snapshot().Saved; got.Step != 20 || got.Bytes != 10 || got.Path != "20-0" {
+			t.Errorf("%d parts: got %+v, want 10 bytes of step 20", parts, got)
+		}
+	}
+}
+
+func TestEveryPartOfAStepIsVerified(t *testing.T) {
+	w := newTold(t)
+	w.file("b", "two")
+	w.l.prepare(time.Minute)
+	w.say(`{"step":7,"checkpoint":true,"path":"a","parts":2}` + "\n" + `{"step":7,"checkpoint":true,"path":"b","part":1,"parts":2}` + "\n")
+	if p := w.l.snapshot(); p.Refused != 1 || len(p.Saved.Held) != 1 || w.l.saved(time.Now().Add(time.Hour)) {
+		t.Errorf("got %+v and %+v, want one part refused and no release", p, p.Saved)
+	}
+}

@@ -27,60 +27,60 @@ import (
 const maxFiles = 1 << 16
 
 // verify finds a claimed checkpoint below the epoch's directory, compares it
-// with what was claimed, has it on disk and marks it there. A claim without a
-// path is taken at its word. It works as the workload's account, and opens nothing
-// outside the directory, whatever links the workload has made. It returns when the newest file was
-// last written.
-func (l *listener) verify(ctx context.Context, s *checkpoint.Saved) (written time.Time, err error) {
+// with what was claimed and has it on disk. A claim without a
+// path is taken at its word. It returns when the newest file was last written.
+func (l *listener) verify(ctx context.Context, s *checkpoint.Saved) (time.Time, error) {
 	s.Proof = checkpoint.ByWord
-	if l.spec.Checkpoints == "" {
-		if s.Path != "" {
-			return time.Time{}, errors.New("the job has no checkpoint.dir to look in")
-		}
+	if s.Path == "" {
 		return time.Time{}, nil
 	}
-	dir, err := l.spec.Reach.Open(l.spec.Checkpoints, unix.O_PATH|unix.O_DIRECTORY)
-	if err != nil {
-		return time.Time{}, plain(err)
+	if l.spec.Checkpoints == "" {
+		return time.Time{}, errors.New("the job has no checkpoint.dir to look in")
 	}
-	defer dir.Close()
-	err = l.spec.Reach.As(func() (err error) {
-		written, err = l.verifyIn(ctx, Via(dir), s)
+	var w weight
+	err := l.inEpoch(func(root *os.Root) (err error) {
+		w, err = weigh(ctx, root, s.Path, s.SHA256 != "")
 		return err
 	})
-	return written, err
+	switch {
+	case err != nil:
+		return time.Time{}, err
+	case s.Bytes != 0 && w.bytes != s.Bytes:
+		return time.Time{}, fmt.Errorf("it has %d bytes, not the %d reported", w.bytes, s.Bytes)
+	case s.SHA256 != "" && w.digest != s.SHA256:
+		return time.Time{}, errors.New("its digest differs from the report: it is incomplete or was changed")
+	}
+	s.Bytes, s.Proof = w.bytes, checkpoint.BySize
+	if s.SHA256 != "" {
+		s.Proof = checkpoint.ByDigest
+	}
+	return w.written, nil
 }
 
-func (l *listener) verifyIn(ctx context.Context, dir string, s *checkpoint.Saved) (time.Time, error) {
-	root, err := os.OpenRoot(dir)
+// mark writes this node's marker, if the job has a directory.
+func (l *listener) mark(s checkpoint.Saved) error {
+	if l.spec.Checkpoints == "" {
+		return nil
+	}
+	return l.inEpoch(func(root *os.Root) error { return Mark(root, l.spec.NodeRank, s) })
+}
+
+// inEpoch runs f in the epoch's directory. It works as the workload's account, and opens nothing
+// outside the directory, whatever links the workload has made.
+func (l *listener) inEpoch(f func(*os.Root) error) error {
+	dir, err := l.spec.Reach.Open(l.spec.Checkpoints, unix.O_PATH|unix.O_DIRECTORY)
 	if err != nil {
-		return time.Time{}, plain(err)
+		return plain(err)
 	}
-	defer root.Close()
-	var w weight
-	if s.Path != "" {
-		if filepath.IsAbs(s.Path) {
-			rel, err := filepath.Rel(l.spec.Checkpoints, s.Path)
-			if err != nil || !filepath.IsLocal(rel) {
-				return time.Time{}, errors.New("it lies outside SLUICE_CHECKPOINT_DIR")
-			}
-			s.Path = rel
+	defer dir.Close()
+	return l.spec.Reach.As(func() error {
+		root, err := os.OpenRoot(Via(dir))
+		if err != nil {
+			return plain(err)
 		}
-		w, err = weigh(ctx, root, s.Path, s.SHA256 != "")
-		switch {
-		case err != nil:
-			return time.Time{}, err
-		case s.Bytes != 0 && w.bytes != s.Bytes:
-			return time.Time{}, fmt.Errorf("it has %d bytes, not the %d reported", w.bytes, s.Bytes)
-		case s.SHA256 != "" && w.digest != s.SHA256:
-			return time.Time{}, errors.New("its digest differs from the report: it is incomplete or was changed")
-		}
-		s.Bytes, s.Proof = w.bytes, checkpoint.BySize
-		if s.SHA256 != "" {
-			s.Proof = checkpoint.ByDigest
-		}
-	}
-	return w.written, mark(root, l.spec.NodeRank, *s)
+		defer root.Close()
+		return f(root)
+	})
 }
 
 // weight is what was found of a checkpoint.
@@ -132,6 +132,9 @@ func weigh(ctx context.Context, root *os.Root, path string, digest bool) (weight
 	prefix := filepath.ToSlash(filepath.Clean(path)) + "/"
 	for _, p := range paths {
 		w, err := weighFile(ctx, root, p, digest)
+		if !digest && errors.Is(err, fs.ErrNotExist) { // Another rank has renamed its temporary file.
+			continue
+		}
 		if err != nil {
 			return weight{}, err
 		}
@@ -191,9 +194,9 @@ func pour(ctx context.Context, h hash.Hash, f *os.File) error {
 	}
 }
 
-// mark puts the marker into the epoch's directory, durably and in one piece. A
+// Mark puts the marker into the epoch's directory, durably and in one piece. A
 // later attempt resumes from the newest epoch that has one.
-func mark(root *os.Root, rank int, s checkpoint.Saved) error {
+func Mark(root *os.Root, rank int, s checkpoint.Saved) error {
 	data, err := json.Marshal(s)
 	if err != nil {
 		return err

@@ -36,6 +36,9 @@ func (r *run) report(loss float64, f file) error {
 		return nil
 	}
 	line := checkpoint.Line{Step: r.net.step, Steps: r.cfg.Steps, Loss: &loss, Checkpoint: f.path != "", Path: f.path, Bytes: f.bytes, SHA256: f.sha256}
+	if line.Checkpoint {
+		line.Parts = 1 // Only rank 0 saves.
+	}
 	if _, err := r.progress.Write(line.Encode()); err != nil {
 		return fmt.Errorf("trainee: progress file: %w", err)
 	}

@@ -1,0 +1,104 @@
+package agent
+
+import (
+	"encoding/json"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/agent/runner"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/training"
+)
+
+// checkpointDir says where a job's checkpoints lie, and as whom the agent handles them.
+type checkpointDir struct {
+	Job     workload.JobID      `json:"job"`
+	Tenant  workload.TenantName `json:"tenant"`
+	Dir     string              `json:"dir"`
+	Account string              `json:"account,omitempty"`
+	Root    bool                `json:"root,omitempty"`
+}
+
+func checkpointDirOf(order workload.TrainOrder) checkpointDir {
+	return checkpointDir{Job: order.Job, Tenant: order.Spec.Default().Tenant, Dir: training.CheckpointDir(order), Account: order.Account, Root: order.Root}
+}
+
+func (a *Agent) openSaves(d checkpointDir) (*runner.Saves, error) {
+	spec := runner.Spec{User: d.Account, Root: d.Root}
+	if a.config.OwnAccounts {
+		spec.UID = d.Tenant.Account()
+	}
+	return a.runner.OpenSaves(spec, d.Dir, d.Tenant, d.Job)
+}
+
+// inEpoch runs f as the job's account in the directory of one of its epochs. It does nothing if the
+// job has no such epoch here.
+func inEpoch(saves *runner.Saves, epoch string, f func(root *os.Root, markers training.Markers) error) error {
+	var result error
+	err := saves.Read(func(dir string, epochs []string) {
+		if !slices.Contains(epochs, epoch) {
+			return
+		}
+		root, err := os.OpenRoot(filepath.Join(dir, epoch))
+		if err != nil {
+			result = err
+			return
+		}
+		defer root.Close()
+		result = f(root, readEpochs(dir, []string{epoch})[epoch])
+	})
+	if err != nil {
+		return err
+	}
+	return result
+}
+
+// maxMarker bounds what is read of a marker, which lies in a directory of the
+// job's.
+const maxMarker = 256 << 10
+
+// readEpochs reads the markers in each epoch of a job.
+func readEpochs(dir string, epochs []string) map[string]training.Markers {
+	saved := map[string]training.Markers{}
+	for _, epoch := range epochs {
+		files, _ := os.ReadDir(filepath.Join(dir, epoch)) // one that is gone has nothing to resume from
+		for _, f := range files {
+			rank, is := checkpoint.MarkerRank(f.Name())
+			if !is {
+				continue
+			}
+			if s, ok := readMarker(filepath.Join(dir, epoch, f.Name())); ok {
+				if saved[epoch] == nil {
+					saved[epoch] = training.Markers{}
+				}
+				saved[epoch][rank] = s
+			}
+		}
+	}
+	return saved
+}
+
+// readMarker reads a file that the job could have replaced: no link is followed
+// and no pipe waited for, and a path that leads out of the directory is dropped. It
+// returns false unless one of the marker's checkpoints is still there.
+func readMarker(path string) (checkpoint.Saved, bool) {
+	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return checkpoint.Saved{}, false
+	}
+	f := os.NewFile(uintptr(fd), path)
+	defer f.Close()
+	var s checkpoint.Saved
+	if err := json.NewDecoder(io.LimitReader(f, maxMarker)).Decode(&s); err != nil {
+		return checkpoint.Saved{}, false
+	}
+	return s.Present(func(below string) bool {
+		_, err := os.Lstat(filepath.Join(filepath.Dir(path), below))
+		return err == nil && filepath.IsLocal(below)
+	})
+}

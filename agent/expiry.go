@@ -1,0 +1,171 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/training"
+)
+
+// A checkpoint is superseded once its job has resumed from a later attempt's. The node notes each such epoch
+// in a file, so that it is removed in time even if the job has ended by then.
+
+const (
+	// expiryDir holds these notes, below the data directory.
+	expiryDir   = "superseded"
+	expiryEvery = time.Hour
+)
+
+// expiry is the note about one job.
+type expiry struct {
+	checkpointDir
+	// Due holds the real time at which each epoch's checkpoints are removed.
+	Due map[string]time.Time `json:"due"`
+}
+
+// retire notes which epochs a starting job has superseded. An epoch that it needs again leaves the note.
+func (a *Agent) retire(order workload.TrainOrder, epochs []string) {
+	wait := order.Retention
+	if order.Spec.Checkpoint.Keep > 0 {
+		wait = 0
+	} else if wait == 0 {
+		return
+	}
+	a.expiring.Lock()
+	defer a.expiring.Unlock()
+	name := order.Job.String() + ".json"
+	var old expiry
+	shim.ReadJSON(filepath.Join(a.config.DataDir, expiryDir), name, &old) // Without a note, the time begins now.
+	note := expiry{checkpointDir: checkpointDirOf(order), Due: map[string]time.Time{}}
+	for _, epoch := range epochs {
+		due, known := old.Due[epoch]
+		if !known {
+			due = a.config.Now().Add(wait)
+		}
+		note.Due[epoch] = due
+	}
+	a.writeExpiry(name, note)
+	if wait == 0 && len(epochs) > 0 {
+		a.wg.Go(func() { a.expire(name) })
+	}
+}
+
+func (a *Agent) writeExpiry(name string, note expiry) {
+	dir := filepath.Join(a.config.DataDir, expiryDir)
+	if len(note.Due) == 0 {
+		os.Remove(filepath.Join(dir, name))
+		return
+	}
+	if err := errors.Join(os.MkdirAll(dir, 0o700), shim.WriteJSON(dir, name, note, false)); err != nil {
+		a.config.Log.Warn("superseded checkpoints not noted", "job", note.Job, "error", err)
+	}
+}
+
+func (a *Agent) expiryLoop(ctx context.Context) {
+	for {
+		notes, _ := os.ReadDir(filepath.Join(a.config.DataDir, expiryDir)) // The directory comes with the first note.
+		for _, note := range notes {
+			if strings.HasSuffix(note.Name(), ".json") && ctx.Err() == nil {
+				a.expire(note.Name())
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(expiryEvery):
+		}
+	}
+}
+
+// expire removes the checkpoints of a note that are due. The job's next start notes again what is left of them.
+func (a *Agent) expire(name string) {
+	note, due := a.takeDue(name)
+	if len(due) == 0 {
+		return
+	}
+	saves, err := a.openSaves(note.checkpointDir)
+	if err != nil {
+		a.config.Log.Warn("superseded checkpoints not removed", "job", note.Job, "error", err)
+		return
+	}
+	defer saves.Close()
+	for _, epoch := range due {
+		if err := errors.Join(inEpoch(saves, epoch, removeCheckpoints), saves.RemoveIfEmpty(epoch)); err != nil {
+			a.config.Log.Warn("superseded checkpoint not removed", "job", note.Job, "epoch", epoch, "error", err)
+		}
+	}
+}
+
+// takeDue takes the epochs that are due off a note. No start waits for their removal.
+func (a *Agent) takeDue(name string) (note expiry, due []string) {
+	a.expiring.Lock()
+	defer a.expiring.Unlock()
+	if shim.ReadJSON(filepath.Join(a.config.DataDir, expiryDir), name, &note) != nil {
+		return note, nil
+	}
+	for epoch, at := range note.Due { // The epochs are removed in any order.
+		if !a.config.Now().Before(at) {
+			due = append(due, epoch)
+			delete(note.Due, epoch)
+		}
+	}
+	if len(due) > 0 {
+		a.writeExpiry(name, note)
+	}
+	return note, due
+}
+
+// removeCheckpoints removes what a job has reported as checkpoints in an epoch. Its other files stay:
+// they may be results, such as its best model.
+func removeCheckpoints(root *os.Root, markers training.Markers) error {
+	var errs []error
+	for _, marker := range markers { // The files are removed in any order.
+		for _, k := range marker.All() {
+			for _, name := range k.Paths() {
+				if name = path.Clean(name); name != "." {
+					errs = append(errs, root.RemoveAll(name))
+				}
+			}
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	entries, err := fs.ReadDir(root.FS(), ".")
+	for _, e := range entries {
+		if checkpoint.IsMarker(e.Name()) {
+			root.Remove(e.Name()) // Another node of a shared directory may have been first.
+		}
+	}
+	return err
+}
+
+// removeUnusedDir removes the default checkpoint directory of a batch script's ended run, if it is
+// empty. Most scripts never use it. No other node writes there, unlike in a directory that a job names.
+func (a *Agent) removeUnusedDir(run reconcile.Run) {
+	if run.Train == nil || run.Train.Spec.Checkpoint.Dir != "" || training.CheckpointDir(*run.Train) == "" {
+		return
+	}
+	a.defaultDirs.Lock()
+	defer a.defaultDirs.Unlock()
+	saves, err := a.openSaves(checkpointDirOf(*run.Train))
+	if err == nil {
+		defer saves.Close()
+		err = saves.RemoveIfEmpty(training.EpochDir(run.Epoch()))
+	}
+	if err != nil {
+		a.config.Log.Warn("empty checkpoint directory not removed", "run", run.ID, "error", err)
+		return
+	}
+	saves.RemoveDirIfEmpty()
+}

@@ -1,0 +1,212 @@
+package runner
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// A checkpoint travels between nodes as a tar archive of directories and plain files.
+
+const (
+	// ownPrefix begins the names of Sluice's own files in an epoch, which belong to no checkpoint.
+	ownPrefix      = ".sluice-"
+	incomingPrefix = ownPrefix + "incoming-"
+)
+
+// walk visits the directories and plain files at and below some paths.
+func walk(root *os.Root, paths []string, visit func(name string, isDir bool) error) error {
+	for _, top := range paths {
+		err := fs.WalkDir(root.FS(), path.Clean(top), func(name string, d fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case strings.HasPrefix(name, ownPrefix) && d.IsDir():
+				return fs.SkipDir
+			case strings.HasPrefix(name, ownPrefix), !d.IsDir() && !d.Type().IsRegular():
+				return nil
+			}
+			return visit(name, d.IsDir())
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ListFiles lists the plain files at and below some paths, in order.
+func ListFiles(root *os.Root, paths []string) ([]string, error) {
+	var names []string
+	err := walk(root, slices.Compact(slices.Sorted(slices.Values(paths))), func(name string, isDir bool) error {
+		if !isDir {
+			names = append(names, name)
+		}
+		return nil
+	})
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+// Pack writes an archive of some paths, without the files in skip.
+func Pack(w io.Writer, root *os.Root, paths, skip []string) error {
+	done := map[string]bool{}
+	for _, name := range skip {
+		done[name] = true
+	}
+	archive := tar.NewWriter(w)
+	err := walk(root, paths, func(name string, isDir bool) error {
+		if done[name] {
+			return nil
+		}
+		done[name] = true
+		if isDir {
+			return archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name})
+		}
+		return packFile(archive, root, name)
+	})
+	if err != nil {
+		return err
+	}
+	return archive.Close()
+}
+
+func packFile(archive *tar.Writer, root *os.Root, name string) error {
+	f, err := root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: info.Size(), Mode: int64(info.Mode().Perm())}); err != nil {
+		return err
+	}
+	_, err = io.CopyN(archive, f, info.Size())
+	return err
+}
+
+// Incoming holds the files of an archive beside an epoch's own, until the whole archive has arrived.
+type Incoming struct {
+	root        *os.Root
+	dir         string
+	dirs, files []string
+}
+
+// NewIncoming makes the place for one archive.
+func NewIncoming(root *os.Root) (*Incoming, error) {
+	in := &Incoming{root: root, dir: incomingPrefix + rand.Text()}
+	return in, root.Mkdir(in.dir, 0o700)
+}
+
+// Unpack reads an archive, and has its files on disk.
+func (in *Incoming) Unpack(r io.Reader) error {
+	archive := tar.NewReader(r)
+	for {
+		h, err := archive.Next()
+		if err == io.EOF {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		name := path.Clean(h.Name)
+		switch {
+		case !filepath.IsLocal(name) || strings.HasPrefix(name, ownPrefix):
+			return fmt.Errorf("%q is no part of a checkpoint", h.Name)
+		case h.Typeflag == tar.TypeDir:
+			in.dirs = append(in.dirs, name)
+		case h.Typeflag == tar.TypeReg:
+			if err := in.write(name, fs.FileMode(h.Mode).Perm(), archive); err != nil {
+				return err
+			}
+		default:
+			return fmt.Errorf("%q is not a plain file", h.Name)
+		}
+	}
+}
+
+func (in *Incoming) write(name string, mode fs.FileMode, r io.Reader) error {
+	staged := path.Join(in.dir, name)
+	if err := in.root.MkdirAll(path.Dir(staged), 0o700); err != nil {
+		return err
+	}
+	f, err := in.root.OpenFile(staged, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode|0o400)
+	if err != nil {
+		return err
+	}
+	in.files = append(in.files, name)
+	_, err = io.Copy(f, r)
+	return errors.Join(err, f.Sync(), f.Close())
+}
+
+// Differs returns a file of a sorted list whose content is not that of the incoming file of the same name.
+func (in *Incoming) Differs(sorted []string) (string, bool) {
+	for _, name := range in.files {
+		if _, listed := slices.BinarySearch(sorted, name); listed && !bytes.Equal(in.digest(name), in.digest(path.Join(in.dir, name))) {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+// digest returns a file's SHA-256, or nil if it cannot be read.
+func (in *Incoming) digest(name string) []byte {
+	f, err := in.root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	sum := sha256.New()
+	if _, err := io.Copy(sum, f); err != nil {
+		return nil
+	}
+	return sum.Sum(nil)
+}
+
+// Commit moves the files to their places, durably. It leaves out those of a sorted list.
+func (in *Incoming) Commit(except []string) error {
+	dirs := slices.Clone(in.dirs)
+	for _, name := range in.files {
+		dirs = append(dirs, path.Dir(name))
+	}
+	slices.Sort(dirs)
+	dirs = slices.Compact(dirs)
+	for _, dir := range dirs {
+		if err := in.root.MkdirAll(dir, 0o755); err != nil {
+			return err
+		}
+	}
+	for _, name := range in.files {
+		if _, stays := slices.BinarySearch(except, name); stays {
+			continue
+		}
+		if err := in.root.Rename(path.Join(in.dir, name), name); err != nil {
+			return err
+		}
+	}
+	for _, dir := range dirs {
+		if d, err := in.root.Open(dir); err == nil {
+			d.Sync() // Not every file system can, and the renames are done.
+			d.Close()
+		}
+	}
+	return nil
+}
+
+// Discard removes what was not committed.
+func (in *Incoming) Discard() { in.root.RemoveAll(in.dir) }

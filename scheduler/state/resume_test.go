@@ -1,0 +1,111 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// newGang returns a cluster with a running job on n1 and n2 that has a checkpoint directory.
+func newGang(t *testing.T) (*cluster, workload.JobID) {
+	c := newCluster(t)
+	c.do(Command{Raise: &SchemaRaised{To: SchemaVersion}})
+	c.register("n1", 1)
+	c.register("n2", 1)
+	job := c.submit("a", 2, func(s *workload.Spec) { s.Checkpoint.Dir = "ckpt" })
+	c.run(job, "n1/0", "n2/0")
+	return c, job
+}
+
+func (c *cluster) savePart(job workload.JobID, node workload.NodeID, step int64, part, parts int) {
+	c.t.Helper()
+	a, _ := c.s.Jobs.At(job).Current()
+	save := Save{Node: node, Step: step, Path: "a", At: c.at, Parts: parts, Held: []int{part}}
+	c.do(Command{Saved: &CheckpointsSaved{Saves: []JobSave{{Job: job, Attempt: a.Number, Save: save}}}})
+}
+
+// requeued stops a gang. Each node tells how its part has ended.
+func (c *cluster) requeued(job workload.JobID, first, second *Told) {
+	c.t.Helper()
+	c.do(Command{Steer: &JobSteered{Job: job, Requeue: true}})
+	c.report(c.event(EventStopped, "n2/0", c.rank(job), func(e *WorkloadEvent) { e.Code, e.Told = 75, second }))
+	c.report(c.event(EventStopped, "n1/0", c.rank(job), func(e *WorkloadEvent) { e.Code, e.Told = 75, first }))
+}
+
+func TestACheckpointCountsWithAllItsParts(t *testing.T) {
+	c, job := newGang(t)
+	for _, tt := range []struct {
+		node       workload.NodeID
+		step, want int64
+		part       int
+	}{{"n1", 10, 0, 0}, {"n2", 10, 10, 1}, {"n2", 20, 10, 1}, {"n1", 20, 20, 0}} {
+		c.savePart(job, tt.node, tt.step, tt.part, 2)
+		if got, _ := c.acknowledged(job); got != tt.want {
+			t.Errorf("after step %d on %s: got step %d, want %d", tt.step, tt.node, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyNodesThatSaveTellWhatIsLost(t *testing.T) {
+	const ran = 600_000
+	for name, tt := range map[string]struct {
+		parts int
+		want  int64
+	}{"undeclared": {0, 0}, "whole": {1, 0}, "one part of two": {2, 2 * ran}} {
+		c, job := newGang(t)
+		c.pass(ran)
+		c.requeued(job, &Told{Save: &Save{Step: 9, Path: "a", At: c.at, Parts: tt.parts, Held: []int{0}}}, &Told{Lost: ran})
+		if got := c.s.Jobs.At(job).Lost.DeviceMillis; got != tt.want {
+			t.Errorf("%s: got %d ms lost, want %d", name, got, tt.want)
+		}
+	}
+}
+
+func TestAJobIsHeldBeforeItGoesOnWithoutItsCheckpoint(t *testing.T) {
+	c, job := newGang(t)
+	c.pass(60_000)
+	c.requeued(job, &Told{Save: &Save{Step: 9, Path: "a", At: c.at, Parts: 1, Held: []int{0}}}, nil)
+	refuse := func(cause string) Job {
+		c.start(job, "n1/0", "n2/0")
+		c.report(c.event(EventStartFailed, "n2/0", c.rank(job), func(e *WorkloadEvent) { e.Cause = cause }))
+		return c.s.Jobs.At(job)
+	}
+	for _, tt := range []struct {
+		cause string
+		want  workload.Code
+	}{{workload.CauseCheckpointCopy, workload.CodeCheckpointCopy}, {workload.CauseCheckpointCopy, workload.CodeCheckpointCopy}, {workload.CauseCheckpointMissing, workload.CodeCheckpointMissing}} {
+		j := refuse(tt.cause)
+		if _, _, saved := j.Checkpoint(); j.Phase != workload.Held || j.Reason.Code != tt.want || j.Failures != 0 || !saved {
+			t.Fatalf("got %s, %s, %d failures, checkpoint %v; want it held for %s", j.Phase, j.Reason.Code, j.Failures, saved, tt.want)
+		}
+		c.do(Command{Steer: &JobSteered{Job: job, Release: true}})
+	}
+	j := refuse(workload.CauseCheckpointMissing)
+	if _, _, saved := j.Checkpoint(); j.Phase != workload.Queued || saved || j.Lost.DeviceMillis != 120_000 {
+		t.Errorf("got %s, checkpoint %v, lost %+v; want it queued without one, and two minutes lost", j.Phase, saved, j.Lost)
+	}
+}
+
+func TestACheckpointOutlastsTheRecordOfItsAttempt(t *testing.T) {
+	c, job := newGang(t)
+	c.savePart(job, "n1", 9, 0, 1)
+	for range AttemptsKept + 2 {
+		c.requeued(job, nil, nil)
+		c.run(job, "n1/0", "n2/0")
+	}
+	if got := c.s.Jobs.At(job).Resume(); got == nil || got.Step != 9 {
+		t.Errorf("got %+v, want step 9", got)
+	}
+}
+
+func TestAnEndedJobContinuesFromItsCheckpoint(t *testing.T) {
+	c, job := newGang(t)
+	c.savePart(job, "n1", 9, 0, 1)
+	c.do(Command{Cancel: &JobCancelled{Job: job}})
+	c.ended(job, EventStopped, 75, nil)
+	c.do(Command{Steer: &JobSteered{Job: job, Requeue: true, Ended: true}})
+	c.run(job, "n1/0", "n2/0")
+	if j := c.s.Jobs.At(job); j.Resume().Step != 9 || j.Renewed != 1 {
+		t.Errorf("got %+v and a time limit from attempt %d, want step 9 and attempt 2", j.Resume(), j.Renewed+1)
+	}
+}
