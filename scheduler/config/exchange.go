@@ -146,6 +146,12 @@ var magnitudes = map[string]int{
 	"ETH": 3, "BTC": 5,
 }
 
+// Magnitude returns the power of ten nearest to a currency's worth in US dollars, if it is known.
+func Magnitude(currency string) (int, bool) {
+	n, known := magnitudes[currency]
+	return n, known
+}
+
 // minRate is the smallest exchange rate, in millionths, that has enough digits for accounting.
 const minRate = 1000
 

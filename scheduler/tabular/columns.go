@@ -275,6 +275,16 @@ func (t *Table) Filter(where map[string]string) error {
 	return nil
 }
 
+// filterByLabel keeps the rows that have a label, in the first column that has it anywhere.
+func (t *Table) filterByLabel(label string) error {
+	for c, name := range t.Columns {
+		if slices.ContainsFunc(t.Rows, func(row []string) bool { return strings.EqualFold(trimCell(Cell(row, c)), label) }) {
+			return t.Filter(map[string]string{name: label})
+		}
+	}
+	return workload.Errorf(workload.NotFound, "%s: no row has %q", t.HeaderLocation(), label)
+}
+
 // trimCell removes blanks, and the leading apostrophe by which spreadsheets mark a number as text.
 func trimCell(cell string) string { return strings.TrimPrefix(strings.TrimSpace(cell), "'") }
 
@@ -345,7 +355,9 @@ func ChooseList(lists []*Table, column string) (*Table, error) {
 
 // ambiguousColumnError asks which of several columns holds the value.
 func (t *Table) ambiguousColumnError(names []string) error {
-	return withChoiceHint(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)), "column", names[0], "; columns: "+JoinNames(names))
+	q := withChoiceHint(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)), "column", names[0], "; columns: "+JoinNames(names))
+	q.choices = names
+	return q
 }
 
 // chooseValueColumn finds the column of the value, and stores it in r.

@@ -12,17 +12,27 @@ import (
 type question struct {
 	error
 	flagHint string // This is the hint for a command that reads a file without a Feed.
+	key      string // This flag answers the question. It has no dashes.
+	choices  []string
+}
+
+// Question returns the option that an error asks for, such as "dates", and the columns among which it
+// chooses. The key is empty for any other error.
+func Question(err error) (key string, choices []string) {
+	q, _ := errors.AsType[question](err)
+	return q.key, q.choices
 }
 
 func (q question) Unwrap() error { return q.error }
 
 // withHints tells how to answer an error's question, both in a Feed and with a flag. Both hints end in more.
-func withHints(err *workload.Error, inFeed, flag, more string) error {
-	return question{err.Hint("%s (sluice feed check: %s)%s", inFeed, flag, more), "give " + flag + more}
+func withHints(err *workload.Error, inFeed, flag, more string) question {
+	key, _, _ := strings.Cut(strings.TrimPrefix(flag, "--"), " ")
+	return question{error: err.Hint("%s (sluice feed check: %s)%s", inFeed, flag, more), flagHint: "give " + flag + more, key: key}
 }
 
 // withChoiceHint suggests a value for a key of the source, or for the flag of the same name.
-func withChoiceHint(err *workload.Error, key, value, more string) error {
+func withChoiceHint(err *workload.Error, key, value, more string) question {
 	return withHints(err, fmt.Sprintf("write %s: %s in the source", key, value), "--"+key+" "+ShellQuote(value), more)
 }
 
@@ -30,7 +40,8 @@ func withChoiceHint(err *workload.Error, key, value, more string) error {
 // afterFirst explains the first value.
 func withEitherHint(err *workload.Error, key, first, afterFirst, second string) error {
 	hinted := withChoiceHint(err, key, first, fmt.Sprintf("%s, or %s: %s", afterFirst, key, second))
-	return question{hinted, fmt.Sprintf("give --%[1]s %[2]s%[3]s, or --%[1]s %[4]s", key, first, afterFirst, second)}
+	hinted.flagHint = fmt.Sprintf("give --%[1]s %[2]s%[3]s, or --%[1]s %[4]s", key, first, afterFirst, second)
+	return hinted
 }
 
 // WithFlagHint replaces a hint about a Feed's keys with one that names only flags. Commands that read a file

@@ -65,6 +65,6 @@ func (s *Series) jumpError(name string, i int) error {
 	if i == 0 {
 		neighbours = s.Points[1]
 	}
-	return workload.Errorf(workload.Invalid, "%s: %s at %s is next to %s: such a leap is more likely a wrong unit, column or decimal mark", name, p.Value, formatInstant(p.At), neighbours.Value).
-		Hint("correct the line, or set a limit that allows it: gate: {max: %s} in the Feed (sluice feed check: --max %s)", p.Value, p.Value)
+	return withHints(workload.Errorf(workload.Invalid, "%s: %s at %s is next to %s: such a leap is more likely a wrong unit, column or decimal mark", name, p.Value, formatInstant(p.At), neighbours.Value),
+		"correct the line, or set a limit that allows it: gate: {max: "+p.Value+"} in the Feed", "--max "+p.Value, "")
 }

@@ -8,6 +8,8 @@ type Options struct {
 	config.FeedSource // Only the keys that describe a series are used.
 	// Unit and Currency are those in which the values are returned. If both are empty, the file's own apply.
 	Unit, Currency string
+	// Label keeps the rows that have this text in some column, such as HB_WEST. Without any, the error is NotFound.
+	Label string
 	// SiteZone is the zone of times that do not state one.
 	SiteZone string
 	// Bounded turns off the check for jumps, because a person has set limits for the values.

@@ -101,6 +101,11 @@ func (t *Table) series(opts Options) (Series, error) {
 	if err := t.Filter(opts.Where); err != nil {
 		return Series{}, err
 	}
+	if opts.Label != "" {
+		if err := t.filterByLabel(opts.Label); err != nil {
+			return Series{}, err
+		}
+	}
 	r, ends := t.TimeRoles()
 	present := r.Time < 0 && len(opts.Where) > 0
 	if r.Time < 0 && !present {

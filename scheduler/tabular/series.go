@@ -25,6 +25,8 @@ type Series struct {
 	Column string // The values come from this column.
 	// Unit and Currency describe the values, and both may be empty. Zone was used for times that state none.
 	Unit, Currency, Zone string
+	// UnitKnown is set if the file or the source gives the unit. Otherwise Unit is only the one that was asked for.
+	UnitKnown bool
 	// Notes tell what the reader assumed or left out.
 	Notes    []string
 	Timeless bool // The series is a single value whose source gave no time.

@@ -19,6 +19,9 @@ type Unit struct {
 	assumedSign string
 }
 
+// Currency returns the code of the unit's currency, or "".
+func (u Unit) Currency() string { return u.currency }
+
 // currencyWord lists the currencies that a symbol or a name can denote. A subunit, such as cents, has decimals above 0.
 type currencyWord struct {
 	codes      []string // If there are several, the Feed decides.

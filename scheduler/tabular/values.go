@@ -72,7 +72,7 @@ func (t *Table) fillPoints(s *Series, rows []parsedRow, r Roles, opts Options, w
 	if stated.assumedSign != "" {
 		t.AddNote("%q is read as %s", stated.assumedSign, stated.currency)
 	}
-	s.Unit, s.Currency = stated.name, stated.currency
+	s.Unit, s.Currency, s.UnitKnown = stated.name, stated.currency, stated.quantity != ""
 	target := want
 	if opts.Unit != "" {
 		s.Unit = opts.Unit
@@ -126,7 +126,7 @@ func applySourceUnit(stated Unit, opts Options, want Unit) (Unit, error) {
 	case u.quantity == "" || u.quantity != want.quantity || u.currency != want.currency:
 		return u, workload.Errorf(workload.Invalid, "the source's unit %q is no part or multiple of the Feed's unit %q", opts.Counts, opts.Unit).Hint("such as cent/kWh for USD/kWh")
 	case stated.quantity != "" && stated.Size.Cmp(u.Size) != 0:
-		return u, workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts).Hint("leave unit out of the source")
+		return u, question{error: workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts).Hint("leave unit out of the source"), flagHint: "leave --unit out", key: "unit"}
 	case stated.currency != "":
 		u.currency = stated.currency // The caller compares it with the feed's currency.
 	}

@@ -51,13 +51,9 @@ func isWorkbook(data []byte) bool {
 // ReadWorkbook reads the sheet that opts.Where names, or the only sheet with a series. It removes the key
 // "sheet" from opts.Where.
 func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
-	r, err := zip.NewReader(strings.NewReader(text), int64(len(text)))
+	b, err := openWorkbook(name, text)
 	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "%s is a broken workbook: %w", name, err)
-	}
-	b := &workbook{name: name, parts: map[string]*zip.File{}, bytesLeft: MaxFileBytes, cellsLeft: maxCells}
-	for _, f := range r.File {
-		b.parts[strings.TrimPrefix(f.Name, "/")] = f
+		return nil, err
 	}
 	want := strings.TrimSpace(opts.Where["sheet"])
 	if want != "" { // The remaining conditions are about columns.
@@ -82,6 +78,18 @@ func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
 	}
 	return nil, withHints(workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)),
 		fmt.Sprintf("write where: {sheet: %s} in the source", fit[0].path), "--where "+ShellQuote("sheet="+fit[0].path), "; there are "+JoinNames(names))
+}
+
+func openWorkbook(name, text string) (*workbook, error) {
+	r, err := zip.NewReader(strings.NewReader(text), int64(len(text)))
+	if err != nil {
+		return nil, workload.Errorf(workload.Invalid, "%s is a broken workbook: %w", name, err)
+	}
+	b := &workbook{name: name, parts: map[string]*zip.File{}, bytesLeft: MaxFileBytes, cellsLeft: maxCells}
+	for _, f := range r.File {
+		b.parts[strings.TrimPrefix(f.Name, "/")] = f
+	}
+	return b, nil
 }
 
 func (b *workbook) wrapError(err error) error {
@@ -154,6 +162,9 @@ func (b *workbook) tables(want string) ([]*Table, error) {
 			continue
 		}
 		t, err := b.readSheet(s)
+		if err == nil && len(t.Rows) > 0 {
+			err = t.splitHeader()
+		}
 		if err == nil && len(t.Rows) > 0 && t.hasTimes() {
 			found = append(found, t)
 		} else if err != nil && (first == nil || errors.Is(err, ErrTooLong)) {
@@ -273,7 +284,7 @@ func textIn(d *xml.Decoder) (string, error) {
 	return b.String(), nil
 }
 
-// readSheet reads a sheet as a table.
+// readSheet reads the rows of a sheet, with the header among them.
 func (b *workbook) readSheet(s sheet) (*Table, error) {
 	t := &Table{Name: b.name, path: s.name, machineWritten: true, epoch1904: b.epoch1904, textNumbers: map[int]string{}, realNumbers: map[int]bool{}}
 	at := 0 // This is the number of the current line.
@@ -321,10 +332,7 @@ func (b *workbook) readSheet(s sheet) (*Table, error) {
 	}
 	t.unmerge(merged)
 	t.dropEmpty()
-	if len(t.Rows) == 0 {
-		return t, nil
-	}
-	return t, t.splitHeader()
+	return t, nil
 }
 
 // recordNumberStyle records whether a column stores its decimals as numbers or as text. Only text can have

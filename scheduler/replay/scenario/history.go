@@ -6,9 +6,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -19,6 +21,11 @@ type record struct {
 	begins workload.Instant                // when it first had devices and a policy
 	quotes map[string][]market.Observation // each from the instant at which it counted
 	jobs   map[workload.JobID]*state.Job
+	// corrected holds the feeds' values for the hours whose prices were corrected or came late.
+	corrected map[string]map[workload.Instant]market.Observation
+	// tariffs are the present tariffs, and tariffsSince is when they last changed.
+	tariffs      []config.Document
+	tariffsSince workload.Instant
 }
 
 // readHistory applies the history in a server's data folder, or in the folder itself.
@@ -29,7 +36,8 @@ func readHistory(dir string) (*record, error) {
 			break
 		}
 	}
-	r := &record{last: state.New(), quotes: map[string][]market.Observation{}, jobs: map[workload.JobID]*state.Job{}}
+	r := &record{last: state.New(), quotes: map[string][]market.Observation{}, jobs: map[workload.JobID]*state.Job{},
+		corrected: map[string]map[workload.Instant]market.Observation{}}
 	s := r.last
 	var kept int // jobs that ended since they were last copied: the state forgets old ones
 	err := history.Each(dir, func(e history.Entry) error {
@@ -50,6 +58,7 @@ func readHistory(dir string) (*record, error) {
 				}
 			}
 		}
+		r.collectCorrections(c)
 		if kept += max(len(s.Finished)-before, 0); kept >= state.FinishedKept/4 {
 			maps.Insert(r.jobs, s.Jobs.Refs())
 			kept = 0
@@ -63,7 +72,78 @@ func readHistory(dir string) (*record, error) {
 		err = workload.Errorf(workload.Invalid, "--history: the cluster of %s has had no device", dir)
 	}
 	maps.Insert(r.jobs, s.Jobs.Refs())
+	for feed, hours := range r.corrected { // Each feed stands alone, so the order does not matter.
+		r.quotes[feed] = withCorrections(r.quotes[feed], hours)
+	}
 	return r, err
+}
+
+// collectCorrections keeps the feeds' values from a command that prices past hours.
+func (r *record) collectCorrections(c state.Command) {
+	keep := func(hour workload.Instant, o market.Observation) {
+		if r.corrected[o.Feed] == nil {
+			r.corrected[o.Feed] = map[workload.Instant]market.Observation{}
+		}
+		o.At = hour
+		r.corrected[o.Feed][hour] = o
+	}
+	switch {
+	case c.Policy != nil:
+		if tariffs := slices.Collect(r.last.Policy.OfKind(config.KindTariff)); !slices.EqualFunc(tariffs, r.tariffs, config.Document.Equal) {
+			r.tariffs, r.tariffsSince = tariffs, r.last.At
+		}
+	case c.Earned != nil:
+		for _, h := range c.Earned.Hours {
+			for _, o := range h.From {
+				keep(h.At, o)
+			}
+		}
+	case c.Priced != nil:
+		for _, h := range c.Priced.Hours {
+			for _, o := range h.From {
+				// The quote is that of the hour's start. Prices may move within the hour, so the booked mean decides.
+				steady, known := planner.HourPrice(r.last.Policy, c.Priced.Site, h.At, func(feed string, _ workload.Instant) (market.Observation, bool) { return o, feed == o.Feed })
+				if known && o.Unit == market.UnitEnergy && h.At >= r.tariffsSince {
+					o.Value += h.MicroPerKWh - steady
+				}
+				keep(h.At, o)
+			}
+		}
+	}
+}
+
+// withCorrections returns a feed's quotes with those of some hours replaced.
+func withCorrections(quotes []market.Observation, hours map[workload.Instant]market.Observation) []market.Observation {
+	var out []market.Observation
+	next := 0
+	for _, hour := range slices.Sorted(maps.Keys(hours)) {
+		end := hour + workload.HourMillis
+		for ; next < len(quotes) && quotes[next].At <= end; next++ {
+			if quotes[next].At < hour {
+				out = append(out, quotes[next])
+			}
+		}
+		out = append(out, hours[hour])
+		if _, follows := hours[end]; !follows && next > 0 { // The recorded quote holds again after the hour.
+			recorded := quotes[next-1]
+			recorded.At = end
+			out = append(out, recorded)
+		}
+	}
+	return append(out, quotes[next:]...)
+}
+
+// correctedHours counts the hours of a period in which some price was corrected or came late.
+func (r *record) correctedHours(from, until workload.Instant) int64 {
+	hours := map[workload.Instant]bool{}
+	for _, feed := range r.corrected { // The result is a count, so the order does not matter.
+		for hour := range feed {
+			if from <= hour && hour < until {
+				hours[hour] = true
+			}
+		}
+	}
+	return int64(len(hours))
 }
 
 func (r *record) jobIDs() []workload.JobID { return slices.Sorted(maps.Keys(r.jobs)) }

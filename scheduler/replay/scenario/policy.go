@@ -14,7 +14,7 @@ import (
 // The documents that a scenario adds have this name.
 const own = "replayed"
 
-const powerFeed, hashFeed = own + "-power", own + "-hashprice"
+const powerFeed, hashFeed, fxFeed, flatFeed = own + "-power", own + "-hashprice", own + "-fx", own + "-flat"
 
 // monthHours is the mean month.
 const monthHours = 730
@@ -39,17 +39,37 @@ func (l *loader) place() {
 
 // describe gives every model a profile, and lets every miner drive the devices of a file.
 func (l *loader) describe(rated map[workload.ModelName]rating) error {
+	hasCoin := func(algorithm string) bool {
+		return slices.ContainsFunc(slices.Collect(l.policy.OfKind(config.KindCoin)), func(d config.Document) bool { return d.Coin.Algorithm == algorithm })
+	}
+	var unrated []string // Nothing says how fast these GPUs are.
 	for _, model := range slices.Sorted(maps.Keys(rated)) {
+		r := rated[model]
 		if l.policy.Profile(model) != nil {
+			if r.fromFile {
+				l.note("%s has a DeviceProfile, which takes the place of the figures in %s", model, r.location)
+			}
 			continue
 		}
-		d, words, ok := rated[model].profile(model)
-		if !ok {
-			return workload.Errorf(workload.Invalid, "%s: no profile describes the model %.60q", l.Fleet, model).
-				Hint("give the file the columns hashrate and power, such as 100TH/s and 3050W, or give --policy a DeviceProfile")
+		if err := r.check(model, hasCoin); err != nil {
+			return err
+		}
+		d, assumed, err := r.profile(model, l.currency)
+		if err != nil {
+			return err
 		}
 		l.put(d)
-		l.note("%s has no DeviceProfile: %s", model, words)
+		l.note("%s has no DeviceProfile: %s", model, assumed)
+		if r.algorithm == flatAlgorithm && !hasCoin(flatAlgorithm) {
+			l.put(config.Document{Kind: config.KindFeed, Name: flatFeed, Feed: &config.Feed{Unit: l.currency + "/TH/day", Sources: []config.FeedSource{{Value: "1"}}}})
+			l.addCoin("FLAT", flatAlgorithm, flatFeed, flatFeed)
+		}
+		if r.kind != workload.ASIC && r.speed == 0 {
+			unrated = append(unrated, string(model))
+		}
+	}
+	if len(unrated) > 1 && l.Jobs != "" {
+		l.note("jobs run equally fast and pay the same on %s: a column speed tells the models apart", strings.Join(unrated, ", "))
 	}
 	for d := range l.policy.OfKind(config.KindMiner) {
 		m := *d.Miner
@@ -61,8 +81,6 @@ func (l *loader) describe(rated map[workload.ModelName]rating) error {
 
 // useHashprice lets --hashprice price the coins of SHA-256, and adds one where there is none.
 func (l *loader) useHashprice() {
-	l.put(config.Document{Kind: config.KindFeed, Name: hashFeed, Feed: &config.Feed{Unit: l.currency + "/TH/day",
-		Sources: []config.FeedSource{{File: l.Hashprice, Column: l.HashpriceColumn}}}})
 	found := false
 	for d := range l.policy.OfKind(config.KindCoin) {
 		if d.Coin.Algorithm == "sha256d" {
@@ -70,28 +88,31 @@ func (l *loader) useHashprice() {
 			l.put(d)
 		}
 	}
-	if found {
-		return
+	if !found {
+		l.addCoin("BTC", "sha256d", hashFeed, own)
+		l.note("mining pays the whole hashprice: no pool takes a fee")
 	}
-	l.put(config.Document{Kind: config.KindCoin, Name: "BTC", Coin: &config.Coin{Algorithm: "sha256d", Hashprice: &config.FeedRef{Feed: hashFeed}}})
-	l.put(config.Document{Kind: config.KindPool, Name: own, Pool: &config.Pool{Coin: "BTC", Scheme: config.SchemeFPPS}})
-	l.put(config.Document{Kind: config.KindMiner, Name: own, Miner: &config.Miner{Algorithms: []string{"sha256d"}, Devices: []string{"sim", "netminer", "serial"}}})
+}
+
+// addCoin adds a coin at a feed's hashprice, with a pool and a miner of the given name.
+func (l *loader) addCoin(coin workload.CoinName, algorithm, feed, name string) {
+	l.put(config.Document{Kind: config.KindCoin, Name: string(coin), Coin: &config.Coin{Algorithm: algorithm, Hashprice: &config.FeedRef{Feed: feed}}})
+	l.put(config.Document{Kind: config.KindPool, Name: name, Pool: &config.Pool{Coin: coin, Scheme: config.SchemeFPPS}})
+	l.put(config.Document{Kind: config.KindMiner, Name: name, Miner: &config.Miner{Algorithms: []string{algorithm}, Devices: []string{"sim", "netminer", "serial"}}})
 }
 
 // contract puts --power, --demand-charge and --quota into the documents of every site.
 func (l *loader) contract() error {
 	if l.Power != "" {
-		l.put(config.Document{Kind: config.KindFeed, Name: powerFeed, Feed: &config.Feed{Unit: l.currency + "/MWh",
-			Sources: []config.FeedSource{{File: l.Power, Column: l.PowerColumn}}}})
 		l.put(config.Document{Kind: config.KindTariff, Name: own, Tariff: &config.Tariff{Currency: l.currency}})
 	}
 	var charge *config.DemandCharge
 	if l.DemandCharge != "" {
-		price, currency, err := workload.ParseRate(l.DemandCharge, "kW")
-		if err != nil || price < 0 || currency != l.currency {
+		price, ok := l.rate(l.DemandCharge, "kW")
+		if !ok {
 			return workload.Errorf(workload.Invalid, "--demand-charge %q is no price of a kW in %s", l.DemandCharge, l.currency).Hint("--demand-charge '10 %s/kW'", l.currency)
 		}
-		charge = &config.DemandCharge{Price: config.Amount{Micro: int64(price), Currency: currency}, Per: "month"}
+		charge = &config.DemandCharge{Price: config.Amount{Micro: int64(price), Currency: l.currency}, Per: "month"}
 	}
 	for d := range l.policy.OfKind(config.KindTariff) {
 		t := *d.Tariff
@@ -111,7 +132,7 @@ func (l *loader) contract() error {
 			continue
 		}
 		if site.Tariff == "" && l.Power == "" {
-			return workload.Errorf(workload.Invalid, "energy has no price at site %s", d.Name).Hint("give --power FILE, or a Site with a Tariff in --policy")
+			return workload.Errorf(workload.Invalid, "energy has no price at site %s", d.Name).Hint("give --power a file or a flat price, or --policy a Site with a Tariff")
 		}
 		site.Tariff = cmp.Or(site.Tariff, own)
 		if l.Quota != "" {

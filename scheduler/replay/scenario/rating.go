@@ -12,112 +12,276 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// rating is the least that a profile is made from. hash is in milli-hashes/s of SHA-256.
-type rating struct {
+// figures are the least that a profile is made from.
+type figures struct {
 	kind        workload.DeviceKind
-	watts, hash int64
+	watts, hash int64        // hash is in milli-hashes a second.
+	algorithm   string       // It is empty for SHA-256.
+	speed       workload.PPM // It is 0 if nothing says how fast jobs run.
 }
 
-const terahash = 1_000_000_000_000_000
-
-// asics are the makers' figures of common models. Each suffix, such as Hydro or ++, makes another model.
-var asics = map[string]rating{
-	"s9": {workload.ASIC, 1323, 13_500 * (terahash / 1000)}, "s19": {workload.ASIC, 3250, 95 * terahash},
-	"s19pro": {workload.ASIC, 3250, 110 * terahash}, "s19jpro": {workload.ASIC, 3050, 100 * terahash},
-	"s19xp": {workload.ASIC, 3010, 140 * terahash}, "s21": {workload.ASIC, 3500, 200 * terahash},
-	"m30s": {workload.ASIC, 3344, 88 * terahash},
+// rating is a model's figures, and their origin.
+type rating struct {
+	figures
+	location string // This is the file and line of the model's first row.
+	fromFile bool   // The row gives some of the figures.
 }
 
-// gpus are the watts of common chips.
-var gpus = map[string]int64{"h100": 700, "a100": 400, "v100": 300, "p100": 250, "a10": 150, "t4": 70, "4090": 450, "3090": 350, "3080": 320, "3070": 220}
+const (
+	terahash = 1_000_000_000_000_000
+	// unknownAlgorithm is not SHA-256, and has no name.
+	unknownAlgorithm = "?"
+	// flatAlgorithm stands for mining at a given revenue: a TH/s of it earns one unit of money a day.
+	flatAlgorithm = "flat"
+)
+
+// asics are the makers' watts and GH/s of common models. Each suffix, such as Hydro or ++, makes another model.
+var asics = map[string][2]int64{
+	"s9": {1323, 13_500}, "s19": {3250, 95_000}, "s19pro": {3250, 110_000}, "s19jpro": {3050, 100_000},
+	"s19xp": {3010, 140_000}, "s21": {3500, 200_000}, "m30s": {3344, 88_000},
+}
+
+// gpus are the watts of common chips, and of their slower cards.
+var gpus = map[string]int64{
+	"b200": 1000, "h200": 700, "h200 nvl": 600, "h100": 700, "h100 pcie": 350, "h100 nvl": 400, "a100": 400, "a100 pcie": 300, "v100": 300, "v100 pcie": 250,
+	"p100": 250, "l40s": 350, "l40": 300, "l4": 72, "a40": 300, "a30": 165, "a10": 150, "t4": 70, "a6000": 300, "a5000": 230, "a4000": 140,
+	"5090": 575, "5080": 360, "4090": 450, "4080": 320, "4070": 200, "3090": 350, "3080": 320, "3070": 220, "3060": 170, "mi300": 750,
+}
 
 var (
-	modelWords = regexp.MustCompile(`[\pL\d]+|\+`)
-	chipNames  = regexp.MustCompile(`\b\pL\d+|\d{4,}`)
-	asicMakers = []string{"bitmain", "antminer", "microbt", "whatsminer", "canaan", "avalon", "avalonminer", "bitdeer", "sealminer", "bitaxe"}
-	asicSeries = regexp.MustCompile(`^(s9|[st][12]\d|m[2-7]\d)(\D|$)`)
+	modelWords  = regexp.MustCompile(`\d+\.\d+th?|[\pL\d]+|\+`)
+	chipNames   = regexp.MustCompile(`\bl40s\b|\b(mi|\pL)\d+|\d{4,}`)
+	gpuBrands   = regexp.MustCompile(`\b(nvidia|geforce|[rg]tx|tesla|quadro|radeon|instinct)`)
+	servers     = regexp.MustCompile(`(?i)\b([dh]gx|\d{1,2} ?[x×] ?\pL+ ?\d+|\pL+ ?\d+ [x×] ?\d{1,2}$)`)
+	asicMakers  = []string{"bitmain", "antminer", "microbt", "whatsminer", "canaan", "avalon", "avalonminer", "bitdeer", "sealminer", "bitaxe", "auradine", "teraflux"}
+	otherMakers = []string{"iceriver", "goldshell", "elphapex", "jasminer", "ipollo", "volcminer"} // Their machines do not mine SHA-256.
+	asicSeries  = regexp.MustCompile(`^(s9|[st][12]\d|m[2-7]\d)(\D|$)`)
+	otherSeries = regexp.MustCompile(`^(l[379]|l11|ks\d|ka3|k[57]|z\d+|e9|e11|d[79]|dr\d|hs3|al\d|x5)(\D|$)`)
+	gradeWord   = regexp.MustCompile(` (\d{2,4}(?:\.\d+)?) ?(?:t|th|th s|ths)$`)
 )
 
 // ratingOf tells as much as a model's name does. An ASIC that is not listed gets its kind alone.
-func ratingOf(model workload.ModelName) rating {
+func ratingOf(model workload.ModelName) figures {
 	all := modelWords.FindAllString(strings.ToLower(string(model)), -1)
 	words := slices.DeleteFunc(slices.Clone(all), func(w string) bool { return slices.Contains(asicMakers, w) })
-	if r, listed := asics[strings.Join(words, "")]; listed {
-		return r
-	}
 	name := strings.Join(words, " ")
-	if len(words) < len(all) || asicSeries.MatchString(name) {
-		return rating{kind: workload.ASIC}
+	if listed, ok := asics[strings.ReplaceAll(gradeWord.ReplaceAllString(name, ""), " ", "")]; ok {
+		f := figures{kind: workload.ASIC, watts: listed[0], hash: listed[1] * (terahash / 1000)}
+		if grade := gradeWord.FindStringSubmatch(name); grade != nil { // The grades of a model, such as 104T, are equally efficient.
+			hash, _ := workload.ParseHashrate(grade[1] + "TH/s")
+			f.watts, f.hash = workload.MulDiv(f.watts, hash, f.hash, workload.Down), hash
+		}
+		return f
+	}
+	switch {
+	case otherSeries.MatchString(name) || slices.ContainsFunc(words, func(w string) bool { return slices.Contains(otherMakers, w) }):
+		return figures{kind: workload.ASIC, algorithm: unknownAlgorithm}
+	case len(words) < len(all) || asicSeries.MatchString(name):
+		return figures{kind: workload.ASIC}
 	}
 	for _, chip := range chipNames.FindAllString(name, -1) {
-		if watts, listed := gpus[chip]; listed {
-			return rating{kind: workload.GPU, watts: watts}
+		watts := gpus[chip]
+		for _, word := range words {
+			watts = cmp.Or(gpus[chip+" "+word], watts)
+		}
+		if watts > 0 {
+			return figures{kind: workload.GPU, watts: watts}
 		}
 	}
-	return rating{}
+	if gpuBrands.MatchString(name) {
+		return figures{kind: workload.GPU}
+	}
+	return figures{}
+}
+
+// kindOf reads a category such as "ASIC miner". It is empty for other equipment.
+func kindOf(category string) workload.DeviceKind {
+	switch text := strings.ToLower(category); {
+	case strings.Contains(text, "gpu") || strings.Contains(text, "graphics"):
+		return workload.GPU
+	case strings.Contains(text, "asic") || strings.Contains(text, "miner"):
+		return workload.ASIC
+	}
+	return ""
 }
 
 // rating takes a model's figures from the row, else from its name.
-func (t *table) rating(row int, model workload.ModelName) (r rating, err error) {
-	r = ratingOf(model)
-	if c := t.column("power"); t.text(row, c) != "" {
-		if r.watts, err = workload.ParseWatts(t.text(row, c)); err != nil || r.watts <= 0 || r.watts > 1_000_000 {
-			return r, t.bad(row, c, "the power of one device, such as 3050W")
+func (a *assetList) rating(row int, model workload.ModelName) (r rating, err error) {
+	r = rating{figures: ratingOf(model), location: a.RowLocation(row)}
+	if kind := a.text(row, a.kind); kind != "" && kindOf(kind) == "" {
+		return r, a.bad(row, a.kind, "gpu or asic")
+	}
+	r.kind = cmp.Or(kindOf(a.text(row, a.kind)), r.kind, kindOf(a.text(row, a.category)))
+	if a.hashed >= 0 && r.kind == workload.GPU { // A cluster's own list has no ratings.
+		r.watts = cmp.Or(r.watts, gpuWatts)
+	}
+	named := r.figures
+	for _, read := range []struct {
+		column int
+		into   func(int, *figures) error
+	}{{a.power, a.readPower}, {a.hashrate, a.readHashrate}, {a.algorithm, a.readAlgorithm}, {a.revenue, a.readRevenue}, {a.speed, a.readSpeed}} {
+		if a.text(row, read.column) == "" {
+			continue
+		}
+		if err := read.into(row, &r.figures); err != nil {
+			return r, err
 		}
 	}
-	if c := t.column("hashrate"); t.text(row, c) != "" {
-		if r.hash, err = workload.ParseHashrate(t.text(row, c)); err != nil || r.hash <= 0 {
-			return r, t.bad(row, c, "a hashrate such as 100TH/s")
-		}
-		r.kind = cmp.Or(r.kind, workload.ASIC)
-	}
-	switch c := t.column("kind"); strings.ToLower(t.text(row, c)) {
-	case "":
-		r.kind = cmp.Or(r.kind, workload.GPU)
-	case "gpu":
-		r.kind = workload.GPU
-	case "asic":
-		r.kind = workload.ASIC
-	default:
-		return r, t.bad(row, c, "gpu or asic")
-	}
+	r.fromFile = r.figures != named
 	return r, nil
+}
+
+func (a *assetList) readPower(row int, f *figures) error {
+	const want = "the power of one device, such as 3050W"
+	number, unit, err := a.quantity(row, a.power, want)
+	if err != nil {
+		return err
+	}
+	if f.watts, err = workload.ParseWatts(number + cmp.Or(unit, "W")); err != nil || f.watts < 10 || f.watts > 1_000_000 {
+		return a.bad(row, a.power, want).Hint("write the unit into the header, such as Power (kW)")
+	}
+	return nil
+}
+
+func (a *assetList) readHashrate(row int, f *figures) error {
+	const want = "a hashrate such as 100TH/s"
+	number, unit, err := a.quantity(row, a.hashrate, want)
+	if err != nil {
+		return err
+	}
+	hash, err := workload.ParseHashrate(number + cmp.Or(unit, "TH/s"))
+	switch {
+	case err != nil:
+		return a.bad(row, a.hashrate, want).Hint("write the unit into the header, such as Hashrate (TH/s)")
+	case hash == 0 && f.kind != workload.ASIC: // Lists fill the cells of GPUs with 0.
+		return nil
+	case hash == 0:
+		return a.bad(row, a.hashrate, want)
+	case f.kind == workload.GPU && unit == "":
+		f.algorithm = unknownAlgorithm
+	}
+	f.hash, f.kind = hash, cmp.Or(f.kind, workload.ASIC)
+	return nil
+}
+
+func (a *assetList) readAlgorithm(row int, f *figures) error {
+	f.algorithm = strings.Join(wordsOf(a.text(row, a.algorithm)), "")
+	if slices.Contains([]string{"sha256", "sha256d", "bitcoin"}, f.algorithm) || strings.HasPrefix(f.algorithm, "btc") {
+		f.algorithm = ""
+	}
+	return nil
+}
+
+func (a *assetList) readRevenue(row int, f *figures) error {
+	micro, err := a.money(row, a.revenue, 5000, a.fx)
+	f.algorithm, f.hash = flatAlgorithm, min(micro, 9000_000_000)*(terahash/1_000_000)
+	return err
+}
+
+func (a *assetList) readSpeed(row int, f *figures) error {
+	const want = "a speed from 0.01 to 100, where 1 is the GPU that the jobs' times were taken on"
+	number, beside, err := a.number(row, a.speed, want)
+	if err != nil {
+		return err
+	}
+	if f.speed, err = workload.ParseFactor(number); err != nil || beside != "" || f.speed < workload.One/100 || f.speed > 100*workload.One {
+		return a.bad(row, a.speed, want)
+	}
+	return nil
 }
 
 // reading is the draw and hashrate of a mining ASIC in a row of sluice gpu list. The median
 // reading rates a model that nothing else does.
-func (t *table) reading(row int) (r rating, mines bool) {
-	r.kind = workload.ASIC
-	r.watts, _ = strconv.ParseInt(t.text(row, t.column("watts")), 10, 64) // an unknown figure is empty
-	r.hash, _ = strconv.ParseInt(t.text(row, t.column("hashrate_milli_per_s")), 10, 64)
-	return r, t.text(row, t.column("use")) == "mining" && r.watts > 0 && r.hash > 0
+func (a *assetList) reading(row int) (r rating, mines bool) {
+	r.kind, r.location = workload.ASIC, a.RowLocation(row)
+	r.watts, _ = strconv.ParseInt(a.text(row, a.drawn), 10, 64) // An unknown figure is empty.
+	r.hash, _ = strconv.ParseInt(a.text(row, a.hashed), 10, 64)
+	return r, a.text(row, a.use) == "mining" && r.watts > 0 && r.hash > 0
 }
 
-// A GPU without a profile draws gpuWatts unless it is rated, and mines at two thirds of its power
-// for what an ASIC of gpuJoules J/TH would earn.
+// label tells the figures of one row from those of another.
+func (f figures) label() string {
+	label := workload.FormatWatts(f.watts)
+	if f.hash > 0 && f.algorithm != flatAlgorithm {
+		label += ", " + workload.FormatHashrate(f.hash)
+	}
+	if f.algorithm == flatAlgorithm {
+		label += ", " + f.revenue() + " a day"
+	} else if f.algorithm != "" {
+		label += ", " + f.algorithm
+	}
+	if f.speed != 0 {
+		label += ", speed " + workload.Decimal(int64(f.speed), 2)
+	}
+	return label
+}
+
+func (f figures) revenue() string { return workload.Decimal(f.hash/(terahash/1_000_000), 2) }
+
+// A GPU of a cluster's own list draws gpuWatts unless it is listed. A GPU mines at two thirds of its
+// power, and without a hashrate or a revenue it earns what an ASIC of gpuJoules J/TH would.
 const (
 	gpuWatts  = 300
 	gpuJoules = 45
 )
 
-// profile stands in for a DeviceProfile; ok is false for an ASIC that nothing rates.
-func (r rating) profile(model workload.ModelName) (d config.Document, words string, ok bool) {
-	text := fmt.Sprintf("modes: [{algorithm: sha256d, hashrate: %dH/s, power: %dW}]\nidle: 25W\nswitch: {warmup: 3m}", r.hash/1000, r.watts)
-	words = fmt.Sprintf("%s at %s", workload.FormatHashrate(r.hash), workload.FormatWatts(r.watts))
-	if r.kind == workload.GPU {
-		watts := cmp.Or(r.watts, gpuWatts)
-		mines := max(watts*2/3, 1)
-		text = fmt.Sprintf("modes: [{algorithm: sha256d, hashrate: %dH/s, power: %dW}]\ntraining: {speed: 1, power: %dW}\nidle: %dW\nswitch: {warmup: 40s}",
-			cmp.Or(r.hash/1000, mines*(terahash/1000/gpuJoules)), mines, watts, watts/14)
-		words = workload.FormatWatts(watts) + " for jobs"
-		if r.hash == 0 {
-			words += fmt.Sprintf(", mines like an ASIC of %d J/TH", gpuJoules)
-		}
+// No GPU draws more than maxGPUWatts, and machines for SHA-256 need between minJoules and maxJoules J/TH.
+const (
+	maxGPUWatts          = 1500
+	minJoules, maxJoules = 5, 300
+)
+
+// check asks for a figure that is missing or cannot be true. hasCoin reports whether the policy prices an algorithm.
+func (r rating) check(model workload.ModelName, hasCoin func(algorithm string) bool) error {
+	bad := func(format string, args ...any) *workload.Error {
+		return workload.Errorf(workload.Invalid, "%s: %s", r.location, fmt.Sprintf(format, args...))
 	}
-	docs, err := config.Parse("profile", []byte("kind: DeviceProfile\nmodel: m\n"+text))
+	const otherCoin = "give it a column \"revenue per day\" with what one device mines, or give --policy its Coin and DeviceProfile"
+	joules := float64(r.watts) * terahash / float64(max(r.hash, 1))
+	switch {
+	case r.algorithm != "" && r.algorithm != flatAlgorithm && (r.hash == 0 || !hasCoin(r.algorithm)):
+		return bad("%.60q does not mine SHA-256, which is all that --hashprice prices", model).Hint(otherCoin)
+	case r.watts == 0 && r.kind == workload.GPU:
+		return bad("no profile describes the model %.60q", model).Hint("give the file a column power, such as 700W, or give --policy a DeviceProfile")
+	case r.watts == 0 || (r.kind == workload.ASIC && r.hash == 0 && r.algorithm == ""):
+		return bad("no profile describes the model %.60q", model).
+			Hint("give the file the columns power, such as 3050W, and for an ASIC hashrate, such as 100TH/s; or give --policy a DeviceProfile")
+	case r.kind != workload.ASIC && r.watts > maxGPUWatts:
+		return bad("%.60q would be a GPU of %s", model, workload.FormatWatts(r.watts)).Hint("give the power of one GPU, or for an ASIC the columns kind and hashrate")
+	case r.algorithm == "" && r.hash > 0 && (joules < minJoules || joules > maxJoules):
+		return bad("%s at %s is no machine for SHA-256, which is all that --hashprice prices", workload.FormatHashrate(r.hash), workload.FormatWatts(r.watts)).
+			Hint("give both figures for one device; if %.60q mines another coin, %s", model, otherCoin)
+	}
+	return nil
+}
+
+// profile stands in for a DeviceProfile, and says what it assumes.
+func (r rating) profile(model workload.ModelName, currency string) (config.Document, string, error) {
+	watts, hash := r.watts, r.hash
+	rest, assumed := "idle: 25W\nswitch: {warmup: 3m}", ""
+	if r.kind != workload.ASIC {
+		watts = max(r.watts*2/3, 1)
+		rest = fmt.Sprintf("training: {speed: %s, power: %dW}\nidle: %dW\nswitch: {warmup: 40s}", workload.Decimal(int64(cmp.Or(r.speed, workload.One)), 6), r.watts, r.watts/14)
+		assumed = fmt.Sprintf("a GPU of %s for jobs and %s at rest; ", workload.FormatWatts(r.watts), workload.FormatWatts(r.watts/14))
+	}
+	switch {
+	case r.algorithm == flatAlgorithm && hash == 0:
+		assumed += "does not mine"
+	case r.algorithm == flatAlgorithm:
+		assumed += fmt.Sprintf("mines %s %s a day at %s", r.revenue(), currency, workload.FormatWatts(watts))
+	case hash == 0:
+		hash = watts * (terahash / gpuJoules)
+		assumed += fmt.Sprintf("mines at %s like an ASIC of %d J/TH, which is a guess: a column \"revenue per day\" replaces it", workload.FormatWatts(watts), gpuJoules)
+	default:
+		assumed += fmt.Sprintf("%s at %s", workload.FormatHashrate(hash), workload.FormatWatts(watts))
+	}
+	if hash > 0 {
+		rest += fmt.Sprintf("\nmodes: [{algorithm: %q, hashrate: %dH/s, power: %dW}]", cmp.Or(r.algorithm, "sha256d"), max(hash/1000, 1), watts)
+	}
+	docs, err := config.Parse("profile", []byte("kind: DeviceProfile\nmodel: m\n"+rest))
 	if err != nil {
-		return d, "", false
+		return config.Document{}, "", workload.Errorf(workload.Invalid, "%s: the figures of %.60q make no profile", r.location, model).Hint("give --policy a DeviceProfile")
 	}
 	docs[0].Name = string(model)
-	return docs[0], words, true
+	return docs[0], assumed, nil
 }

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -14,20 +15,47 @@ import (
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
-	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 // Inputs are the flags of sluice sim run, as they were typed. Errors name the flags.
 type Inputs struct {
-	Fleet, Jobs, History       string
-	Power, PowerColumn         string
-	Hashprice, HashpriceColumn string
-	Policy                     []config.Document
-	From, To, Zone             string
-	Quota, DemandCharge        string
-	Bid                        string
-	Slack, Step                time.Duration
+	Fleet, Jobs, History                      string
+	Power, PowerColumn, PowerUnit, Region     string
+	Hashprice, HashpriceColumn, HashpriceUnit string
+	FX, Currency                              string
+	TrustPrices                               bool
+	// These have the meanings of the keys of a Feed's source.
+	Where                        map[string]string
+	Dates, Decimal, Times, Hours string
+	Policy                       []config.Document
+	From, To, Zone               string
+	Quota, DemandCharge          string
+	Bid                          string
+	Slack, Step                  time.Duration
+}
+
+// check refuses a flag whose value is wrong whatever the files say.
+func (in Inputs) check() error {
+	if in.Step != 0 && (in.Step < time.Second || time.Hour%in.Step != 0) {
+		return workload.Errorf(workload.Invalid, "--step %s does not divide an hour, or is below 1s", in.Step).Hint("--step 15m")
+	}
+	if _, err := time.LoadLocation(in.Zone); err != nil || in.Zone == "Local" {
+		return workload.Errorf(workload.Invalid, "--zone %q is not a time zone such as Europe/Berlin", in.Zone)
+	}
+	if in.Currency != "" && !workload.ValidCurrency(in.Currency) {
+		return workload.Errorf(workload.Invalid, "--currency %q is not a code such as EUR", in.Currency)
+	}
+	for _, f := range []struct{ flag, value, one, other string }{
+		{"--dates", in.Dates, "day-first", "month-first"}, {"--decimal", in.Decimal, "comma", "point"},
+		{"--times", in.Times, "start", "end"}, {"--hours", in.Hours, "clock", "counted"},
+	} {
+		if f.value != "" && f.value != f.one && f.value != f.other {
+			return workload.Errorf(workload.Invalid, "%s %q is neither %s nor %s", f.flag, f.value, f.one, f.other)
+		}
+	}
+	return nil
 }
 
 // Scenario is a scene, and what a reader of its results has to know.
@@ -49,24 +77,46 @@ type loader struct {
 	record   *record
 	policy   *config.Set
 	currency string
+	fx       exchange
+	given    map[string]series // These are the series of the flags, by the name of their Feed.
+	trace    trace
 	nodes    []state.NodeRegistered
 	notes    []string
 }
 
 func (l *loader) note(format string, args ...any) {
-	l.notes = append(l.notes, fmt.Sprintf(format, args...))
+	if note := fmt.Sprintf(format, args...); !slices.Contains(l.notes, note) {
+		l.notes = append(l.notes, note)
+	}
 }
+
+// noteList passes on what the reader of a list assumed or left out.
+func (l *loader) noteList(t *list) {
+	const maxNotes = 20
+	for _, note := range t.Notes[:min(len(t.Notes), maxNotes)] {
+		l.note("%s: %s", t.Name, note)
+	}
+	if n := len(t.Notes) - maxNotes; n > 0 {
+		l.note("%s: there are %d more such notes", t.Name, n)
+	}
+	if unused := t.unused(); len(unused) > 0 {
+		l.note("%s: these columns are not used: %s", t.Name, strings.Join(unused, ", "))
+	}
+}
+
+// zone is the zone of times that name none.
+func (l *loader) zone() string { return cmp.Or(l.Zone, l.policy.Zone().String()) }
 
 // Load reads the files.
 func Load(in Inputs) (*Scenario, error) {
-	l := &loader{Inputs: in, policy: config.NewSet()}
-	if l.Step = cmp.Or(l.Step, time.Hour); l.Step < time.Minute || time.Hour%l.Step != 0 {
-		return nil, workload.Errorf(workload.Invalid, "--step %s does not divide an hour, or is below 1m", l.Step).Hint("--step 15m")
-	}
-	if _, err := time.LoadLocation(l.Zone); err != nil || l.Zone == "Local" {
-		return nil, workload.Errorf(workload.Invalid, "--zone %q is not a time zone such as Europe/Berlin", l.Zone)
+	l := &loader{Inputs: in, policy: config.NewSet(), given: map[string]series{}}
+	if err := in.check(); err != nil {
+		return nil, err
 	}
 	if err := l.hall(); err != nil {
+		return nil, err
+	}
+	if err := l.readTrace(); err != nil {
 		return nil, err
 	}
 	var all []series
@@ -81,22 +131,44 @@ func Load(in Inputs) (*Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scenario{Scene: replay.Scene{From: from, Until: until, Wall: from, Step: l.Step, Alone: true}}
+	s := &Scenario{Scene: replay.Scene{From: from, Until: until, Wall: from, Alone: true}}
 	if s.Prices, err = l.prices(all, from, until); err != nil {
 		return nil, err
 	}
 	if s.Jobs, err = l.jobs(from, until); err != nil {
 		return nil, err
 	}
+	s.Step = l.step(len(s.Jobs), until.Sub(from))
 	if s.Start, err = replay.Fleet(l.nodes, from); err != nil {
 		return nil, err
 	}
 	if l.record != nil {
 		net := l.record.net(from, until)
 		s.Recorded = &net
+		if n := l.record.correctedHours(from, until); n > 0 {
+			l.note("the prices of %s were corrected or came late: the replay uses them as the books do", display.Count(n, "hour"))
+		}
 	}
 	s.Policy, s.Notes = l.policy, l.notes
 	return s, nil
+}
+
+// maxRounds is how many rounds the arrivals and ends of jobs may bring before the step grows.
+const maxRounds = 50_000
+
+// step returns how soon a round follows a job's arrival or end. A cluster decides at once, and so does
+// the replay unless the trace is so dense that the play would take too long.
+func (l *loader) step(jobs int, span time.Duration) time.Duration {
+	step := l.Step
+	for _, candidate := range []time.Duration{time.Second, time.Minute, 5 * time.Minute, 15 * time.Minute, time.Hour} {
+		if step == 0 && (2*jobs <= maxRounds || span/candidate <= maxRounds || candidate == time.Hour) {
+			step = candidate
+		}
+	}
+	if jobs > 0 && step > time.Second {
+		l.note("a round follows a job's arrival or end after up to %s, where a cluster decides at once (--step)", display.Duration(step.Milliseconds()))
+	}
+	return step
 }
 
 // hall reads the fleet and completes the policy.
@@ -114,22 +186,21 @@ func (l *loader) hall() (err error) {
 		}
 		l.put(d)
 	}
-	if _, set := l.policy.Get(config.Key{Kind: config.KindCluster, Name: config.ClusterName}); !set && len(l.Policy) == 0 && l.Power != "" {
-		s, _ := tabular.ReadSeriesFile(l.Power, tabular.Options{FeedSource: config.FeedSource{Column: l.PowerColumn}, SiteZone: "UTC"}) // its faults are told when it is read in earnest
-		l.put(config.Document{Kind: config.KindCluster, Name: config.ClusterName, Cluster: &config.Cluster{Currency: s.Currency}})
+	if err := l.readPrices(); err != nil {
+		return err
 	}
-	l.currency = l.policy.Cluster().Currency
 	rated := map[workload.ModelName]rating{}
 	if l.Fleet != "" {
-		t, err := readTable(l.Fleet, "model")
+		t, err := readList(l.Fleet, l.Decimal, modelNames, countNames, gpuCountNames, powerNames, hashrateNames)
 		if err != nil {
 			return err
 		}
-		f, err := fleetOf(t)
+		f, err := fleetOf(t, l.policy, l.fx)
 		if err != nil {
 			return err
 		}
 		l.nodes, rated = f.nodes, f.rated
+		l.noteList(t)
 	}
 	l.place()
 	if err := l.describe(rated); err != nil {
@@ -167,6 +238,8 @@ func (l *loader) period(all []series) (from, until workload.Instant, err error) 
 		}
 	case l.record != nil:
 		from = l.record.begins
+	case len(timed) == 0 && l.trace.dated:
+		from, _ = config.PeriodOf("day", l.trace.jobs[0].At, l.policy.Zone())
 	case len(timed) > 0:
 		from = timed[0].Points[0].At
 		for _, s := range timed { // series of the same years keep their dates
@@ -200,6 +273,12 @@ func (l *loader) period(all []series) (from, until workload.Instant, err error) 
 			until = to
 		}
 	}
+	if until == 0 && l.trace.dated {
+		for _, j := range l.trace.jobs {
+			until = max(until, j.At.Add(j.Work))
+		}
+		_, until = config.PeriodOf("day", until, l.policy.Zone())
+	}
 	switch until = market.HourOf(until); {
 	case from <= 0 || until == 0:
 		return 0, 0, workload.Errorf(workload.Invalid, "no series says which days are played").Hint("give --from and --to, after 1970")
@@ -229,7 +308,7 @@ func (l *loader) instant(flag, text string, end bool) (workload.Instant, error) 
 // jobs are those of --jobs, else those of the history.
 func (l *loader) jobs(from, until workload.Instant) (jobs []replay.Job, err error) {
 	if l.Jobs != "" {
-		if jobs, err = l.trace(from, until); err != nil {
+		if jobs, err = l.traceJobs(from, until); err != nil {
 			return nil, err
 		}
 	} else if l.record != nil {
@@ -243,19 +322,55 @@ func (l *loader) jobs(from, until workload.Instant) (jobs []replay.Job, err erro
 	return slices.DeleteFunc(jobs, func(j replay.Job) bool { return j.At >= until }), nil
 }
 
-func (l *loader) trace(from, until workload.Instant) ([]replay.Job, error) {
-	t, err := readTable(l.Jobs, submitColumns...)
-	if err != nil {
-		return nil, err
+func (l *loader) readTrace() error {
+	if l.Jobs == "" {
+		return nil
 	}
-	jobs, err := jobsOf(t)
+	t, err := readList(l.Jobs, l.Decimal, slices.Concat(submitNames, startNames), durationNames, gangNames, resourceNames)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	if l.trace, err = traceOf(t, l.fx, l.Dates, l.zone()); err != nil {
+		return err
+	}
+	l.noteList(t)
+	return nil
+}
+
+// placeTrace returns the jobs of the period. A trace of those days keeps its dates, and any other
+// begins with the period.
+func (l *loader) placeTrace(from, until workload.Instant) []replay.Job {
+	jobs := l.trace.jobs
+	all, first := len(jobs), jobs[0].At
+	switch {
+	case !l.trace.dated:
+		shift(jobs, from-first)
+		l.note("%s is played from its own start", l.Jobs)
+	case !slices.ContainsFunc(jobs, func(j replay.Job) bool { return j.At < until && j.At.Add(j.Work) > from }):
+		shift(jobs, from-first+((first-from)%day+day)%day) // Whole days keep the hours of the day.
+		l.note("%s is played from its own start: %s stands for %s", l.Jobs, clock(first), clock(jobs[0].At))
+	}
+	for i := range jobs {
+		if j := &jobs[i]; j.At < from { // A job that is under way comes with the rest of its work.
+			j.At, j.Work = from, j.Work-from.Sub(j.At)
+		}
+	}
+	jobs = slices.DeleteFunc(jobs, func(j replay.Job) bool { return j.Work <= 0 || j.At >= until })
+	if n := all - len(jobs); n > 0 {
+		l.note("%s: left out: %s outside the period", l.Jobs, display.Count(int64(n), "job"))
+	}
+	if n := len(jobs); n > 0 && (jobs[0].At > from+day || jobs[n-1].At < until-day) {
+		l.note("%s has jobs only from %s to %s", l.Jobs, clock(jobs[0].At), clock(jobs[n-1].At))
+	}
+	return jobs
+}
+
+// traceJobs gives the jobs of the period a time limit, a bid and a deadline.
+func (l *loader) traceJobs(from, until workload.Instant) ([]replay.Job, error) {
 	bid, bids := DefaultBid, false
 	if l.Bid != "" {
-		var currency string
-		if bid, currency, err = workload.ParseRate(l.Bid, "GPU-h"); err != nil || bid <= 0 || currency != l.currency {
+		var ok bool
+		if bid, ok = l.rate(l.Bid, "GPU-h"); !ok || bid <= 0 {
 			return nil, workload.Errorf(workload.Invalid, "--bid %q is no price of a GPU-hour in %s", l.Bid, l.currency).Hint("--bid '1.20 %s/GPU-h'", l.currency)
 		}
 	}
@@ -267,7 +382,7 @@ func (l *loader) trace(from, until workload.Instant) ([]replay.Job, error) {
 			}
 		}
 	}
-	shift(jobs, from)
+	jobs := l.placeTrace(from, until)
 	for i := range jobs {
 		j := &jobs[i]
 		j.Spec.Limits.Time = time.Duration(min(workload.MulDiv(j.Work.Milliseconds(), int64(workload.One), int64(slowest), workload.Up), maxSeconds*1000)) * time.Millisecond
@@ -278,13 +393,15 @@ func (l *loader) trace(from, until workload.Instant) ([]replay.Job, error) {
 			j.Spec.Value.Deadline = j.At.Add(j.Spec.Limits.Time + l.Slack)
 		}
 	}
-	words := ""
-	if last := jobs[len(jobs)-1].At; last < until-day {
-		words = "; its last job comes at " + clock(last)
-	}
-	l.note("%s is played from its own start%s", l.Jobs, words)
 	if bids {
 		l.note("jobs without a bid pay %s %s/GPU-h (--bid)", workload.Decimal(int64(bid), 2), l.currency)
 	}
 	return jobs, nil
+}
+
+// rate reads a price such as "10 USD/kW" in the accounting currency, or in another at a fixed --fx.
+func (l *loader) rate(text string, per workload.Per) (workload.Rate, bool) {
+	price, currency, err := workload.ParseRate(text, per)
+	converted, ok := l.fx.convert(int64(price), currency)
+	return workload.Rate(converted), ok && err == nil && price >= 0
 }

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -56,8 +58,7 @@ func TestSeriesOfOtherYearsArePlayedFromTheirStart(t *testing.T) {
 
 func TestBadInputIsToldWithItsPlace(t *testing.T) {
 	for want, spoil := range map[string]func(*Inputs){
-		`in.csv:3: count "1,000"`:             func(in *Inputs) { in.Fleet = file(t, "model;count\nS9;1\nS9;1,000\n") },
-		"count the fleet twice":               func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nTotal,1\n") },
+		`in.csv:3: count "1,5"`:               func(in *Inputs) { in.Fleet = file(t, "model;count\nS9;1\nS9;1,5\n") },
 		"has no column model":                 func(in *Inputs) { in.Fleet = file(t, "a,b\n1,2\n") },
 		`no profile describes the model "X9"`: func(in *Inputs) { in.Fleet = file(t, "model,kind\nX9,asic\n") },
 		`describes the model "M50"`:           func(in *Inputs) { in.Fleet = file(t, "model,count\nM50,4\n") },
@@ -68,7 +69,7 @@ func TestBadInputIsToldWithItsPlace(t *testing.T) {
 		"no price of a kW in EUR":             func(in *Inputs) { in.DemandCharge = "10 USD/kW" },
 		"--to 2024-04-01 lies beyond":         func(in *Inputs) { in.To = "2024-04-01" },
 		"no full hour":                        func(in *Inputs) { in.From, in.To = "2024-03-02", "2024-03-01" },
-		"energy has no price":                 func(in *Inputs) { in.Power = "" },
+		"energy has no price":                 func(in *Inputs) { in.Power, in.Hashprice = "", "" },
 		"holds no history":                    func(in *Inputs) { in.History = t.TempDir() },
 	} {
 		in := quick(t)
@@ -80,12 +81,15 @@ func TestBadInputIsToldWithItsPlace(t *testing.T) {
 }
 
 func TestAModelGetsNoFiguresOfItsRelatives(t *testing.T) {
-	asic := rating{kind: workload.ASIC}
-	for name, want := range map[workload.ModelName]rating{
-		"Bitmain Antminer S19\u00a0XP": {workload.ASIC, 3010, 140 * terahash}, "s19j-pro": {workload.ASIC, 3050, 100 * terahash},
+	asic, other := figures{kind: workload.ASIC}, figures{kind: workload.ASIC, algorithm: unknownAlgorithm}
+	gpu := func(watts int64) figures { return figures{kind: workload.GPU, watts: watts} }
+	miner := func(watts, th int64) figures { return figures{kind: workload.ASIC, watts: watts, hash: th * terahash} }
+	for name, want := range map[workload.ModelName]figures{
+		"Bitmain Antminer S19\u00a0XP": miner(3010, 140), "s19j-pro": miner(3050, 100), "Antminer S19j Pro (104T)": miner(3172, 104),
 		"S19 XP Hydro": asic, "S19k Pro": asic, "S21 XP": asic, "M30S++": asic, "Whatsminer M60": asic, "Avalon A1066": asic, "T21": asic,
-		"NVIDIA A100-SXM4-80GB": {workload.GPU, 400, 0}, "V100M32": {workload.GPU, 300, 0}, "RTX3080 10GB": {workload.GPU, 320, 0},
-		"Tesla T4": {workload.GPU, 70, 0}, "A10G": {workload.GPU, 150, 0}, "RTX A1000": {}, "Tesla M60": {}, "T400": {},
+		"Antminer L7": other, "KS5 Pro": other, "IceRiver AE1": other,
+		"NVIDIA A100-SXM4-80GB": gpu(400), "V100M32": gpu(300), "RTX3080 10GB": gpu(320), "H100 PCIe": gpu(350), "B200": gpu(1000), "L40S": gpu(350), "L4": gpu(72),
+		"Tesla T4": gpu(70), "A10G": gpu(150), "RTX A1000": gpu(0), "Tesla M60": gpu(0), "T400": {},
 	} {
 		if got := ratingOf(name); got != want {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
@@ -152,22 +156,35 @@ func TestAHistoryIsPlayedAgain(t *testing.T) {
 	if _, net := netOf(t, Inputs{History: dir, Policy: dearer}); net != -2000+2*100_000 {
 		t.Errorf("under another tariff: net %d", net)
 	}
+
+	// A correction says that the second hour paid no more than the first.
+	right := btc(1, "0.048").Quotes.Observations
+	raw, _ := state.Encode(state.Command{Earned: &state.CoinPriced{Coin: "BTC", Anew: true, Hours: []state.EarnedHour{{At: right[0].At, From: right}}}})
+	if err := errors.Join(log.Append(history.Entry{Index: 6, Term: 1, Command: raw}), log.Sync()); err != nil {
+		t.Fatal(err)
+	}
+	if _, net := netOf(t, Inputs{History: dir}); net != 2*50_000+250_000 {
+		t.Errorf("with a corrected hour: net %d, want 350000", net)
+	}
 }
 
 func FuzzTables(f *testing.F) {
 	f.Add("model,count,kind,power,hashrate,node\nS9,2,asic,1kW,13TH/s,n1\n")
 	f.Add("submit_s;duration_s;gpus;bid;deadline_s\n0;60;1;0.5;600\n")
+	f.Add(sacct)
+	f.Add("Model  Qty\n----- ----\nH100     8\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		if table, err := parseTable("in", []byte(text), "model"); err == nil {
-			if fleet, err := fleetOf(table); err == nil && len(fleet.nodes) < 100 {
+		in, fx := tabular.Text{Body: text}, exchange{ours: "USD"}
+		if table, err := parseList("in", in, "", modelNames); err == nil {
+			if fleet, err := fleetOf(table, config.NewSet(), fx); err == nil && len(fleet.nodes) < 100 {
 				if _, err := replay.Fleet(fleet.nodes, 1); err != nil {
 					t.Fatalf("the state refuses the fleet: %v", err)
 				}
 			}
 		}
-		if table, err := parseTable("in", []byte(text), submitColumns...); err == nil {
-			jobs, _ := jobsOf(table)
-			for _, j := range jobs {
+		if table, err := parseList("in", in, "", submitNames); err == nil {
+			trace, _ := traceOf(table, fx, "", "UTC")
+			for _, j := range trace.jobs {
 				if problems := j.Spec.Default().Validate(); len(problems) > 0 || j.At < 0 || j.Work <= 0 {
 					t.Fatalf("%+v: %v", j, problems)
 				}

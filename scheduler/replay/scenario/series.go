@@ -2,10 +2,8 @@ package scenario
 
 import (
 	"cmp"
-	"os"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"
@@ -22,6 +20,7 @@ type series struct {
 	tabular.Series
 	name, source string
 	constant     bool
+	assumed      bool // The unit of a flat price was not given.
 	recorded     []market.Observation
 	until        workload.Instant
 }
@@ -77,6 +76,9 @@ func (l *loader) recordedFeed(name string) []market.Observation {
 }
 
 func (l *loader) read(name string) (series, error) {
+	if s, given := l.given[name]; given {
+		return s, nil
+	}
 	d, _ := l.policy.Lookup(config.Key{Kind: config.KindFeed, Name: name})
 	s := series{name: name, source: "Feed/" + name, recorded: l.recordedFeed(name)}
 	if s.recorded != nil {
@@ -98,36 +100,23 @@ func (l *loader) read(name string) (series, error) {
 	}
 	ask := feed.OptionsOf(l.policy, d, src)
 	ask.SiteZone = cmp.Or(ask.SiteZone, l.policy.Zone().String())
-	flag := map[string]string{powerFeed: "--region", hashFeed: "--hashprice FILE:COLUMN"}[name]
 	read, err := tabular.ReadSeriesFile(src.File, ask)
-	if asks := strings.Contains(workload.NextOf(err), "--column"); asks && flag != "" {
-		_, columns, _ := strings.Cut(workload.NextOf(err), "; columns: ")
-		if ask.Column = firstValues(src.File); name == hashFeed || src.Column != "" || ask.Column == "" {
-			return s, workload.Errorf(workload.Invalid, "%s", err).Hint("%s chooses among %s", flag, columns)
-		}
-		l.note("%s has several prices: the first is played; %s chooses among %s", src.File, flag, columns)
-		read, err = tabular.ReadSeriesFile(src.File, ask)
-	}
 	if err != nil {
 		return s, err
 	}
 	s.Series, s.source, s.until = read, src.File, read.Until()
-	if flag != "" {
-		l.note("%s: column %s, read as %s", src.File, read.Column, d.Feed.Unit)
-	}
-	if gaps := read.Gaps(); len(gaps) > 0 {
-		l.note("%s has gaps (%d), the first at %s: the previous value fills them", src.File, len(gaps), clock(gaps[0].From))
-	}
+	l.noteSeries(s)
 	return s, nil
 }
 
-// firstValues names the column beside the times of a CSV file.
-func firstValues(path string) string {
-	data, _ := os.ReadFile(path)
-	if rows, _, err := tabular.ReadRows(path, data); err == nil && len(rows) > 0 && len(rows[0]) > 2 {
-		return rows[0][1]
+// noteSeries passes on what the reader assumed, and names gaps.
+func (l *loader) noteSeries(s series) {
+	for _, note := range s.Notes {
+		l.note("%s: %s", s.source, note)
 	}
-	return ""
+	if gaps := s.Gaps(); len(gaps) > 0 {
+		l.note("%s has gaps (%d), the first at %s: the previous value fills them", s.source, len(gaps), clock(gaps[0].From))
+	}
 }
 
 func clock(at workload.Instant) string { return at.Time().Format("2006-01-02 15:04 UTC") }
@@ -171,6 +160,13 @@ func (l *loader) prices(all []series, from, until workload.Instant) (p replay.Pr
 	}
 	energy := l.policy.EnergyFeeds()
 	for _, s := range all {
+		if _, given := l.given[s.name]; given && s.constant { // A flat price is known ahead, and each day has its exchange rate.
+			value := s.Points[0].Value
+			s.Points, s.constant, s.until = nil, false, until
+			for at := from - market.CurvePast; at < until; at += day {
+				s.Points = append(s.Points, tabular.Point{At: at, Value: value})
+			}
+		}
 		switch {
 		case slices.Contains(energy, s.name) && !s.constant:
 			s.Points = append(slices.Clip(s.Points), tabular.Point{At: max(s.until, s.Points[len(s.Points)-1].At+1), Value: s.Points[len(s.Points)-1].Value})

@@ -1,0 +1,202 @@
+package tabular
+
+import (
+	"encoding/csv"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+// maxTitleRows is how many rows may stand above the header of a list.
+const maxTitleRows = 50
+
+// ReadList reads a table whose rows need no time, such as an inventory, from CSV, a workbook or text in
+// aligned columns. score tells how many of a row's cells name a column that the caller knows. The best
+// row is the header; if no row scores, the first is. sheet chooses among the sheets of a workbook.
+func ReadList(name string, in Text, sheet string, score func(row []string) int) (*Table, error) {
+	var t *Table
+	var err error
+	if in.IsWorkbook() {
+		t, err = readListSheet(name, in.Body, sheet, score)
+	} else {
+		t, err = readListText(name, in.Body, score)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(t.Rows) == 0 {
+		return nil, workload.Errorf(workload.Invalid, "%s is empty", name)
+	}
+	if in.Note != "" {
+		t.AddNote("%s", in.Note)
+	}
+	at, _ := bestHeader(t.Rows, score)
+	header := t.Rows[at]
+	for _, cell := range header {
+		t.Columns = append(t.Columns, strings.Join(strings.Fields(cell), " "))
+	}
+	rows, lines := t.Rows[at+1:], t.Lines[at+1:]
+	t.headerLine, t.Rows, t.Lines = t.Lines[at], nil, nil
+	for i, row := range rows {
+		if slices.Equal(row, header) { // Joined files and printed pages repeat the header.
+			continue
+		}
+		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, lines[i])
+		if len(row) > len(header) && !allBlank(row[len(header):]) {
+			return nil, workload.Errorf(workload.Invalid, "%s:%d has %d fields, and the header %d", name, lines[i], len(row), len(header)).
+				Hint("put a field in quotes if it contains the separator")
+		}
+	}
+	return t, nil
+}
+
+// bestHeader returns the first row with the highest score.
+func bestHeader(rows [][]string, score func([]string) int) (at, best int) {
+	for i, row := range rows[:min(len(rows), maxTitleRows)] {
+		if n := score(row); n > best {
+			at, best = i, n
+		}
+	}
+	return at, best
+}
+
+// readListSheet returns the named sheet, or else the only visible sheet that has a header.
+func readListSheet(name, text, want string, score func([]string) int) (*Table, error) {
+	b, err := openWorkbook(name, text)
+	if err != nil {
+		return nil, err
+	}
+	sheets, err := b.sheets()
+	if err == nil {
+		err = b.readSharedParts()
+	}
+	if err != nil {
+		return nil, b.wrapError(err)
+	}
+	var names, listNames []string
+	var read, lists []*Table
+	for _, s := range sheets {
+		names = append(names, s.name)
+		if (s.hidden && want == "") || (want != "" && !strings.EqualFold(strings.TrimSpace(s.name), want)) {
+			continue
+		}
+		t, err := b.readSheet(s)
+		if err != nil {
+			return nil, err
+		}
+		read = append(read, t)
+		if _, n := bestHeader(t.Rows, score); n > 0 {
+			lists, listNames = append(lists, t), append(listNames, s.name)
+		}
+	}
+	switch {
+	case len(read) == 0:
+		return nil, workload.Errorf(workload.Invalid, "%s: there is no sheet %q", name, want).Hint("sheets: %s", JoinNames(names))
+	case len(lists) == 0:
+		return read[0], nil
+	case len(lists) > 1:
+		return nil, workload.Errorf(workload.Invalid, "%s: %d sheets have such a list", name, len(lists)).
+			Hint("name one after the file, as in %s; there are %s", ShellQuote(name+":"+listNames[0]), JoinNames(listNames))
+	}
+	return lists[0], nil
+}
+
+// ruler matches the line of dashes below the header of aligned columns.
+var ruler = pattern.New(`(?m)^ *-{2,}( +-{2,})+ *\r?$`)
+
+// readListText splits text at the separator that gives the best header. The rows cannot decide, because
+// cells such as cpu=8,mem=64G are full of other separators.
+func readListText(name, text string, score func([]string) int) (*Table, error) {
+	start := text[:min(len(text), 64<<10)]
+	if line := ruler.FindString(start); line != "" {
+		return splitAligned(name, text, strings.TrimRight(line, "\r")), nil
+	}
+	sep, best := detectSeparator(text), 0
+	for _, mark := range string(sep) + ";\t|," {
+		t, _ := splitFields(name, start, mark) // An error in the chosen reading is returned below.
+		if _, n := bestHeader(t.Rows, score); n > best {
+			sep, best = mark, n
+		}
+	}
+	return splitFields(name, text, sep)
+}
+
+// splitFields reads the rows of CSV. With an error, it returns the rows before it.
+func splitFields(name, text string, sep rune) (*Table, error) {
+	t := &Table{Name: name, machineWritten: sep == ',' || sep == '|'}
+	if sep == '|' && !strings.HasPrefix(text, `"`) { // Programs such as sacct quote nothing, so a quote is text.
+		text = `"` + strings.NewReplacer(`"`, `""`, "|", `"|"`, "\r\n", "\"\n\"", "\n", "\"\n\"").Replace(text) + `"`
+	}
+	r := csv.NewReader(strings.NewReader(text))
+	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = sep, -1, sep != '\t'
+	for {
+		row, err := r.Read()
+		broken, isBroken := errors.AsType[*csv.ParseError](err)
+		switch {
+		case errors.Is(err, io.EOF):
+			return t, nil
+		case isBroken:
+			return t, workload.Errorf(workload.Invalid, "%s:%d: %w", name, broken.Line, broken.Err).Hint("put a field with a quote in quotes, and double the quote")
+		case err != nil:
+			return t, workload.Errorf(workload.Invalid, "%s: %w", name, err)
+		case allBlank(row) || isComment(row, t.Rows):
+			continue
+		}
+		line, _ := r.FieldPos(0)
+		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, line)
+	}
+}
+
+// isComment reports whether a row is commented out. The cells "#" and "#12" number the rows of a list.
+func isComment(row []string, above [][]string) bool {
+	rest, marked := strings.CutPrefix(row[0], "#")
+	if !marked {
+		return false
+	}
+	numbering := strings.Trim(rest, "0123456789 ") == "" && len(row) > 1
+	if numbering && len(above) > 0 && rest != "" { // A commented row of a trace begins with a number too.
+		return !slices.ContainsFunc(above[:min(len(above), maxTitleRows)], func(r []string) bool { return r[0] == "#" })
+	}
+	return !numbering
+}
+
+// splitAligned cuts each line where the dashes of a ruler end.
+func splitAligned(name, text, rule string) *Table {
+	var ends []int
+	for i := range len(rule) {
+		if rule[i] == '-' && (i+1 == len(rule) || rule[i+1] == ' ') {
+			ends = append(ends, i+1)
+		}
+	}
+	t := &Table{Name: name, machineWritten: true}
+	number := 0
+	for line := range strings.Lines(text) {
+		number++
+		if strings.Trim(line, "- \r\n") == "" {
+			continue
+		}
+		row, from := make([]string, len(ends)), 0
+		ends[len(ends)-1] = max(len(line), len(rule)) // The last column may be wider than its dashes.
+		for i, end := range ends {
+			row[i], from = strings.TrimSpace(line[min(from, len(line)):min(end, len(line))]), end
+		}
+		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, number)
+	}
+	return t
+}
+
+// NumberFormatOf finds the separators of a column, as for the values of a series. decimal is "comma",
+// "point", or empty to let the table decide.
+func (t *Table) NumberFormatOf(column int, decimal string) (NumberFormat, error) {
+	rows := make([]parsedRow, len(t.Rows))
+	for i := range rows {
+		rows[i].index = i
+	}
+	var opts Options
+	opts.Decimal = decimal
+	return t.numberFormat(rows, Roles{-1, -1, -1, -1, -1, column}, opts)
+}
