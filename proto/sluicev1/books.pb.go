@@ -28,11 +28,12 @@ type GetBooksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	To    string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	By    []string               `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`       // year, month, day, hour, site, hall, entity, use, coin, model, tenant, person, job, kind, corrects, entry
+	By    []string               `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`       // year, month, day, hour, site, hall, entity, use, coin, model, tenant, person, job, kind, corrects, entry, billing
 	Where []string               `protobuf:"bytes,4,rep,name=where,proto3" json:"where,omitempty"` // KEY=VALUE: only such rows count; each key once
 	// known: a correction of a closed month counts for that month, not for the day of its
 	// entry. It takes whole months.
-	Known         bool `protobuf:"varint,5,opt,name=known,proto3" json:"known,omitempty"`
+	Known         bool  `protobuf:"varint,5,opt,name=known,proto3" json:"known,omitempty"`
+	UntilMs       int64 `protobuf:"varint,6,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // only hours before this moment count, such as a Bridge's against_until_ms; 0: all
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -100,6 +101,13 @@ func (x *GetBooksRequest) GetKnown() bool {
 		return x.Known
 	}
 	return false
+}
+
+func (x *GetBooksRequest) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
 }
 
 // Books are rows in the order of their keys. Hours that are not over do not count yet.
@@ -303,7 +311,8 @@ type BooksRow struct {
 	// difficulty told, and the part of it that revenue is without.
 	CoinsNano         int64 `protobuf:"varint,23,opt,name=coins_nano,json=coinsNano,proto3" json:"coins_nano,omitempty"`
 	UnpricedCoinsNano int64 `protobuf:"varint,24,opt,name=unpriced_coins_nano,json=unpricedCoinsNano,proto3" json:"unpriced_coins_nano,omitempty"`
-	EstimatedWh       int64 `protobuf:"varint,25,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"` // of wh: nobody measured it, it is reckoned by model and use
+	EstimatedWh       int64 `protobuf:"varint,25,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"`             // of wh: nobody measured it, it is reckoned by model and use
+	InternalRevenue   int64 `protobuf:"varint,26,opt,name=internal_revenue,json=internalRevenue,proto3" json:"internal_revenue,omitempty"` // of training_revenue: transfer prices of tenants with internal billing, which no customer pays
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -453,6 +462,13 @@ func (x *BooksRow) GetUnpricedCoinsNano() int64 {
 func (x *BooksRow) GetEstimatedWh() int64 {
 	if x != nil {
 		return x.EstimatedWh
+	}
+	return 0
+}
+
+func (x *BooksRow) GetInternalRevenue() int64 {
+	if x != nil {
+		return x.InternalRevenue
 	}
 	return 0
 }
@@ -2188,7 +2204,7 @@ type GetBridgeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	AgainstFrom   string                 `protobuf:"bytes,3,opt,name=against_from,json=againstFrom,proto3" json:"against_from,omitempty"` // default: the same days of the month before, or as many days before
+	AgainstFrom   string                 `protobuf:"bytes,3,opt,name=against_from,json=againstFrom,proto3" json:"against_from,omitempty"` // default: the same days of the month before, or the same weekdays before
 	AgainstTo     string                 `protobuf:"bytes,4,opt,name=against_to,json=againstTo,proto3" json:"against_to,omitempty"`       // default: the period that against_from names
 	Where         []string               `protobuf:"bytes,5,rep,name=where,proto3" json:"where,omitempty"`                                // KEY=VALUE: only such rows count; each key once
 	unknownFields protoimpl.UnknownFields
@@ -2262,17 +2278,21 @@ func (x *GetBridgeRequest) GetWhere() []string {
 
 // Bridge leads from the net of an earlier period to that of a later one.
 type Bridge struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	AgainstFrom   string                 `protobuf:"bytes,3,opt,name=against_from,json=againstFrom,proto3" json:"against_from,omitempty"`
-	AgainstTo     string                 `protobuf:"bytes,4,opt,name=against_to,json=againstTo,proto3" json:"against_to,omitempty"`
-	Currency      string                 `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
-	Before        *BooksRow              `protobuf:"bytes,6,opt,name=before,proto3" json:"before,omitempty"`
-	After         *BooksRow              `protobuf:"bytes,7,opt,name=after,proto3" json:"after,omitempty"`
-	Steps         []*BridgeStep          `protobuf:"bytes,8,rep,name=steps,proto3" json:"steps,omitempty"` // they add up to the difference of the nets
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	From           string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To             string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	AgainstFrom    string                 `protobuf:"bytes,3,opt,name=against_from,json=againstFrom,proto3" json:"against_from,omitempty"`
+	AgainstTo      string                 `protobuf:"bytes,4,opt,name=against_to,json=againstTo,proto3" json:"against_to,omitempty"`
+	Currency       string                 `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	Before         *BooksRow              `protobuf:"bytes,6,opt,name=before,proto3" json:"before,omitempty"`
+	After          *BooksRow              `protobuf:"bytes,7,opt,name=after,proto3" json:"after,omitempty"`
+	Steps          []*BridgeStep          `protobuf:"bytes,8,rep,name=steps,proto3" json:"steps,omitempty"`                                             // they add up to the difference of the nets
+	UntilMs        int64                  `protobuf:"varint,9,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`                         // set while the later period is not over: it is booked up to this moment
+	AgainstUntilMs int64                  `protobuf:"varint,10,opt,name=against_until_ms,json=againstUntilMs,proto3" json:"against_until_ms,omitempty"` // set if the earlier period counts only up to the matching moment
+	BooksBeginMs   int64                  `protobuf:"varint,11,opt,name=books_begin_ms,json=booksBeginMs,proto3" json:"books_begin_ms,omitempty"`       // set if the books begin only within the earlier period
+	Zone           string                 `protobuf:"bytes,12,opt,name=zone,proto3" json:"zone,omitempty"`                                              // of the cluster, for showing these moments
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Bridge) Reset() {
@@ -2359,6 +2379,34 @@ func (x *Bridge) GetSteps() []*BridgeStep {
 		return x.Steps
 	}
 	return nil
+}
+
+func (x *Bridge) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *Bridge) GetAgainstUntilMs() int64 {
+	if x != nil {
+		return x.AgainstUntilMs
+	}
+	return 0
+}
+
+func (x *Bridge) GetBooksBeginMs() int64 {
+	if x != nil {
+		return x.BooksBeginMs
+	}
+	return 0
+}
+
+func (x *Bridge) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
 }
 
 type BridgeStep struct {
@@ -2885,13 +2933,14 @@ var File_sluice_v1_books_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_books_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/books.proto\x12\tsluice.v1\"q\n" +
+	"\x15sluice/v1/books.proto\x12\tsluice.v1\"\x8c\x01\n" +
 	"\x0fGetBooksRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x0e\n" +
 	"\x02by\x18\x03 \x03(\tR\x02by\x12\x14\n" +
 	"\x05where\x18\x04 \x03(\tR\x05where\x12\x14\n" +
-	"\x05known\x18\x05 \x01(\bR\x05known\"\xe6\x02\n" +
+	"\x05known\x18\x05 \x01(\bR\x05known\x12\x19\n" +
+	"\buntil_ms\x18\x06 \x01(\x03R\auntilMs\"\xe6\x02\n" +
 	"\x05Books\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x0e\n" +
@@ -2908,7 +2957,7 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\n" +
 	"CoinAmount\x12\x12\n" +
 	"\x04coin\x18\x01 \x01(\tR\x04coin\x12\x12\n" +
-	"\x04nano\x18\x02 \x01(\x03R\x04nano\"\xed\x04\n" +
+	"\x04nano\x18\x02 \x01(\x03R\x04nano\"\x98\x05\n" +
 	"\bBooksRow\x121\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1d.sluice.v1.BooksRow.KeysEntryR\x04keys\x12\x1b\n" +
 	"\tdevice_ms\x18\x02 \x01(\x03R\bdeviceMs\x12\x0e\n" +
@@ -2929,7 +2978,8 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\n" +
 	"coins_nano\x18\x17 \x01(\x03R\tcoinsNano\x12.\n" +
 	"\x13unpriced_coins_nano\x18\x18 \x01(\x03R\x11unpricedCoinsNano\x12!\n" +
-	"\festimated_wh\x18\x19 \x01(\x03R\vestimatedWh\x1a7\n" +
+	"\festimated_wh\x18\x19 \x01(\x03R\vestimatedWh\x12)\n" +
+	"\x10internal_revenue\x18\x1a \x01(\x03R\x0finternalRevenue\x1a7\n" +
 	"\tKeysEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x13\n" +
@@ -3098,7 +3148,7 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\fagainst_from\x18\x03 \x01(\tR\vagainstFrom\x12\x1d\n" +
 	"\n" +
 	"against_to\x18\x04 \x01(\tR\tagainstTo\x12\x14\n" +
-	"\x05where\x18\x05 \x03(\tR\x05where\"\x8f\x02\n" +
+	"\x05where\x18\x05 \x03(\tR\x05where\"\x8e\x03\n" +
 	"\x06Bridge\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12!\n" +
@@ -3108,7 +3158,12 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12+\n" +
 	"\x06before\x18\x06 \x01(\v2\x13.sluice.v1.BooksRowR\x06before\x12)\n" +
 	"\x05after\x18\a \x01(\v2\x13.sluice.v1.BooksRowR\x05after\x12+\n" +
-	"\x05steps\x18\b \x03(\v2\x15.sluice.v1.BridgeStepR\x05steps\"N\n" +
+	"\x05steps\x18\b \x03(\v2\x15.sluice.v1.BridgeStepR\x05steps\x12\x19\n" +
+	"\buntil_ms\x18\t \x01(\x03R\auntilMs\x12(\n" +
+	"\x10against_until_ms\x18\n" +
+	" \x01(\x03R\x0eagainstUntilMs\x12$\n" +
+	"\x0ebooks_begin_ms\x18\v \x01(\x03R\fbooksBeginMs\x12\x12\n" +
+	"\x04zone\x18\f \x01(\tR\x04zone\"N\n" +
 	"\n" +
 	"BridgeStep\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x12\n" +

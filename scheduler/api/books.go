@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -26,7 +27,8 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 	if err != nil {
 		return nil, err
 	}
-	q := books.Question{From: from.number(), To: to.number(), Known: req.GetKnown(), MaxRows: maxBooksRows}
+	q := books.Question{From: from.number(), To: to.number(), Known: req.GetKnown(), MaxRows: maxBooksRows,
+		Until: workload.Instant(req.GetUntilMs()), Internal: internalTenants(v.Policy)}
 	for _, list := range req.GetBy() { // one by one, or with commas between
 		for name := range strings.SplitSeq(list, ",") {
 			if name != "" {
@@ -64,10 +66,21 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 	return m, err
 }
 
+// internalTenants lists the tenants whose charges are transfers within the company.
+func internalTenants(policy *config.Set) []workload.TenantName {
+	var names []workload.TenantName
+	for d := range policy.OfKind(config.KindTenant) {
+		if d.Tenant.Internal() {
+			names = append(names, workload.TenantName(d.Name))
+		}
+	}
+	return names
+}
+
 // correctedLater sums the corrections to a query's months that were booked after its last day. It
 // returns nil if there are none.
 func correctedLater(ctx context.Context, kept *books.Books, q books.Question) (*sluicev1.BooksRow, error) {
-	rows, err := kept.Query(ctx, books.Question{From: q.To + 1, To: books.LastDay, By: []books.Key{"corrects"}, Where: q.Where})
+	rows, err := kept.Query(ctx, books.Question{From: q.To + 1, To: books.LastDay, By: []books.Key{"corrects"}, Where: q.Where, Internal: q.Internal})
 	var sum *sluicev1.BooksRow
 	for _, r := range rows {
 		if month := r.Keys[0]; month >= state.MonthName(q.From/100) && month <= state.MonthName(q.To/100) {
@@ -159,7 +172,7 @@ func booksRow(by []books.Key, r books.Row) *sluicev1.BooksRow {
 	row := &sluicev1.BooksRow{
 		DeviceMs: r.DeviceMillis, Wh: r.WattHours, MiningRevenue: int64(r.Mining), TrainingRevenue: int64(r.Training), GridRevenue: int64(r.Grid), Revenue: int64(r.Revenue()),
 		Energy: int64(r.Energy), PeakCharges: int64(r.Peaks), Net: int64(r.Net()), LostMs: r.LostMillis, Lost: int64(r.Lost),
-		UnpricedWh: r.UnpricedWattHours, UnpricedMiningMs: r.UnpricedMiningMillis, EstimatedWh: r.EstimatedWattHours,
+		UnpricedWh: r.UnpricedWattHours, UnpricedMiningMs: r.UnpricedMiningMillis, EstimatedWh: r.EstimatedWattHours, InternalRevenue: int64(r.Internal),
 	}
 	if len(by) > 0 {
 		row.Keys = make(map[string]string, len(by))
@@ -180,7 +193,7 @@ func addRow(t, r *sluicev1.BooksRow) {
 	}{
 		{&t.DeviceMs, r.DeviceMs}, {&t.Wh, r.Wh}, {&t.MiningRevenue, r.MiningRevenue}, {&t.TrainingRevenue, r.TrainingRevenue}, {&t.GridRevenue, r.GridRevenue},
 		{&t.Revenue, r.Revenue}, {&t.Energy, r.Energy}, {&t.PeakCharges, r.PeakCharges}, {&t.Net, r.Net}, {&t.LostMs, r.LostMs}, {&t.Lost, r.Lost},
-		{&t.UnpricedWh, r.UnpricedWh}, {&t.UnpricedMiningMs, r.UnpricedMiningMs}, {&t.EstimatedWh, r.EstimatedWh},
+		{&t.UnpricedWh, r.UnpricedWh}, {&t.UnpricedMiningMs, r.UnpricedMiningMs}, {&t.EstimatedWh, r.EstimatedWh}, {&t.InternalRevenue, r.InternalRevenue},
 	} {
 		*f.to = workload.AddClamped(*f.to, f.by)
 	}

@@ -20,13 +20,13 @@ func (o *operator) listMonths(ctx context.Context) (*sluicev1.ListMonthsResponse
 	if err != nil {
 		return nil, err
 	}
-	rows, err := kept.Query(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}})
+	rows, err := kept.Query(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}, Internal: internalTenants(v.Policy)})
 	if err != nil {
 		return nil, err
 	}
 	now := rows
 	if len(v.Closed) > 0 {
-		if now, err = kept.Query(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}, Known: true}); err != nil {
+		if now, err = kept.Query(ctx, books.Question{To: books.LastDay, By: []books.Key{"month"}, Known: true, Internal: internalTenants(v.Policy)}); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +81,7 @@ func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthReque
 	if kept.Until() < state.MonthEnd(v.Policy, month) {
 		return nil, workload.Errorf(workload.Conflict, "%s is not over at every site", req.GetMonth())
 	}
-	rows, err := kept.Query(ctx, books.Question{From: first.number(), To: last.number()})
+	rows, err := kept.Query(ctx, books.Question{From: first.number(), To: last.number(), Internal: internalTenants(v.Policy)})
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package books
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"slices"
 	"strconv"
@@ -16,7 +17,7 @@ import (
 type Key string
 
 // keys lists all keys in the order in which users see them.
-var keys = []Key{"year", "month", "day", "hour", "site", "hall", "entity", "use", "coin", "model", "tenant", "person", "job", "kind", "corrects", "entry"}
+var keys = []Key{"year", "month", "day", "hour", "site", "hall", "entity", "use", "coin", "model", "tenant", "person", "job", "kind", "corrects", "entry", "billing"}
 
 // isTime reports whether the key is a unit of time.
 func (k Key) isTime() bool { return slices.Contains([]Key{"year", "month", "day", "hour"}, k) }
@@ -31,6 +32,10 @@ type Question struct {
 	Known bool
 	// MaxRows is the maximum number of rows. A larger result is an error.
 	MaxRows int
+	// Until leaves out the hours from this instant on, unless it is 0.
+	Until workload.Instant
+	// Internal lists the tenants whose charges are transfers within the company.
+	Internal []workload.TenantName
 }
 
 // Row is one row of a result: the values of the keys and their totals.
@@ -44,6 +49,7 @@ type Totals struct {
 	DeviceMillis int64
 	WattHours    int64 // It is rounded to the nearest watt-hour.
 	ledger.Accounts
+	Internal workload.Money // This part of Training is transfer prices, which no customer pays.
 	// The amounts omit this energy and mining time, because no price is known.
 	UnpricedWattHours, UnpricedMiningMillis int64
 	LostMillis                              int64 // LostMillis is device time whose work no checkpoint saved.
@@ -63,6 +69,8 @@ func (q Question) grain() (grain, error) {
 	switch {
 	case has("hour") && has("job"):
 		return grain{}, workload.Errorf(workload.Invalid, "jobs are booked by the day, not by the hour").Hint("ask by job and day, or by hour and person")
+	case q.Until != 0 && (has("job") || q.Known):
+		return grain{}, workload.Errorf(workload.Invalid, "jobs and closed months are booked by the day, so they cannot be cut at an hour").Hint("ask for whole days")
 	case has("hour"):
 		return byHour, nil
 	case has("job"):
@@ -123,11 +131,7 @@ func (b *Books) Query(ctx context.Context, q Question) ([]Row, error) {
 	}
 	defer done()
 	if err = sums.loadOwners(ctx, tx, past); err == nil {
-		to := q.To
-		if q.Known {
-			to = LastDay
-		}
-		err = grain.read(ctx, tx, int64(q.From), int64(to), sums.add)
+		err = q.read(ctx, tx, grain, sums.add)
 	}
 	if workload.KindOf(err) == workload.Invalid {
 		return nil, err
@@ -136,6 +140,46 @@ func (b *Books) Query(ctx context.Context, q Question) ([]Row, error) {
 		return nil, fmt.Errorf("reading the books: %w", err)
 	}
 	return sums.result(), nil
+}
+
+// read calls each for the rows that the question may need.
+func (q Question) read(ctx context.Context, tx *sql.Tx, g grain, each func(*entry) error) error {
+	if q.Known {
+		return g.read(ctx, tx, int64(q.From), LastDay, each)
+	}
+	if q.Until == 0 {
+		return g.read(ctx, tx, int64(q.From), int64(q.To), each)
+	}
+	// Only the days around Until need their hours. No time zone is a whole day from UTC.
+	whole, last := int64(dayOf(q.Until.Time().UTC().AddDate(0, 0, -2))), int64(dayOf(q.Until.Time().UTC().AddDate(0, 0, 1)))
+	if err := g.read(ctx, tx, int64(q.From), min(int64(q.To), whole), each); err != nil {
+		return err
+	}
+	return byHour.read(ctx, tx, max(int64(q.From), whole+1), min(int64(q.To), last), func(e *entry) error {
+		if e.at >= int64(q.Until) {
+			return nil
+		}
+		return each(e)
+	})
+}
+
+// FirstHour returns the first hour of the books if it lies within the days of a question, and otherwise 0.
+func (b *Books) FirstHour(ctx context.Context, q Question) (workload.Instant, error) {
+	eve := int(dayOf(midnight(q.From).AddDate(0, 0, -1)))
+	days, err := b.Query(ctx, Question{From: eve, To: q.To, By: []Key{"day"}})
+	if err != nil || len(days) == 0 {
+		return 0, err
+	}
+	first, err := strconv.Atoi(strings.ReplaceAll(days[0].Keys[0], "-", ""))
+	if err != nil || first == eve {
+		return 0, err
+	}
+	hours, err := b.Query(ctx, Question{From: first, To: first, By: []Key{"hour"}})
+	if err != nil || len(hours) == 0 || (first == q.From && len(hours) >= 24) {
+		return 0, err
+	}
+	at, err := time.Parse(time.RFC3339, hours[0].Keys[0])
+	return workload.InstantOf(at), err
 }
 
 // LastDay is later than every day in the books.

@@ -18,6 +18,8 @@ type owner struct {
 	use   workload.UseKind
 	coin  workload.CoinName
 	fix   int64 // fix is the closed month that the rows correct.
+	// internal is set for the jobs of a tenant within the company.
+	internal bool
 }
 
 // group is the key of one row of the result.
@@ -92,7 +94,15 @@ func (a *aggregator) loadOwners(ctx context.Context, tx *sql.Tx, past int) error
 		}
 		values := map[Key]string{"site": string(w.Site), "hall": string(w.Hall), "entity": w.Entity, "use": string(w.Use), "coin": string(w.Coin),
 			"model": string(w.Model), "tenant": string(w.Tenant), "person": w.Person, "kind": sim, "corrects": strconv.Itoa(w.Fix), "entry": entry}
-		one := owner{group: -1, use: w.Use, coin: w.Coin, fix: int64(w.Fix)}
+		one := owner{group: -1, use: w.Use, coin: w.Coin, fix: int64(w.Fix), internal: w.Coin == "" && slices.Contains(a.Internal, w.Tenant)}
+		switch {
+		case one.internal:
+			values["billing"] = "internal"
+		case activityOf(string(w.Use), string(w.Coin), string(w.Tenant)) == training:
+			values["billing"] = "customer"
+		default:
+			values["billing"] = ""
+		}
 		if a.wants(values) {
 			var names []string
 			for _, k := range a.By {
@@ -160,6 +170,9 @@ func (s *sum) add(e *entry, who *owner) {
 	s.DeviceMillis += e.sums[ofMillis]
 	s.drawn.add(e.sums[ofWattMillis])
 	s.Enter(who.use, who.coin, workload.Money(e.sums[ofRevenue]), workload.Money(e.sums[ofEnergy]))
+	if who.internal {
+		s.Internal += workload.Money(e.sums[ofRevenue])
+	}
 	s.unpriced.add(e.sums[ofUnpricedWattMillis])
 	s.UnpricedMiningMillis += e.sums[ofUnpricedMillis]
 	s.LostMillis += e.sums[ofLostMillis]

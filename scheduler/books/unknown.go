@@ -15,13 +15,13 @@ func (b *Books) UnknownMillis(ctx context.Context, q Question) (int64, error) {
 	}
 	for k, v := range q.Where { // Each key stands alone, so the order does not matter.
 		switch k {
-		case "tenant", "person", "job":
+		case "tenant", "person", "job", "billing":
 			return 0, nil
 		case "site", "hall", "entity", "model", "kind":
 			where[k] = v
 		}
 	}
-	rows, err := b.Query(ctx, Question{From: q.From, To: q.To, Known: q.Known, Where: where})
+	rows, err := b.Query(ctx, Question{From: q.From, To: q.To, Known: q.Known, Until: q.Until, Where: where})
 	if err != nil || len(rows) == 0 {
 		return 0, err
 	}

@@ -164,3 +164,40 @@ func TestCorrectionsAreEntries(t *testing.T) {
 		}
 	}
 }
+
+func TestAQuestionMayEndAtAnHour(t *testing.T) {
+	b, s := opened(t, t.TempDir()), &ledger.Sheet{At: start + 200*hour}
+	for h := range workload.Instant(6 * 24) {
+		s.Add(key(start+(5+h)*hour, workload.Mining, 0), ledger.Sum{Millis: workload.HourMillis})
+	}
+	b.Applied(1, s)
+	q := Question{From: 20261101, To: 20261107}
+	for _, hours := range []int64{1, 19, 20, 100, 144} {
+		q.Until = start + (5+workload.Instant(hours))*hour
+		rows, err := b.Query(t.Context(), q)
+		if err != nil || len(rows) != 1 || rows[0].DeviceMillis != hours*workload.HourMillis {
+			t.Errorf("got %+v, %v; want %d device-hours", rows, err, hours)
+		}
+	}
+	for from, want := range map[int]workload.Instant{20261025: start + 5*hour, 20261101: start + 5*hour, 20261102: 0} {
+		if got, err := b.FirstHour(t.Context(), Question{From: from, To: 20261107}); err != nil || got != want {
+			t.Errorf("first hour from %d: got %d, %v; want %d", from, got, err, want)
+		}
+	}
+}
+
+func TestTransferPricesStandApart(t *testing.T) {
+	b, s := opened(t, t.TempDir()), &ledger.Sheet{At: start + 72*hour}
+	day(s, 0, workload.Mining, "", 1, 100, 0)
+	day(s, 0, workload.Training, "research", 1, 20, 0)
+	day(s, 0, workload.Training, "acme", 1, 3, 0)
+	b.Applied(1, s)
+	rows, err := b.Query(t.Context(), Question{From: 20261101, To: 20261101, By: []Key{"billing"}, Internal: []workload.TenantName{"research"}})
+	var got []string
+	for _, r := range rows {
+		got = append(got, fmt.Sprintf("%s %d %d", r.Keys[0], r.Revenue(), r.Internal))
+	}
+	if want := []string{" 100 0", "customer 3 0", "internal 20 20"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}

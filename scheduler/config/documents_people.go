@@ -12,12 +12,18 @@ type Tenant struct {
 	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that it may use beyond the guarantee; with guarantee and borrow both 0 there is no limit"`
 	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of its jobs in a calendar month; a job that could exceed it waits, and running jobs continue"`
 	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,the value of its jobs that have no bid"`
+	Billing        string                `json:"billing,omitempty" since:"12" doc:"billing,enum:internal|customer,internal with a transferPrice; otherwise customer,who pays for its jobs: reports show internal charges apart from money that customers pay"`
 	Users          []User                `json:"users,omitempty" doc:"users,,none,the accounts that its jobs may use on the nodes"`
 	Isolation      workload.Profile      `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,=training,the isolation profile of its jobs; a job may tighten it"`
 	Mounts         []string              `json:"mounts,omitempty" since:"11" doc:"mounts,text,all that its account can reach,the folders of the nodes that its containers may mount, with :ro after read-only folders; [none] allows no mount"`
 	Reaches        []workload.TenantName `json:"reaches,omitempty" since:"11" doc:"reaches,name,none,the tenants whose jobs its jobs may reach over the network; both tenants must name each other"`
 	RegistrySecret string                `json:"registry_secret,omitempty" since:"11" doc:"registrySecret,name,the node's own credentials,the tenant's secret with which nodes pull its images: a config.json as docker login writes it"`
 	Machines       []Machines            `json:"machines,omitempty" since:"11" doc:"machines,,none,the devices that it owns; they mine for the pools whose scope names the tenant"`
+}
+
+// Internal reports whether the tenant belongs to the company, so that its charges bring in no money.
+func (t *Tenant) Internal() bool {
+	return t.Billing == "internal" || (t.Billing == "" && t.TransferPrice != nil)
 }
 
 // Machines are the devices that fit all keys of an entry.

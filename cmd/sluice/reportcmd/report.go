@@ -38,6 +38,7 @@ type figure struct {
 	of         func(*sluicev1.BooksRow) int64
 	micro      int64 // This many stored units make a millionth of the shown unit.
 	wide       bool
+	internal   bool // The table has this column only if some revenue is internal.
 }
 
 type booksRow = *sluicev1.BooksRow
@@ -65,13 +66,22 @@ var (
 	withoutCoin  = figure{name: "unpriced_hours", head: "UNPRICED HOURS", of: booksRow.GetUnpricedMiningMs, micro: milliHours, wide: true}
 )
 
+// These figures separate transfers within the company from money that comes in.
+var (
+	fromCustomers = figure{name: "customers", head: "CUSTOMERS PAY CUR", unit: "CUR", micro: microUnits, internal: true,
+		of: func(r booksRow) int64 { return r.GetTrainingRevenue() - r.GetInternalRevenue() }}
+	transferred = figure{name: "internal", head: "INTERNAL CUR", unit: "CUR", of: booksRow.GetInternalRevenue, micro: microUnits, internal: true}
+	externalNet = figure{name: "net_without_internal", head: "NET WITHOUT INTERNAL CUR", unit: "CUR", micro: microUnits, internal: true,
+		of: func(r booksRow) int64 { return r.GetNet() - r.GetInternalRevenue() }}
+)
+
 var reports = []report{
 	{name: "pnl", short: "Income and costs, from revenue to net", by: "month",
-		figures: []figure{mined, trained, fromGrid, allRevenue, energyCost, peakCharges, allNet, withoutPrice, withoutCoin}},
+		figures: []figure{mined, trained, fromGrid, allRevenue, energyCost, peakCharges, allNet, withoutPrice, withoutCoin, fromCustomers, transferred, externalNet}},
 	{name: "energy", short: "Energy and its cost", by: "site", quarters: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, withoutPrice, notMeasured}},
 	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, mined, energyCost, allNet, withoutCoin}},
 	{name: "tenants", short: "Usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
-		figures: []figure{deviceHours, energyDrawn, trained, energyCost, allNet, lostWork, lostMoney}},
+		figures: []figure{deviceHours, energyDrawn, trained, energyCost, allNet, lostWork, lostMoney, fromCustomers, transferred}},
 	{name: "corrections", short: "Corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{mined, energyCost, allNet, trained}},
 	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, mined, energyCost}, more: breakEvenColumns},
 }
@@ -107,8 +117,8 @@ func reportOf(a *command.App, r report) *cobra.Command {
 		Short: r.short,
 		Long: r.short + ", from the books of all hours that are over.\n\n" +
 			"--by takes year, month, day, hour, site, hall, entity, use, coin, model, tenant, person,\n" +
-			"job, kind (real or simulated), entry (booking or correction) and corrects (the closed month\n" +
-			"that a row is of). Days are those of each site.",
+			"job, kind (real or simulated), billing (internal or customer), entry (booking or correction)\n" +
+			"and corrects (the closed month that a row is of). Days are those of each site.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if r.quarters && slices.Contains(req.By, "quarter") {
@@ -198,6 +208,9 @@ func printBooksNotes(a *command.App, m *sluicev1.Books) {
 	if t := m.GetTotal(); t.GetEstimatedWh() > 0 {
 		fmt.Fprintf(a.Err, "%s of %s kWh estimated: they were not measured\n", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
 	}
+	if m.GetTotal().GetInternalRevenue() != 0 {
+		fmt.Fprintln(a.Err, "internal revenue is transfer prices, which no customer pays; billing: customer in a Tenant says that it pays")
+	}
 	if ms := m.GetUnknownMs(); ms > 0 {
 		fmt.Fprintf(a.Err, "unknown: %s\n", unknownHours(ms))
 	}
@@ -228,7 +241,8 @@ func (f figure) column(m *sluicev1.Books) output.Column[booksRow] {
 	if f.unit != "" {
 		head += "_" + strings.ToLower(m.GetCurrency())
 	}
-	return output.Column[booksRow]{Name: f.name, Header: f.head, CSV: head, Wide: f.wide, Num: f.of,
+	wide := f.wide || (f.internal && m.GetTotal().GetInternalRevenue() == 0)
+	return output.Column[booksRow]{Name: f.name, Header: f.head, CSV: head, Wide: wide, Num: f.of,
 		Cell: func(row booksRow) string { return shown[row] },
 		Raw:  func(row booksRow) string { return whole[row] }}
 }

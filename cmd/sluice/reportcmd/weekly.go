@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -14,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -63,7 +65,8 @@ func reportBridgeCommand(a *command.App) *cobra.Command {
 		Long: "Explain the change in net income since the previous period: jobs, coin and power\n" +
 			"prices, and machines that were down. The steps add up to the difference.\n\n" +
 			"A month is compared with the same days of the previous month. Any other period is\n" +
-			"compared with as many days before it.",
+			"compared with the same weekdays before it. While a period is not over, the earlier\n" +
+			"one counts only up to the same day and hour.",
 		Example: "  sluice report bridge --from 2026-11-09 --to 2026-11-15\n  sluice report bridge --from 2026-11 --against 2025-11",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -92,8 +95,18 @@ func showBridge(a *command.App, m *sluicev1.Bridge) error {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.Bridge).GetFrom, nil)
 	}
 	type step = *sluicev1.BridgeStep
-	rows := append([]step{{Cause: "before", Text: "net of " + m.GetAgainstFrom() + " to " + m.GetAgainstTo(), Amount: m.GetBefore().GetNet()}}, m.GetSteps()...)
-	rows = append(rows, &sluicev1.BridgeStep{Cause: "after", Text: "net of " + m.GetFrom() + " to " + m.GetTo(), Amount: m.GetAfter().GetNet()})
+	clock := func(ms int64) string {
+		return time.UnixMilli(ms).In(config.Zone(m.GetZone())).Format("2006-01-02 15:04 MST")
+	}
+	before, after := m.GetAgainstTo(), m.GetTo()
+	if m.GetAgainstUntilMs() != 0 {
+		before = min(before+" 24:00", clock(m.GetAgainstUntilMs()))
+	}
+	if m.GetUntilMs() != 0 {
+		after = clock(m.GetUntilMs()) + " (so far)"
+	}
+	rows := append([]step{{Cause: "before", Text: "net of " + m.GetAgainstFrom() + " to " + before, Amount: m.GetBefore().GetNet()}}, m.GetSteps()...)
+	rows = append(rows, &sluicev1.BridgeStep{Cause: "after", Text: "net of " + m.GetFrom() + " to " + after, Amount: m.GetAfter().GetNet()})
 	amount := moneyColumn("amount", "NET", m.GetCurrency(), step.GetAmount)
 	shown := map[step]string{}
 	var sum export.Rounder // so that the cents add up too
@@ -106,6 +119,14 @@ func showBridge(a *command.App, m *sluicev1.Bridge) error {
 		{Name: "cause", Header: "CAUSE", Wide: true, Cell: step.GetCause}, {Name: "step", Header: "STEP", Cell: step.GetText}, amount}}
 	if err := l.Show(&a.Printer, rows); err != nil || !a.HumanReadable() {
 		return err
+	}
+	switch {
+	case m.GetBefore().GetDeviceMs() == 0 && m.GetBefore().GetNet() == 0:
+		fmt.Fprintln(a.Err, "the books have nothing for the earlier period: --against names another")
+	case m.GetBooksBeginMs() != 0:
+		fmt.Fprintf(a.Err, "the books begin at %s, so the earlier period is incomplete: --against names another\n", clock(m.GetBooksBeginMs()))
+	case m.GetUntilMs() != 0 && m.GetAgainstUntilMs() == 0:
+		fmt.Fprintln(a.Err, "the later period is not over, and the earlier one counts whole")
 	}
 	if b, n := m.GetBefore(), m.GetAfter(); b.GetUnpricedWh()+n.GetUnpricedWh()+b.GetUnpricedMiningMs()+n.GetUnpricedMiningMs() > 0 {
 		fmt.Fprintln(a.Err, "a price of these days is still missing: until it comes, it looks like a low one")

@@ -20,7 +20,8 @@ type posting struct {
 
 var postings = []posting{
 	{"mining", "Mining revenue", booksRow.GetMiningRevenue},
-	{"training", "Compute revenue", booksRow.GetTrainingRevenue},
+	{"training", "Compute revenue", func(r booksRow) int64 { return r.GetTrainingRevenue() - r.GetInternalRevenue() }},
+	{"internal", "Internal compute charges", booksRow.GetInternalRevenue},
 	{"grid", "Grid revenue", booksRow.GetGridRevenue},
 	{"energy", "Electricity", func(r booksRow) int64 { return -r.GetEnergy() }},
 	{"peaks", "Demand charges", func(r booksRow) int64 { return -r.GetPeakCharges() }},
@@ -152,11 +153,14 @@ func journal(m *sluicev1.Books, accounts map[string]string, codes bool) ([]journ
 			if amount == 0 {
 				continue
 			}
-			account := accounts[p.key]
+			account, usual := accounts[p.key], p.account
+			if p.key == "internal" && account == "" { // These lines share the account of all jobs unless they get their own.
+				account, usual = accounts["training"], "Compute revenue"
+			}
 			if account == "" && codes {
 				return nil, workload.Errorf(workload.Invalid, "which account takes %s?", p.key).Hint("--account %s=CODE", p.key)
 			}
-			out = append(out, journalLine{number: number, key: p.key, date: last, site: site, account: cmp.Or(account, p.account),
+			out = append(out, journalLine{number: number, key: p.key, date: last, site: site, account: cmp.Or(account, usual),
 				text: p.account + " of " + about, amount: amount})
 		}
 	}
