@@ -98,8 +98,9 @@ func (t *Table) fillPoints(s *Series, rows []parsedRow, r Roles, opts Options, w
 		p := Point{At: workload.Instant(row.at * 1000), Value: into(value)}
 		if n := len(s.Points); n > 0 && s.Points[n-1].At == p.At {
 			if s.Points[n-1].Value != p.Value {
-				return workload.Errorf(workload.Invalid, "%s: times do not ascend at %s: it has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time))).
+				err := workload.Errorf(workload.Invalid, "%s: times do not ascend at %s: it has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time))).
 					Hint("one row for each time; which rows count is for where to say, and zone for local times: zone: Europe/Berlin")
+				return question{error: err, flagHint: "keep one row for each time, or give --zone for local times, such as --zone Europe/Berlin"}
 			}
 			continue // The row repeats the one before.
 		}

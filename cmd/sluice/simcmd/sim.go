@@ -14,7 +14,7 @@ import (
 )
 
 const simHelp = `Play a fleet through recorded prices and jobs, with the leader's own planner, solver and
-accounts, and compare the net with that of simpler rules. No cluster is needed.
+accounts, and compare the net with that of the hall without Sluice. No cluster is needed.
 
 --fleet is an asset list in CSV or Excel (FILE:SHEET), or the output of sluice gpu list -o csv.
 It needs the column model. It may have quantity, power, hashrate, "revenue per day", speed,
@@ -35,7 +35,7 @@ func Command(a *command.App) *cobra.Command {
 	var report reportFlags
 	run := &cobra.Command{
 		Use:   "run",
-		Short: "Replay a fleet on recorded prices and jobs, against simpler rules",
+		Short: "Replay a fleet on recorded prices and jobs, against the hall without Sluice",
 		Long:  simHelp,
 		Example: "  sluice sim run --fleet fleet.csv --power power.csv --hashprice hashprice.csv --quota 70%\n" +
 			"  sluice sim run --fleet assets.xlsx --jobs sacct.txt --power '0.09 EUR/kWh' --hashprice hashprice.csv --fx 1.08\n" +

@@ -41,6 +41,7 @@ func TestAssetListsAreReadAsPeopleKeepThem(t *testing.T) {
 		{"Model,Qty,Hash rate (TH/s),Rated power (W)\nS21,1,188,3290\nS21,2,200,3500\n", 3, []string{"188.00 TH/s at 3290 W", "200.00 TH/s at 3500 W"}},
 		{"Description,Category,Qty,GPUs per node\nDGX H200,Server,2,8\nCore switch,Network,4,\n", 16, []string{"a GPU of 700 W", "neither a GPU nor an ASIC"}},
 		{"GPU,Count,Revenue per day (USD)\nRTX 3080,2,$0.40\nH100,1,0\n", 3, []string{"mines 0.40 USD a day", "does not mine"}},
+		{"Model,Power,Hashrate\n,kW,TH/s\nOwn,3.1,100\nS9,,\n", 2, []string{"100.00 TH/s at 3100 W", "in.csv:4 lacks are the usual ones"}},
 		{workbook(t, cover, assets), 3, []string{"200.00 TH/s at 3500 W"}},
 	} {
 		s, err := Load(flat(t, c.text))
@@ -76,6 +77,10 @@ func TestADoubtfulFigureIsAskedAbout(t *testing.T) {
 		{fleet("model;count\nS9;1,000\n"), "--decimal comma"},
 		{func(in *Inputs) { in.Hashprice = file(t, "date,hashprice\n2025-06-01,55\n2025-06-02,52\n") }, "--hashprice-unit USD/PH/day"},
 		{func(in *Inputs) { in.Power = file(t, "date,price\n2025-06-01,0.03\n2025-06-02,0.06\n") }, "--power-unit USD/kWh"},
+		{func(in *Inputs) {
+			in.Power, in.Region = file(t, "date,hub,USD/MWh\n2025-06-01,A,30\n2025-06-01,B,40\n"), "C9"
+		}, "there are A, B"},
+		{func(in *Inputs) { in.Power = file(t, "date,USD/MWh\n2025-06-01,30\n2025-06-02,90000\n2025-06-03,30\n") }, "give --trust-prices"},
 		{func(in *Inputs) { in.Power = "45 USD/kWh" }, "--trust-prices"},
 		{func(in *Inputs) { in.Power = "0.1 EUR/kWh" }, "--fx '1 EUR = RATE USD'"},
 		{func(in *Inputs) { in.Power = file(t, "date,USD/MWh\n01/06/2025,30\n02/06/2025,60\n") }, "give --dates day-first"},

@@ -52,7 +52,10 @@ func traceOf(t *list, fx exchange, dates, zone string) (trace, error) {
 	l.bid, l.deadline, l.tenant, l.account = t.column(names{"bid", "bid gpu h"}), t.column(names{"deadline"}), t.column(names{"tenant"}), t.column(names{"account"})
 	if l.duration < 0 || l.submit < 0 {
 		l.start = t.column(startNames)
-		l.submit = cmp.Or(l.submit+1, l.start+1) - 1
+	}
+	if l.submit < 0 && l.start >= 0 {
+		l.submit = l.start
+		t.AddNote("there is no column Submit, so each job comes at its start")
 	}
 	if l.duration < 0 {
 		l.end = t.column(names{"deletion time", "end", "ended", "end time", "finished"})
@@ -72,7 +75,11 @@ func traceOf(t *list, fx exchange, dates, zone string) (trace, error) {
 		return trace{}, err
 	}
 	if len(jobs) == 0 {
-		return trace{}, workload.Errorf(workload.Invalid, "%s lists no job that ran on a GPU", t.Name).Hint("sacct shows GPUs only if Slurm's AccountingStorageTRES has gres/gpu")
+		err := workload.Errorf(workload.Invalid, "%s lists no job that ran on a GPU", t.Name)
+		if l.resources >= 0 {
+			err = err.Hint("sacct shows GPUs only if Slurm's AccountingStorageTRES has gres/gpu")
+		}
+		return trace{}, err
 	}
 	slices.SortStableFunc(jobs, func(a, b replay.Job) int { return cmp.Compare(a.At, b.At) })
 	return trace{jobs, jobs[0].At.Time().Year() >= 1990}, nil
@@ -171,6 +178,9 @@ func (l *jobList) width(row int) (int64, error) {
 	var total, typed int64
 	for resource := range strings.SplitSeq(text, ",") {
 		m := gpuResource.FindStringSubmatch(strings.TrimSpace(resource))
+		if m == nil && strings.HasPrefix(resource, "gres/gpu=") {
+			return 0, l.bad(row, l.resources, "a whole number of GPUs")
+		}
 		if m == nil {
 			continue
 		}

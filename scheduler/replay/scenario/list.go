@@ -113,10 +113,29 @@ func parseList(name string, text tabular.Text, sheet string, key names, others .
 		return nil, err
 	}
 	t := &list{Table: table, used: map[int]bool{}, formats: map[int]tabular.NumberFormat{}}
-	for _, column := range t.Columns {
+	for c, column := range t.Columns {
+		if len(t.Rows) > 0 && isUnitsRow(t.Rows[0]) {
+			column += " " + tabular.Cell(t.Rows[0], c)
+		}
 		t.headings = append(t.headings, headingOf(column))
 	}
+	if len(t.Rows) > 0 && isUnitsRow(t.Rows[0]) {
+		t.Rows, t.Lines = t.Rows[1:], t.Lines[1:]
+	}
 	return t, nil
+}
+
+// isUnitsRow reports whether a row holds only the units of the columns above it.
+func isUnitsRow(row []string) bool {
+	found := false
+	for _, cell := range row {
+		unit := units[strings.Join(wordsOf(cell), "")]
+		if unit == "" && !tabular.IsMissing(cell) {
+			return false
+		}
+		found = found || unit != ""
+	}
+	return found
 }
 
 // column takes the first unused column with one of some names. It returns -1 if there is none.

@@ -60,10 +60,11 @@ func (l *loader) readSeries(path string, opts tabular.Options) (tabular.Series, 
 
 // withOwnFlags words the reader's advice in the flags of sluice sim run.
 func withOwnFlags(err error, flag, path, unit string) error {
-	own := workload.Errorf(workload.Invalid, "%w", err)
-	switch key, columns := tabular.Question(err); {
-	case err == nil:
+	if err == nil {
 		return nil
+	}
+	own := workload.Errorf(workload.Invalid, "%s", err)
+	switch key, columns := tabular.Question(err); {
 	case key == "column":
 		return own.Hint("give %s %s; columns: %s", flag, tabular.ShellQuote(path+":"+columns[0]), tabular.JoinNames(columns))
 	case key == "unit" && unit != "":
@@ -148,10 +149,17 @@ func (l *loader) readPowerFile(path string, opts tabular.Options) (tabular.Serie
 		opts.Column = l.Region
 	}
 	s, err := l.readSeries(path, opts)
-	if key, columns := tabular.Question(err); key == "column" && opts.Column == "" && !slices.ContainsFunc(columns, isPriceName) {
+	if key, columns := tabular.Question(err); key == "column" && opts.Column == "" && (isPriceName(columns[0]) || !slices.ContainsFunc(columns, isPriceName)) {
 		l.note("%s has several prices: the first is played; --region chooses among %s", path, tabular.JoinNames(columns))
 		opts.Column = columns[0]
 		return l.readSeries(path, opts)
+	}
+	if key, _ := tabular.Question(err); err != nil && key == "" && l.Region != "" { // A file of labelled rows can list its regions.
+		opts.Column = ""
+		_, plain := l.readSeries(path, opts)
+		if key, _ := tabular.Question(plain); key == "where" {
+			return s, workload.Errorf(workload.Invalid, "%s has no region %q", path, l.Region).Hint("%s", workload.NextOf(tabular.WithFlagHint(plain)))
+		}
 	}
 	return s, err
 }

@@ -25,6 +25,7 @@ type rating struct {
 	figures
 	location string // This is the file and line of the model's first row.
 	fromFile bool   // The row gives some of the figures.
+	fromName bool   // The power or the hashrate comes from the list of common models.
 }
 
 const (
@@ -128,6 +129,7 @@ func (a *assetList) rating(row int, model workload.ModelName) (r rating, err err
 		}
 	}
 	r.fromFile = r.figures != named
+	r.fromName = (named.watts > 0 && a.text(row, a.power) == "") || (named.hash > 0 && a.text(row, a.hashrate) == "")
 	return r, nil
 }
 
@@ -274,6 +276,9 @@ func (r rating) profile(model workload.ModelName, currency string) (config.Docum
 		assumed += fmt.Sprintf("mines at %s like an ASIC of %d J/TH, which is a guess: a column \"revenue per day\" replaces it", workload.FormatWatts(watts), gpuJoules)
 	default:
 		assumed += fmt.Sprintf("%s at %s", workload.FormatHashrate(hash), workload.FormatWatts(watts))
+	}
+	if r.fromName {
+		assumed += "; figures that " + r.location + " lacks are the usual ones for the name"
 	}
 	if hash > 0 {
 		rest += fmt.Sprintf("\nmodes: [{algorithm: %q, hashrate: %dH/s, power: %dW}]", cmp.Or(r.algorithm, "sha256d"), max(hash/1000, 1), watts)

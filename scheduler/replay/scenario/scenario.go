@@ -165,7 +165,9 @@ func (l *loader) step(jobs int, span time.Duration) time.Duration {
 			step = candidate
 		}
 	}
-	if jobs > 0 && step > time.Second {
+	if jobs > 0 && step == time.Second {
+		l.note("a round follows each job's arrival and end at once, as in a cluster")
+	} else if jobs > 0 {
 		l.note("a round follows a job's arrival or end after up to %s, where a cluster decides at once (--step)", display.Duration(step.Milliseconds()))
 	}
 	return step
@@ -351,11 +353,12 @@ func (l *loader) placeTrace(from, until workload.Instant) []replay.Job {
 		l.note("%s is played from its own start: %s stands for %s", l.Jobs, clock(first), clock(jobs[0].At))
 	}
 	for i := range jobs {
-		if j := &jobs[i]; j.At < from { // A job that is under way comes with the rest of its work.
+		if j := &jobs[i]; j.At < from && j.At.Add(j.Work) > from {
+			l.note("%s: jobs that are under way when the period begins come with the rest of their work", l.Jobs)
 			j.At, j.Work = from, j.Work-from.Sub(j.At)
 		}
 	}
-	jobs = slices.DeleteFunc(jobs, func(j replay.Job) bool { return j.Work <= 0 || j.At >= until })
+	jobs = slices.DeleteFunc(jobs, func(j replay.Job) bool { return j.At < from || j.At >= until })
 	if n := all - len(jobs); n > 0 {
 		l.note("%s: left out: %s outside the period", l.Jobs, display.Count(int64(n), "job"))
 	}
