@@ -87,7 +87,7 @@ func TestGatewaySpeaksOurJSON(t *testing.T) {
 		{"GET", "/api/v1/jobs?all=true", "", 200, `{"jobs":[],"currency":"USD",`},
 		{"GET", "/api/v1/jobs", "", 401, `{"error":{"kind":"denied","text":"no token was sent","next":""}}`},
 		{"GET", "/api/v1/explain/gpus/n07/3", "", 404, `{"error":{"kind":"not_found","text":"there is no device n07/3","next":"look"}}`},
-		{"GET", "/api/v1/jobs/7/logs?offset=5", "", 200, `{"result":{"data":"Nw==","offset":5,"end":false}}` + "\n" + `{"error":{"kind":"not_leader","text":"not the leader","next":""}}`},
+		{"GET", "/api/v1/jobs/7/logs?offset=5", "", 200, `{"result":{"data":"Nw==","offset":5,"end":false,"node":""}}` + "\n" + `{"error":{"kind":"not_leader","text":"not the leader","next":""}}`},
 		{"GET", "/api/v1/nothing", "", 404, `"kind":"not_found"`},
 		{"GET", "/api/v1/status", "", 501, `"kind":"internal"`},
 	}

@@ -28,7 +28,7 @@ func TestJSONForm(t *testing.T) {
 		{"64 bits are numbers", &sluicev1.WatchResponse{LogIndex: math.MaxUint64, MarketMs: math.MinInt64},
 			`{"log_index":18446744073709551615,"plan":0,"market_ms":-9223372036854775808,"resync":false,"jobs":[],"devices":[],"documents":[]}`},
 		{"snake case", &sluicev1.PowerNow{Now: 1, Cap: -1}, `{"now":1,"cap":-1}`},
-		{"bytes", &sluicev1.JobLogsResponse{Data: []byte{0xfb, 0xff}, Offset: 2}, `{"data":"+/8=","offset":2,"end":false}`},
+		{"bytes", &sluicev1.JobLogsResponse{Data: []byte{0xfb, 0xff}, Offset: 2}, `{"data":"+/8=","offset":2,"end":false,"node":""}`},
 		{"strings", &sluicev1.Figure{Name: "a\"\\\n\r\t\x01é\u2028<&>", Text: "x\xffy"},
 			`{"name":"a\"\\\n\r\t\u0001é\u2028<&>","value":0,"text":"x\ufffdy","unit":""}`},
 		{"lists", &sluicev1.PolicyChange{Kind: "Target", Fields: []string{"a", "b"}}, `{"kind":"Target","name":"","what":"","fields":["a","b"]}`},
