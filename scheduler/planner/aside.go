@@ -115,9 +115,12 @@ func (as *excluded) setAside() {
 
 // unfit says why a device can be given no work, if so.
 func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
+	if worksBesideForeign(d) {
+		d.Foreign = "" // See foreign.go.
+	}
 	switch {
 	case d.Foreign != "":
-		return workload.Why(workload.CodeForeign, workload.Name("by", d.Foreign)), true
+		return whyForeign(d), true
 	case !d.Usable():
 		return unhealthy(d), true
 	case d.Defies.Cause == workload.NoAnswer:

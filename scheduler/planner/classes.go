@@ -116,6 +116,9 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	if d.Health == workload.OnProbation {
 		noTrain, by = true, unhealthy(d)
 	}
+	if worksBesideForeign(d) && d.Assigned.Kind == workload.Mining {
+		noTrain, by = true, whyForeign(d)
+	}
 	if c, closed := s.closed[d.Node]; closed && d.Trainable() {
 		noTrain, by = true, c.why
 	}

@@ -127,6 +127,7 @@ func (r *Round) Plan() (state.Plan, bool) {
 	groups := r.addStops(&p)
 	r.addMoves(&p, groups)
 	r.addStarts(&p, groups)
+	b.parkForeign(&p)
 	r.addPaced(&p)
 	r.addWaits(&p)
 	changes := len(p.Stops)+len(p.Moves)+len(p.Starts)+len(p.Waits)+len(p.Reasons) > 0
