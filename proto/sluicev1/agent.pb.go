@@ -1250,6 +1250,7 @@ type Report struct {
 	Probes        *Probes                `protobuf:"bytes,70,opt,name=probes,proto3" json:"probes,omitempty"`         // absent where nothing changed
 	Work          *WorkReport            `protobuf:"bytes,71,opt,name=work,proto3" json:"work,omitempty"`             // answers Welcome.unseen_from_ms
 	Replicas      []*ReplicaReport       `protobuf:"bytes,80,rep,name=replicas,proto3" json:"replicas,omitempty"`     // those that changed
+	Guest         *GuestReport           `protobuf:"bytes,81,opt,name=guest,proto3" json:"guest,omitempty"`           // absent where nothing changed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1343,6 +1344,13 @@ func (x *Report) GetWork() *WorkReport {
 func (x *Report) GetReplicas() []*ReplicaReport {
 	if x != nil {
 		return x.Replicas
+	}
+	return nil
+}
+
+func (x *Report) GetGuest() *GuestReport {
+	if x != nil {
+		return x.Guest
 	}
 	return nil
 }
@@ -3233,7 +3241,7 @@ var File_sluice_v1_agent_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/agent.proto\x12\tsluice.v1\x1a\x1bsluice/v1/maintenance.proto\x1a\x17sluice/v1/replica.proto\x1a\x15sluice/v1/usage.proto\x1a\x14sluice/v1/exec.proto\"\xac\x01\n" +
+	"\x15sluice/v1/agent.proto\x12\tsluice.v1\x1a\x1bsluice/v1/maintenance.proto\x1a\x15sluice/v1/guest.proto\x1a\x17sluice/v1/replica.proto\x1a\x15sluice/v1/usage.proto\x1a\x14sluice/v1/exec.proto\"\xac\x01\n" +
 	"\rEnrollRequest\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x10\n" +
 	"\x03csr\x18\x02 \x01(\fR\x03csr\x12\x12\n" +
@@ -3337,7 +3345,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\aattempt\x18\x06 \x01(\x05R\aattempt\x12\x10\n" +
 	"\x03pid\x18\a \x01(\x03R\x03pid\x12\x1f\n" +
 	"\vstart_ticks\x18\b \x01(\x04R\n" +
-	"startTicks\"\xb7\x03\n" +
+	"startTicks\"\xe5\x03\n" +
 	"\x06Report\x12+\n" +
 	"\asamples\x18\x01 \x03(\v2\x11.sluice.v1.SampleR\asamples\x12+\n" +
 	"\adevices\x18\x02 \x03(\v2\x11.sluice.v1.DeviceR\adevices\x121\n" +
@@ -3350,7 +3358,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x04runs\x18\x15 \x03(\v2\x16.sluice.v1.RunProgressR\x04runs\x12)\n" +
 	"\x06probes\x18F \x01(\v2\x11.sluice.v1.ProbesR\x06probes\x12)\n" +
 	"\x04work\x18G \x01(\v2\x15.sluice.v1.WorkReportR\x04work\x124\n" +
-	"\breplicas\x18P \x03(\v2\x18.sluice.v1.ReplicaReportR\breplicas\":\n" +
+	"\breplicas\x18P \x03(\v2\x18.sluice.v1.ReplicaReportR\breplicas\x12,\n" +
+	"\x05guest\x18Q \x01(\v2\x16.sluice.v1.GuestReportR\x05guest\":\n" +
 	"\x06Probes\x120\n" +
 	"\aresults\x18\x01 \x03(\v2\x16.sluice.v1.ProbeResultR\aresults\"M\n" +
 	"\vProbeResult\x12\x12\n" +
@@ -3573,11 +3582,12 @@ var file_sluice_v1_agent_proto_goTypes = []any{
 	(*LogChunk)(nil),        // 33: sluice.v1.LogChunk
 	(*ServiceReport)(nil),   // 34: sluice.v1.ServiceReport
 	(*ReplicaReport)(nil),   // 35: sluice.v1.ReplicaReport
-	(*Vitals)(nil),          // 36: sluice.v1.Vitals
-	(*Usage)(nil),           // 37: sluice.v1.Usage
-	(*VisitReply)(nil),      // 38: sluice.v1.VisitReply
-	(*CheckpointRead)(nil),  // 39: sluice.v1.CheckpointRead
-	(*Visit)(nil),           // 40: sluice.v1.Visit
+	(*GuestReport)(nil),     // 36: sluice.v1.GuestReport
+	(*Vitals)(nil),          // 37: sluice.v1.Vitals
+	(*Usage)(nil),           // 38: sluice.v1.Usage
+	(*VisitReply)(nil),      // 39: sluice.v1.VisitReply
+	(*CheckpointRead)(nil),  // 40: sluice.v1.CheckpointRead
+	(*Visit)(nil),           // 41: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
 	4,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
@@ -3606,32 +3616,33 @@ var file_sluice_v1_agent_proto_depIdxs = []int32{
 	12, // 23: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
 	14, // 24: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
 	35, // 25: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
-	13, // 26: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
-	15, // 27: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
-	16, // 28: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
-	20, // 29: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
-	19, // 30: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
-	21, // 31: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
-	36, // 32: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
-	20, // 33: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
-	37, // 34: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
-	24, // 35: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
-	22, // 36: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
-	26, // 37: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
-	37, // 38: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
-	0,  // 39: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
-	2,  // 40: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
-	38, // 41: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	39, // 42: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
-	1,  // 43: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	3,  // 44: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	40, // 45: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	38, // 46: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
-	43, // [43:47] is the sub-list for method output_type
-	39, // [39:43] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	36, // 26: sluice.v1.Report.guest:type_name -> sluice.v1.GuestReport
+	13, // 27: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
+	15, // 28: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
+	16, // 29: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
+	20, // 30: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
+	19, // 31: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
+	21, // 32: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
+	37, // 33: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
+	20, // 34: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
+	38, // 35: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
+	24, // 36: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
+	22, // 37: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
+	26, // 38: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
+	38, // 39: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
+	0,  // 40: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
+	2,  // 41: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
+	39, // 42: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
+	40, // 43: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
+	1,  // 44: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	3,  // 45: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	41, // 46: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	39, // 47: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
+	44, // [44:48] is the sub-list for method output_type
+	40, // [40:44] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_agent_proto_init() }
@@ -3640,6 +3651,7 @@ func file_sluice_v1_agent_proto_init() {
 		return
 	}
 	file_sluice_v1_maintenance_proto_init()
+	file_sluice_v1_guest_proto_init()
 	file_sluice_v1_replica_proto_init()
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_exec_proto_init()

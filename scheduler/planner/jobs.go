@@ -201,7 +201,7 @@ func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 		}
 		return workload.Why(workload.CodeReserved)
 	case o.local:
-		if h, ok := ob.reservations.holdOf(o.j.ID); ok && h.known() {
+		if h, ok := ob.reservations.holdOf(o.j.ID); ok && h.known() && o.j.Spec.Lending() == nil {
 			return workload.Why(workload.CodeDataLocal, workload.Count("needs", int64(h.width)), workload.Count("reserved", int64(h.free)), workload.When("starts by", h.at))
 		}
 		return ob.whyLocal(o.j)

@@ -13,6 +13,9 @@ import (
 // checkpoint: those it ran on and, where their site shares the directory, every
 // node of that site. bound is false when any node will do.
 func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
+	if j.Spec.Lending() != nil {
+		return b.lenders(j.Spec), true
+	}
 	if !j.UsesCheckpointDir() {
 		return nil, false
 	}

@@ -257,7 +257,7 @@ const StageInserted = "inserted"
 // it on devices of one node there.
 func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	b, g := o.round.Board, j.Spec.Gang
-	if j.Reserved != nil || g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.mayMissCall(&j) {
+	if j.Reserved != nil || j.Spec.Lending() != nil || g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.mayMissCall(&j) {
 		return state.Start{}, false
 	}
 	if _, waits := b.later.whyWait(&j); waits || o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {

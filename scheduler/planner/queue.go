@@ -209,6 +209,10 @@ func (b *base) kinOf(j *state.Job) kinKey {
 		}
 		k.models = strings.Join(names, ",")
 	}
+	if lend := j.Spec.Lending(); lend != nil {
+		k.bound = "guest " + string(lend.To) // With the gang, the guest decides the nodes.
+		return k
+	}
 	if len(j.CheckpointNodes) == 0 || !j.UsesCheckpointDir() {
 		return k
 	}

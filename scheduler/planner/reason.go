@@ -337,6 +337,9 @@ func (b *Board) bidFor(l solve.Line) workload.Rate {
 // whyLocal says on which nodes a job's checkpoint lies, and how many of their devices no
 // job holds.
 func (b *base) whyLocal(j state.Job) workload.Reason {
+	if j.Spec.Lending() != nil {
+		return b.whyNotLent(j)
+	}
 	nodes, _ := b.localTo(j)
 	names, free := "", int64(0)
 	for i, n := range nodes {

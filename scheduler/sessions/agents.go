@@ -211,6 +211,7 @@ func (s *Service) proposeEvents(ctx context.Context, ses *session) {
 // device's description.
 func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Report) {
 	ses.storeProbes(r.Probes)
+	ses.storeGuest(r.Guest)
 	s.hub.storeSamples(ses.node, r.Samples)
 	s.hub.benchmarked(ses.node, r.Benchmarks)
 	s.storeProgress(ses.node, r.Runs)

@@ -49,6 +49,7 @@ type session struct {
 	clock    nodeClock
 	trusts   []byte                 // It is the digest of the authorities that the node trusts.
 	probes   []workload.ProbeResult // These are the node's latest results.
+	guest    workload.GuestReport
 }
 
 // nodeClock estimates the offset of a node's wall clock from this server's. Network delay only
