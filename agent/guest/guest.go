@@ -1,0 +1,110 @@
+// Package guest lends a node to another scheduler, Kubernetes or Slurm, and takes it back. It speaks
+// to the guest through the guest's own tools. DESIGN.md explains the steps.
+package guest
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Guest is another scheduler as one node sees it. Every call may be repeated.
+type Guest interface {
+	// Inspect reads the node's state and the work that the guest has placed on it.
+	Inspect(ctx context.Context) (Node, error)
+	// Queue reads the waiting work that asks for GPUs and fits a node that has so many.
+	Queue(ctx context.Context, gpus int) (Queue, error)
+	// Open lets the guest place work on the node. It never undoes an administrator's drain.
+	Open(ctx context.Context) error
+	// Close keeps new work away, and leaves running work alone.
+	Close(ctx context.Context) error
+	// Evict asks work to leave. If it is urgent, the guest's own protections no longer count.
+	Evict(ctx context.Context, work []Work, urgent bool) error
+	// Processes lists the processes of the guest's work, also those that have not opened a GPU yet.
+	// It needs none of the guest's servers.
+	Processes(ctx context.Context) []int
+}
+
+// Node is a node's state in the guest.
+type Node struct {
+	Open bool
+	// Unavailable says why the guest would place nothing here even if Sluice opened the node.
+	Unavailable string
+	Work        []Work
+}
+
+// Work is a pod or a job on the node.
+type Work struct {
+	ID   string // It is the same as in the queue.
+	Name string
+	GPUs int
+	// Leaving work has been told to end, and the guest will not start it here again.
+	Leaving bool
+	// Requeue is set if the guest can run the work again elsewhere.
+	Requeue bool
+}
+
+// staying returns the work that nobody has told to end.
+func (n Node) staying() []Work {
+	return slices.DeleteFunc(slices.Clone(n.Work), func(w Work) bool { return w.Leaving })
+}
+
+// Queue is the guest's waiting work.
+type Queue struct {
+	Fits []workload.GuestRequest
+	// Elsewhere is set if some work asks for a node of this size, but not for this node.
+	Elsewhere bool
+}
+
+// Config names a node's guest.
+type Config struct {
+	Kind workload.Guest
+	Node string // The guest knows the node by this name.
+	// File is the kubeconfig or slurm.conf. If it is empty, the guest's tools look in their usual place.
+	File string
+	// Stop and Start are lines for sh. They stop and start the guest's daemon on this node.
+	Stop, Start string
+	// Poll is how often the guest is read.
+	Poll time.Duration
+	// Guest replaces the real guest in tests.
+	Guest Guest
+}
+
+// DefaultPoll is the default of Config.Poll.
+const DefaultPoll = 2 * time.Second
+
+// Complete checks the configuration and fills in its defaults. The guest's tools may keep files in cache.
+func (c Config) Complete(cache string) (Config, error) {
+	if c.Poll <= 0 {
+		c.Poll = DefaultPoll
+	}
+	var daemon string
+	var err error
+	switch {
+	case c.Guest != nil:
+	case c.Kind == workload.GuestKubernetes:
+		daemon = "kubelet"
+		c.Guest, err = newKubernetes(c, cache)
+	case c.Kind == workload.GuestSlurm:
+		daemon = "slurmd"
+		c.Guest, err = newSlurm(c)
+	default:
+		err = workload.Errorf(workload.Invalid, "guest %q is not one of kubernetes, slurm", c.Kind)
+	}
+	c.Stop = cmp.Or(c.Stop, "systemctl stop "+daemon)
+	c.Start = cmp.Or(c.Start, "systemctl start "+daemon)
+	return c, err
+}
+
+// sleep waits for a while, and reports whether the context is still alive.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
