@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"maps"
 	"slices"
 	"sort"
 	"time"
@@ -35,6 +36,21 @@ func (p *play) adopt() {
 		p.awaits(id)
 	}
 	p.forget()
+	p.awaitDwells()
+}
+
+// awaitDwells asks for a round in each minute in which a dwell of the start ends. The leader would
+// not wait for the next hour either.
+func (p *play) awaitDwells() {
+	const minute = workload.HourMillis / 60
+	dwell := p.Policy.Cluster().MinDwell
+	ends := map[workload.Instant]bool{}
+	for _, d := range p.s.Devices.Refs() { // Order does not matter for a set.
+		if end := d.AssignedAt.Add(dwell); end > p.From && (d.Assigned.Kind == workload.Mining || d.Left != "") {
+			ends[p.From+(end-p.From+minute-1)/minute*minute] = true
+		}
+	}
+	p.edges = slices.Sorted(slices.Values(slices.AppendSeq(p.edges, maps.Keys(ends))))
 }
 
 // awaits asks for a round when a job may begin.
@@ -94,6 +110,9 @@ func (p *play) submit(j Job) {
 		return
 	}
 	p.out.Jobs.Submitted++
+	if j.Origin != 0 {
+		p.origins[r.Job] = j.Origin
+	}
 	p.awaits(r.Job)
 	if j.Work > 0 {
 		p.work[r.Job] = j.Work.Milliseconds()
@@ -116,13 +135,15 @@ func (p *play) end(j state.Job, a state.Attempt) {
 		p.out.Broken.Deadlines++
 	}
 	p.forget()
-	if p.Again && !j.Spec.Reserve {
+	origin := p.originOf(j.ID)
+	delete(p.origins, j.ID)
+	if p.Again && !j.Spec.Reserve && origin < p.Start.NextJob {
 		spec := j.Spec
 		spec.After, spec.Group, spec.NotBefore = nil, nil, 0
 		if spec.Value.Deadline != 0 {
 			spec.Value.Deadline += p.now - j.Submitted
 		}
-		p.submit(Job{Spec: spec})
+		p.submit(Job{Spec: spec, Origin: origin})
 	}
 	p.soon()
 }

@@ -20,6 +20,7 @@ type Outcome struct {
 	Waits              Waits
 	Broken             Broken
 	Unkept             *Unkept // the first reservation that was not kept
+	Trace              *Trace  // It is nil unless the scene asks for it.
 }
 
 // JobCounts counts jobs. A refused job asks for more than the fleet has.
@@ -34,7 +35,9 @@ type JobCounts struct {
 
 // Hour is one hour of the accounts.
 type Hour struct {
-	At workload.Instant
+	At         workload.Instant
+	Millis     int64 // It is the part of the hour that was played.
+	WattMillis int64 // It is WattHours before rounding, which matters in a short part.
 	Sum
 	Mining, Training, Resting int64 // device-milliseconds
 	Binds                     []string
@@ -98,11 +101,8 @@ func (p *play) hour(at workload.Instant) *Hour {
 }
 
 func (p *play) turn(t Turn) {
-	if !p.Turns || len(p.out.Hours) == 0 {
-		return
-	}
-	h := p.hour(max(p.now, p.out.Hours[0].At)) // the first whole hour also lists the turns that lead to it
-	if h == nil {
+	h := p.hour(p.now)
+	if !p.Turns || h == nil {
 		return
 	}
 	t.At = p.now
@@ -175,7 +175,7 @@ func (p *play) watch(r *planner.Round) {
 
 // tally reads the hours from the accounts.
 func (p *play) tally() {
-	for _, booked := range p.s.Book.Hours {
+	for _, booked := range p.booked() {
 		h, drawn := p.hour(booked.At), int64(0)
 		if h == nil {
 			continue
@@ -196,7 +196,7 @@ func (p *play) tally() {
 				h.Unpriced = 1
 			}
 		}
-		h.WattHours = drawn / workload.HourMillis
+		h.WattMillis, h.WattHours = drawn, drawn/workload.HourMillis
 		total := ledger.Total(booked)
 		h.Add(total.Totals)
 		h.FromMining, h.FromJobs, h.FromGrid, h.Prices = total.Mining, total.Training, total.Grid, booked.Means
@@ -205,7 +205,7 @@ func (p *play) tally() {
 		}
 		for k, bill := range p.bills { // a sum: order does not matter
 			if p.Evenly && h.At >= k.from && h.At < k.until {
-				h.Peaks += workload.Money(workload.MulDiv(int64(bill), workload.HourMillis, int64(k.until-k.from), workload.Up))
+				h.Peaks += workload.Money(workload.MulDiv(int64(bill), h.Millis, int64(k.until-k.from), workload.Up))
 			}
 		}
 	}

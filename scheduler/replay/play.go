@@ -28,8 +28,9 @@ type play struct {
 	due       workload.Instant // of the next round
 	edges     []workload.Instant
 	reserved  []workload.JobID
-	events    []event                  // ascending
-	work      map[workload.JobID]int64 // ms on the reference GPU that a job of the scene has left
+	events    []event                           // ascending
+	work      map[workload.JobID]int64          // ms on the reference GPU that a job of the scene has left
+	origins   map[workload.JobID]workload.JobID // See Job.Origin.
 
 	out   Outcome
 	waits waits
@@ -43,7 +44,11 @@ func Play(scene Scene, strategy Strategy, each func() error) (*Outcome, error) {
 }
 
 func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error) {
-	p := &play{Scene: scene, rule: rule, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}, bills: map[period]workload.Money{}}
+	p := &play{Scene: scene, rule: rule, warm: scene.Warm, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}, bills: map[period]workload.Money{}}
+	p.origins = map[workload.JobID]workload.JobID{}
+	if p.Traced {
+		p.out.Trace = &Trace{Jobs: map[workload.JobID][]Run{}, Targets: map[string][]Share{}}
+	}
 	p.s, p.edges = state.Fork(p.Start, p.Past, p.From), edgesOf(p.Policy, p.From, p.Until)
 	p.s.Orders, p.s.Curves = nil, nil // the policy has the orders laid over it already
 	for d := range p.Policy.OfKind(config.KindSite) {
@@ -53,8 +58,8 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 	maps.DeleteFunc(p.s.Quotes, func(name string, _ market.Quote) bool {
 		return !slices.ContainsFunc(told, func(o market.Observation) bool { return o.Feed == name })
 	})
-	for at := market.HourOf(p.From + workload.HourMillis - 1); at < p.Until; at += workload.HourMillis {
-		p.out.Hours = append(p.out.Hours, Hour{At: at})
+	for at := market.HourOf(p.From); at < p.Until; at += workload.HourMillis {
+		p.out.Hours = append(p.out.Hours, Hour{At: at, Millis: int64(min(at+workload.HourMillis, p.Until) - max(at, p.From))})
 	}
 	p.do(state.Command{Policy: &state.PolicyChanged{Revision: p.s.Revision + 1, Documents: p.Policy}})
 	p.adopt()
@@ -70,6 +75,7 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 			p.quote()
 			p.round()
 		}
+		p.traceStep()
 	}
 	if p.err != nil {
 		return nil, p.err
@@ -77,6 +83,9 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 	p.now = p.Until
 	p.do(state.Command{Noted: &state.DeedNoted{}}) // closes the last hour
 	p.tally()
+	if p.Traced {
+		p.out.Trace.Restart = p.restartCost()
+	}
 	out := p.out // a pointer into the play would keep its whole state alive
 	return &out, p.err
 }
@@ -159,6 +168,7 @@ func (p *play) round() {
 		p.carryOut(v, &plan)
 	}
 	p.watch(r)
+	p.traceRound(r)
 }
 
 // edgesOf lists the instants between two at which a policy asks for something else.

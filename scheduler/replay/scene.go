@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -22,8 +23,10 @@ type Scene struct {
 	Policy *config.Set
 	Prices Prices
 	Jobs   []Job // that come, ascending by time
+	// Warm is that of the round before Start, or nil. Among plans of like worth, it decides which is found.
+	Warm *solve.Warm
 
-	// From may lie within an hour; the outcome begins with the next. Until is a full hour.
+	// From and Until may lie within hours. The outcome then has only the played part of those.
 	From, Until workload.Instant
 	Wall        workload.Instant // the real clock at From
 	// Step is how soon a round follows a job's arrival or end. It divides an hour.
@@ -36,6 +39,7 @@ type Scene struct {
 	// spread a charge over the rest of the period, which says nothing about a single day.
 	Evenly bool
 	Turns  bool // keep the turns
+	Traced bool // The outcome gets a Trace.
 }
 
 // Prices are the true values of feeds, in the accounting currency.
@@ -83,6 +87,9 @@ type Job struct {
 	Spec     workload.Spec
 	Work     time.Duration
 	Reserved []workload.DeviceID // of a job with Spec.Reserve
+	// Origin is the id under which a trace lists the job, if it is not 0. Several jobs may share one.
+	// A job that comes again has the id of its first submission.
+	Origin workload.JobID
 }
 
 // Fleet is the view of a cluster that has these nodes and nothing else.
