@@ -21,7 +21,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// DayCost is the net that a change takes from 24 hours, each decided at its own prices.
+// DayCost is the net that a change takes from a period: the planner's result without the change,
+// less its result with it. The period has 24 hours, unless it is a total.
 type DayCost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	FromMs        int64                  `protobuf:"varint,1,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
@@ -30,6 +31,12 @@ type DayCost struct {
 	Prices        string                 `protobuf:"bytes,4,opt,name=prices,proto3" json:"prices,omitempty"`     // the prices that the figure rests on, in words
 	Document      string                 `protobuf:"bytes,5,opt,name=document,proto3" json:"document,omitempty"` // of a first day: the Calendar, Tariff or Override that holds then, as Kind/name
 	Date          string                 `protobuf:"bytes,6,opt,name=date,proto3" json:"date,omitempty"`         // of a first day
+	UntilMs       int64                  `protobuf:"varint,7,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	RestartCost   int64                  `protobuf:"varint,8,opt,name=restart_cost,json=restartCost,proto3" json:"restart_cost,omitempty"`  // what miners miss while they warm up after a total's period; not in cost
+	Displaced     []*DisplacedJob        `protobuf:"bytes,9,rep,name=displaced,proto3" json:"displaced,omitempty"`                          // the 50 that lose most time
+	Targets       []*TargetOutcome       `protobuf:"bytes,10,rep,name=targets,proto3" json:"targets,omitempty"`                             // with the change
+	Path          bool                   `protobuf:"varint,11,opt,name=path,proto3" json:"path,omitempty"`                                  // the period is that of a glide path, and the change lasts beyond it
+	SampledDays   int64                  `protobuf:"varint,12,opt,name=sampled_days,json=sampledDays,proto3" json:"sampled_days,omitempty"` // the figures are estimated from so many days; 0 = all were decided
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -106,6 +113,263 @@ func (x *DayCost) GetDate() string {
 	return ""
 }
 
+func (x *DayCost) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *DayCost) GetRestartCost() int64 {
+	if x != nil {
+		return x.RestartCost
+	}
+	return 0
+}
+
+func (x *DayCost) GetDisplaced() []*DisplacedJob {
+	if x != nil {
+		return x.Displaced
+	}
+	return nil
+}
+
+func (x *DayCost) GetTargets() []*TargetOutcome {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+func (x *DayCost) GetPath() bool {
+	if x != nil {
+		return x.Path
+	}
+	return false
+}
+
+func (x *DayCost) GetSampledDays() int64 {
+	if x != nil {
+		return x.SampledDays
+	}
+	return 0
+}
+
+// DisplacedJob is a job that runs less because of a change.
+type DisplacedJob struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	GpuMs         int64                  `protobuf:"varint,2,opt,name=gpu_ms,json=gpuMs,proto3" json:"gpu_ms,omitempty"`          // the GPU time that it loses
+	PayMicro      int64                  `protobuf:"varint,3,opt,name=pay_micro,json=payMicro,proto3" json:"pay_micro,omitempty"` // what it pays less
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisplacedJob) Reset() {
+	*x = DisplacedJob{}
+	mi := &file_sluice_v1_ahead_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisplacedJob) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisplacedJob) ProtoMessage() {}
+
+func (x *DisplacedJob) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_ahead_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisplacedJob.ProtoReflect.Descriptor instead.
+func (*DisplacedJob) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *DisplacedJob) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *DisplacedJob) GetGpuMs() int64 {
+	if x != nil {
+		return x.GpuMs
+	}
+	return 0
+}
+
+func (x *DisplacedJob) GetPayMicro() int64 {
+	if x != nil {
+		return x.PayMicro
+	}
+	return 0
+}
+
+// TargetOutcome is the share that a target has over a period.
+type TargetOutcome struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	MeanPpm       int64                  `protobuf:"varint,2,opt,name=mean_ppm,json=meanPpm,proto3" json:"mean_ppm,omitempty"`
+	LastPpm       int64                  `protobuf:"varint,3,opt,name=last_ppm,json=lastPpm,proto3" json:"last_ppm,omitempty"`       // at the end
+	MinPpm        int64                  `protobuf:"varint,4,opt,name=min_ppm,json=minPpm,proto3" json:"min_ppm,omitempty"`          // at the end; -1 = none
+	MaxPpm        int64                  `protobuf:"varint,5,opt,name=max_ppm,json=maxPpm,proto3" json:"max_ppm,omitempty"`          // at the end; -1 = none
+	MissedMs      int64                  `protobuf:"varint,6,opt,name=missed_ms,json=missedMs,proto3" json:"missed_ms,omitempty"`    // the time in which the share lies outside its bounds
+	CountedMs     int64                  `protobuf:"varint,7,opt,name=counted_ms,json=countedMs,proto3" json:"counted_ms,omitempty"` // the time in which the target counts
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TargetOutcome) Reset() {
+	*x = TargetOutcome{}
+	mi := &file_sluice_v1_ahead_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TargetOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TargetOutcome) ProtoMessage() {}
+
+func (x *TargetOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_ahead_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TargetOutcome.ProtoReflect.Descriptor instead.
+func (*TargetOutcome) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TargetOutcome) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TargetOutcome) GetMeanPpm() int64 {
+	if x != nil {
+		return x.MeanPpm
+	}
+	return 0
+}
+
+func (x *TargetOutcome) GetLastPpm() int64 {
+	if x != nil {
+		return x.LastPpm
+	}
+	return 0
+}
+
+func (x *TargetOutcome) GetMinPpm() int64 {
+	if x != nil {
+		return x.MinPpm
+	}
+	return 0
+}
+
+func (x *TargetOutcome) GetMaxPpm() int64 {
+	if x != nil {
+		return x.MaxPpm
+	}
+	return 0
+}
+
+func (x *TargetOutcome) GetMissedMs() int64 {
+	if x != nil {
+		return x.MissedMs
+	}
+	return 0
+}
+
+func (x *TargetOutcome) GetCountedMs() int64 {
+	if x != nil {
+		return x.CountedMs
+	}
+	return 0
+}
+
+// SupposedDemand is work that no job asks for yet. It comes evenly, in addition to today's jobs.
+type SupposedDemand struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	GpuHoursPerDay  int64                  `protobuf:"varint,1,opt,name=gpu_hours_per_day,json=gpuHoursPerDay,proto3" json:"gpu_hours_per_day,omitempty"`
+	BidMicroPerHour int64                  `protobuf:"varint,2,opt,name=bid_micro_per_hour,json=bidMicroPerHour,proto3" json:"bid_micro_per_hour,omitempty"` // for one GPU
+	Currency        string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`                                           // of the bid; if given, it must be the cluster's
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *SupposedDemand) Reset() {
+	*x = SupposedDemand{}
+	mi := &file_sluice_v1_ahead_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SupposedDemand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SupposedDemand) ProtoMessage() {}
+
+func (x *SupposedDemand) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_ahead_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SupposedDemand.ProtoReflect.Descriptor instead.
+func (*SupposedDemand) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SupposedDemand) GetGpuHoursPerDay() int64 {
+	if x != nil {
+		return x.GpuHoursPerDay
+	}
+	return 0
+}
+
+func (x *SupposedDemand) GetBidMicroPerHour() int64 {
+	if x != nil {
+		return x.BidMicroPerHour
+	}
+	return 0
+}
+
+func (x *SupposedDemand) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
 // PolicyVariant is a change of the policy in force.
 type PolicyVariant struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -119,7 +383,7 @@ type PolicyVariant struct {
 
 func (x *PolicyVariant) Reset() {
 	*x = PolicyVariant{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[1]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -131,7 +395,7 @@ func (x *PolicyVariant) String() string {
 func (*PolicyVariant) ProtoMessage() {}
 
 func (x *PolicyVariant) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[1]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -144,7 +408,7 @@ func (x *PolicyVariant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyVariant.ProtoReflect.Descriptor instead.
 func (*PolicyVariant) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{1}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *PolicyVariant) GetName() string {
@@ -177,18 +441,19 @@ func (x *PolicyVariant) GetDelete() []string {
 
 type ComparePoliciesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Variants      []*PolicyVariant       `protobuf:"bytes,1,rep,name=variants,proto3" json:"variants,omitempty"`                         // 1 to 8; none with shadow
+	Variants      []*PolicyVariant       `protobuf:"bytes,1,rep,name=variants,proto3" json:"variants,omitempty"`                         // 1 to 8; none with shadow, and optional with demand
 	Days          int64                  `protobuf:"varint,2,opt,name=days,proto3" json:"days,omitempty"`                                // default 30, at most 366
 	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`                                 // the first day, such as 2027-01-01; default: tomorrow, or the first day of a Tariff that a variant brings
 	CoinFactor    float64                `protobuf:"fixed64,4,opt,name=coin_factor,json=coinFactor,proto3" json:"coin_factor,omitempty"` // the variants' coins earn so many times as much, such as 0.8; 0 = 1
 	Shadow        bool                   `protobuf:"varint,5,opt,name=shadow,proto3" json:"shadow,omitempty"`                            // in the place of variants: the newest days that the leader has decided under the Shadow document
+	Demand        *SupposedDemand        `protobuf:"bytes,6,opt,name=demand,proto3" json:"demand,omitempty"`                             // all policies meet it; without variants it is itself the change
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ComparePoliciesRequest) Reset() {
 	*x = ComparePoliciesRequest{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[2]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -200,7 +465,7 @@ func (x *ComparePoliciesRequest) String() string {
 func (*ComparePoliciesRequest) ProtoMessage() {}
 
 func (x *ComparePoliciesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[2]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -213,7 +478,7 @@ func (x *ComparePoliciesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComparePoliciesRequest.ProtoReflect.Descriptor instead.
 func (*ComparePoliciesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{2}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ComparePoliciesRequest) GetVariants() []*PolicyVariant {
@@ -251,6 +516,13 @@ func (x *ComparePoliciesRequest) GetShadow() bool {
 	return false
 }
 
+func (x *ComparePoliciesRequest) GetDemand() *SupposedDemand {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
+}
+
 type PolicyComparison struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Currency         string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
@@ -260,13 +532,14 @@ type PolicyComparison struct {
 	Variants         []*VariantOutcome      `protobuf:"bytes,5,rep,name=variants,proto3" json:"variants,omitempty"`                                            // the first is the policy in force
 	PublishedUntilMs int64                  `protobuf:"varint,6,opt,name=published_until_ms,json=publishedUntilMs,proto3" json:"published_until_ms,omitempty"` // later energy prices repeat those of the last weeks
 	Notes            []string               `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"`
+	Demand           *SupposedDemand        `protobuf:"bytes,8,opt,name=demand,proto3" json:"demand,omitempty"` // that of the request; an older server ignores it
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PolicyComparison) Reset() {
 	*x = PolicyComparison{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[3]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -278,7 +551,7 @@ func (x *PolicyComparison) String() string {
 func (*PolicyComparison) ProtoMessage() {}
 
 func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[3]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -291,7 +564,7 @@ func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyComparison.ProtoReflect.Descriptor instead.
 func (*PolicyComparison) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{3}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PolicyComparison) GetCurrency() string {
@@ -343,6 +616,13 @@ func (x *PolicyComparison) GetNotes() []string {
 	return nil
 }
 
+func (x *PolicyComparison) GetDemand() *SupposedDemand {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
+}
+
 // VariantOutcome is the result of one policy. Its cost is the net of the policy in force less its own.
 type VariantOutcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -352,18 +632,23 @@ type VariantOutcome struct {
 	Cost  int64                  `protobuf:"varint,4,opt,name=cost,proto3" json:"cost,omitempty"`
 	// The spread of cost: every day without published prices costs as little as the cheapest tenth
 	// of the days, or as much as the dearest.
-	CostLow       int64           `protobuf:"varint,5,opt,name=cost_low,json=costLow,proto3" json:"cost_low,omitempty"`
-	CostHigh      int64           `protobuf:"varint,6,opt,name=cost_high,json=costHigh,proto3" json:"cost_high,omitempty"`
-	WattHours     int64           `protobuf:"varint,7,opt,name=watt_hours,json=wattHours,proto3" json:"watt_hours,omitempty"`
-	Limits        []*BindingLimit `protobuf:"bytes,8,rep,name=limits,proto3" json:"limits,omitempty"`                                     // those of most hours first
-	UnpricedHours int64           `protobuf:"varint,9,opt,name=unpriced_hours,json=unpricedHours,proto3" json:"unpriced_hours,omitempty"` // in which energy has no price: net and cost are not known
+	CostLow           int64            `protobuf:"varint,5,opt,name=cost_low,json=costLow,proto3" json:"cost_low,omitempty"`
+	CostHigh          int64            `protobuf:"varint,6,opt,name=cost_high,json=costHigh,proto3" json:"cost_high,omitempty"`
+	WattHours         int64            `protobuf:"varint,7,opt,name=watt_hours,json=wattHours,proto3" json:"watt_hours,omitempty"`
+	Limits            []*BindingLimit  `protobuf:"bytes,8,rep,name=limits,proto3" json:"limits,omitempty"`                                     // those of most hours first
+	UnpricedHours     int64            `protobuf:"varint,9,opt,name=unpriced_hours,json=unpricedHours,proto3" json:"unpriced_hours,omitempty"` // in which energy has no price: net and cost are not known
+	Targets           []*TargetOutcome `protobuf:"bytes,10,rep,name=targets,proto3" json:"targets,omitempty"`
+	Displaced         []*DisplacedJob  `protobuf:"bytes,11,rep,name=displaced,proto3" json:"displaced,omitempty"`                                               // the 50 that lose most time
+	DemandServedGpuMs int64            `protobuf:"varint,12,opt,name=demand_served_gpu_ms,json=demandServedGpuMs,proto3" json:"demand_served_gpu_ms,omitempty"` // the GPU time that the supposed demand gets
+	// today is the time from now to the first day, if that is tomorrow. It is in none of the sums.
+	Today         *VariantDay `protobuf:"bytes,13,opt,name=today,proto3" json:"today,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VariantOutcome) Reset() {
 	*x = VariantOutcome{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[4]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +660,7 @@ func (x *VariantOutcome) String() string {
 func (*VariantOutcome) ProtoMessage() {}
 
 func (x *VariantOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[4]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +673,7 @@ func (x *VariantOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariantOutcome.ProtoReflect.Descriptor instead.
 func (*VariantOutcome) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{4}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *VariantOutcome) GetName() string {
@@ -454,6 +739,34 @@ func (x *VariantOutcome) GetUnpricedHours() int64 {
 	return 0
 }
 
+func (x *VariantOutcome) GetTargets() []*TargetOutcome {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+func (x *VariantOutcome) GetDisplaced() []*DisplacedJob {
+	if x != nil {
+		return x.Displaced
+	}
+	return nil
+}
+
+func (x *VariantOutcome) GetDemandServedGpuMs() int64 {
+	if x != nil {
+		return x.DemandServedGpuMs
+	}
+	return 0
+}
+
+func (x *VariantOutcome) GetToday() *VariantDay {
+	if x != nil {
+		return x.Today
+	}
+	return nil
+}
+
 type VariantDay struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Date          string                 `protobuf:"bytes,1,opt,name=date,proto3" json:"date,omitempty"`
@@ -465,13 +778,14 @@ type VariantDay struct {
 	WattHours     int64                  `protobuf:"varint,7,opt,name=watt_hours,json=wattHours,proto3" json:"watt_hours,omitempty"`
 	Published     bool                   `protobuf:"varint,8,opt,name=published,proto3" json:"published,omitempty"` // its energy prices are known
 	Limit         string                 `protobuf:"bytes,9,opt,name=limit,proto3" json:"limit,omitempty"`          // that binds in most hours; empty: none does
+	Targets       []*TargetOutcome       `protobuf:"bytes,10,rep,name=targets,proto3" json:"targets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VariantDay) Reset() {
 	*x = VariantDay{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[5]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +797,7 @@ func (x *VariantDay) String() string {
 func (*VariantDay) ProtoMessage() {}
 
 func (x *VariantDay) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[5]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +810,7 @@ func (x *VariantDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariantDay.ProtoReflect.Descriptor instead.
 func (*VariantDay) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *VariantDay) GetDate() string {
@@ -562,6 +876,13 @@ func (x *VariantDay) GetLimit() string {
 	return ""
 }
 
+func (x *VariantDay) GetTargets() []*TargetOutcome {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
 type BindingLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -572,7 +893,7 @@ type BindingLimit struct {
 
 func (x *BindingLimit) Reset() {
 	*x = BindingLimit{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[6]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -584,7 +905,7 @@ func (x *BindingLimit) String() string {
 func (*BindingLimit) ProtoMessage() {}
 
 func (x *BindingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[6]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -597,7 +918,7 @@ func (x *BindingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingLimit.ProtoReflect.Descriptor instead.
 func (*BindingLimit) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BindingLimit) GetName() string {
@@ -623,7 +944,7 @@ type GetPlanAheadRequest struct {
 
 func (x *GetPlanAheadRequest) Reset() {
 	*x = GetPlanAheadRequest{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[7]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -635,7 +956,7 @@ func (x *GetPlanAheadRequest) String() string {
 func (*GetPlanAheadRequest) ProtoMessage() {}
 
 func (x *GetPlanAheadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[7]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -648,7 +969,7 @@ func (x *GetPlanAheadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlanAheadRequest.ProtoReflect.Descriptor instead.
 func (*GetPlanAheadRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetPlanAheadRequest) GetHours() int64 {
@@ -673,7 +994,7 @@ type PlanAhead struct {
 
 func (x *PlanAhead) Reset() {
 	*x = PlanAhead{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[8]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +1006,7 @@ func (x *PlanAhead) String() string {
 func (*PlanAhead) ProtoMessage() {}
 
 func (x *PlanAhead) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[8]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +1019,7 @@ func (x *PlanAhead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanAhead.ProtoReflect.Descriptor instead.
 func (*PlanAhead) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PlanAhead) GetCurrency() string {
@@ -757,13 +1078,14 @@ type PlannedHour struct {
 	Priced        bool                   `protobuf:"varint,10,opt,name=priced,proto3" json:"priced,omitempty"`                               // false: energy has no price
 	Published     bool                   `protobuf:"varint,11,opt,name=published,proto3" json:"published,omitempty"`                         // false: the price of energy is an estimate
 	Turns         []*PlannedTurn         `protobuf:"bytes,12,rep,name=turns,proto3" json:"turns,omitempty"`
+	UntilMs       int64                  `protobuf:"varint,13,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // the first hour begins now, so it may be short
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlannedHour) Reset() {
 	*x = PlannedHour{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[9]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -775,7 +1097,7 @@ func (x *PlannedHour) String() string {
 func (*PlannedHour) ProtoMessage() {}
 
 func (x *PlannedHour) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[9]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -788,7 +1110,7 @@ func (x *PlannedHour) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedHour.ProtoReflect.Descriptor instead.
 func (*PlannedHour) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PlannedHour) GetAtMs() int64 {
@@ -875,6 +1197,13 @@ func (x *PlannedHour) GetTurns() []*PlannedTurn {
 	return nil
 }
 
+func (x *PlannedHour) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // PlannedTurn is a change of use of some devices.
 type PlannedTurn struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -892,7 +1221,7 @@ type PlannedTurn struct {
 
 func (x *PlannedTurn) Reset() {
 	*x = PlannedTurn{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[10]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -904,7 +1233,7 @@ func (x *PlannedTurn) String() string {
 func (*PlannedTurn) ProtoMessage() {}
 
 func (x *PlannedTurn) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[10]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -917,7 +1246,7 @@ func (x *PlannedTurn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedTurn.ProtoReflect.Descriptor instead.
 func (*PlannedTurn) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PlannedTurn) GetAtMs() int64 {
@@ -986,7 +1315,7 @@ type PriceJobRequest struct {
 
 func (x *PriceJobRequest) Reset() {
 	*x = PriceJobRequest{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[11]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -998,7 +1327,7 @@ func (x *PriceJobRequest) String() string {
 func (*PriceJobRequest) ProtoMessage() {}
 
 func (x *PriceJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[11]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1011,7 +1340,7 @@ func (x *PriceJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceJobRequest.ProtoReflect.Descriptor instead.
 func (*PriceJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PriceJobRequest) GetDocument() string {
@@ -1029,7 +1358,7 @@ func (x *PriceJobRequest) GetFile() string {
 }
 
 // JobPrice is what a job would pay, and the least price at which the site loses nothing by it:
-// its energy and the mining that it displaces.
+// the planner's net without the job, less its net with the job unpaid.
 type JobPrice struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Currency      string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
@@ -1046,7 +1375,7 @@ type JobPrice struct {
 
 func (x *JobPrice) Reset() {
 	*x = JobPrice{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[12]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1387,7 @@ func (x *JobPrice) String() string {
 func (*JobPrice) ProtoMessage() {}
 
 func (x *JobPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[12]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1400,7 @@ func (x *JobPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPrice.ProtoReflect.Descriptor instead.
 func (*JobPrice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *JobPrice) GetCurrency() string {
@@ -1136,14 +1465,16 @@ type JobOffer struct {
 	StartMs       int64                  `protobuf:"varint,2,opt,name=start_ms,json=startMs,proto3" json:"start_ms,omitempty"`
 	EndMs         int64                  `protobuf:"varint,3,opt,name=end_ms,json=endMs,proto3" json:"end_ms,omitempty"`
 	Price         int64                  `protobuf:"varint,4,opt,name=price,proto3" json:"price,omitempty"`
-	Published     bool                   `protobuf:"varint,5,opt,name=published,proto3" json:"published,omitempty"` // false: some prices of energy are estimates
+	Published     bool                   `protobuf:"varint,5,opt,name=published,proto3" json:"published,omitempty"`                        // false: some prices of energy are estimates
+	Displaced     []*DisplacedJob        `protobuf:"bytes,6,rep,name=displaced,proto3" json:"displaced,omitempty"`                         // their pay is in the price
+	RestartCost   int64                  `protobuf:"varint,7,opt,name=restart_cost,json=restartCost,proto3" json:"restart_cost,omitempty"` // what miners miss while they warm up after the job; not in the price
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JobOffer) Reset() {
 	*x = JobOffer{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[13]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1486,7 @@ func (x *JobOffer) String() string {
 func (*JobOffer) ProtoMessage() {}
 
 func (x *JobOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[13]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1499,7 @@ func (x *JobOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOffer.ProtoReflect.Descriptor instead.
 func (*JobOffer) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *JobOffer) GetTerms() string {
@@ -1206,6 +1537,20 @@ func (x *JobOffer) GetPublished() bool {
 	return false
 }
 
+func (x *JobOffer) GetDisplaced() []*DisplacedJob {
+	if x != nil {
+		return x.Displaced
+	}
+	return nil
+}
+
+func (x *JobOffer) GetRestartCost() int64 {
+	if x != nil {
+		return x.RestartCost
+	}
+	return 0
+}
+
 type PriceRentRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hours         int64                  `protobuf:"varint,1,opt,name=hours,proto3" json:"hours,omitempty"` // default 24, at most 168
@@ -1215,7 +1560,7 @@ type PriceRentRequest struct {
 
 func (x *PriceRentRequest) Reset() {
 	*x = PriceRentRequest{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[14]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1227,7 +1572,7 @@ func (x *PriceRentRequest) String() string {
 func (*PriceRentRequest) ProtoMessage() {}
 
 func (x *PriceRentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[14]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1240,7 +1585,7 @@ func (x *PriceRentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceRentRequest.ProtoReflect.Descriptor instead.
 func (*PriceRentRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PriceRentRequest) GetHours() int64 {
@@ -1261,7 +1606,7 @@ type RentPrices struct {
 
 func (x *RentPrices) Reset() {
 	*x = RentPrices{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[15]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1618,7 @@ func (x *RentPrices) String() string {
 func (*RentPrices) ProtoMessage() {}
 
 func (x *RentPrices) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[15]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1631,7 @@ func (x *RentPrices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RentPrices.ProtoReflect.Descriptor instead.
 func (*RentPrices) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RentPrices) GetCurrency() string {
@@ -1321,13 +1666,14 @@ type RentPrice struct {
 	EnergyMicroPerHour int64                  `protobuf:"varint,6,opt,name=energy_micro_per_hour,json=energyMicroPerHour,proto3" json:"energy_micro_per_hour,omitempty"` // the part of it that pays for the renter's energy
 	Instead            string                 `protobuf:"bytes,7,opt,name=instead,proto3" json:"instead,omitempty"`                                                      // mining | job | rest
 	Published          bool                   `protobuf:"varint,8,opt,name=published,proto3" json:"published,omitempty"`                                                 // false: some prices of energy are estimates
+	Displaced          []*DisplacedJob        `protobuf:"bytes,9,rep,name=displaced,proto3" json:"displaced,omitempty"`                                                  // their pay is in the price
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *RentPrice) Reset() {
 	*x = RentPrice{}
-	mi := &file_sluice_v1_ahead_proto_msgTypes[16]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1339,7 +1685,7 @@ func (x *RentPrice) String() string {
 func (*RentPrice) ProtoMessage() {}
 
 func (x *RentPrice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_ahead_proto_msgTypes[16]
+	mi := &file_sluice_v1_ahead_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1352,7 +1698,7 @@ func (x *RentPrice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RentPrice.ProtoReflect.Descriptor instead.
 func (*RentPrice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_ahead_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RentPrice) GetSite() string {
@@ -1411,30 +1757,62 @@ func (x *RentPrice) GetPublished() bool {
 	return false
 }
 
+func (x *RentPrice) GetDisplaced() []*DisplacedJob {
+	if x != nil {
+		return x.Displaced
+	}
+	return nil
+}
+
 var File_sluice_v1_ahead_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/ahead.proto\x12\tsluice.v1\"\x94\x01\n" +
+	"\x15sluice/v1/ahead.proto\x12\tsluice.v1\"\xf4\x02\n" +
 	"\aDayCost\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x12\n" +
 	"\x04cost\x18\x02 \x01(\x03R\x04cost\x12\x14\n" +
 	"\x05known\x18\x03 \x01(\bR\x05known\x12\x16\n" +
 	"\x06prices\x18\x04 \x01(\tR\x06prices\x12\x1a\n" +
 	"\bdocument\x18\x05 \x01(\tR\bdocument\x12\x12\n" +
-	"\x04date\x18\x06 \x01(\tR\x04date\"k\n" +
+	"\x04date\x18\x06 \x01(\tR\x04date\x12\x19\n" +
+	"\buntil_ms\x18\a \x01(\x03R\auntilMs\x12!\n" +
+	"\frestart_cost\x18\b \x01(\x03R\vrestartCost\x125\n" +
+	"\tdisplaced\x18\t \x03(\v2\x17.sluice.v1.DisplacedJobR\tdisplaced\x122\n" +
+	"\atargets\x18\n" +
+	" \x03(\v2\x18.sluice.v1.TargetOutcomeR\atargets\x12\x12\n" +
+	"\x04path\x18\v \x01(\bR\x04path\x12!\n" +
+	"\fsampled_days\x18\f \x01(\x03R\vsampledDays\"T\n" +
+	"\fDisplacedJob\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
+	"\x06gpu_ms\x18\x02 \x01(\x03R\x05gpuMs\x12\x1b\n" +
+	"\tpay_micro\x18\x03 \x01(\x03R\bpayMicro\"\xc7\x01\n" +
+	"\rTargetOutcome\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\bmean_ppm\x18\x02 \x01(\x03R\ameanPpm\x12\x19\n" +
+	"\blast_ppm\x18\x03 \x01(\x03R\alastPpm\x12\x17\n" +
+	"\amin_ppm\x18\x04 \x01(\x03R\x06minPpm\x12\x17\n" +
+	"\amax_ppm\x18\x05 \x01(\x03R\x06maxPpm\x12\x1b\n" +
+	"\tmissed_ms\x18\x06 \x01(\x03R\bmissedMs\x12\x1d\n" +
+	"\n" +
+	"counted_ms\x18\a \x01(\x03R\tcountedMs\"\x84\x01\n" +
+	"\x0eSupposedDemand\x12)\n" +
+	"\x11gpu_hours_per_day\x18\x01 \x01(\x03R\x0egpuHoursPerDay\x12+\n" +
+	"\x12bid_micro_per_hour\x18\x02 \x01(\x03R\x0fbidMicroPerHour\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\"k\n" +
 	"\rPolicyVariant\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bdocument\x18\x02 \x01(\tR\bdocument\x12\x12\n" +
 	"\x04file\x18\x03 \x01(\tR\x04file\x12\x16\n" +
-	"\x06delete\x18\x04 \x03(\tR\x06delete\"\xaf\x01\n" +
+	"\x06delete\x18\x04 \x03(\tR\x06delete\"\xe2\x01\n" +
 	"\x16ComparePoliciesRequest\x124\n" +
 	"\bvariants\x18\x01 \x03(\v2\x18.sluice.v1.PolicyVariantR\bvariants\x12\x12\n" +
 	"\x04days\x18\x02 \x01(\x03R\x04days\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\tR\x04from\x12\x1f\n" +
 	"\vcoin_factor\x18\x04 \x01(\x01R\n" +
 	"coinFactor\x12\x16\n" +
-	"\x06shadow\x18\x05 \x01(\bR\x06shadow\"\xeb\x01\n" +
+	"\x06shadow\x18\x05 \x01(\bR\x06shadow\x121\n" +
+	"\x06demand\x18\x06 \x01(\v2\x19.sluice.v1.SupposedDemandR\x06demand\"\x9e\x02\n" +
 	"\x10PolicyComparison\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x17\n" +
@@ -1442,7 +1820,8 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x05to_ms\x18\x04 \x01(\x03R\x04toMs\x125\n" +
 	"\bvariants\x18\x05 \x03(\v2\x19.sluice.v1.VariantOutcomeR\bvariants\x12,\n" +
 	"\x12published_until_ms\x18\x06 \x01(\x03R\x10publishedUntilMs\x12\x14\n" +
-	"\x05notes\x18\a \x03(\tR\x05notes\"\xa4\x02\n" +
+	"\x05notes\x18\a \x03(\tR\x05notes\x121\n" +
+	"\x06demand\x18\b \x01(\v2\x19.sluice.v1.SupposedDemandR\x06demand\"\xed\x03\n" +
 	"\x0eVariantOutcome\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04days\x18\x02 \x03(\v2\x15.sluice.v1.VariantDayR\x04days\x12\x10\n" +
@@ -1453,7 +1832,12 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\n" +
 	"watt_hours\x18\a \x01(\x03R\twattHours\x12/\n" +
 	"\x06limits\x18\b \x03(\v2\x17.sluice.v1.BindingLimitR\x06limits\x12%\n" +
-	"\x0eunpriced_hours\x18\t \x01(\x03R\runpricedHours\"\xe0\x01\n" +
+	"\x0eunpriced_hours\x18\t \x01(\x03R\runpricedHours\x122\n" +
+	"\atargets\x18\n" +
+	" \x03(\v2\x18.sluice.v1.TargetOutcomeR\atargets\x125\n" +
+	"\tdisplaced\x18\v \x03(\v2\x17.sluice.v1.DisplacedJobR\tdisplaced\x12/\n" +
+	"\x14demand_served_gpu_ms\x18\f \x01(\x03R\x11demandServedGpuMs\x12+\n" +
+	"\x05today\x18\r \x01(\v2\x15.sluice.v1.VariantDayR\x05today\"\x94\x02\n" +
 	"\n" +
 	"VariantDay\x12\x12\n" +
 	"\x04date\x18\x01 \x01(\tR\x04date\x12\x13\n" +
@@ -1465,7 +1849,9 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\n" +
 	"watt_hours\x18\a \x01(\x03R\twattHours\x12\x1c\n" +
 	"\tpublished\x18\b \x01(\bR\tpublished\x12\x14\n" +
-	"\x05limit\x18\t \x01(\tR\x05limit\"8\n" +
+	"\x05limit\x18\t \x01(\tR\x05limit\x122\n" +
+	"\atargets\x18\n" +
+	" \x03(\v2\x18.sluice.v1.TargetOutcomeR\atargets\"8\n" +
 	"\fBindingLimit\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05hours\x18\x02 \x01(\x03R\x05hours\"+\n" +
@@ -1478,7 +1864,7 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x03net\x18\x04 \x01(\x03R\x03net\x12\x1d\n" +
 	"\n" +
 	"watt_hours\x18\x05 \x01(\x03R\twattHours\x12\x14\n" +
-	"\x05notes\x18\x06 \x03(\tR\x05notes\"\xd0\x02\n" +
+	"\x05notes\x18\x06 \x03(\tR\x05notes\"\xeb\x02\n" +
 	"\vPlannedHour\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x14\n" +
 	"\x05watts\x18\x02 \x01(\x03R\x05watts\x12\x16\n" +
@@ -1492,7 +1878,8 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x06priced\x18\n" +
 	" \x01(\bR\x06priced\x12\x1c\n" +
 	"\tpublished\x18\v \x01(\bR\tpublished\x12,\n" +
-	"\x05turns\x18\f \x03(\v2\x16.sluice.v1.PlannedTurnR\x05turns\"\xb6\x01\n" +
+	"\x05turns\x18\f \x03(\v2\x16.sluice.v1.PlannedTurnR\x05turns\x12\x19\n" +
+	"\buntil_ms\x18\r \x01(\x03R\auntilMs\"\xb6\x01\n" +
 	"\vPlannedTurn\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
 	"\adevices\x18\x02 \x01(\x03R\adevices\x12\x14\n" +
@@ -1514,20 +1901,22 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\fstarts_by_ms\x18\x06 \x01(\x03R\n" +
 	"startsByMs\x12\x14\n" +
 	"\x05waits\x18\a \x01(\tR\x05waits\x12+\n" +
-	"\x06offers\x18\b \x03(\v2\x13.sluice.v1.JobOfferR\x06offers\"\x86\x01\n" +
+	"\x06offers\x18\b \x03(\v2\x13.sluice.v1.JobOfferR\x06offers\"\xe0\x01\n" +
 	"\bJobOffer\x12\x14\n" +
 	"\x05terms\x18\x01 \x01(\tR\x05terms\x12\x19\n" +
 	"\bstart_ms\x18\x02 \x01(\x03R\astartMs\x12\x15\n" +
 	"\x06end_ms\x18\x03 \x01(\x03R\x05endMs\x12\x14\n" +
 	"\x05price\x18\x04 \x01(\x03R\x05price\x12\x1c\n" +
-	"\tpublished\x18\x05 \x01(\bR\tpublished\"(\n" +
+	"\tpublished\x18\x05 \x01(\bR\tpublished\x125\n" +
+	"\tdisplaced\x18\x06 \x03(\v2\x17.sluice.v1.DisplacedJobR\tdisplaced\x12!\n" +
+	"\frestart_cost\x18\a \x01(\x03R\vrestartCost\"(\n" +
 	"\x10PriceRentRequest\x12\x14\n" +
 	"\x05hours\x18\x01 \x01(\x03R\x05hours\"l\n" +
 	"\n" +
 	"RentPrices\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05hours\x18\x02 \x01(\x03R\x05hours\x12,\n" +
-	"\x06prices\x18\x03 \x03(\v2\x14.sluice.v1.RentPriceR\x06prices\"\xf4\x01\n" +
+	"\x06prices\x18\x03 \x03(\v2\x14.sluice.v1.RentPriceR\x06prices\"\xab\x02\n" +
 	"\tRentPrice\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04hall\x18\x02 \x01(\tR\x04hall\x12\x14\n" +
@@ -1536,7 +1925,8 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\x0emicro_per_hour\x18\x05 \x01(\x03R\fmicroPerHour\x121\n" +
 	"\x15energy_micro_per_hour\x18\x06 \x01(\x03R\x12energyMicroPerHour\x12\x18\n" +
 	"\ainstead\x18\a \x01(\tR\ainstead\x12\x1c\n" +
-	"\tpublished\x18\b \x01(\bR\tpublishedB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
+	"\tpublished\x18\b \x01(\bR\tpublished\x125\n" +
+	"\tdisplaced\x18\t \x03(\v2\x17.sluice.v1.DisplacedJobR\tdisplacedB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
 	file_sluice_v1_ahead_proto_rawDescOnce sync.Once
@@ -1550,40 +1940,53 @@ func file_sluice_v1_ahead_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_ahead_proto_rawDescData
 }
 
-var file_sluice_v1_ahead_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_sluice_v1_ahead_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
 var file_sluice_v1_ahead_proto_goTypes = []any{
 	(*DayCost)(nil),                // 0: sluice.v1.DayCost
-	(*PolicyVariant)(nil),          // 1: sluice.v1.PolicyVariant
-	(*ComparePoliciesRequest)(nil), // 2: sluice.v1.ComparePoliciesRequest
-	(*PolicyComparison)(nil),       // 3: sluice.v1.PolicyComparison
-	(*VariantOutcome)(nil),         // 4: sluice.v1.VariantOutcome
-	(*VariantDay)(nil),             // 5: sluice.v1.VariantDay
-	(*BindingLimit)(nil),           // 6: sluice.v1.BindingLimit
-	(*GetPlanAheadRequest)(nil),    // 7: sluice.v1.GetPlanAheadRequest
-	(*PlanAhead)(nil),              // 8: sluice.v1.PlanAhead
-	(*PlannedHour)(nil),            // 9: sluice.v1.PlannedHour
-	(*PlannedTurn)(nil),            // 10: sluice.v1.PlannedTurn
-	(*PriceJobRequest)(nil),        // 11: sluice.v1.PriceJobRequest
-	(*JobPrice)(nil),               // 12: sluice.v1.JobPrice
-	(*JobOffer)(nil),               // 13: sluice.v1.JobOffer
-	(*PriceRentRequest)(nil),       // 14: sluice.v1.PriceRentRequest
-	(*RentPrices)(nil),             // 15: sluice.v1.RentPrices
-	(*RentPrice)(nil),              // 16: sluice.v1.RentPrice
+	(*DisplacedJob)(nil),           // 1: sluice.v1.DisplacedJob
+	(*TargetOutcome)(nil),          // 2: sluice.v1.TargetOutcome
+	(*SupposedDemand)(nil),         // 3: sluice.v1.SupposedDemand
+	(*PolicyVariant)(nil),          // 4: sluice.v1.PolicyVariant
+	(*ComparePoliciesRequest)(nil), // 5: sluice.v1.ComparePoliciesRequest
+	(*PolicyComparison)(nil),       // 6: sluice.v1.PolicyComparison
+	(*VariantOutcome)(nil),         // 7: sluice.v1.VariantOutcome
+	(*VariantDay)(nil),             // 8: sluice.v1.VariantDay
+	(*BindingLimit)(nil),           // 9: sluice.v1.BindingLimit
+	(*GetPlanAheadRequest)(nil),    // 10: sluice.v1.GetPlanAheadRequest
+	(*PlanAhead)(nil),              // 11: sluice.v1.PlanAhead
+	(*PlannedHour)(nil),            // 12: sluice.v1.PlannedHour
+	(*PlannedTurn)(nil),            // 13: sluice.v1.PlannedTurn
+	(*PriceJobRequest)(nil),        // 14: sluice.v1.PriceJobRequest
+	(*JobPrice)(nil),               // 15: sluice.v1.JobPrice
+	(*JobOffer)(nil),               // 16: sluice.v1.JobOffer
+	(*PriceRentRequest)(nil),       // 17: sluice.v1.PriceRentRequest
+	(*RentPrices)(nil),             // 18: sluice.v1.RentPrices
+	(*RentPrice)(nil),              // 19: sluice.v1.RentPrice
 }
 var file_sluice_v1_ahead_proto_depIdxs = []int32{
-	1,  // 0: sluice.v1.ComparePoliciesRequest.variants:type_name -> sluice.v1.PolicyVariant
-	4,  // 1: sluice.v1.PolicyComparison.variants:type_name -> sluice.v1.VariantOutcome
-	5,  // 2: sluice.v1.VariantOutcome.days:type_name -> sluice.v1.VariantDay
-	6,  // 3: sluice.v1.VariantOutcome.limits:type_name -> sluice.v1.BindingLimit
-	9,  // 4: sluice.v1.PlanAhead.hours:type_name -> sluice.v1.PlannedHour
-	10, // 5: sluice.v1.PlannedHour.turns:type_name -> sluice.v1.PlannedTurn
-	13, // 6: sluice.v1.JobPrice.offers:type_name -> sluice.v1.JobOffer
-	16, // 7: sluice.v1.RentPrices.prices:type_name -> sluice.v1.RentPrice
-	8,  // [8:8] is the sub-list for method output_type
-	8,  // [8:8] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	1,  // 0: sluice.v1.DayCost.displaced:type_name -> sluice.v1.DisplacedJob
+	2,  // 1: sluice.v1.DayCost.targets:type_name -> sluice.v1.TargetOutcome
+	4,  // 2: sluice.v1.ComparePoliciesRequest.variants:type_name -> sluice.v1.PolicyVariant
+	3,  // 3: sluice.v1.ComparePoliciesRequest.demand:type_name -> sluice.v1.SupposedDemand
+	7,  // 4: sluice.v1.PolicyComparison.variants:type_name -> sluice.v1.VariantOutcome
+	3,  // 5: sluice.v1.PolicyComparison.demand:type_name -> sluice.v1.SupposedDemand
+	8,  // 6: sluice.v1.VariantOutcome.days:type_name -> sluice.v1.VariantDay
+	9,  // 7: sluice.v1.VariantOutcome.limits:type_name -> sluice.v1.BindingLimit
+	2,  // 8: sluice.v1.VariantOutcome.targets:type_name -> sluice.v1.TargetOutcome
+	1,  // 9: sluice.v1.VariantOutcome.displaced:type_name -> sluice.v1.DisplacedJob
+	8,  // 10: sluice.v1.VariantOutcome.today:type_name -> sluice.v1.VariantDay
+	2,  // 11: sluice.v1.VariantDay.targets:type_name -> sluice.v1.TargetOutcome
+	12, // 12: sluice.v1.PlanAhead.hours:type_name -> sluice.v1.PlannedHour
+	13, // 13: sluice.v1.PlannedHour.turns:type_name -> sluice.v1.PlannedTurn
+	16, // 14: sluice.v1.JobPrice.offers:type_name -> sluice.v1.JobOffer
+	1,  // 15: sluice.v1.JobOffer.displaced:type_name -> sluice.v1.DisplacedJob
+	19, // 16: sluice.v1.RentPrices.prices:type_name -> sluice.v1.RentPrice
+	1,  // 17: sluice.v1.RentPrice.displaced:type_name -> sluice.v1.DisplacedJob
+	18, // [18:18] is the sub-list for method output_type
+	18, // [18:18] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_ahead_proto_init() }
@@ -1597,7 +2000,7 @@ func file_sluice_v1_ahead_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_ahead_proto_rawDesc), len(file_sluice_v1_ahead_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   20,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -153,31 +153,34 @@ func TestVariantsStandSideBySide(t *testing.T) {
 }
 
 func TestThePlanAheadNamesItsTurns(t *testing.T) {
-	_, op := hourly(t)
+	f, op := hourly(t)
 	m, err := op.GetPlanAhead(t.Context(), &sluicev1.GetPlanAheadRequest{})
 	if err != nil || len(m.GetHours()) != 24 {
 		t.Fatalf("%v, %v", m, err)
 	}
-	h := m.GetHours()[3] // 18:00
+	if first := m.GetHours()[0]; first.GetAtMs() != int64(f.now) || first.GetMining() != 8 || first.GetWatts() != 8*291 {
+		t.Errorf("the first hour is %v, want it to begin now with 8 miners", first)
+	}
+	h := m.GetHours()[4] // 18:00
 	if turn := h.GetTurns(); h.GetParked() != 8 || h.GetWatts() != 8*23 || h.GetMicroPerKwh() != 400_000 || len(turn) != 1 || turn[0].GetDevices() != 8 || turn[0].GetCode() != string(workload.CodeUnprofit) {
 		t.Errorf("%v", h)
 	}
-	wantUSD(t, "the day", m.GetNet(), 12*8*(gross-0.291*0.05)+10*8*(gross-0.291*0.1)-2*8*0.023*0.4-warmup)
+	wantUSD(t, "the day", m.GetNet(), 12*8*(gross-0.291*0.05)+9.75*8*(gross-0.291*0.1)-2*8*0.023*0.4-warmup)
 }
 
-// A job draws 312 W. While mining pays it costs the mined gross, less the haircut of 4 %, and 21 W.
+// A job draws 312 W. While mining pays it costs the mined gross and 21 W. A GPU with a job
+// needs no warm-up at 20:00.
 func TestJobsAndRentsHaveAPrice(t *testing.T) {
 	f, op := hourly(t)
 	curves, _ := leader.Curves(f.View(), f.poller.Curves(t.Context(), f.View().Policy, f.View().Quotes, f.now))
 	f.must(curves)
-	hour := func(price float64) float64 { return max(0.96*gross+0.021*price, 0.289*price) }
+	hour := func(price float64) float64 { return max(gross+0.021*price, 0.289*price) }
 	m, err := op.PriceJob(t.Context(), &sluicev1.PriceJobRequest{Document: jobText("long", 2, "2") + "limits: {time: 16h}\n"})
-	if err != nil || m.GetWaits() != "" || m.GetPays() != 64_000_000 || len(m.GetOffers()) != 3 {
+	if err != nil || m.GetWaits() != "" || m.GetPays() != 64_000_000 || len(m.GetOffers()) != 2 {
 		t.Fatalf("%v, %v", m, err)
 	}
-	wantUSD(t, "at once", m.GetOffers()[0].GetPrice(), 2*(7.75*hour(0.1)+2*hour(0.4)+6.25*hour(0.05)))
-	wantUSD(t, "in the cheapest hours", m.GetOffers()[1].GetPrice(), 2*(4*hour(0.1)+12*hour(0.05)))
-	wantUSD(t, "with pauses", m.GetOffers()[2].GetPrice(), 2*16*hour(0.05))
+	wantUSD(t, "at once", m.GetOffers()[0].GetPrice(), 2*(7.75*hour(0.1)+2*hour(0.4)+6.25*hour(0.05))-warmup/4)
+	wantUSD(t, "in the cheapest hours", m.GetOffers()[1].GetPrice(), 2*(4*hour(0.1)+12*hour(0.05))-warmup/4)
 	if m, err = op.PriceJob(t.Context(), &sluicev1.PriceJobRequest{Document: jobText("cheap", 2, "0.01") + "limits: {time: 1h}\n"}); err != nil || m.GetStartsByMs() != 0 || !strings.Contains(m.GetWaits(), "the devices earn more than its bid") {
 		t.Errorf("%v, %v", m, err)
 	}
@@ -188,5 +191,34 @@ func TestJobsAndRentsHaveAPrice(t *testing.T) {
 	if err != nil || len(rents.GetPrices()) != 1 || rents.GetPrices()[0].GetInstead() != "mining" {
 		t.Fatalf("%v, %v", rents, err)
 	}
-	wantUSD(t, "a day's rent", 24*rents.GetPrices()[0].GetMicroPerHour(), 10*hour(0.1)+2*hour(0.4)+12*hour(0.05))
+	wantUSD(t, "a day's rent", 24*rents.GetPrices()[0].GetMicroPerHour(), 10*hour(0.1)+2*hour(0.4)+12*hour(0.05)-warmup/8)
+}
+
+func TestAShortOrderHasATotal(t *testing.T) {
+	f, op := hourly(t)
+	until := f.now.Add(30 * time.Minute)
+	total := planOf(t, op, "kind: Override\nname: call\nuse: park\nreason: a call\nuntil: "+until.Time().UTC().Format(time.RFC3339)).GetTotal()
+	if total.GetFromMs() != int64(f.now) || total.GetUntilMs() != int64(until) {
+		t.Fatalf("the total is %v, want the next 30 minutes", total)
+	}
+	wantUSD(t, "the half hour", total.GetCost(), forgone(0.1)/2)
+	wantUSD(t, "the restart", total.GetRestartCost(), warmup)
+}
+
+func TestASupposedDemandIsCheckedAndPriced(t *testing.T) {
+	_, op := hourly(t)
+	compare := func(d *sluicev1.SupposedDemand) (*sluicev1.PolicyComparison, error) {
+		return op.ComparePolicies(as(t, "vic", identity.Viewer), &sluicev1.ComparePoliciesRequest{Days: 1, Demand: d})
+	}
+	m, err := compare(&sluicev1.SupposedDemand{GpuHoursPerDay: 48, BidMicroPerHour: 1_500_000})
+	if err != nil || len(m.GetVariants()) != 2 {
+		t.Fatalf("got %v and %v, want two variants", m, err)
+	}
+	taken := 22*gross + 0.021*(12*0.05+10*0.1) + 2*0.289*0.4 - warmup/8
+	wantUSD(t, "two more busy GPUs", m.GetVariants()[1].GetCost(), 2*taken-48*1.5)
+	for _, d := range []*sluicev1.SupposedDemand{{}, {GpuHoursPerDay: 1}, {GpuHoursPerDay: 1 << 40, BidMicroPerHour: 1}, {GpuHoursPerDay: 1, BidMicroPerHour: 1, Currency: "EUR"}} {
+		if _, err := compare(d); workload.KindOf(err) != workload.Invalid {
+			t.Errorf("%v gets %v, want it refused as invalid", d, err)
+		}
+	}
 }

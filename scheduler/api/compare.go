@@ -12,19 +12,24 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
 
 const (
 	maxVariants = 8
 	maxDays     = 366
+	// maxDemandHours is a day of a million GPUs, and maxDemandBid is 1,000 for a GPU-hour.
+	maxDemandHours = 24_000_000
+	maxDemandBid   = 1_000_000_000
 )
 
 func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePoliciesRequest) (*sluicev1.PolicyComparison, error) {
 	if req.GetShadow() {
 		return o.shadowReport(req)
 	}
-	if n := len(req.GetVariants()); n == 0 || n > maxVariants {
+	demandAlone := len(req.GetVariants()) == 0 && req.GetDemand() != nil
+	if n := len(req.GetVariants()); (n == 0 && !demandAlone) || n > maxVariants {
 		return nil, workload.Errorf(workload.Invalid, "variants: %d are not between 1 and %d", n, maxVariants)
 	}
 	factor := cmp.Or(req.GetCoinFactor(), 1)
@@ -33,8 +38,15 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 	}
 	v := o.core.View()
 	zone := v.Policy.Zone()
-	m := &sluicev1.PolicyComparison{Currency: v.Policy.Cluster().Currency, Zone: zone.String()}
-	changes := []change.Change{{After: v.Policy}}
+	m := &sluicev1.PolicyComparison{Currency: v.Policy.Cluster().Currency, Zone: zone.String(), Demand: req.GetDemand()}
+	demand, err := supposedDemand(req.GetDemand(), m.Currency)
+	if err != nil {
+		return nil, err
+	}
+	changes, names := []change.Change{{After: v.Policy}}, []string{"in force"}
+	if demandAlone {
+		changes, names = append(changes, changes[0]), append(names, "demand")
+	}
 	for _, variant := range req.GetVariants() {
 		c, err := changes[0], error(nil)
 		if variant.GetDocument() != "" || len(variant.GetDelete()) > 0 || factor == 1 {
@@ -46,22 +58,21 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 			return nil, err
 		}
 		changes, m.Notes = append(changes, c), append(m.Notes, c.Notes...)
+		names = append(names, cmp.Or(workload.OneLine(variant.GetName(), 200), fmt.Sprint("variant ", len(names))))
 	}
 	days, err := requestedDays(req)
 	if err != nil {
 		return nil, err
 	}
-	result, err := o.core.WhatIf.Compare(ctx, v, changes, config.Date(req.GetFrom()), days, workload.PPM(factor*float64(workload.One)))
+	result, err := o.core.WhatIf.Compare(ctx, v, changes, whatif.Assumptions{First: config.Date(req.GetFrom()), Days: days,
+		CoinFactor: workload.PPM(factor * float64(workload.One)), Demand: demand, DemandIsChange: demandAlone})
 	if err != nil {
 		return nil, err
 	}
 	m.FromMs, m.ToMs, m.PublishedUntilMs = int64(result.From), int64(result.Until), int64(result.Published)
 	for i, variant := range result.Variants {
-		name := "in force"
-		if i > 0 {
-			name = cmp.Or(workload.OneLine(req.GetVariants()[i-1].GetName(), 200), fmt.Sprint("variant ", i))
-		}
-		m.Variants = append(m.Variants, outcomeOf(name, variant.Days, result.Variants[0].Days, variant.CoinsKnown, zone))
+		name := names[i]
+		m.Variants = append(m.Variants, variantOutcome(name, variant, result.Variants[0], zone))
 		m.Notes = append(m.Notes, variant.Notes...)
 		if n := m.Variants[i].GetUnpricedHours(); n > 0 {
 			m.Notes = append(m.Notes, fmt.Sprintf("%s: energy has no price in %d hours, so that net and cost are not known", name, n))
@@ -72,7 +83,46 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 		m.Notes = append(m.Notes, "energy prices are published until "+time.UnixMilli(m.PublishedUntilMs).In(zone).Format("2006-01-02 15:04")+"; later hours (~) repeat the week before")
 	}
 	m.Notes = append(m.Notes, "today's fleet meets today's jobs, and a job that ends comes again")
+	if demand.GPUHoursPerDay > 0 && !demandAlone {
+		m.Notes = append(m.Notes, fmt.Sprintf("every policy also meets %d GPU-hours a day at %s", demand.GPUHoursPerDay, bidText(demand.Bid, m.Currency)))
+	}
 	return m, nil
+}
+
+// supposedDemand checks the demand of a request, which may be nil.
+func supposedDemand(d *sluicev1.SupposedDemand, currency string) (whatif.Demand, error) {
+	switch hours, bid := d.GetGpuHoursPerDay(), d.GetBidMicroPerHour(); {
+	case d == nil:
+	case hours < 1 || hours > maxDemandHours:
+		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: %d GPU-hours a day are not between 1 and %d", hours, maxDemandHours)
+	case bid < 1 || bid > maxDemandBid:
+		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: a bid of %s is not above 0 and at most 1000", bidText(workload.Rate(bid), currency))
+	case cmp.Or(d.GetCurrency(), currency) != currency:
+		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: the bid is in %.10q but the cluster accounts in %s", d.GetCurrency(), currency).Hint("give the bid in %s", currency)
+	}
+	return whatif.Demand{GPUHoursPerDay: d.GetGpuHoursPerDay(), Bid: workload.Rate(d.GetBidMicroPerHour())}, nil
+}
+
+// variantOutcome converts a variant, with its costs against the policy in force.
+func variantOutcome(name string, v, inForce whatif.Variant, zone *time.Location) *sluicev1.VariantOutcome {
+	m := outcomeOf(name, v.Days, inForce.Days, v.CoinsKnown, zone)
+	m.Targets, m.Displaced, m.DemandServedGpuMs = targetOutcomes(v.Targets), displacedJobs(v.Displaced), v.Served
+	for i, day := range m.Days {
+		day.Targets = targetOutcomes(v.DayTargets[i])
+	}
+	if v.Today != nil {
+		m.Today = variantDay(*v.Today, *inForce.Today, zone)
+	}
+	return m
+}
+
+func variantDay(d, inForce state.PlayedDay, zone *time.Location) *sluicev1.VariantDay {
+	day := &sluicev1.VariantDay{Date: string(config.DateOf(d.At, zone)), AtMs: int64(d.At), Revenue: int64(d.Revenue), Energy: int64(d.Cost),
+		Net: int64(d.Totals().Net()), Cost: int64(inForce.Totals().Net() - d.Totals().Net()), WattHours: d.WattHours, Published: !d.Estimated && !inForce.Estimated}
+	if limits := limitsOf(d.Binds); len(limits) > 0 {
+		day.Limit = limits[0].GetName()
+	}
+	return day
 }
 
 // requestedDays is the number of days that a request asks about.
@@ -90,11 +140,7 @@ func outcomeOf(name string, days, inForce []state.PlayedDay, coins bool, zone *t
 	m, binds := &sluicev1.VariantOutcome{Name: name}, map[string]int64{}
 	var costs []int64
 	for i, d := range days {
-		day := &sluicev1.VariantDay{Date: string(config.DateOf(d.At, zone)), AtMs: int64(d.At), Revenue: int64(d.Revenue), Energy: int64(d.Cost),
-			Net: int64(d.Totals().Net()), Cost: int64(inForce[i].Totals().Net() - d.Totals().Net()), WattHours: d.WattHours, Published: !d.Estimated && !inForce[i].Estimated}
-		if limits := limitsOf(d.Binds); len(limits) > 0 {
-			day.Limit = limits[0].GetName()
-		}
+		day := variantDay(d, inForce[i], zone)
 		for limit, hours := range d.Binds { // sums: order does not matter
 			binds[limit] += hours
 		}

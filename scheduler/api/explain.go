@@ -125,7 +125,7 @@ func alternative(x planner.DeviceExplanation, alt planner.Alternative, currency 
 		m.Job = alt.Use.Job.String()
 	}
 	if w := alt.WouldWinAt; w != nil {
-		m.WouldWinAt = w.Name + " " + w.Show(currency)
+		m.WouldWinAt = w.Name + " " + w.Show(currency) + " at the least"
 		if alt.Use.Kind == workload.Training {
 			m.WouldWinAt = "a bid of " + bidText(workload.Rate(w.Value), currency)
 		}

@@ -47,6 +47,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 			return nil, err
 		}
 	}
+	m.BidUnknown = j.Phase == workload.Queued && !x.Tried
 	if len(x.Reasons) == 0 {
 		x.Reasons = []workload.Reason{j.Reason}
 	}
@@ -55,7 +56,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		m.Reasons = append(m.Reasons, reason(why, currency))
 	}
 	because := capital(x.Reasons[0].Sentence(currency)) + "."
-	if x.Reasons[0].Code == workload.CodePrice && x.Tried {
+	if x.Reasons[0].Code == workload.CodePrice && x.Tried && x.BreakEvenBid >= 0 {
 		because = fmt.Sprintf("It bids %s and would start now at %s.", bidText(market.Bid(v.Policy, j.Spec), currency), bidText(x.BreakEvenBid, currency))
 	}
 	if last, ok := j.Current(); ok && x.Reasons[0].Code == workload.CodeRetries {
@@ -159,15 +160,15 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 	id := j.ID.String()
 	switch j.Phase {
 	case workload.Queued:
-		if bid := market.Bid(v.Policy, j.Spec); x.BreakEvenBid > bid {
+		if bid := market.Bid(v.Policy, j.Spec); x.Tried && x.BreakEvenBid > bid {
 			way("set value.bid to %s in its file (it bids %s), cancel it and submit it again: sluice job cancel %s && sluice job submit FILE",
 				bidText(x.BreakEvenBid, currency), bidText(bid, currency), id)
 		}
 		for _, e := range x.Evicts {
-			way("wait for job %s, which a start now would stop: sluice job show %s", e, e)
+			way("see job %s, which a start at that bid would stop: sluice job show %s", e, e)
 		}
 		if len(x.Reasons) > 0 {
-			if n := gpusThatFit(x.Reasons[0]); n > 0 {
+			if n := x.FewerGPUs; n > 0 {
 				way("ask for at most %d GPUs, which fit under the cap: cancel it and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
 			}
 			switch x.Reasons[0].Code {

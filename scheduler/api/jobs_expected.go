@@ -3,11 +3,14 @@ package api
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -26,6 +29,30 @@ func (o *operator) addForecasts(ctx context.Context, v *state.View, jobs []*slui
 		}
 	}
 	return nil
+}
+
+// describeTaken says what the devices do that a new job would get.
+func describeTaken(v *state.View, p whatif.JobTrial) string {
+	counts := map[string]int{}
+	for _, id := range p.Devices {
+		switch use := v.Devices.At(id).Assigned; use.Kind {
+		case workload.Mining:
+			counts["mining "+string(use.Option.Coin())]++
+		case workload.Training:
+			counts["with job "+use.Job.String()]++
+		default:
+			counts["parked"]++
+		}
+	}
+	var parts []string
+	for _, use := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprintf("%d %s", counts[use], use))
+	}
+	text := "the devices that it could have now: " + strings.Join(parts, ", ")
+	for _, id := range p.Stops {
+		text += "; it stops job " + id.String()
+	}
+	return text
 }
 
 func addExpected(m *sluicev1.Job, j state.Job, all map[workload.JobID]planner.Expected) {
@@ -66,14 +93,4 @@ func withSince(why workload.Reason, j state.Job) workload.Reason {
 		why.Figures = append(slices.Clone(why.Figures), workload.When("since", j.Since))
 	}
 	return why
-}
-
-// gpusThatFit returns how many GPUs fit under a cap according to a reason, or 0 if it does not say.
-func gpusThatFit(why workload.Reason) int64 {
-	for _, f := range why.Figures {
-		if f.Name == planner.WouldFit {
-			return f.Value
-		}
-	}
-	return 0
 }

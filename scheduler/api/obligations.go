@@ -45,7 +45,7 @@ func (o *operator) GetObligations(ctx context.Context, req *sluicev1.GetObligati
 	if req.GetWithoutCost() || len(binding) == 0 || v.Devices.Len() == 0 {
 		return m, nil
 	}
-	costs, note, err := o.core.WhatIf.PriceDocuments(ctx, v, now, binding, days)
+	costs, note, err := o.core.WhatIf.PriceDocuments(ctx, v, binding, days)
 	for _, c := range costs {
 		m.Costs = append(m.Costs, &sluicev1.ContractCost{Document: c.Document.String(), Cost: int64(c.Amount), Known: c.Known})
 	}

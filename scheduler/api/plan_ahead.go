@@ -6,9 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/lookahead"
 	"github.com/sluice-project/sluice/scheduler/replay"
-	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -40,11 +38,12 @@ func (o *operator) planAhead(ctx context.Context, hours int64) (*sluicev1.PlanAh
 	if all.Unpriced > 0 {
 		m.Notes = append(m.Notes, "energy has no price in some hours, and the net is without it")
 	}
-	devices := func(millis int64) int64 { return (millis + workload.HourMillis/2) / workload.HourMillis }
 	for _, h := range p.Hours {
-		hour := &sluicev1.PlannedHour{AtMs: int64(h.At), Watts: h.WattHours, Mining: devices(h.Mining), Training: devices(h.Training), Parked: devices(h.Resting),
+		mean := func(millis int64) int64 { return (millis + h.Millis/2) / h.Millis }
+		hour := &sluicev1.PlannedHour{AtMs: int64(max(h.At, p.From)), UntilMs: int64(h.At + workload.HourMillis), Watts: mean(h.WattMillis),
+			Mining: mean(h.Mining), Training: mean(h.Training), Parked: mean(h.Resting),
 			Revenue: int64(h.Revenue()), Energy: int64(h.Cost()), Net: int64(h.Net()), Priced: h.Unpriced == 0, Published: h.At < p.Published,
-			MicroPerKwh: workload.MulDiv(int64(h.Energy), 1000, max(h.WattHours, 1), workload.Down)}
+			MicroPerKwh: workload.MulDiv(int64(h.Energy), 1000*workload.HourMillis, max(h.WattMillis, 1), workload.Down)}
 		for _, t := range h.Turns {
 			why := t.Reason.Open()
 			if t.From == "training" || t.To == "training" { // the figures of a job are its owner's
@@ -79,8 +78,7 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 	if err := v.Fits(spec); err != nil {
 		return nil, placed(file, document, err)
 	}
-	now, wall := o.clock(v)
-	p, err := o.core.WhatIf.QuoteJob(ctx, v, spec, now, wall)
+	p, err := o.core.WhatIf.QuoteJob(ctx, v, spec)
 	if err != nil {
 		return nil, placed(file, document, err)
 	}
@@ -88,16 +86,9 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 	if p.Waits.Code != "" {
 		m.Waits = p.Waits.Open().Sentence(currency)
 	}
-	terms := []string{"first", "cheapest", "pausing"}
-	if spec.Reserve {
-		terms[0] = "reserved"
-	}
-	for i, r := range []lookahead.Run{p.First, p.Cheapest, p.Pausing} {
-		// Terms that are harder on the job stand only where they are cheaper by more than rounding.
-		if n := len(m.Offers); r.End > 0 && (n == 0 || r.Cost < m.Offers[n-1].Price-max(m.Offers[n-1].Price, -m.Offers[n-1].Price)/1000) {
-			m.Offers = append(m.Offers, &sluicev1.JobOffer{Terms: terms[i],
-				StartMs: int64(now-now%1000) + r.Start*1000, EndMs: int64(now-now%1000) + r.End*1000, Price: r.Cost, Published: !r.Guessed})
-		}
+	for _, offer := range p.Offers {
+		m.Offers = append(m.Offers, &sluicev1.JobOffer{Terms: string(offer.Terms), StartMs: int64(offer.Start), EndMs: int64(offer.End), Price: int64(offer.Amount),
+			Published: offer.Published, Displaced: displacedJobs(offer.Displaced), RestartCost: int64(offer.Restart)})
 	}
 	return m, nil
 }
@@ -111,16 +102,15 @@ func (o *operator) priceRent(ctx context.Context, hours int64) (*sluicev1.RentPr
 	if err != nil {
 		return nil, err
 	}
-	done, err := o.core.WhatIf.Acquire(ctx)
+	v := o.core.View()
+	rents, err := o.core.WhatIf.Rents(ctx, v, hours)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
-	v := o.core.View()
 	m := &sluicev1.RentPrices{Currency: v.Policy.Cluster().Currency, Hours: hours}
-	for _, r := range o.core.WhatIf.Round(v, func(decided *state.View) bool { return decided.Index == v.Index }).Rents(hours) {
+	for _, r := range rents {
 		m.Prices = append(m.Prices, &sluicev1.RentPrice{Site: string(r.Site), Hall: string(r.Hall), Model: string(r.Model), Devices: int64(r.Devices),
-			MicroPerHour: int64(r.Price), EnergyMicroPerHour: int64(r.Energy), Instead: r.Instead, Published: !r.Guessed})
+			MicroPerHour: int64(r.Price), EnergyMicroPerHour: int64(r.Energy), Instead: r.Instead, Published: r.Published, Displaced: displacedJobs(r.Displaced)})
 	}
 	return m, nil
 }

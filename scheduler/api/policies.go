@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -99,6 +100,15 @@ func (o *operator) PlanPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 	if costs.Day != nil {
 		m.Day = dayCost(*costs.Day)
 	}
+	if costs.Total != nil {
+		m.Total = dayCost(*costs.Total)
+	}
+	if period := cmp.Or(m.Total, m.Day); period != nil { // One round misses the jobs that a change stops later.
+		m.Displaced = nil
+		for _, d := range period.GetDisplaced() {
+			m.Displaced = append(m.Displaced, d.GetJob())
+		}
+	}
 	for _, cost := range costs.FirstDays {
 		day := dayCost(cost)
 		day.Document, day.Date = cost.Document.String(), string(cost.Date)
@@ -109,7 +119,23 @@ func (o *operator) PlanPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 }
 
 func dayCost(c whatif.Cost) *sluicev1.DayCost {
-	return &sluicev1.DayCost{FromMs: int64(c.From), Cost: int64(c.Amount), Known: c.Known, Prices: c.Prices}
+	return &sluicev1.DayCost{FromMs: int64(c.From), UntilMs: int64(c.Until), Cost: int64(c.Amount), RestartCost: int64(c.Restart), Known: c.Known, Prices: c.Prices,
+		Displaced: displacedJobs(c.Displaced), Targets: targetOutcomes(c.Targets), Path: c.Path, SampledDays: c.SampledDays}
+}
+
+func displacedJobs(jobs []whatif.Displaced) (out []*sluicev1.DisplacedJob) {
+	for _, d := range jobs {
+		out = append(out, &sluicev1.DisplacedJob{Job: d.Job.String(), GpuMs: d.Millis, PayMicro: int64(d.Pay)})
+	}
+	return out
+}
+
+func targetOutcomes(targets []whatif.TargetOutcome) (out []*sluicev1.TargetOutcome) {
+	for _, t := range targets {
+		out = append(out, &sluicev1.TargetOutcome{Name: t.Name, MeanPpm: int64(t.Mean), LastPpm: int64(t.Last.Actual), MinPpm: int64(t.Last.Min), MaxPpm: int64(t.Last.Max),
+			MissedMs: t.Missed, CountedMs: t.Counted})
+	}
+	return out
 }
 
 // preview decides with a change and without.

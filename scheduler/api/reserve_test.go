@@ -27,7 +27,7 @@ func TestAReservationHasAQuoteAndIsKeptOrRefused(t *testing.T) {
 	if err != nil || quote.GetPays() != 24_000_000 || len(quote.GetOffers()) != 1 || quote.GetOffers()[0].GetTerms() != "reserved" {
 		t.Fatalf("%v, %v", quote, err)
 	}
-	wantUSD(t, "17:00 to 19:00", quote.GetOffers()[0].GetPrice(), 6*(0.96*gross+0.021*0.1+0.289*0.4))
+	wantUSD(t, "17:00 to 19:00", quote.GetOffers()[0].GetPrice(), 6*(gross+0.021*0.1+0.289*0.4))
 
 	admin := as(t, "ann", identity.Admin)
 	first := &sluicev1.SubmitJobRequest{Document: windowText(6, "2", 3*time.Hour), RequestId: state.NewRequestID(workload.InstantOf(time.Now()), "a")}
@@ -60,7 +60,7 @@ func TestAReservationHasAQuoteAndIsKeptOrRefused(t *testing.T) {
 		t.Errorf("a wider gang: %v", err)
 	}
 	plan, err := op.GetPlanAhead(t.Context(), &sluicev1.GetPlanAheadRequest{})
-	if err != nil || plan.GetHours()[1].GetMining() != 8 || plan.GetHours()[3].GetTraining() != 6 {
+	if err != nil || plan.GetHours()[1].GetMining() != 8 || plan.GetHours()[4].GetTraining() != 6 {
 		t.Errorf("the plan ahead: %v, %v", plan, err)
 	}
 

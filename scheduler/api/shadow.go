@@ -16,7 +16,7 @@ func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1
 	if err != nil {
 		return nil, err
 	}
-	if len(req.GetVariants()) > 0 || req.GetFrom() != "" || req.GetCoinFactor() != 0 {
+	if len(req.GetVariants()) > 0 || req.GetFrom() != "" || req.GetCoinFactor() != 0 || req.GetDemand() != nil {
 		return nil, workload.Errorf(workload.Invalid, "shadow: goes with days alone").Hint("the Shadow document holds the second policy and its first day")
 	}
 	v := o.core.View()

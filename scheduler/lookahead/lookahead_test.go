@@ -132,9 +132,6 @@ func TestRunsTakeTheCheapestHours(t *testing.T) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
-	if got, _ := c.Pausing(0, 6*hour, 2*hour); got != (Run{Start: hour, End: 6 * hour, Cost: 15}) {
-		t.Errorf("pausing: %+v", got)
-	}
 	// A job that displaces mining costs its gross and the energy beyond it.
 	if got, _ := futureOf(50).Costs(Device{Modes: []Mode{{800, 100}}}, 1000, 0).From(0, hour); got.Cost != 110 {
 		t.Errorf("beside mining: %+v", got)

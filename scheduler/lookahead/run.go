@@ -1,7 +1,6 @@
 package lookahead
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/sluice-project/sluice/workload"
@@ -136,26 +135,4 @@ func (c *Costs) Cheapest(earliest, latest, seconds, delay int64, guesses bool) (
 		}
 	}
 	return best, true
-}
-
-// Pausing is the run that takes the cheapest spans between two instants.
-func (c *Costs) Pausing(earliest, end, seconds int64) (r Run, ok bool) {
-	var order []int
-	for i := range c.spans {
-		if c.begin[i+1] > earliest && c.begin[i] < end && !c.curtailed(i) {
-			order = append(order, i)
-		}
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(c.rate[a], c.rate[b]) })
-	r.Start = end
-	for _, i := range order {
-		from := max(c.begin[i], earliest)
-		taken := min(min(c.begin[i+1], end)-from, seconds)
-		r.Start, r.End, r.Guessed = min(r.Start, from), max(r.End, from+taken), r.Guessed || c.spans[i].Guessed
-		r.Cost += workload.MulDiv(c.rate[i], taken, hour, workload.Up)
-		if seconds -= taken; seconds == 0 {
-			return r, true
-		}
-	}
-	return Run{}, false
 }

@@ -3,88 +3,128 @@ package planner
 import (
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/decide"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Bounds of the search for a bid: the highest that is tried, per GPU and hour,
-// and how close it comes, as a part of the bid found.
 const (
-	highestBid   = workload.Rate(1_000_000_000)
+	// highestBid is the highest bid that is tried, per GPU and hour.
+	highestBid = workload.Rate(1_000_000_000)
+	// bidPrecision ends the search once the bid is known to within this part of itself.
 	bidPrecision = 200
-	bidSteps     = 40
+	// shownBid is the step in which bids are shown. Only its multiples are named.
+	shownBid  workload.Rate = 100
+	tieMargin workload.Rate = 1
+	// bidLimit is the largest fleet, in devices, for which bids are tried.
+	bidLimit = 2_000
 )
 
-// shownBid is the step in which bids are shown, four decimals: one that is named
-// must be enough as it is read.
-const shownBid workload.Rate = 100
-
-// askBid puts the bid that would start a job into its explanation, in the place
-// of what posted prices ask, so that one number is named.
-func (r *Round) askBid(x *JobExplanation, id workload.JobID, posted workload.Rate) {
-	if r.Board.View.Devices.Len() > bidLimit {
-		if x.Reasons[0].Code != workload.CodeNoFit { // prices do not say what would make room
-			x.BreakEvenBid = posted
-		}
-		return
-	}
-	bid, ok := r.startingBid(id, posted)
-	if !ok {
-		return
-	}
-	x.BreakEvenBid, x.Tried = (bid+shownBid-1)/shownBid*shownBid, true
-	figures := slices.Clone(x.Reasons[0].Figures)
-	for i := range figures {
-		if figures[i].Name == postedPrice {
-			figures[i] = workload.RateOf("would start at", x.BreakEvenBid)
-		}
-	}
-	x.Reasons[0].Figures = figures
-}
-
-// startsAt decides the view with another bid of one job.
-func (b *Board) startsAt(id workload.JobID, bid workload.Rate) bool {
-	v := *b.View
-	v.Jobs = b.View.Jobs.Clone()
-	j := v.Jobs.At(id)
-	j.Spec.Value.Bid = bid
-	v.Jobs.Put(id, j)
-	at, _ := Compose(&v, b.Policy, b.Now, b.Wall).Decide(nil, decide.Budget{})
-	pos, known := at.Board.offering.jobAt[id]
-	return known && len(at.Jobs[pos]) > 0
-}
-
-// bidLimit is the largest fleet, in devices, for which bids are searched.
-const bidLimit = 2_000
-
-// startingBid finds the bid per GPU-hour at which a queued job would start now,
-// by deciding anew at other bids: the prices of one decision move with the bid,
-// so that a break-even read off them may fall short. ok is false when no bid
-// helps, or when the fleet is too large to ask.
-func (r *Round) startingBid(id workload.JobID, guess workload.Rate) (bid workload.Rate, ok bool) {
+// resubmit tries the advice to cancel a queued job, and to submit it again with a change.
+func (r *Round) resubmit(id workload.JobID, change func(*workload.Spec)) Submission {
 	b := r.Board
-	pos, known := b.offering.jobAt[id]
-	if !known || b.Problem.Jobs[pos].Current != decide.None || len(r.Jobs[pos]) > 0 || b.View.Devices.Len() > bidLimit {
-		return 0, false
+	spec := b.View.Jobs.At(id).Spec
+	change(&spec)
+	return r.TrySubmit(b.View, spec, id, b.Now, b.Wall)
+}
+
+// startingBid finds the lowest bid, from the job's own upward, at which a queued job would start if
+// it were submitted again. It decides anew at each bid, because the prices of a decision move with
+// the bid. The bids double, as a budget or a ceiling on revenue may refuse the highest one and
+// accept a lower one.
+func (r *Round) startingBid(id workload.JobID) (bid workload.Rate, start Submission, found bool) {
+	b := r.Board
+	try := func(steps workload.Rate) Submission {
+		// A bid that only ties with another use may win or lose, so the trial bids a little less.
+		return r.resubmit(id, func(s *workload.Spec) { s.Value.Bid = steps*shownBid - tieMargin })
 	}
-	starts := func(bid workload.Rate) bool { return b.startsAt(id, bid) }
-	if !starts(highestBid) {
-		return 0, false
-	}
-	low, high := workload.Rate(0), highestBid
-	for step := 0; step < bidSteps && high-low > max(high/bidPrecision, 1); step++ {
-		try := low + (high-low)/2
-		switch {
-		case step == 0 && guess > low && guess < high:
-			try = guess // what the posted prices say is seldom far off
-		case low > 0 && low < high/4:
-			try = low * 2
+	// The search counts in steps of shownBid. The job waits at low, and starts at high.
+	high := max((market.Bid(b.Policy, b.View.Jobs.At(id).Spec)+shownBid-1)/shownBid, 1)
+	low := high - 1
+	for start = try(high); !start.Starts(); start = try(high) {
+		if high*shownBid >= highestBid {
+			return 0, Submission{}, false
 		}
-		if starts(try) {
-			high = try
+		low, high = high, min(2*high, highestBid/shownBid)
+	}
+	for high-low > max(high/bidPrecision, 1) {
+		middle := low + (high-low)/2
+		if s := try(middle); s.Starts() {
+			high, start = middle, s
 		} else {
-			low = try
+			low = middle
 		}
 	}
-	return high, true
+	return high * shownBid, start, true
+}
+
+// withStartingBid puts a bid that was tried in the place of what a reason's prices ask.
+func withStartingBid(why workload.Reason, bid workload.Rate) workload.Reason {
+	why.Figures = slices.Clone(why.Figures)
+	for i, f := range why.Figures {
+		if f.Name == postedPrice {
+			why.Figures[i] = workload.RateOf("would start at", bid)
+		}
+	}
+	return why
+}
+
+// figureValue returns the value of a reason's figure.
+func figureValue(why workload.Reason, name string) (value int64, found bool) {
+	i := slices.IndexFunc(why.Figures, func(f workload.Figure) bool { return f.Name == name })
+	if i < 0 {
+		return 0, false
+	}
+	return why.Figures[i].Value, true
+}
+
+// advise tries the changes that could start a waiting job, and keeps those that do.
+func (r *Round) advise(x *JobExplanation, id workload.JobID) {
+	b, why := r.Board, x.Reasons[0]
+	if b.View.Devices.Len() > bidLimit {
+		if posted, asked := figureValue(why, postedPrice); asked {
+			x.BreakEvenBid = workload.Rate(posted)
+		}
+		return
+	}
+	spec := b.View.Jobs.At(id).Spec
+	if n, _ := figureValue(why, WouldFit); n > 0 && spec.Gang.Elastic == nil {
+		if r.resubmit(id, func(s *workload.Spec) { s.Gang.GPUs = int(n) }).Starts() {
+			x.FewerGPUs = n
+		}
+	}
+	bid, start, found := r.startingBid(id)
+	if !found {
+		// A budget may accept a bid between two that were tried.
+		_, budgeted := b.budgets.byTenant[spec.Tenant]
+		x.Tried, x.Reasons[0] = !budgeted, WithoutPrices(why)
+		return
+	}
+	x.BreakEvenBid, x.Tried = bid, true
+	_, x.Evicts = start.Placement()
+	// A dwell holds only against a job that has had its answer. If a new job with the same bid would
+	// wait too, the dwell hides the true reason.
+	if own := market.Bid(b.Policy, spec); b.dwell.hides(why, spec) && bid > own+shownBid {
+		why, _ = r.resubmit(id, func(*workload.Spec) {}).Wait()
+	}
+	x.Reasons[0] = withStartingBid(why, bid)
+}
+
+// maxBidsTried limits the waiting jobs for which the explanation of a device searches a bid.
+const maxBidsTried = 3
+
+// adviseOnDevice tries the bid at which a waiting job would start, and finds whether the job would
+// then get this device.
+func (r *Round) adviseOnDevice(alt *Alternative, device workload.DeviceID) {
+	bid, start, found := r.startingBid(alt.Use.Job)
+	if !found {
+		alt.Reason = WithoutPrices(alt.Reason)
+		return
+	}
+	alt.Reason = withStartingBid(alt.Reason, bid)
+	if devices, _ := start.Placement(); slices.Contains(devices, device) {
+		f := workload.RateOf("bid", bid)
+		alt.WouldWinAt = &f
+	} else {
+		alt.Reason.Figures = append(alt.Reason.Figures, workload.Name("but on", "another GPU"))
+	}
 }

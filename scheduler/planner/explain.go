@@ -20,8 +20,8 @@ type Alternative struct {
 	market.Sources
 	Now    bool            // it does this
 	Reason workload.Reason // why it does not, or does
-	// WouldWinAt is what has to change for it to be chosen; nil where no single
-	// figure decides.
+	// WouldWinAt is nil where no single figure decides. For a job it is a bid that was tried, and won
+	// this device. For mining it is the net that has to be passed at the least.
 	WouldWinAt *workload.Figure
 }
 
@@ -85,7 +85,7 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 			x.Alternatives = append(x.Alternatives, r.miningAlternative(&x, k, rating.Rating))
 		}
 	}
-	x.Alternatives = append(x.Alternatives, r.jobAlternatives(ci, d.Assigned)...)
+	x.Alternatives = append(x.Alternatives, r.jobAlternatives(ci, id, d.Assigned)...)
 	r.settleNow(&x, i, d.Assigned, d.Reason)
 	slices.SortStableFunc(x.Alternatives, func(p, q Alternative) int {
 		if p.Now != q.Now {
@@ -125,7 +125,7 @@ func (r *Round) miningAlternative(x *DeviceExplanation, k int, rating market.Rat
 const maxJobsShown = 20
 
 // jobAlternatives is what a device would bring in the gangs that could have it.
-func (r *Round) jobAlternatives(ci int, assigned workload.Use) []Alternative {
+func (r *Round) jobAlternatives(ci int, device workload.DeviceID, assigned workload.Use) []Alternative {
 	b := r.Board
 	var best []offer // the first of each job: a device brings the same at every width
 	for i, o := range b.offering.offers {
@@ -137,6 +137,7 @@ func (r *Round) jobAlternatives(ci int, assigned workload.Use) []Alternative {
 	slices.SortStableFunc(best, func(p, q offer) int { return cmp.Compare(q.money.Net(), p.money.Net()) })
 	var out []Alternative
 	var x *solve.Explainer
+	tried := 0
 	for _, o := range best {
 		id := b.offering.jobs[o.job]
 		alt := Alternative{Use: workload.Use{Kind: workload.Training, Job: id}, Money: o.money}
@@ -152,10 +153,9 @@ func (r *Round) jobAlternatives(ci int, assigned workload.Use) []Alternative {
 				x = solve.NewExplainer(&b.Problem, &r.Result)
 			}
 			alt.Reason = r.whyJob(x, o.job)
-			for _, f := range alt.Reason.Figures {
-				if f.Name == postedPrice {
-					alt.WouldWinAt = &f
-				}
+			if _, priced := figureValue(alt.Reason, postedPrice); priced && tried < maxBidsTried && b.View.Devices.Len() <= bidLimit {
+				tried++
+				r.adviseOnDevice(&alt, device)
 			}
 		}
 		out = append(out, alt)
@@ -292,14 +292,12 @@ func (x *DeviceExplanation) DecidedBy(stakes []Stake) {
 // JobExplanation says what a job waits on and what would start it.
 type JobExplanation struct {
 	Reasons []workload.Reason
-	// BreakEvenBid is the bid per GPU-hour at which it would start now, tried out
-	// by deciding anew; negative where no bid helps. On a fleet too large to try
-	// (Tried is false) it is what posted prices ask.
+	// BreakEvenBid is the bid per GPU-hour at which the job would start if it were submitted again. It is
+	// negative if there is none. Unless Tried is set, it is only what the round's prices ask.
 	BreakEvenBid workload.Rate
 	Tried        bool
-	Width        int64
-	Evicts       []workload.JobID // what a forced start would displace
-	EvictCost    workload.Rate
+	Evicts       []workload.JobID // A start at that bid stops these jobs.
+	FewerGPUs    int64            // The job would start with so many GPUs. It is 0 if that was not seen.
 }
 
 // ExplainJob explains a queued job of a decided round: what it waits for, then
@@ -311,6 +309,7 @@ func (r *Round) ExplainJob(id workload.JobID) JobExplanation {
 	pos, asked := b.offering.jobAt[id]
 	if why, ok := b.offering.waits[id]; ok {
 		x.Reasons = append(x.Reasons, why)
+		r.advise(&x, id)
 	} else if asked && b.Problem.Jobs[pos].Current != decide.None {
 		if len(r.Jobs[pos]) > 0 { // else it gives way with this round
 			x.Reasons = append(x.Reasons, r.whyRuns(pos))
@@ -319,7 +318,8 @@ func (r *Round) ExplainJob(id workload.JobID) JobExplanation {
 	} else if asked && len(r.Jobs[pos]) > 0 {
 		return x // it starts with this round
 	} else if asked {
-		r.explainWaiting(&x, pos)
+		x.Reasons = append(x.Reasons, r.whyJob(solve.NewExplainer(&b.Problem, &r.Result), pos))
+		r.advise(&x, id)
 	}
 	if stands, ok := b.queue.standingReason(id); ok {
 		x.Reasons = append(x.Reasons, stands)
@@ -327,34 +327,6 @@ func (r *Round) ExplainJob(id workload.JobID) JobExplanation {
 	return x
 }
 
-// explainWaiting says why the decision did not place a job that it weighed.
-func (r *Round) explainWaiting(x *JobExplanation, pos int) {
-	b := r.Board
-	id := b.offering.jobs[pos]
-	explainer := solve.NewExplainer(&b.Problem, &r.Result)
-	why := r.whyJob(explainer, pos)
-	x.Reasons = append(x.Reasons, why)
-	switch why.Code { // those that a bid may do something about
-	case workload.CodePrice, workload.CodeIntegrality, workload.CodeHeld, workload.CodeNoFit:
-		for _, l := range explainer.Explain(solve.Query{Class: decide.None, Cell: decide.None, Job: pos}).Lines {
-			if l.Code == solve.CodeBid {
-				x.Width = int64(b.Problem.Offers[l.Offer].Width)
-				r.askBid(x, id, b.bidFor(l))
-			}
-		}
-	}
-	if len(b.inventory.devices) <= whatIfLimit {
-		a := solve.WhatIf(&b.Problem, r.warm, decide.Budget{}, decide.Delta{Kind: decide.ForceIn, Job: pos, Offer: decide.None})
-		if a.Feasible {
-			for _, e := range a.Evicted {
-				x.Evicts = append(x.Evicts, b.offering.jobs[e])
-			}
-			x.EvictCost = workload.Rate(-a.ValueDeltaMicro)
-		}
-	}
-}
-
-// whatIfLimit bounds the fleets for which an explanation decides once more from
-// the round's own basis: at 100,000 devices a job forced in takes two seconds,
-// and the price of one cap half a second.
+// whatIfLimit bounds the fleets for which an explanation decides once more from the round's own
+// basis. At 100,000 devices the price of one cap takes half a second.
 const whatIfLimit = 120_000

@@ -20,7 +20,7 @@ func (w *world) reserve(gpus int, in, lasts time.Duration, edit ...func(*workloa
 	for _, f := range edit {
 		f(&spec)
 	}
-	p, err := PriceJob(w.s.View(), spec, w.at, w.at-w.ahead)
+	p, err := PlaceReservation(w.s.View(), spec, w.at, w.at-w.ahead)
 	if err != nil {
 		return 0, err
 	}

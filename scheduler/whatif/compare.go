@@ -5,7 +5,6 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -27,29 +26,52 @@ type Comparison struct {
 // Variant is the outcome of one policy.
 type Variant struct {
 	Days []state.PlayedDay
+	// Today covers the time from now to the first day, if that is tomorrow.
+	Today      *state.PlayedDay
+	Targets    []TargetOutcome
+	DayTargets [][]TargetOutcome // It has one entry for each day.
+	Displaced  []Displaced       // It includes Today.
+	// Served is the device-milliseconds that the supposed demand gets.
+	Served int64
 	// CoinsKnown is false if today's coin prices stand in for those of the days.
 	CoinsKnown bool
 	Notes      []string
 }
 
-// Compare decides a number of days under each change. The first change is the baseline. Under the
-// others, coins earn coinFactor times as much. An empty first day means tomorrow, or the first day
-// of a changed tariff.
-func (w *Service) Compare(ctx context.Context, v *state.View, changes []change.Change, first config.Date, days int64, coinFactor workload.PPM) (Comparison, error) {
-	from, until, err := w.periodOf(v, first, days, changes)
+// Assumptions are what a comparison supposes.
+type Assumptions struct {
+	// First is the first day. If it is empty, that is tomorrow, or the first day of a changed tariff.
+	First config.Date
+	Days  int64
+	// Coins earn CoinFactor times as much, except in the baseline.
+	CoinFactor workload.PPM
+	// All policies meet the Demand. If DemandIsChange is set, the baseline does not.
+	Demand         Demand
+	DemandIsChange bool
+}
+
+// Compare decides a number of days under each change. The first change is the baseline.
+func (w *Service) Compare(ctx context.Context, v *state.View, changes []change.Change, a Assumptions) (Comparison, error) {
+	at, zone := w.presentOf(v), v.Policy.Zone()
+	from, until, err := at.periodOf(a.First, a.Days, changes)
 	if err != nil {
 		return Comparison{}, err
 	}
-	s, err := w.newSimulation(v, from, until, len(changes))
+	s, err := at.newSimulation(from, until, len(changes))
 	if err != nil {
 		return Comparison{}, err
 	}
+	_, tomorrow := config.PeriodOf("day", at.now, zone)
 	out := Comparison{From: from, Until: until, Published: until}
 	var runs []result
 	for i, c := range changes {
-		factor := coinFactor
+		factor := a.CoinFactor
+		s.scene.Jobs = a.Demand.jobs(s)
 		if i == 0 {
 			factor = workload.One
+			if a.DemandIsChange {
+				s.scene.Jobs = nil
+			}
 		}
 		readable, _, notes := c.ReadableFeeds(v, identity.CallerFrom(ctx))
 		p, err := s.run(ctx, c.After, readable, factor)
@@ -58,16 +80,26 @@ func (w *Service) Compare(ctx context.Context, v *state.View, changes []change.C
 		}
 		runs = append(runs, p)
 		out.Published = min(out.Published, p.published)
-		out.Variants = append(out.Variants, Variant{Days: p.days(v.Policy.Zone()), CoinsKnown: p.coins, Notes: notes})
+		variant := Variant{Days: p.days(zone), Targets: p.targets(s.period()), Served: p.trace.Usage(v.NextJob, s.period()).Millis, CoinsKnown: p.coins, Notes: notes}
+		for _, day := range variant.Days {
+			_, midnight := config.PeriodOf("day", day.At, zone)
+			variant.DayTargets = append(variant.DayTargets, p.targets(workload.Window{From: day.At, Until: midnight}))
+		}
+		shown := s.period()
+		if from == nextHour(tomorrow) {
+			today := p.day(p.lead)
+			today.At, shown.From, variant.Today = at.now, at.now, &today
+		}
+		variant.Displaced = s.displaced(p, runs[0], shown)
+		out.Variants = append(out.Variants, variant)
 	}
 	out.Prices = describePrices(until, runs...)
 	return out, nil
 }
 
 // periodOf returns the hours that a comparison covers.
-func (w *Service) periodOf(v *state.View, first config.Date, days int64, changes []change.Change) (from, until workload.Instant, err error) {
-	now, _ := part.Now(w.source, v)
-	zone := v.Policy.Zone()
+func (p present) periodOf(first config.Date, days int64, changes []change.Change) (from, until workload.Instant, err error) {
+	now, zone := p.now, p.v.Policy.Zone()
 	_, tomorrow := config.PeriodOf("day", now, zone)
 	from = tomorrow
 	for _, c := range changes {

@@ -8,37 +8,52 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
-	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Cost is what one policy nets less than another over some hours.
-type Cost struct {
-	From   workload.Instant
-	Amount workload.Money
-	// Known is false if energy has no price in some of the hours.
-	Known bool
-	// Prices says in words which prices the amount rests on.
-	Prices string
-	// Document and Date are set for the first day on which a changed document holds.
-	Document config.Key
-	Date     config.Date
+// question asks what a change of the policy costs.
+type question struct {
+	present
+	after *config.Set
+	// readable is that policy without the feeds that the caller may not read.
+	readable *config.Set
 }
 
-// costOf compares the hours of a policy with those of a baseline.
-func (s *simulation) costOf(with, baseline result) Cost {
-	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
-	return Cost{From: s.from, Amount: a.Net() - b.Net(), Known: a.Unpriced+b.Unpriced == 0, Prices: describePrices(s.until, baseline, with)}
+// price decides a period with the change and without it. A total follows the books. A day stands
+// for all days, so it bears an even share of demand charges, and its jobs come again.
+func (q question) price(ctx context.Context, from, until workload.Instant, total bool) (Cost, error) {
+	s, err := q.newSimulation(from, until, 2)
+	if err != nil {
+		return Cost{}, err
+	}
+	if total {
+		s.asBooked()
+		s.scene.Again = until > q.now+dayMillis
+	}
+	without, err := s.run(ctx, q.v.Policy, q.v.Policy, workload.One)
+	if err != nil {
+		return Cost{}, err
+	}
+	with, err := s.run(ctx, q.after, q.readable, workload.One)
+	if err != nil {
+		return Cost{}, err
+	}
+	cost := s.costOf(with, without)
+	if !total {
+		cost.Restart = 0 // The change goes on after the day.
+	}
+	return cost, nil
 }
 
-// ChangeCosts holds the cost of a policy change for each of several days.
+// ChangeCosts holds the cost of a policy change for several periods.
 type ChangeCosts struct {
 	// Day covers the next 24 hours. It is nil in a large fleet.
-	Day       *Cost
+	Day *Cost
+	// Total covers a change that ends, or a glide path. It is nil for a lasting change.
+	Total     *Cost
 	FirstDays []Cost
 	Notes     []string
 }
@@ -46,31 +61,29 @@ type ChangeCosts struct {
 // maxFirstDays limits the future days that one change is priced on.
 const maxFirstDays = 4
 
-// PriceChange returns the cost of the next 24 hours, and of the first days on which its
-// documents hold.
+// PriceChange returns the cost of a change in the next 24 hours, in total, and on the first days on
+// which its documents hold.
 func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Change) (costs ChangeCosts, err error) {
 	if len(c.Diff) == 0 || v.Devices.Len() == 0 {
 		return costs, nil
 	}
-	now, _ := part.Now(w.source, v)
-	zone, quick := v.Policy.Zone(), v.Devices.Len() <= planner.QuickFleet
 	readable, _, _ := c.ReadableFeeds(v, identity.CallerFrom(ctx))
-	price := func(from, until workload.Instant) (*Cost, error) {
-		s, err := w.newSimulation(v, nextHour(from), nextHour(until), 2)
-		if err != nil {
-			return nil, err
-		}
-		without, err := s.run(ctx, v.Policy, v.Policy, workload.One)
-		if err != nil {
-			return nil, err
-		}
-		with, err := s.run(ctx, c.After, readable, workload.One)
-		cost := s.costOf(with, without)
-		return &cost, err
-	}
+	q := question{present: w.presentOf(v), after: c.After, readable: readable}
+	now, zone, quick := q.now, v.Policy.Zone(), v.Devices.Len() <= planner.QuickFleet
 	if quick {
-		if costs.Day, err = price(now, now+dayMillis); err != nil {
+		day, err := q.price(ctx, now, now+dayMillis, false)
+		if err != nil {
 			return costs, err
+		}
+		costs.Day = &day
+	}
+	if t, ok := termOf(v.Policy, c, now); ok {
+		var note string
+		if costs.Total, note, err = q.priceTerm(ctx, t); err != nil {
+			return costs, err
+		}
+		if note != "" {
+			costs.Notes = append(costs.Notes, note)
 		}
 	}
 	_, tomorrow := config.PeriodOf("day", now, zone)
@@ -79,18 +92,20 @@ func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Chang
 		at, timed := firstDay(c.After, d, tomorrow)
 		switch {
 		case !timed:
+		case at == 0 && costs.Total != nil: // It ends today.
 		case at == 0 || at > now+maxLead:
 			costs.Notes = append(costs.Notes, changed.Key.String()+" holds on no day of the next years after today")
 		case !quick || len(costs.FirstDays) == maxFirstDays:
 			day := string(config.DateOf(at, zone))
 			costs.Notes = append(costs.Notes, changed.Key.String()+" holds on "+day+", which is not priced here: sluice policy plan --days 1 --from "+day)
 		default:
-			day, err := price(config.PeriodOf("day", at, zone))
+			from, until := config.PeriodOf("day", at, zone)
+			day, err := q.price(ctx, nextHour(from), nextHour(until), false)
 			if err != nil {
 				return costs, err
 			}
 			day.Document, day.Date = changed.Key, config.DateOf(at, zone)
-			costs.FirstDays = append(costs.FirstDays, *day)
+			costs.FirstDays = append(costs.FirstDays, day)
 		}
 	}
 	return costs, nil
@@ -139,9 +154,9 @@ func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at 
 
 // PriceDocuments returns what each document costs over some days, by deciding them with and without
 // it. The note explains the basis, or why there are no costs.
-func (w *Service) PriceDocuments(ctx context.Context, v *state.View, now workload.Instant, keys []config.Key, days int64) (costs []Cost, note string, err error) {
-	from := nextHour(now)
-	s, err := w.newSimulation(v, from, from+workload.Instant(days*dayMillis), len(keys)+1)
+func (w *Service) PriceDocuments(ctx context.Context, v *state.View, keys []config.Key, days int64) (costs []Cost, note string, err error) {
+	at := w.presentOf(v)
+	s, err := at.newSimulation(at.now, at.now+workload.Instant(days*dayMillis), len(keys)+1)
 	if err != nil || days*int64(len(keys)+1) > maxSimulatedDays {
 		return nil, fmt.Sprintf("the costs of %d documents over %d days take too long to decide: ask for fewer days, or for one site", len(keys), days), nil
 	}
@@ -159,7 +174,7 @@ func (w *Service) PriceDocuments(ctx context.Context, v *state.View, now workloa
 		cost.Document = key
 		costs = append(costs, cost)
 	}
-	return costs, "costs count from the next full hour, at " + describePrices(s.until, with) + "; each document is left out alone", nil
+	return costs, "costs count from now, at " + describePrices(s.until, with) + "; each document is left out alone", nil
 }
 
 // maxSimulatedDays limits the days that one answer decides, for all documents together.

@@ -2,11 +2,9 @@ package whatif
 
 import (
 	"context"
-	"slices"
+	"fmt"
 
-	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -15,57 +13,70 @@ import (
 
 // Reserve finds the GPUs for a job's window. It refuses a bid that does not pay for the window.
 func (w *Service) Reserve(ctx context.Context, v *state.View, spec workload.Spec) (*state.Reservation, error) {
-	now, wall := part.Now(w.source, v)
-	p, err := w.QuoteJob(ctx, v, spec, now, wall)
+	quote, err := w.QuoteJob(ctx, v, spec)
 	if err != nil {
 		return nil, err
 	}
-	if int64(p.Pays) < p.First.Cost {
-		currency := v.Policy.Cluster().Currency
-		bid := workload.MulDiv(int64(market.Bid(v.Policy, spec.Default())), p.First.Cost, max(int64(p.Pays), 1), workload.Up)
-		err := workload.FieldErrorf(workload.Conflict, "reserve", "the job would pay %s %s, and its window costs the site %s %s in energy and mining",
-			workload.Decimal(int64(p.Pays), 4), currency, workload.Decimal(p.First.Cost, 4), currency).Hint("give it a value.bid; sluice plan job -f FILE shows the price")
-		if p.Pays > 0 {
-			err = err.Hint("bid %s %s/GPU-h or more", workload.Decimal((bid/100+1)*100, 4), currency)
-		}
-		return nil, err
+	if offer := quote.Offers[0]; quote.Pays < offer.Amount {
+		return nil, underpaid(v, spec, quote.Pays, offer)
 	}
 	// Jobs may have started while the window was simulated.
-	known := v.NextJob
-	v = w.source.View()
-	now, wall = part.Now(w.source, v)
-	if p, err = w.priceJob(ctx, v, spec, now, wall); err != nil {
+	place, err := w.presentOf(w.source.View()).placeJob(ctx, spec)
+	if err != nil {
 		return nil, err
 	}
-	return &state.Reservation{Devices: p.Reserved, Before: known}, nil
+	return &state.Reservation{Devices: place.Reserved, Before: v.NextJob}, nil
 }
 
-// priceJob calls planner.PriceJob while it holds the slot.
-func (w *Service) priceJob(ctx context.Context, v *state.View, spec workload.Spec, now, wall workload.Instant) (planner.JobPrice, error) {
-	done, err := w.Acquire(ctx)
+// underpaid refuses a reservation that pays less than its window costs.
+func underpaid(v *state.View, spec workload.Spec, pays workload.Money, offer Offer) error {
+	currency, lost := v.Policy.Cluster().Currency, "energy and mining"
+	if n := len(offer.Displaced); n == 1 {
+		lost = fmt.Sprintf("energy, mining and the pay of job %s", offer.Displaced[0].Job)
+	} else if n > 1 {
+		lost = fmt.Sprintf("energy, mining and the pay of job %s and others", offer.Displaced[0].Job)
+	}
+	err := workload.FieldErrorf(workload.Conflict, "reserve", "the job would pay %s %s, and its window costs the site %s %s in %s",
+		workload.Decimal(int64(pays), 4), currency, workload.Decimal(int64(offer.Amount), 4), currency, lost)
+	if pays <= 0 {
+		return err.Hint("give it a value.bid; sluice plan job -f FILE shows the price")
+	}
+	// The price moves a little by the time of the next try, so the bid has 1 % to spare.
+	bid := workload.MulDiv(int64(market.Bid(v.Policy, spec.Default())), int64(offer.Amount+offer.Amount/100), int64(pays), workload.Up)
+	return err.Hint("bid %s %s/GPU-h or more", workload.Decimal((bid/100+1)*100, 4), currency)
+}
+
+// placeJob finds the GPUs for a job.
+func (p present) placeJob(ctx context.Context, spec workload.Spec) (planner.JobPlace, error) {
+	done, err := p.service.Acquire(ctx)
 	if err != nil {
-		return planner.JobPrice{}, err
+		return planner.JobPlace{}, err
 	}
 	defer done()
-	return planner.PriceJob(v, spec, now, wall)
+	if spec.Reserve {
+		return planner.PlaceReservation(p.v, spec, p.now, p.wall)
+	}
+	return p.lastRound().PlaceJob(p.v, spec, p.now, p.wall)
 }
 
-// QuoteJob prices a job. For a reservation it also simulates the window with all overlapping
-// reservations. It refuses the window if a cap, a target or a tenant's limit would stop one of them.
-func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spec, now, wall workload.Instant) (planner.JobPrice, error) {
-	p, err := w.priceJob(ctx, v, spec, now, wall)
-	if err != nil || !spec.Reserve {
-		return p, err
-	}
-	from, until := spec.Window()
-	shift := now - wall // The simulation has only the market clock.
-	s, err := w.newSimulation(v, nextHour(now), nextHour(until+shift), 0)
+// lastRound returns the round that a submission would follow. The caller holds the slot.
+func (p present) lastRound() *planner.Round {
+	return p.service.Round(p.v, func(*state.View) bool { return true })
+}
+
+// checkWindow simulates a reservation with all that overlap it. It refuses the window if a cap, a
+// target or a tenant's limit would stop one of them.
+func (q jobQuestion) checkWindow(ctx context.Context) error {
+	v := q.v
+	from, until := q.spec.Window()
+	shift := q.now - q.wall // The simulation has only the market clock.
+	s, err := q.newSimulation(q.now, until+shift, 0)
 	if err != nil {
-		return p, err
+		return err
 	}
 	s.scene.From, s.scene.Wall, s.scene.Again = from+shift, from+shift, false
 	if s.scene.Start, err = replay.Fleet(replay.NodesOf(v), s.scene.From); err != nil {
-		return p, err
+		return err
 	}
 	add := func(spec workload.Spec, name string, devices []workload.DeviceID) {
 		if begins, ends := spec.Window(); begins < until && from < ends {
@@ -78,7 +89,7 @@ func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spe
 			add(j.Spec, id.String(), j.Reserved)
 		}
 	}
-	add(spec, "new", p.Reserved)
+	add(q.spec, "new", q.on.Reserved)
 	window, err := s.run(ctx, v.Policy, v.Policy, workload.One)
 	if u := window.unkept; err == nil && u != nil {
 		whose := "the job"
@@ -88,7 +99,7 @@ func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spe
 		err = workload.FieldErrorf(workload.Conflict, "reserve", "%s could not run at %s: %s", whose, (u.At - shift).Time().UTC().Format("2006-01-02 15:04 UTC"),
 			u.Why.Open().Sentence(v.Policy.Cluster().Currency)).Hint("ask for fewer GPUs or for another time")
 	}
-	return p, err
+	return err
 }
 
 // JobTrial is what would become of a job if it were submitted now.
@@ -96,35 +107,31 @@ type JobTrial struct {
 	Job state.Job
 	// Devices are set if the job would start at once.
 	Devices []workload.DeviceID
+	// Stops lists the running jobs that such a start would stop.
+	Stops []workload.JobID
 	// Waits is set if the decision gave the job a reason to wait.
 	Waits    bool
 	Forecast map[workload.JobID]planner.Expected
 }
 
-// TryJob decides one round with a job in the queue that nobody has submitted.
+// TryJob takes a job that nobody has submitted through the steps of a submission.
 func (w *Service) TryJob(ctx context.Context, v *state.View, spec workload.Spec) (JobTrial, error) {
 	release, err := w.Acquire(ctx)
 	if err != nil {
 		return JobTrial{}, err
 	}
 	defer release()
-	now, wall := part.Now(w.source, v)
-	job := state.Job{ID: v.NextJob, Spec: spec.Default(), Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now}
-	with := v.View()
-	with.Jobs.Put(job.ID, job)
-	round, _ := planner.Compose(with, with.Policy, now, wall).Decide(nil, decide.Budget{})
-	plan, _ := round.Plan()
-	trial := JobTrial{Job: job}
-	if i := slices.IndexFunc(plan.Starts, func(s state.Start) bool { return s.Job == job.ID }); i >= 0 {
-		for _, seat := range plan.Starts[i].Devices {
-			trial.Devices = append(trial.Devices, seat.Device)
-		}
+	at := w.presentOf(v)
+	s := at.lastRound().TrySubmit(v, spec, 0, at.now, at.wall)
+	trial := JobTrial{Job: s.Job}
+	trial.Devices, trial.Stops = s.Placement()
+	if len(trial.Devices) > 0 {
 		return trial, nil
 	}
-	if i := slices.IndexFunc(plan.Waits, func(w state.Wait) bool { return w.Job == job.ID }); i >= 0 {
-		trial.Job.Reason, trial.Waits = plan.Waits[i].Reason, true
-		with.Jobs.Put(job.ID, trial.Job) // The forecast leaves out jobs that wait for something without a date.
+	why, expected := s.Wait()
+	trial.Job.Reason, trial.Waits = why, true
+	if expected.Start != 0 {
+		trial.Forecast = map[workload.JobID]planner.Expected{s.Job.ID: expected}
 	}
-	trial.Forecast = round.Forecast()
 	return trial, nil
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -56,15 +55,15 @@ func (w *Service) Preview(ctx context.Context, v *state.View, c change.Change) (
 		return plan, nil, err
 	}
 	defer release()
-	now, wall := part.Now(w.source, v)
-	ahead, notes := w.readAhead(v, identity.CallerFrom(ctx), c, now)
-	return planner.PlanChange(v, c.After, ahead, now, wall), notes, nil
+	at := w.presentOf(v)
+	ahead, notes := w.readAhead(v, identity.CallerFrom(ctx), c, at.now)
+	return planner.PlanChange(v, c.After, ahead, at.now, at.wall), notes, nil
 }
 
 // TargetDates prices a target on the days on which its share changes. The caller holds the slot.
 func (w *Service) TargetDates(v *state.View, name string) []planner.TargetDate {
-	now, wall := part.Now(w.source, v)
+	at := w.presentOf(v)
 	ahead := planner.Ahead{}
-	w.readDays(ahead, v.Policy, planner.HoursAhead(v, v.Policy, name, now))
-	return ahead.Price(v, v.Policy, name, now, wall)
+	w.readDays(ahead, v.Policy, planner.HoursAhead(v, v.Policy, name, at.now))
+	return ahead.Price(v, v.Policy, name, at.now, at.wall)
 }

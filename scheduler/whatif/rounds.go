@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
-	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
@@ -29,8 +28,8 @@ func (w *Service) Round(v *state.View, usable func(decided *state.View) bool) *p
 		return r
 	}
 	if w.round.round == nil || w.round.index != v.Index || time.Since(w.round.at) > roundTTL {
-		market, wall := part.Now(w.source, v)
-		r, _ := planner.Compose(v, v.Policy, market, wall).Decide(nil, decide.Budget{})
+		at := w.presentOf(v)
+		r, _ := planner.Compose(v, v.Policy, at.now, at.wall).Decide(nil, decide.Budget{})
 		w.round = cachedRound{index: v.Index, at: time.Now(), round: r}
 	}
 	return w.round.round

@@ -92,7 +92,7 @@ func (w *Service) shadowDays(ctx context.Context, v *state.View, d config.Docume
 	if err != nil {
 		return nil, err
 	}
-	s, err := w.newSimulation(v, from, until, 0) // Nobody waits for it, so no limit applies.
+	s, err := w.presentOf(v).newSimulation(from, until, 0) // Nobody waits for it, so no limit applies.
 	if err != nil {
 		return nil, err
 	}

@@ -24,27 +24,62 @@ const (
 	leadIn = 2 * dayMillis
 )
 
+// present is the cluster at the instant of a question. All simulations of one answer begin from it.
+type present struct {
+	service   *Service
+	v         *state.View
+	now, wall workload.Instant
+}
+
+func (w *Service) presentOf(v *state.View) present {
+	now, _ := part.Now(w.source, v)
+	return present{service: w, v: v, now: now, wall: w.wall()}
+}
+
 // simulation holds the fleet, the jobs and the period of one question. It can run under several
 // policies.
 type simulation struct {
-	service     *Service
-	v           *state.View
-	now         workload.Instant
-	from, until workload.Instant // They bound the hours of the question.
+	present
+	from, until workload.Instant // They bound the period of the question.
 	scene       replay.Scene     // Each run adds its policy and prices.
 	books       []ledger.Hour    // For past hours, it holds their accounts and those of the weeks before.
 }
 
-// newSimulation prepares the past or future hours between two full hours. It refuses a question
-// whose number of runs would take too long.
-func (w *Service) newSimulation(v *state.View, from, until workload.Instant, runs int) (*simulation, error) {
+func (s *simulation) period() workload.Window { return workload.Window{From: s.from, Until: s.until} }
+
+// asBooked makes a simulation count demand charges as the books will, unless it lacks their past.
+func (s *simulation) asBooked() { s.scene.Evenly = s.scene.Alone }
+
+// checkSize refuses a question whose number of runs would take too long.
+func checkSize(v *state.View, from, until workload.Instant, runs int) error {
 	if days := int64(until-from+dayMillis-1) / dayMillis; days*int64(runs*v.Devices.Len()) > maxDeviceDays {
-		return nil, workload.Errorf(workload.Invalid, "%d days of %d devices under %d policies are more than a server decides while you wait", days, v.Devices.Len(), runs).
+		return workload.Errorf(workload.Invalid, "%d days of %d devices in %d simulations are more than a server decides while you wait", days, v.Devices.Len(), runs).
 			Hint("ask for fewer days or variants, or use sluice sim run --history")
 	}
-	now, wall := part.Now(w.source, v)
-	s := &simulation{service: w, v: v, now: now, from: from, until: until,
-		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: wall, Step: 15 * time.Minute, Again: true, Evenly: true}}
+	return nil
+}
+
+// stepFor returns how soon a round follows the arrival or end of a job. It is the shortest step at
+// which even a busy queue needs few rounds.
+func stepFor(v *state.View, from, until workload.Instant) time.Duration {
+	rounds := time.Duration(min(quickDeviceHours/(v.Devices.Len()+v.Jobs.Len()+1), 3000))
+	for _, step := range []time.Duration{time.Second, 10 * time.Second, time.Minute, 5 * time.Minute} {
+		if until.Sub(from) <= rounds*step {
+			return step
+		}
+	}
+	return 15 * time.Minute
+}
+
+// newSimulation prepares a past or future period. It begins now or at a full hour, and may end at
+// any instant.
+func (p present) newSimulation(from, until workload.Instant, runs int) (*simulation, error) {
+	w, v, now := p.service, p.v, p.now
+	if err := checkSize(v, from, until, runs); err != nil {
+		return nil, err
+	}
+	s := &simulation{present: p, from: from, until: until,
+		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: p.wall, Step: stepFor(v, from, until), Again: true, Evenly: true, Traced: true}}
 	if from > now+leadIn { // The quotas of that time are unknown.
 		s.scene.From, s.scene.Alone = from, true
 		return s, nil
@@ -58,6 +93,9 @@ func (w *Service) newSimulation(v *state.View, from, until workload.Instant, run
 		}
 	})
 	if from >= now {
+		if last := w.source.Round().Round; last != nil {
+			s.scene.Warm = last.Warm()
+		}
 		return s, nil
 	}
 	for _, id := range v.JobIDs() {
@@ -75,6 +113,8 @@ func (w *Service) newSimulation(v *state.View, from, until workload.Instant, run
 // result is the outcome of a simulation under one policy.
 type result struct {
 	hours     []replay.Hour
+	lead      []replay.Hour // It holds the hours from now to the period.
+	trace     *replay.Trace
 	unkept    *replay.Unkept
 	published workload.Instant // It is the end of the published energy prices.
 	coins     bool             // It is false if today's price stands in for a coin.
@@ -126,8 +166,8 @@ func (s *simulation) run(ctx context.Context, policy, readable *config.Set, fact
 	if err != nil {
 		return p, err
 	}
-	p.unkept = out.Unkept
-	p.hours = slices.DeleteFunc(out.Hours, func(h replay.Hour) bool { return h.At < s.from })
+	first := slices.IndexFunc(out.Hours, func(h replay.Hour) bool { return h.At >= market.HourOf(s.from) })
+	p.unkept, p.trace, p.lead, p.hours = out.Unkept, out.Trace, out.Hours[:first], out.Hours[first:]
 	return p, nil
 }
 
@@ -136,18 +176,31 @@ func nextHour(at workload.Instant) workload.Instant {
 	return market.HourOf(at + workload.HourMillis - 1)
 }
 
+// miningMillis returns the device-milliseconds of mining.
+func (p result) miningMillis() (sum int64) {
+	for _, h := range p.hours {
+		sum += h.Mining
+	}
+	return sum
+}
+
 // days sums a result by the day.
 func (p result) days(zone *time.Location) (out []state.PlayedDay) {
 	for _, hours := range replay.Days(p.hours, zone) {
-		t := replay.Total(hours)
-		day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue(), Cost: t.Cost(), WattHours: t.WattHours, Unpriced: t.Unpriced,
-			Estimated: hours[len(hours)-1].At >= p.published, Binds: map[string]int64{}}
-		for _, h := range hours {
-			for _, name := range h.Binds {
-				day.Binds[name]++
-			}
-		}
-		out = append(out, day)
+		out = append(out, p.day(hours))
 	}
 	return out
+}
+
+// day sums the hours of one day.
+func (p result) day(hours []replay.Hour) state.PlayedDay {
+	t := replay.Total(hours)
+	day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue(), Cost: t.Cost(), WattHours: t.WattHours, Unpriced: t.Unpriced,
+		Estimated: hours[len(hours)-1].At >= p.published, Binds: map[string]int64{}}
+	for _, h := range hours {
+		for _, name := range h.Binds {
+			day.Binds[name]++
+		}
+	}
+	return day
 }

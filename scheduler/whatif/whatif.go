@@ -30,6 +30,7 @@ type Source interface {
 type Service struct {
 	source Source
 	log    *slog.Logger
+	wall   func() workload.Instant // It reads the real clock.
 
 	// The slot is held while a question solves. It guards the fields below it.
 	slot    chan struct{}
@@ -40,7 +41,7 @@ type Service struct {
 
 // New returns the service of a server.
 func New(source Source, log *slog.Logger) *Service {
-	return &Service{source: source, log: log, slot: make(chan struct{}, 1)}
+	return &Service{source: source, log: log, wall: part.Wall, slot: make(chan struct{}, 1)}
 }
 
 // Acquire waits for the slot. The caller must call release.

@@ -207,7 +207,7 @@ func (u *pageUser) quote(t *testing.T) {
 	u.retype(oneGPU("cheap", "0.001", 1000))
 	u.reads(quote, "The job would wait. PRICE", "bids 0.0010 USD/GPU-h", "Its start is not known.")
 	u.retype(gangJob("dear", "0.50", 2, 100_000) + "limits: {time: 3h}\n")
-	u.reads(quote, "The job would start now on 2 devices: n0", "comes to 1.0000 USD/h", "costs at most 3.00 USD", "The site breaks even at")
+	u.reads(quote, "The job would start now on 2 devices, given the devices that it could have now: 2 ", "comes to 1.0000 USD/h", "costs at most 3.00 USD", "The site breaks even at")
 	u.checked(t, "quote")
 	u.lacks(u.d.must("", "job", "list", "--all"), "cheap", "dear")
 	u.hit("Submit job")

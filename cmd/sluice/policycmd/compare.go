@@ -21,6 +21,7 @@ type variantFlags struct {
 	days     int64
 	from     string
 	coins    string
+	demand   string
 	variants []string
 }
 
@@ -29,12 +30,13 @@ func (p *variantFlags) add(cmd *cobra.Command) {
 	f.Int64Var(&p.days, "days", 0, "simulate this many days hour by hour, with and without the change; 30 if another flag needs days")
 	f.StringVar(&p.from, "from", "", "the first of those days; default: tomorrow, or the first day of a Tariff of the change")
 	f.StringVar(&p.coins, "coin-price", "", "include a change in coin income, such as -20%")
+	f.StringVar(&p.demand, "demand", "", "suppose more work than today's jobs, such as '200 GPU-h/day at 1.50 USD'")
 	f.StringArrayVar(&p.variants, "variant", nil, "`FILE` or folder with another change to compare; may be repeated")
 }
 
 func (p variantFlags) given(cmd *cobra.Command) bool {
 	f := cmd.Flags()
-	return f.Changed("days") || f.Changed("from") || f.Changed("coin-price") || f.Changed("variant")
+	return f.Changed("days") || f.Changed("from") || f.Changed("coin-price") || f.Changed("variant") || f.Changed("demand")
 }
 
 func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p variantFlags) error {
@@ -53,8 +55,15 @@ func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p vari
 		}
 		req.CoinFactor = 1 + float64(micro)/1e8
 	}
+	if cmd.Flags().Changed("demand") {
+		demand, err := parseDemand(p.demand)
+		if err != nil {
+			return err
+		}
+		req.Demand = demand
+	}
 	var changes []FileFlags
-	if len(files.Names) > 0 || (len(p.variants) == 0 && p.coins == "") {
+	if len(files.Names) > 0 || (len(p.variants) == 0 && p.coins == "" && req.Demand == nil) {
 		changes = append(changes, files)
 	}
 	for _, name := range p.variants {
@@ -68,7 +77,7 @@ func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p vari
 		}
 		edits, req.Variants = append(edits, e), append(req.Variants, &sluicev1.PolicyVariant{Name: e.File, File: e.File, Document: e.Document})
 	}
-	if len(changes) == 0 {
+	if len(changes) == 0 && p.coins != "" {
 		req.Variants = []*sluicev1.PolicyVariant{{Name: "coins " + p.coins}}
 	}
 	return compare(a, cmd, req, edits)
@@ -88,6 +97,9 @@ func compare(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoliciesRe
 			err = e.Relocate(err)
 		}
 		return err
+	}
+	if req.GetDemand() != nil && m.GetDemand() == nil {
+		return workload.Errorf(workload.Conflict, "the server is older than this program, and cannot suppose a demand").Hint("upgrade it")
 	}
 	if a.View.Format == "csv" {
 		return sheet.WriteCSV(a.Out, comparisonCells(m))
@@ -131,6 +143,13 @@ func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 		head = append(head, "COST OF "+v.GetName())
 	}
 	rows := [][]output.Cell{output.NumberRow(output.Bold, "DAY", head...)}
+	if today := all[0].GetToday(); today != nil {
+		numbers := []string{display.MarkEstimate(money(all[0], today.GetNet()), today.GetPublished())}
+		for _, v := range all[1:] {
+			numbers = append(numbers, display.MarkEstimate(money(v, v.GetToday().GetCost()), v.GetToday().GetPublished()))
+		}
+		rows = append(rows, output.NumberRow(output.Plain, "rest of today", numbers...))
+	}
 	for i, d := range all[0].GetDays() {
 		numbers := []string{display.MarkEstimate(money(all[0], d.GetNet()), d.GetPublished())}
 		for _, v := range all[1:] {
@@ -159,5 +178,6 @@ func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 		rows = append(rows, append(row, output.Cell{Text: cli.Clean(display.OrUnknown(strings.Join(limits, ", ")))}))
 	}
 	a.Table(rows)
+	showEffects(a, m)
 	a.ShowNotes(m.GetNotes())
 }

@@ -58,7 +58,7 @@ func planShowCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().Int64Var(&hours, "hours", 24, "how many, from the next full hour on; at most 168")
+	cmd.Flags().Int64Var(&hours, "hours", 24, "how many, the rest of this hour included; at most 168")
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -126,9 +126,9 @@ func planJobCommand(a *command.App) *cobra.Command {
 		Use:   "job -f FILE",
 		Short: "Show a job's start and cost before you submit it",
 		Long: "Show when a job would start at its bid, and its minimum price: the cost of its\n" +
-			"energy and of the mining that it displaces. The job needs limits.time. The command\n" +
-			"considers starts up to the job's deadline, or for a day. A job with reserve gets\n" +
-			"the price of its window.",
+			"energy, and of the mining and the jobs that it displaces. The job needs limits.time.\n" +
+			"The command considers starts up to the job's deadline, or for a day. A job with\n" +
+			"reserve gets the price of its window.",
 		Args: command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := command.RequireFlag(cmd, "file", file); err != nil {
@@ -138,6 +138,7 @@ func planJobCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			a.ExtendTimeout(cmd, command.SimulationTimeout)
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -169,6 +170,12 @@ func showJobPrice(a *command.App, p *sluicev1.JobPrice) {
 	l.Add("pays", "%s %s at its bid", display.Cents(p.GetPays()), p.GetCurrency())
 	for _, o := range p.GetOffers() {
 		l.Add("least price", "%s %s %s: from %s to %s", display.MarkEstimate(display.Cents(o.GetPrice()), o.GetPublished()), p.GetCurrency(), cmp.Or(termWords[o.GetTerms()], o.GetTerms()), a.Time(o.GetStartMs()), a.Time(o.GetEndMs()))
+		if len(o.GetDisplaced()) > 0 {
+			l.Add("displaces", "%s", describeDisplaced(o.GetDisplaced(), p.GetCurrency()))
+		}
+		if o.GetRestartCost() > 0 {
+			l.Add("afterwards", "%s", describeRestart(o.GetRestartCost(), p.GetCurrency()))
+		}
 	}
 	l.Print()
 }
@@ -180,6 +187,7 @@ func planRentCommand(a *command.App) *cobra.Command {
 		Short: "List the hourly price above which renting out a GPU beats its best use here",
 		Args:  command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			a.ExtendTimeout(cmd, command.SimulationTimeout)
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -255,6 +263,9 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 		l.Add("anyway", "%s to something else, with this change or without it", display.Count(n, "device")+map[bool]string{true: " goes", false: " go"}[n == 1])
 	}
 	l.Add("costs", "%s", describeCost(p, cur))
+	if restart := p.GetTotal().GetRestartCost(); restart > 0 {
+		l.Add("afterwards", "%s", describeRestart(restart, cur))
+	}
 	if p.GetBefore() != nil && p.GetAfter() != nil {
 		l.Add("net", "%s -> %s%s", display.PerHour(p.GetBefore().GetNet(), cur), display.PerHour(p.GetAfter().GetNet(), cur), today(p))
 	}
@@ -271,6 +282,9 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	l.Add("displaced", "%s", displaced)
 	for _, t := range p.GetTargets() {
 		l.Add("target", "%s", DescribeTarget(t, cur))
+	}
+	for _, t := range cmp.Or(p.GetTotal(), p.GetDay()).GetTargets() {
+		l.Add("share", "%s", describeShare(t))
 	}
 	for _, n := range p.GetNotes() {
 		l.Add("note", "%s", n)
@@ -305,6 +319,9 @@ func describeCost(p *sluicev1.PolicyPlan, cur string) string {
 		now = "nothing in this hour"
 	case cost < 0:
 		now = "a gain of " + display.PerHour(-cost, cur) + " in this hour"
+	}
+	if total := p.GetTotal(); total != nil {
+		return describeTotal(total, cur) + "; " + now
 	}
 	if day == nil {
 		return now

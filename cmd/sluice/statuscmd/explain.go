@@ -249,7 +249,9 @@ func showJobExplanation(a *command.App, e *sluicev1.JobExplanation) {
 	for _, r := range e.GetReasons() {
 		l.Add("why", "%s  %s", output.Sentence(r, cur), r.GetCode())
 	}
-	if v := e.GetBreakEvenBid(); v >= 0 {
+	if v := e.GetBreakEvenBid(); e.GetBidUnknown() {
+		l.Add("bid", "unknown: Sluice has not tried which bid would start it (bids %s %s/GPU-h)", workload.Decimal(j.GetBidMicroPerHour(), 4), cur)
+	} else if v >= 0 {
 		l.Add("bid", "would start now at %s %s/GPU-h (bids %s)", workload.Decimal(v, 4), cur, workload.Decimal(j.GetBidMicroPerHour(), 4))
 	} else if j.GetPhase() == string(workload.Queued) && !j.GetWithheld() {
 		l.Add("bid", "no bid would start it now (bids %s %s/GPU-h)", workload.Decimal(j.GetBidMicroPerHour(), 4), cur)

@@ -19,10 +19,10 @@ export const usePlanAhead = (enabled: boolean, hour: number) => useQuery({
   queryFn: async ({ signal }) => complete(v1.PlanAhead, await (await open(address('plan', { hours: 24 }), { signal })).json()),
 });
 
-export const useComparison = (variant: Partial<v1.PolicyVariant>, days: number, enabled: boolean) => useQuery({
-  ...seldom, queryKey: ['comparison', variant, days], enabled, placeholderData: undefined,
+export const useComparison = (variant: Partial<v1.PolicyVariant>, days: number, demand: Partial<v1.SupposedDemand> | undefined) => useQuery({
+  ...seldom, queryKey: ['comparison', variant, days, demand], placeholderData: undefined,
   queryFn: async ({ signal }) => {
-    const init = { method: 'POST', signal, body: JSON.stringify({ variants: [variant], days }), headers: { 'Content-Type': 'application/json' } };
+    const init = { method: 'POST', signal, body: JSON.stringify({ variants: [variant], days, demand }), headers: { 'Content-Type': 'application/json' } };
     return complete(v1.PolicyComparison, await (await open(address('policies/compare'), init)).json());
   },
 });

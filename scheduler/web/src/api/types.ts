@@ -39,8 +39,8 @@ export interface FeedFault { feed: string; text: string; next: string; since_ms:
 export const FeedFault: FeedFault = { feed: '', text: '', next: '', since_ms: 0, age_ms: 0 };
 export interface CoinHashprice { coin: string; algorithm: string; merged: string[]; decimal: string; unit: string; age_ms: number; held_until_ms: number }
 export const CoinHashprice: CoinHashprice = { coin: '', algorithm: '', merged: [], decimal: '', unit: '', age_ms: 0, held_until_ms: 0 };
-export interface Status { servers: Server[]; leader: string; term: number; log_index: number; config_revision: number; nodes: number; devices: DeviceCounts; ai_share_ppm: number; power_w: PowerNow; money_per_hour: MoneyPerHour; plan: PlanSummary; currency: string; market_ms: number; market_speed: number; cluster: string; version: string; jobs: JobCounts; quotes: Quote[]; all_mining: MoneyPerHour; all_parked: MoneyPerHour; targets: TargetStatus[]; config_state: string; config_condition: Condition; config_age_ms: number; sites: SiteStatus[]; sim: boolean; unstored_orders: string[]; budgets: Budget[]; feeds_failing: FeedFault[]; tenants: string[]; hashprices: CoinHashprice[] }
-export const Status: Status = { servers: [Server], leader: '', term: 0, log_index: 0, config_revision: 0, nodes: 0, devices: DeviceCounts, ai_share_ppm: 0, power_w: PowerNow, money_per_hour: MoneyPerHour, plan: PlanSummary, currency: '', market_ms: 0, market_speed: 0, cluster: '', version: '', jobs: JobCounts, quotes: [Quote], all_mining: MoneyPerHour, all_parked: MoneyPerHour, targets: [TargetStatus], config_state: '', config_condition: Condition, config_age_ms: 0, sites: [SiteStatus], sim: false, unstored_orders: [], budgets: [Budget], feeds_failing: [FeedFault], tenants: [], hashprices: [CoinHashprice] };
+export interface Status { servers: Server[]; leader: string; term: number; log_index: number; config_revision: number; nodes: number; devices: DeviceCounts; ai_share_ppm: number; power_w: PowerNow; money_per_hour: MoneyPerHour; plan: PlanSummary; currency: string; market_ms: number; market_speed: number; cluster: string; version: string; jobs: JobCounts; quotes: Quote[]; all_mining: MoneyPerHour; all_parked: MoneyPerHour; targets: TargetStatus[]; config_state: string; config_condition: Condition; config_age_ms: number; sites: SiteStatus[]; sim: boolean; unstored_orders: string[]; budgets: Budget[]; feeds_failing: FeedFault[]; tenants: string[]; hashprices: CoinHashprice[]; gain_micro_per_hour: number | null }
+export const Status: Status = { servers: [Server], leader: '', term: 0, log_index: 0, config_revision: 0, nodes: 0, devices: DeviceCounts, ai_share_ppm: 0, power_w: PowerNow, money_per_hour: MoneyPerHour, plan: PlanSummary, currency: '', market_ms: 0, market_speed: 0, cluster: '', version: '', jobs: JobCounts, quotes: [Quote], all_mining: MoneyPerHour, all_parked: MoneyPerHour, targets: [TargetStatus], config_state: '', config_condition: Condition, config_age_ms: 0, sites: [SiteStatus], sim: false, unstored_orders: [], budgets: [Budget], feeds_failing: [FeedFault], tenants: [], hashprices: [CoinHashprice], gain_micro_per_hour: null };
 export interface Isolation { own_accounts: boolean; pid_namespace: boolean; mount_namespace: boolean; tenant_network: boolean }
 export const Isolation: Isolation = { own_accounts: false, pid_namespace: false, mount_namespace: false, tenant_network: false };
 export interface NodeDriver { driver: string; state: string; devices: number; text: string; next: string; isolation: Isolation }
@@ -91,8 +91,8 @@ export interface ImagePull { node: string; done: number; total: number; text: st
 export const ImagePull: ImagePull = { node: '', done: 0, total: 0, text: '' };
 export interface Spent { device_ms: number; wh: number; energy_micro: number; bid_micro: number; unpriced_wh: number; currency: string }
 export const Spent: Spent = { device_ms: 0, wh: 0, energy_micro: 0, bid_micro: 0, unpriced_wh: 0, currency: '' };
-export interface Job { id: string; name: string; tenant: string; phase: string; reason: Reason; gpus: number; width: number; bid_micro_per_hour: number; submitted_ms: number; started_ms: number; ended_ms: number; attempts: Attempt[]; spec_yaml: string; actor: string; progress: Progress; exit_code: number; models: string[]; held: boolean; checkpoint: Checkpoint; lost: LostWork; grace_ms: number; pulls: ImagePull[]; spec: string; tasks: number[]; withheld: boolean; expected_start_ms: number; expected_end_ms: number; expected_by: string; spent: Spent }
-export const Job: Job = { id: '', name: '', tenant: '', phase: '', reason: Reason, gpus: 0, width: 0, bid_micro_per_hour: 0, submitted_ms: 0, started_ms: 0, ended_ms: 0, attempts: [Attempt], spec_yaml: '', actor: '', progress: Progress, exit_code: 0, models: [], held: false, checkpoint: Checkpoint, lost: LostWork, grace_ms: 0, pulls: [ImagePull], spec: '', tasks: [], withheld: false, expected_start_ms: 0, expected_end_ms: 0, expected_by: '', spent: Spent };
+export interface Job { id: string; name: string; tenant: string; phase: string; reason: Reason; gpus: number; width: number; bid_micro_per_hour: number; submitted_ms: number; started_ms: number; ended_ms: number; attempts: Attempt[]; spec_yaml: string; actor: string; progress: Progress; exit_code: number; models: string[]; held: boolean; checkpoint: Checkpoint; lost: LostWork; grace_ms: number; pulls: ImagePull[]; spec: string; tasks: number[]; sweep: string; sweep_index: number; withheld: boolean; expected_start_ms: number; expected_end_ms: number; expected_by: string; spent: Spent }
+export const Job: Job = { id: '', name: '', tenant: '', phase: '', reason: Reason, gpus: 0, width: 0, bid_micro_per_hour: 0, submitted_ms: 0, started_ms: 0, ended_ms: 0, attempts: [Attempt], spec_yaml: '', actor: '', progress: Progress, exit_code: 0, models: [], held: false, checkpoint: Checkpoint, lost: LostWork, grace_ms: 0, pulls: [ImagePull], spec: '', tasks: [], sweep: '', sweep_index: 0, withheld: false, expected_start_ms: 0, expected_end_ms: 0, expected_by: '', spent: Spent };
 export interface SubmitJobResponse { id: string; log_index: number; job: Job; jobs: number; warnings: string[]; whole_gpu: boolean }
 export const SubmitJobResponse: SubmitJobResponse = { id: '', log_index: 0, job: Job, jobs: 0, warnings: [], whole_gpu: false };
 export interface ListJobsRequest { all: boolean; expected: boolean; ids: string[]; phases: string[]; tenants: string[]; users: string[]; search: string; limit: number; after: string; newest: boolean; specs: boolean; fold: boolean; rows: boolean; spent: boolean; counts: boolean }
@@ -115,10 +115,10 @@ export interface JobConditions { conditions: JobCondition[]; unmet: string }
 export const JobConditions: JobConditions = { conditions: [JobCondition], unmet: '' };
 export interface UpdateJobRequest { id: string; request_id: string; name: string | null; tenant: string | null; priority: string | null; bid_micro_per_hour: number | null; time_ms: number | null; not_before_ms: number | null; deadline_ms: number | null; gpus: number | null; per_node: number | null; parallel: number | null; after: JobConditions; env: Record<string, string> }
 export const UpdateJobRequest: UpdateJobRequest = { id: '', request_id: '', name: null, tenant: null, priority: null, bid_micro_per_hour: null, time_ms: null, not_before_ms: null, deadline_ms: null, gpus: null, per_node: null, parallel: null, after: JobConditions, env: {} };
-export interface JobLogsRequest { id: string; follow: boolean; offset: number; attempt: number; progress: boolean }
-export const JobLogsRequest: JobLogsRequest = { id: '', follow: false, offset: 0, attempt: 0, progress: false };
-export interface JobLogsResponse { data: string; offset: number; end: boolean }
-export const JobLogsResponse: JobLogsResponse = { data: '', offset: 0, end: false };
+export interface JobLogsRequest { id: string; follow: boolean; offset: number; attempt: number; progress: boolean; node: string }
+export const JobLogsRequest: JobLogsRequest = { id: '', follow: false, offset: 0, attempt: 0, progress: false, node: '' };
+export interface JobLogsResponse { data: string; offset: number; end: boolean; node: string }
+export const JobLogsResponse: JobLogsResponse = { data: '', offset: 0, end: false, node: '' };
 export interface SignalJobRequest { id: string; signal: string; scope: string; step: number | null; request_id: string }
 export const SignalJobRequest: SignalJobRequest = { id: '', signal: '', scope: '', step: null, request_id: '' };
 export interface SignalJobResponse { id: string; signal: number; reached: number; nodes: string[] }
@@ -137,8 +137,8 @@ export interface GpuExplanation { gpu: Gpu; plan: PlanSummary; currency: string;
 export const GpuExplanation: GpuExplanation = { gpu: Gpu, plan: PlanSummary, currency: '', verdict: '', now: Breakdown, alternatives: [Alternative], parks_below_gross_micro_per_hour: 0, parks_above_energy_micro_per_kwh: 0, quote_age_ms: 0, horizon_ms: 0, history: [Interval], market_ms: 0, targets: [TargetStake], energy_assumed: false, quotes: [Quote], hashprices: [CoinHashprice] };
 export interface ExplainJobRequest { id: string }
 export const ExplainJobRequest: ExplainJobRequest = { id: '' };
-export interface JobExplanation { job: Job; plan: PlanSummary; currency: string; verdict: string; reasons: Reason[]; break_even_bid: number; ways: string[]; targets: TargetStake[] }
-export const JobExplanation: JobExplanation = { job: Job, plan: PlanSummary, currency: '', verdict: '', reasons: [Reason], break_even_bid: 0, ways: [], targets: [TargetStake] };
+export interface JobExplanation { job: Job; plan: PlanSummary; currency: string; verdict: string; reasons: Reason[]; break_even_bid: number; bid_unknown: boolean; ways: string[]; targets: TargetStake[] }
+export const JobExplanation: JobExplanation = { job: Job, plan: PlanSummary, currency: '', verdict: '', reasons: [Reason], break_even_bid: 0, bid_unknown: false, ways: [], targets: [TargetStake] };
 export interface ExplainTargetRequest { name: string }
 export const ExplainTargetRequest: ExplainTargetRequest = { name: '' };
 export interface TargetDate { target: string; date: string; at_ms: number; min_ppm: number; max_ppm: number; reached_ppm: number; moved_devices: number; cost_micro_per_hour: number; cost_micro_per_day: number; cost_known: boolean; cost_below_resolution: boolean; code: string; text: string; prices: string }
@@ -165,10 +165,14 @@ export interface PolicyChange { kind: string; name: string; what: string; fields
 export const PolicyChange: PolicyChange = { kind: '', name: '', what: '', fields: [] };
 export interface PlannedMove { devices: number; from: string; to: string; model: string }
 export const PlannedMove: PlannedMove = { devices: 0, from: '', to: '', model: '' };
-export interface DayCost { from_ms: number; cost: number; known: boolean; prices: string; document: string; date: string }
-export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '' };
-export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean }
-export const PolicyPlan: PolicyPlan = { check_index: 0, changes: [PolicyChange], moves: [PlannedMove], before: MoneyPerHour, after: MoneyPerHour, cost_micro_per_hour: 0, plan_cost_micro_per_hour: 0, below_resolution: false, displaced: [], targets: [TargetStatus], currency: '', moved_devices: 0, notes: [], dates: [TargetDate], unpriced: [], anyway_devices: 0, day: DayCost, first_days: [DayCost], absent: [], pruned: false };
+export interface DisplacedJob { job: string; gpu_ms: number; pay_micro: number }
+export const DisplacedJob: DisplacedJob = { job: '', gpu_ms: 0, pay_micro: 0 };
+export interface TargetOutcome { name: string; mean_ppm: number; last_ppm: number; min_ppm: number; max_ppm: number; missed_ms: number; counted_ms: number }
+export const TargetOutcome: TargetOutcome = { name: '', mean_ppm: 0, last_ppm: 0, min_ppm: 0, max_ppm: 0, missed_ms: 0, counted_ms: 0 };
+export interface DayCost { from_ms: number; cost: number; known: boolean; prices: string; document: string; date: string; until_ms: number; restart_cost: number; displaced: DisplacedJob[]; targets: TargetOutcome[]; path: boolean; sampled_days: number }
+export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '', until_ms: 0, restart_cost: 0, displaced: [DisplacedJob], targets: [TargetOutcome], path: false, sampled_days: 0 };
+export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; total: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean }
+export const PolicyPlan: PolicyPlan = { check_index: 0, changes: [PolicyChange], moves: [PlannedMove], before: MoneyPerHour, after: MoneyPerHour, cost_micro_per_hour: 0, plan_cost_micro_per_hour: 0, below_resolution: false, displaced: [], targets: [TargetStatus], currency: '', moved_devices: 0, notes: [], dates: [TargetDate], unpriced: [], anyway_devices: 0, day: DayCost, total: DayCost, first_days: [DayCost], absent: [], pruned: false };
 export interface GetObligationsRequest { days: number; site: string; without_cost: boolean }
 export const GetObligationsRequest: GetObligationsRequest = { days: 0, site: '', without_cost: false };
 export interface Obligation { site: string; zone: string; document: string; what: string; bound_w: number; from_ms: number; until_ms: number; text: string; reference: string }
@@ -181,34 +185,36 @@ export interface Obligations { currency: string; from_ms: number; until_ms: numb
 export const Obligations: Obligations = { currency: '', from_ms: 0, until_ms: 0, obligations: [Obligation], costs: [ContractCost], quotas: [EnergyQuota], allowances: [CallAllowance], notes: [] };
 export interface PolicyVariant { name: string; document: string; file: string; delete: string[] }
 export const PolicyVariant: PolicyVariant = { name: '', document: '', file: '', delete: [] };
-export interface ComparePoliciesRequest { variants: PolicyVariant[]; days: number; from: string; coin_factor: number; shadow: boolean }
-export const ComparePoliciesRequest: ComparePoliciesRequest = { variants: [PolicyVariant], days: 0, from: '', coin_factor: 0, shadow: false };
-export interface VariantDay { date: string; at_ms: number; revenue: number; energy: number; net: number; cost: number; watt_hours: number; published: boolean; limit: string }
-export const VariantDay: VariantDay = { date: '', at_ms: 0, revenue: 0, energy: 0, net: 0, cost: 0, watt_hours: 0, published: false, limit: '' };
+export interface SupposedDemand { gpu_hours_per_day: number; bid_micro_per_hour: number; currency: string }
+export const SupposedDemand: SupposedDemand = { gpu_hours_per_day: 0, bid_micro_per_hour: 0, currency: '' };
+export interface ComparePoliciesRequest { variants: PolicyVariant[]; days: number; from: string; coin_factor: number; shadow: boolean; demand: SupposedDemand }
+export const ComparePoliciesRequest: ComparePoliciesRequest = { variants: [PolicyVariant], days: 0, from: '', coin_factor: 0, shadow: false, demand: SupposedDemand };
+export interface VariantDay { date: string; at_ms: number; revenue: number; energy: number; net: number; cost: number; watt_hours: number; published: boolean; limit: string; targets: TargetOutcome[] }
+export const VariantDay: VariantDay = { date: '', at_ms: 0, revenue: 0, energy: 0, net: 0, cost: 0, watt_hours: 0, published: false, limit: '', targets: [TargetOutcome] };
 export interface BindingLimit { name: string; hours: number }
 export const BindingLimit: BindingLimit = { name: '', hours: 0 };
-export interface VariantOutcome { name: string; days: VariantDay[]; net: number; cost: number; cost_low: number; cost_high: number; watt_hours: number; limits: BindingLimit[]; unpriced_hours: number }
-export const VariantOutcome: VariantOutcome = { name: '', days: [VariantDay], net: 0, cost: 0, cost_low: 0, cost_high: 0, watt_hours: 0, limits: [BindingLimit], unpriced_hours: 0 };
-export interface PolicyComparison { currency: string; zone: string; from_ms: number; to_ms: number; variants: VariantOutcome[]; published_until_ms: number; notes: string[] }
-export const PolicyComparison: PolicyComparison = { currency: '', zone: '', from_ms: 0, to_ms: 0, variants: [VariantOutcome], published_until_ms: 0, notes: [] };
+export interface VariantOutcome { name: string; days: VariantDay[]; net: number; cost: number; cost_low: number; cost_high: number; watt_hours: number; limits: BindingLimit[]; unpriced_hours: number; targets: TargetOutcome[]; displaced: DisplacedJob[]; demand_served_gpu_ms: number; today: VariantDay }
+export const VariantOutcome: VariantOutcome = { name: '', days: [VariantDay], net: 0, cost: 0, cost_low: 0, cost_high: 0, watt_hours: 0, limits: [BindingLimit], unpriced_hours: 0, targets: [TargetOutcome], displaced: [DisplacedJob], demand_served_gpu_ms: 0, today: VariantDay };
+export interface PolicyComparison { currency: string; zone: string; from_ms: number; to_ms: number; variants: VariantOutcome[]; published_until_ms: number; notes: string[]; demand: SupposedDemand }
+export const PolicyComparison: PolicyComparison = { currency: '', zone: '', from_ms: 0, to_ms: 0, variants: [VariantOutcome], published_until_ms: 0, notes: [], demand: SupposedDemand };
 export interface GetPlanAheadRequest { hours: number }
 export const GetPlanAheadRequest: GetPlanAheadRequest = { hours: 0 };
 export interface PlannedTurn { at_ms: number; devices: number; model: string; from: string; to: string; code: string; why: string; verdict: string }
 export const PlannedTurn: PlannedTurn = { at_ms: 0, devices: 0, model: '', from: '', to: '', code: '', why: '', verdict: '' };
-export interface PlannedHour { at_ms: number; watts: number; mining: number; training: number; parked: number; revenue: number; energy: number; net: number; micro_per_kwh: number; priced: boolean; published: boolean; turns: PlannedTurn[] }
-export const PlannedHour: PlannedHour = { at_ms: 0, watts: 0, mining: 0, training: 0, parked: 0, revenue: 0, energy: 0, net: 0, micro_per_kwh: 0, priced: false, published: false, turns: [PlannedTurn] };
+export interface PlannedHour { at_ms: number; watts: number; mining: number; training: number; parked: number; revenue: number; energy: number; net: number; micro_per_kwh: number; priced: boolean; published: boolean; turns: PlannedTurn[]; until_ms: number }
+export const PlannedHour: PlannedHour = { at_ms: 0, watts: 0, mining: 0, training: 0, parked: 0, revenue: 0, energy: 0, net: 0, micro_per_kwh: 0, priced: false, published: false, turns: [PlannedTurn], until_ms: 0 };
 export interface PlanAhead { currency: string; zone: string; hours: PlannedHour[]; net: number; watt_hours: number; notes: string[] }
 export const PlanAhead: PlanAhead = { currency: '', zone: '', hours: [PlannedHour], net: 0, watt_hours: 0, notes: [] };
 export interface PriceJobRequest { document: string; file: string }
 export const PriceJobRequest: PriceJobRequest = { document: '', file: '' };
-export interface JobOffer { terms: string; start_ms: number; end_ms: number; price: number; published: boolean }
-export const JobOffer: JobOffer = { terms: '', start_ms: 0, end_ms: 0, price: 0, published: false };
+export interface JobOffer { terms: string; start_ms: number; end_ms: number; price: number; published: boolean; displaced: DisplacedJob[]; restart_cost: number }
+export const JobOffer: JobOffer = { terms: '', start_ms: 0, end_ms: 0, price: 0, published: false, displaced: [DisplacedJob], restart_cost: 0 };
 export interface JobPrice { currency: string; devices: number; model: string; run_ms: number; pays: number; starts_by_ms: number; waits: string; offers: JobOffer[] }
 export const JobPrice: JobPrice = { currency: '', devices: 0, model: '', run_ms: 0, pays: 0, starts_by_ms: 0, waits: '', offers: [JobOffer] };
 export interface PriceRentRequest { hours: number }
 export const PriceRentRequest: PriceRentRequest = { hours: 0 };
-export interface RentPrice { site: string; hall: string; model: string; devices: number; micro_per_hour: number; energy_micro_per_hour: number; instead: string; published: boolean }
-export const RentPrice: RentPrice = { site: '', hall: '', model: '', devices: 0, micro_per_hour: 0, energy_micro_per_hour: 0, instead: '', published: false };
+export interface RentPrice { site: string; hall: string; model: string; devices: number; micro_per_hour: number; energy_micro_per_hour: number; instead: string; published: boolean; displaced: DisplacedJob[] }
+export const RentPrice: RentPrice = { site: '', hall: '', model: '', devices: 0, micro_per_hour: 0, energy_micro_per_hour: 0, instead: '', published: false, displaced: [DisplacedJob] };
 export interface RentPrices { currency: string; hours: number; prices: RentPrice[] }
 export const RentPrices: RentPrices = { currency: '', hours: 0, prices: [RentPrice] };
 export interface ApplyPolicyRequest { document: string; file: string; delete: string[]; check_index: number; comment: string; prune: boolean }
@@ -251,12 +257,12 @@ export interface FleetPast { from_ms: number; to_ms: number; currency: string; s
 export const FleetPast: FleetPast = { from_ms: 0, to_ms: 0, currency: '', steps: 0, energy: [PriceStep], lanes: [FleetLane], refused: [], watts: [], training: [], trainable: 0, scope: '', able: [] };
 export interface GetMoneyRequest { hours: number }
 export const GetMoneyRequest: GetMoneyRequest = { hours: 0 };
-export interface MoneyPoint { at_ms: number; revenue: number; energy: number; net: number; all_mining: number; all_parked: number; millis: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; wh: number; estimated_wh: number }
-export const MoneyPoint: MoneyPoint = { at_ms: 0, revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, millis: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0 };
+export interface MoneyPoint { at_ms: number; revenue: number; energy: number; net: number; all_mining: number; all_parked: number; millis: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; wh: number; estimated_wh: number; gain_micro: number; compared_ms: number }
+export const MoneyPoint: MoneyPoint = { at_ms: 0, revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, millis: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0, gain_micro: 0, compared_ms: 0 };
 export interface CoinAmount { coin: string; nano: number }
 export const CoinAmount: CoinAmount = { coin: '', nano: 0 };
-export interface MoneyTotals { revenue: number; energy: number; net: number; all_mining: number; all_parked: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; unpriced_coins: CoinAmount[]; wh: number; estimated_wh: number }
-export const MoneyTotals: MoneyTotals = { revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, unpriced_coins: [CoinAmount], wh: 0, estimated_wh: 0 };
+export interface MoneyTotals { revenue: number; energy: number; net: number; all_mining: number; all_parked: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; unpriced_coins: CoinAmount[]; wh: number; estimated_wh: number; gain_micro: number; compared_ms: number }
+export const MoneyTotals: MoneyTotals = { revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, unpriced_coins: [CoinAmount], wh: 0, estimated_wh: 0, gain_micro: 0, compared_ms: 0 };
 export interface EntityMoney { legal_entity: string; revenue: number; energy: number; net: number; peak_charges: number }
 export const EntityMoney: EntityMoney = { legal_entity: '', revenue: 0, energy: 0, net: 0, peak_charges: 0 };
 export interface Money { points: MoneyPoint[]; totals: MoneyTotals; currency: string; entities: EntityMoney[] }

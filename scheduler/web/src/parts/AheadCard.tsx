@@ -13,6 +13,9 @@ import { Loading } from './known';
 const hour = 3600e3;
 const mostTurns = 8;
 
+/** lengthOf is in hours. The first hour begins now, so it may be short. */
+const lengthOf = (h: PlannedHour): number => (h.until_ms ? (h.until_ms - h.at_ms) / hour : 1);
+
 /** AheadCard shows the next day as the leader would decide it. It is renewed with each hour of the market clock, but no more than once a minute. */
 export function AheadCard({ devices, now, zone }: { devices: number; now: number; zone: string }) {
   const [asked, ask] = useState(false);
@@ -29,7 +32,7 @@ export function AheadCard({ devices, now, zone }: { devices: number; now: number
       { label: 'mining', values: hours.map((h) => h.mining), colour: '--u-btc' },
       { label: 'parked', values: hours.map((h) => h.parked), colour: '--ink-3', dash: [2, 3] },
     ],
-    [{ label: 'net', values: hours.map((h) => (h.priced ? h.net / 1e6 : null)), colour: '--net', width: 2.2, bold: true }],
+    [{ label: 'net', values: hours.map((h) => (h.priced ? h.net / 1e6 / lengthOf(h) : null)), colour: '--net', width: 2.2, bold: true }],
   ], [hours]);
   const cur = data?.currency ?? '';
   const turns = hours.flatMap((h) => h.turns);

@@ -1,5 +1,5 @@
 import type { PolicyPlan, PolicyVariant } from '../api/types';
-import { dayCost } from '../fmt/ahead';
+import { dayCost, displaced, reached, totalCost } from '../fmt/ahead';
 import { count, money, share, signed, trueMinus } from '../fmt/number';
 import { span } from '../fmt/time';
 import { Code, Fail } from './bits';
@@ -26,6 +26,7 @@ export function Preview({ plan, error, at, stale, currency, changed, edit }: {
 }
 
 function Body({ p, per, edit }: { p: PolicyPlan; per: string; edit?: Partial<PolicyVariant> }) {
+  const period = p.total.from_ms ? p.total : p.day;
   return (
     <div className="stackv" style={{ gap: 10 }}>
       <p style={{ fontSize: 15, lineHeight: '21px' }}>
@@ -34,8 +35,10 @@ function Body({ p, per, edit }: { p: PolicyPlan; per: string; edit?: Partial<Pol
           : p.below_resolution ? <>; its cost is below resolution (the plans differ by {money(p.cost_micro_per_hour, 4)} {per}).</>
           : p.cost_micro_per_hour === 0 ? <> and costs nothing in this hour.</>
           : <>; {p.cost_micro_per_hour > 0 ? 'costs' : 'brings'} {money(Math.abs(p.cost_micro_per_hour), 4)} {per} in this hour.</>}
-        {p.day.from_ms ? <> It <b>{dayCost(p.day, p.currency, 'over the next 24 hours')}</b>.</> : null}
+        {p.total.from_ms ? <> It <b>{totalCost(p.total, p.currency)}</b>.</>
+          : p.day.from_ms ? <> It <b>{dayCost(p.day, p.currency, 'over the next 24 hours')}</b>.</> : null}
       </p>
+      {period.targets.map((t) => <p key={t.name}>Target <b>{t.name}</b> {reached(t)}.</p>)}
       {p.first_days.map((d) => <p key={d.document}><b>{d.date}</b> {d.document} holds; <span className="sec">the change {dayCost(d, p.currency, 'that day')}</span></p>)}
       {edit && p.changes.length ? <Period edit={edit} /> : null}
       {p.changes.length ? <ul>{p.changes.map((c) => <li key={c.kind + c.name}><span className="badge">{c.what}</span> <b>{c.kind}/{c.name}</b>{c.fields.map((f) => <div key={f} className="mono sec">{f}</div>)}</li>)}</ul> : <p className="sec">The policy says that already.</p>}
@@ -51,7 +54,7 @@ function Body({ p, per, edit }: { p: PolicyPlan; per: string; edit?: Partial<Pol
         })}
       </tbody></table>
       {p.dates.map((d) => <p key={d.target + d.date}><b>{d.date}</b> {d.target} <span className="sec">{trueMinus(d.text)}{d.moved_devices ? `; decides for ${count(d.moved_devices)} ${d.moved_devices === 1 ? 'device' : 'devices'}` : ''}</span></p>)}
-      <p><b>Displaced</b> <span className="sec">{p.displaced.length ? p.displaced.map((id) => `job ${id}`).join(', ') : 'no job'}</span></p>
+      <p><b>Displaced</b> <span className="sec">{period.displaced.length ? displaced(period.displaced, p.currency) : p.displaced.length ? p.displaced.map((id) => `job ${id}`).join(', ') : 'no job'}</span></p>
       {p.notes.map((n) => <p key={n}><span className="badge">note</span> <span className="sec">{n}</span></p>)}
       {p.targets.map((t) => <p key={t.name}><b>{t.name}</b> {share(t.actual_ppm)} <Code>{t.code}</Code> <span className="sec">{t.text}</span></p>)}
     </div>

@@ -5,17 +5,17 @@ import { useQuery } from '@tanstack/react-query';
 import { unasked } from '../api/ahead';
 import { api } from '../api/client';
 import type { Job, JobPrice, Status } from '../api/types';
+import { displaced } from '../fmt/ahead';
 import { amount, perGpuHour, rate } from '../fmt/number';
 import { sentence } from '../fmt/reason';
 import { span, when } from '../fmt/time';
 import { devices } from '../fmt/undo';
-import { packIds } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
 import { Code, Fail } from './bits';
 
-const terms: Record<string, string> = { first: 'at the earliest start', cheapest: 'in the cheapest hours', pausing: 'with pauses in dear hours' };
+const terms: Record<string, string> = { first: 'at the earliest start', cheapest: 'in the cheapest hours', pausing: 'with pauses in dear hours', reserved: 'for its reserved window' };
 
-/** Quote says of a document whether its job would start now, where and at what cost; else when, and why. */
+/** Quote says of a document whether its job would start now, and at what cost; else when, and why. */
 export function Quote({ text, status }: { text: string; status: Status }) {
   const [settled] = useDebouncedValue(text, 500);
   const [asked, ask] = useState<string>();
@@ -47,7 +47,7 @@ export function Quote({ text, status }: { text: string; status: Status }) {
 
 function Start({ job: j, currency, zone }: { job: Job; currency: string; zone: string }) {
   const seats = j.attempts[0]?.devices ?? [];
-  if (seats.length) return <p><b>The job would start now</b> on {devices(seats.length)}: {packIds(seats.slice(0, 64))}{seats.length > 64 ? ' and more' : ''}.</p>;
+  if (seats.length) return <p><b>The job would start now</b> on {devices(seats.length)}, given {j.expected_by}.</p>;
   return (
     <p>
       <b>The job would wait.</b> <Code>{j.reason.code}</Code> {sentence(j.reason, currency, zone)}.{' '}
@@ -65,7 +65,7 @@ function Cost({ job: j, price: p, limited, currency, zone }: { job: Job; price: 
         {p ? <>Its time limit of {span(p.run_ms)} costs at most <b>{amount(p.pays, currency, 2)}</b>.</> : limited ? null : <>Set <code>limits.time</code> to see the total.</>}
       </p>
       {p?.offers.map((o) => (
-        <p key={o.terms} className="sm sec">The site breaks even at {o.published ? '' : 'about '}{amount(o.price, currency, 2)} {terms[o.terms] ?? o.terms}, from {when(o.start_ms, j.submitted_ms, zone)} to {when(o.end_ms, j.submitted_ms, zone)}.</p>
+        <p key={o.terms} className="sm sec">The site breaks even at {o.published ? '' : 'about '}{amount(o.price, currency, 2)} {terms[o.terms] ?? o.terms}, from {when(o.start_ms, j.submitted_ms, zone)} to {when(o.end_ms, j.submitted_ms, zone)}.{o.displaced.length ? ` That includes the pay of ${displaced(o.displaced, currency)}.` : ''}</p>
       ))}
     </>
   );

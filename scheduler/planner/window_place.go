@@ -10,15 +10,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// priceWindow finds GPUs for the window of a job and prices it. It refuses a window that other
+// PlaceReservation finds GPUs for the window of a job. It refuses a window that other
 // reservations, jobs that cannot be stopped, guarantees or a budget leave no room for.
-func priceWindow(v *state.View, spec workload.Spec, now, wall workload.Instant) (JobPrice, error) {
+func PlaceReservation(v *state.View, spec workload.Spec, now, wall workload.Instant) (JobPlace, error) {
+	spec = spec.Default()
 	from, until := spec.Window()
 	switch {
 	case from <= wall:
-		return JobPrice{}, workload.FieldErrorf(workload.Invalid, "notBefore", "%s has passed", from.Time().UTC().Format(windowTime)).Hint("name a later start")
+		return JobPlace{}, workload.FieldErrorf(workload.Invalid, "notBefore", "%s has passed", from.Time().UTC().Format(windowTime)).Hint("name a later start")
 	case until-wall > market.CurveAhead:
-		return JobPrice{}, workload.FieldErrorf(workload.Invalid, "reserve", "the window ends in more than %d days, for which no price is known", market.CurveAhead/dayMillis).
+		return JobPlace{}, workload.FieldErrorf(workload.Invalid, "reserve", "the window ends in more than %d days, for which no price is known", market.CurveAhead/dayMillis).
 			Hint("reserve it later, or for a shorter time")
 	}
 	b := Compose(v, v.Policy, now, wall)
@@ -28,22 +29,16 @@ func priceWindow(v *state.View, spec workload.Spec, now, wall workload.Instant) 
 		err = b.checkGuarantees(spec)
 	}
 	if err != nil {
-		return JobPrice{}, err
+		return JobPlace{}, err
 	}
 	if u, has := b.budgets.byTenant[spec.Tenant]; has {
 		if cost := reservationCost(&j, money.Gross, now, u.Until, wall); !cost.fits(u.left()) {
-			return JobPrice{}, workload.FieldErrorf(workload.Conflict, "reserve", "%s", b.budgets.whyBudget(&j, cost, u.left()).Sentence(b.Cluster.Currency)).
+			return JobPlace{}, workload.FieldErrorf(workload.Conflict, "reserve", "%s", b.budgets.whyBudget(&j, cost, u.left()).Sentence(b.Cluster.Currency)).
 				Hint("reserve less, or have an admin raise the budget: sluice policy get tenant/%s", spec.Tenant)
 		}
 	}
-	costs, err := b.costs(w.class, b.inventory.modesOf(w.class), money.Watts, now+until-wall+workload.HourMillis)
-	if err != nil {
-		return JobPrice{}, err
-	}
-	p := JobPrice{Devices: spec.Gang.GPUs, Model: b.inventory.classes[w.class].key.model, StartsBy: now + from - wall,
+	p := JobPlace{GPUKind: b.kindOf(w.class, spec.Gang.GPUs), StartsBy: now + from - wall,
 		Pays: money.Gross.Over(int64(until-from), workload.Up) * workload.Money(spec.Gang.GPUs)}
-	p.First, _ = costs.From(int64(from-wall)/1000, max(int64(until-from)/1000, 1))
-	p.First.Cost *= int64(p.Devices)
 	for _, i := range w.devices {
 		p.Reserved = append(p.Reserved, b.inventory.devices[i])
 	}

@@ -1,0 +1,120 @@
+package policycmd
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// demandForm accepts "200 GPU-h/day at 1.50 USD", "200 more GPU-hours a day at 1.50 USD/GPU-h" and "200 at 1.50".
+var demandForm = regexp.MustCompile(`(?i)^\s*(\d+)(?:\s*(?:more\s+)?GPU[- ]?h(?:ours)?\s*(?:/|a |per )\s*d(?:ay)?)?\s+at\s+([\d.]+)(?:\s*([a-z]{3})(?:/GPU-h)?)?\s*$`)
+
+// parseDemand reads the value of --demand.
+func parseDemand(text string) (*sluicev1.SupposedDemand, error) {
+	if parts := demandForm.FindStringSubmatch(text); parts != nil {
+		hours, hoursErr := strconv.ParseInt(parts[1], 10, 64)
+		bid, bidErr := workload.ParseMicro(parts[2])
+		if hoursErr == nil && bidErr == nil && hours > 0 && bid > 0 {
+			return &sluicev1.SupposedDemand{GpuHoursPerDay: hours, BidMicroPerHour: bid, Currency: strings.ToUpper(parts[3])}, nil
+		}
+	}
+	return nil, cli.Usagef("--demand %.80q is not a whole number of GPU-hours a day with a bid above 0", text).Hint("--demand '200 GPU-h/day at 1.50 USD'")
+}
+
+// amount shows money in cents, and a smaller amount with four decimals so that it does not read as nothing.
+func amount(micro int64, cur string) string {
+	if micro != 0 && max(micro, -micro) < 10_000 {
+		return workload.Decimal(micro, 4) + " " + cur
+	}
+	return display.Cents(micro) + " " + cur
+}
+
+func gpuHours(millis int64) string {
+	return workload.Decimal(workload.MulDiv(millis, 1_000_000, workload.HourMillis, workload.Up), 1) + " GPU-h"
+}
+
+// describeTotal shows the whole cost of a change that ends, or of a glide path.
+func describeTotal(d *sluicev1.DayCost, cur string) string {
+	when := " in total (" + display.Duration(d.GetUntilMs()-d.GetFromMs()) + ")"
+	if d.GetPath() {
+		when += " to the end of the path"
+	}
+	basis := ", at " + d.GetPrices()
+	if n := d.GetSampledDays(); n > 0 {
+		basis = ", estimated from " + display.Count(n, "day") + " at " + d.GetPrices()
+	}
+	switch {
+	case !d.GetKnown():
+		return "an unknown amount" + when + ", as energy has no price in some hour"
+	case d.GetCost() == 0:
+		return "nothing" + when + basis
+	case d.GetCost() < 0:
+		return "nothing: it gains " + amount(-d.GetCost(), cur) + when + basis
+	}
+	return amount(d.GetCost(), cur) + when + basis
+}
+
+func describeRestart(micro int64, cur string) string {
+	return "the miners' warm-up costs " + amount(micro, cur) + " more"
+}
+
+// describeDisplaced names the jobs that lose time, with the pay for it.
+func describeDisplaced(jobs []*sluicev1.DisplacedJob, cur string) string {
+	var parts []string
+	for _, d := range jobs {
+		parts = append(parts, fmt.Sprintf("job %s (%s, %s)", d.GetJob(), gpuHours(d.GetGpuMs()), amount(d.GetPayMicro(), cur)))
+	}
+	return display.FirstFew(parts)
+}
+
+// describeShare says which share a target reaches in a period, and for how long it is missed.
+func describeShare(t *sluicev1.TargetOutcome) string {
+	var bounds []string
+	if t.GetMinPpm() >= 0 {
+		bounds = append(bounds, "at least "+display.Percent(t.GetMinPpm()))
+	}
+	if t.GetMaxPpm() >= 0 {
+		bounds = append(bounds, "at most "+display.Percent(t.GetMaxPpm()))
+	}
+	verdict := "met throughout " + display.Duration(t.GetCountedMs())
+	if t.GetMissedMs() > 0 {
+		verdict = "missed for " + display.Duration(t.GetMissedMs()) + " of " + display.Duration(t.GetCountedMs())
+	}
+	return fmt.Sprintf("%s reaches %s of %s in the end, and %s on average; %s", t.GetName(), display.Percent(t.GetLastPpm()), strings.Join(bounds, " and "), display.Percent(t.GetMeanPpm()), verdict)
+}
+
+// showEffects prints what each policy of a comparison achieves, and whom it displaces.
+func showEffects(a *command.App, m *sluicev1.PolicyComparison) {
+	l, cur := &output.Lines{Printer: &a.Printer}, m.GetCurrency()
+	lines := 0
+	for _, v := range m.GetVariants() {
+		add := func(text string) {
+			lines++
+			l.Add(cli.Clean(v.GetName()), "%s", text)
+		}
+		if today := v.GetToday().GetCost(); today != 0 && v.GetUnpricedHours() == 0 {
+			add("costs " + amount(v.GetCost()+today, cur) + " from now, the rest of today included")
+		}
+		for _, t := range v.GetTargets() {
+			add("target " + describeShare(t))
+		}
+		if len(v.GetDisplaced()) > 0 {
+			add("displaces " + describeDisplaced(v.GetDisplaced(), cur))
+		}
+		if demand := m.GetDemand(); demand != nil {
+			add(fmt.Sprintf("serves %s a day of the supposed %d", gpuHours(v.GetDemandServedGpuMs()/int64(len(v.GetDays()))), demand.GetGpuHoursPerDay()))
+		}
+	}
+	if lines > 0 {
+		fmt.Fprintln(a.Out)
+		l.Print()
+	}
+}

@@ -1,0 +1,86 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decide"
+	"github.com/sluice-project/sluice/scheduler/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Submission is the round that follows the submission of a job. Previews, quotes and advice about a
+// job all begin with it.
+type Submission struct {
+	Job   state.Job
+	Round *Round
+	last  *Round
+}
+
+// TrySubmit decides the round after this one, on a view with one more job. If replaces is not 0, that
+// queued job is cancelled first. The round begins from this one, as it would on the leader.
+func (r *Round) TrySubmit(v *state.View, spec workload.Spec, replaces workload.JobID, now, wall workload.Instant) Submission {
+	job := state.Job{ID: v.NextJob, Spec: spec.Default(), Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now}
+	with := *v
+	with.Jobs, with.NextJob = v.Jobs.Clone(), job.ID+1
+	if replaces != 0 {
+		with.Jobs.Delete(replaces)
+	}
+	with.Jobs.Put(job.ID, job)
+	next, _ := Compose(&with, v.Policy, now, wall).Decide(r.warm, decide.Budget{})
+	return Submission{Job: job, Round: next, last: r}
+}
+
+// Warm returns what the next round begins from.
+func (r *Round) Warm() *solve.Warm { return r.warm }
+
+// placed returns the positions of the devices that the round gives the job.
+func (s Submission) placed() []int {
+	if pos, on := s.Round.Board.offering.jobAt[s.Job.ID]; on {
+		return s.Round.Jobs[pos]
+	}
+	return nil
+}
+
+// Starts reports whether the round starts the job.
+func (s Submission) Starts() bool { return len(s.placed()) > 0 }
+
+// Placement returns the devices that the job gets at once, and the running jobs that it stops. As on
+// the leader, the openings of the last round come first, and the next round second.
+func (s Submission) Placement() (devices []workload.DeviceID, stops []workload.JobID) {
+	b, last := s.Round.Board, s.last
+	if openings, fits := last.Openings(b.View); openings != nil && fits {
+		if plan, some := openings.Insert(b.View, []workload.JobID{s.Job.ID}, b.Wall); some {
+			for _, seat := range plan.Starts[0].Devices {
+				devices = append(devices, seat.Device)
+			}
+			return devices, nil
+		}
+	}
+	if !s.Starts() {
+		return nil, nil
+	}
+	for _, i := range s.placed() {
+		devices = append(devices, b.inventory.devices[i])
+	}
+	stops = slices.DeleteFunc(slices.Clone(b.active), func(id workload.JobID) bool { return !s.Round.stops(id) || last.stops(id) })
+	return devices, stops
+}
+
+// Wait returns why the job does not start, and its latest start and end as far as time limits
+// determine them.
+func (s Submission) Wait() (workload.Reason, Expected) {
+	var plan state.Plan
+	s.Round.addWaits(&plan)
+	why := workload.Why(workload.CodeQueue)
+	if i := slices.IndexFunc(plan.Waits, func(w state.Wait) bool { return w.Job == s.Job.ID }); i >= 0 {
+		why = plan.Waits[i].Reason
+	}
+	switch {
+	case why.Code == workload.CodeLater:
+		return why, Expected{Start: workload.Instant(why.Figures[0].Value)}
+	case hasKnownEnd(why.Code):
+		return why, s.Round.Forecast()[s.Job.ID]
+	}
+	return why, Expected{}
+}
