@@ -54,6 +54,8 @@ type Config struct {
 	// that of those which it does; nil: it is asked by nobody.
 	Trusts  func(wanted []byte) []byte
 	Drivers []device.Driver
+	// KeepLogs is how long the logs and working directories of ended jobs stay; 0 means 14 days.
+	KeepLogs time.Duration
 	// Shares says which GPUs are divided, and into how many shares.
 	Shares device.Division
 	// SelfPath is the binary that becomes a shim when called as
@@ -252,7 +254,7 @@ func (a *Agent) open() error {
 		return workload.Errorf(workload.Unavailable, "key for secrets: %w", err)
 	}
 	a.runner, err = runner.New(runner.Config{Root: filepath.Join(a.config.DataDir, "runs"), Shim: []string{cmp.Or(a.config.StartPath, a.config.SelfPath), "shim"}, Pilot: []string{a.config.SelfPath, "agent", "pilot"}, Contain: a.config.Contain,
-		Data: a.config.DataDir, Hide: []string{a.config.DataDir}, Images: filepath.Join(a.config.DataDir, ImageDir), Available: a.config.Available, Log: a.config.Log})
+		Data: a.config.DataDir, Hide: []string{a.config.DataDir}, Images: filepath.Join(a.config.DataDir, ImageDir), Available: a.config.Available, KeepEnded: a.config.KeepLogs, Log: a.config.Log})
 	if err != nil {
 		return err
 	}
@@ -296,6 +298,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.wg.Go(func() { a.discoverLoop(ctx) })
 	a.wg.Go(func() { a.maintenanceLoop(ctx) })
 	a.wg.Go(func() { a.expiryLoop(ctx) })
+	a.wg.Go(func() { a.pruneLoop(ctx) })
 	for _, d := range a.config.Drivers {
 		if w, ok := d.(device.Watcher); ok {
 			a.wg.Go(func() { a.watch(ctx, d.Name(), w) })

@@ -9,9 +9,25 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
 )
+
+// pruneLoop removes old logs and working directories.
+func (a *Agent) pruneLoop(ctx context.Context) {
+	tick := time.NewTicker(time.Minute)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case now := <-tick.C:
+			a.runner.Prune(now)
+		}
+	}
+}
 
 // maxTails bounds how many logs one session may read at once.
 const maxTails = 64
@@ -31,7 +47,8 @@ func (a *Agent) tail(s *session, r *pb.LogRequest) {
 	}
 	dir, ok := a.runDir(r.GetJob(), r.GetAttempt())
 	if !ok {
-		a.send(chunk(&pb.LogChunk{Id: r.GetId(), Offset: r.GetOffset(), End: true, Error: fmt.Sprintf("node %s no longer keeps this log of job %d: a node keeps the logs of its newest runs only", a.config.Node, r.GetJob())}))
+		a.send(chunk(&pb.LogChunk{Id: r.GetId(), Offset: r.GetOffset(), End: true, Error: fmt.Sprintf("node %s no longer keeps this log of job %d: it keeps logs for %s, while its disk has room",
+			a.config.Node, r.GetJob(), workload.FormatSpan(positiveOr(a.config.KeepLogs, runner.DefaultKeepEnded)))}))
 		return
 	}
 	ctx, cancel := context.WithCancel(s.ctx)

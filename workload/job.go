@@ -366,7 +366,7 @@ func (s Spec) Validate() []Problem {
 		path string
 		d    time.Duration
 	}{{"checkpoint.grace", s.Checkpoint.Grace}, {"checkpoint.every", s.Checkpoint.Every}, {"limits.time", s.Limits.Time},
-		{"limits.protected", s.Limits.Protected}, {"limits.lease", s.Limits.Lease}} {
+		{"limits.protected", s.Limits.Protected}, {"limits.lease", s.Limits.Lease}, {"limits.stall", s.Limits.Stall}} {
 		if d.d < 0 {
 			bad(d.path, "must not be negative")
 		}

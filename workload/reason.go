@@ -40,7 +40,7 @@ const (
 	CodeFenced      Code = "FENCED"        // a person said that its node is powered off
 	CodeNew         Code = "NEW"           // just joined
 	CodeExit        Code = "EXIT"          // the process ended by itself
-	CodeOOM         Code = "OUT_OF_MEMORY" // the kernel or the agent killed a process of it for its memory
+	CodeOOM         Code = "OUT_OF_MEMORY" // a process of it was killed for its memory, or filled a GPU
 	CodeCut         Code = "CUT_OFF"       // its node stopped it without being told to
 	CodeCancelled   Code = "CANCELLED"     // a person cancelled
 	CodeRetries     Code = "ATTEMPTS_USED" // no attempt is left
@@ -227,7 +227,7 @@ var sentences = map[Code]string{
 	CodeFenced:      "a person said that its node is powered off",
 	CodeNew:         "has just joined",
 	CodeExit:        "the process ended by itself",
-	CodeOOM:         "one of its processes ran out of memory and was killed",
+	CodeOOM:         "one of its processes ran out of memory",
 	CodeCut:         "its node stopped it without an order",
 	CodeCancelled:   "a person cancelled it",
 	CodeRetries:     "no attempt is left",

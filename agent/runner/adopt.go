@@ -98,37 +98,14 @@ func (r *Runner) adoptOne(id, dir string) (Run, *Ended, bool) {
 }
 
 // Release says that the end of a run has been recorded for good. With keep the
-// directory stays for its log, as one of the newest KeepEnded.
+// directory stays for its log, until Prune removes it.
 func (r *Runner) Release(id string, keep bool) {
 	dir := r.Dir(id)
 	if !keep {
 		os.RemoveAll(dir)
 		return
 	}
-	os.WriteFile(filepath.Join(dir, doneFile), nil, 0o600)
-	r.prune()
-}
-
-func (r *Runner) prune() {
-	entries, err := os.ReadDir(r.config.Root)
-	if err != nil {
-		return
-	}
-	type old struct {
-		id string
-		at time.Time
-	}
-	var done []old
-	for _, e := range entries {
-		if s, err := os.Stat(filepath.Join(r.Dir(e.Name()), doneFile)); err == nil {
-			done = append(done, old{e.Name(), s.ModTime()})
-		}
-	}
-	slices.SortFunc(done, func(a, b old) int { return a.at.Compare(b.at) })
-	for len(done) > r.config.KeepEnded {
-		os.RemoveAll(r.Dir(done[0].id))
-		done = done[1:]
-	}
+	markEnded(dir)
 }
 
 // StopAll ends every watched workload and waits until their shims are gone; it

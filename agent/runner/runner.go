@@ -55,8 +55,8 @@ type Config struct {
 	Host   oci.Host      // where descriptions of devices lie
 	// Dev and Proc are where device nodes and the kernel's files lie.
 	Dev, Proc string
-	// KeepEnded is how many directories of ended runs stay for their logs.
-	KeepEnded int // default 64
+	// KeepEnded is how long the directories of ended runs stay; 0 means DefaultKeepEnded.
+	KeepEnded time.Duration
 	Log       *slog.Logger
 }
 
@@ -154,8 +154,8 @@ func New(config Config) (*Runner, error) {
 	if len(config.Shim) == 0 {
 		return nil, workload.Errorf(workload.Invalid, "runner has no shim command")
 	}
-	if config.KeepEnded == 0 {
-		config.KeepEnded = 64
+	if config.KeepEnded <= 0 {
+		config.KeepEnded = DefaultKeepEnded
 	}
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)

@@ -708,13 +708,17 @@ func TestOldLogsArePruned(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	r := newRunner(t, root, "")
-	r.config.KeepEnded = 2
 	for i := range 4 {
 		id := fmt.Sprintf("w%d", i)
 		start(t, r, spec(id, time.Hour, "true"))
 		end(t, r)
 		r.Release(id, true)
+		ended := time.Now().Add(-DefaultKeepEnded + time.Duration(2*i-3)*time.Hour)
+		if err := os.Chtimes(filepath.Join(r.Dir(id), doneFile), ended, ended); err != nil {
+			t.Fatal(err)
+		}
 	}
+	r.Prune(time.Now())
 	entries, _ := os.ReadDir(root)
 	var names []string
 	for _, e := range entries {

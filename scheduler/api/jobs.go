@@ -120,6 +120,9 @@ func outline(v *state.View, j state.Job, open func(workload.Reason) workload.Rea
 	for _, a := range j.Attempts {
 		at := &sluicev1.Attempt{Number: int32(a.Number), Phase: string(a.Phase), CreatedMs: int64(a.Created), StartedMs: int64(a.Started), EndedMs: int64(a.Ended),
 			ExitCode: int32(a.Code), Reason: reason(open(a.Reason), currency)}
+		if a.Phase == workload.Preempted && a.Code == 0 {
+			at.ExitCode = int32(a.Outcome.Code)
+		}
 		for _, d := range a.Devices {
 			at.Devices = append(at.Devices, string(d))
 		}

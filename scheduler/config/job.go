@@ -96,6 +96,7 @@ type jobLimits struct {
 	Protected   time.Duration `doc:"protected,span,=0s,the time without preemption after each start"`
 	Lease       time.Duration `doc:"lease,span,=15m,how long the job may run on a node that reaches no server"`
 	Idle        time.Duration `doc:"idle,span,no limit,the longest idle time of all its GPUs; Sluice warns after three quarters"`
+	Stall       time.Duration `doc:"stall,span,no limit,the longest time between two reported steps; the job then restarts from its checkpoint, which counts as a failure"`
 	OnIdle      string        `doc:"onIdle,enum:end|hold,end,end cancels an idle job; hold makes it save and wait for sluice job release"`
 }
 
@@ -257,7 +258,7 @@ func (d jobDoc) spec() workload.Spec {
 		s.Value = workload.Value{Bid: workload.Rate(v.Bid.Micro), Currency: v.Bid.Currency, Deadline: v.Deadline, Priority: workload.Priority(v.Priority), Flex: v.Flex}
 	}
 	if l := d.Limits; l != nil {
-		s.Limits = workload.Limits{Time: l.Time, Attempts: l.Attempts, Preemptions: l.Preemptions, Protected: l.Protected, Lease: l.Lease, Idle: l.Idle, OnIdle: l.OnIdle}
+		s.Limits = workload.Limits{Time: l.Time, Attempts: l.Attempts, Preemptions: l.Preemptions, Protected: l.Protected, Lease: l.Lease, Idle: l.Idle, OnIdle: l.OnIdle, Stall: l.Stall}
 	}
 	for _, a := range d.After {
 		on := a.On

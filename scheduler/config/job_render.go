@@ -78,7 +78,7 @@ func jobDocOf(s workload.Spec) jobDoc {
 		}
 	}
 	if l := s.Limits; l != (workload.Limits{}) {
-		d.Limits = &jobLimits{Time: l.Time, Attempts: l.Attempts, Preemptions: l.Preemptions, Protected: l.Protected, Lease: l.Lease, Idle: l.Idle, OnIdle: l.OnIdle}
+		d.Limits = &jobLimits{Time: l.Time, Attempts: l.Attempts, Preemptions: l.Preemptions, Protected: l.Protected, Lease: l.Lease, Idle: l.Idle, OnIdle: l.OnIdle, Stall: l.Stall}
 	}
 	for _, a := range s.After {
 		d.After = append(d.After, jobAfter{Job: a.Job, On: a.On, Delay: a.Delay, Whole: a.Whole, Way: a.Way})

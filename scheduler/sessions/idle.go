@@ -23,3 +23,15 @@ func (s *Service) recordIdle(ctx context.Context, v *state.View, idlers *leader.
 		}
 	}
 }
+
+// recordStalls commits the stops of jobs that have stopped making steps.
+func (s *Service) recordStalls(ctx context.Context, v *state.View, stalls *leader.StallWatcher) {
+	s.progress.mu.Lock()
+	steps := s.progress.saves.Steps()
+	s.progress.mu.Unlock()
+	for _, stop := range stalls.Due(v, steps, s.Clock.Read(v)) {
+		if _, _, err := s.group.Propose(ctx, state.Command{Actor: "scheduler", Steer: &stop}); err != nil && ctx.Err() == nil {
+			s.Logger.Warn("a stalled job was not stopped", "job", stop.Job, "err", err)
+		}
+	}
+}

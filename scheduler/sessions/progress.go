@@ -44,11 +44,12 @@ func (s *Service) storeProgress(node workload.NodeID, runs []*sluicev1.RunProgre
 	}
 }
 
-// recordSaves commits all due checkpoints in one entry, and reports idle jobs.
+// recordSaves commits all due checkpoints in one entry, and reports idle and stalled jobs.
 func (s *Service) recordSaves(ctx context.Context) error {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	var idlers leader.IdleWatcher
+	var stalls leader.StallWatcher
 	for {
 		select {
 		case <-ctx.Done():
@@ -58,6 +59,7 @@ func (s *Service) recordSaves(ctx context.Context) error {
 		v := s.group.View()
 		s.usage.prune(v)
 		s.recordIdle(ctx, v, &idlers)
+		s.recordStalls(ctx, v, &stalls)
 		s.progress.mu.Lock()
 		saves := s.progress.saves.Due(v, s.Clock.Read(v))
 		s.progress.mu.Unlock()
@@ -75,8 +77,12 @@ func (s *Service) finalProgress(node workload.NodeID, m *sluicev1.JobProgress) *
 	if m == nil {
 		return nil
 	}
-	now := s.Clock.Read(s.group.View())
-	return leader.FinalProgress(node, wire.ProgressFromProto(m, now.Real.Time()), now)
+	v := s.group.View()
+	now := s.Clock.Read(v)
+	p := wire.ProgressFromProto(m, now.Real.Time())
+	told := leader.FinalProgress(node, p, now)
+	told.Finished = v.Measures() && (p.Finished || (p.Steps > 0 && p.Step >= p.Steps))
+	return told
 }
 
 // Progress returns the last report of a job's running attempt, and the image pulls that are under

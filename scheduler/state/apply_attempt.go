@@ -154,6 +154,9 @@ func (s *State) endedOn(id workload.JobID, number int, node workload.NodeID, e e
 	if a.Code == 0 && !e.lost {
 		a.Code = e.code
 	}
+	if !known {
+		s.noteEnd(&a, e)
+	}
 	if e.saved && !a.Saved {
 		a.Saved = true
 		for i, dev := range a.Devices { // the others need not wait: see NodePlan.Saved
@@ -211,6 +214,10 @@ func (s *State) advanceEnd(id workload.JobID, a Attempt, node workload.NodeID, e
 		if a.Phase != workload.Stopping && (e.lost || e.code != 0) {
 			s.halt(id, a, why)
 		}
+	case s.finishedAnyway(s.Jobs.At(id), a):
+		a.Preempted = false
+		s.attempt(id, a)
+		s.finish(id, workload.Exited, workload.Why(workload.CodeExit, workload.Count("exit code", 0)))
 	case a.Preempted:
 		s.finish(id, workload.Preempted, why)
 	case slices.Contains([]workload.Code{workload.CodeLost, workload.CodeRebooted, workload.CodeFenced, workload.CodeCut, workload.CodeForgotten}, why.Code):
@@ -257,6 +264,9 @@ func (s *State) left(dev workload.DeviceID) {
 	i := slices.Index(a.Devices, dev)
 	if !ok || a.Phase != workload.Stopping || i < 0 {
 		return
+	}
+	if !a.Done[i] {
+		s.noteEnd(&a, ending{lost: true}) // Nobody saw how it ended.
 	}
 	a.Done = slices.Clone(a.Done)
 	a.Done[i] = true
@@ -324,6 +334,10 @@ func (s *State) concludeJob(j *Job, a Attempt) {
 		j.Failures++
 		if j.Failures >= j.Spec.Limits.Attempts {
 			end(workload.Failed, workload.Why(workload.CodeRetries, workload.Count("attempts", int64(a.Number)), workload.Count("exit code", int64(a.Code))))
+			return
+		}
+		if s.wouldRepeat(*j, a) {
+			end(workload.Failed, workload.Reason{Code: workload.CodeRepeats, Figures: a.Reason.Figures})
 			return
 		}
 		j.Phase, j.Reason, j.NotBefore = workload.Queued, a.Reason, s.Wall+backoff(j.Failures)

@@ -142,6 +142,8 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 // Action returns the name of the command's action in the audit trail.
 func (c JobSteered) Action() string {
 	switch {
+	case c.Stalled != 0:
+		return "stopped stalled"
 	case c.Idle != nil && c.Idle.Over:
 		return "stopped idle"
 	case c.Idle != nil && c.Idle.Until != 0:

@@ -268,6 +268,8 @@ type Attempt struct {
 	Lost *Lost `json:"lost,omitempty"`
 	// Used is what its parts that have ended used together; nil = nobody counted.
 	Used *workload.Usage `json:"used,omitempty"`
+	// Outcome says how its nodes have ended.
+	Outcome StopOutcome `json:"outcome,omitzero"`
 	Course
 }
 

@@ -74,6 +74,8 @@ type Spec struct {
 	Log   LogLimits `json:"log,omitzero"`
 	// Sweep is how long SIGKILL may take; default 5 s.
 	Sweep time.Duration `json:"sweep,omitempty"`
+	// Tenant owns the run. It is empty for a miner.
+	Tenant string `json:"tenant,omitempty"`
 	// Meta is the agent's own note about the run, opaque here.
 	Meta json.RawMessage `json:"meta,omitempty"`
 }
