@@ -70,8 +70,10 @@ func (s started) workers(node, onNode, size int, meets string) (all []trainer) {
 var launchers = map[string]func(started) []trainer{
 	// torch/distributed/run.py
 	"torchrun": func(s started) []trainer {
-		n := s.number(s.flag("nproc-per-node"))
-		return s.workers(s.number(s.flag("node-rank")), n, n*s.number(s.flag("nnodes")), s.flag("master-addr")+":"+s.flag("master-port"))
+		n := s.number(s.env["PET_NPROC_PER_NODE"])
+		nodes := s.number(cmp.Or(s.env["PET_NNODES"], "1"))
+		master := cmp.Or(s.env["PET_MASTER_ADDR"], "127.0.0.1") + ":" + s.env["PET_MASTER_PORT"]
+		return s.workers(s.number(cmp.Or(s.env["PET_NODE_RANK"], "0")), n, n*nodes, master)
 	},
 	// accelerate/utils/launch.py: the processes are shared out over the machines
 	"accelerate": func(s started) []trainer {

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// A program in Go and one in Python submit a job, follow it and read the books.
+// A program in Go and one in Python submit a job and follow it. The first also reads the books.
 func (d *demo) programsUseIt(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
@@ -52,20 +52,25 @@ func (d *demo) programsUseIt(t *testing.T) {
 			t.Skip("python3 is not installed")
 		}
 		file := d.write("from-python.yaml", oneGPU("from-python", "0.60", 30))
-		cmd := exec.CommandContext(ctx, python, examplesDir(t)+"/client/follow.py", file)
-		cmd.Env = append(d.environ("SLUICE_URL="+d.ready.HTTP, "SLUICE_TOKEN="+d.ready.Env["SLUICE_TOKEN"]), "PYTHONDONTWRITEBYTECODE=1")
+		cmd := exec.CommandContext(ctx, python, examplesDir(t)+"/client/submit.py", file)
+		cmd.Env = append(d.environ("SLUICE_URL="+d.ready.HTTP, "SLUICE_TOKEN="+d.ready.Env["SLUICE_TOKEN"]), pythonPackage(t)...)
 		var out, said bytes.Buffer
 		cmd.Stdout, cmd.Stderr = &out, &said
 		if err := cmd.Run(); err != nil {
 			t.Fatalf("%v\n%s", err, &said)
 		}
-		if strings.Count(out.String(), "done step=30\n") != 1 || !regexp.MustCompile(`(?s)job \d+\n.*succeeded with exit code 0\npaid \d+\.\d{4} USD for .*: net .* USD`).MatchString(said.String()) {
+		if strings.Count(out.String(), "done step=30\n") != 1 || !regexp.MustCompile(`^job \d+ succeeded with exit code 0\n$`).MatchString(said.String()) {
 			t.Errorf("%s\n%s", &out, &said)
 		}
-		cmd = exec.CommandContext(ctx, python, examplesDir(t)+"/client/follow.py", d.write("bad.yaml", "kind: Job\nname: x\ngang: {gpu: 1}\n"))
-		cmd.Env = append(d.environ("SLUICE_URL="+d.ready.HTTP, "SLUICE_TOKEN="+d.ready.Env["SLUICE_TOKEN"]), "PYTHONDONTWRITEBYTECODE=1")
+		cmd = exec.CommandContext(ctx, python, examplesDir(t)+"/client/submit.py", d.write("bad.yaml", "kind: Job\nname: x\ngang: {gpu: 1}\n"))
+		cmd.Env = append(d.environ("SLUICE_URL="+d.ready.HTTP, "SLUICE_TOKEN="+d.ready.Env["SLUICE_TOKEN"]), pythonPackage(t)...)
 		if text, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(text), "did you mean") {
 			t.Errorf("a bad document: %v\n%s", err, text)
 		}
 	})
+}
+
+// pythonPackage is the environment in which a script finds the Python package.
+func pythonPackage(t *testing.T) []string {
+	return []string{"PYTHONPATH=" + examplesDir(t) + "/../proto/python/src", "PYTHONDONTWRITEBYTECODE=1"}
 }

@@ -137,30 +137,6 @@ func TestGuideToTheSignedMonth(t *testing.T) {
 	}
 }
 
-// The recipes are at least Python.
-func TestRecipesAreValidPython(t *testing.T) {
-	t.Parallel()
-	python, err := exec.LookPath("python3")
-	if err != nil {
-		t.Skip("python3 is not installed")
-	}
-	text, err := os.ReadFile("../../docs/checkpointing.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := regexp.MustCompile("(?ms)^```python\n(.*?)^```$").FindAllStringSubmatch(string(text), -1)
-	if len(blocks) < 3 {
-		t.Fatalf("%d recipes", len(blocks))
-	}
-	for _, b := range blocks {
-		cmd := exec.Command(python, "-c", "import ast,sys; ast.parse(sys.stdin.read())")
-		cmd.Stdin = strings.NewReader(b[1])
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Errorf("%v\n%s\n%s", err, out, b[1])
-		}
-	}
-}
-
 // The page on miners: an entry alone makes a node start a program that it has
 // never heard of, and read its figures.
 func TestGuideToAddingAMiner(t *testing.T) {

@@ -145,8 +145,8 @@ func TestPythonExampleSurvivesARestart(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, python, examplesDir(t)+"/client/follow.py", job)
-	cmd.Env = h.environ("SLUICE_URL="+front.URL, "SLUICE_TOKEN="+serving.Load().ready.Env["SLUICE_TOKEN"], "PYTHONDONTWRITEBYTECODE=1")
+	cmd := exec.CommandContext(ctx, python, examplesDir(t)+"/client/submit.py", job)
+	cmd.Env = append(h.environ("SLUICE_URL="+front.URL, "SLUICE_TOKEN="+serving.Load().ready.Env["SLUICE_TOKEN"]), pythonPackage(t)...)
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = out, &said
 	if err := cmd.Start(); err != nil {

@@ -22,13 +22,3 @@ func TestSlurmClients(t *testing.T) {
 		})
 	}
 }
-
-// The nodes of a test's cluster run a job that spans them.
-func TestClusterRunsAJob(t *testing.T) {
-	c := startCluster(newHome(t), 2, 1)
-	id := c.submit("{kind: Job, name: both, gang: {gpus: 2, perNode: 1}, run: {command: ['true']}}")
-	c.run("sluice", "job", "wait", id)
-	if got := c.job(id).Phase; got != "succeeded" {
-		t.Errorf("phase = %s, want succeeded", got)
-	}
-}

@@ -5,6 +5,7 @@ package real
 import (
 	"bytes"
 	"context"
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,7 +19,9 @@ import (
 )
 
 // timeout bounds every wait. It is generous, because a test shall not judge the machine.
-const timeout = 10 * time.Minute
+var timeout = 10 * time.Minute
+
+func init() { flag.DurationVar(&timeout, "wait", timeout, "how long a test waits for one thing") }
 
 // home is the directory of one test. Every process that runs in it ends with the test.
 type home struct {

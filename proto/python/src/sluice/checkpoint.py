@@ -1,0 +1,1 @@
+../../../../examples/checkpoint/sluice_job.py

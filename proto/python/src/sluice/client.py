@@ -1,0 +1,222 @@
+"""A client of Sluice's REST interface. A server describes every call in /api/openapi.json."""
+
+from __future__ import annotations
+
+import base64
+import http.client
+import json
+import math
+import os
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+import uuid
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+_POLL_SECONDS = 0.5
+_READ_SECONDS = 60
+_TEMPORARY_KINDS = ("unavailable", "not_leader", "exhausted")
+_PROXY_KINDS = {429: "exhausted", 502: "unavailable", 503: "unavailable", 504: "unavailable"}
+
+
+class Error(Exception):
+    """A failed call. Programs branch on `kind`, such as "not_found"; `text` and `next` are for people."""
+
+    def __init__(self, kind: str, text: str, next: str = "", retry_after: float = 0) -> None:
+        super().__init__(kind, text, next, retry_after)
+        self.kind = kind
+        self.text = text
+        self.next = next
+        self.retry_after = retry_after
+
+    def __str__(self) -> str:
+        return f"{self.text} (next: {self.next})" if self.next else self.text
+
+
+@dataclass(frozen=True)
+class JobStatus:
+    """A job at one moment. Judge it by its phase, as a cancelled job can have exit code 0."""
+
+    id: str
+    phase: str
+    exit_code: int
+    fields: dict[str, Any] = field(repr=False)
+    """The server's whole answer."""
+
+    @property
+    def ended(self) -> bool:
+        return self.phase in ("succeeded", "failed", "cancelled")
+
+    @property
+    def nodes(self) -> list[str]:
+        """The nodes of the newest attempt, by rank."""
+        return _nodes(self.fields["attempts"][-1]) if self.fields["attempts"] else []
+
+
+class Client:
+    """Calls one cluster, and repeats a call for `retry_for` seconds while the servers are away or busy.
+
+    `url` is the dashboard's address, by default $SLUICE_URL. The default token is $SLUICE_TOKEN, or
+    the content of the file $SLUICE_TOKEN_FILE.
+    """
+
+    def __init__(self, url: str | None = None, token: str | None = None, *, retry_for: float = 120) -> None:
+        self.url = (url or os.environ.get("SLUICE_URL") or "http://127.0.0.1:7080").rstrip("/")
+        if not self.url.startswith(("http://", "https://")):
+            raise ValueError(f"the address {self.url!r} must begin with http:// or https://")
+        token = token or os.environ.get("SLUICE_TOKEN")
+        if not token and os.environ.get("SLUICE_TOKEN_FILE"):
+            token = Path(os.environ["SLUICE_TOKEN_FILE"]).read_text()
+        self._token = (token or "").strip()
+        self._retry_for = retry_for
+
+    def submit(self, document: str | Path | Mapping[str, Any], *, request_id: str | None = None) -> str:
+        """Submits a Job, given as YAML text, a Path or a dict, and returns its id.
+
+        Calls with the same `request_id` submit one job, however often a pipeline repeats them.
+        """
+        query = {"request_id": request_id or uuid.uuid4().hex}
+        if isinstance(document, Path):
+            query["file"] = str(document)
+            body = document.read_bytes()
+        elif isinstance(document, str):
+            body = document.encode()
+        else:
+            body = json.dumps(dict(document), ensure_ascii=False).encode()
+        return str(self._call("jobs", query, body)["id"])
+
+    def status(self, job: str) -> JobStatus:
+        """Returns a job as it is now."""
+        fields = self.get(_job_path(job))
+        return JobStatus(fields["id"], fields["phase"], fields["exit_code"], fields)
+
+    def wait(self, job: str, timeout: float = math.inf) -> JobStatus:
+        """Returns a job once it has ended, or raises TimeoutError after `timeout` seconds."""
+        deadline = time.monotonic() + timeout
+        while not (status := self.status(job)).ended:
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"job {job} is still {status.phase} after {timeout} s")
+            time.sleep(_POLL_SECONDS)
+        return status
+
+    def cancel(self, job: str) -> None:
+        """Cancels a job. wait() tells when it has ended."""
+        self._call(_job_path(job) + "/cancel", {"request_id": uuid.uuid4().hex}, b"")
+
+    def logs(self, job: str, *, follow: bool = False, node: str | None = None) -> Iterator[bytes]:
+        """Yields a job's output, attempt after attempt. With `follow` it goes on until the job ends.
+
+        Each node has its own log. The default is the first node, where rank 0 runs.
+        """
+        attempt = 1
+        while True:
+            status = self.status(job)
+            attempts = status.fields["attempts"]
+            if attempt <= len(attempts) and attempts[attempt - 1]["started_ms"]:
+                if node is None or node in _nodes(attempts[attempt - 1]):
+                    yield from self._attempt_log(job, attempt, follow, node)
+                attempt += 1
+            elif attempt < len(attempts):
+                attempt += 1  # This attempt ended before it started.
+            elif status.ended or not follow:
+                return
+            else:
+                time.sleep(_POLL_SECONDS)
+
+    def get(self, path: str, **query: object) -> dict[str, Any]:
+        """Reads any path below /api/v1, as in get("books", by="tenant")."""
+        return self._call(path, query)
+
+    def _attempt_log(self, job: str, attempt: int, follow: bool, node: str | None) -> Iterator[bytes]:
+        offset = 0
+        heard = time.monotonic()
+        while True:
+            query: dict[str, object] = {"attempt": attempt, "offset": offset, "follow": follow}
+            if node:
+                query["node"] = node
+            try:
+                with self._open(_job_path(job) + "/logs", query) as lines:
+                    for line in lines:
+                        message = json.loads(line)
+                        if "error" in message:
+                            raise _server_error(message["error"])
+                        if message["result"]["end"]:
+                            return
+                        piece = base64.b64decode(message["result"]["data"])
+                        offset = message["result"]["offset"] + len(piece)
+                        if piece:
+                            yield piece
+                        heard = time.monotonic()
+                # Python takes a broken connection for the end of an answer. Only `end` ends a log.
+                raise Error("unavailable", f"the log of job {job} broke off")
+            except Error as error:
+                if error.kind == "not_found":
+                    return  # The log is gone with its node, but later attempts have their own.
+                if follow and error.kind in _TEMPORARY_KINDS and not self.status(job).ended:
+                    heard = time.monotonic()  # A job may be silent for hours.
+                self._pause_or_raise(error, heard)
+
+    def _call(self, path: str, query: Mapping[str, object], body: bytes | None = None) -> dict[str, Any]:
+        began = time.monotonic()
+        while True:
+            try:
+                with self._open(path, query, body) as response:
+                    return dict(json.load(response))
+            except Error as error:
+                self._pause_or_raise(error, began)
+
+    def _pause_or_raise(self, error: Error, since: float) -> None:
+        pause = error.retry_after or _POLL_SECONDS
+        if error.kind not in _TEMPORARY_KINDS or time.monotonic() + pause > since + self._retry_for:
+            raise error
+        time.sleep(pause)
+
+    @contextmanager
+    def _open(
+        self, path: str, query: Mapping[str, object], body: bytes | None = None
+    ) -> Iterator[http.client.HTTPResponse]:
+        """Opens a call, and turns every failure to send or read it into an Error."""
+        values = {
+            key: str(value).lower() if isinstance(value, bool) else value for key, value in query.items()
+        }
+        url = f"{self.url}/api/v1/{path}?{urllib.parse.urlencode(values, doseq=True)}"
+        request = urllib.request.Request(url, data=body)
+        # A redirect must not carry the token to another host.
+        request.add_unredirected_header("Authorization", "Bearer " + self._token)
+        try:
+            with urllib.request.urlopen(request, timeout=_READ_SECONDS) as response:
+                yield response
+        except urllib.error.HTTPError as refusal:
+            with refusal:
+                raise _http_error(refusal) from None
+        except (OSError, http.client.HTTPException, json.JSONDecodeError) as failure:
+            text = f"{self.url} gives no whole answer: {failure}"
+            raise Error("unavailable", text, "check SLUICE_URL, the dashboard's address") from failure
+
+
+def _nodes(attempt: Mapping[str, Any]) -> list[str]:
+    return list(dict.fromkeys(device.partition("/")[0] for device in attempt["devices"]))
+
+
+def _job_path(job: str) -> str:
+    return "jobs/" + urllib.parse.quote(str(job), safe="")
+
+
+def _server_error(error: Mapping[str, str], retry_after: float = 0) -> Error:
+    return Error(error["kind"], error["text"], error.get("next", ""), retry_after)
+
+
+def _http_error(refusal: urllib.error.HTTPError) -> Error:
+    header = refusal.headers.get("Retry-After", "")
+    retry_after = int(header) if header.isdecimal() else 0
+    try:
+        return _server_error(json.load(refusal)["error"], retry_after)
+    except (OSError, http.client.HTTPException, ValueError, KeyError, TypeError):
+        # A proxy has answered in the server's place.
+        kind = _PROXY_KINDS.get(refusal.code, "internal")
+        return Error(kind, f"{refusal.url} answers {refusal.code}", retry_after=retry_after)

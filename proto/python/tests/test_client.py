@@ -1,0 +1,112 @@
+"""The client meets faults that a healthy cluster does not show. test/real has a real cluster."""
+
+import base64
+import json
+import pickle
+import threading
+from collections.abc import Iterator
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.parse import parse_qs, urlsplit
+
+import pytest
+
+import sluice
+
+
+class Server(HTTPServer):
+    """Gives its answers in turn, and keeps what it was asked."""
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.answers: list[tuple[int, str]] = []
+        self.queries: list[dict[str, list[str]]] = []
+        self.tokens: list[str] = []
+
+    def client(self, retry_for: float = 600) -> sluice.Client:
+        return sluice.Client(f"http://127.0.0.1:{self.server_port}", "secret", retry_for=retry_for)
+
+
+class Handler(BaseHTTPRequestHandler):
+    server: Server
+
+    def do_GET(self) -> None:
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.queries.append(parse_qs(urlsplit(self.path).query))
+        self.server.tokens.append(self.headers.get("Authorization", ""))
+        code, body = self.server.answers.pop(0)
+        self.send_response(code)
+        self.send_header("Location", "/moved")
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    do_POST = do_GET
+
+
+@pytest.fixture
+def server() -> Iterator[Server]:
+    with Server() as server:
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        yield server
+        server.shutdown()
+    assert server.answers == []
+
+
+def job(phase: str, *started_ms: int) -> tuple[int, str]:
+    attempts = [{"started_ms": ms} for ms in started_ms]
+    return 200, json.dumps({"id": "7", "phase": phase, "exit_code": 0, "attempts": attempts})
+
+
+def piece(text: str, offset: int, end: bool = False) -> str:
+    data = base64.b64encode(text.encode()).decode()
+    return json.dumps({"result": {"data": data, "offset": offset, "end": end}}) + "\n"
+
+
+def refusal(code: int, kind: str) -> tuple[int, str]:
+    return code, json.dumps({"error": {"kind": kind, "text": "no", "next": "ask"}})
+
+
+def test_a_repeated_submission_is_one_request(server: Server) -> None:
+    server.answers = [(502, "<html>"), refusal(429, "exhausted"), (200, '{"id'), (200, '{"id": "7"}')]
+    assert server.client().submit("kind: Job") == "7"
+    assert len({query["request_id"][0] for query in server.queries}) == 1
+
+
+def test_a_refusal_is_not_repeated(server: Server) -> None:
+    server.answers = [refusal(404, "not_found")]
+    with pytest.raises(sluice.Error) as caught:
+        server.client().status("7")
+    copy = pickle.loads(pickle.dumps(caught.value))
+    assert (copy.kind, copy.next) == ("not_found", "ask")
+
+
+def test_retries_end(server: Server) -> None:
+    server.answers = [refusal(503, "unavailable")]
+    with pytest.raises(sluice.Error) as caught:
+        server.client(retry_for=0).status("7")
+    assert caught.value.kind == "unavailable"
+
+
+def test_a_broken_log_goes_on_after_its_last_byte(server: Server) -> None:
+    server.answers = [
+        job("active", 1),
+        (200, piece("one ", 0) + '{"resu'),
+        job("active", 1),
+        (200, piece("two", 4) + piece("", 7, end=True)),
+        job("succeeded", 1),
+    ]
+    assert b"".join(server.client().logs("7", follow=True)) == b"one two"
+    assert server.queries[3]["offset"] == ["4"]
+
+
+def test_logs_pass_over_attempts_without_one(server: Server) -> None:
+    ended = job("succeeded", 1, 0, 1)
+    last = (200, piece("third", 0) + piece("", 5, end=True))
+    server.answers = [ended, refusal(404, "not_found"), ended, ended, last, ended]
+    assert b"".join(server.client().logs("7")) == b"third"
+    assert server.queries[4]["attempt"] == ["3"]
+
+
+def test_a_redirect_gets_no_token(server: Server) -> None:
+    server.answers = [(302, ""), job("queued")]
+    server.client().status("7")
+    assert server.tokens == ["Bearer secret", ""]

@@ -1,0 +1,130 @@
+//go:build real
+
+package real
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// launcherCommands returns a launcher's row in the manual.
+func launcherCommands(t *testing.T, launcher string) (document, script string) {
+	t.Helper()
+	row := regexp.MustCompile("(?m)^\\| " + launcher + " \\| `([^`]+)` \\| `([^`]+)`").FindStringSubmatch(read(t, checkout(t, "docs/checkpointing.md")))
+	if row == nil {
+		t.Fatalf("the manual has no row for %s", launcher)
+	}
+	return row[1], row[2]
+}
+
+// submitScript runs a batch script with one task on each of the two nodes.
+func (c *cluster) submitScript(lines ...string) string {
+	c.t.Helper()
+	header := "#!/bin/bash\n#SBATCH --nodes=2 --ntasks-per-node=1 --gpus-per-node=1\n"
+	return c.run("sbatch", "--parsable", c.write("job.sh", header+strings.Join(lines, "\n")+"\n"))
+}
+
+// Each recipe survives a stop under the manual's commands, in a document and in a batch script.
+func TestLaunchers(t *testing.T) {
+	for _, tt := range []struct {
+		launcher, recipe string
+		inCI             string
+	}{
+		{"torchrun", "train_torch.py", "script"},
+		{"Lightning", "train_lightning.py", "document"},
+		{"accelerate", "train_huggingface.py", ""},
+	} {
+		var want string
+		for _, mode := range []string{"document", "script"} {
+			t.Run(tt.launcher+" "+mode, func(t *testing.T) {
+				if mode != tt.inCI {
+					onlyWithAll(t)
+				}
+				c := trainingCluster(t)
+				c.useRecipe(tt.recipe)
+				if want == "" {
+					want = c.undisturbedWeights()
+				}
+				document, script := launcherCommands(t, tt.launcher)
+				var id string
+				if mode == "document" {
+					id = c.submitTraining("checkpoints/{job}", document)
+				} else {
+					id = c.submitScript(script)
+				}
+				c.play(id, []stop{drain}, 1)
+				c.finish(id, want)
+			})
+		}
+	}
+}
+
+// Lightning without the package saves at its signal, requeues itself and resumes, as under Slurm.
+func TestLightningRequeuesItself(t *testing.T) {
+	onlyWithAll(t)
+	c := trainingCluster(t)
+	c.useRecipe("train_lightning.py")
+	script := sluiceLines.ReplaceAllString(read(t, c.work+"/train.py"), "")
+	c.write("train.py", strings.Replace(script, "        return (self", "        print('step', self.global_step, flush=True)\n        return (self", 1))
+	id := c.run("sbatch", "--parsable", "--gpus=1", "--signal=USR1@90", "--time=60", "--output=log", "--open-mode=append", "--wrap", "srun python train.py")
+	log := func() string {
+		text, _ := os.ReadFile(c.work + "/log") // It appears when the job starts.
+		return string(text)
+	}
+	c.until("the job trains", func() (bool, string) { return strings.Contains(log(), "step 3\n"), log() })
+	drainAndResume := drain.begin(c, strings.Split(c.job(id).Attempts[0].Devices[0], "/")[0])
+	c.until("the job stops", func() (bool, string) { return c.job(id).Attempts[0].EndedMs != 0, log() })
+	drainAndResume()
+	c.hurry()
+	c.run("sluice", "job", "wait", id)
+	if got := log(); strings.Count(got, "step 1\n") != 1 || !strings.Contains(got, "step 149\n") {
+		t.Errorf("want one run through the steps, got:\n%s", got)
+	}
+}
+
+// Open MPI's ranks on two nodes find each other under mpirun.
+func TestOpenMPI(t *testing.T) {
+	onlyWithAll(t)
+	c := startCluster(newHome(t, "clients"), 2, 1)
+	c.write("sum.py", "from mpi4py import MPI\nprint('sum', MPI.COMM_WORLD.allreduce(MPI.COMM_WORLD.rank + 1), flush=True)\n")
+	c.env = append(c.env, "OMPI_ALLOW_RUN_AS_ROOT=1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1", "OMPI_MCA_pml=ob1", "OMPI_MCA_btl=self,tcp",
+		"OMPI_MCA_btl_tcp_if_include=lo", "PRTE_MCA_prte_if_include=lo", "PRTE_MCA_oob_tcp_if_include=lo")
+	id := c.submitScript("mpirun python sum.py")
+	c.try("sluice", "job", "wait", id)
+	if log := read(t, c.work+"/slurm-"+id+".out"); strings.Count(log, "sum 3\n") != 2 {
+		t.Errorf("want the sum 3 from both ranks, got:\n%s", log)
+	}
+}
+
+// Ray starts its head and a worker with srun, as its manual does, and runs a task on each node.
+func TestRay(t *testing.T) {
+	onlyWithAll(t)
+	if os.Getenv("SLUICE_OWN_NETWORK") == "" {
+		// Ray probes public addresses, so the test runs again where there is only loopback.
+		environment(t, "clients")
+		again := exec.Command("unshare", "--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "-",
+			os.Args[0], "-test.run=^TestRay$", "-all", "-wait="+timeout.String())
+		again.Env = append(os.Environ(), "SLUICE_OWN_NETWORK=1", "SLUICE_BIN="+binary)
+		if out, err := again.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return
+	}
+	c := startCluster(newHome(t, "clients"), 2, 1)
+	c.env = append(c.env, "RAY_USAGE_STATS_ENABLED=0", "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER=0", "RAY_TMPDIR="+c.dir)
+	c.write("where.py", read(t, "testdata/ray_tasks.py"))
+	const start = "srun --nodes=1 --ntasks=1 -w %s ray start --node-ip-address=127.0.0.1 --num-cpus=1 --num-gpus=0 --object-store-memory=100000000 --block %s &"
+	id := c.submitScript(
+		fmt.Sprintf(start, "n1", "--head --port=6379 --include-dashboard=false"),
+		"until ray health-check --address=127.0.0.1:6379; do sleep 1; done",
+		fmt.Sprintf(start, "n2", "--address=127.0.0.1:6379"),
+		"python where.py")
+	c.try("sluice", "job", "wait", id)
+	if log := read(t, c.work+"/slurm-"+id+".out"); !strings.Contains(log, "tasks ran on n1 n2\n") {
+		t.Errorf("want a task on each node, got:\n%s", log)
+	}
+}

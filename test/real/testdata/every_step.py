@@ -1,0 +1,158 @@
+"""Stops each framework after every step of a short training, in one process and without a cluster.
+
+Ends of epochs, accumulated gradients, validation and shuffling each have their own way to go wrong.
+"""
+
+import json
+import os
+import signal
+import tempfile
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from unittest import mock
+
+import lightning
+import torch
+import transformers
+from torch.optim.optimizer import register_optimizer_step_post_hook
+from torch.utils.data import DataLoader
+
+import sluice.huggingface
+import sluice.lightning
+import sluice.torch
+from sluice import _ranks
+
+Training = Callable[[], torch.nn.Module]
+
+
+class Model(lightning.LightningModule):
+    def __init__(self) -> None:
+        super().__init__()
+        self.layers = torch.nn.Sequential(torch.nn.Linear(4, 4), torch.nn.Dropout(0.3), torch.nn.Linear(4, 1))
+
+    def forward(self, x: torch.Tensor) -> dict[str, torch.Tensor]:
+        return {"loss": (self.layers(x) - x.sum(1, keepdim=True)).pow(2).mean()}
+
+    def training_step(self, x: torch.Tensor) -> torch.Tensor:
+        return self(x)["loss"]
+
+    validation_step = training_step
+
+    def configure_optimizers(self) -> object:
+        optimizer = torch.optim.AdamW(self.parameters(), lr=0.1)
+        return [optimizer], [torch.optim.lr_scheduler.StepLR(optimizer, 1, 0.5)]
+
+
+def plain(sharded: bool) -> torch.nn.Module:
+    model = Model()
+    optimizer = torch.optim.AdamW(model.parameters(), lr=0.1)
+    scheduler = torch.optim.lr_scheduler.StepLR(optimizer, 2, 0.5)
+    checkpointer = sluice.torch.Checkpointer(
+        model=model, optimizer=optimizer, scheduler=scheduler, sharded=sharded
+    )
+    for step in range(checkpointer.resume(), 6):
+        optimizer.zero_grad()
+        model.training_step(torch.randn(2, 4)).backward()
+        optimizer.step()
+        scheduler.step()
+        checkpointer.step(step + 1, 6)
+    return model
+
+
+def with_lightning(**options: object) -> torch.nn.Module:
+    model, data = Model(), torch.randn(12, 4)
+    trainer = lightning.Trainer(
+        accelerator="cpu", logger=False, enable_progress_bar=False, enable_model_summary=False, **options
+    )
+    sluice.lightning.attach(trainer)
+    trainer.fit(model, DataLoader(data, batch_size=2, shuffle=True), DataLoader(data[:2]))
+    return model
+
+
+def with_huggingface(**options: object) -> torch.nn.Module:
+    model, data = Model(), [{"x": x} for x in torch.randn(12, 4)]
+    args = transformers.TrainingArguments(
+        "out", per_device_train_batch_size=2, learning_rate=0.1, use_cpu=True, disable_tqdm=True, **options
+    )
+    trainer = transformers.Trainer(model=model, args=args, train_dataset=data, eval_dataset=data[:2])
+    sluice.huggingface.attach(trainer)
+    trainer.train()
+    assert args.output_dir == "out", args.output_dir
+    return model
+
+
+def weights(train: Training) -> list[float]:
+    transformers.set_seed(0)
+    return torch.nn.utils.parameters_to_vector(train().parameters()).tolist()
+
+
+def stopped_weights(train: Training, top: Path) -> tuple[list[float], list[int]]:
+    """Plays the node: it asks for a stop in each attempt's first step. Returns the saved steps too."""
+    steps: list[int] = []
+    resume: dict[str, str] = {}
+    with register_optimizer_step_post_hook(lambda *_: signal.raise_signal(signal.SIGTERM)):
+        for attempt in range(50):
+            directory = top / str(attempt)
+            directory.mkdir()
+            progress = top / f"progress-{attempt}"
+            env = {"SLUICE_PROGRESS": str(progress), "SLUICE_CHECKPOINT_DIR": str(directory), **resume}
+            with mock.patch.dict(os.environ, env), mock.patch.object(_ranks.Coordinator, "_exists", False):
+                try:
+                    got = weights(train)
+                except SystemExit as leaving:
+                    assert leaving.code == 75, leaving.code
+                else:
+                    assert json.loads(progress.read_text().splitlines()[-1])["finished"]
+                    return got, steps
+            report = json.loads(progress.read_text().splitlines()[-1])
+            assert report["answer"] and report["parts"] == 1, report
+            steps.append(report["step"])
+            resume = {"SLUICE_RESUME_PATH": str(directory / report["path"])}
+    raise AssertionError(f"the training never ends: {steps}")
+
+
+class EveryStep(unittest.TestCase):
+    def check(self, train: Training, want_steps: list[int]) -> None:
+        want = weights(train)
+        with tempfile.TemporaryDirectory() as top:
+            got, steps = stopped_weights(train, Path(top))
+        self.assertEqual(steps, want_steps)
+        self.assertEqual(got, want)
+
+    def test_plain(self) -> None:
+        self.check(lambda: plain(sharded=False), [1, 2, 3, 4, 5])
+
+    def test_sharded(self) -> None:
+        self.check(lambda: plain(sharded=True), [1, 2, 3, 4, 5])
+
+    def test_lightning_epochs(self) -> None:
+        self.check(lambda: with_lightning(max_epochs=3, accumulate_grad_batches=2), [1, 2, 3, 4, 5, 6, 7, 8])
+
+    def test_lightning_steps(self) -> None:
+        self.check(lambda: with_lightning(max_steps=10, val_check_interval=3), [1, 2, 4, 5, 6, 7, 8])
+
+    def test_lightning_one_step_an_epoch(self) -> None:
+        self.check(
+            lambda: with_lightning(max_epochs=6, accumulate_grad_batches=6, limit_val_batches=0),
+            [1, 2, 3, 4, 5],
+        )
+
+    def test_huggingface_epochs(self) -> None:
+        options = {"num_train_epochs": 3, "gradient_accumulation_steps": 2, "eval_strategy": "epoch"}
+        self.check(lambda: with_huggingface(**options), [1, 2, 3, 4, 5, 6, 7, 8])
+
+    def test_huggingface_steps(self) -> None:
+        options = {"max_steps": 8, "save_strategy": "no", "save_only_model": True}
+        self.check(lambda: with_huggingface(**options), [1, 2, 3, 4, 5, 6, 7])
+
+    def test_second_training_is_refused(self) -> None:
+        with tempfile.TemporaryDirectory() as top:
+            env = {"SLUICE_PROGRESS": f"{top}/progress", "SLUICE_CHECKPOINT_DIR": top}
+            with mock.patch.dict(os.environ, env), mock.patch.object(_ranks.Coordinator, "_exists", False):
+                plain(sharded=False)
+                self.assertRaises(RuntimeError, plain, sharded=False)
+
+
+if __name__ == "__main__":
+    unittest.main(buffer=True)

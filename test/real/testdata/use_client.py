@@ -1,0 +1,50 @@
+"""Drives a cluster with the installed package."""
+
+import unittest
+
+import sluice
+import sluice.checkpoint
+
+
+def job(script: str) -> dict[str, object]:
+    return {"kind": "Job", "name": "shell", "gang": {"gpus": 1}, "run": {"command": ["sh", "-c", script]}}
+
+
+class Client(unittest.TestCase):
+    def test_follow_and_wait(self) -> None:
+        client = sluice.Client()
+        first = client.submit(job("echo grüße"), request_id="once")
+        self.assertEqual(client.submit(job("echo grüße"), request_id="once"), first)
+        self.assertEqual(b"".join(client.logs(first, follow=True)).decode(), "grüße\n")
+        self.assertEqual(client.wait(first).phase, "succeeded")
+        self.assertEqual(b"".join(client.logs(first)).decode(), "grüße\n")
+        self.assertEqual([row["id"] for row in client.get("jobs", ids=[first], all=True)["jobs"]], [first])
+
+    def test_log_of_each_node(self) -> None:
+        client = sluice.Client()
+        wide = client.submit({**job("echo $SLUICE_NODE"), "gang": {"gpus": 2, "perNode": 1}})
+        nodes = client.wait(wide).nodes
+        logs = [b"".join(client.logs(wide, node=node)).decode() for node in sorted(nodes)]
+        self.assertEqual(logs, ["n1\n", "n2\n"])
+
+    def test_cancel(self) -> None:
+        client = sluice.Client()
+        long = client.submit(job("echo began; sleep 100000"))
+        self.assertEqual(next(client.logs(long, follow=True)), b"began\n")
+        self.assertRaises(TimeoutError, client.wait, long, timeout=0)
+        client.cancel(long)
+        self.assertEqual(client.wait(long).phase, "cancelled")
+
+    def test_refusals(self) -> None:
+        for kind, call in {
+            "not_found": lambda: sluice.Client().status("999"),
+            "invalid": lambda: sluice.Client().submit("{kind: Job, name: x, gang: {gpu: 1}}"),
+            "denied": lambda: sluice.Client(token="wrong").status("1"),
+        }.items():
+            with self.assertRaises(sluice.Error) as refusal:
+                call()
+            self.assertEqual(refusal.exception.kind, kind)
+
+
+if __name__ == "__main__":
+    unittest.main(failfast=True)
