@@ -3,6 +3,7 @@ package agent
 import (
 	"encoding/json"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -97,8 +98,25 @@ func readMarker(path string) (checkpoint.Saved, bool) {
 	if err := json.NewDecoder(io.LimitReader(f, maxMarker)).Decode(&s); err != nil {
 		return checkpoint.Saved{}, false
 	}
-	return s.Present(func(below string) bool {
-		_, err := os.Lstat(filepath.Join(filepath.Dir(path), below))
-		return err == nil && filepath.IsLocal(below)
+	return s.Present(func(below string, atLeast int64) bool {
+		return filepath.IsLocal(below) && holds(filepath.Join(filepath.Dir(path), below), atLeast)
 	})
+}
+
+// holds reports whether a file, or the files below a directory, have at least so many bytes.
+func holds(path string, atLeast int64) bool {
+	enough := false
+	filepath.WalkDir(path, func(_ string, d fs.DirEntry, err error) error { // What cannot be read counts as missing.
+		if err != nil {
+			return nil
+		}
+		if info, err := d.Info(); err == nil && !d.IsDir() {
+			atLeast -= info.Size()
+		}
+		if enough = atLeast <= 0; enough {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return enough
 }

@@ -207,6 +207,7 @@ func (r restoration) copy(c training.Copy) error {
 				return err
 			}
 		}
+		c.Sizes = runner.Sizes(root, c.Paths()) // A file that was here before may have another length.
 		var kept []checkpoint.Kept
 		if old, ok := markers[c.Rank]; ok {
 			kept = old.All()

@@ -60,6 +60,20 @@ func ListFiles(root *os.Root, paths []string) ([]string, error) {
 	return slices.Compact(names), err
 }
 
+// Sizes returns the bytes of the plain files at and below each of some paths.
+func Sizes(root *os.Root, paths []string) map[string]int64 {
+	sizes := map[string]int64{}
+	for _, top := range paths {
+		names, _ := ListFiles(root, []string{top}) // A smaller size only makes a later check more lenient.
+		for _, name := range names {
+			if info, err := root.Lstat(name); err == nil {
+				sizes[top] += info.Size()
+			}
+		}
+	}
+	return sizes
+}
+
 // Pack writes an archive of some paths, without the files in skip.
 func Pack(w io.Writer, root *os.Root, paths, skip []string) error {
 	done := map[string]bool{}

@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +22,8 @@ type Share struct {
 	Held  []int `json:"held,omitempty"`
 	// More lists the step's further paths on this node.
 	More []string `json:"more,omitempty"`
+	// Sizes holds the bytes of each path when it was acknowledged, where known.
+	Sizes map[string]int64 `json:"sizes,omitempty"`
 	// Short says that fewer of the node's processes have reported this step than the one before.
 	Short bool `json:"short,omitempty"`
 }
@@ -94,6 +97,12 @@ func (k Kept) with(l Line) Kept {
 	if l.Path == "" {
 		return k
 	}
+	if _, known := k.Sizes[l.Path]; known || (l.Bytes > 0 && len(k.Sizes) < MaxNodeParts) {
+		sizes := map[string]int64{}
+		maps.Copy(sizes, k.Sizes)
+		sizes[l.Path] = l.Bytes
+		k.Sizes = sizes
+	}
 	paths := slices.DeleteFunc(k.Paths(), func(path string) bool { return path == l.Path })
 	if first || l.Path == k.Path {
 		paths = slices.Insert(paths, 0, l.Path)
@@ -138,16 +147,13 @@ func (s Saved) At(step int64) (Kept, bool) {
 	return Kept{}, false
 }
 
-// Present removes from a marker the checkpoints that have since been deleted or moved. It returns
-// false if none is left.
-func (s Saved) Present(exists func(path string) bool) (Saved, bool) {
+// Present removes from a marker the checkpoints that have since been deleted, moved or cut short. A
+// directory may have grown, as other nodes add their parts. It returns false if no checkpoint is left.
+func (s Saved) Present(holds func(path string, atLeast int64) bool) (Saved, bool) {
 	all := s.All()
-	missing := func(path string) bool { return !exists(path) }
 	var left []Kept
 	for _, k := range all[max(len(all)-maxKept-1, 0):] { // The job may have written a longer list.
-		if k.Parts == 0 { // A further path may be an earlier name of the same checkpoint.
-			k.More = slices.DeleteFunc(slices.Clone(k.More), missing)
-		}
+		missing := func(path string) bool { return !holds(path, k.Sizes[path]) }
 		if !slices.ContainsFunc(k.Paths(), missing) {
 			left = append(left, k)
 		}

@@ -69,7 +69,7 @@ func TestAMarkerStaysSmallAndForgetsWhatIsDeleted(t *testing.T) {
 	if short, long := marker("N", steps...), marker(strings.Repeat("x", 1000)+"N", steps...); len(short.Earlier) != 32 || len(long.Earlier) != 2 || short.Earlier[31].Step != 98 {
 		t.Errorf("markers remember %d and %d steps", len(short.Earlier), len(long.Earlier))
 	}
-	left, _ := marker("N", 1, 2, 3).Present(func(path string) bool { return path == "2" })
+	left, _ := marker("N", 1, 2, 3).Present(func(path string, _ int64) bool { return path == "2" })
 	if got := left.All(); len(got) != 1 || got[0].Step != 2 {
 		t.Errorf("%v is left, want step 2", got)
 	}

@@ -169,6 +169,7 @@ func (l *listener) judge(ctx context.Context, claims []claim, before time.Time, 
 			l.refuse(c.Step, err)
 			continue
 		}
+		c.Bytes = saved.Bytes
 		good, verified = append(good, c), append(verified, saved)
 		if at.After(written) {
 			written = at

@@ -30,7 +30,7 @@ func releaseCommand(a *command.App) *cobra.Command {
 
 func requeueCommand(a *command.App) *cobra.Command {
 	var hold bool
-	cmd := queueCommand(a, "requeue", "Make running jobs save and stop, and queue them again", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+	cmd := queueCommand(a, "requeue", "Queue jobs again: running ones save first, ended ones continue from their checkpoint", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 		return requeueJob(ctx, a, c, id, hold)
 	})
 	cmd.Flags().BoolVar(&hold, "hold", false, "also put them on hold")
