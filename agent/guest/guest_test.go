@@ -40,7 +40,7 @@ func verdict(q Queue) string {
 	return "no"
 }
 
-const kubeNodeJSON = `{"metadata":{"name":"n1","resourceVersion":"7","labels":{"model":"h100","rank":"5"}},
+const kubeNodeJSON = `{"metadata":{"name":"n1","labels":{"model":"h100","rank":"5"}},
 "spec":{"taints":[{"key":"sluice/closed","effect":"NoSchedule"},{"key":"nvidia.com/gpu","value":"yes","effect":"NoSchedule"}]},
 "status":{"allocatable":{"cpu":"7500m","memory":"64Gi","nvidia.com/gpu":"4"},"conditions":[{"type":"Ready","status":"True"}]}}`
 
@@ -83,7 +83,9 @@ func TestOpeningKeepsOtherTaints(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := `patch node n1 --type=merge --patch {"metadata":{"resourceVersion":"7"},"spec":{"taints":[{"key":"nvidia.com/gpu","value":"yes","effect":"NoSchedule"}]}}`
+	const other = `{"key":"nvidia.com/gpu","value":"yes","effect":"NoSchedule"}`
+	want := `patch node n1 --type=json --patch [{"op":"test","path":"/spec/taints","value":[{"key":"sluice/closed","effect":"NoSchedule"},` + other +
+		`]},{"op":"add","path":"/spec/taints","value":[` + other + `]}]`
 	if !slices.Equal(calls, []string{want}) {
 		t.Errorf("got %q, want only %q", calls, want)
 	}
@@ -124,7 +126,7 @@ func slurmNodeText(state, reason string) string {
 
 // jobLine is a line of squeue for a pending job, with some columns replaced.
 func jobLine(changes map[int]string) string {
-	f := strings.Split("7_1|PENDING|Resources|gpu|1|1|1|0|1|1|N/A|N/A|N/A|N/A|||(null)", "|")
+	f := strings.Split("7_1|PENDING|Resources|gpu|1|1|1|0|1|1|N/A|N/A|N/A|N/A|||N/A|(null)|(null)", "|")
 	for i, value := range changes {
 		f[i] = value
 	}
@@ -132,7 +134,8 @@ func jobLine(changes map[int]string) string {
 }
 
 func TestWhichJobsFit(t *testing.T) {
-	const reason, partition, nodes, tasks, cpus, memory, perNode, perJob, perTask, required, excluded, features = 2, 3, 4, 5, 6, 7, 10, 11, 12, 14, 15, 16
+	const reason, partition, nodes, tasks, cpus, memory, perNode, perJob, perTask, required, excluded = 2, 3, 4, 5, 6, 7, 10, 11, 12, 14, 15
+	const eligible, dependency, features = 16, 17, 18
 	type columns = map[int]string
 	for name, c := range map[string]struct {
 		job  columns
@@ -150,6 +153,8 @@ func TestWhichJobsFit(t *testing.T) {
 		"its model":         {columns{perNode: "gres:gpu:h100:2"}, "1x2"},
 		"another model":     {columns{perNode: "gres:gpu:a100"}, "elsewhere"},
 		"held":              {columns{perNode: "gpu:1", reason: "JobHeldUser"}, "no"},
+		"begins later":      {columns{perNode: "gpu:1", eligible: "99999999999"}, "no"},
+		"follows another":   {columns{perNode: "gpu:1", dependency: "afterok:3(unfulfilled)"}, "no"},
 		"over its limit":    {columns{perNode: "gpu:1", reason: "QOSMaxGRESPerUser"}, "no"},
 		"drained nodes":     {columns{perNode: "gpu:1", reason: "ReqNodeNotAvail, UnavailableNodes:gpu07"}, "1x1"},
 		"two partitions":    {columns{perNode: "gpu:1", partition: "cpu,long"}, "1x1"},

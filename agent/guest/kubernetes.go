@@ -134,8 +134,8 @@ func (k *kubernetes) Open(ctx context.Context) error { return k.setClosed(ctx, f
 // Close implements Guest.
 func (k *kubernetes) Close(ctx context.Context) error { return k.setClosed(ctx, true) }
 
-// setClosed replaces the list of taints. The resource version makes the patch fail if somebody
-// else has changed the node meanwhile.
+// setClosed replaces the list of taints. The patch fails if somebody else has changed that list
+// meanwhile. A resource version would also fail at each report of the kubelet.
 func (k *kubernetes) setClosed(ctx context.Context, closed bool) error {
 	node, err := k.readNode(ctx)
 	if err != nil || node.closed() == closed {
@@ -145,11 +145,14 @@ func (k *kubernetes) setClosed(ctx context.Context, closed bool) error {
 	if closed {
 		taints = append(taints, taint{Key: Taint, Effect: "NoSchedule"})
 	}
-	patch, err := json.Marshal(object{"metadata": object{"resourceVersion": node.Metadata.ResourceVersion}, "spec": object{"taints": taints}})
+	patch, err := json.Marshal([]object{
+		{"op": "test", "path": "/spec/taints", "value": node.Spec.Taints},
+		{"op": "add", "path": "/spec/taints", "value": taints},
+	})
 	if err != nil {
 		return err
 	}
-	_, err = k.kubectl(ctx, "", "patch", "node", k.name, "--type=merge", "--patch", string(patch))
+	_, err = k.kubectl(ctx, "", "patch", "node", k.name, "--type=json", "--patch", string(patch))
 	return err
 }
 

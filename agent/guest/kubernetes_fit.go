@@ -13,7 +13,7 @@ import (
 const gpuPrefix = "nvidia.com/"
 
 type metadata struct {
-	Name, Namespace, UID, ResourceVersion, DeletionTimestamp string
+	Name, Namespace, UID, DeletionTimestamp string
 
 	Labels map[string]string
 }

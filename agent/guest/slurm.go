@@ -24,9 +24,9 @@ type slurm struct {
 }
 
 func newSlurm(c Config) (*slurm, error) {
-	var env []string
+	env := []string{"SLURM_TIME_FORMAT=%s"}
 	if c.File != "" {
-		env = []string{"SLURM_CONF=" + c.File}
+		env = append(env, "SLURM_CONF="+c.File)
 	}
 	s := &slurm{name: c.Node}
 	var err error

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -12,9 +14,9 @@ import (
 // jobFormat names squeue's columns. A tab ends each, and no width cuts it. The features come last,
 // because they are a user's text.
 const jobFormat = "JobArrayID:\t,State:\t,Reason:\t,Partition:\t,NumNodes:\t,NumTasks:\t,MinCpus:\t,MinMemory:\t,BatchFlag:\t,Requeue:\t," +
-	"tres-per-node:\t,tres-per-job:\t,tres-per-task:\t,tres-per-socket:\t,ReqNodes:\t,ExcNodes:\t,Feature:\t"
+	"tres-per-node:\t,tres-per-job:\t,tres-per-task:\t,tres-per-socket:\t,ReqNodes:\t,ExcNodes:\t,EligibleTime:\t,Dependency:\t,Feature:\t"
 
-const jobColumns = 17
+const jobColumns = 19
 
 // slurmJob is one line of squeue.
 type slurmJob struct {
@@ -24,6 +26,8 @@ type slurmJob struct {
 	requeue                      bool
 	perNode, perJob, perTask     gres
 	required, excluded, features string
+	dependency                   string
+	eligible                     int64 // The job may start from this Unix time on.
 }
 
 // gres is a request for GPUs. Its model may be empty.
@@ -51,8 +55,9 @@ func parseJobs(text string) ([]slurmJob, error) {
 			nodes: max(number(f[4]), 1), tasks: max(number(f[5]), 1), cpus: number(f[6]), memoryMB: megabytes(f[7]),
 			requeue: number(f[8]) > 0 && number(f[9]) > 0,
 			perNode: parseGres(f[10]), perJob: parseGres(f[11]), perTask: parseGres(f[12]),
-			required: f[14], excluded: f[15], features: f[16],
+			required: f[14], excluded: f[15], dependency: f[17], features: f[18],
 		}
+		j.eligible, _ = strconv.ParseInt(f[16], 10, 64) // A job without that time has zero.
 		if j.perNode.count == 0 {
 			j.perNode = parseGres(f[13]) // A node has at least one socket.
 		}
@@ -103,9 +108,15 @@ func (j slurmJob) request(gpus int) workload.GuestRequest {
 	return workload.GuestRequest{ID: j.id, GPUs: j.gpusPerNode(), Nodes: j.nodes}
 }
 
-// waitsForNodes reports whether another node could start the job. Holds, dependencies, begin times
-// and limits have other reasons.
+// clockSlack is how many seconds the clock of slurmctld may be ahead.
+const clockSlack = 5
+
+// waitsForNodes reports whether another node could start the job. Holds and limits have other reasons.
+// A new job first blames the drained nodes, even if it has a dependency or a begin time.
 func (j slurmJob) waitsForNodes() bool {
+	if j.dependency != "" || j.eligible > time.Now().Unix()+clockSlack {
+		return false
+	}
 	reasons := []string{"None", "Resources", "Priority", "NodeDown", "ReqNodeNotAvail", "Nodes required for job are DOWN"}
 	return slices.ContainsFunc(reasons, func(r string) bool { return strings.HasPrefix(j.reason, r) })
 }
