@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/guest"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
@@ -78,6 +79,8 @@ type Config struct {
 	OwnAccounts bool
 	// Maintenance are the site's commands that check, update and reboot the node.
 	Maintenance Maintenance
+	// Guest is the scheduler to which the node may be lent. Without a kind, the node is never lent.
+	Guest guest.Config
 	// Available is what of isolation works here; nil has it tried out.
 	Available *shim.Available
 
@@ -186,6 +189,7 @@ type Agent struct {
 	defying     defiance
 	health      watched
 	maintenance maintenanceState
+	lending     lending
 	bench       benchmarks
 	minders     map[reconcile.RunID]*minder
 	lows        map[workload.DeviceID]int // times that a miner was started anew for doing too little
@@ -274,7 +278,7 @@ func (a *Agent) open() error {
 		a.record.Payees, _ = a.record.Payees.validatePlan(plan) // people are told with the first plan of a session
 	}
 	a.controller = reconcile.NewController(a.config.Node, a.boot, rec.Memory, plan)
-	return nil
+	return a.openGuest()
 }
 
 func (a *Agent) verifyPlan(body, signature []byte) error {
@@ -291,6 +295,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err := a.adopt(); err != nil {
 		return err
 	}
+	a.watchGuest(ctx)
 	a.wg.Go(func() { a.connectLoop(ctx) })
 	a.wg.Go(func() { a.sampleLoop(ctx) })
 	a.wg.Go(func() { a.pollLoop(ctx) })
@@ -318,7 +323,7 @@ func (a *Agent) Run(ctx context.Context) error {
 			call()
 			a.batchEvents()
 		case end := <-a.runner.Ends():
-			a.diagnoseExit(end)
+			a.runEnded(end)
 			a.batchEvents()
 		case <-tick.C:
 			began := a.config.Boottime()

@@ -194,6 +194,9 @@ func (a *Agent) recordCheck(name string, err error) {
 // statuses lists the statuses of the drivers and of the node's checks.
 func (a *Agent) statuses() []workload.DriverStatus {
 	list := slices.Clone(a.health.drivers)
+	if a.lending.lender != nil {
+		list = append(list, a.lending.driver)
+	}
 	for _, name := range slices.Sorted(maps.Keys(a.maintenance.checks)) {
 		list = append(list, a.maintenance.checks[name])
 	}

@@ -219,7 +219,7 @@ func (a *Agent) liveRun(job uint64, attempt int32) (string, error) {
 	if _, err := os.Stat(filepath.Join(dir, shim.ExitFile)); err == nil {
 		return "", workload.Errorf(workload.Conflict, "job %d has ended on this node", job)
 	}
-	return filepath.Base(dir), nil
+	return filepath.Base(dir), a.refuseVisit(dir)
 }
 
 // run serves a command from its start to its end.

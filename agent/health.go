@@ -243,6 +243,9 @@ func (a *Agent) inventory() []workload.Device {
 		if d.Foreign = a.health.foreign[d.ID]; d.Foreign == "" {
 			d.Foreign = a.devices.Observed(d.ID)
 		}
+		if d.Foreign == "" && d.Kind == workload.GPU {
+			d.Foreign = a.lending.status.Foreign
+		}
 		d.Defies = a.defianceOf(d)
 		devices[i] = d
 	}
@@ -279,11 +282,12 @@ func (a *Agent) tellDevices() {
 
 // findForeign compares who uses each device with what we have started. A process
 // counts as foreign when it is seen twice: a workload that has just ended may
-// still be on its way out.
+// still be on its way out. On a lent node all processes are the replica's.
 func (a *Agent) findForeign(seen []tenants) {
 	if a.health.tenants == nil {
 		a.health.tenants, a.health.foreign = map[workload.DeviceID]tenants{}, map[workload.DeviceID]string{}
 	}
+	_, lent := a.lendingRun()
 	var roots map[int]bool // read from the kernel only where somebody uses a device
 	for _, t := range seen {
 		if !t.known {
@@ -296,7 +300,7 @@ func (a *Agent) findForeign(seen []tenants) {
 		}
 		var strangers []int
 		for _, pid := range t.pids {
-			if slices.Contains(before.pids, pid) && parentOf(pid) > 0 && !descends(pid, roots) { // one without a parent has gone
+			if !lent && slices.Contains(before.pids, pid) && parentOf(pid) > 0 && !descends(pid, roots) { // one without a parent has gone
 				strangers = append(strangers, pid)
 			}
 		}

@@ -15,6 +15,9 @@ func (a *Agent) reportReplicas(now map[reconcile.RunID]workload.ReplicaStatus) {
 	if !a.controller.Up() {
 		return
 	}
+	if id, lent := a.lendingRun(); lent {
+		now[id] = a.lending.status.Replica
+	}
 	var report pb.Report
 	for _, id := range slices.Sorted(maps.Keys(now)) {
 		run, live := a.controller.State.Runs[id]

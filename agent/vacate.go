@@ -28,6 +28,9 @@ func (w *worker) vacant() error {
 	if err := w.checkStart(); err != nil {
 		return err
 	}
+	if err := w.awaitGuest(); err != nil {
+		return err
+	}
 	for _, id := range w.meta.Run.Devices {
 		why, err := w.agent.vacate(w.ctx, id)
 		if err != nil {

@@ -59,6 +59,9 @@ func Command(a *command.App) *cobra.Command {
 					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
 				}
 			}
+			if err := checkGuest(&conf.Guest, node); err != nil {
+				return err
+			}
 			if conf.Shares, err = device.ParseDivision(shares); err != nil {
 				return cli.Usagef("--gpu-shares: %v", err)
 			}
@@ -108,8 +111,10 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")
 	maintenanceFlags(f, &conf.Maintenance)
+	guestFlags(f, &conf.Guest)
+	fenceFlags(f, &conf.Guest)
 	logs.Add(f)
-	cmd.AddCommand(agentDevicesCommand(a), agentImageCommand(a), agentClearCommand(a), agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a), agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a))
+	cmd.AddCommand(agentDevicesCommand(a), agentImageCommand(a), agentClearCommand(a), agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a), agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a), agentLendCommand(a))
 	return cmd
 }
 

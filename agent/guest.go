@@ -1,0 +1,228 @@
+package agent
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/agent/guest"
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner"
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// lending is the agent's side of its guest. Only the loop uses the fields below lender.
+type lending struct {
+	lender *guest.Lender // It is nil if the agent names no guest.
+
+	status guest.Status
+	driver workload.DriverStatus
+	// sent is the newest report, and sentOn the session that has it.
+	sent   workload.GuestReport
+	sentOn *session
+}
+
+// GuestCache returns the folder below an agent's data directory in which the guest's tools keep their files.
+func GuestCache(dataDir string) string { return filepath.Join(dataDir, "guest") }
+
+func (a *Agent) openGuest() error {
+	if a.config.Guest.Kind == "" {
+		return guest.CheckReturned(a.config.DataDir)
+	}
+	config, err := a.config.Guest.Complete(GuestCache(a.config.DataDir))
+	if err != nil {
+		return err
+	}
+	a.lending.lender, err = guest.NewLender(config, guest.Host{
+		Dir: a.config.DataDir, Boot: a.boot, Log: a.config.Log,
+		GPUs:         func() int { return len(a.gpus()) },
+		GPUProcesses: a.gpuProcesses,
+		Changed:      func() { a.call(a.ctx, a.reportGuest) },
+	})
+	return err
+}
+
+// watchGuest starts the lender. It follows the adoption of workloads, and precedes the first session.
+func (a *Agent) watchGuest(ctx context.Context) {
+	lender := a.lending.lender
+	if lender == nil {
+		return
+	}
+	if _, lent := a.lendingRun(); lent {
+		lender.Adopt()
+	}
+	a.reportGuest()
+	a.wg.Go(func() { lender.Run(ctx) })
+}
+
+func (a *Agent) gpus() []workload.Device {
+	return slices.DeleteFunc(a.devices.Devices(), func(d workload.Device) bool { return d.Kind != workload.GPU })
+}
+
+// gpuProcesses lists the processes on all GPUs. The sample renews the driver's list.
+func (a *Agent) gpuProcesses(ctx context.Context) []int {
+	var all []int
+	for _, d := range a.gpus() {
+		if _, err := a.devices.Sample(ctx, d.ID); err == nil {
+			pids, _ := a.devices.Processes(ctx, d.ID)
+			all = append(all, pids...)
+		}
+	}
+	return all
+}
+
+func lends(run reconcile.Run) bool { return run.Train != nil && run.Train.Spec.Lending() != nil }
+
+// lendingRun returns the replica that lends this node. All processes on the GPUs belong to it.
+func (a *Agent) lendingRun() (reconcile.RunID, bool) {
+	if a.lending.lender == nil {
+		return "", false
+	}
+	for id, run := range a.controller.State.Runs { // At most one has the whole node, so order does not matter.
+		if lends(run) {
+			return id, true
+		}
+	}
+	return "", false
+}
+
+// awaitGuest fails unless the guest has left the run's GPUs within the time that a start waits for them.
+func (w *worker) awaitGuest() error {
+	a := w.agent
+	d, _ := a.devices.Device(w.meta.Run.Devices[0])
+	if a.lending.lender == nil || d.Kind != workload.GPU {
+		return nil
+	}
+	for limit := a.config.Boottime() + a.config.VacateLimit; ; {
+		holder := a.lending.lender.Held()
+		if holder == "" {
+			return nil
+		}
+		if a.config.Boottime() >= limit {
+			return nodeFault{workload.Errorf(workload.Unavailable, "the GPUs are held by %s", holder)}
+		}
+		select {
+		case <-w.ctx.Done():
+			return w.ctx.Err()
+		case <-time.After(vacateFirst):
+		}
+	}
+}
+
+// compileLoan prepares a replica that lends the node, and records the loan. The replica acts with the
+// agent's rights, so nothing of the job's run section reaches it.
+func (w *worker) compileLoan(spec *runner.Spec) error {
+	a, run := w.agent, w.meta.Run
+	lender, to := a.lending.lender, run.Train.Spec.Lending().To
+	if lender == nil || lender.Config().Kind != to {
+		return nodeFault{workload.Errorf(workload.Denied, "the agent of %s does not name the guest %s", a.config.Node, to).Hint("start it with --guest %s", to)}
+	}
+	gpus := a.gpus()
+	if len(gpus) != len(run.Devices) || !wholeGPUs(gpus) {
+		return nodeFault{workload.Errorf(workload.Invalid, "a node is lent with all of its GPUs, undivided, and %s has %d", a.config.Node, len(gpus))}
+	}
+	c := lender.Config()
+	spec.Argv = append(workload.LendCommand(), "--guest="+string(to), "--guest-node="+c.Node, "--guest-config="+c.File,
+		"--data-dir="+a.config.DataDir, "--grace="+run.StopGrace.String())
+	spec.Env, spec.Profile, spec.Signal = []string{"PATH=" + os.Getenv("PATH")}, workload.ProfileOpen, unix.SIGTERM
+	w.capPower(run.Train.PowerCap)
+	for _, d := range gpus {
+		a.tuning.set(w.ctx, d, run.ID, workload.Clocks{})
+	}
+	if err := lender.Begin(run.StopGrace); err != nil {
+		return nodeFault{err}
+	}
+	return nil
+}
+
+func wholeGPUs(gpus []workload.Device) bool {
+	return !slices.ContainsFunc(gpus, func(d workload.Device) bool { return isShare(d.UUID) || d.HasInstances() })
+}
+
+// abandonLoan takes the node back after a start that has failed.
+func (w *worker) abandonLoan() {
+	if lends(w.meta.Run) && w.agent.lending.lender != nil {
+		w.agent.lending.lender.End(w.ctx, guest.Interrupted)
+	}
+}
+
+// runEnded handles the end of a run. The end of a loan is reported only after the node is back, because
+// the leader then gives the GPUs away.
+func (a *Agent) runEnded(end runner.Ended) {
+	m, err := decodeMeta(end.Meta)
+	if err != nil || !lends(m.Run) || a.lending.lender == nil {
+		a.diagnoseExit(end)
+		return
+	}
+	how := guest.Overdue
+	switch {
+	case end.Exit.Code == 0:
+		how = guest.Confirmed
+	case end.Exit.Code == 128+int(unix.SIGTERM): // The stop came before the replica could heed it.
+		how = guest.Interrupted
+	case a.controller.State.Runs[m.Run.ID].Phase != reconcile.RunStopping && end.Exit.Cause != shim.CauseLease:
+		how = guest.Interrupted
+	}
+	a.wg.Go(func() {
+		a.lending.lender.End(a.ctx, how)
+		if a.ctx.Err() != nil {
+			return // The next agent will find this exit.
+		}
+		a.call(a.ctx, func() {
+			a.reportGuest()
+			a.ended(end)
+		})
+	})
+}
+
+// refuseVisit keeps commands and signals away from a replica that lends the node.
+func (a *Agent) refuseVisit(dir string) error {
+	var spec shim.Spec
+	if shim.ReadJSON(dir, shim.SpecFile, &spec) != nil {
+		return nil // Without a spec there is no shim to visit.
+	}
+	if m, err := decodeMeta(spec.Meta); err == nil && lends(m.Run) {
+		return workload.Errorf(workload.Denied, "job %d lends its node, and takes neither commands nor signals", m.Run.Train.Job).Hint("use the guest's own tools")
+	}
+	return nil
+}
+
+// reportGuest tells the leader what has changed: the demand, and whether the node can be lent.
+func (a *Agent) reportGuest() {
+	l := &a.lending
+	l.status = l.lender.Status()
+	l.driver = guestDriver(l.driver, l.status, a.gpus())
+	if a.session == nil || !a.controller.Up() {
+		return
+	}
+	a.tellDevices()
+	if l.sentOn != a.session || !reflect.DeepEqual(l.sent, l.status.Report) {
+		l.sent, l.sentOn = l.status.Report, a.session
+		a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Report{Report: &pb.Report{Guest: wire.GuestToProto(l.sent)}}})
+	}
+}
+
+// guestDriver describes the guest as a driver, whose devices are the GPUs that the node can lend now.
+// The first text of a failure stays, because each change becomes an entry of the log.
+func guestDriver(before workload.DriverStatus, s guest.Status, gpus []workload.Device) workload.DriverStatus {
+	d := workload.DriverStatus{Driver: string(s.Report.Guest), State: workload.DriverOK, Text: s.Unavailable}
+	switch {
+	case s.Fault != nil && before.Next == workload.NextOf(s.Fault) && before.State == workload.DriverFailed:
+		return before
+	case s.Fault != nil:
+		d.State, d.Text, d.Next = workload.DriverFailed, s.Fault.Error(), workload.NextOf(s.Fault)
+	case !wholeGPUs(gpus):
+		d.Text = "the node's GPUs are divided"
+	case s.Lendable:
+		d.Devices = len(gpus)
+	}
+	return d
+}

@@ -1,0 +1,83 @@
+package agentcmd
+
+import (
+	"fmt"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/guest"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// guestFlags registers the flags that name a node's guest.
+func guestFlags(f *pflag.FlagSet, c *guest.Config) {
+	f.StringVar((*string)(&c.Kind), "guest", "", "scheduler to which a Service may lend this node: kubernetes or slurm")
+	f.StringVar(&c.Node, "guest-node", "", "name of this node in the guest; empty = that of --node")
+	f.StringVar(&c.File, "guest-config", "", "kubeconfig or slurm.conf for the guest's tools; Kubernetes needs one")
+}
+
+// fenceFlags registers the guest's flags that only the agent itself needs.
+func fenceFlags(f *pflag.FlagSet, c *guest.Config) {
+	f.StringVar(&c.Stop, "guest-stop", "", "shell command that stops the daemon of a guest that does not leave; empty = systemctl stop kubelet, or slurmd")
+	f.StringVar(&c.Start, "guest-start", "", "shell command that starts that daemon again; empty = systemctl start kubelet, or slurmd")
+	f.DurationVar(&c.Poll, "guest-poll", guest.DefaultPoll, "time between two readings of the guest's queue")
+}
+
+// checkGuest checks the guest's flags, and fills in what follows from the node's name.
+func checkGuest(c *guest.Config, node string) (err error) {
+	switch {
+	case c.Kind == "" && c.Node+c.File+c.Stop+c.Start != "":
+		return cli.Usagef("the --guest-* flags need --guest kubernetes or --guest slurm")
+	case c.Kind == "":
+		return nil
+	case c.Kind != workload.GuestKubernetes && c.Kind != workload.GuestSlurm:
+		return cli.Usagef("--guest %q is not one of kubernetes, slurm", c.Kind)
+	case c.Kind == workload.GuestKubernetes && c.File == "":
+		return cli.Usagef("--guest kubernetes needs --guest-config with the path of a kubeconfig")
+	case c.Poll <= 0:
+		return cli.Usagef("--guest-poll must be longer than 0s")
+	}
+	if c.Node == "" {
+		c.Node = node
+	}
+	if c.File != "" {
+		c.File, err = filepath.Abs(c.File) // The guest's tools have another working directory.
+	}
+	return err
+}
+
+// agentLendCommand returns the process of a replica that lends its node. Only the agent starts it.
+func agentLendCommand(a *command.App) *cobra.Command {
+	var config guest.Config
+	var dir string
+	var grace time.Duration
+	cmd := &cobra.Command{
+		Use: "lend", Short: "Keep this node open to its guest until a signal comes", Args: cobra.NoArgs, Hidden: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			// The job's checkpoint signal may be any of these.
+			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2)
+			defer stop()
+			config, err := config.Complete(agent.GuestCache(dir))
+			if err != nil {
+				return err
+			}
+			err = guest.Lend(ctx, config.Guest, grace, func(step string) { fmt.Fprintln(a.Out, time.Now().UTC().Format(time.RFC3339), step) })
+			if err != nil {
+				return workload.Errorf(workload.Unavailable, "%s has not handed the node back, so the agent fences it: %w", config.Kind, err)
+			}
+			return nil
+		},
+	}
+	guestFlags(cmd.Flags(), &config)
+	agentDataDir(cmd, &dir)
+	cmd.Flags().DurationVar(&grace, "grace", time.Minute, "time that the guest has to leave")
+	return cmd
+}
