@@ -111,6 +111,9 @@ func TestStatusAddsUp(t *testing.T) {
 	if s.AllMining.Net == 0 || s.AllParked.Net >= 0 {
 		t.Errorf("baselines %v %v", s.AllMining, s.AllParked)
 	}
+	if s.GainMicroPerHour != nil {
+		t.Errorf("got a gain of %d before a round has logged one, want none", s.GetGainMicroPerHour())
+	}
 	if s.Plan.Id != f.View().Plan.ID || s.Plan.Milliseconds != 2 || s.Plan.Stage == "" {
 		t.Errorf("plan %v", s.Plan)
 	}

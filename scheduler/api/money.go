@@ -52,6 +52,7 @@ func (o *operator) GetMoney(_ context.Context, req *sluicev1.GetMoneyRequest) (*
 func point(h ledger.Hour) *sluicev1.MoneyPoint {
 	a := ledger.Total(h)
 	p := &sluicev1.MoneyPoint{AtMs: int64(h.At), AllMining: int64(h.AllMining), AllParked: int64(h.AllParked), Millis: h.Millis,
+		GainMicro: int64(h.Gain), ComparedMs: h.Compared,
 		MiningRevenue: int64(a.Mining), TrainingRevenue: int64(a.Training), GridRevenue: int64(a.Grid),
 		Revenue: int64(a.Revenue()), Energy: int64(a.Energy), PeakCharges: int64(a.Peaks), Net: int64(a.Net())}
 	var unpriced, drawn, estimated int64 // watt-milliseconds
@@ -69,6 +70,8 @@ func point(h ledger.Hour) *sluicev1.MoneyPoint {
 func add(t *sluicev1.MoneyTotals, p *sluicev1.MoneyPoint) {
 	t.AllMining += p.AllMining
 	t.AllParked += p.AllParked
+	t.GainMicro += p.GainMicro
+	t.ComparedMs += p.ComparedMs
 	t.UnpricedMs += p.UnpricedMs
 	t.UnpricedWh += p.UnpricedWh
 	t.UnpricedMiningMs += p.UnpricedMiningMs

@@ -33,6 +33,9 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 	} else if v.Book != nil { // no plan of our own: the standing figures of the books, whole
 		m.AllMining, m.AllParked = wholeNet(v.Book.Base.AllMining), wholeNet(v.Book.Base.AllParked)
 	}
+	if v.Book != nil && v.Book.Base.Compared {
+		m.GainMicroPerHour = new(int64(v.Book.Base.Gain))
+	}
 	if info.Round != nil {
 		m.Targets = targets(withCosts(info.Round.Targets(), v), v.Policy)
 	}

@@ -169,6 +169,11 @@ func (b *Book) integrate(to workload.Instant) {
 	b.BaseSum.AllParked += clampPrice(b.Base.AllParked) * span
 	hour.AllMining = workload.Rate(b.BaseSum.AllMining).Over(1, workload.Down)
 	hour.AllParked = workload.Rate(b.BaseSum.AllParked).Over(1, workload.Down)
+	if b.Base.Compared {
+		b.BaseSum.Gain += clampPrice(b.Base.Gain) * span
+		hour.Gain = workload.Rate(b.BaseSum.Gain).Over(1, workload.Down)
+		hour.Compared += span
+	}
 	for site, e := range b.Energy {
 		e.Integral += e.Now.MicroPerKWh * span
 		e.Levied += clampPrice(workload.Rate(e.Now.Levy)) * span

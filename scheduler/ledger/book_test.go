@@ -118,7 +118,7 @@ func TestYieldScaleChanges(t *testing.T) {
 func TestBaselineDoesNotDependOnSteps(t *testing.T) {
 	run := func(step workload.Instant) []Hour {
 		b := New(start)
-		b.Base = Baseline{AllMining: 1_000_003, AllParked: -7}
+		b.Base = Baseline{AllMining: 1_000_003, AllParked: -7, Gain: 333_337, Compared: true}
 		for at := start; at < start+2*workload.HourMillis; at += step {
 			b.Advance(at)
 		}
@@ -130,6 +130,19 @@ func TestBaselineDoesNotDependOnSteps(t *testing.T) {
 	z, _ := json.Marshal(fine)
 	if !bytes.Equal(a, z) {
 		t.Errorf("coarse %s\nfine %s", a, z)
+	}
+}
+
+func TestTheGainCountsOnlyWhileItIsKnown(t *testing.T) {
+	from := hourOf(start)
+	b := New(from)
+	b.Advance(from + workload.HourMillis/4)
+	b.Base = Baseline{Gain: 1_000_000, Compared: true}
+	b.Advance(from + 2*workload.HourMillis)
+	for i, quarters := range []int64{3, 4} {
+		if h := b.Hours[i]; int64(h.Gain) != quarters*250_000 || h.Compared != quarters*workload.HourMillis/4 {
+			t.Errorf("hour %d: got a gain of %d in %d ms, want %d quarters of an hour at 1000000", i, h.Gain, h.Compared, quarters)
+		}
 	}
 }
 

@@ -107,6 +107,9 @@ type Hour struct {
 	Lines     []Line           `json:"lines"`
 	AllMining workload.Money   `json:"all_mining"`
 	AllParked workload.Money   `json:"all_parked"`
+	// Gain is the net above that of the hall without Sluice, in the Compared milliseconds for which it is known.
+	Gain     workload.Money `json:"gain,omitempty"`
+	Compared int64          `json:"compared,omitempty"`
 	// Means are the prices that the hour is booked at, where the book notes them.
 	Means []Mean `json:"means,omitempty"`
 }
@@ -161,6 +164,9 @@ type Yield struct {
 type Baseline struct {
 	AllMining workload.Rate `json:"all_mining"`
 	AllParked workload.Rate `json:"all_parked"`
+	// Gain is what the plan nets above the hall without Sluice. It is known if Compared is set.
+	Gain     workload.Rate `json:"gain,omitempty" since:"12"`
+	Compared bool          `json:"compared,omitempty" since:"12"`
 }
 
 // BaseSum integrates the baseline since the hour began, in micro x ms / h, so
@@ -168,4 +174,5 @@ type Baseline struct {
 type BaseSum struct {
 	AllMining int64 `json:"all_mining"`
 	AllParked int64 `json:"all_parked"`
+	Gain      int64 `json:"gain,omitempty"`
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// minersUnderCaps returns how many devices of each class can mine at once under the power caps while all others
+// minersUnderCaps returns how many devices of each class can mine at once under the caps of the zones while all others
 // rest. best and watts give one device's net and draw for each class. The best net per watt goes first.
-func (b *Board) minersUnderCaps(best []market.PerHour, watts []int64) []int64 {
-	room := make([]int64, len(b.Problem.Zones))
-	for i, z := range b.Problem.Zones {
+func (b *Board) minersUnderCaps(zones []decide.Zone, best []market.PerHour, watts []int64) []int64 {
+	room := make([]int64, len(zones))
+	for i, z := range zones {
 		room[i] = z.CapW
 	}
 	capped := func(i int, f func(z int)) { // It visits the capped zones above a class.
-		for z := b.Problem.Classes[i].Zone; z != decide.None; z = b.Problem.Zones[z].Parent {
-			if b.Problem.Zones[z].CapW >= 0 {
+		for z := b.Problem.Classes[i].Zone; z != decide.None; z = zones[z].Parent {
+			if zones[z].CapW >= 0 {
 				f(z)
 			}
 		}

@@ -167,7 +167,7 @@ func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
 			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
 		}
 	}
-	mine := b.minersUnderCaps(best, watts) // a rule that breaks the caps would be no comparison
+	mine := b.minersUnderCaps(b.Problem.Zones, best, watts) // a rule that breaks the caps would be no comparison
 	for i, c := range b.inventory.classes {
 		n, on := workload.Rate(len(c.devices)), workload.Rate(mine[i])
 		allParked.Energy += n * c.idle.Energy

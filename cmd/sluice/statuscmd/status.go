@@ -118,11 +118,14 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 	}
 	m := s.GetMoneyPerHour()
 	l.Add("net", "%s = revenue %s - energy %s%s%s", display.PerHour(m.GetNet(), cur), display.PerHour(m.GetRevenue(), cur), display.PerHour(m.GetEnergy(), cur), describeUnpriced(m), output.SimulatedNote(s.GetSim()))
+	assumed := ""
+	if m.GetUnpricedW() > 0 {
+		assumed = ", with energy at the price that is decided at"
+	}
+	if s.GainMicroPerHour != nil {
+		l.Add("gain", "%s over the hall without Sluice, where ASICs mine while it pays and GPUs run jobs or idle%s", display.PerHour(s.GetGainMicroPerHour(), cur), assumed)
+	}
 	if s.GetAllMining() != nil && s.GetAllParked() != nil {
-		assumed := ""
-		if m.GetUnpricedW() > 0 {
-			assumed = ", with energy at the price that is decided at"
-		}
 		l.Add("instead", "all mining %s, all parked %s%s", display.PerHour(s.GetAllMining().GetNet(), cur), display.PerHour(s.GetAllParked().GetNet(), cur), assumed)
 	}
 	if p := s.GetPlan(); p.GetId() != 0 {

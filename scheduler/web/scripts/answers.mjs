@@ -66,7 +66,7 @@ export function status(now) {
       { feed: 'kas-usd', value: 132000, unit: 'micro', at_ms: now - 22000, age_ms: 22000, stale: false, scale: 0 },
       { feed: 'bratsk-hourly', value: priceAt('bratsk-1', now), unit: 'micro_per_kwh', at_ms: now - 12000, age_ms: 12000, stale: false, scale: 0 },
     ],
-    all_mining: mining, all_parked: three(list.map((d) => earn(d, 'parked', '', '', NOW - 1))), targets: targets(share),
+    gain_micro_per_hour: Math.round(money.net * 0.024), all_mining: mining, all_parked: three(list.map((d) => earn(d, 'parked', '', '', NOW - 1))), targets: targets(share),
     config_state: 'ok', config_age_ms: 900, sim: true,
     sites: Object.entries(fleet.sites).map(([name, s]) => ({
       name, zone: s.zone, cap_w: s.cap_w, now_w: list.filter((d) => d.site === name).reduce((a, d) => a + d.rate.watts, 0),

@@ -169,7 +169,7 @@ export function moneyPoints(fleet, hours) {
   const first = Math.floor((NOW - hours * HOUR) / HOUR) * HOUR + HOUR;
   for (let h = first; h < NOW; h += HOUR) {
     const end = Math.min(h + HOUR, NOW);
-    const p = { at_ms: h, revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, millis: end - h, mining_revenue: 0, training_revenue: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0 };
+    const p = { at_ms: h, revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, gain_micro: 0, compared_ms: end - h, millis: end - h, mining_revenue: 0, training_revenue: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0 };
     for (const d of fleet.devices) {
       for (let t = h; t < end; t += STEP) {
         const w = Math.min(STEP, end - t) / HOUR;
@@ -181,6 +181,7 @@ export function moneyPoints(fleet, hours) {
         else p.mining_revenue += e.gross * w;
         const best = Math.max(...Object.keys(profiles[d.model].ways).map((o) => { const x = earn(d, 'mining', o, '', t); return x.gross - x.energy; }));
         p.all_mining += best * w;
+        if (i.use === 'mining' && d.kind !== 'asic') p.gain_micro += (e.gross - e.energy + earn(d, 'parked', '', '', t).energy) * w;
         p.all_parked -= earn(d, 'parked', '', '', t).energy * w;
       }
     }
@@ -188,7 +189,7 @@ export function moneyPoints(fleet, hours) {
     p.net = p.revenue - p.energy;
     points.push(p);
   }
-  const totals = { revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, mining_revenue: 0, training_revenue: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0 };
+  const totals = { revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, gain_micro: 0, compared_ms: 0, mining_revenue: 0, training_revenue: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0 };
   for (const p of points) for (const k of Object.keys(totals)) totals[k] += p[k];
   return { points, totals, currency: 'USD' };
 }

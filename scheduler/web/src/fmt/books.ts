@@ -83,9 +83,9 @@ export function pnlGrid(rows: BooksRow[], by: string[], currency: string): Grid 
   };
 }
 
-/** moneyOf reads books by hour as the accounts of a place. Simpler rules are not booked for places, and stay 0. */
+/** moneyOf reads books by hour as the accounts of a place. Gains are not booked for places, and stay 0. */
 export function moneyOf(b: Books): Money {
-  const none = { all_mining: 0, all_parked: 0, unpriced_ms: 0 };
+  const none = { all_mining: 0, all_parked: 0, gain_micro: 0, compared_ms: 0, unpriced_ms: 0 };
   const figures = ({ revenue, energy, net, mining_revenue, training_revenue, grid_revenue, peak_charges, unpriced_wh, unpriced_mining_ms, wh, estimated_wh }: BooksRow) =>
     ({ ...none, revenue, energy, net, mining_revenue, training_revenue, grid_revenue, peak_charges, unpriced_wh, unpriced_mining_ms, wh, estimated_wh });
   const points = b.rows.map((r) => ({ ...figures(r), at_ms: Date.parse(r.keys.hour), millis: 3600e3 }));

@@ -169,30 +169,30 @@ function Figures({ books: b, before }: { books: Books; before: BooksRow | undefi
   );
 }
 
-/** Fall leads from revenue to net, beside what simpler rules would have left at the same prices. */
+/** Fall leads from revenue to net, beside the net of the hall without Sluice. */
 function Fall({ books: b, now, command, whole }: { books: Books; now: number; command: string; whole: boolean }) {
   const [from, until] = [Date.parse(b.from), Math.min(Date.parse(b.to) + 24 * HOUR, b.until_ms)];
   const hours = Math.ceil((now - from) / HOUR) + 1;
-  const history = useMoney(Math.min(hours, 24 * 366), whole && hours > 0 && hours <= 24 * 366); // simpler rules are booked for the whole cluster only
+  const history = useMoney(Math.min(hours, 24 * 366), whole && hours > 0 && hours <= 24 * 366); // The gain is booked for the whole cluster only.
   const within = (whole ? history.data?.points ?? [] : []).filter((p) => p.at_ms >= from && p.at_ms < until);
+  const gain = within.reduce((a, p) => a + p.gain_micro, 0);
+  const compared = within.reduce((a, p) => a + p.compared_ms, 0);
+  const booked = within.reduce((a, p) => a + p.millis, 0);
+  const others = compared > 0 ? [{ label: 'Without Sluice', net: b.total.net - gain }] : [];
+  const part = compared < 0.99 * booked ? `, known for ${fixed(compared, HOUR, 1)} of ${fixed(booked, HOUR, 1)} hours` : '';
   const sum = (key: 'all_mining' | 'all_parked') => within.reduce((a, p) => a + p[key], 0);
-  const others = within.length
-    ? [
-        { label: 'All mining', net: sum('all_mining') },
-        { label: 'All parked', net: sum('all_parked') },
-      ]
-    : [];
+  const exported = [...(within.length ? [{ label: 'All mining', net: sum('all_mining') }, { label: 'All parked', net: sum('all_parked') }] : []), ...others];
   const all = steps(b.total);
   const d = digitsOfBooks(Math.max(...all.map((s) => Math.abs(s.to))));
   const says = `From ${money(b.total.revenue, d)} ${b.currency} of revenue to ${money(b.total.net, d)} ${b.currency} net.`;
   return (
     <Card
       title="From revenue to net"
-      sub={b.currency + (others.length ? '; after Net: simpler rules at the same prices' : '')}
+      sub={b.currency + (others.length ? `; gain over the hall without Sluice: ${signed(gain, 2)}${part}` : '')}
       file={`sluice-money-${b.from}-${b.to}`}
       grid={() => {
         const { head, rows } = pnlGrid([b.total], [], b.currency);
-        return { head: [...head, ...others.map((o) => `${o.label.replace(' ', '_')}_${b.currency}`.toLowerCase())], rows: [[...rows[0], ...others.map((o) => (o.net / 1e6).toFixed(6))]] };
+        return { head: [...head, ...exported.map((o) => `${o.label.replace(' ', '_')}_${b.currency}`.toLowerCase())], rows: [[...rows[0], ...exported.map((o) => (o.net / 1e6).toFixed(6))]] };
       }}
     >
       {b.total.device_ms ? (

@@ -1,5 +1,5 @@
 import type { FleetRow, Money, MoneyPoint, Power, Status } from '../api/types';
-import { count, fixed, money, perKWh, share, watts } from '../fmt/number';
+import { count, fixed, money, perKWh, share, signed, watts } from '../fmt/number';
 import { zonePath } from '../fmt/power';
 import { sum } from '../fmt/scope';
 import { ofDevices } from '../fmt/target';
@@ -32,6 +32,11 @@ export function Kpis({ status: s, rows, scope, history, earlier, power }: {
         <div className="v">{money(now.net, d)}<span className="u">{per}</span></div>
         {history ? <Spark history={history} /> : null}
         <div className="s">{history?.points.length ? mean(history) : `${count(now.devices)} ${now.devices === 1 ? 'device' : 'devices'}`}</div>
+        {!scope && s.gain_micro_per_hour !== null ? (
+          <div className="s" title="Without Sluice, ASICs mine while it pays, GPUs run jobs or idle, and a quota is spent evenly over its days.">
+            {signed(s.gain_micro_per_hour, Math.abs(s.gain_micro_per_hour) < 10e6 ? 3 : 1)} gained by Sluice
+          </div>
+        ) : null}
         {was((p) => p.revenue - p.energy)}
       </div>
       <div className="kpi">

@@ -2,7 +2,7 @@ import { useCallback, useMemo } from 'react';
 import type { CoinAmount, Money, MoneyPoint, Status } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
-import { fixed, money } from '../fmt/number';
+import { fixed, money, signed } from '../fmt/number';
 import { clock, range, stamp } from '../fmt/time';
 import type { Zoom } from './address';
 import { Card, Fail } from './bits';
@@ -33,15 +33,18 @@ export function reckoned(t: { wh: number; estimated_wh: number }): string {
 /** powerCost is energy and the charges for highest draws together: revenue less this is net. */
 const powerCost = (p: MoneyPoint): number => p.energy + p.peak_charges;
 
-/** MoneyCard is about a site or a hall, or without a `place` about the cluster and its simpler rules. */
+/** withoutSluice is an hour's net less its gain, or null for an hour from before the books kept gains. */
+const withoutSluice = (p: MoneyPoint): number | null => (p.compared_ms > 0 ? p.net - p.gain_micro : null);
+
+/** MoneyCard is about a site or a hall, or without a `place` about the cluster and its gain. */
 export function MoneyCard({ place, history, earlier, error, status, zone, zoom }: { place: string; history: Money | undefined; earlier: Earlier | undefined; error: unknown; status: Status; zone: string; zoom: Zoom }) {
   const per = `${status.currency}/h`;
   const points = useMemo(() => (history?.points ?? []).filter((p) => p.millis > 0), [history]);
   const xs = useMemo(() => points.map((p) => p.at_ms), [points]);
-  const of = useCallback((key: 'net' | 'all_mining' | 'all_parked' | 'revenue') => points.map((p) => perHour(p, p[key])), [points]);
+  const of = useCallback((key: 'net' | 'revenue') => points.map((p) => perHour(p, p[key])), [points]);
   const net = useMemo<Series[]>(() => [
     { label: 'Sluice net', values: of('net'), colour: '--net', width: 2.2, bold: true },
-    ...(place ? [] : [{ label: 'all mining', values: of('all_mining'), colour: '--ink-3' }, { label: 'all parked', values: of('all_parked'), colour: '--ink-3', dash: [2, 3] }]),
+    ...(place ? [] : [{ label: 'without Sluice', values: points.map((p) => { const other = withoutSluice(p); return other === null ? null : perHour(p, other); }), colour: '--ink-3' }]),
     ...(earlier ? [{ label: 'net before', values: points.map((p) => { const b = hourBefore(earlier, p.at_ms); return b ? perHour(b, b.net) : null; }), colour: '--net', dash: [4, 3] }] : []),
   ], [of, earlier, points, place]);
   const flows = useMemo<Series[]>(() => [
@@ -53,22 +56,28 @@ export function MoneyCard({ place, history, earlier, error, status, zone, zoom }
   const digits = points.some((p) => Math.abs(p.net) >= 10e6) ? 1 : 3;
   const span = (p: MoneyPoint) => `${clock(p.at_ms, zone)} to ${clock(p.at_ms + p.millis, zone)}`;
   const rate = (p: MoneyPoint, v: number) => money((perHour(p, v) ?? 0) * 1e6, digits);
-  const rules = (p: MoneyPoint) => (place ? '' : `; all mining ${rate(p, p.all_mining)}, all parked ${rate(p, p.all_parked)}`);
+  const rules = (p: MoneyPoint) => {
+    const other = withoutSluice(p);
+    return other === null ? '' : `; without Sluice ${rate(p, other)}`;
+  };
   const t = history?.totals;
   const booked = points.reduce((a, p) => a + p.millis, 0);
   const whole = t && Math.abs(t.net) >= 100e6 ? 0 : 2;
+  const part = t && t.compared_ms < 0.99 * booked ? ` in ${range(t.compared_ms)}` : '';
+  const gain = t && t.compared_ms > 0 ? `; gain ${signed(t.gain_micro, 2)}${part}` : '';
   const grid = (): Grid => ({
-    head: [`from (${zone})`, 'booked min', `revenue ${status.currency}`, 'mining', 'training', `energy ${status.currency}`, `demand charges ${status.currency}`, `net ${status.currency}`, 'all mining', 'all parked', 'unpriced kWh', 'unpriced device-hours', 'kWh', 'estimated kWh'],
+    head: [`from (${zone})`, 'booked min', `revenue ${status.currency}`, 'mining', 'training', `energy ${status.currency}`, `demand charges ${status.currency}`, `net ${status.currency}`, 'all mining', 'all parked', 'unpriced kWh', 'unpriced device-hours', 'kWh', 'estimated kWh', `gain ${status.currency}`],
     rows: points.map((p) => [
       stamp(p.at_ms, zone), Math.round(p.millis / 60e3), money(p.revenue, 4), money(p.mining_revenue, 4), money(p.training_revenue, 4), money(p.energy, 4), money(p.peak_charges, 4), money(p.net, 4),
       place ? '' : money(p.all_mining, 4), place ? '' : money(p.all_parked, 4), fixed(p.unpriced_wh, 1e3, 3), place ? '' : fixed(p.unpriced_ms, 3600e3, 2), fixed(p.wh, 1e3, 3), fixed(p.estimated_wh, 1e3, 3),
+      p.compared_ms > 0 ? money(p.gain_micro, 4) : '',
     ]),
   });
   return (
-    <Card title="Money per hour" sub={t && points.length ? `${place || 'whole cluster'}, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}${place ? '' : `; all mining ${money(t.all_mining, whole)}`}` : place || 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks={place ? 'books' : 'money'}>
+    <Card title="Money per hour" sub={t && points.length ? `${place || 'whole cluster'}, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}${gain}` : place || 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks={place ? 'books' : 'money'}>
       {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">{place ? 'The books have no finished hour in this time.' : 'The accounts have nothing for this time.'}</p> : (
         <>
-          <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}${place ? '' : ', against simpler rules at the same prices'}`} height={170} digits={digits}
+          <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}${place ? '' : ', against the hall without Sluice'}`} height={170} digits={digits}
             label={`Net per market hour, ${rate(last, last.net)} ${per} in the latest${rules(last)}.`}
             read={(i) => `${span(points[i])}: net ${rate(points[i], points[i].net)} ${per}${rules(points[i])}`} />
           <LineChart xs={xs} series={flows} to={end} zone={zone} zoom={zoom} unit={`revenue and power cost, ${per}`} height={120} digits={digits}

@@ -1,0 +1,58 @@
+package planner
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// At 0.05 USD/kWh a mining g1 nets 16,000 more than at rest, and an a1 51,000 for 2,980 W.
+func TestGainByHand(t *testing.T) {
+	const north = "\nkind: Site\nname: north\nzone: UTC\nterritory: DE\ntariff: flat\n"
+	const plain = north + "power: {cooling: {pue: 1.0}}\n"
+	const flat = "\nkind: Tariff\nname: flat\ncurrency: USD\n"
+	for _, tt := range []struct {
+		name        string
+		policy      []string
+		gpus, asics int
+		bid         string
+		want        workload.Rate
+	}{
+		{name: "ASICs mine in both halls", asics: 2},
+		{name: "ASICs rest in both halls", asics: 2, policy: []string{flat + "bands: [{price: 0.08 USD/kWh}]"}},
+		{name: "idle GPUs mine", gpus: 2, asics: 1, want: 2 * 16_000},
+		{name: "a job runs in both halls", gpus: 2, asics: 1, bid: "0.5", want: 16_000},
+		// The job would net 20,000 - 14,000 above rest.
+		{name: "mining outbids a job", gpus: 2, bid: "0.02", want: 2*16_000 - 6_000},
+		{name: "the cap holds in both halls", asics: 3, policy: []string{north + "power: {cap: 4kW, cooling: {pue: 1.0}}"}},
+		{name: "a ban holds in both halls", gpus: 2, asics: 1, policy: []string{"\nkind: Calendar\nname: ban\nforbids: [mine]"}},
+		// Sluice rests for 0.1 USD on each of 2.98 kW.
+		{name: "an offer", asics: 1, want: 298_000 - 51_000, policy: []string{"\nkind: Calendar\nname: call\noffer: {baseline: 3kW, pay: 0.1 USD/kWh}"}},
+		// Sluice rests, as January's 744 hours cost 0.1 USD for each of 2.98 kW.
+		{name: "a demand charge", asics: 1, want: 298_000 - 51_000,
+			policy: []string{plain, flat + "bands: [{price: 0.05 USD/kWh}]\ndemandCharge: {price: 74.4 USD/kW, per: month}"}},
+		// At one price, 80 kWh a day carry 1.1 miners. Sluice has the whole day's quota left at noon, and runs two.
+		{name: "a quota at a flat price", asics: 3, want: 2*51_000 - 56_100, policy: []string{plain + "energyQuota: {amount: 80kWh, per: day}"}},
+		// The other hall has spent its day's budget in the cheap morning.
+		{name: "a quota after cheap hours", asics: 2, want: 2 * 51_000, policy: []string{plain + "energyQuota: {amount: 72.2kWh, per: day}",
+			flat + "bands: [{price: 0.01 USD/kWh, hours: \"00:00-12:00\"}, {price: 0.05 USD/kWh}]"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			w := newWorld(t, tt.policy...)
+			if tt.gpus > 0 {
+				w.node("n1", "north", "g1", tt.gpus)
+			}
+			if tt.asics > 0 {
+				w.node("n2", "north", "a1", tt.asics)
+			}
+			if tt.bid != "" {
+				w.submit("train", 1, tt.bid)
+			}
+			w.observe()
+			w.decide()
+			if got := w.round.Gain(); got < tt.want-2 || got > tt.want+2 {
+				t.Errorf("got a gain of %d, want %d", got, tt.want)
+			}
+		})
+	}
+}
