@@ -161,7 +161,7 @@ bench-slurm: build
 	    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends slurmctld slurmd slurm-client munge >/dev/null || true; fi; fi
 	@$(PRIVATE) $(GO) run ./test/bench -sluice ./sluice -only slurm $(ARGS)
 
-## replay: the worth of looking ahead, on the recorded series in SLUICE_DATA (ROWS=quota,peak for some rows; ROWS=year times 10,000 devices; ARGS="-seeds 2" for a trial)
+## replay: the gain over a hall without Sluice, on the recorded series in SLUICE_DATA (ROWS=quota,peak for some rows; ROWS=year times 10,000 devices; ARGS="-seeds 2" for a trial)
 replay:
 	@$(PRIVATE) $(GO) run ./test/bench/replay $(if $(ROWS),-rows $(ROWS)) $(ARGS)
 
