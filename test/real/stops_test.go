@@ -39,7 +39,7 @@ var (
 		return func() { c.run("sluice", "job", "cancel", id) }
 	}}
 	drain = stop{name: "drain", begin: func(c *cluster, node string) func() {
-		c.run("sluice", "node", "drain", node, "--yes")
+		c.run("sluice", "node", "drain", node, "--within", "0s", "--yes")
 		return func() { c.run("sluice", "node", "resume", node) }
 	}}
 	gridCall = stop{name: "grid call", begin: func(c *cluster, _ string) func() {

@@ -1,9 +1,10 @@
-"""Stops each framework after every step of a short training, in one process and without a cluster.
+"""Stops each framework after every step of a short training, without a cluster.
 
 Ends of epochs, accumulated gradients, validation and shuffling each have their own way to go wrong.
 """
 
 import json
+import multiprocessing
 import os
 import signal
 import tempfile
@@ -14,7 +15,11 @@ from unittest import mock
 
 import lightning
 import torch
+import torch.distributed as dist
 import transformers
+from torch.distributed.device_mesh import init_device_mesh
+from torch.distributed.fsdp import fully_shard
+from torch.distributed.tensor import DTensor
 from torch.optim.optimizer import register_optimizer_step_post_hook
 from torch.utils.data import DataLoader
 
@@ -46,6 +51,8 @@ class Model(lightning.LightningModule):
 
 def plain(sharded: bool) -> torch.nn.Module:
     model = Model()
+    if dist.is_initialized():
+        fully_shard(model.layers, mesh=init_device_mesh("cpu", (2,)))
     optimizer = torch.optim.AdamW(model.parameters(), lr=0.1)
     scheduler = torch.optim.lr_scheduler.StepLR(optimizer, 2, 0.5)
     checkpointer = sluice.torch.Checkpointer(
@@ -60,13 +67,13 @@ def plain(sharded: bool) -> torch.nn.Module:
     return model
 
 
-def with_lightning(**options: object) -> torch.nn.Module:
+def with_lightning(workers: int = 0, **options: object) -> torch.nn.Module:
     model, data = Model(), torch.randn(12, 4)
     trainer = lightning.Trainer(
         accelerator="cpu", logger=False, enable_progress_bar=False, enable_model_summary=False, **options
     )
     sluice.lightning.attach(trainer)
-    trainer.fit(model, DataLoader(data, batch_size=2, shuffle=True), DataLoader(data[:2]))
+    trainer.fit(model, DataLoader(data, batch_size=2, shuffle=True, num_workers=workers), DataLoader(data[:2]))
     return model
 
 
@@ -84,7 +91,8 @@ def with_huggingface(**options: object) -> torch.nn.Module:
 
 def weights(train: Training) -> list[float]:
     transformers.set_seed(0)
-    return torch.nn.utils.parameters_to_vector(train().parameters()).tolist()
+    tensors = [p.full_tensor() if isinstance(p, DTensor) else p for p in train().parameters()]
+    return torch.nn.utils.parameters_to_vector(tensors).tolist()
 
 
 def stopped_weights(train: Training, top: Path) -> tuple[list[float], list[int]]:
@@ -112,6 +120,53 @@ def stopped_weights(train: Training, top: Path) -> tuple[list[float], list[int]]
     raise AssertionError(f"the training never ends: {steps}")
 
 
+def run_rank(train: Training, rank: int, directory: Path, env: dict[str, str], stop: bool) -> None:
+    os.environ.update(env, RANK=str(rank), LOCAL_RANK=str(rank), WORLD_SIZE="2", LOCAL_WORLD_SIZE="2")
+    os.environ.update(MASTER_ADDR="127.0.0.1", MASTER_PORT="0")
+    dist.init_process_group("gloo", init_method=f"file://{directory}/store", rank=rank, world_size=2)
+    if stop and rank == 1:
+        register_optimizer_step_post_hook(lambda *_: signal.raise_signal(signal.SIGTERM))
+    (directory / f"weights-{rank}").write_text(str(weights(train)))
+    dist.barrier()
+
+
+def run_ranks(train: Training, directory: Path, env: dict[str, str], stop: bool = False) -> list[int | None]:
+    directory.mkdir()
+    fork = multiprocessing.get_context("fork")
+    ranks = [fork.Process(target=run_rank, args=(train, rank, directory, env, stop)) for rank in (0, 1)]
+    for process in ranks:
+        process.start()
+    for process in ranks:
+        process.join()
+    return [process.exitcode for process in ranks]
+
+
+class Agreement(unittest.TestCase):
+    """Only rank 1 hears of the stop. These tests run first, before the frameworks have global state."""
+
+    def check(self, train: Training) -> None:
+        top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def job(name: str) -> dict[str, str]:
+            return {"SLUICE_PROGRESS": f"{top}/{name}.progress", "SLUICE_CHECKPOINT_DIR": f"{top}/{name}"}
+
+        self.assertEqual(run_ranks(train, top / "undisturbed", {}), [0, 0])
+        self.assertEqual(run_ranks(train, top / "first", job("first"), stop=True), [75, 75])
+        lines = map(json.loads, (top / "first.progress").read_text().splitlines())
+        saves = [line for line in lines if line.get("checkpoint")]
+        got = sorted((save["step"], save["part"], save["parts"], save["answer"]) for save in saves)
+        self.assertEqual(got, [(1, 0, 2, True), (1, 1, 2, True)])
+        resume = {"SLUICE_RESUME_PATH": str(top / "first" / saves[0]["path"])}
+        self.assertEqual(run_ranks(train, top / "second", job("second") | resume), [0, 0])
+        self.assertEqual((top / "second/weights-0").read_text(), (top / "undisturbed/weights-0").read_text())
+
+    def test_fsdp(self) -> None:
+        self.check(lambda: plain(sharded=True))
+
+    def test_huggingface(self) -> None:
+        self.check(lambda: with_huggingface(max_steps=4))
+
+
 class EveryStep(unittest.TestCase):
     def check(self, train: Training, want_steps: list[int]) -> None:
         want = weights(train)
@@ -128,6 +183,9 @@ class EveryStep(unittest.TestCase):
 
     def test_lightning_epochs(self) -> None:
         self.check(lambda: with_lightning(max_epochs=3, accumulate_grad_batches=2), [1, 2, 3, 4, 5, 6, 7, 8])
+
+    def test_lightning_workers(self) -> None:
+        self.check(lambda: with_lightning(1, max_epochs=2, accumulate_grad_batches=2), [1, 2, 3, 4, 5])
 
     def test_lightning_steps(self) -> None:
         self.check(lambda: with_lightning(max_steps=10, val_check_interval=3), [1, 2, 4, 5, 6, 7, 8])
