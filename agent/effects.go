@@ -372,6 +372,9 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 			a.tuning.set(w.ctx, dev, run.ID, workload.Clocks{})
 		}
 	}
+	if err := w.addServing(spec, run.Train); err != nil {
+		return err
+	}
 	return w.addSecrets(spec, run.Train)
 }
 

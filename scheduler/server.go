@@ -30,6 +30,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/rounds"
+	"github.com/sluice-project/sluice/scheduler/services"
 	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/tracing"
@@ -120,6 +121,7 @@ type Server struct {
 	prices    *prices.Service
 	rounds    *rounds.Service
 	sessions  *sessions.Service
+	services  *services.Service
 	authority *authority.Service
 	whatIf    *whatif.Service
 	draws     *metering.Recorder
@@ -191,6 +193,7 @@ func (s *Server) make() error {
 	s.prices = prices.New(s.env, s.cluster, s.machine, s.keys, conf.Replay)
 	s.rounds = rounds.New(s.env, s.cluster, observe)
 	s.sessions = sessions.New(s.env, sessions.Config{Keys: s.keys, Touched: s.machine.Touched, Count: count}, s.cluster)
+	s.services = services.New(s.env, s.cluster, s.sessions)
 	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, provider)
 	s.whatIf = whatif.New(s.core(), conf.Log)
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
@@ -206,7 +209,7 @@ func (s *Server) make() error {
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
 		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms},
-		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead, s.whatIf.RunShadow},
+		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.services.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead, s.whatIf.RunShadow},
 	})
 	return nil
 }
@@ -296,7 +299,7 @@ func (s *Server) Close() error {
 // core gives the API each part that it reads.
 func (s *Server) core() api.Core {
 	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
-		WhatIf: s.whatIf, Draws: s.draws}
+		WhatIf: s.whatIf, Draws: s.draws, Services: s.sessions}
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.

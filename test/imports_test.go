@@ -40,6 +40,8 @@ var forbidden = []struct {
 		"what things earn is a function of policy and quotes"},
 	{"scheduler/planner", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
 		"a round is a function of view and instant"},
+	{"scheduler/scaling", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
+		"the leader and the replay scale a service by the same function of numbers"},
 	{"scheduler/lookahead", nil, []string{module, "time", "math/rand", "os", "net", "sync"},
 		"the prices of the future are a function of numbers"},
 	{"scheduler/replay", []string{"scheduler/replay/scenario"}, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
@@ -221,7 +223,7 @@ func TestImportRule(t *testing.T) {
 func TestPartsKnowNoOtherPart(t *testing.T) {
 	t.Parallel()
 	var parts []string
-	for _, name := range strings.Fields("admin alarms authority cluster grid listeners policy prices record rounds sessions") {
+	for _, name := range strings.Fields("admin alarms authority cluster grid listeners policy prices record rounds services sessions") {
 		parts = append(parts, module+"scheduler/"+name)
 	}
 	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts[1:]...)...).Output()

@@ -72,11 +72,11 @@ type ReplicaStatus struct {
 
 // These are the defaults and limits of a ServiceSpec.
 const (
-	DefaultLinger      = 10 * time.Minute
-	DefaultReadyPath   = "/health"
-	DefaultMetricsPath = "/metrics"
-	DefaultUnlist      = 3 * time.Second
-	DefaultServeGrace  = 2 * time.Minute
+	DefaultLinger       = 10 * time.Minute
+	DefaultReadyPath    = "/health"
+	DefaultMetricsPath  = "/metrics"
+	DefaultUnlist       = 3 * time.Second
+	DefaultReplicaGrace = 2 * time.Minute
 
 	MaxReplicas    = 1000
 	MaxLoad        = 1_000_000 // It bounds the load of one replica.
@@ -117,6 +117,7 @@ func (s ServiceSpec) ID() ServiceID { return ServiceOf(s.Job.Default().Tenant, s
 // Default returns the spec with every default filled in.
 func (s ServiceSpec) Default() ServiceSpec {
 	s.Job.Gang.PerNode = cmp.Or(s.Job.Gang.PerNode, s.Job.Gang.GPUs)
+	s.Job.Checkpoint.Grace = cmp.Or(s.Job.Checkpoint.Grace, DefaultReplicaGrace)
 	s.Replicas.Linger = cmp.Or(s.Replicas.Linger, DefaultLinger)
 	if s.Serve != nil {
 		serve := *s.Serve
@@ -124,7 +125,6 @@ func (s ServiceSpec) Default() ServiceSpec {
 		serve.Metrics = cmp.Or(serve.Metrics, DefaultMetricsPath)
 		serve.Unlist = cmp.Or(serve.Unlist, DefaultUnlist)
 		s.Serve = &serve
-		s.Job.Checkpoint.Grace = cmp.Or(s.Job.Checkpoint.Grace, DefaultServeGrace)
 	}
 	if s.Lend != nil {
 		s.Replicas.Each = cmp.Or(s.Replicas.Each, int64(s.Job.Gang.GPUs))

@@ -112,6 +112,8 @@ type Spec struct {
 	NodeRank int
 	Nodes    int // This is the number of nodes in the gang.
 	Files    map[string]string
+	// Serve is set for a serving replica.
+	Serve *shim.Serve
 	// Secrets go to the workload alone, and into no file on a disk.
 	Secrets *shim.Secrets
 }

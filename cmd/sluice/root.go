@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/release"
 	"github.com/sluice-project/sluice/cmd/sluice/reportcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/servercmd"
+	"github.com/sluice-project/sluice/cmd/sluice/servicecmd"
 	"github.com/sluice-project/sluice/cmd/sluice/simcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/sitecmd"
 	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
@@ -42,6 +43,7 @@ const exitHelp = `Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 conflict, 
 var verbs = []func(*command.App) *cobra.Command{
 	statuscmd.Command,
 	jobcmd.Command,
+	servicecmd.Command,
 	slurmcmd.Command,
 	gpucmd.Command,
 	sitecmd.Command,

@@ -10601,7 +10601,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -11633,7 +11633,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xe3%\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xdf(\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -11651,7 +11651,13 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\tUpdateJob\x12\x1b.sluice.v1.UpdateJobRequest\x1a\x0e.sluice.v1.Job\x12B\n" +
 	"\aJobLogs\x12\x19.sluice.v1.JobLogsRequest\x1a\x1a.sluice.v1.JobLogsResponse0\x01\x12F\n" +
 	"\tSignalJob\x12\x1b.sluice.v1.SignalJobRequest\x1a\x1c.sluice.v1.SignalJobResponse\x126\n" +
-	"\aExecJob\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12E\n" +
+	"\aExecJob\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12O\n" +
+	"\fApplyService\x12\x1e.sluice.v1.ApplyServiceRequest\x1a\x1f.sluice.v1.ApplyServiceResponse\x12O\n" +
+	"\fListServices\x12\x1e.sluice.v1.ListServicesRequest\x1a\x1f.sluice.v1.ListServicesResponse\x12>\n" +
+	"\n" +
+	"GetService\x12\x1c.sluice.v1.GetServiceRequest\x1a\x12.sluice.v1.Service\x12D\n" +
+	"\rDeleteService\x12\x1f.sluice.v1.DeleteServiceRequest\x1a\x12.sluice.v1.Service\x12R\n" +
+	"\rListEndpoints\x12\x1f.sluice.v1.ListEndpointsRequest\x1a .sluice.v1.ListEndpointsResponse\x12E\n" +
 	"\n" +
 	"ExplainGpu\x12\x1c.sluice.v1.ExplainGpuRequest\x1a\x19.sluice.v1.GpuExplanation\x12E\n" +
 	"\n" +
@@ -11859,77 +11865,86 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*TendDevicesRequest)(nil),      // 126: sluice.v1.TendDevicesRequest
 	(*SignalJobRequest)(nil),        // 127: sluice.v1.SignalJobRequest
 	(*Visit)(nil),                   // 128: sluice.v1.Visit
-	(*GetObligationsRequest)(nil),   // 129: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 130: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 131: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 132: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 133: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 134: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 135: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 136: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 137: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 138: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 139: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 140: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 141: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 142: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 143: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 144: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 145: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 146: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 147: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 148: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 149: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 150: sluice.v1.RotateSecretsRequest
-	(*ListIncidentsRequest)(nil),    // 151: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 152: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 153: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 154: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 155: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 156: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 157: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 158: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 159: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 160: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 161: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 162: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 163: sluice.v1.GetCallerRequest
-	(*TendDevicesResponse)(nil),     // 164: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 165: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 166: sluice.v1.VisitReply
-	(*Obligations)(nil),             // 167: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 168: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 169: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 170: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 171: sluice.v1.RentPrices
-	(*Books)(nil),                   // 172: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 173: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 174: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 175: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 176: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 177: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 178: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 179: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 180: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 181: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 182: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 183: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 184: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 185: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 186: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 187: sluice.v1.RotateSecretsResponse
-	(*ListIncidentsResponse)(nil),   // 188: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 189: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 190: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 191: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 192: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 193: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 194: sluice.v1.Proof
-	(*Quarters)(nil),                // 195: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 196: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 197: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 198: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 199: sluice.v1.Caller
+	(*ApplyServiceRequest)(nil),     // 129: sluice.v1.ApplyServiceRequest
+	(*ListServicesRequest)(nil),     // 130: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 131: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 132: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 133: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 134: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 135: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 136: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 137: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 138: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 139: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 140: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 141: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 142: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 143: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 144: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 145: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 146: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 147: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 148: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 149: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 150: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 151: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 152: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 153: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 154: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 155: sluice.v1.RotateSecretsRequest
+	(*ListIncidentsRequest)(nil),    // 156: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 157: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 158: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 159: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 160: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 161: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 162: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 163: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 164: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 165: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 166: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 167: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 168: sluice.v1.GetCallerRequest
+	(*TendDevicesResponse)(nil),     // 169: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 170: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 171: sluice.v1.VisitReply
+	(*ApplyServiceResponse)(nil),    // 172: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 173: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 174: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 175: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 176: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 177: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 178: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 179: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 180: sluice.v1.RentPrices
+	(*Books)(nil),                   // 181: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 182: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 183: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 184: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 185: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 186: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 187: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 188: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 189: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 190: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 191: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 192: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 193: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 194: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 195: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 196: sluice.v1.RotateSecretsResponse
+	(*ListIncidentsResponse)(nil),   // 197: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 198: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 199: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 200: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 201: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 202: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 203: sluice.v1.Proof
+	(*Quarters)(nil),                // 204: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 205: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 206: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 207: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 208: sluice.v1.Caller
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12058,131 +12073,141 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	60,  // 123: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
 	127, // 124: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
 	128, // 125: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	62,  // 126: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	66,  // 127: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	27,  // 128: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 129: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 130: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	68,  // 131: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	71,  // 132: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	129, // 133: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	130, // 134: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	131, // 135: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	132, // 136: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	133, // 137: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	72,  // 138: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	75,  // 139: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	77,  // 140: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	81,  // 141: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	86,  // 142: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	89,  // 143: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	95,  // 144: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	134, // 145: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	135, // 146: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	136, // 147: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	137, // 148: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	138, // 149: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	139, // 150: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	140, // 151: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	141, // 152: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	142, // 153: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	143, // 154: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	144, // 155: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	100, // 156: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	105, // 157: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 158: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	107, // 159: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	145, // 160: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	146, // 161: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	147, // 162: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	148, // 163: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	149, // 164: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	150, // 165: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	151, // 166: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	152, // 167: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	153, // 168: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	154, // 169: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	155, // 170: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	156, // 171: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	157, // 172: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	158, // 173: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	159, // 174: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	160, // 175: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	161, // 176: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	162, // 177: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	163, // 178: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	109, // 179: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 180: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 181: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 182: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	164, // 183: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 184: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 185: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 186: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 187: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 188: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 189: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 190: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 191: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 192: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	165, // 193: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	166, // 194: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	63,  // 195: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 196: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 197: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 198: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 199: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 200: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	79,  // 201: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	167, // 202: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	168, // 203: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	169, // 204: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	170, // 205: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	171, // 206: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	73,  // 207: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	76,  // 208: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	73,  // 209: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	82,  // 210: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	87,  // 211: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	90,  // 212: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	96,  // 213: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	172, // 214: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	173, // 215: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	174, // 216: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	175, // 217: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	176, // 218: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	177, // 219: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	178, // 220: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	179, // 221: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	180, // 222: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	181, // 223: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	182, // 224: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	101, // 225: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	106, // 226: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 227: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	108, // 228: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	183, // 229: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	184, // 230: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	185, // 231: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	186, // 232: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	185, // 233: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	187, // 234: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	188, // 235: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	189, // 236: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	189, // 237: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	190, // 238: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	191, // 239: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	192, // 240: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	193, // 241: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	194, // 242: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	195, // 243: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	196, // 244: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	197, // 245: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	198, // 246: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	199, // 247: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	110, // 248: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	180, // [180:249] is the sub-list for method output_type
-	111, // [111:180] is the sub-list for method input_type
+	129, // 126: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	130, // 127: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	131, // 128: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	132, // 129: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	133, // 130: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	62,  // 131: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	66,  // 132: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	27,  // 133: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 134: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 135: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	68,  // 136: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	71,  // 137: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	134, // 138: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	135, // 139: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	136, // 140: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	137, // 141: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	138, // 142: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	72,  // 143: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	75,  // 144: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	77,  // 145: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	81,  // 146: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	86,  // 147: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	89,  // 148: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	95,  // 149: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	139, // 150: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	140, // 151: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	141, // 152: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	142, // 153: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	143, // 154: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	144, // 155: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	145, // 156: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	146, // 157: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	147, // 158: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	148, // 159: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	149, // 160: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	100, // 161: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	105, // 162: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 163: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	107, // 164: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	150, // 165: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	151, // 166: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	152, // 167: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	153, // 168: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	154, // 169: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	155, // 170: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	156, // 171: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	157, // 172: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	158, // 173: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	159, // 174: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	160, // 175: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	161, // 176: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	162, // 177: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	163, // 178: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	164, // 179: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	165, // 180: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	166, // 181: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	167, // 182: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	168, // 183: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	109, // 184: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 185: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 186: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 187: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	169, // 188: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 189: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 190: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 191: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 192: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 193: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 194: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 195: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 196: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 197: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	170, // 198: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	171, // 199: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	172, // 200: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	173, // 201: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	174, // 202: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	174, // 203: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	175, // 204: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	63,  // 205: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 206: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 207: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 208: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 209: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 210: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	79,  // 211: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	176, // 212: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	177, // 213: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	178, // 214: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	179, // 215: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	180, // 216: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	73,  // 217: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	76,  // 218: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	73,  // 219: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	82,  // 220: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	87,  // 221: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	90,  // 222: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	96,  // 223: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	181, // 224: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	182, // 225: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	183, // 226: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	184, // 227: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	185, // 228: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	186, // 229: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	187, // 230: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	188, // 231: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	189, // 232: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	190, // 233: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	191, // 234: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	101, // 235: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	106, // 236: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 237: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	108, // 238: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	192, // 239: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	193, // 240: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	194, // 241: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	195, // 242: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	194, // 243: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	196, // 244: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	197, // 245: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	198, // 246: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	198, // 247: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	199, // 248: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	200, // 249: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	201, // 250: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	202, // 251: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	203, // 252: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	204, // 253: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	205, // 254: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	206, // 255: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	207, // 256: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	208, // 257: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	110, // 258: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	185, // [185:259] is the sub-list for method output_type
+	111, // [111:185] is the sub-list for method input_type
 	111, // [111:111] is the sub-list for extension type_name
 	111, // [111:111] is the sub-list for extension extendee
 	0,   // [0:111] is the sub-list for field type_name
@@ -12205,6 +12230,7 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_obligation_proto_init()
 	file_sluice_v1_proof_proto_init()
 	file_sluice_v1_secret_proto_init()
+	file_sluice_v1_service_proto_init()
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}

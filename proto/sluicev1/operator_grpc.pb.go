@@ -34,6 +34,11 @@ const (
 	Operator_JobLogs_FullMethodName          = "/sluice.v1.Operator/JobLogs"
 	Operator_SignalJob_FullMethodName        = "/sluice.v1.Operator/SignalJob"
 	Operator_ExecJob_FullMethodName          = "/sluice.v1.Operator/ExecJob"
+	Operator_ApplyService_FullMethodName     = "/sluice.v1.Operator/ApplyService"
+	Operator_ListServices_FullMethodName     = "/sluice.v1.Operator/ListServices"
+	Operator_GetService_FullMethodName       = "/sluice.v1.Operator/GetService"
+	Operator_DeleteService_FullMethodName    = "/sluice.v1.Operator/DeleteService"
+	Operator_ListEndpoints_FullMethodName    = "/sluice.v1.Operator/ListEndpoints"
 	Operator_ExplainGpu_FullMethodName       = "/sluice.v1.Operator/ExplainGpu"
 	Operator_ExplainJob_FullMethodName       = "/sluice.v1.Operator/ExplainJob"
 	Operator_ExplainTarget_FullMethodName    = "/sluice.v1.Operator/ExplainTarget"
@@ -123,6 +128,16 @@ type OperatorClient interface {
 	SignalJob(ctx context.Context, in *SignalJobRequest, opts ...grpc.CallOption) (*SignalJobResponse, error)
 	// ExecJob runs a command in the place of a running job. It has no REST form.
 	ExecJob(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error)
+	// ApplyService adds or changes a service: identical jobs without end, whose number follows demand.
+	ApplyService(ctx context.Context, in *ApplyServiceRequest, opts ...grpc.CallOption) (*ApplyServiceResponse, error)
+	// ListServices lists the services, with their replicas, load and earnings.
+	ListServices(ctx context.Context, in *ListServicesRequest, opts ...grpc.CallOption) (*ListServicesResponse, error)
+	// GetService shows one service, with its document and the reasons for its latest changes.
+	GetService(ctx context.Context, in *GetServiceRequest, opts ...grpc.CallOption) (*Service, error)
+	// DeleteService deletes a service. Its replicas drain and end.
+	DeleteService(ctx context.Context, in *DeleteServiceRequest, opts ...grpc.CallOption) (*Service, error)
+	// ListEndpoints lists the URLs of the ready replicas, for a proxy.
+	ListEndpoints(ctx context.Context, in *ListEndpointsRequest, opts ...grpc.CallOption) (*ListEndpointsResponse, error)
 	ExplainGpu(ctx context.Context, in *ExplainGpuRequest, opts ...grpc.CallOption) (*GpuExplanation, error)
 	ExplainJob(ctx context.Context, in *ExplainJobRequest, opts ...grpc.CallOption) (*JobExplanation, error)
 	ExplainTarget(ctx context.Context, in *ExplainTargetRequest, opts ...grpc.CallOption) (*TargetExplanation, error)
@@ -386,6 +401,56 @@ func (c *operatorClient) ExecJob(ctx context.Context, opts ...grpc.CallOption) (
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Operator_ExecJobClient = grpc.BidiStreamingClient[Visit, VisitReply]
+
+func (c *operatorClient) ApplyService(ctx context.Context, in *ApplyServiceRequest, opts ...grpc.CallOption) (*ApplyServiceResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ApplyServiceResponse)
+	err := c.cc.Invoke(ctx, Operator_ApplyService_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) ListServices(ctx context.Context, in *ListServicesRequest, opts ...grpc.CallOption) (*ListServicesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListServicesResponse)
+	err := c.cc.Invoke(ctx, Operator_ListServices_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) GetService(ctx context.Context, in *GetServiceRequest, opts ...grpc.CallOption) (*Service, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Service)
+	err := c.cc.Invoke(ctx, Operator_GetService_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) DeleteService(ctx context.Context, in *DeleteServiceRequest, opts ...grpc.CallOption) (*Service, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Service)
+	err := c.cc.Invoke(ctx, Operator_DeleteService_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *operatorClient) ListEndpoints(ctx context.Context, in *ListEndpointsRequest, opts ...grpc.CallOption) (*ListEndpointsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListEndpointsResponse)
+	err := c.cc.Invoke(ctx, Operator_ListEndpoints_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *operatorClient) ExplainGpu(ctx context.Context, in *ExplainGpuRequest, opts ...grpc.CallOption) (*GpuExplanation, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -969,6 +1034,16 @@ type OperatorServer interface {
 	SignalJob(context.Context, *SignalJobRequest) (*SignalJobResponse, error)
 	// ExecJob runs a command in the place of a running job. It has no REST form.
 	ExecJob(grpc.BidiStreamingServer[Visit, VisitReply]) error
+	// ApplyService adds or changes a service: identical jobs without end, whose number follows demand.
+	ApplyService(context.Context, *ApplyServiceRequest) (*ApplyServiceResponse, error)
+	// ListServices lists the services, with their replicas, load and earnings.
+	ListServices(context.Context, *ListServicesRequest) (*ListServicesResponse, error)
+	// GetService shows one service, with its document and the reasons for its latest changes.
+	GetService(context.Context, *GetServiceRequest) (*Service, error)
+	// DeleteService deletes a service. Its replicas drain and end.
+	DeleteService(context.Context, *DeleteServiceRequest) (*Service, error)
+	// ListEndpoints lists the URLs of the ready replicas, for a proxy.
+	ListEndpoints(context.Context, *ListEndpointsRequest) (*ListEndpointsResponse, error)
 	ExplainGpu(context.Context, *ExplainGpuRequest) (*GpuExplanation, error)
 	ExplainJob(context.Context, *ExplainJobRequest) (*JobExplanation, error)
 	ExplainTarget(context.Context, *ExplainTargetRequest) (*TargetExplanation, error)
@@ -1115,6 +1190,21 @@ func (UnimplementedOperatorServer) SignalJob(context.Context, *SignalJobRequest)
 }
 func (UnimplementedOperatorServer) ExecJob(grpc.BidiStreamingServer[Visit, VisitReply]) error {
 	return status.Error(codes.Unimplemented, "method ExecJob not implemented")
+}
+func (UnimplementedOperatorServer) ApplyService(context.Context, *ApplyServiceRequest) (*ApplyServiceResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ApplyService not implemented")
+}
+func (UnimplementedOperatorServer) ListServices(context.Context, *ListServicesRequest) (*ListServicesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListServices not implemented")
+}
+func (UnimplementedOperatorServer) GetService(context.Context, *GetServiceRequest) (*Service, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetService not implemented")
+}
+func (UnimplementedOperatorServer) DeleteService(context.Context, *DeleteServiceRequest) (*Service, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteService not implemented")
+}
+func (UnimplementedOperatorServer) ListEndpoints(context.Context, *ListEndpointsRequest) (*ListEndpointsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListEndpoints not implemented")
 }
 func (UnimplementedOperatorServer) ExplainGpu(context.Context, *ExplainGpuRequest) (*GpuExplanation, error) {
 	return nil, status.Error(codes.Unimplemented, "method ExplainGpu not implemented")
@@ -1550,6 +1640,96 @@ func _Operator_ExecJob_Handler(srv interface{}, stream grpc.ServerStream) error 
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Operator_ExecJobServer = grpc.BidiStreamingServer[Visit, VisitReply]
+
+func _Operator_ApplyService_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ApplyServiceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ApplyService(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ApplyService_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ApplyService(ctx, req.(*ApplyServiceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_ListServices_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListServicesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ListServices(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ListServices_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ListServices(ctx, req.(*ListServicesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_GetService_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetServiceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).GetService(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_GetService_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).GetService(ctx, req.(*GetServiceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_DeleteService_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteServiceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).DeleteService(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_DeleteService_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).DeleteService(ctx, req.(*DeleteServiceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_ListEndpoints_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListEndpointsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ListEndpoints(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ListEndpoints_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ListEndpoints(ctx, req.(*ListEndpointsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Operator_ExplainGpu_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ExplainGpuRequest)
@@ -2574,6 +2754,26 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SignalJob",
 			Handler:    _Operator_SignalJob_Handler,
+		},
+		{
+			MethodName: "ApplyService",
+			Handler:    _Operator_ApplyService_Handler,
+		},
+		{
+			MethodName: "ListServices",
+			Handler:    _Operator_ListServices_Handler,
+		},
+		{
+			MethodName: "GetService",
+			Handler:    _Operator_GetService_Handler,
+		},
+		{
+			MethodName: "DeleteService",
+			Handler:    _Operator_DeleteService_Handler,
+		},
+		{
+			MethodName: "ListEndpoints",
+			Handler:    _Operator_ListEndpoints_Handler,
 		},
 		{
 			MethodName: "ExplainGpu",

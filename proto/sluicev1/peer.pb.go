@@ -762,9 +762,8 @@ type Live struct {
 	Samples []*Sample              `protobuf:"bytes,1,rep,name=samples,proto3" json:"samples,omitempty"`
 	Nodes   []*NodeHeard           `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// What running jobs use, and what they last said of themselves, of all their nodes.
-	Usage         []*RunUsage      `protobuf:"bytes,40,rep,name=usage,proto3" json:"usage,omitempty"`
-	Progress      []*RunProgress   `protobuf:"bytes,41,rep,name=progress,proto3" json:"progress,omitempty"`
-	Replicas      []*ReplicaReport `protobuf:"bytes,80,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Usage         []*RunUsage    `protobuf:"bytes,40,rep,name=usage,proto3" json:"usage,omitempty"`
+	Progress      []*RunProgress `protobuf:"bytes,41,rep,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -823,13 +822,6 @@ func (x *Live) GetUsage() []*RunUsage {
 func (x *Live) GetProgress() []*RunProgress {
 	if x != nil {
 		return x.Progress
-	}
-	return nil
-}
-
-func (x *Live) GetReplicas() []*ReplicaReport {
-	if x != nil {
-		return x.Replicas
 	}
 	return nil
 }
@@ -1146,7 +1138,7 @@ var File_sluice_v1_peer_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x19sluice/v1/condition.proto\x1a\x18sluice/v1/operator.proto\x1a\x17sluice/v1/replica.proto\"\x80\x01\n" +
+	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x19sluice/v1/condition.proto\x1a\x18sluice/v1/operator.proto\"\x80\x01\n" +
 	"\rGreetResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04life\x18\x02 \x01(\tR\x04life\x12!\n" +
@@ -1189,13 +1181,12 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x0fDescribeRequest\x12\x12\n" +
 	"\x04read\x18\x01 \x01(\bR\x04read\x12\x16\n" +
 	"\x06policy\x18\x02 \x01(\bR\x06policy\x12\x12\n" +
-	"\x04live\x18( \x01(\bR\x04live\"\xf4\x01\n" +
+	"\x04live\x18( \x01(\bR\x04live\"\xbe\x01\n" +
 	"\x04Live\x12+\n" +
 	"\asamples\x18\x01 \x03(\v2\x11.sluice.v1.SampleR\asamples\x12*\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x14.sluice.v1.NodeHeardR\x05nodes\x12)\n" +
 	"\x05usage\x18( \x03(\v2\x13.sluice.v1.RunUsageR\x05usage\x122\n" +
-	"\bprogress\x18) \x03(\v2\x16.sluice.v1.RunProgressR\bprogress\x124\n" +
-	"\breplicas\x18P \x03(\v2\x18.sluice.v1.ReplicaReportR\breplicas\"8\n" +
+	"\bprogress\x18) \x03(\v2\x16.sluice.v1.RunProgressR\bprogress\"8\n" +
 	"\tNodeHeard\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xc5\a\n" +
@@ -1276,12 +1267,11 @@ var file_sluice_v1_peer_proto_goTypes = []any{
 	(*Sample)(nil),                 // 18: sluice.v1.Sample
 	(*RunUsage)(nil),               // 19: sluice.v1.RunUsage
 	(*RunProgress)(nil),            // 20: sluice.v1.RunProgress
-	(*ReplicaReport)(nil),          // 21: sluice.v1.ReplicaReport
-	(*Backups)(nil),                // 22: sluice.v1.Backups
-	(*FeedFault)(nil),              // 23: sluice.v1.FeedFault
-	(*Condition)(nil),              // 24: sluice.v1.Condition
-	(*EnrollRequest)(nil),          // 25: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),         // 26: sluice.v1.EnrollResponse
+	(*Backups)(nil),                // 21: sluice.v1.Backups
+	(*FeedFault)(nil),              // 22: sluice.v1.FeedFault
+	(*Condition)(nil),              // 23: sluice.v1.Condition
+	(*EnrollRequest)(nil),          // 24: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),         // 25: sluice.v1.EnrollResponse
 }
 var file_sluice_v1_peer_proto_depIdxs = []int32{
 	17, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
@@ -1289,36 +1279,35 @@ var file_sluice_v1_peer_proto_depIdxs = []int32{
 	15, // 2: sluice.v1.Live.nodes:type_name -> sluice.v1.NodeHeard
 	19, // 3: sluice.v1.Live.usage:type_name -> sluice.v1.RunUsage
 	20, // 4: sluice.v1.Live.progress:type_name -> sluice.v1.RunProgress
-	21, // 5: sluice.v1.Live.replicas:type_name -> sluice.v1.ReplicaReport
-	22, // 6: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
-	23, // 7: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
-	14, // 8: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
-	24, // 9: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
-	24, // 10: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
-	24, // 11: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
-	7,  // 12: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
-	9,  // 13: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
-	11, // 14: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
-	13, // 15: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
-	25, // 16: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
-	5,  // 17: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
-	9,  // 18: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
-	1,  // 19: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
-	3,  // 20: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
-	8,  // 21: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
-	10, // 22: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
-	12, // 23: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
-	16, // 24: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
-	26, // 25: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
-	6,  // 26: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
-	0,  // 27: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
-	2,  // 28: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
-	4,  // 29: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
-	21, // [21:30] is the sub-list for method output_type
-	12, // [12:21] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	21, // 5: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
+	22, // 6: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
+	14, // 7: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
+	23, // 8: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
+	23, // 9: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
+	23, // 10: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
+	7,  // 11: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
+	9,  // 12: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
+	11, // 13: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
+	13, // 14: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
+	24, // 15: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
+	5,  // 16: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
+	9,  // 17: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
+	1,  // 18: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
+	3,  // 19: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
+	8,  // 20: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
+	10, // 21: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
+	12, // 22: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
+	16, // 23: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
+	25, // 24: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
+	6,  // 25: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
+	0,  // 26: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
+	2,  // 27: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
+	4,  // 28: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
+	20, // [20:29] is the sub-list for method output_type
+	11, // [11:20] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_peer_proto_init() }
@@ -1330,7 +1319,6 @@ func file_sluice_v1_peer_proto_init() {
 	file_sluice_v1_cluster_proto_init()
 	file_sluice_v1_condition_proto_init()
 	file_sluice_v1_operator_proto_init()
-	file_sluice_v1_replica_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

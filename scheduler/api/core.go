@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/login"
 	"github.com/sluice-project/sluice/scheduler/metering"
@@ -38,6 +39,8 @@ type Core struct {
 	Keys
 	WhatIf *whatif.Service
 	Draws  *metering.Recorder
+	// Services has the load of replicas and the demand of guests. Only the leader knows them.
+	Services leader.ServiceReports
 }
 
 // Log is the replicated state.

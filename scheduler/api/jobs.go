@@ -82,7 +82,7 @@ func lostWork(l state.Lost) *sluicev1.LostWork {
 // job is all that the log knows of a job.
 func job(v *state.View, j state.Job) *sluicev1.Job {
 	m := outline(v, j, func(why workload.Reason) workload.Reason { return why })
-	if m.SpecYaml = j.YAML.String(); m.SpecYaml == "" && j.Spec.Group != nil { // of an array that was submitted whole
+	if m.SpecYaml = j.YAML.String(); m.SpecYaml == "" && (j.Spec.Group != nil || j.Spec.Replica != nil) { // The jobs of an array or a service have no document of their own.
 		m.SpecYaml = config.RenderJob(j.Spec)
 	}
 	m.Lost, m.GraceMs = lostWork(j.Lost), j.Grace(v.Policy.Cluster().MaxGrace).Milliseconds()
@@ -227,8 +227,8 @@ func (o *operator) checkJob(ctx context.Context, v *state.View, spec workload.Sp
 	if err := rights(ctx, v).CheckSubmit(spec.Default().Tenant, spec.Run.User); err != nil {
 		return withTenants(ctx, v, spec.Default().Tenant, err)
 	}
-	if c, ours := spec.Value.Currency, v.Policy.Cluster().Currency; c != "" && c != ours {
-		return workload.FieldErrorf(workload.Invalid, "value.bid", "is in %s but the cluster accounts in %s", c, ours)
+	if err := checkCurrency(v, spec); err != nil {
+		return err
 	}
 	if name := spec.Run.User; name != "" {
 		tenant := spec.Default().Tenant
@@ -254,6 +254,13 @@ func (o *operator) checkJob(ctx context.Context, v *state.View, spec workload.Sp
 		if identity.CallerFrom(ctx).Confined() { // another tenant may have a newer job of that name
 			spec.After[i].Job = j.ID.String()
 		}
+	}
+	return nil
+}
+
+func checkCurrency(v *state.View, spec workload.Spec) error {
+	if c, ours := spec.Value.Currency, v.Policy.Cluster().Currency; c != "" && c != ours {
+		return workload.FieldErrorf(workload.Invalid, "value.bid", "is in %s but the cluster accounts in %s", c, ours)
 	}
 	return nil
 }

@@ -81,6 +81,16 @@ var deeds = map[string][]deed{
 	},
 	"RotateSecrets": {{}},
 
+	"ApplyService": {
+		{"a new one of research", `{"document":"{kind: Service, name: new, tenant: research, job: {gang: {gpus: 1}, run: {command: [x]}}, serve: {load: [n]}}"}`, "mate lead both held operator admin", ""},
+		{"over that of mate", `{"document":"{kind: Service, name: chat, tenant: research, job: {gang: {gpus: 1}, run: {command: [x]}}, serve: {load: [n]}}"}`, ofMate, ""},
+		{"one that lends", `{"dry_run":true,"document":"{kind: Service, name: new, tenant: research, job: {gang: {gpus: 4}}, lend: {to: slurm}}"}`, "admin", ""},
+	},
+	"DeleteService": {{"of mate", `{"name":"chat"}`, ofMate, ""}},
+	"GetService":    {{"of mate", `{"name":"chat"}`, ofMate, "canary-chat"}},
+	"ListServices":  {{}},
+	"ListEndpoints": {{}},
+
 	"TendDevices": {
 		{"in north", `{"devices":["n01/0"],"action":"locate"}`, "north operator admin", ""},
 		{"in south", `{"devices":["n09/0"],"action":"reboot"}`, "south both operator admin", ""},
@@ -219,6 +229,7 @@ func newEstate(t *testing.T) *estate {
 	}
 	f.work()
 	do("mate", "SubmitJob", `{"document":"{kind: Job, name: waits, tenant: research, gang: {gpus: 1}, run: {command: [x]}}"}`)
+	do("mate", "ApplyService", `{"document":"{kind: Service, name: chat, tenant: research, job: {gang: {gpus: 1}, run: {command: [canary-chat]}}, serve: {load: [n]}}"}`)
 	do("mate", "SetSecret", `{"name":"key-of-mate","value":"eA=="}`)
 	do("lead", "SetSecret", `{"name":"key-of-research","tenant":"research","value":"eA=="}`)
 	do("admin", "SetSecret", `{"name":"key-of-other","tenant":"other","value":"eA=="}`)

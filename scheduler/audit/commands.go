@@ -33,6 +33,8 @@ func describer(s *state.State, c state.Command) func(state.Result) []Entry {
 		return describeMaintenance(s, c)
 	case c.Token != nil, c.Consume != nil, c.Bearer != nil, c.Revoke != nil, c.Secret != nil:
 		return describeCredentials(s, c)
+	case c.Service != nil, c.ServiceDeleted != nil:
+		return describeService(s, c)
 	case c.Closed != nil:
 		return fixedEntries(newEntry("closed", "month", state.MonthName(c.Closed.Month), c.Closed.Note, Field{"digest", "", c.Closed.Digest}))
 	case c.Authority != nil && c.Authority.Step == state.AuthorityKept:

@@ -23,7 +23,7 @@ import (
 // Kind names a kind of document as written after "kind:".
 type Kind string
 
-// The kinds of policy. KindJob is a kind of file, never a part of a Set.
+// The kinds of policy. KindJob and KindService are kinds of files, never a part of a Set.
 const (
 	KindCluster       Kind = "Cluster"
 	KindSite          Kind = "Site"
@@ -43,7 +43,8 @@ const (
 	KindRoleBinding   Kind = "RoleBinding"
 	KindSignal        Kind = "Signal"
 
-	KindJob Kind = "Job"
+	KindJob     Kind = "Job"
+	KindService Kind = "Service"
 )
 
 // Kinds lists the kinds of policy in the order in which pages list them.

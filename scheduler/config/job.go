@@ -155,7 +155,11 @@ func PinImage(file string, data []byte, pin func(image string) (string, error)) 
 		return data, nil
 	}
 	spec, _ := r.job(nodes[0])
-	image := spec.Run.Image
+	return r.pinImage(data, "run.image", spec.Run.Image, pin)
+}
+
+// pinImage replaces the image at a path of the document that was read last.
+func (r *reader) pinImage(data []byte, path, image string, pin func(image string) (string, error)) ([]byte, error) {
 	if image == "" || strings.Contains(image, "@") {
 		return data, nil
 	}
@@ -163,7 +167,7 @@ func PinImage(file string, data []byte, pin func(image string) (string, error)) 
 	if err != nil {
 		return nil, err
 	}
-	at := r.placeOf("run.image")
+	at := r.placeOf(path)
 	line := []rune(r.lines[at.line-1])
 	from := min(at.column-1, len(line))
 	key, value, _ := strings.Cut(string(line[from:]), ":")
@@ -186,12 +190,7 @@ func (r *reader) job(n ast.Node) (workload.Spec, *slurm.Array) {
 		return workload.Spec{}, nil
 	}
 	if kind != KindJob {
-		e := r.fault(at, "", "is a %s, not a Job", kind)
-		if slices.Contains(Kinds, kind) {
-			e.Text += ": apply policy with sluice policy apply -f"
-		} else {
-			e.Suggestion = workload.Nearest(string(kind), []string{string(KindJob)})
-		}
+		r.wrongKind(at, kind, KindJob)
 		return workload.Spec{}, nil
 	}
 	all = slices.DeleteFunc(all, func(e entry) bool { return e.key == "kind" })

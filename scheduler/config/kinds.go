@@ -16,7 +16,7 @@ func (a About) Short() string {
 	return strings.TrimSuffix(first, ".")
 }
 
-// AboutKind describes a kind of policy, or KindJob.
+// AboutKind describes a kind of policy, KindJob or KindService.
 func AboutKind(kind Kind) About { return abouts[kind] }
 
 // abouts describes every kind. Together, the examples of the policy kinds form one valid policy, which
@@ -204,6 +204,18 @@ name: research-people
 role: submitter
 subjects: [bob, carol]
 scope: {tenant: research}
+`},
+	KindService: {
+		For: "Identical jobs without end, whose number follows demand. They serve a model, or lend their nodes.",
+		See: "serving.md",
+		Example: `kind: Service
+name: chat
+job:
+  gang: {gpus: 1}
+  run: {command: [vllm, serve, /models/chat, --port, "{port}"]}
+  value: {bid: 2 USD/GPU-h}
+replicas: {min: 1, max: 8, each: 16}
+serve: {load: ["vllm:num_requests_running", "vllm:num_requests_waiting"]}
 `},
 	KindJob: {
 		For: "Work for GPUs: a command, and the devices that it needs all at once.",

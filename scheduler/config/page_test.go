@@ -23,8 +23,9 @@ func TestThePages(t *testing.T) {
 		kinds += "## " + string(k) + "\n\n" + aboutText(k) + "\n" + tableOf(k) + "\n"
 	}
 	for name, parts := range map[string]map[string]string{
-		"policy.md": {"list": listOfKinds(), "values": tableOfForms(), "kinds": strings.TrimSuffix(kinds, "\n")},
-		"job.md":    {"keys": tableOf(config.KindJob), "example": "```yaml\n" + config.AboutKind(config.KindJob).Example + "```\n"},
+		"policy.md":  {"list": listOfKinds(), "values": tableOfForms(), "kinds": strings.TrimSuffix(kinds, "\n")},
+		"serving.md": {"keys": serviceTable()},
+		"job.md":     {"keys": tableOf(config.KindJob), "example": "```yaml\n" + config.AboutKind(config.KindJob).Example + "```\n"},
 	} {
 		path := "../../docs/" + name
 		data, err := os.ReadFile(path)
@@ -67,6 +68,17 @@ func tableOf(k config.Kind) string {
 	b.WriteString("| key | value | without it | meaning |\n|---|---|---|---|\n")
 	for _, f := range config.Fields(k) {
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Path, f.Value(), f.LeftOut(), f.Meaning)
+	}
+	return b.String()
+}
+
+// serviceTable leaves out the keys that a Service shares with a Job.
+func serviceTable() string {
+	var b strings.Builder
+	for line := range strings.Lines(tableOf(config.KindService)) {
+		if !strings.HasPrefix(line, "| `job.") {
+			b.WriteString(line)
+		}
 	}
 	return b.String()
 }

@@ -337,6 +337,10 @@ func (r *reader) documents(n ast.Node) []parsed {
 			r.fault(kindAt, "", "a Job is not policy: submit it with sluice job submit -f")
 			return nil
 		}
+		if kind == KindService {
+			r.fault(kindAt, "", "a Service is not policy: apply it with sluice service apply -f")
+			return nil
+		}
 		names := make([]string, len(Kinds))
 		for i, k := range Kinds {
 			names[i] = string(k)

@@ -25,11 +25,14 @@ type Field struct {
 	Meaning string `json:"meaning"`
 }
 
-// Fields lists every key of a policy kind, KindRig or KindJob, in rendering order. It returns nil for
-// an unknown kind.
+// Fields lists every key of a policy kind, KindRig, KindJob or KindService, in rendering order. It
+// returns nil for an unknown kind.
 func Fields(kind Kind) []Field {
 	if kind == KindJob {
 		return fieldsOf(nil, "", reflect.TypeFor[jobDoc](), nil)
+	}
+	if kind == KindService {
+		return fieldsOf(nil, "", reflect.TypeFor[serviceDoc](), nil)
 	}
 	d := Document{Kind: kind}
 	body := d.newBody()

@@ -19,6 +19,9 @@ var FilledLater = []string{"Target.tier", "Coin.block.hashesPerDifficulty", "Min
 
 // bodyOf is the empty struct that a kind is read into.
 func bodyOf(kind Kind) reflect.Value {
+	if kind == KindService {
+		return reflect.ValueOf(new(serviceDoc)).Elem()
+	}
 	if kind == KindJob {
 		return reflect.ValueOf(new(jobDoc)).Elem()
 	}
@@ -52,8 +55,8 @@ func eachKey(kind Kind, see func(path string, f field, of reflect.Type)) {
 }
 
 func TestEveryKeyIsDescribed(t *testing.T) {
-	for _, kind := range append(slices.Clone(Kinds), KindRig, KindJob) {
-		if a := AboutKind(kind); a.For == "" || a.Example == "" || (a.Name == "" && kind != KindJob) {
+	for _, kind := range append(slices.Clone(Kinds), KindRig, KindJob, KindService) {
+		if a := AboutKind(kind); a.For == "" || a.Example == "" || (a.Name == "" && kind != KindJob && kind != KindService) {
 			t.Errorf("kinds.go does not say what a %s is for, what its name means and how one looks", kind)
 		}
 		eachKey(kind, func(path string, f field, of reflect.Type) {

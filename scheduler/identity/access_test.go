@@ -70,6 +70,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 		"Operator/IssueToken": "admin", "Operator/ListTokens": "admin", "Operator/RevokeToken": "admin", "Operator/RotateSecrets": "admin", "Cluster/RemoveNode": "admin", "Cluster/ReplaceAuthority": "admin", "Cluster/GetAuthority": "admin operator",
 		"Operator/SetSecret": submit, "Operator/ListSecrets": submit, "Operator/DeleteSecret": submit, "Operator/TakeIncident": "admin operator", "Operator/CloseMonth": "admin finance", "Operator/ImportPayments": "admin finance", "Operator/DropIncident": "admin operator",
 		"Operator/BeginLogin": people + " metrics agent server nobody", "Operator/FinishLogin": people + " metrics agent server nobody", "Operator/EndLogin": people + " metrics agent server nobody",
+		"Operator/ApplyService": submit, "Operator/DeleteService": submit, "Operator/ListServices": people, "Operator/GetService": people, "Operator/ListEndpoints": people,
 		"Operator/ListImports": apply, "Operator/UndoImport": "admin finance", "Operator/Reprice": "admin finance",
 		"Operator/ListCalls": apply, "Operator/GetProof": apply, "Operator/GetQuarters": people,
 		"Operator/ListAudit": apply, "Operator/GetAuditHead": apply, "Operator/VerifyAudit": apply,

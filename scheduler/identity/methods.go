@@ -120,6 +120,12 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/ListTokens":   {Admin},
 	"/sluice.v1.Operator/RevokeToken":  {Admin},
 
+	"/sluice.v1.Operator/ApplyService":  submitters, // Only an admin may lend.
+	"/sluice.v1.Operator/DeleteService": submitters,
+	"/sluice.v1.Operator/ListServices":  readers,
+	"/sluice.v1.Operator/GetService":    readers,
+	"/sluice.v1.Operator/ListEndpoints": readers,
+
 	"/sluice.v1.Operator/SetSecret":     submitters,
 	"/sluice.v1.Operator/ListSecrets":   submitters,
 	"/sluice.v1.Operator/DeleteSecret":  submitters,

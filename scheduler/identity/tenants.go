@@ -12,6 +12,7 @@ import (
 // closed to them until it is listed here, and package api cuts its answer down.
 var tenantMethods = []string{
 	"SubmitJob", "ListJobs", "GetJob", "CancelJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "SignalJob", "ExecJob", "JobLogs", "ExplainJob",
+	"ApplyService", "ListServices", "GetService", "DeleteService", "ListEndpoints",
 	"SetSecret", "ListSecrets", "DeleteSecret",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",
 	"GetCaller",

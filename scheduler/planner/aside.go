@@ -23,6 +23,7 @@ type excluded struct {
 	// asFound are the fixed ASICs that work on as Sluice found them.
 	asFound map[workload.DeviceID]bool
 	menus   *menus
+	budgets map[workload.TenantName]Budget // The first replica of a tenant with a budget fills it in.
 	// ends are running jobs that stop: a time limit is over, or a device of theirs
 	// must park.
 	ends    map[workload.JobID]workload.Reason
@@ -178,6 +179,9 @@ func (as *excluded) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) 
 		if why, ok := as.forced[dev]; ok {
 			return why, true
 		}
+	}
+	if why, over := as.whyOverBudget(j); over {
+		return why, true
 	}
 	limit := j.Spec.Limits.Time
 	if a.Phase == workload.Running && limit > 0 && ranFor(j, as.Wall) >= workload.Instant(limit.Milliseconds()) {

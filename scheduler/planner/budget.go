@@ -111,6 +111,9 @@ const longestMonth = (31*24 + 1) * workload.HourMillis
 
 // deviceCost returns what one device can still cost a job at the given rate.
 func deviceCost(j *state.Job, rate workload.Rate, now, until, wall workload.Instant) budgetCost {
+	if j.Spec.Replica != nil {
+		return replicaCost(j, rate)
+	}
 	rest, later := int64(until-now), int64(longestMonth)
 	if j.Spec.Limits.Time > 0 {
 		left := int64(runLeft(j, wall))
@@ -145,7 +148,7 @@ func (bs *budgets) whyBudget(j *state.Job, cost, left budgetCost) workload.Reaso
 	}
 	figures := []workload.Figure{workload.Amount("could cost "+month, could), workload.Amount("left for it", max(has, 0)), workload.Amount("budget", u.Amount),
 		workload.Amount("spent", u.Spent), workload.When("until", u.Until)}
-	if j.Spec.Limits.Time == 0 {
+	if j.Spec.Limits.Time == 0 && j.Spec.Replica == nil {
 		figures = append(figures, workload.Name("would cost less with", "limits.time"))
 	}
 	return workload.Why(workload.CodeBudget, figures...)

@@ -64,6 +64,9 @@ func (b *base) claimOf(j *state.Job) claim {
 		c.factor = highFactor
 	}
 	c.waited = waited(j, b.Now)
+	if j.Spec.Replica != nil { // A replica never ends, so it would keep what it won by waiting for ever.
+		return c
+	}
 	step := workload.Instant(agingStep.Milliseconds())
 	c.age = min(workload.PPM(workload.MulDiv(int64(c.waited/step*step), int64(workload.One), agingSpan.Milliseconds(), workload.Down)), agingMost)
 	if j.Spec.Value.Deadline == 0 {

@@ -215,6 +215,7 @@ func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Repo
 	s.hub.storeSamples(ses.node, r.Samples)
 	s.hub.benchmarked(ses.node, r.Benchmarks)
 	s.storeProgress(ses.node, r.Runs)
+	s.storeReplicas(ses.node, r.Replicas)
 	if len(r.Devices) == 0 && len(r.Drivers) == 0 && len(r.Benchmarks) == 0 {
 		return
 	}

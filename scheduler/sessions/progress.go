@@ -58,6 +58,7 @@ func (s *Service) recordSaves(ctx context.Context) error {
 		}
 		v := s.group.View()
 		s.usage.prune(v)
+		s.replicas.prune(v)
 		s.recordIdle(ctx, v, &idlers)
 		s.recordStalls(ctx, v, &stalls)
 		s.progress.mu.Lock()

@@ -55,6 +55,7 @@ type Service struct {
 	registering chan struct{} // This semaphore bounds concurrent registrations.
 	progress    progressStore
 	usage       usageStore
+	replicas    replicaStore
 	liveCache   liveCache // Only a follower uses it.
 }
 
@@ -67,6 +68,7 @@ func New(env part.Env, conf Config, group Group) *Service {
 func (s *Service) Open() {
 	s.progress.reset()
 	s.usage.reset()
+	s.replicas.reset()
 	s.hub.lead()
 }
 

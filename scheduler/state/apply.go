@@ -158,6 +158,14 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyTaken(*c.Taken, c.Actor)
 	case c.Changed != nil:
 		return s.applyChanged(*c.Changed)
+	case c.Service != nil:
+		return s.applyService(*c.Service, c.Actor)
+	case c.ServiceDeleted != nil:
+		return s.applyServiceDeleted(*c.ServiceDeleted, c.Actor)
+	case c.Scaled != nil:
+		return s.applyServiceScaled(*c.Scaled)
+	case c.Readiness != nil:
+		return s.applyReadiness(*c.Readiness)
 	case c.Secret != nil:
 		return s.applySecret(*c.Secret, c.Actor)
 	case c.Revoke != nil:

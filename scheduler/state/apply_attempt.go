@@ -324,6 +324,8 @@ func (s *State) concludeJob(j *Job, a Attempt) {
 		j.Phase, j.Reason, j.Ended, j.ExitCode = phase, why, s.At, a.Code
 	}
 	switch {
+	case j.Spec.Replica != nil:
+		s.requeueReplica(j, a)
 	case a.Reason.Code == workload.CodeTimeLimit:
 		end(workload.Failed, a.Reason)
 	case a.Phase == workload.Exited && a.Code == 0:

@@ -20,6 +20,9 @@ func (s *State) applyChanged(c JobChanged) Result {
 	case c.Over != j.Changes:
 		return refuse(workload.Errorf(workload.Conflict, "job %d was changed meanwhile", c.Job).Hint("look at it and try again: sluice job show %d", c.Job))
 	}
+	if err := j.CheckChangeable(); err != nil {
+		return refuse(err)
+	}
 	if ps := spec.Validate(); len(ps) > 0 {
 		return refuse(workload.Errorf(workload.Invalid, "%s %s", ps[0].Path, ps[0].Text))
 	}

@@ -94,6 +94,11 @@ type Command struct {
 	Judged    *ProposalDecided  `json:"judged,omitempty"`
 	Authority *AuthorityChanged `json:"authority,omitempty"`
 
+	Service        *ServiceApplied   `json:"service,omitempty" since:"12"`
+	ServiceDeleted *ServiceDeleted   `json:"service_deleted,omitempty" since:"12"`
+	Scaled         *ServiceScaled    `json:"scaled,omitempty" since:"12"`
+	Readiness      *ReadinessChanged `json:"readiness,omitempty" since:"12"`
+
 	Metered *PowerMetered `json:"metered,omitempty" since:"11"`
 	Turns   *RampStarts   `json:"turns,omitempty" since:"11"`
 

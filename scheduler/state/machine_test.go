@@ -166,6 +166,8 @@ func (m *machine) command() Command {
 		c.Work = m.work()
 	case k < 73:
 		c.Readings = m.readings()
+	case k < 79:
+		m.serviceCommand(&c)
 	default:
 		c.Events = m.events()
 	}

@@ -48,6 +48,8 @@ type State struct {
 	Waiting []workload.JobID `json:"waiting,omitempty"`
 	// Groups are the jobs that share a limit, by the first of them.
 	Groups *Table[workload.JobID, Group] `json:"groups,omitempty"`
+	// Services are the sets of jobs without end. The map is replaced, never edited.
+	Services map[workload.ServiceID]Service `json:"services,omitempty"`
 	// Lines are the gangs that wait for a ramp, by site; replaced, never edited.
 	Lines map[workload.SiteName]RampQueue `json:"lines,omitempty"`
 	// Finished lists the jobs in a final phase, the earliest end first.
@@ -270,6 +272,8 @@ type Attempt struct {
 	Used *workload.Usage `json:"used,omitempty"`
 	// Outcome says how its nodes have ended.
 	Outcome StopOutcome `json:"outcome,omitzero"`
+	// Readiness is set for the attempt of a replica.
+	Readiness Readiness `json:"readiness,omitzero"`
 	Course
 }
 

@@ -163,6 +163,9 @@ func (k *keeper) serve(conn net.Conn) {
 				used := k.used.sample(k.box, s.Shim.PID)
 				s.Usage = &used
 			}
+			if r.Op == "status" && k.server != nil {
+				s.Replica = k.server.snapshot()
+			}
 		}
 		return s, err
 	})

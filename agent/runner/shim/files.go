@@ -72,6 +72,8 @@ type Spec struct {
 	// Steps says that the workload is a batch script, whose steps may be in containers.
 	Steps bool      `json:"steps,omitempty"`
 	Log   LogLimits `json:"log,omitzero"`
+	// Serve is set for a serving replica, which drains before it gets Signal.
+	Serve *Serve `json:"serve,omitempty"`
 	// Sweep is how long SIGKILL may take; default 5 s.
 	Sweep time.Duration `json:"sweep,omitempty"`
 	// Tenant owns the run. It is empty for a miner.

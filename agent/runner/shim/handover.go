@@ -51,9 +51,14 @@ func (k *keeper) stopLocked(cause string, sig int, grace time.Duration) {
 		k.ended, k.cause, k.until = true, cause, time.Now().Add(grace)
 		close(k.stopped)
 		k.talk.prepare(grace)
-		k.termed = k.requestSave(unix.Signal(sig))
-		go k.handOver(k.termed, k.until, grace)
-	} else if term && !k.termed {
+		k.draining = k.server != nil && k.server.unlist()
+		if k.draining {
+			go k.drainAndSignal(unix.Signal(sig), k.until, grace)
+		} else {
+			k.termed = k.requestSave(unix.Signal(sig))
+			go k.handOver(k.termed, k.until, grace)
+		}
+	} else if term && !k.termed && !k.draining {
 		if until := time.Now().Add(grace); until.Before(k.until) {
 			k.talk.tell(checkpoint.Order{Order: checkpoint.Prepare, GraceMs: grace.Milliseconds(), UntilMs: until.UnixMilli()})
 		}

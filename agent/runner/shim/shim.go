@@ -38,27 +38,30 @@ type keeper struct {
 	talk *listener
 	used meter
 
+	server *server // It is nil unless the workload is a serving replica.
+
 	registry []byte // see Secrets
 
-	mu      sync.Mutex
-	state   State
-	work    int // pid of the workload in our own namespace; 0 before its start
-	lease   *boottimer
-	reaped  bool // the main process has been reaped
-	ended   bool // its end has been decided: later causes do not count
-	cause   string
-	termed  bool      // a stop has sent SIGTERM
-	until   time.Time // when the grace of the first stop is over
-	killed  bool
-	strays  int
-	notes   []string
-	execs   map[int]*execProcess // by pid
-	given   bool                 // stuck is closed
-	stuck   chan struct{}        // closed once the main process has outlived SIGKILL
-	stopped chan struct{}        // closed at the first stop
-	exited  chan syscall.WaitStatus
-	empty   chan struct{} // closed when no child is left
-	drained chan struct{} // closed when the log has all that was written
+	mu       sync.Mutex
+	state    State
+	work     int // pid of the workload in our own namespace; 0 before its start
+	lease    *boottimer
+	reaped   bool // the main process has been reaped
+	ended    bool // its end has been decided: later causes do not count
+	cause    string
+	termed   bool      // a stop has sent SIGTERM
+	until    time.Time // when the grace of the first stop is over
+	draining bool      // A stop waits for the requests of a replica.
+	killed   bool
+	strays   int
+	notes    []string
+	execs    map[int]*execProcess // by pid
+	given    bool                 // stuck is closed
+	stuck    chan struct{}        // closed once the main process has outlived SIGKILL
+	stopped  chan struct{}        // closed at the first stop
+	exited   chan syscall.WaitStatus
+	empty    chan struct{} // closed when no child is left
+	drained  chan struct{} // closed when the log has all that was written
 }
 
 // Main runs the shim of a run directory to its end and returns the exit status
@@ -182,6 +185,7 @@ func begin(dir string) (*keeper, error) {
 	if k.talk, err = newListener(&k.spec); err != nil {
 		return nil, fmt.Errorf("file of orders: %w", err)
 	}
+	k.server = newServer(k.spec)
 	k.box = contain(k.spec.ID, k.spec.Contain)
 	k.box.init = inside
 	if err := k.box.limit(k.spec.ID, k.spec.Limits); err != nil {
@@ -460,6 +464,9 @@ func (k *keeper) run() error {
 	}()
 	hushed := make(chan struct{})
 	go k.hear(hushed)
+	if k.server != nil {
+		go k.server.watch(k.stopped)
+	}
 	code, clean := 0, false
 	var ended time.Time
 	select {

@@ -67,7 +67,7 @@ func submit(ctx context.Context, a *command.App, file string, args []string, o s
 	if len(args) > 0 {
 		return cli.Usagef("sluice job submit: %q is one argument too many: a document takes none", args[0]).Hint("sluice job submit FILE")
 	}
-	if data, err = config.PinImage(file, command.UnixLines(data), func(image string) (string, error) { return pinImage(ctx, a, image) }); err != nil {
+	if data, err = config.PinImage(file, command.UnixLines(data), func(image string) (string, error) { return PinImage(ctx, a, image) }); err != nil {
 		return err
 	}
 	// The document is checked before it is sent, so that an error shows its line even if
@@ -103,9 +103,9 @@ func submit(ctx context.Context, a *command.App, file string, args []string, o s
 	return nil
 }
 
-// pinImage resolves an image's tag to a digest, so that every attempt of the job runs the same
+// PinImage resolves an image's tag to a digest, so that every attempt of the job runs the same
 // image.
-func pinImage(ctx context.Context, a *command.App, image string) (string, error) {
+func PinImage(ctx context.Context, a *command.App, image string) (string, error) {
 	pinned, err := oci.Login{}.Resolve(ctx, image)
 	if err != nil {
 		return "", workload.Errorf(workload.KindOf(err), "run.image names no digest, and none was found for it: %w", err).

@@ -51,10 +51,10 @@ func policyFieldsCommand(a *command.App) *cobra.Command {
 	}
 }
 
-// describedKinds lists the kinds that have a reference: those of policy, their short form, and
-// Job.
+// describedKinds lists the kinds that have a reference: those of policy, their short form,
+// Job and Service.
 func describedKinds() []config.Kind {
-	return slices.Concat(config.Kinds, []config.Kind{config.KindRig, config.KindJob})
+	return slices.Concat(config.Kinds, []config.Kind{config.KindRig, config.KindJob, config.KindService})
 }
 
 func showKinds(a *command.App) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/cmd/sluice/servicecmd"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -55,7 +56,7 @@ func ExplainCommand(a *command.App) *cobra.Command {
 			return output.ShowOne(&a.Printer, e, func(e *sluicev1.JobExplanation) string { return e.GetJob().GetId() }, func(e *sluicev1.JobExplanation) { showJobExplanation(a, e) })
 		},
 	}
-	return a.WithClientFlags(command.Noun("explain", "Explain the decision about a device, job or target", gpu, job, policycmd.ExplainTargetCommand(a)))
+	return a.WithClientFlags(command.Noun("explain", "Explain the decision about a device, job, service or target", gpu, job, servicecmd.ExplainCommand(a), policycmd.ExplainTargetCommand(a)))
 }
 
 // splitDevice splits "site/node/slot", which people copy from the dashboard. Node names are unique

@@ -57,6 +57,11 @@ http:
     - {selector: sluice.v1.Operator.GetCaller, get: /api/v1/caller}
     - {selector: sluice.v1.Operator.ListTokens, get: /api/v1/tokens}
     - {selector: sluice.v1.Operator.RevokeToken, post: /api/v1/tokens/revoke, body: "*"}
+    - {selector: sluice.v1.Operator.ApplyService, post: /api/v1/services, body: document}
+    - {selector: sluice.v1.Operator.ListServices, get: /api/v1/services}
+    - {selector: sluice.v1.Operator.GetService, get: "/api/v1/services/{name}"}
+    - {selector: sluice.v1.Operator.DeleteService, post: "/api/v1/services/{name}/delete"}
+    - {selector: sluice.v1.Operator.ListEndpoints, get: /api/v1/endpoints}
     - {selector: sluice.v1.Operator.SetSecret, post: /api/v1/secrets, body: "*"}
     - {selector: sluice.v1.Operator.ListSecrets, get: /api/v1/secrets}
     - {selector: sluice.v1.Operator.DeleteSecret, post: /api/v1/secrets/delete, body: "*"}

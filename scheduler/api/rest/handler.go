@@ -138,6 +138,7 @@ func NewHandler(o Options) (*Handler, error) {
 	route("GET /api/swagger.json", h.limitByAddress(compressed(compress, withValidation(docs.serve(&docs.v2)))))
 	route("GET /api/v1/events", h.requireToken(withValidation(h.serveEvents)))
 	route("GET /api/v1/cluster/snapshot", h.requireToken(withValidation(h.serveSnapshot)))
+	route("GET "+traefikPath, h.requireToken(withValidation(h.serveTraefik)))
 	route("GET /allocation", h.requireToken(withValidation(h.serveAllocation)))
 	route("GET /allocation/compute", h.requireToken(withValidation(h.serveAllocation)))
 	if o.Metrics != nil {

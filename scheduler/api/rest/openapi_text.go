@@ -150,6 +150,7 @@ var httpRoutes = map[string]httpRoute{
 	"/readyz":             {id: "Ready", summary: "Whether this server can answer requests now.", contentType: "text/plain", public: true, statuses: healthStatuses},
 	"/allocation":         {id: "Allocation", summary: "The cost of jobs, in the form of OpenCost's API: tenants are its namespaces, jobs its controllers, sites its clusters.", contentType: "application/json", schema: object{"type": "object"}, parameters: allocationParameters},
 	"/allocation/compute": {id: "ComputeAllocation", summary: "The same as /allocation.", contentType: "application/json", schema: object{"type": "object"}, parameters: allocationParameters},
+	traefikPath:           {id: "TraefikEndpoints", summary: "The ready replicas of the serving services, as configuration for Traefik's HTTP provider.", contentType: "application/json", schema: object{"type": "object"}},
 	"/api/login": {id: "Provider", summary: "Whether people can log in at a provider.", contentType: "application/json", public: true,
 		schema: object{"type": "object", "required": []string{"provider"}, "properties": object{"provider": object{"type": "boolean"}}}},
 	"/login": {id: "Login", summary: "Sends a browser to the login provider.", contentType: "text/html", public: true, statuses: map[string]string{"302": "To the provider."},

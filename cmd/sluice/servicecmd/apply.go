@@ -1,0 +1,78 @@
+package servicecmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/jobcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+)
+
+func applyCommand(a *command.App) *cobra.Command {
+	var file string
+	var dryRun bool
+	cmd := &cobra.Command{
+		Use:   "apply FILE",
+		Short: "Add or change a service. FILE - is standard input",
+		Long: "Add or change a service. A change of replicas or job.value keeps the running replicas.\n" +
+			"Any other change replaces them, one at a time.",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if file != "" {
+				return command.Arguments()(cmd, args)
+			}
+			return command.Arguments("FILE")(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if file == "" {
+				file = args[0]
+			}
+			return apply(cmd.Context(), a, file, dryRun)
+		},
+	}
+	cmd.Flags().VarP((*command.SingleValue)(&file), "file", "f", "the same as the argument FILE")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "let the server check the service, change nothing")
+	return cmd
+}
+
+func apply(ctx context.Context, a *command.App, file string, dryRun bool) error {
+	data, err := a.ReadDocument(file)
+	if err != nil {
+		return err
+	}
+	pin := func(image string) (string, error) { return jobcmd.PinImage(ctx, a, image) }
+	if data, err = config.PinServiceImage(file, command.UnixLines(data), pin); err != nil {
+		return err
+	}
+	// An error shows its line even if no server can be reached.
+	if _, err := config.ParseService(file, data); err != nil {
+		return err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	resp, err := c.ApplyService(ctx, &sluicev1.ApplyServiceRequest{Document: string(data), File: file, DryRun: dryRun})
+	if err != nil {
+		return err
+	}
+	for _, text := range resp.GetWarnings() {
+		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(text))
+	}
+	name := func(r *sluicev1.ApplyServiceResponse) string { return fullName(r.GetService()) }
+	return output.ShowOne(&a.Printer, resp, name, func(r *sluicev1.ApplyServiceResponse) {
+		switch outcome := cli.Clean(r.GetOutcome()); {
+		case dryRun:
+			fmt.Fprintf(a.Out, "valid; service %s would be %s\n", name(r), outcome)
+		case outcome == "updated":
+			fmt.Fprintf(a.Out, "service %s updated; revision %d replaces its replicas one at a time\n", name(r), r.GetService().GetRevision())
+		default:
+			fmt.Fprintf(a.Out, "service %s %s\n", name(r), outcome)
+		}
+	})
+}

@@ -1,0 +1,61 @@
+package servicecmd
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// ExplainCommand returns the command `sluice explain service`.
+func ExplainCommand(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "service [TENANT/]NAME",
+		Short: "Explain a service's number of replicas, and its latest changes",
+		Args:  command.Arguments("NAME"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := getService(cmd.Context(), a, args[0])
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, s, fullName, func(s *sluicev1.Service) { explain(a, s) })
+		},
+	}
+}
+
+func explain(a *command.App, s *sluicev1.Service) {
+	l := heading(a, s)
+	l.Add("why", "%s  %s", cli.Clean(s.GetReasonCode()), cli.Clean(s.GetReason()))
+	if n := s.GetOutdated(); n > 0 {
+		l.Add("update", "revision %d has still to replace %s", s.GetRevision(), display.Count(int64(n), "replica"))
+	}
+	for _, r := range s.GetReplicas() {
+		if r.GetState() != "ready" {
+			l.Add("job "+cli.Clean(r.GetJob()), "%s; %s", describeReplica(s, r), nextStep(r))
+		}
+	}
+	for _, c := range s.GetChanges() {
+		l.Add(a.Time(c.GetAtMs()), "%s: %s", describeChange(c), cli.Clean(c.GetReason()))
+	}
+	l.Print()
+}
+
+// nextStep names the command that tells more about a replica that is not ready.
+func nextStep(r *sluicev1.Replica) string {
+	if r.GetState() == "waiting" && r.GetFailures() == 0 {
+		return "sluice explain job " + cli.Clean(r.GetJob())
+	}
+	return "sluice job logs " + cli.Clean(r.GetJob())
+}
+
+func describeChange(c *sluicev1.ServiceChange) string {
+	if c.GetWanted() != c.GetWantedBefore() {
+		return fmt.Sprintf("from %d to %s", c.GetWantedBefore(), display.Count(int64(c.GetWanted()), "replica"))
+	}
+	return fmt.Sprintf("%d started, %d stopped", c.GetStarted(), c.GetStopped())
+}

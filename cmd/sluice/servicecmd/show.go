@@ -1,0 +1,87 @@
+package servicecmd
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func showCommand(a *command.App) *cobra.Command {
+	var document bool
+	cmd := &cobra.Command{
+		Use:     "show [TENANT/]NAME",
+		Aliases: []string{"get"},
+		Short:   "Show a service and its replicas",
+		Args:    command.Arguments("NAME"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := getService(cmd.Context(), a, args[0])
+			if err != nil {
+				return err
+			}
+			if document {
+				return showDocument(a, s)
+			}
+			return output.ShowOne(&a.Printer, s, fullName, func(s *sluicev1.Service) { show(a, s) })
+		},
+	}
+	cmd.Flags().BoolVar(&document, "document", false, "print the document as it was applied")
+	return cmd
+}
+
+func showDocument(a *command.App, s *sluicev1.Service) error {
+	if s.GetWithheld() {
+		return workload.Errorf(workload.Denied, "service %s belongs to %s: you may not read its document", fullName(s), cli.Clean(s.GetActor()))
+	}
+	_, err := fmt.Fprint(a.Out, s.GetDocument())
+	return err
+}
+
+func show(a *command.App, s *sluicev1.Service) {
+	l := heading(a, s)
+	currency := s.GetCurrency()
+	l.Add("replicas", "%d to %d, each with %s", s.GetMin(), s.GetMax(), display.Count(s.GetGpus(), "GPU"))
+	l.Add("load", "%s", describeLoad(s.GetLoad()))
+	l.Add("earns", "%s, at a bid of %s %s/GPU-h", display.PerHour(s.GetEarnsMicroPerHour(), currency), display.Cents(s.GetBidMicroPerHour()), currency)
+	if !s.GetWithheld() {
+		l.Add("so far", "%s %s earned, %s %[2]s of energy", display.Cents(s.GetEarnedMicro()), currency, display.Cents(s.GetEnergyMicro()))
+	}
+	l.Add("revision", "%d by %s", s.GetRevision(), cli.Clean(s.GetActor()))
+	for _, r := range s.GetReplicas() {
+		l.Add("job "+cli.Clean(r.GetJob()), "%s", describeReplica(s, r))
+	}
+	l.Print()
+}
+
+// heading prints a service's first line, and returns the lines that follow it.
+func heading(a *command.App, s *sluicev1.Service) *output.Lines {
+	fmt.Fprintf(a.Out, "service %s  %s  %d of %d ready\n", fullName(s), cli.Clean(describeWork(s)), s.GetReady(), s.GetWanted())
+	return &output.Lines{Printer: &a.Printer, Indent: "  "}
+}
+
+func describeReplica(s *sluicev1.Service, r *sluicev1.Replica) string {
+	parts := []string{r.GetState()}
+	if r.GetNode() != "" {
+		parts[0] += " on " + r.GetNode()
+	}
+	parts = append(parts, r.GetAddress())
+	if r.GetLoad() >= 0 {
+		parts = append(parts, "load "+describeLoad(r.GetLoad()))
+	}
+	if r.GetRevision() != s.GetRevision() {
+		parts = append(parts, fmt.Sprintf("revision %d", r.GetRevision()))
+	}
+	if r.GetFailures() > 0 {
+		parts = append(parts, display.Count(int64(r.GetFailures()), "exit"))
+	}
+	parts = append(parts, r.GetReason(), r.GetNote())
+	return cli.Clean(strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", "))
+}

@@ -1,0 +1,13 @@
+# Serves a model with vLLM, on one to eight GPUs as requests come and go.
+kind: Service
+name: chat
+job:
+  gang: {gpus: 1, memory: 24 GiB}
+  run:
+    command: [vllm, serve, /models/chat, --served-model-name, chat, --host, "{host}", --port, "{port}"]
+    env: {HF_HUB_OFFLINE: "1", VLLM_NO_USAGE_STATS: "1"}
+  checkpoint: {grace: 2m} # The longest answer must fit into this time.
+  value: {bid: 2 USD/GPU-h}
+replicas: {min: 1, max: 8, each: 16, linger: 10m}
+serve:
+  load: ["vllm:num_requests_running", "vllm:num_requests_waiting"]

@@ -1,0 +1,60 @@
+package rest
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"github.com/sluice-project/sluice/proto/gateway"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+)
+
+// traefikPath is the endpoint of Traefik's HTTP provider.
+const traefikPath = "/api/v1/endpoints/traefik"
+
+// traefikConfig is the part of Traefik's dynamic configuration that Sluice fills in. It has no
+// routers: the proxy's admin decides which requests reach a service, so no tenant can claim
+// another's host name.
+type traefikConfig struct {
+	HTTP struct {
+		Services map[string]traefikService `json:"services"`
+	} `json:"http,omitzero"`
+}
+
+type traefikService struct {
+	LoadBalancer struct {
+		Servers []traefikServer `json:"servers,omitempty"`
+		// PassHostHeader is Traefik's default. Traefik refuses a load balancer without any key.
+		PassHostHeader bool `json:"passHostHeader"`
+	} `json:"loadBalancer"`
+}
+
+type traefikServer struct {
+	URL string `json:"url"`
+}
+
+// traefikConfigOf names each service TENANT_NAME. No name contains an underscore, so none collide.
+func traefikConfigOf(list *sluicev1.ListEndpointsResponse) traefikConfig {
+	var config traefikConfig
+	for _, endpoints := range list.GetServices() {
+		var service traefikService
+		service.LoadBalancer.PassHostHeader = true
+		for _, url := range endpoints.GetUrls() {
+			service.LoadBalancer.Servers = append(service.LoadBalancer.Servers, traefikServer{url})
+		}
+		if config.HTTP.Services == nil {
+			config.HTTP.Services = map[string]traefikService{}
+		}
+		config.HTTP.Services[endpoints.GetTenant()+"_"+endpoints.GetName()] = service
+	}
+	return config
+}
+
+func (h *Handler) serveTraefik(w http.ResponseWriter, r *http.Request) {
+	list, err := h.client.ListEndpoints(callContext(r), &sluicev1.ListEndpointsRequest{})
+	if err != nil {
+		writeError(w, gateway.HTTPStatus(err), err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(traefikConfigOf(list)) // Only a caller that has left makes this fail.
+}

@@ -1,0 +1,254 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// serviceSubject gives a service the rights of its replicas.
+func serviceSubject(svc state.Service) identity.Job {
+	return identity.Job{Owner: svc.Actor, Tenant: svc.Spec.Job.Tenant}
+}
+
+// checkControl refuses a caller who may not change or delete a service.
+func checkControl(r identity.Rights, svc state.Service) error {
+	if subject := serviceSubject(svc); !r.Can(identity.Control, subject) {
+		return workload.Errorf(workload.Denied, "service %s belongs to %s: %s may not change it", svc.Spec.ID(), svc.Actor, r.Actor()).
+			Hint("that is for %s", subject.Controllers())
+	}
+	return checkLend(r, svc.Spec)
+}
+
+// checkLend keeps lending to admins, because a guest's workloads escape the isolation of jobs.
+func checkLend(r identity.Rights, spec workload.ServiceSpec) error {
+	if spec.Lend == nil || r.Has(identity.Admin) {
+		return nil
+	}
+	return workload.FieldErrorf(workload.Denied, "lend", "%s may not lend nodes: it needs the role admin", r.Actor()).Hint("ask an admin")
+}
+
+func (o *operator) ApplyService(ctx context.Context, req *sluicev1.ApplyServiceRequest) (*sluicev1.ApplyServiceResponse, error) {
+	file := cmp.Or(req.GetFile(), "service")
+	spec, err := config.ParseService(file, []byte(req.GetDocument()))
+	if err != nil {
+		return nil, err
+	}
+	id, err := request(ctx, req.GetRequestId(), "apply-service")
+	if err != nil {
+		return nil, err
+	}
+	v, err := part.Newest(ctx, o.core)
+	if err != nil {
+		return nil, err
+	}
+	job, whole := o.capacity.resolvePart(v, spec.Job)
+	job.Tenant = ownTenant(ctx, v, job.Tenant)
+	spec.Job = job
+	if err := o.checkService(ctx, v, spec); err != nil {
+		return nil, placedInService(file, req.GetDocument(), err)
+	}
+
+	old := v.Services[spec.ID()]
+	m := &sluicev1.ApplyServiceResponse{Outcome: serviceOutcome(old, spec, req.GetDocument()), Warnings: append(warnings(v, job), whole...)}
+	if req.GetDryRun() {
+		m.Service = &sluicev1.Service{Name: job.Name, Tenant: string(job.Default().Tenant)}
+		return m, nil
+	}
+	applied := &state.ServiceApplied{Spec: spec, YAML: req.GetDocument(), Over: old.Applied}
+	if _, _, err := o.commit(ctx, state.Command{Request: id, Service: applied}); err != nil {
+		return nil, err
+	}
+	v = o.core.View()
+	if svc, known := v.Services[spec.ID()]; known {
+		m.Service = o.service(rights(ctx, v), v, svc)
+	}
+	return m, nil
+}
+
+func serviceOutcome(old state.Service, spec workload.ServiceSpec, document string) string {
+	switch {
+	case old.Revision == 0:
+		return "added"
+	case old.Replaces(spec):
+		return "updated"
+	case old.YAML.String() != document:
+		return "changed"
+	}
+	return "unchanged"
+}
+
+// checkService refuses a service whose replicas the caller could not submit as jobs.
+func (o *operator) checkService(ctx context.Context, v *state.View, spec workload.ServiceSpec) error {
+	r, replica := rights(ctx, v), spec.ReplicaSpec(0)
+	if err := r.CheckSubmit(replica.Tenant, ""); err != nil {
+		return withTenants(ctx, v, replica.Tenant, err)
+	}
+	if err := checkLend(r, spec); err != nil {
+		return err
+	}
+	old, known := v.Services[spec.ID()]
+	if known {
+		if err := checkControl(r, old); err != nil {
+			return err
+		}
+	}
+	// Replicas that stay keep their owner's secrets and user. The nodes to lend may join later.
+	if !old.Replaces(spec) || spec.Lend != nil {
+		return checkCurrency(v, replica)
+	}
+	if err := o.checkJob(ctx, v, replica); err != nil {
+		return err
+	}
+	return checkReachable(v, replica)
+}
+
+// checkReachable refuses to serve from a job that has no network.
+func checkReachable(v *state.View, replica workload.Spec) error {
+	profile := replica.Run.Isolation
+	if t := v.Policy.Tenant(replica.Tenant); t != nil {
+		profile = cmp.Or(t.Isolation, workload.ProfileTraining).Tighter(profile)
+	}
+	if replica.Serving() == nil || profile != workload.ProfileSealed {
+		return nil
+	}
+	return workload.FieldErrorf(workload.Invalid, "run.isolation", "is sealed, by the job or its Tenant, so no request would reach a replica").
+		Hint("use the profile training or strict")
+}
+
+// placedInService gives an error about a path of a service, or of its job, its place in the document.
+func placedInService(file, document string, err error) error {
+	path, text := workload.FieldOf(err)
+	if path == "" {
+		return err
+	}
+	if path != "tenant" && path != "lend" {
+		path = "job." + path
+	}
+	at := config.LocateService(file, []byte(document), path, text)
+	return workload.JoinFaults(workload.KindOf(err), at).Hint("%s", workload.NextOf(err))
+}
+
+// findService resolves a name among the services that the caller may see. If several tenants have
+// that name, it takes the only one that the caller controls.
+func findService(r identity.Rights, v *state.View, tenant, name string) (state.Service, error) {
+	found := slices.DeleteFunc(visibleServices(r, v, nil), func(svc state.Service) bool {
+		return svc.Spec.Job.Name != name || (tenant != "" && string(svc.Spec.Job.Tenant) != tenant)
+	})
+	own := slices.DeleteFunc(slices.Clone(found), func(svc state.Service) bool { return !r.Can(identity.Control, serviceSubject(svc)) })
+	switch {
+	case len(found) == 0:
+		return state.Service{}, workload.Errorf(workload.NotFound, "there is no service %.140q", strings.TrimPrefix(tenant+"/"+name, "/")).Hint("sluice service list")
+	case len(found) == 1:
+		return found[0], nil
+	case len(own) == 1:
+		return own[0], nil
+	}
+	return state.Service{}, workload.Errorf(workload.Invalid, "%d tenants have a service %s", len(found), name).Hint("name the tenant too, as in %s", found[0].Spec.ID())
+}
+
+// visibleServices lists the services that the caller may see, of the given tenants or of all.
+func visibleServices(r identity.Rights, v *state.View, tenants []string) (list []state.Service) {
+	for _, id := range v.ServiceIDs() {
+		svc := v.Services[id]
+		tenant := svc.Spec.Job.Tenant
+		if r.Sees(tenant) && (len(tenants) == 0 || slices.Contains(tenants, string(tenant))) {
+			list = append(list, svc)
+		}
+	}
+	return list
+}
+
+// ListServices asks the leader, which alone knows the load. Without one it answers from the log.
+func (o *operator) ListServices(ctx context.Context, req *sluicev1.ListServicesRequest) (*sluicev1.ListServicesResponse, error) {
+	asked, cancel := context.WithTimeout(ctx, leaderWait)
+	defer cancel()
+	if asked, leader, other := o.core.Leader(asked); other {
+		if m, err := leader.ListServices(asked, req); err == nil {
+			return m, nil
+		}
+	}
+	v, m := o.core.View(), &sluicev1.ListServicesResponse{}
+	r := rights(ctx, v)
+	for _, svc := range visibleServices(r, v, req.GetTenants()) {
+		listed := o.service(r, v, svc)
+		listed.Document, listed.Changes = "", nil
+		m.Services = append(m.Services, listed)
+	}
+	return m, nil
+}
+
+// GetService asks the leader, as ListServices does.
+func (o *operator) GetService(ctx context.Context, req *sluicev1.GetServiceRequest) (*sluicev1.Service, error) {
+	asked, cancel := context.WithTimeout(ctx, leaderWait)
+	defer cancel()
+	if asked, leader, other := o.core.Leader(asked); other {
+		if m, err := leader.GetService(asked, req); err == nil {
+			return m, nil
+		}
+	}
+	v := o.core.View()
+	r := rights(ctx, v)
+	svc, err := findService(r, v, req.GetTenant(), req.GetName())
+	if err != nil {
+		return nil, err
+	}
+	m := o.service(r, v, svc)
+	if m.Withheld {
+		return m, nil
+	}
+	return m, o.addEarned(ctx, v, svc, m)
+}
+
+func (o *operator) DeleteService(ctx context.Context, req *sluicev1.DeleteServiceRequest) (*sluicev1.Service, error) {
+	id, err := request(ctx, req.GetRequestId(), "delete-service")
+	if err != nil {
+		return nil, err
+	}
+	v, err := part.Newest(ctx, o.core)
+	if err != nil {
+		return nil, err
+	}
+	r := rights(ctx, v)
+	svc, err := findService(r, v, req.GetTenant(), req.GetName())
+	if err != nil {
+		return nil, err
+	}
+	if err := checkControl(r, svc); err != nil {
+		return nil, err
+	}
+	if _, _, err := o.commit(ctx, state.Command{Request: id, ServiceDeleted: &state.ServiceDeleted{Service: svc.Spec.ID(), Over: svc.Applied}}); err != nil {
+		return nil, err
+	}
+	svc.Wanted = 0
+	return o.service(r, o.core.View(), svc), nil
+}
+
+// ListEndpoints refuses to answer from a state that may be old. A proxy then keeps its last list.
+func (o *operator) ListEndpoints(ctx context.Context, req *sluicev1.ListEndpointsRequest) (*sluicev1.ListEndpointsResponse, error) {
+	if err := o.core.CaughtUp(ctx); err != nil {
+		return nil, err
+	}
+	v, m := o.core.View(), &sluicev1.ListEndpointsResponse{}
+	for _, svc := range visibleServices(rights(ctx, v), v, req.GetTenants()) {
+		if svc.Spec.Serve == nil {
+			continue
+		}
+		endpoints := &sluicev1.ServiceEndpoints{Name: svc.Spec.Job.Name, Tenant: string(svc.Spec.Job.Tenant)}
+		for _, j := range v.Replicas(svc) {
+			if address := v.Endpoint(j); address != "" {
+				endpoints.Urls = append(endpoints.Urls, "http://"+address)
+			}
+		}
+		m.Services = append(m.Services, endpoints)
+	}
+	return m, nil
+}

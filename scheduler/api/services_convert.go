@@ -1,0 +1,119 @@
+package api
+
+import (
+	"context"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// service converts a service as the caller may see it.
+func (o *operator) service(r identity.Rights, v *state.View, svc state.Service) *sluicev1.Service {
+	job, limits, currency := svc.Spec.Job, svc.Spec.Replicas, v.Policy.Cluster().Currency
+	m := &sluicev1.Service{
+		Name: job.Name, Tenant: string(job.Tenant), Kind: "serve", Actor: svc.Actor, Revision: int32(svc.Revision), CreatedMs: int64(svc.Created),
+		Min: int32(limits.Min), Max: int32(limits.Max), Each: limits.Each, LingerMs: limits.Linger.Milliseconds(), Gpus: int64(job.Gang.GPUs),
+		Wanted: int32(svc.Wanted), Currency: currency, BidMicroPerHour: int64(market.Bid(v.Policy, job)),
+		Withheld: !r.Can(identity.Read, serviceSubject(svc)),
+	}
+	if lend := svc.Spec.Lend; lend != nil {
+		m.Kind, m.Guest = "lend", string(lend.To)
+	}
+	demand := leader.DemandOf(v, svc, o.core.Services)
+	why := demand.Reason(svc)
+	if m.Withheld {
+		why = why.Open()
+	} else {
+		m.Document = svc.YAML.String()
+	}
+	m.Load, m.ReasonCode, m.Reason = demand.Load, string(why.Code), why.Sentence(currency)
+	if demand.Partial {
+		m.Load = -1
+	}
+
+	for _, j := range v.Replicas(svc) {
+		m.Replicas = append(m.Replicas, o.replica(r, v, j))
+		m.EarnsMicroPerHour += int64(paysNow(v, j))
+		if v.Ready(j) {
+			m.Ready++
+		}
+		if !j.Phase.Final() && j.Spec.Replica.Revision != svc.Revision {
+			m.Outdated++
+		}
+	}
+	for _, c := range svc.Changes {
+		m.Changes = append(m.Changes, &sluicev1.ServiceChange{AtMs: int64(c.At), WantedBefore: int32(c.From), Wanted: int32(c.To),
+			Started: int32(c.Started), Stopped: int32(c.Stopped), ReasonCode: string(c.Reason.Code), Reason: c.Reason.Sentence(currency)})
+	}
+	return m
+}
+
+// paysNow returns what a job pays for the devices that work for it.
+func paysNow(v *state.View, j state.Job) (rate workload.Rate) {
+	a, _ := j.Current()
+	for _, id := range a.Devices {
+		if d := v.Devices.At(id); d.Use.Kind == workload.Training && d.Use.Job == j.ID {
+			rate += d.Work.Rate
+		}
+	}
+	return rate
+}
+
+func (o *operator) replica(r identity.Rights, v *state.View, j state.Job) *sluicev1.Replica {
+	m := &sluicev1.Replica{Job: j.ID.String(), Revision: int32(j.Spec.Replica.Revision), Address: v.Endpoint(j), Load: -1, Failures: int32(j.Failures)}
+	a, tried := j.Current()
+	var why workload.Reason
+	switch {
+	case !tried || a.Phase.Final():
+		m.State, why = "waiting", j.Reason
+	case a.Phase == workload.Stopping:
+		m.State, why = "draining", a.Reason
+	case v.Ready(j):
+		m.State = "ready"
+	case a.Readiness.Startup > 0:
+		m.State = "unready"
+	default:
+		m.State = "starting"
+	}
+	readable := r.Can(identity.Read, subject(j))
+	if !readable {
+		why = why.Open()
+	}
+	if why.Code != "" {
+		m.ReasonCode, m.Reason = string(why.Code), why.Sentence(v.Policy.Cluster().Currency)
+	}
+	if !tried || a.Phase.Final() {
+		return m
+	}
+	m.Node = string(a.Devices[0].Node())
+	if status, heard := o.core.Services.Replica(workload.AttemptID{Job: j.ID, Attempt: a.Number}); heard {
+		m.Load = max(status.Load, -1)
+		if readable {
+			m.Note = status.Note
+		}
+	}
+	return m
+}
+
+// addEarned adds up the books of the service's replicas that the state still holds.
+func (o *operator) addEarned(ctx context.Context, v *state.View, svc state.Service, m *sluicev1.Service) error {
+	var jobs []*sluicev1.Job
+	for id, j := range v.Jobs.Refs() { // Order does not matter for sums.
+		mark := j.Spec.Replica
+		if mark != nil && workload.ServiceOf(j.Spec.Tenant, mark.Service) == svc.Spec.ID() && j.Submitted >= svc.Created {
+			jobs = append(jobs, &sluicev1.Job{Id: id.String()})
+		}
+	}
+	if err := o.addSpending(ctx, v, jobs); err != nil {
+		return err
+	}
+	for _, j := range jobs {
+		m.EarnedMicro += j.GetSpent().GetBidMicro()
+		m.EnergyMicro += j.GetSpent().GetEnergyMicro()
+	}
+	return nil
+}

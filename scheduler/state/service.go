@@ -1,0 +1,218 @@
+package state
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Service is a set of identical jobs without end. The leader starts and stops them.
+type Service struct {
+	Spec workload.ServiceSpec `json:"spec"` // It has its defaults.
+	YAML Text                 `json:"yaml,omitzero"`
+	// Actor wrote the newest revision. The replicas are this person's jobs, and get their secrets.
+	Actor    string           `json:"actor"`
+	Revision int              `json:"revision"`
+	Created  workload.Instant `json:"created"` // It uses the market clock.
+	// Applied is the log index of the last change by a person, and Index that of any last change.
+	Applied uint64 `json:"applied"`
+	Index   uint64 `json:"index"`
+
+	Wanted int `json:"wanted,omitempty"`
+	// Replicas lists its jobs in ascending order. It may still hold some that have ended.
+	Replicas []workload.JobID `json:"replicas,omitempty"`
+	// MadeRoom says that an outdated replica has stopped for a successor that is not ready yet.
+	MadeRoom bool `json:"made_room,omitempty"`
+	// Changes are the newest ServiceChangesKept, oldest first.
+	Changes []ServiceChange `json:"changes,omitempty"`
+}
+
+// ServiceChange records one step of a service's replicas.
+type ServiceChange struct {
+	At      workload.Instant `json:"at"` // It uses the market clock.
+	From    int              `json:"from"`
+	To      int              `json:"to"`
+	Started int              `json:"started,omitempty"`
+	Stopped int              `json:"stopped,omitempty"`
+	Reason  workload.Reason  `json:"reason"`
+}
+
+// These limits keep snapshots small, and keep one tenant from using up the cluster's services.
+const (
+	ServicesKept       = 2000
+	ServicesOfTenant   = 100
+	ServiceChangesKept = 20
+)
+
+// ServiceApplied adds or changes a service.
+type ServiceApplied struct {
+	Spec workload.ServiceSpec `json:"spec"`
+	YAML string               `json:"yaml,omitempty"`
+	// Over is Service.Applied of the service against which the rights were checked; 0 if there was none.
+	Over uint64 `json:"over,omitempty"`
+}
+
+// ServiceDeleted removes a service and cancels its replicas.
+type ServiceDeleted struct {
+	Service workload.ServiceID `json:"service"`
+	Over    uint64             `json:"over"` // See ServiceApplied.
+}
+
+// ServiceScaled is the leader's decision about a service's replicas.
+type ServiceScaled struct {
+	Service   workload.ServiceID `json:"service"`
+	Over      uint64             `json:"over"` // It is the Service.Index that the leader saw.
+	Wanted    int                `json:"wanted"`
+	Start     int                `json:"start,omitempty"`
+	Stop      []workload.JobID   `json:"stop,omitempty"`
+	MakesRoom bool               `json:"makes_room,omitempty"`
+	Reason    workload.Reason    `json:"reason"`
+}
+
+// ServiceIDs lists the services in ascending order.
+func (s *State) ServiceIDs() []workload.ServiceID { return slices.Sorted(maps.Keys(s.Services)) }
+
+// Replaces reports whether a spec needs new replicas. Running replicas take a new value or scaling as they are.
+func (svc Service) Replaces(spec workload.ServiceSpec) bool {
+	return svc.Revision == 0 || !sameReplica(svc.Spec.ReplicaSpec(0), spec.ReplicaSpec(0))
+}
+
+// sameReplica compares two replicas, apart from revision and value. It compares their JSON, in
+// which an empty list equals a missing one, as it does after a snapshot.
+func sameReplica(a, b workload.Spec) bool {
+	text := func(spec workload.Spec) string {
+		mark := *spec.Replica
+		mark.Revision = 0
+		spec.Replica, spec.Value = &mark, workload.Value{}
+		data, _ := json.Marshal(spec) // A spec always encodes.
+		return string(data)
+	}
+	return text(a) == text(b)
+}
+
+func (s *State) applyService(c ServiceApplied, actor string) Result {
+	if ps := c.Spec.Validate(); len(ps) > 0 {
+		return refuse(workload.FieldErrorf(workload.Invalid, ps[0].Path, "%s", ps[0].Text))
+	}
+	spec := c.Spec.Default()
+	svc, known := s.Services[spec.ID()]
+	if c.Over != svc.Applied {
+		return refuse(serviceChanged(spec.ID()))
+	}
+	if !known {
+		if err := s.roomForService(spec.Job.Tenant); err != nil {
+			return refuse(err)
+		}
+		svc.Created = s.At
+	}
+	if svc.Replaces(spec) {
+		svc.Revision, svc.Actor, svc.MadeRoom = svc.Revision+1, actor, false
+	}
+	svc.Spec, svc.YAML, svc.Applied = spec, TextOf(c.YAML), s.Index
+	s.updateReplicas(svc)
+	s.putService(svc)
+	return Result{}
+}
+
+func serviceChanged(id workload.ServiceID) *workload.Error {
+	return workload.Errorf(workload.Conflict, "service %s was changed meanwhile", id).Hint("look at it and try again: sluice service show %s", id)
+}
+
+func (s *State) roomForService(tenant workload.TenantName) *workload.Error {
+	own := 0
+	for _, svc := range s.Services { // The loop counts, so order does not matter.
+		if svc.Spec.Job.Tenant == tenant {
+			own++
+		}
+	}
+	switch {
+	case own >= ServicesOfTenant:
+		return workload.Errorf(workload.Exhausted, "tenant %s has %d services, and may have no more", tenant, own).Hint("sluice service delete NAME")
+	case len(s.Services) >= ServicesKept:
+		return workload.Errorf(workload.Exhausted, "the cluster has %d services, and keeps no more", ServicesKept).Hint("sluice service delete NAME")
+	}
+	return nil
+}
+
+// updateReplicas gives the replicas the service's value. Those that already equal the newest
+// revision join it, so that the return to an earlier document restarts nothing.
+func (s *State) updateReplicas(svc Service) {
+	newest := svc.Spec.ReplicaSpec(svc.Revision)
+	for _, j := range s.Replicas(svc) {
+		if j.Phase.Final() {
+			continue
+		}
+		if j.Actor == svc.Actor && sameReplica(j.Spec, newest) {
+			j.Spec.Replica = newest.Replica
+		}
+		if j.Spec.Value != newest.Value && j.Phase == workload.Queued {
+			j.Reason = workload.Why(workload.CodeNew) // The next round gives a new reason.
+		}
+		j.Spec.Value = newest.Value
+		s.putJob(j)
+	}
+}
+
+func (s *State) applyServiceDeleted(c ServiceDeleted, actor string) Result {
+	svc, known := s.Services[c.Service]
+	switch {
+	case !known:
+		return refuse(workload.Errorf(workload.NotFound, "there is no service %s", c.Service).Hint("sluice service list"))
+	case c.Over != svc.Applied:
+		return refuse(serviceChanged(c.Service))
+	}
+	s.cancelReplicas(svc, svc.Replicas, JobCancelled{By: actor}.reason())
+	s.Services = maps.Clone(s.Services) // Views share the old map.
+	delete(s.Services, c.Service)
+	return Result{}
+}
+
+func (s *State) applyServiceScaled(c ServiceScaled) Result {
+	svc, known := s.Services[c.Service]
+	switch {
+	case !known || c.Over != svc.Index:
+		return refuse(serviceChanged(c.Service))
+	case c.Wanted < svc.Spec.Replicas.Min || c.Wanted > svc.Spec.Replicas.Max || c.Start < 0 || c.Start > c.Wanted:
+		return refuse(workload.Errorf(workload.Invalid, "service %s cannot want %d replicas and start %d", c.Service, c.Wanted, c.Start))
+	}
+	change := ServiceChange{At: s.At, From: svc.Wanted, To: c.Wanted, Started: c.Start, Reason: c.Reason}
+	change.Stopped = s.cancelReplicas(svc, c.Stop, c.Reason)
+	var ids []workload.JobID
+	for _, j := range s.Replicas(svc) {
+		ids = append(ids, j.ID)
+	}
+	spec := internSpec(svc.Spec.ReplicaSpec(svc.Revision))
+	for range c.Start {
+		ids = append(ids, s.NextJob)
+		s.queue(Job{ID: s.NextJob, Spec: spec, Actor: svc.Actor, Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: s.At})
+	}
+	svc.Wanted, svc.Replicas, svc.MadeRoom = c.Wanted, ids, svc.MadeRoom || c.MakesRoom
+	svc.Changes = append(slices.Clone(svc.Changes[max(len(svc.Changes)-ServiceChangesKept+1, 0):]), change)
+	s.putService(svc)
+	return Result{}
+}
+
+// cancelReplicas cancels those of the jobs that are live replicas of the service, and counts them.
+func (s *State) cancelReplicas(svc Service, ids []workload.JobID, why workload.Reason) (cancelled int) {
+	for _, id := range ids {
+		_, own := slices.BinarySearch(svc.Replicas, id)
+		if j, known := s.Jobs.Get(id); own && known && !j.Phase.Final() {
+			s.withdraw(j, why)
+			s.finished(id)
+			cancelled++
+		}
+	}
+	s.settleDependents()
+	s.forget()
+	return cancelled
+}
+
+func (s *State) putService(svc Service) {
+	services := make(map[workload.ServiceID]Service, len(s.Services)+1) // Views share the old map.
+	maps.Copy(services, s.Services)
+	svc.Index = s.Index
+	services[svc.Spec.ID()] = svc
+	s.Services = services
+}

@@ -1,0 +1,140 @@
+package state
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+const chat workload.ServiceID = "default/chat"
+
+func chatSpec(program string) workload.ServiceSpec {
+	return workload.ServiceSpec{
+		Job:      workload.Spec{Name: "chat", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{program}}},
+		Replicas: workload.Scaling{Min: 1, Max: 3, Each: 4},
+		Serve:    &workload.Serve{Load: []string{"requests"}},
+	}
+}
+
+func (c *cluster) applyChat(spec workload.ServiceSpec) {
+	c.t.Helper()
+	c.do(Command{Actor: "ann", Service: &ServiceApplied{Spec: spec, Over: c.s.Services[chat].Applied}})
+}
+
+// readyReplica adds the service with one replica, which becomes ready on n1/0.
+func (c *cluster) readyReplica() workload.JobID {
+	c.t.Helper()
+	c.applyChat(chatSpec("v1"))
+	id := c.s.NextJob
+	c.do(Command{Scaled: &ServiceScaled{Service: chat, Over: c.s.Services[chat].Index, Wanted: 1, Start: 1}})
+	c.run(id, "n1/0")
+	c.do(Command{Readiness: &ReadinessChanged{Replicas: []ReplicaReadiness{{workload.AttemptID{Job: id, Attempt: 1}, true, 19001}}}})
+	return id
+}
+
+// serviceCommand draws a command about a service.
+func (m *machine) serviceCommand(c *Command) {
+	svc := m.s.Services[chat]
+	switch k := m.n(0, 9); {
+	case k < 3:
+		c.Service = &ServiceApplied{Spec: chatSpec(oneOf(m, []string{"v1", "v2", ""})), Over: svc.Applied}
+	case k < 4:
+		c.ServiceDeleted = &ServiceDeleted{Service: chat, Over: svc.Applied}
+	case k < 8:
+		c.Scaled = &ServiceScaled{Service: chat, Over: svc.Index, Wanted: m.n(0, 4), Start: m.n(0, 2), Stop: []workload.JobID{m.job()}}
+	default:
+		c.Readiness = &ReadinessChanged{Replicas: []ReplicaReadiness{{workload.AttemptID{Job: m.job(), Attempt: m.n(0, 2)}, m.chance(80), 19001}}}
+	}
+}
+
+func TestAReplicaLeavesTheListAtOnce(t *testing.T) {
+	for name, leave := range map[string]func(*cluster, workload.JobID){
+		"preempted": func(c *cluster, id workload.JobID) { c.stop(id) },
+		"cancelled": func(c *cluster, id workload.JobID) { c.do(Command{Cancel: &JobCancelled{Job: id}}) },
+		"exited":    func(c *cluster, id workload.JobID) { c.exits(id, "n1/0", 1) },
+		"silent":    func(c *cluster, _ workload.JobID) { c.silence("n1") },
+		"deleted": func(c *cluster, _ workload.JobID) {
+			c.do(Command{ServiceDeleted: &ServiceDeleted{Service: chat, Over: c.s.Services[chat].Applied}})
+		},
+	} {
+		c := newest(t, "n1")
+		id := c.readyReplica()
+		if got := c.s.Endpoint(c.s.Jobs.At(id)); got != ":19001" {
+			t.Fatalf("got the endpoint %q, want :19001", got)
+		}
+		leave(c, id)
+		if got := c.s.Endpoint(c.s.Jobs.At(id)); got != "" {
+			t.Errorf("%s: got the endpoint %q, want none", name, got)
+		}
+	}
+}
+
+func TestAReplicaThatExitsBacksOffAndReturns(t *testing.T) {
+	c := newest(t, "n1")
+	id := c.readyReplica()
+	for failures := 1; failures <= workload.DefaultAttempts+1; failures++ {
+		c.exits(id, "n1/0", 0)
+		j := c.s.Jobs.At(id)
+		if want := c.at + backoff(failures); j.Phase != workload.Queued || j.NotBefore != want {
+			t.Fatalf("after exit %d: got %s until %d, want queued until %d", failures, j.Phase, j.NotBefore, want)
+		}
+		c.pass(int64(backoff(failures)))
+		c.run(id, "n1/0")
+	}
+}
+
+func TestOnlyAnotherJobMakesARevision(t *testing.T) {
+	c := newest(t, "n1")
+	id := c.readyReplica()
+	want := func(service, replica int) {
+		t.Helper()
+		if s, r := c.s.Services[chat].Revision, c.s.Jobs.At(id).Spec.Replica.Revision; s != service || r != replica {
+			t.Fatalf("got revision %d with a replica of %d, want %d and %d", s, r, service, replica)
+		}
+	}
+	dearer := chatSpec("v1")
+	dearer.Job.Value.Bid, dearer.Replicas.Max = 7, 9
+	c.applyChat(dearer)
+	want(1, 1)
+	if got := c.s.Jobs.At(id).Spec.Value.Bid; got != 7 {
+		t.Errorf("got the bid %d, want 7", got)
+	}
+	c.applyChat(chatSpec("v2"))
+	want(2, 1)
+	c.applyChat(chatSpec("v1")) // The return restarts nothing.
+	want(3, 3)
+}
+
+func TestServiceCommandsAreRefused(t *testing.T) {
+	c := newest(t, "n1")
+	id := c.readyReplica()
+	other := c.submit("other", 1)
+	svc := c.s.Services[chat]
+	for name, try := range map[string]struct {
+		command Command
+		want    workload.Kind
+	}{
+		"a change over an older one": {Command{Service: &ServiceApplied{Spec: chatSpec("v2")}}, workload.Conflict},
+		"a repeated scaling":         {Command{Scaled: &ServiceScaled{Service: chat, Over: svc.Applied, Wanted: 1, Start: 1}}, workload.Conflict},
+		"more than the maximum":      {Command{Scaled: &ServiceScaled{Service: chat, Over: svc.Index, Wanted: 4}}, workload.Invalid},
+		"a change of one replica":    {Command{Changed: &JobChanged{Job: id, Spec: c.s.Jobs.At(id).Spec}}, workload.Conflict},
+		"an unknown service":         {Command{ServiceDeleted: &ServiceDeleted{Service: "default/x"}}, workload.NotFound},
+	} {
+		if got := c.try(try.command).Kind; got != try.want {
+			t.Errorf("%s: got %q, want %q", name, got, try.want)
+		}
+	}
+	c.do(Command{Scaled: &ServiceScaled{Service: chat, Over: svc.Index, Wanted: 1, Stop: []workload.JobID{other}}})
+	if got := c.s.Jobs.At(other).Phase; got != workload.Queued {
+		t.Errorf("a job that is no replica: got %s, want queued", got)
+	}
+
+	spec := chatSpec("v1")
+	for i := range ServicesOfTenant {
+		spec.Job.Name = fmt.Sprint("s", i)
+		if r := c.try(Command{Service: &ServiceApplied{Spec: spec}}); (r.Kind == workload.Exhausted) != (i == ServicesOfTenant-1) {
+			t.Fatalf("service %d of the tenant: got %+v", i+2, r)
+		}
+	}
+}

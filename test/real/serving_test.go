@@ -1,0 +1,214 @@
+//go:build real
+
+package real
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/sandbox"
+)
+
+var servingStops = flag.Int("serving-stops", 4, "the least number of replicas that TestServingLosesNoStream stops")
+
+const (
+	// unlist is the service's wait for the proxy, which polls twelve times as often.
+	unlist = 3 * time.Second
+	// longStream outlasts that wait, so only the drain can save it.
+	longStream = 2 * unlist
+)
+
+// servingDocument takes the path of llama-server, the model and a revision. Two replicas carry the
+// usual clients. The limit on processors makes streams long and cheap.
+const servingDocument = `kind: Service
+name: chat
+job:
+  gang: {gpus: 1}
+  run:
+    command: [%q, --model, %q, --metrics, --offline, --no-warmup, -t, "1", -np, "8", -c, "32768", --cache-ram, "0", --host, "{host}", --port, "{port}"]
+    env: {REVISION: "%d"}
+    cpus: 0.1
+  checkpoint: {grace: 10m}
+  value: {bid: 2 USD/GPU-h}
+replicas: {min: 2, max: 3, each: 3, linger: 1s}
+serve: {load: ["llamacpp:requests_processing", "llamacpp:requests_deferred"], unlist: %s}
+`
+
+// traefikSettings takes the proxy's address, the file of routes, Sluice's URL and a token.
+const traefikSettings = `global: {checkNewVersion: false, sendAnonymousUsage: false}
+entryPoints: {web: {address: %q}}
+providers:
+  providersThrottleDuration: 50ms
+  file: {filename: %q}
+  http: {endpoint: %s/api/v1/endpoints/traefik, pollInterval: 250ms, headers: {Authorization: Bearer %s}}
+`
+
+// modelService is llama-server behind Traefik, and the clients that stream from it.
+type modelService struct {
+	*cluster
+	proxy, model string
+	revision     int
+
+	mu        sync.Mutex
+	tokens    int // A long stream has this many.
+	completed int
+	lost      []error
+}
+
+func startModelService(t *testing.T) *modelService {
+	c := startCluster(newHome(t, "serving"), 1, 3)
+	address := sandbox.OwnHost() + ":8000"
+	s := &modelService{cluster: c, proxy: "http://" + address, model: c.path("work", "model.gguf"), tokens: 100}
+	check(t, os.WriteFile(s.model, randomModel(), 0o644))
+	routes := c.write("routes.yaml", "http: {routers: {chat: {rule: \"PathPrefix(`/`)\", service: default_chat@http}}}\n")
+	c.start("traefik", "traefik", "--configFile", c.write("traefik.yaml", fmt.Sprintf(traefikSettings, address, routes, c.url, c.token)))
+	s.update()
+	c.until("the proxy answers", func() (bool, string) {
+		err := s.stream(1)
+		return err == nil, fmt.Sprint(err)
+	})
+	return s
+}
+
+// stream asks for some tokens, and returns an error unless the whole answer arrives.
+func (s *modelService) stream(tokens int) error {
+	request := fmt.Sprintf(`{"prompt": "w300", "max_tokens": %d, "stream": true, "ignore_eos": true, "temperature": 0}`, tokens)
+	client := http.Client{Timeout: timeout}
+	response, err := client.Post(s.proxy+"/v1/completions", "application/json", strings.NewReader(request))
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	answer := strings.TrimSpace(string(body))
+	if err != nil || !strings.HasSuffix(answer, "data: [DONE]") || !strings.Contains(answer, fmt.Sprintf(`"completion_tokens":%d,`, tokens)) {
+		return fmt.Errorf("%s, %v: %q", response.Status, err, answer[max(len(answer)-300, 0):])
+	}
+	return nil
+}
+
+// longRequest streams for about longStream, however fast the machine is.
+func (s *modelService) longRequest() error {
+	s.mu.Lock()
+	tokens := s.tokens
+	s.mu.Unlock()
+	began := time.Now()
+	err := s.stream(tokens)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err == nil {
+		s.tokens = min(max(int(float64(tokens)*longStream.Seconds()/time.Since(began).Seconds()), 10), 2*tokens, 4000)
+	}
+	return err
+}
+
+// shortRequest keeps new requests arriving while the list changes.
+func (s *modelService) shortRequest() error {
+	time.Sleep(200 * time.Millisecond)
+	return s.stream(1)
+}
+
+// clients repeats a request on n connections. The returned function lets their last requests end.
+func (s *modelService) clients(n int, request func() error) (stop func()) {
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var running sync.WaitGroup
+	for range n {
+		running.Go(func() {
+			for ctx.Err() == nil {
+				err := request()
+				s.mu.Lock()
+				if err != nil {
+					s.lost = append(s.lost, err)
+				} else {
+					s.completed++
+				}
+				s.mu.Unlock()
+				if err != nil {
+					time.Sleep(time.Second)
+				}
+			}
+		})
+	}
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// settle waits until the service has exactly n replicas, all ready and of the newest revision.
+func (s *modelService) settle(n int) {
+	s.t.Helper()
+	s.until(fmt.Sprint(n, " replicas are ready"), func() (bool, string) {
+		var list sluicev1.ListServicesResponse
+		s.get("services", &list)
+		got := list.Services[0]
+		for _, r := range got.Replicas {
+			if r.Failures > 0 {
+				s.t.Fatalf("replica %s exited:\n%s", r.Job, s.run("sluice", "job", "logs", r.Job))
+			}
+		}
+		return int(got.Ready) == n && len(got.Replicas) == n && got.Outdated == 0, got.String()
+	})
+}
+
+// update replaces both replicas.
+func (s *modelService) update() (stops int) {
+	s.revision++
+	document := fmt.Sprintf(servingDocument, environment(s.t, "serving")+"/llama-server", s.model, s.revision, unlist)
+	s.run("sluice", "service", "apply", s.write("service.yaml", document))
+	s.settle(2)
+	return 2
+}
+
+// preempt lets a better bid take the free GPU and that of one replica.
+func (s *modelService) preempt() (stops int) {
+	id := s.submit("{kind: Job, name: urgent, gang: {gpus: 2}, run: {command: ['true']}, value: {bid: 50 USD/GPU-h}}")
+	s.until("the better bid has run", func() (bool, string) {
+		job := s.job(id)
+		return job.Phase == "succeeded", job.String()
+	})
+	s.settle(2)
+	return 1
+}
+
+// surge adds clients until a third replica runs, and then lets one replica go.
+func (s *modelService) surge() (stops int) {
+	stop := s.clients(8, func() error { return s.stream(20) })
+	s.settle(3)
+	stop()
+	s.settle(2)
+	return 1
+}
+
+func TestServingLosesNoStream(t *testing.T) {
+	s := startModelService(t)
+	stopLong, stopShort := s.clients(3, s.longRequest), s.clients(1, s.shortRequest)
+	events := []func() int{s.update, s.preempt, s.surge}
+	stops := 0
+	for i := 0; stops < *servingStops; i++ {
+		stops += events[i%len(events)]()
+	}
+	stopShort()
+	stopLong()
+	t.Logf("%d stops, %d streams completed, %d lost\n%s", stops, s.completed, len(s.lost), s.run("sluice", "explain", "service", "chat"))
+	if len(s.lost) > 0 {
+		t.Errorf("got %d lost streams, want 0; the first: %v", len(s.lost), s.lost[0])
+	}
+
+	s.run("sluice", "service", "delete", "chat")
+	s.until("the proxy has dropped the service", func() (bool, string) {
+		response, err := http.Get(s.proxy + "/health")
+		check(t, err)
+		response.Body.Close()
+		return response.StatusCode == http.StatusNotFound, response.Status
+	})
+}
