@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
 // rights are what the caller may do by the policy of a view.
@@ -53,13 +54,21 @@ func (o *operator) job(r identity.Rights, v *state.View, j state.Job) *sluicev1.
 	if p != nil {
 		m.Progress = &sluicev1.Progress{Step: p.Step, Steps: p.Steps, Loss: p.Loss, AgeMs: max(time.Now().UnixMilli()-p.AtMs, 0), Refused: int32(p.Refused), RefusedWhy: p.Why}
 		// The log holds the newest but for some seconds; here it is.
-		if c, a := m.Checkpoint, attempt(j); p.Saved != nil && !j.Sharded() && (c == nil || c.Attempt < a || p.Saved.Step > c.Step) {
+		if c, a := m.Checkpoint, attempt(j); p.Saved != nil && showsWhole(j, *p.Saved) && (c == nil || c.Attempt < a || p.Saved.Step > c.Step) {
 			now, speed := o.core.Market()
 			m.Checkpoint = &sluicev1.Checkpoint{Attempt: a, Step: p.Saved.Step, Bytes: p.Saved.Bytes, Path: p.Saved.Path, Proof: string(p.Saved.Proof),
 				AtMs: int64(now) - max(time.Now().UnixMilli()-p.Saved.AtMs, 0)*speed, SaveMs: p.Saved.SaveMs}
 		}
 	}
 	return m
+}
+
+// showsWhole reports whether one node's save is the whole job's checkpoint.
+func showsWhole(j state.Job, s checkpoint.Saved) bool {
+	if s.Parts > 0 {
+		return checkpoint.Covers(s.Held, s.Parts)
+	}
+	return !j.Sharded()
 }
 
 func attempt(j state.Job) int32 {

@@ -87,6 +87,9 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, req *sluicev1.J
 		case <-ctx.Done():
 			return ctx.Err()
 		case m := <-chunks:
+			if m.Error != "" && chosen.Reason.Code == workload.CodeStartFailed {
+				return workload.Errorf(workload.NotFound, "attempt %d of job %d could not be started, and has no log on node %s", attempt, id, node).Hint("sluice job show %d says why", id)
+			}
 			if m.Error != "" {
 				return workload.Errorf(workload.NotFound, "%s", m.Error)
 			}

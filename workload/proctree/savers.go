@@ -51,6 +51,20 @@ func (t Tree) Savers(local int, sig syscall.Signal) Request {
 	return t.handlers(pids, sig)
 }
 
+// Shells lists the local pids of the shells, at or below a local pid, that a signal would kill.
+func (t Tree) Shells(local int, sig syscall.Signal) (shells []int) {
+	outer := map[int]bool{}
+	for _, pid := range t.Below(local) {
+		p := t[pid]
+		// A shell below a program belongs to that program, which may need it for its save.
+		outer[pid] = slices.Contains(wrappers, p.name) && (p.Local == local || outer[p.Parent])
+		if outer[pid] && (p.caught|p.ignored)>>(sig-1)&1 == 0 {
+			shells = append(shells, p.Local)
+		}
+	}
+	return shells
+}
+
 // Handlers chooses the processes, at or below a local pid, that handle a signal. Most signals kill a process
 // without a handler. A process with one is responsible for its workers, and for the children that it started
 // in their own groups.

@@ -17,11 +17,13 @@ import (
 func (k *keeper) requestSave(sig unix.Signal) (terminated bool) {
 	term := sig == unix.SIGTERM
 	var request proctree.Request
+	var shells []int
 	switch {
 	case k.spec.Progress == "" && term: // A miner saves nothing, and a node may stop a thousand at once.
 	case k.spec.runsScript(): // The script's keeper chooses for itself.
 	default:
-		request = proctree.Read().Savers(k.work, sig)
+		tree := proctree.Read()
+		request, shells = tree.Savers(k.work, sig), tree.Shells(k.work, sig)
 	}
 	// A workload that reads its orders has been told there.
 	told := len(request.Wrappers) > 0 || (k.talk.snapshot() != nil && !k.spec.runsScript())
@@ -29,8 +31,41 @@ func (k *keeper) requestSave(sig unix.Signal) (terminated bool) {
 		unix.Kill(-k.work, sig)
 		return term
 	}
+	if term && len(shells) > 0 && k.talk.snapshot() == nil {
+		k.holdShells(shells, request.Programs)
+	}
 	request.Send(sig)
 	return term && slices.Contains(request.Programs, k.work)
+}
+
+// holdShells keeps shells from their next line, and ends them once the savers have exited. A program that
+// knows nothing of Sluice may exit 0 on SIGTERM, and its script would go on to publish half-done work.
+func (k *keeper) holdShells(shells, savers []int) {
+	var exits []unix.PollFd
+	for _, pid := range savers {
+		fd, err := unix.PidfdOpen(pid, 0)
+		if err == nil {
+			exits = append(exits, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
+		}
+	}
+	for _, pid := range shells {
+		unix.Kill(pid, unix.SIGSTOP)
+	}
+	go func() {
+		for i := range exits {
+			for exits[i].Revents == 0 {
+				unix.Poll(exits[i:i+1], -1)
+			}
+			unix.Close(int(exits[i].Fd))
+		}
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		if !k.reaped {
+			k.termed = true
+			unix.Kill(-k.work, unix.SIGTERM)
+			unix.Kill(-k.work, unix.SIGCONT)
+		}
+	}()
 }
 
 // runsScript reports whether the workload is the keeper of a batch script.

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/device/serial"
 	"github.com/sluice-project/sluice/agent/device/sim"
+	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
@@ -108,6 +109,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringArrayVar(&serialPorts, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]; repeat for more. USB miners are found without")
 	f.Int64Var(&hotGPU, "hot-gpu", 95, "degrees Celsius at which the agent stops all work of a GPU, jobs included, even without a leader; 0 = never. DeviceProfile.hottest stops only mining")
 	f.Int64Var(&hotASIC, "hot-asic", 105, "the same of an ASIC")
+	command.DurationVar(f, &conf.KeepLogs, "keep-logs", runner.DefaultKeepEnded, "how long the logs and default working directories of ended jobs stay")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")
 	maintenanceFlags(f, &conf.Maintenance)

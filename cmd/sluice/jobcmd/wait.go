@@ -101,4 +101,7 @@ func printEnd(a *command.App, jobs []*sluicev1.Job, ended *sluicev1.Job) {
 	if len(jobs) == 1 || cli.JobExitCode(ended) != 0 {
 		fmt.Fprintf(a.Err, "job %s %s, exit code %d\n", name, ended.GetPhase(), ended.GetExitCode())
 	}
+	if why := lastFailure(ended).GetReason(); why != nil && why.GetCode() != string(workload.CodeExit) {
+		fmt.Fprintln(a.Err, cli.Clean(output.DescribeReason(why)))
+	}
 }
