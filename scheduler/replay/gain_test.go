@@ -289,3 +289,11 @@ func TestAWaitIncludesTheTimeAfterAPreemption(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryHourHasItsPrices(t *testing.T) {
+	for _, h := range played(t, hall(t, "a1", 1), WithoutSluice).Hours {
+		if len(h.Prices) != 2 || h.Prices[0].Coin != "BTC" || h.Prices[1].Site != "north" {
+			t.Errorf("at %s: got %+v, want the prices of north and of BTC", h.At.Time(), h.Prices)
+		}
+	}
+}

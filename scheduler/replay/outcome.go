@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -168,9 +169,22 @@ func (p *play) watch(r *planner.Round) {
 			p.bills[period{site, peak.From, peak.Until}] = peak.Bill()
 		}
 	}
+	if h := p.hour(p.now); h != nil && h.Prices == nil {
+		h.Prices = p.hashprices()
+	}
 	if h := p.hour(p.now); h != nil && r != nil {
 		h.Binds = slices.Compact(slices.Sorted(slices.Values(append(h.Binds, r.Binds()...))))
 	}
+}
+
+// hashprices lists the present hashprices. The books keep no mean for the hour in which a coin gets its first price.
+func (p *play) hashprices() (prices []ledger.Mean) {
+	for _, coin := range slices.Sorted(maps.Keys(p.s.Book.Yields)) {
+		if y := p.s.Book.Yields[coin]; y.Known {
+			prices = append(prices, ledger.Mean{Coin: coin, Micro: y.Now.MicroPerHour, Scale: y.Now.Scale})
+		}
+	}
+	return prices
 }
 
 // tally reads the hours from the accounts.
@@ -199,7 +213,11 @@ func (p *play) tally() {
 		h.WattMillis, h.WattHours = drawn, drawn/workload.HourMillis
 		total := ledger.Total(booked)
 		h.Add(total.Totals)
-		h.FromMining, h.FromJobs, h.FromGrid, h.Prices = total.Mining, total.Training, total.Grid, booked.Means
+		h.FromMining, h.FromJobs, h.FromGrid = total.Mining, total.Training, total.Grid
+		unbooked := slices.DeleteFunc(h.Prices, func(first ledger.Mean) bool {
+			return slices.ContainsFunc(booked.Means, func(m ledger.Mean) bool { return m.Coin == first.Coin })
+		})
+		h.Prices = slices.Concat(unbooked, booked.Means)
 		if p.Evenly {
 			h.Peaks = 0
 		}
