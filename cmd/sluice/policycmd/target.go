@@ -55,7 +55,7 @@ func TargetCommand(a *command.App) *cobra.Command {
 	}
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
-	return a.WithClientFlags(command.Noun("target", "Show whether targets are met, and their cost", ls, targetHistoryCommand(a)))
+	return a.WithClientFlags(command.Noun("target", "Set targets, and show whether they are met and at what cost", ls, targetSetCommand(a), targetHistoryCommand(a)))
 }
 
 func targetHistoryCommand(a *command.App) *cobra.Command {

@@ -52,3 +52,14 @@ export function draftOf(yaml: string): Draft {
   }
   return out;
 }
+
+/** freeName is the first of ai-share, ai-share-2 and so on that no target has. */
+export function freeName(taken: string[]): string {
+  let name = blank.name;
+  for (let n = 2; taken.includes(name); n++) name = `${blank.name}-${n}`;
+  return name;
+}
+
+/** replaced lists the stored documents that a change would overwrite, except the one that is being edited. */
+export const replaced = (changes: { kind: string; name: string; what: string }[], edited: string): string[] =>
+  changes.filter((c) => c.what === 'changed').map((c) => `${c.kind}/${c.name}`).filter((key) => key !== edited);

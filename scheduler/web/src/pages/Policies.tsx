@@ -3,6 +3,7 @@ import { Button, Textarea, TextInput } from '@mantine/core';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useEdit } from '../api/edit';
 import { useCaller, useChange, usePolicies, useStatus } from '../api/queries';
+import { freeName, replaced } from '../fmt/draft';
 import { barredFrom } from '../fmt/rights';
 import { commandOf, type Edit } from '../fmt/undo';
 import { Fail, Pending } from '../parts/bits';
@@ -13,7 +14,7 @@ import { Preview } from '../parts/Preview';
 const first = ['Target', 'Override', 'Calendar', 'Tenant', 'Site', 'Tariff'];
 const rank = (kind: string) => (first.indexOf(kind) + first.length + 1) % (first.length + 1);
 
-const fresh = 'kind: Target\nname: ai-share\nmeasure: devices\nof: owned\nuse: training\nmin: 20%\n';
+const fresh = (name: string) => `kind: Target\nname: ${name}\nmeasure: devices\nof: owned\nuse: training\nmin: 20%\n`;
 
 /** Policies edits one document at a time; a preview shows what it would do before it is applied. */
 export function Policies() {
@@ -53,7 +54,7 @@ export function Policies() {
           ))}
         </nav>
         {doc || chosen === 'new' || (draft && !draft.remove)
-          ? <Editor key={chosen + (search.back ?? '')} name={chosen} draft={draft} yaml={doc?.yaml ?? (chosen === 'new' ? fresh : draft?.text ?? '')} stored={doc?.yaml ?? ''} currency={status.data.currency} onDone={done} />
+          ? <Editor key={chosen + (search.back ?? '')} name={chosen} draft={draft} yaml={doc?.yaml ?? (chosen === 'new' ? fresh(freeName(docs.filter((d) => d.kind === 'Target').map((d) => d.name))) : draft?.text ?? '')} stored={doc?.yaml ?? ''} currency={status.data.currency} onDone={done} />
           : <section className="card"><p className="note">The policy has no {chosen}. Choose a document.</p></section>}
       </div>
     </div>
@@ -88,6 +89,9 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
     setFollow(key !== undefined);
     if (key || draft) onDone(key ?? name);
   });
+  const others = replaced(apply.plan?.changes ?? [], name).join(', ');
+  const [allowed, allow] = useState(''); // These are the documents that the person has agreed to replace.
+  const overwrites = others !== '' && others !== allowed;
   const edit = (v: string) => {
     setText(v);
     setFollow(false);
@@ -114,9 +118,14 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
               <div style={{ display: 'flex', gap: 8 }}><Button onClick={() => { edit(stored); setFrom(stored); }}>Take theirs</Button><Button onClick={() => setFrom(stored)}>Keep mine</Button></div>
             </div>
           ) : null}
+          {overwrites ? (
+            <div className="failure" role="alert">
+              This would replace {others}. Choose another name, or <Button onClick={() => allow(others)}>Replace it</Button>
+            </div>
+          ) : null}
           {apply.error ? <Fail error={apply.error} /> : null}
           <div className="actions">
-            <Act variant="filled" barred={barred} disabled={!apply.plan || theirs} loading={apply.pending} onClick={() => apply.apply(comment)}>{remove ? 'Remove the document' : 'Apply'}</Act>
+            <Act variant="filled" barred={barred} disabled={!apply.plan || theirs || overwrites} loading={apply.pending} onClick={() => apply.apply(comment)}>{remove ? 'Remove the document' : 'Apply'}</Act>
           </div>
           <p className="xs mut">On the command line: {commandOf(change, apply.plan)}</p>
         </div>

@@ -2,7 +2,7 @@ import { useMemo, useState } from 'react';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useCaller, usePolicies, useStatus, useTargets } from '../api/queries';
 import type { PolicyPlan, TargetStatus } from '../api/types';
-import { blank, draftOf } from '../fmt/draft';
+import { blank, draftOf, freeName } from '../fmt/draft';
 import { money, share } from '../fmt/number';
 import { barredFrom } from '../fmt/rights';
 import { boundsText, isMissed, wholeOf, worstFirst } from '../fmt/target';
@@ -49,7 +49,7 @@ export function Targets() {
           <Limits status={status.data} zone={zone} />
         </div>
         {yaml || name === 'new' ? (
-          <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : blank} stored={yaml} sites={named('Site')} currency={q.data.currency} barred={barred} onPlan={setPlan} onDone={(to) => pick(to, true)}
+          <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : { ...blank, name: freeName(named('Target')) }} stored={yaml} taken={named('Target')} onOpen={pick} sites={named('Site')} currency={q.data.currency} barred={barred} onPlan={setPlan} onDone={(to) => pick(to, true)}
             uses={['training', 'mining', ...named('Coin').map((c) => 'coin/' + c), ...named('Tenant').map((c) => 'tenant/' + c)]} />
         ) : <section className="card"><p className="note">A target sets the least or the largest share of a use, such as 20 % of the GPUs for AI. “New target…” shows the cost before you set it.</p></section>}
       </div>

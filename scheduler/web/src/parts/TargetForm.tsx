@@ -2,7 +2,7 @@ import { useEffect, useState } from 'react';
 import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { useEdit } from '../api/edit';
 import type { PolicyPlan } from '../api/types';
-import { documentOf, type Draft } from '../fmt/draft';
+import { documentOf, type Draft, replaced } from '../fmt/draft';
 import { commandOf, type Edit } from '../fmt/undo';
 import { Command, Fail } from './bits';
 import { Act } from './Layer';
@@ -14,8 +14,8 @@ const labels: Record<string, string> = { owned: 'all that are able', active: 'th
  * TargetForm edits one target in place of its YAML, and shows what the change would
  * do, the document that it stands for and the command that does the same.
  */
-export function TargetForm({ start, stored, sites, uses, currency, barred, onPlan, onDone }: {
-  start: Draft; stored: string; sites: string[]; uses: string[]; currency: string; barred: string; onPlan: (p: PolicyPlan | undefined) => void; onDone: (name: string) => void;
+export function TargetForm({ start, stored, taken, onOpen, sites, uses, currency, barred, onPlan, onDone }: {
+  start: Draft; stored: string; taken: string[]; onOpen: (name: string) => void; sites: string[]; uses: string[]; currency: string; barred: string; onPlan: (p: PolicyPlan | undefined) => void; onDone: (name: string) => void;
 }) {
   const [d, setDraft] = useState(start);
   const [comment, setComment] = useState('');
@@ -27,6 +27,8 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
   const apply = useEdit(changed ? JSON.stringify(change) : undefined, () => change, ({ key }) => onDone(remove || !key ? '' : d.name.trim()));
   const set = (part: Partial<Draft>) => { setDraft({ ...d, ...part }); apply.reset(); };
   const { plan } = apply.preview;
+  // The plan also knows of a target that somebody has set a moment ago.
+  const exists = !stored && !apply.pending && (taken.includes(d.name.trim()) || replaced(apply.plan?.changes ?? [], '').length > 0);
   useEffect(() => onPlan(plan), [plan, onPlan]);
   const select = (label: string, value: string, data: string[], pick: (v: string) => void, none = '') => (
     <NativeSelect size="xs" label={label} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} data={[...(none ? [{ value: '', label: none }] : []), ...[...new Set([...data, value])].filter((v) => v).map((v) => ({ value: v, label: labels[v] ?? v }))]} />
@@ -48,7 +50,7 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
           {changed && stored ? <Button onClick={() => { setDraft(start); setRemove(false); apply.reset(); }}>Discard</Button> : null}
           {stored && !remove ? <Button disabled={barred !== ''} onClick={() => { setRemove(true); apply.reset(); }}>Remove…</Button> : null}
         </header>
-        <form className="pad stackv" onSubmit={(e) => { e.preventDefault(); if (!barred) apply.apply(comment); }}>
+        <form className="pad stackv" onSubmit={(e) => { e.preventDefault(); if (!barred && !exists) apply.apply(comment); }}>
           <div className="pair">
             {stored ? null : field('Name', d.name, (name) => set({ name }))}
             {select('Where', d.site, sites, (site) => set({ site, hall: '' }), 'everywhere')}
@@ -56,6 +58,7 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
             {select('Share of', d.measure, ['devices', 'power', 'revenue'], (measure) => set({ measure }))}
             {d.measure === 'devices' ? select('Counted', d.of, ['owned', 'active'], (of) => set({ of })) : null}
           </div>
+          {exists ? <p className="failure" role="alert">{d.name.trim()} exists. Choose another name, or <Button onClick={() => onOpen(d.name.trim())}>Change it instead</Button></p> : null}
           {d.path.length ? (
             <fieldset className="path">
               <legend className="sm sec">At least, evenly from date to date; the last value stays</legend>
@@ -79,7 +82,7 @@ export function TargetForm({ start, stored, sites, uses, currency, barred, onPla
           <div><Button disabled={remove} onClick={next}>{d.path.length ? 'Add a date' : 'Rise over time…'}</Button></div>
           <TextInput size="xs" label="Comment" description="kept with the change" value={comment} onChange={(e) => setComment(e.currentTarget.value)} autoComplete="off" />
           {apply.error ? <Fail error={apply.error} /> : null}
-          <div className="actions"><Act type="submit" variant="filled" barred={barred} disabled={!apply.plan?.changes.length} loading={apply.pending}>{remove ? 'Remove it' : 'Set it'}</Act></div>
+          <div className="actions"><Act type="submit" variant="filled" barred={barred} disabled={exists || !apply.plan?.changes.length} loading={apply.pending}>{remove ? 'Remove it' : 'Set it'}</Act></div>
         </form>
       </section>
       <Preview {...apply.preview} currency={currency} changed={changed} edit={change} />

@@ -1,0 +1,199 @@
+package policycmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// targetFlags describe a target without YAML.
+type targetFlags struct {
+	ApplyOptions
+	min, max, by, start string
+	use, measure, of    string
+	site, hall, model   string
+	from, until         string
+	tier                int
+	replace, dryRun     bool
+	demand              string
+	days                int64
+}
+
+func targetSetCommand(a *command.App) *cobra.Command {
+	var t targetFlags
+	cmd := &cobra.Command{
+		Use:   "set NAME",
+		Short: "Set a target, after showing its cost and the share that it will reach",
+		Long: "Set a target, after showing its cost and the share that it will reach.\n\n" +
+			"With --by the least share rises evenly from --start to --min, and then stays. A target\n" +
+			"of that name stays as it is unless you give --replace. --dry-run and --demand change nothing.",
+		Example: "  sluice target set ai-by-march --min 20% --by 2027-03-01\n" +
+			"  sluice target set ai-by-march --min 20% --by 2027-03-01 --demand '200 GPU-h/day at 1.50 USD'\n" +
+			"  sluice target set less-mining --use mining --measure power --max 60% --site north",
+		Args: command.Arguments("NAME"),
+		RunE: func(cmd *cobra.Command, args []string) error { return t.run(a, cmd, args[0]) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&t.min, "min", "", "the least share, such as 20%")
+	f.StringVar(&t.max, "max", "", "the greatest share")
+	f.StringVar(&t.by, "by", "", "the day on which the share reaches --min, such as 2027-03-01; default: at once")
+	f.StringVar(&t.start, "start", "0%", "the share from which the path to --by rises")
+	f.StringVar(&t.use, "use", "training", "training, mining, coin/NAME or tenant/NAME: the use that gets the share")
+	f.StringVar(&t.measure, "measure", "devices", "devices, power or revenue: the counted quantity")
+	f.StringVar(&t.of, "of", "", "owned or active: all devices that can work, or those at work; default owned for devices")
+	f.StringVar(&t.site, "site", "", "only this site")
+	f.StringVar(&t.hall, "hall", "", "only this hall of --site")
+	f.StringVar(&t.model, "model", "", "only devices of this model")
+	f.StringVar(&t.from, "from", "", "the first day; default today")
+	f.StringVar(&t.until, "until", "", "the last day; default: no end")
+	f.IntVar(&t.tier, "tier", 0, "its rank when targets conflict: the highest tier yields first; default 3")
+	f.BoolVar(&t.replace, "replace", false, "replace the whole target of that name")
+	f.BoolVar(&t.dryRun, "dry-run", false, "show the cost, and change nothing")
+	f.StringVar(&t.demand, "demand", "", "show the cost with more work than today's jobs, such as '200 GPU-h/day at 1.50 USD', and change nothing")
+	f.Int64Var(&t.days, "days", 0, "show the cost of each of this many days, and change nothing; for --demand the default is up to --by, or 30")
+	t.AddFlags(cmd)
+	return cmd
+}
+
+func (t targetFlags) run(a *command.App, cmd *cobra.Command, name string) error {
+	ctx := cmd.Context()
+	a.ExtendTimeout(cmd, command.SimulationTimeout) // This must precede the first connection.
+	switch {
+	case !workload.ValidName(name):
+		return cli.Usagef("%q is not a name of 1 to 63 of a-z, 0-9 and -", name)
+	case t.by == "" && cmd.Flags().Changed("start"):
+		return cli.Usagef("--start needs --by")
+	case cmd.Flags().Changed("days") && t.days <= 0:
+		return cli.Usagef("--days must be at least 1")
+	}
+	target, err := t.target()
+	if err != nil {
+		return err
+	}
+	pathDays := int64(0)
+	if t.by != "" {
+		if pathDays, err = t.addPath(ctx, a, target); err != nil {
+			return err
+		}
+	}
+	e := Edit{File: "Target/" + name, Document: string(config.Render(config.Document{Kind: config.KindTarget, Name: name, Target: target}))}
+	if t.demand != "" || t.days != 0 {
+		const maxDays = 366
+		req := &sluicev1.ComparePoliciesRequest{Days: cmp.Or(t.days, min(pathDays, maxDays)), Variants: []*sluicev1.PolicyVariant{{Name: name, File: e.File, Document: e.Document}}}
+		if t.demand != "" {
+			if req.Demand, err = parseDemand(t.demand); err != nil {
+				return err
+			}
+		}
+		return compare(a, cmd, req, nil)
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	p, err := plan(ctx, a, c, e)
+	if err != nil {
+		return err
+	}
+	if t.dryRun {
+		return output.ShowOne(&a.Printer, p, func(p *sluicev1.PolicyPlan) string { return changedNames(p.GetChanges()) }, func(p *sluicev1.PolicyPlan) { showPlan(a, e, p, false) })
+	}
+	if i := slices.IndexFunc(p.GetChanges(), func(ch *sluicev1.PolicyChange) bool { return ch.GetWhat() == "changed" }); i >= 0 && !t.replace {
+		return workload.Errorf(workload.Conflict, "the target %s exists, and this would change it: %s", name, strings.Join(p.GetChanges()[i].GetFields(), ", ")).
+			Hint("choose another name, or give --replace")
+	}
+	if (!a.OutTTY || !a.ErrTTY) && a.HumanReadable() && len(p.GetChanges()) > 0 { // On a terminal, Apply shows the plan.
+		out := a.Out
+		a.Out = a.Err
+		showPlan(a, e, p, false)
+		a.Out = out
+	}
+	t.CheckIndex = cmp.Or(t.CheckIndex, p.GetCheckIndex()) // Somebody else may take the name meanwhile.
+	return Apply(ctx, a, e, t.ApplyOptions, fmt.Sprintf("Set the target %s?", name))
+}
+
+// target checks the flags, and returns the target without its path.
+func (t targetFlags) target() (*config.Target, error) {
+	target := &config.Target{Measure: config.Measure(t.measure), Of: config.Of(cmp.Or(t.of, "active")), Use: t.use, Tier: t.tier, From: config.Date(t.from), Until: config.Date(t.until)}
+	if t.measure == "devices" {
+		target.Of = config.Of(cmp.Or(t.of, "owned"))
+	}
+	switch {
+	case t.min == "" && t.max == "":
+		return nil, cli.Usagef("a target needs --min or --max").Hint("--min 20%% keeps a fifth of the GPUs on jobs")
+	case t.min == "" && t.by != "":
+		return nil, cli.Usagef("--by needs --min").Hint("--from gives the first day of a --max")
+	case !slices.Contains([]string{"devices", "power", "revenue"}, t.measure):
+		return nil, cli.Usagef("--measure %q is not devices, power or revenue", t.measure)
+	case target.Of != "owned" && target.Of != "active":
+		return nil, cli.Usagef("--of %q is neither owned nor active", t.of)
+	case t.hall != "" && t.site == "":
+		return nil, cli.Usagef("--hall needs --site")
+	}
+	for _, day := range [][2]string{{"--by", t.by}, {"--from", t.from}, {"--until", t.until}} {
+		if _, err := time.Parse(time.DateOnly, day[1]); day[1] != "" && err != nil {
+			return nil, cli.Usagef("%s %q is not a day such as 2027-03-01", day[0], day[1])
+		}
+	}
+	if scope := (config.Scope{Site: workload.SiteName(t.site), Hall: workload.HallName(t.hall), Model: workload.ModelName(t.model)}); scope != (config.Scope{}) {
+		target.Scope = &scope
+	}
+	var err error
+	if target.Min, err = parseShare("--min", t.min); err != nil {
+		return nil, err
+	}
+	target.Max, err = parseShare("--max", t.max)
+	return target, err
+}
+
+// addPath turns the least share into a path that ends on --by, and returns the days until then.
+func (t targetFlags) addPath(ctx context.Context, a *command.App, target *config.Target) (days int64, err error) {
+	start, err := parseShare("--start", cmp.Or(t.start, "0%"))
+	if err != nil {
+		return 0, err
+	}
+	status, err := a.ClusterStatus(ctx)
+	if err != nil {
+		return 0, err
+	}
+	zone := "UTC"
+	for i, site := range status.GetSites() {
+		if i == 0 || site.GetName() == t.site {
+			zone = site.GetZone()
+		}
+	}
+	today := time.UnixMilli(status.GetMarketMs()).In(config.Zone(zone)).Format(time.DateOnly)
+	first := cmp.Or(t.from, today)
+	if t.by <= max(first, today) {
+		return 0, cli.Usagef("--by %s is not after %s", t.by, max(first, today)).Hint("name a later day, or leave --by out for a target that counts at once")
+	}
+	target.Glide = []config.GlidePoint{{Date: config.Date(first), Min: *start}, {Date: config.Date(t.by), Min: *target.Min}}
+	target.Min = nil
+	begin, _ := time.Parse(time.DateOnly, today)
+	end, _ := time.Parse(time.DateOnly, t.by)
+	return int64(end.Sub(begin) / (24 * time.Hour)), nil
+}
+
+// parseShare reads the value of a flag. It returns nil if the flag was not given.
+func parseShare(flag, text string) (*workload.PPM, error) {
+	if text == "" {
+		return nil, nil
+	}
+	share, err := workload.ParseShare(text)
+	if err != nil {
+		return nil, cli.Usagef("%s %q is not a share from 0%% to 100%%", flag, text).Hint("write it with its sign: %s 20%%", flag)
+	}
+	return &share, nil
+}
