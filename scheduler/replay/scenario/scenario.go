@@ -146,7 +146,7 @@ func Load(in Inputs) (*Scenario, error) {
 		net := l.record.net(from, until)
 		s.Recorded = &net
 		if n := l.record.correctedHours(from, until); n > 0 {
-			l.note("the prices of %s were corrected or came late: the replay uses them as the books do", display.Count(n, "hour"))
+			l.note("the prices of %s were corrected or came late: the replay decides by them, which the cluster could not", display.Count(n, "hour"))
 		}
 	}
 	s.Policy, s.Notes = l.policy, l.notes

@@ -123,6 +123,30 @@ export interface SignalJobRequest { id: string; signal: string; scope: string; s
 export const SignalJobRequest: SignalJobRequest = { id: '', signal: '', scope: '', step: null, request_id: '' };
 export interface SignalJobResponse { id: string; signal: number; reached: number; nodes: string[] }
 export const SignalJobResponse: SignalJobResponse = { id: '', signal: 0, reached: 0, nodes: [] };
+export interface ApplyServiceRequest { document: string; file: string; request_id: string; dry_run: boolean }
+export const ApplyServiceRequest: ApplyServiceRequest = { document: '', file: '', request_id: '', dry_run: false };
+export interface Replica { job: string; revision: number; state: string; node: string; address: string; load: number; failures: number; reason_code: string; reason: string; note: string }
+export const Replica: Replica = { job: '', revision: 0, state: '', node: '', address: '', load: 0, failures: 0, reason_code: '', reason: '', note: '' };
+export interface ServiceChange { at_ms: number; wanted_before: number; wanted: number; started: number; stopped: number; reason_code: string; reason: string }
+export const ServiceChange: ServiceChange = { at_ms: 0, wanted_before: 0, wanted: 0, started: 0, stopped: 0, reason_code: '', reason: '' };
+export interface Service { name: string; tenant: string; kind: string; guest: string; actor: string; revision: number; created_ms: number; min: number; max: number; each: number; linger_ms: number; gpus: number; wanted: number; ready: number; outdated: number; load: number; reason_code: string; reason: string; currency: string; bid_micro_per_hour: number; earns_micro_per_hour: number; earned_micro: number; energy_micro: number; replicas: Replica[]; changes: ServiceChange[]; document: string; withheld: boolean }
+export const Service: Service = { name: '', tenant: '', kind: '', guest: '', actor: '', revision: 0, created_ms: 0, min: 0, max: 0, each: 0, linger_ms: 0, gpus: 0, wanted: 0, ready: 0, outdated: 0, load: 0, reason_code: '', reason: '', currency: '', bid_micro_per_hour: 0, earns_micro_per_hour: 0, earned_micro: 0, energy_micro: 0, replicas: [Replica], changes: [ServiceChange], document: '', withheld: false };
+export interface ApplyServiceResponse { service: Service; outcome: string; warnings: string[] }
+export const ApplyServiceResponse: ApplyServiceResponse = { service: Service, outcome: '', warnings: [] };
+export interface ListServicesRequest { tenants: string[] }
+export const ListServicesRequest: ListServicesRequest = { tenants: [] };
+export interface ListServicesResponse { services: Service[] }
+export const ListServicesResponse: ListServicesResponse = { services: [Service] };
+export interface GetServiceRequest { name: string; tenant: string }
+export const GetServiceRequest: GetServiceRequest = { name: '', tenant: '' };
+export interface DeleteServiceRequest { name: string; tenant: string; request_id: string }
+export const DeleteServiceRequest: DeleteServiceRequest = { name: '', tenant: '', request_id: '' };
+export interface ListEndpointsRequest { tenants: string[] }
+export const ListEndpointsRequest: ListEndpointsRequest = { tenants: [] };
+export interface ServiceEndpoints { name: string; tenant: string; urls: string[] }
+export const ServiceEndpoints: ServiceEndpoints = { name: '', tenant: '', urls: [] };
+export interface ListEndpointsResponse { services: ServiceEndpoints[] }
+export const ListEndpointsResponse: ListEndpointsResponse = { services: [ServiceEndpoints] };
 export interface ExplainGpuRequest { id: string }
 export const ExplainGpuRequest: ExplainGpuRequest = { id: '' };
 export interface Breakdown { gross: number; risk: number; energy: number; net: number; watts: number; energy_micro_per_kwh: number; pue_ppm: number; board_watts: number; hashrate: number; hashrate_measured: boolean; watts_measured: boolean }
@@ -267,10 +291,10 @@ export interface EntityMoney { legal_entity: string; revenue: number; energy: nu
 export const EntityMoney: EntityMoney = { legal_entity: '', revenue: 0, energy: 0, net: 0, peak_charges: 0 };
 export interface Money { points: MoneyPoint[]; totals: MoneyTotals; currency: string; entities: EntityMoney[] }
 export const Money: Money = { points: [MoneyPoint], totals: MoneyTotals, currency: '', entities: [EntityMoney] };
-export interface GetBooksRequest { from: string; to: string; by: string[]; where: string[]; known: boolean }
-export const GetBooksRequest: GetBooksRequest = { from: '', to: '', by: [], where: [], known: false };
-export interface BooksRow { keys: Record<string, string>; device_ms: number; wh: number; mining_revenue: number; training_revenue: number; grid_revenue: number; revenue: number; energy: number; peak_charges: number; net: number; lost_ms: number; lost: number; unpriced_wh: number; unpriced_mining_ms: number; coins_nano: number; unpriced_coins_nano: number; estimated_wh: number }
-export const BooksRow: BooksRow = { keys: {}, device_ms: 0, wh: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, revenue: 0, energy: 0, peak_charges: 0, net: 0, lost_ms: 0, lost: 0, unpriced_wh: 0, unpriced_mining_ms: 0, coins_nano: 0, unpriced_coins_nano: 0, estimated_wh: 0 };
+export interface GetBooksRequest { from: string; to: string; by: string[]; where: string[]; known: boolean; until_ms: number }
+export const GetBooksRequest: GetBooksRequest = { from: '', to: '', by: [], where: [], known: false, until_ms: 0 };
+export interface BooksRow { keys: Record<string, string>; device_ms: number; wh: number; mining_revenue: number; training_revenue: number; grid_revenue: number; revenue: number; energy: number; peak_charges: number; net: number; lost_ms: number; lost: number; unpriced_wh: number; unpriced_mining_ms: number; coins_nano: number; unpriced_coins_nano: number; estimated_wh: number; internal_revenue: number }
+export const BooksRow: BooksRow = { keys: {}, device_ms: 0, wh: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, revenue: 0, energy: 0, peak_charges: 0, net: 0, lost_ms: 0, lost: 0, unpriced_wh: 0, unpriced_mining_ms: 0, coins_nano: 0, unpriced_coins_nano: 0, estimated_wh: 0, internal_revenue: 0 };
 export interface Books { from: string; to: string; by: string[]; rows: BooksRow[]; total: BooksRow; currency: string; until_ms: number; coarse: boolean; unpriced_coins: CoinAmount[]; later: BooksRow; unknown_ms: number }
 export const Books: Books = { from: '', to: '', by: [], rows: [BooksRow], total: BooksRow, currency: '', until_ms: 0, coarse: false, unpriced_coins: [CoinAmount], later: BooksRow, unknown_ms: 0 };
 export interface Month { month: string; total: BooksRow; closed: boolean; by: string; at_ms: number; note: string; digest: string; agrees: boolean; proposed_by: string; known: BooksRow }
@@ -309,8 +333,8 @@ export interface GetBridgeRequest { from: string; to: string; against_from: stri
 export const GetBridgeRequest: GetBridgeRequest = { from: '', to: '', against_from: '', against_to: '', where: [] };
 export interface BridgeStep { cause: string; text: string; amount: number }
 export const BridgeStep: BridgeStep = { cause: '', text: '', amount: 0 };
-export interface Bridge { from: string; to: string; against_from: string; against_to: string; currency: string; before: BooksRow; after: BooksRow; steps: BridgeStep[] }
-export const Bridge: Bridge = { from: '', to: '', against_from: '', against_to: '', currency: '', before: BooksRow, after: BooksRow, steps: [BridgeStep] };
+export interface Bridge { from: string; to: string; against_from: string; against_to: string; currency: string; before: BooksRow; after: BooksRow; steps: BridgeStep[]; until_ms: number; against_until_ms: number; books_begin_ms: number; zone: string }
+export const Bridge: Bridge = { from: '', to: '', against_from: '', against_to: '', currency: '', before: BooksRow, after: BooksRow, steps: [BridgeStep], until_ms: 0, against_until_ms: 0, books_begin_ms: 0, zone: '' };
 export interface GetTenantCostsRequest { from: string; to: string; site: string }
 export const GetTenantCostsRequest: GetTenantCostsRequest = { from: '', to: '', site: '' };
 export interface TenantCost { tenant: string; use: string; device_ms: number; revenue: number; energy: number; idle: number; peak_charges: number; cost: number; margin: number }

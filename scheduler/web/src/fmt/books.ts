@@ -4,7 +4,7 @@ import type { Grid } from './csv';
 /** MoneySearch is what the address says of the page of money. */
 export interface MoneySearch { by?: string }
 
-export const keys = ['site', 'use', 'coin', 'tenant', 'model', 'hall', 'entity', 'person', 'job', 'day', 'month', 'entry'] as const;
+export const keys = ['site', 'use', 'coin', 'tenant', 'model', 'hall', 'entity', 'person', 'job', 'day', 'month', 'entry', 'billing'] as const;
 
 const day = (ms: number) => new Date(ms).toISOString().slice(0, 10);
 const DAY = 86400e3;
@@ -37,7 +37,8 @@ export function steps(t: BooksRow): Step[] {
     if (by) out.push({ label, from: at, to: (at += by), kind });
   };
   move('Mining', t.mining_revenue, 'mining');
-  move('AI training', t.training_revenue, 'training');
+  move(t.internal_revenue ? 'AI, customers' : 'AI training', t.training_revenue - t.internal_revenue, 'training');
+  move('AI, internal', t.internal_revenue, 'training');
   move('Grid', t.grid_revenue, 'in');
   out.push({ label: 'Revenue', from: 0, to: t.revenue, kind: 'sum' });
   at = t.revenue;
@@ -77,9 +78,12 @@ export function breakEven(r: BooksRow): { earned: number | null; paid: number | 
 /** pnlGrid has the heads, signs and digits of `sluice report pnl -o csv`, so that both files of the books add up. */
 export function pnlGrid(rows: BooksRow[], by: string[], currency: string): Grid {
   const amounts = { mining: 'mining_revenue', training: 'training_revenue', grid: 'grid_revenue', revenue: 'revenue', energy: 'energy', peak_charges: 'peak_charges', net: 'net' } as const;
+  const split = {
+    customers: (r: BooksRow) => r.training_revenue - r.internal_revenue, internal: (r: BooksRow) => r.internal_revenue, net_without_internal: (r: BooksRow) => r.net - r.internal_revenue,
+  };
   return {
-    head: [...by, ...Object.keys(amounts).map((name) => `${name}_${currency.toLowerCase()}`), 'unpriced_kwh', 'unpriced_hours'],
-    rows: rows.map((r) => [...by.map((k) => r.keys[k] ?? ''), ...[...Object.values(amounts).map((k) => r[k] / 1e6), r.unpriced_wh / 1e3, r.unpriced_mining_ms / 3600e3].map((v) => v.toFixed(6))]),
+    head: [...by, ...Object.keys(amounts).map((name) => `${name}_${currency.toLowerCase()}`), 'unpriced_kwh', 'unpriced_hours', ...Object.keys(split).map((name) => `${name}_${currency.toLowerCase()}`)],
+    rows: rows.map((r) => [...by.map((k) => r.keys[k] ?? ''), ...[...Object.values(amounts).map((k) => r[k] / 1e6), r.unpriced_wh / 1e3, r.unpriced_mining_ms / 3600e3, ...Object.values(split).map((of) => of(r) / 1e6)].map((v) => v.toFixed(6))]),
   };
 }
 

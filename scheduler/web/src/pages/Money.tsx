@@ -3,6 +3,7 @@ import { useSearch } from '@tanstack/react-router';
 import { useBooks, useBridge, useMoney, useMonths, useStatus, useTargetCosts } from '../api/queries';
 import type { Books, BooksRow, Month } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
+import { againstText } from '../fmt/against';
 import { keys, monthsOf, type MoneySearch, periods, pnlGrid, steps } from '../fmt/books';
 import { csv, download } from '../fmt/csv';
 import { digitsOfBooks, fixed, money, perKWh, signed } from '../fmt/number';
@@ -33,7 +34,7 @@ export function Money() {
   const rows = useBooks({ from, to, where, by: [by] }, true);
   const bridge = useBridge(from, to, where).data;
   const against = view.before ? bridge : undefined;
-  const earlier = useBooks({ from: against?.against_from, to: against?.against_to, where, by: [by] }, against !== undefined);
+  const earlier = useBooks({ from: against?.against_from, to: against?.against_to, until_ms: by === 'job' ? undefined : against?.against_until_ms, where, by: [by] }, against !== undefined);
   const months = useMonths();
   const status = useStatus().data;
   const period = `--from ${from}${to === from ? '' : ` --to ${to}`}`;
@@ -43,13 +44,13 @@ export function Money() {
     <div className="main">
       <div className="hd">
         <h1>Money</h1>
-        <span className="sec">{from === to ? from : `${from} to ${to}`}{against ? `, against ${against.against_from} to ${against.against_to}` : ''}</span>
+        <span className="sec">{from === to ? from : `${from} to ${to}`}{against ? `, against ${againstText(against)}` : ''}</span>
         {months.data ? <Closed months={months.data.months} from={from} to={to} /> : null}
       </div>
       {all.error ? <Fail error={all.error} /> : null}
       {!all.data ? (all.error ? null : <Loading />) : (
         <div className="stackv">
-          <div className={all.isPlaceholderData ? 'stale' : undefined}><Figures books={all.data} before={against?.before} /><Source bare asks="books" /></div>
+          <div className={all.isPlaceholderData ? 'stale' : undefined}><Figures books={all.data} before={against?.before} comparable={!against?.books_begin_ms} /><Source bare asks="books" /></div>
           <CostAlarms />
           <Fall books={all.data} now={now} command={command} whole={where.length === 0} />
           <BridgeCard {...days} />
@@ -60,7 +61,7 @@ export function Money() {
             </>
           }>
             <Asked query={rows} command={`sluice report pnl ${command} --by ${by}`}>
-              {(b) => <Rows books={b} by={b.by[0] ?? by} before={against && !earlier.isPlaceholderData ? earlier.data : undefined} />}
+              {(b) => <Rows books={b} by={b.by[0] ?? by} before={against && !earlier.isPlaceholderData && !(by === 'job' && against.against_until_ms) ? earlier.data : undefined} />}
             </Asked>
           </Card>
           <Hashprices list={status?.hashprices ?? []} now={now} zone={zone} />
@@ -88,13 +89,14 @@ function Closed({ months, from, to }: { months: Month[]; from: string; to: strin
   );
 }
 
-function Figures({ books: b, before }: { books: Books; before: BooksRow | undefined }) {
+function Figures({ books: b, before, comparable }: { books: Books; before: BooksRow | undefined; comparable: boolean }) {
   const t = b.total;
   const d = digitsOfBooks(Math.max(Math.abs(t.revenue), Math.abs(t.net)));
   const cost = t.energy + t.peak_charges;
   const per = (ms: number) => (ms ? `${money((t.net * HOUR) / ms, 4)} ${b.currency} a device-hour` : 'nothing is booked');
   const was = (of: (r: BooksRow) => number, show = (v: number) => money(v, d)) => {
     if (!before) return null;
+    if (!comparable) return <div className="s was">before: {show(of(before))}, booked only in part</div>;
     const change = of(before) > 0 === of(t) > 0 && of(before) ? `, ${signed((1e8 * (of(t) - of(before))) / of(before), 1)} % since` : '';
     return <div className="s was">before: {before.device_ms ? show(of(before)) + change : 'not booked'}</div>;
   };
@@ -110,6 +112,7 @@ function Figures({ books: b, before }: { books: Books; before: BooksRow | undefi
           {per(t.device_ms)}
           {without({ ...t, unpriced_coins: [] })}
         </div>
+        {t.internal_revenue ? <div className="s">{money(t.net - t.internal_revenue, d)} without internal transfer prices</div> : null}
         {was((r) => r.net)}
       </div>
       <div className="kpi">
@@ -121,6 +124,7 @@ function Figures({ books: b, before }: { books: Books; before: BooksRow | undefi
         <div className="s">
           mining {money(t.mining_revenue, d)} · AI {money(t.training_revenue, d)}{t.grid_revenue ? ` · grid ${money(t.grid_revenue, d)}` : ''}
         </div>
+        {t.internal_revenue ? <div className="s">of AI: customers pay {money(t.training_revenue - t.internal_revenue, d)} · internal {money(t.internal_revenue, d)}</div> : null}
         {was((r) => r.revenue)}
       </div>
       <div className="kpi">
@@ -214,6 +218,7 @@ const columns: { head: string; of: (r: BooksRow) => number; scale: number; digit
   { head: 'MWh', of: (r) => r.wh, scale: 1e6, digits: 3 },
   { head: 'Mining', of: (r) => r.mining_revenue, scale: 1e6, digits: 2 },
   { head: 'Training', of: (r) => r.training_revenue, scale: 1e6, digits: 2 },
+  { head: 'Of it internal', of: (r) => r.internal_revenue, scale: 1e6, digits: 2 },
   { head: 'Grid', of: (r) => r.grid_revenue, scale: 1e6, digits: 2 },
   { head: 'Energy cost', of: (r) => r.energy, scale: 1e6, digits: 2 },
   { head: 'Demand charges', of: (r) => r.peak_charges, scale: 1e6, digits: 2 },

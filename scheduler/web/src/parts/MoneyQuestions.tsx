@@ -3,8 +3,10 @@ import { Link } from '@tanstack/react-router';
 import { useBooks, useBridge, useIncidents, useTenantCosts } from '../api/queries';
 import type { BooksRow, TenantCost } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
+import { againstText } from '../fmt/against';
 import { breakEven, bridgeSteps } from '../fmt/books';
 import { digitsOfBooks, fixed, money } from '../fmt/number';
+import { instant } from '../fmt/time';
 import { quoted } from '../fmt/view';
 import { Card, Fail } from './bits';
 import { type Asks, Loading, Source } from './known';
@@ -60,15 +62,16 @@ export function BridgeCard({ from, to, where, command }: Days) {
   return (
     <Card
       title="Against the period before"
-      sub={b ? `${b.currency}; net of ${b.against_from} to ${b.against_to}, and the causes of the difference` : undefined}
+      sub={b ? `${b.currency}; net of ${againstText(b)}, and the causes of the difference` : undefined}
       file={`sluice-bridge-${from}-${to}`}
       grid={() => ({ head: ['step', b?.currency ?? ''], rows: all.map((s) => [s.label, (s.to - s.from) / 1e6]) })}
     >
       <Asked query={q} command={`sluice report bridge ${command}`}>
-        {({ before, after, currency }) =>
+        {({ before, after, currency, books_begin_ms, zone }) =>
           before.device_ms ? (
             <>
               <Waterfall steps={all} others={[]} show={(v) => money(v, d)} label={`From ${money(before.net, d)} to ${money(after.net, d)} ${currency} net.`} />
+              {books_begin_ms ? <p className="note sm">The books begin on {instant(books_begin_ms, zone)}, so the period before is incomplete.</p> : null}
               {before.unpriced_wh + after.unpriced_wh + before.unpriced_mining_ms + after.unpriced_mining_ms ? <p className="note sm">A price of these days is still missing. The chart counts it as zero until it arrives.</p> : null}
             </>
           ) : (
