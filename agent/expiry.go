@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/checkpoint"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
@@ -143,8 +143,8 @@ func removeCheckpoints(root *os.Root, markers training.Markers) error {
 	}
 	entries, err := fs.ReadDir(root.FS(), ".")
 	for _, e := range entries {
-		if checkpoint.IsMarker(e.Name()) {
-			root.Remove(e.Name()) // Another node of a shared directory may have been first.
+		if strings.HasPrefix(e.Name(), runner.OwnPrefix) { // These are markers, and copies that were cut off.
+			root.RemoveAll(e.Name()) // Another node of a shared directory may have been first.
 		}
 	}
 	return err

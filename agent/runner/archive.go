@@ -21,9 +21,9 @@ import (
 // A checkpoint travels between nodes as a tar archive of directories and plain files.
 
 const (
-	// ownPrefix begins the names of Sluice's own files in an epoch, which belong to no checkpoint.
-	ownPrefix      = ".sluice-"
-	incomingPrefix = ownPrefix + "incoming-"
+	// OwnPrefix begins the names of Sluice's own files in an epoch, which belong to no checkpoint.
+	OwnPrefix      = ".sluice-"
+	incomingPrefix = OwnPrefix + "incoming-"
 )
 
 // walk visits the directories and plain files at and below some paths.
@@ -33,9 +33,9 @@ func walk(root *os.Root, paths []string, visit func(name string, isDir bool) err
 			switch {
 			case err != nil:
 				return err
-			case strings.HasPrefix(name, ownPrefix) && d.IsDir():
+			case strings.HasPrefix(name, OwnPrefix) && d.IsDir():
 				return fs.SkipDir
-			case strings.HasPrefix(name, ownPrefix), !d.IsDir() && !d.Type().IsRegular():
+			case strings.HasPrefix(name, OwnPrefix), !d.IsDir() && !d.Type().IsRegular():
 				return nil
 			}
 			return visit(name, d.IsDir())
@@ -140,7 +140,7 @@ func (in *Incoming) Unpack(r io.Reader) error {
 		}
 		name := path.Clean(h.Name)
 		switch {
-		case !filepath.IsLocal(name) || strings.HasPrefix(name, ownPrefix):
+		case !filepath.IsLocal(name) || strings.HasPrefix(name, OwnPrefix):
 			return fmt.Errorf("%q is no part of a checkpoint", h.Name)
 		case h.Typeflag == tar.TypeDir:
 			in.dirs = append(in.dirs, name)

@@ -217,7 +217,7 @@ func ranFor(j state.Job, wall workload.Instant) workload.Instant {
 	var sum workload.Instant
 	for _, a := range j.Attempts {
 		switch {
-		case a.Started == 0:
+		case a.Started == 0 || (j.Renewed > 0 && a.Number <= j.Renewed):
 		case a.Ended == 0:
 			sum += a.RunTime(wall)
 		case j.Spec.Run.Script == "":
