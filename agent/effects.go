@@ -352,6 +352,9 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 		a.retire(order, training.Superseded(local.Saved, from.Dir, order.Spec.Checkpoint.Keep))
 		order.Spec.Checkpoint.Dir, spec.Doors = saves.Dir, saves.Doors(append(local.Earlier, training.EpochDir(local.Epoch)))
 	}
+	if digest := order.Spec.Run.Code; digest != "" {
+		spec.Code, order.Spec.Run.Workdir = a.codeFolder().Path(digest), a.runner.CodeDir(spec.ID)
+	}
 	p, err := training.Build(order, local)
 	if err != nil {
 		return err

@@ -47,10 +47,10 @@ type checkpointMissing struct{ error }
 
 func (m checkpointMissing) Unwrap() error { return m.error }
 
-// prepare brings what an attempt needs to this node: first its checkpoint, then its image.
+// prepare brings what an attempt needs to this node: first its checkpoint, then its code and image.
 func (a *Agent) prepare(e reconcile.Fetch) {
 	if e.Resumes == nil {
-		a.fetch(e)
+		a.fetchCode(e)
 		return
 	}
 	a.wg.Go(func() {
@@ -61,10 +61,8 @@ func (a *Agent) prepare(e reconcile.Fetch) {
 				a.apply(reconcile.Fetched{Attempt: e.Attempt, Fault: faultOf(err), Cause: workload.CauseCheckpointMissing})
 			case err != nil:
 				a.apply(reconcile.Fetched{Attempt: e.Attempt, Fault: faultOf(err), Cause: workload.CauseCheckpointCopy})
-			case e.Image != "":
-				a.fetch(e)
 			default:
-				a.apply(reconcile.Fetched{Attempt: e.Attempt})
+				a.fetchCode(e)
 			}
 		})
 	})
@@ -267,7 +265,7 @@ func (r restoration) read(req *pb.CheckpointRead, use func(io.Reader) error) err
 	return err
 }
 
-// connectionFor returns the connection to the leader, as long as an attempt waits for its checkpoint.
+// connectionFor returns the connection to the leader, as long as an attempt waits for its files.
 func (a *Agent) connectionFor(at workload.AttemptID) (*grpc.ClientConn, error) {
 	var conn *grpc.ClientConn
 	wanted := make(chan bool, 1)

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/authority"
 	"github.com/sluice-project/sluice/scheduler/books/postgres"
 	"github.com/sluice-project/sluice/scheduler/cluster"
+	"github.com/sluice-project/sluice/scheduler/codestore"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
 	"github.com/sluice-project/sluice/scheduler/grid"
 	"github.com/sluice-project/sluice/scheduler/listeners"
@@ -117,6 +118,7 @@ type Server struct {
 	// The parts, each made of those above it.
 	cluster   *cluster.Service
 	record    *record.Service
+	code      *codestore.Store
 	policy    *policy.Service
 	prices    *prices.Service
 	rounds    *rounds.Service
@@ -189,6 +191,7 @@ func (s *Server) make() error {
 	count := func(before uint64, events []state.WorkloadEvent) { s.metrics.CountWorkloads(before, events) }
 
 	s.record = record.New(s.env, copies, s.cluster, s.machine, s.keys)
+	s.code = codestore.New(s.env, s.cluster)
 	s.policy = policy.New(s.env, s.cluster, s.store)
 	s.prices = prices.New(s.env, s.cluster, s.machine, s.keys, conf.Replay)
 	s.rounds = rounds.New(s.env, s.cluster, observe)
@@ -279,7 +282,7 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

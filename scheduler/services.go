@@ -52,6 +52,7 @@ func (s *Server) listen() error {
 	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, api.Interceptors()), traced, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)
 	sluicev1.RegisterClusterServer(services, s.admin)
+	sluicev1.RegisterCodeServer(services, s.code)
 	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller()})
 	sluicev1.RegisterPeerServer(services, peerService{Peer: s.cluster.Peer(), History: s.record.History(), Holder: s.authority.Holder(),
 		Relay: s.alarms.Relay(), Examiner: s.admin.Examiner(s.examine)})

@@ -71,6 +71,8 @@ type Run struct {
 	Workdir string            `json:"workdir,omitempty"`
 	Env     map[string]string `json:"env,omitempty"`
 	User    string            `json:"user,omitempty"`
+	// Code is the digest of the snapshot whose copy is the working directory.
+	Code string `json:"code,omitempty" since:"12"`
 	// CPUs, in thousandths of a processor, and Memory, in bytes, bound what the
 	// job's processes use of each of its nodes. They reserve nothing.
 	CPUs   HostShare `json:"cpus,omitzero"`
@@ -310,6 +312,7 @@ func (s Spec) Validate() []Problem {
 		bad("run.script", "contains a NUL byte")
 	}
 	s.Run.checkSecrets(bad)
+	s.Run.checkCode(bad)
 	for _, name := range slices.Sorted(maps.Keys(s.Run.Env)) {
 		if name == "" || strings.ContainsAny(name, "=\x00") || strings.ContainsRune(s.Run.Env[name], 0) {
 			bad("run.env."+name, "is not a variable: its name must not be empty or contain =, and neither may contain NUL")

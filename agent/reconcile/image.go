@@ -14,17 +14,17 @@ type image struct {
 	wait  workload.Instant
 }
 
-// ready reports whether the image and the checkpoint of the job that a device is meant for are here,
+// ready reports whether the image, code and checkpoint of the job that a device is meant for are here,
 // and asks for them once. No device is freed before, so no rank of the gang starts.
 func (s *step) ready(a workload.Assignment) bool {
-	if a.Train == nil || (a.Train.Spec.Run.Image == "" && a.Train.Checkpoint() == nil) {
+	if a.Train == nil || (a.Train.Spec.Run.Image == "" && a.Train.Spec.Run.Code == "" && a.Train.Checkpoint() == nil) {
 		return true
 	}
 	at := attemptOf(a)
 	i, asked := s.images[at]
 	if !asked {
 		s.images[at] = image{}
-		fetch := Fetch{Attempt: at, Image: a.Train.Spec.Run.Image, Tenant: a.Train.Spec.Default().Tenant, Registry: a.Train.Registry}
+		fetch := Fetch{Attempt: at, Image: a.Train.Spec.Run.Image, Code: a.Train.Spec.Run.Code, Tenant: a.Train.Spec.Default().Tenant, Registry: a.Train.Registry}
 		if a.Train.Checkpoint() != nil {
 			fetch.Resumes, fetch.Epoch = a.Train, a.Epoch
 		}

@@ -115,11 +115,12 @@ type (
 		Durable Durable
 		Plan    bool
 	}
-	// Fetch brings the image and the checkpoint of an attempt to this node. Its answer is Fetched; it
+	// Fetch brings the image, code and checkpoint of an attempt to this node. Its answer is Fetched; it
 	// may be given up once the state no longer Awaits it.
 	Fetch struct {
 		Attempt workload.AttemptID
 		Image   string
+		Code    string
 		// Registry names the secret of the tenant with which it is pulled; empty: it has none.
 		Tenant   workload.TenantName
 		Registry string

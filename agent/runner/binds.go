@@ -25,7 +25,7 @@ func binds(spec Spec, reach shim.Reach, work, root string) (all, asked []workloa
 		}
 	}
 	asked = spec.Mounts
-	if dir := spec.Dir; dir != "" && !exists(filepath.Join(root, dir)) && canAccess(reach, dir) {
+	if dir := spec.Dir; dir != "" && !shim.Below(dir, work) && !exists(filepath.Join(root, dir)) && canAccess(reach, dir) {
 		asked = append([]workload.Mount{{Host: dir, Path: dir}}, asked...)
 	}
 	all = append(all, asked...)

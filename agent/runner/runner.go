@@ -114,6 +114,8 @@ type Spec struct {
 	Files    map[string]string
 	// Serve is set for a serving replica.
 	Serve *shim.Serve
+	// Code is the path of an archive that is unpacked into CodeDir before the start.
+	Code string
 	// Secrets go to the workload alone, and into no file on a disk.
 	Secrets *shim.Secrets
 }
@@ -250,7 +252,10 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 			return Run{}, err
 		}
 	}
-	var err error
+	err := r.unpackCode(spec, file.Reach)
+	if err != nil {
+		return Run{}, err
+	}
 	if spec.Image != "" {
 		err = r.contain(dir, work, spec, &file)
 	} else {

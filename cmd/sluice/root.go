@@ -42,6 +42,7 @@ const exitHelp = `Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 conflict, 
 // noun needs its package and one line here.
 var verbs = []func(*command.App) *cobra.Command{
 	statuscmd.Command,
+	jobcmd.RunCommand,
 	jobcmd.Command,
 	servicecmd.Command,
 	slurmcmd.Command,

@@ -64,6 +64,7 @@ type jobRun struct {
 	Mounts    []string           `doc:"mounts,word,none,the node's paths in the container: /data, /data:/set or /data:/set:ro"`
 	Isolation workload.Profile   `doc:"isolation,enum:open|sealed|strict|training,the tenant's,an isolation profile, stricter than the tenant's"`
 	Workdir   string             `doc:"workdir,path,a new directory,the working directory"`
+	Code      string             `doc:"code,word,none,the digest of a snapshot from sluice run; each attempt works in a new copy of it"`
 	Env       map[string]string  `doc:"env,command,none,environment variables"`
 	User      string             `doc:"user,word,the tenant's own account,a user that the Tenant lists"`
 	CPUs      workload.HostShare `doc:"cpus,processors,no limit,the processor limit on each node"`
@@ -249,7 +250,7 @@ func (d jobDoc) spec() workload.Spec {
 		s.Gang.Elastic = &workload.Elastic{Min: e.Min, Max: e.Max, Step: max(e.Step, 1)}
 	}
 	s.Run = workload.Run{Command: d.Run.Command, Image: d.Run.Image, Mounts: d.Run.Mounts, Isolation: d.Run.Isolation, Workdir: d.Run.Workdir, Env: d.Run.Env, User: d.Run.User, CPUs: d.Run.CPUs, Memory: d.Run.Memory, Script: d.Run.Script,
-		Secrets: d.Run.Secrets, SecretFiles: d.Run.SecretFiles}
+		Code: d.Run.Code, Secrets: d.Run.Secrets, SecretFiles: d.Run.SecretFiles}
 	if c := d.Checkpoint; c != nil {
 		s.Checkpoint = workload.Checkpoint{Signal: c.Signal, Grace: c.Grace, Every: c.Every, Dir: c.Dir, Keep: c.Keep}
 	}

@@ -33,6 +33,10 @@ var Methods = map[string]Rule{
 	"/sluice.v1.AgentService/Attend":         nodes,
 	"/sluice.v1.AgentService/ReadCheckpoint": nodes,
 
+	"/sluice.v1.Code/UploadCode":   submitters,
+	"/sluice.v1.Code/DownloadCode": {Server, Agent}, // A node gets only the code of its own jobs.
+	"/sluice.v1.Code/CopyCode":     servers,
+
 	"/sluice.v1.Peer/Propose":      servers,
 	"/sluice.v1.Peer/Join":         servers,
 	"/sluice.v1.Peer/FetchHistory": servers,

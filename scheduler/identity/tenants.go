@@ -13,7 +13,7 @@ import (
 var tenantMethods = []string{
 	"SubmitJob", "ListJobs", "GetJob", "CancelJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "SignalJob", "ExecJob", "JobLogs", "ExplainJob",
 	"ApplyService", "ListServices", "GetService", "DeleteService", "ListEndpoints",
-	"SetSecret", "ListSecrets", "DeleteSecret",
+	"SetSecret", "ListSecrets", "DeleteSecret", "UploadCode",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",
 	"GetCaller",
 }

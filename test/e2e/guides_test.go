@@ -56,6 +56,7 @@ func TestOneNode(t *testing.T) {
 	t.Parallel()
 	s := newSlurmSite(t, 1)
 	s.h.step(t, "GuideToTheFirstJob", s.guideToTheFirstJob)
+	s.h.step(t, "GuideToRunningAFolder", s.guideToRunningAFolder)
 	s.h.step(t, "GuideToCheckpoints", s.guideToCheckpoints)
 	s.h.step(t, "HoldReleaseRequeue", s.holdReleaseRequeue)
 	s.h.step(t, "EveryLinkAnswersAlike", s.everyLinkAnswersAlike)
@@ -68,6 +69,13 @@ func (s *slurmSite) guideToTheFirstJob(t *testing.T) {
 		if !strings.Contains(out, want) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
 		}
+	}
+}
+
+func (s *slurmSite) guideToRunningAFolder(t *testing.T) {
+	const want = "attempt 1 has 1 GPU and these files: train.sh\n"
+	if out := s.runGuide(t, "run.md"); !strings.Contains(out, want) {
+		t.Errorf("the commands print no %q:\n%s", want, out)
 	}
 }
 

@@ -331,6 +331,7 @@ type cli struct {
 	h       *home
 	env     []string
 	program string // another than that of the home
+	dir     string // The command runs here, or else in the home.
 }
 
 type answer struct {
@@ -346,7 +347,7 @@ func (c cli) run(stdin string, args ...string) answer {
 	cmd := exec.CommandContext(ctx, cmp.Or(c.program, c.h.exe), args...)
 	var out, errOut bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), &out, &errOut
-	cmd.Env, cmd.Dir = c.h.environ(c.env...), c.h.dir
+	cmd.Env, cmd.Dir = c.h.environ(c.env...), cmp.Or(c.dir, c.h.dir)
 	err := c.h.on(workstation, cmd.Start)
 	if err == nil {
 		err = cmd.Wait()

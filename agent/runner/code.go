@@ -1,0 +1,29 @@
+package runner
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/workload/code"
+)
+
+// CodeDir is where a run gets its own copy of the job's code.
+func (r *Runner) CodeDir(id string) string { return filepath.Join(r.WorkDir(id), "code") }
+
+// unpackCode gives a run its copy. No workload can reach the work directory yet.
+func (r *Runner) unpackCode(spec Spec, account shim.Reach) error {
+	if spec.Code == "" {
+		return nil
+	}
+	archive, err := os.Open(spec.Code)
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	uid, gid := -1, -1
+	if account.Switch {
+		uid, gid = int(account.UID), int(account.GID)
+	}
+	return code.Unpack(archive, r.CodeDir(spec.ID), uid, gid)
+}

@@ -1,0 +1,45 @@
+package e2e
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A job runs the folder as it was at the submission, even when the server that took it is lost.
+func TestRunKeepsItsCodeThroughALostServer(t *testing.T) {
+	t.Parallel()
+	h := newHome(t)
+	c := trio(h)
+	c.policy(h.pool())
+	c.agent("n1", "1xRTX 3080")
+	c.ready("n1", time.Minute)
+	h.write("project/.gitignore", "*.pt\n")
+	h.write("project/weights.pt", "large")
+	h.write("project/train.sh", `echo "first version sees" * "$1" && echo x > result`)
+	me := c.cli()
+	me.dir = h.path("project")
+
+	if got := me.must("", "run", "--", "sh", "train.sh", "a 'b': {c}"); got != "first version sees train.sh a 'b': {c}" {
+		t.Errorf("log = %q, want the script's line with its argument and without weights.pt", got)
+	}
+	if got := me.run("", "run", "--time", "soon", "true"); got.code != 2 || !strings.Contains(got.err, "--time") {
+		t.Errorf("a bad flag gave code %d and %q, want 2 and its name", got.code, got.err)
+	}
+
+	h.write("project/train.sh", "echo second version; exit 7")
+	first := c.leader()
+	only := me
+	only.env = append(only.env[:len(only.env):len(only.env)], "SLUICE_ADDR="+first.grpc)
+	document := only.must("", "run", "--print", "sh", "train.sh")
+	first.kill(t)
+	if err := os.RemoveAll(h.path("project/train.sh")); err != nil {
+		t.Fatal(err)
+	}
+	c.leader()
+	id := c.submit(document + "\nlimits: {attempts: 1}")
+	if got := me.run("", "job", "wait", id); got.code != 7 {
+		t.Errorf("the job ended with code %d, want 7: %s", got.code, me.run("", "job", "show", id).out)
+	}
+}
