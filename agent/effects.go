@@ -165,6 +165,7 @@ func (w *worker) start() {
 		live, err = a.runner.Start(w.ctx, spec)
 	}
 	if err != nil {
+		w.abandonLoan()
 		if w.ctx.Err() == nil {
 			w.post(w.startFailedEvent(err))
 		}
@@ -246,9 +247,12 @@ func (w *worker) compile() (runner.Spec, error) {
 	run := w.meta.Run
 	spec := runner.Spec{ID: string(run.ID), Devices: run.Devices, Epoch: run.Epoch(), Deadline: run.Deadline, Signal: unix.SIGTERM, Grace: run.StopGrace}
 	var err error
-	if run.Train != nil {
+	switch {
+	case lends(run):
+		err = w.compileLoan(&spec)
+	case run.Train != nil:
 		err = w.compileTraining(&spec)
-	} else {
+	default:
 		err = w.compileMining(&spec)
 	}
 	if err != nil {
