@@ -70,6 +70,8 @@ func TestLightningRequeuesItself(t *testing.T) {
 	c.useRecipe("train_lightning.py")
 	script := sluiceLines.ReplaceAllString(read(t, c.work+"/train.py"), "")
 	c.write("train.py", strings.Replace(script, "        return (self", "        print('step', self.global_step, flush=True)\n        return (self", 1))
+	// A job inherits the name of a token's file, but no token, and scontrol needs one.
+	c.env = append(c.env, "SLUICE_TOKEN=", "SLUICE_TOKEN_FILE="+c.write("token", c.token))
 	id := c.run("sbatch", "--parsable", "--gpus=1", "--signal=USR1@90", "--time=60", "--output=log", "--open-mode=append", "--wrap", "srun python train.py")
 	log := func() string {
 		text, _ := os.ReadFile(c.work + "/log") // It appears when the job starts.

@@ -80,6 +80,7 @@ func (c *cluster) awaitSteps(id string, afterAttempt int, steps int64) (job *slu
 func (c *cluster) describe(id string) string {
 	shown, _, _ := c.try("sluice", "job", "show", id)
 	log, _, _ := c.try("sluice", "job", "logs", id)
+	log = printedWeights.ReplaceAllString(log, "weights")
 	return shown + "\n" + log[max(len(log)-5000, 0):]
 }
 
@@ -144,7 +145,11 @@ func TestHuggingFaceErrand(t *testing.T) {
 		t.Errorf("the recipe adds %d lines, want 2", got)
 	}
 	want := c.undisturbedWeights()
-	id := c.submitTraining(c.work+"/checkpoints/{job}", "torchrun train.py")
+	args := []string{"run", "--gpus", "2", "--grace", "3m", "--detach"}
+	for _, kv := range c.jobEnv() {
+		args = append(args, "--env", kv)
+	}
+	id := c.run("sluice", append(args, "--", "torchrun", "train.py")...)
 	c.play(id, []stop{outbid, outbid, outbid}, 1)
 	c.finish(id, want)
 }
