@@ -88,13 +88,34 @@ func TestLightningRequeuesItself(t *testing.T) {
 	}
 }
 
+// inOwnNetwork tells whether the test runs in a network that leads nowhere. If not, it runs the
+// test again in one.
+func inOwnNetwork(t *testing.T) bool {
+	t.Helper()
+	if os.Getenv("SLUICE_OWN_NETWORK") != "" {
+		return true
+	}
+	environment(t, "clients")
+	const setUp = `set -e; ip link add own type veth peer name far; ip address add 192.0.2.1/24 dev own
+for link in lo own far; do ip link set $link up; done; exec "$@"`
+	again := exec.Command("unshare", "--map-root-user", "--net", "sh", "-c", setUp, "-",
+		os.Args[0], "-test.run=^"+t.Name()+"$", "-all", "-wait="+timeout.String())
+	again.Env = append(os.Environ(), "SLUICE_OWN_NETWORK=1", "SLUICE_BIN="+binary)
+	if out, err := again.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+	return false
+}
+
 // Open MPI's ranks on two nodes find each other under mpirun.
 func TestOpenMPI(t *testing.T) {
 	onlyWithAll(t)
+	if !inOwnNetwork(t) { // Open MPI's daemons refuse to use loopback.
+		return
+	}
 	c := startCluster(newHome(t, "clients"), 2, 1)
 	c.write("sum.py", "from mpi4py import MPI\nprint('sum', MPI.COMM_WORLD.allreduce(MPI.COMM_WORLD.rank + 1), flush=True)\n")
-	c.env = append(c.env, "OMPI_ALLOW_RUN_AS_ROOT=1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1", "OMPI_MCA_pml=ob1", "OMPI_MCA_btl=self,tcp",
-		"OMPI_MCA_btl_tcp_if_include=lo", "PRTE_MCA_prte_if_include=lo", "PRTE_MCA_oob_tcp_if_include=lo")
+	c.env = append(c.env, "OMPI_ALLOW_RUN_AS_ROOT=1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1", "OMPI_MCA_pml=ob1", "OMPI_MCA_btl=self,tcp")
 	id := c.submitScript("mpirun python sum.py")
 	c.try("sluice", "job", "wait", id)
 	if log := read(t, c.work+"/slurm-"+id+".out"); strings.Count(log, "sum 3\n") != 2 {
@@ -105,15 +126,7 @@ func TestOpenMPI(t *testing.T) {
 // Ray starts its head and a worker with srun, as its manual does, and runs a task on each node.
 func TestRay(t *testing.T) {
 	onlyWithAll(t)
-	if os.Getenv("SLUICE_OWN_NETWORK") == "" {
-		// Ray probes public addresses, so the test runs again where there is only loopback.
-		environment(t, "clients")
-		again := exec.Command("unshare", "--map-root-user", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "-",
-			os.Args[0], "-test.run=^TestRay$", "-all", "-wait="+timeout.String())
-		again.Env = append(os.Environ(), "SLUICE_OWN_NETWORK=1", "SLUICE_BIN="+binary)
-		if out, err := again.CombinedOutput(); err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
+	if !inOwnNetwork(t) { // Ray probes public addresses.
 		return
 	}
 	c := startCluster(newHome(t, "clients"), 2, 1)
