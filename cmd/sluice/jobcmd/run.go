@@ -75,7 +75,7 @@ func runFolder(ctx context.Context, a *command.App, argv []string, o runOptions)
 		return err
 	}
 	if o.image != "" && !strings.Contains(o.image, "@") {
-		if o.image, err = pinImage(ctx, a, o.image); err != nil {
+		if o.image, err = PinImage(ctx, a, o.image); err != nil {
 			return err
 		}
 	}
