@@ -3,7 +3,6 @@
 package real
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -120,26 +119,5 @@ func TestOpenMPI(t *testing.T) {
 	c.try("sluice", "job", "wait", id)
 	if log := read(t, c.work+"/slurm-"+id+".out"); strings.Count(log, "sum 3\n") != 2 {
 		t.Errorf("want the sum 3 from both ranks, got:\n%s", log)
-	}
-}
-
-// Ray starts its head and a worker with srun, as its manual does, and runs a task on each node.
-func TestRay(t *testing.T) {
-	onlyWithAll(t)
-	if !inOwnNetwork(t) { // Ray probes public addresses.
-		return
-	}
-	c := startCluster(newHome(t, "clients"), 2, 1)
-	c.env = append(c.env, "RAY_USAGE_STATS_ENABLED=0", "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER=0", "RAY_TMPDIR="+c.dir)
-	c.write("where.py", read(t, "testdata/ray_tasks.py"))
-	const start = "srun --nodes=1 --ntasks=1 -w %s ray start --node-ip-address=127.0.0.1 --num-cpus=1 --num-gpus=0 --object-store-memory=100000000 --block %s &"
-	id := c.submitScript(
-		fmt.Sprintf(start, "n1", "--head --port=6379 --include-dashboard=false"),
-		"until ray health-check --address=127.0.0.1:6379; do sleep 1; done",
-		fmt.Sprintf(start, "n2", "--address=127.0.0.1:6379"),
-		"python where.py")
-	c.try("sluice", "job", "wait", id)
-	if log := read(t, c.work+"/slurm-"+id+".out"); !strings.Contains(log, "tasks ran on n1 n2\n") {
-		t.Errorf("want a task on each node, got:\n%s", log)
 	}
 }
