@@ -4,6 +4,7 @@ package real
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -127,7 +128,7 @@ func (s *modelService) clients(n int, request func() error) (stop func()) {
 				err := request()
 				s.mu.Lock()
 				if err != nil {
-					s.lost = append(s.lost, err)
+					s.lost = append(s.lost, fmt.Errorf("%s: %w", time.Now().UTC().Format(time.TimeOnly), err))
 				} else {
 					s.completed++
 				}
@@ -201,7 +202,7 @@ func TestServingLosesNoStream(t *testing.T) {
 	stopLong()
 	t.Logf("%d stops, %d streams completed, %d lost\n%s", stops, s.completed, len(s.lost), s.run("sluice", "explain", "service", "chat"))
 	if len(s.lost) > 0 {
-		t.Errorf("got %d lost streams, want 0; the first: %v", len(s.lost), s.lost[0])
+		t.Errorf("got %d lost streams, want 0:\n%v", len(s.lost), errors.Join(s.lost...))
 	}
 
 	s.run("sluice", "service", "delete", "chat")

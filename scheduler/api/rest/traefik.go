@@ -16,15 +16,23 @@ const traefikPath = "/api/v1/endpoints/traefik"
 // another's host name.
 type traefikConfig struct {
 	HTTP struct {
-		Services map[string]traefikService `json:"services"`
-	} `json:"http,omitzero"`
+		Services   map[string]traefikService   `json:"services,omitempty"`
+		Transports map[string]traefikTransport `json:"serversTransports"`
+	} `json:"http"`
+}
+
+// freshConnections names the transport that opens a connection for each request. Model servers close
+// a connection after a stream or a short pause. Traefik fails a POST that it sends at that moment.
+const freshConnections = "sluice"
+
+type traefikTransport struct {
+	MaxIdle int `json:"maxIdleConnsPerHost"`
 }
 
 type traefikService struct {
 	LoadBalancer struct {
-		Servers []traefikServer `json:"servers,omitempty"`
-		// PassHostHeader is Traefik's default. Traefik refuses a load balancer without any key.
-		PassHostHeader bool `json:"passHostHeader"`
+		Servers   []traefikServer `json:"servers,omitempty"`
+		Transport string          `json:"serversTransport"`
 	} `json:"loadBalancer"`
 }
 
@@ -35,14 +43,13 @@ type traefikServer struct {
 // traefikConfigOf names each service TENANT_NAME. No name contains an underscore, so none collide.
 func traefikConfigOf(list *sluicev1.ListEndpointsResponse) traefikConfig {
 	var config traefikConfig
+	config.HTTP.Services = map[string]traefikService{}
+	config.HTTP.Transports = map[string]traefikTransport{freshConnections: {MaxIdle: -1}}
 	for _, endpoints := range list.GetServices() {
 		var service traefikService
-		service.LoadBalancer.PassHostHeader = true
+		service.LoadBalancer.Transport = freshConnections
 		for _, url := range endpoints.GetUrls() {
 			service.LoadBalancer.Servers = append(service.LoadBalancer.Servers, traefikServer{url})
-		}
-		if config.HTTP.Services == nil {
-			config.HTTP.Services = map[string]traefikService{}
 		}
 		config.HTTP.Services[endpoints.GetTenant()+"_"+endpoints.GetName()] = service
 	}
