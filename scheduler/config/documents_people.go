@@ -10,7 +10,7 @@ import (
 type Tenant struct {
 	Guarantee      int                   `json:"guarantee,omitempty" doc:"guarantee,gpus,=0 GPU,devices that its jobs get before any bid, and keep"`
 	Borrow         int                   `json:"borrow,omitempty" doc:"borrow,gpus,=0 GPU,devices that it may use beyond the guarantee; with guarantee and borrow both 0 there is no limit"`
-	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of its jobs in a calendar month; a job that could exceed it waits, and running jobs continue"`
+	Budget         *Amount               `json:"budget,omitempty" doc:"budget,per:month,no limit,the spending limit of its jobs in a calendar month; a job that could exceed it waits, and running jobs continue; replicas stop once it is used up"`
 	TransferPrice  *Amount               `json:"transfer_price,omitempty" doc:"transferPrice,per:GPU-h,nothing,the value of its jobs that have no bid"`
 	Billing        string                `json:"billing,omitempty" since:"12" doc:"billing,enum:internal|customer,internal with a transferPrice; otherwise customer,who pays for its jobs: reports show internal charges apart from money that customers pay"`
 	Users          []User                `json:"users,omitempty" doc:"users,,none,the accounts that its jobs may use on the nodes"`

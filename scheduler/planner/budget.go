@@ -13,6 +13,7 @@ import (
 // A tenant's budget limits what its jobs pay in a month. No running job is stopped for it, so no work is lost.
 // Instead, a job starts only if its highest possible cost fits what the running jobs leave, in this month and
 // every later one. That cost is its price until its time limit, or forever if it has none.
+// Replicas are the exception; see replica.go.
 
 // budgetCost is the highest possible cost in this month, and in any later one.
 type budgetCost struct{ now, later workload.Money }

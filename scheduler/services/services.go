@@ -11,8 +11,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// interval is the time between two looks at the demand.
-const interval = 250 * time.Millisecond
+const (
+	// minPause is the least time between two looks at the demand.
+	minPause = 250 * time.Millisecond
+	// pauseFactor keeps the looks at very many replicas to a tenth of the time.
+	pauseFactor = 9
+)
 
 // Service scales the services.
 type Service struct {
@@ -29,9 +33,11 @@ func New(env part.Env, log part.Log, reports leader.ServiceReports) *Service {
 // Lead scales the services during a term.
 func (s *Service) Lead(ctx context.Context) error {
 	var rules leader.Services
-	for part.Wait(ctx, nil, interval) {
-		v := s.log.View()
-		for _, command := range rules.Due(v, s.reports, s.Clock.Read(v)) {
+	for pause := minPause; part.Wait(ctx, nil, pause); {
+		began, v := time.Now(), s.log.View()
+		commands := rules.Due(v, s.reports, s.Clock.Read(v))
+		pause = max(minPause, pauseFactor*time.Since(began))
+		for _, command := range commands {
 			_, _, err := s.log.Propose(ctx, command)
 			// After a conflict, the next look decides on the newer state.
 			if err != nil && ctx.Err() == nil && workload.KindOf(err) != workload.Conflict {

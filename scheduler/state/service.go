@@ -43,6 +43,7 @@ type ServiceChange struct {
 const (
 	ServicesKept       = 2000
 	ServicesOfTenant   = 100
+	ReplicasOfTenant   = 2000 // It bounds the sum of its services' maxima.
 	ServiceChangesKept = 20
 )
 
@@ -101,10 +102,10 @@ func (s *State) applyService(c ServiceApplied, actor string) Result {
 	if c.Over != svc.Applied {
 		return refuse(serviceChanged(spec.ID()))
 	}
+	if err := s.roomForService(spec); err != nil {
+		return refuse(err)
+	}
 	if !known {
-		if err := s.roomForService(spec.Job.Tenant); err != nil {
-			return refuse(err)
-		}
 		svc.Created = s.At
 	}
 	if svc.Replaces(spec) {
@@ -120,18 +121,27 @@ func serviceChanged(id workload.ServiceID) *workload.Error {
 	return workload.Errorf(workload.Conflict, "service %s was changed meanwhile", id).Hint("look at it and try again: sluice service show %s", id)
 }
 
-func (s *State) roomForService(tenant workload.TenantName) *workload.Error {
-	own := 0
-	for _, svc := range s.Services { // The loop counts, so order does not matter.
+// roomForService refuses a service that would pass the limits of its tenant or the cluster.
+func (s *State) roomForService(spec workload.ServiceSpec) *workload.Error {
+	self, tenant := spec.ID(), spec.Default().Job.Tenant
+	others, own, replicas := 0, 0, 0
+	for id, svc := range s.Services { // The loop counts, so order does not matter.
+		if id == self {
+			continue
+		}
+		others++
 		if svc.Spec.Job.Tenant == tenant {
-			own++
+			own, replicas = own+1, replicas+svc.Spec.Replicas.Max
 		}
 	}
 	switch {
 	case own >= ServicesOfTenant:
 		return workload.Errorf(workload.Exhausted, "tenant %s has %d services, and may have no more", tenant, own).Hint("sluice service delete NAME")
-	case len(s.Services) >= ServicesKept:
+	case others >= ServicesKept:
 		return workload.Errorf(workload.Exhausted, "the cluster has %d services, and keeps no more", ServicesKept).Hint("sluice service delete NAME")
+	case replicas+spec.Replicas.Max > ReplicasOfTenant:
+		return workload.Errorf(workload.Exhausted, "the other services of tenant %s may have %d replicas, and all together at most %d", tenant, replicas, ReplicasOfTenant).
+			Hint("lower replicas.max here or there")
 	}
 	return nil
 }

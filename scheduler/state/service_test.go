@@ -130,6 +130,15 @@ func TestServiceCommandsAreRefused(t *testing.T) {
 		t.Errorf("a job that is no replica: got %s, want queued", got)
 	}
 
+	wide := chatSpec("v1")
+	wide.Job.Tenant, wide.Replicas.Max = "wide", workload.MaxReplicas
+	for i, want := range []workload.Kind{"", "", workload.Exhausted} {
+		wide.Job.Name = fmt.Sprint("s", i)
+		if got := c.try(Command{Service: &ServiceApplied{Spec: wide}}).Kind; got != want {
+			t.Errorf("wide service %d: got %q, want %q", i+1, got, want)
+		}
+	}
+
 	spec := chatSpec("v1")
 	for i := range ServicesOfTenant {
 		spec.Job.Name = fmt.Sprint("s", i)
