@@ -107,6 +107,10 @@ func TestShippedCommandsExist(t *testing.T) {
 				t.Error(err)
 			}
 			try(file, spec.Name, spec.Run.Command)
+		} else if strings.HasPrefix(file, "services/") {
+			if _, err := config.ParseService(file, text); err != nil {
+				t.Error(err)
+			}
 		} else if path.Ext(file) == ".yaml" {
 			docs, err := config.Parse(file, []byte(blanks.Replace(string(text))))
 			if err != nil {

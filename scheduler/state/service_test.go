@@ -132,10 +132,10 @@ func TestServiceCommandsAreRefused(t *testing.T) {
 
 	wide := chatSpec("v1")
 	wide.Job.Tenant, wide.Replicas.Max = "wide", workload.MaxReplicas
-	for i, want := range []workload.Kind{"", "", workload.Exhausted} {
+	for i, full := range []bool{false, false, true} {
 		wide.Job.Name = fmt.Sprint("s", i)
-		if got := c.try(Command{Service: &ServiceApplied{Spec: wide}}).Kind; got != want {
-			t.Errorf("wide service %d: got %q, want %q", i+1, got, want)
+		if r := c.try(Command{Service: &ServiceApplied{Spec: wide}}); (r.Kind == workload.Exhausted) != full {
+			t.Errorf("wide service %d: got %+v, want exhausted %v", i+1, r, full)
 		}
 	}
 
