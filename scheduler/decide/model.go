@@ -293,45 +293,6 @@ type Issue struct {
 	Problem string `json:"problem"`
 }
 
-// Delta is one hypothetical change for WhatIf.
-type Delta struct {
-	Kind   DeltaKind `json:"kind"`
-	Job    int       `json:"job"`    // ForceIn, ForceOut, Bid
-	Offer  int       `json:"offer"`  // ForceIn: this offer, or None for any
-	Micro  int64     `json:"micro"`  // Bid: new net micro per hour per device of width
-	Row    int       `json:"row"`    // DropRow, ChangeRow
-	Change Row       `json:"change"` // ChangeRow: the row's new form
-	Zone   int       `json:"zone"`   // AddPower
-	Watts  int64     `json:"watts"`  // AddPower; may be negative
-}
-
-// DeltaKind names a hypothetical change.
-type DeltaKind string
-
-// The changes that WhatIf knows.
-const (
-	ForceIn   DeltaKind = "force_in"
-	ForceOut  DeltaKind = "force_out"
-	Bid       DeltaKind = "bid"
-	DropRow   DeltaKind = "drop_row"
-	ChangeRow DeltaKind = "change_row"
-	AddPower  DeltaKind = "add_power"
-)
-
-// Answer pairs the plan with and without a change, both solved from the same
-// prices with the same budget.
-type Answer struct {
-	Feasible        bool   `json:"feasible"` // the forced change is part of the plan after it
-	Before          Result `json:"before"`
-	After           Result `json:"after"`
-	ValueDeltaMicro int64  `json:"value_delta_micro_per_hour"` // plan after - plan before
-	BoundDeltaMicro int64  `json:"bound_delta_micro_per_hour"` // bound after - bound before
-	BelowResolution bool   `json:"below_resolution"`           // the two differences disagree in sign
-	MovedDevices    int64  `json:"moved_devices"`              // devices whose use differs between the two plans
-	Evicted         []int  `json:"evicted"`                    // jobs running only before
-	Admitted        []int  `json:"admitted"`                   // jobs running only after
-}
-
 // Inventory lists concrete devices; the position is the device.
 type Inventory struct {
 	Devices []Device `json:"devices"`

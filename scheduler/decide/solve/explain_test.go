@@ -3,6 +3,7 @@ package solve
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
@@ -70,63 +71,24 @@ func TestBreakEvenBidIsWhereTheJobStarts(t *testing.T) {
 		bid  int64
 		runs bool
 	}{{line.BidMicro * 8 / 10, false}, {line.BidMicro * 13 / 10, true}} {
-		a := WhatIf(&p, w, decide.Budget{}, decide.Delta{Kind: decide.Bid, Job: 3, Micro: c.bid})
-		if got := a.After.Plan.Jobs[3] != decide.None; got != c.runs {
+		q := decidetest.Hall()
+		for i, o := range q.Offers {
+			if o.Job == 3 {
+				q.Offers[i].NetMicroPerHour = c.bid * o.Width
+			}
+		}
+		after, _ := Solve(&q, w, decide.Budget{})
+		if got := after.Plan.Jobs[3] != decide.None; got != c.runs {
 			t.Errorf("at a bid of %d (break-even %d) runs: %v", c.bid, line.BidMicro, got)
 		}
 	}
 }
 
-func TestWhatIfPairsPlans(t *testing.T) {
-	p := decidetest.Hall()
-	p.Zones[0].CapW = 2100
-	p.Rows = append(p.Rows, decide.Row{Kind: decide.RowAIShare, Tier: 3, Sense: decide.AtLeast, Measure: decide.MeasureOwned, SharePPM: 500_000})
-	_, w := Solve(&p, nil, decide.Budget{})
-	for _, c := range []struct {
-		name     string
-		d        decide.Delta
-		feasible bool
-		sign     int // of the value difference
-	}{
-		{"force a job in", decide.Delta{Kind: decide.ForceIn, Job: 3, Offer: decide.None}, true, 0},
-		{"force one over its tenant's limit", decide.Delta{Kind: decide.ForceIn, Job: 2, Offer: 2}, false, 0},
-		{"force the payer out", decide.Delta{Kind: decide.ForceOut, Job: 0}, true, -1},
-		{"drop the target", decide.Delta{Kind: decide.DropRow, Row: 1}, true, 1},
-		{"more power", decide.Delta{Kind: decide.AddPower, Zone: 0, Watts: 500}, true, 1},
-		{"less power", decide.Delta{Kind: decide.AddPower, Zone: 0, Watts: -500}, true, -1},
-		{"no such job", decide.Delta{Kind: decide.ForceOut, Job: 9}, false, 0},
-		{"invalid row", decide.Delta{Kind: decide.ChangeRow, Row: 1, Change: decide.Row{Kind: "x"}}, false, 0},
-	} {
-		a := WhatIf(&p, w, decide.Budget{}, c.d)
-		mustVerify(t, &p, &a.Before)
-		if q, ok := Changed(&p, c.d); ok && len(decide.Validate(&q)) == 0 {
-			mustVerify(t, &q, &a.After)
-		}
-		if a.Feasible != c.feasible {
-			t.Errorf("%s: feasible %v", c.name, a.Feasible)
-		}
-		if (c.sign > 0 && a.ValueDeltaMicro <= 0) || (c.sign < 0 && a.ValueDeltaMicro >= 0) {
-			t.Errorf("%s: value changes by %d", c.name, a.ValueDeltaMicro)
-		}
-		if a.ValueDeltaMicro != a.After.ObjectiveMicroPerHour-a.Before.ObjectiveMicroPerHour && a.Feasible {
-			if d := a.ValueDeltaMicro - (a.After.ObjectiveMicroPerHour - a.Before.ObjectiveMicroPerHour); d < -1 || d > 1 {
-				t.Errorf("%s: difference %d does not fit the two plans", c.name, a.ValueDeltaMicro)
-			}
-		}
-	}
-}
-
-// Loosening a limit never looks worse, on fleets that only the heuristics see.
-func TestWhatIfIsMonotone(t *testing.T) {
-	for seed := range seeds(2, 1) {
-		p := Generate(250, 25, ShapeTightPower, seed)
-		_, w := Solve(&p, nil, decide.Budget{})
-		for _, d := range []decide.Delta{{Kind: decide.AddPower, Zone: 0, Watts: 50_000}, {Kind: decide.DropRow, Row: len(p.Rows) - 1}} {
-			if a := WhatIf(&p, w, decide.Budget{}, d); a.ValueDeltaMicro < 0 {
-				t.Errorf("seed %d: %s is worth %d", seed, d.Kind, a.ValueDeltaMicro)
-			}
-		}
-	}
+// withMorePower returns a problem in which a zone's cap is higher.
+func withMorePower(p decide.Problem, zone int, watts int64) decide.Problem {
+	p.Zones = slices.Clone(p.Zones)
+	p.Zones[zone].CapW += watts
+	return p
 }
 
 func TestInt128MatchesBig(t *testing.T) {

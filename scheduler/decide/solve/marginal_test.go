@@ -44,7 +44,7 @@ func TestMarginalsBoundWhatReallyHappens(t *testing.T) {
 			if m.Scope != "zone" {
 				continue
 			}
-			q, _ := Changed(&p, decide.Delta{Kind: decide.AddPower, Zone: m.Index, Watts: m.Step})
+			q := withMorePower(p, m.Index, m.Step)
 			after, _ := Solve(&q, nil, decide.Budget{})
 			mustVerify(t, &q, &after)
 			if got := after.ObjectiveMicroPerHour - r.BoundMicroPerHour; got > m.MoreMicro+1+r.BoundMicroPerHour/100_000 {

@@ -466,7 +466,7 @@ func TestEveryTinyFleetIsCertifiedColdWarmAndStarved(t *testing.T) {
 			t.Fatalf("warm %d, cold %d", again.Cert.ValueNano, r.Cert.ValueNano)
 		}
 		if len(p.Zones) > 0 && p.Zones[0].CapW >= 0 { // more power is never worse
-			q, _ := Changed(&p, decide.Delta{Kind: decide.AddPower, Zone: 0, Watts: 500})
+			q := withMorePower(p, 0, 500)
 			more, _ := Solve(&q, nil, decide.Budget{})
 			if better(shortsOf(&r), r.Cert.ValueNano, shortsOf(&more), more.Cert.ValueNano) && !slices.ContainsFunc(p.Mining, func(m decide.MiningCell) bool { return m.Locked > 0 }) &&
 				!slices.ContainsFunc(p.Jobs, func(j decide.Job) bool { return j.Current != decide.None && (j.Pinned || j.Protected) }) {
