@@ -192,8 +192,18 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 		if a, _ := j.Current(); j.Reason.Code == workload.CodeContinued {
 			way("see its successor: sluice job show %s", a.Successor)
 		}
+	case workload.Held:
+		switch j.Reason.Code {
+		case workload.CodeCheckpointMissing:
+			way("put its files back, or accept their loss: it then goes on from an earlier checkpoint or from the start: sluice job release %s", id)
+		case workload.CodeCheckpointCopy:
+			way("mend the cause, or share its directory between the nodes; then: sluice job release %s", id)
+		}
 	case workload.Failed:
 		way("read its output: sluice job logs %s", id)
+		if save, _, ok := j.Checkpoint(); ok {
+			way("continue from step %d, with a new time limit: sluice job requeue %s", save.Step, id)
+		}
 	}
 	return out
 }

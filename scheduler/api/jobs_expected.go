@@ -16,13 +16,16 @@ import (
 
 // addForecasts adds the latest start and end of each job, as far as time limits determine them.
 func (o *operator) addForecasts(ctx context.Context, v *state.View, jobs []*sluicev1.Job) error {
-	done, err := o.core.WhatIf.Acquire(ctx)
+	var ids []workload.JobID
+	for _, m := range jobs {
+		if id, err := v.FindJob(m.GetId()); err == nil {
+			ids = append(ids, id)
+		}
+	}
+	all, err := o.core.WhatIf.Expect(ctx, v, ids)
 	if err != nil {
 		return err
 	}
-	defer done()
-	r := o.core.WhatIf.Round(v, func(decided *state.View) bool { return decided.Jobs.Len() == v.Jobs.Len() })
-	all := r.Forecast()
 	for _, m := range jobs {
 		if id, err := v.FindJob(m.GetId()); err == nil {
 			addExpected(m, v.Jobs.At(id), all)

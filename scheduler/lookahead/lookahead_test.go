@@ -119,7 +119,7 @@ func TestASwitchLastsUntilTheNextTurn(t *testing.T) {
 }
 
 func TestRunsTakeTheCheapestHours(t *testing.T) {
-	c := futureOf(50, 10, 90, 20, 30, 5).Costs(Device{}, 1000, 0)
+	c := futureOf(50, 10, 90, 20, 30, 5).Costs(Device{}, 1000)
 	for name, test := range map[string]struct {
 		latest, delay int64
 		want          Run
@@ -128,12 +128,12 @@ func TestRunsTakeTheCheapestHours(t *testing.T) {
 		"by a latest hour": {3 * hour, 0, Run{Start: 3 * hour, End: 5 * hour, Cost: 50}},
 		"a dear delay":     {4 * hour, 7, Run{End: 2 * hour, Cost: 60}},
 	} {
-		if got, _ := c.Cheapest(0, test.latest, 2*hour, test.delay, false); got != test.want {
+		if got, _ := c.Cheapest(0, test.latest, 2*hour, test.delay); got != test.want {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
 	// A job that displaces mining costs its gross and the energy beyond it.
-	if got, _ := futureOf(50).Costs(Device{Modes: []Mode{{800, 100}}}, 1000, 0).From(0, hour); got.Cost != 110 {
+	if got, _ := futureOf(50).Costs(Device{Modes: []Mode{{800, 100}}}, 1000).From(0, hour); got.Cost != 110 {
 		t.Errorf("beside mining: %+v", got)
 	}
 }

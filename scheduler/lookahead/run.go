@@ -37,10 +37,10 @@ func (d Device) Uses() []Use {
 
 // Lasts returns the expected duration of a switch from rest to a mode: the time in which today's gain adds up to
 // the gain of all hours until the mode is known to stop paying. ok is false if no known hour differs from now, or
-// if the mode gains nothing. quota is added to the price of every kWh.
+// if the mode gains nothing.
 func (f *Future) Lasts(idle int64, m Mode, quota, most int64) (seconds int64, ok bool) {
 	gain := func(s *Span) int64 {
-		return s.Yield.Of(m.Gross, workload.Down) - workload.MulDiv(m.Watts-idle, s.Price+quota, 1000, workload.Up)
+		return s.Yield.Of(m.Gross, workload.Down) - workload.MulDiv(m.Watts-idle, s.Price, 1000, workload.Up)
 	}
 	if len(f.Spans) == 0 {
 		return 0, false
@@ -66,11 +66,11 @@ type Costs struct {
 	sum   []int64 // sum is the cost up to each begin, in micro-units.
 }
 
-// Costs prices a job that draws so many watts on a device. quota is added to the price of every kWh.
-func (f *Future) Costs(d Device, watts, quota int64) *Costs {
+// Costs prices a job that draws so many watts on a device.
+func (f *Future) Costs(d Device, watts int64) *Costs {
 	c := &Costs{spans: f.Spans, begin: []int64{0}, sum: []int64{0}}
 	for i, s := range f.Spans {
-		energy := func(watts int64) int64 { return workload.MulDiv(watts, s.Price+quota, 1000, workload.Up) }
+		energy := func(watts int64) int64 { return workload.MulDiv(watts, s.Price, 1000, workload.Up) }
 		best := -energy(d.Idle)
 		for _, m := range d.Modes {
 			if !s.Banned {
@@ -113,16 +113,16 @@ func (c *Costs) curtailed(i int) bool {
 }
 
 // Cheapest is the run without a pause that starts from earliest to latest and costs least, with
-// delay counted for each hour that it waits. Later runs keep clear of lower caps and, unless
-// guesses are allowed, of prices that are not published.
-func (c *Costs) Cheapest(earliest, latest, seconds, delay int64, guesses bool) (best Run, ok bool) {
+// delay counted for each hour that it waits. Later runs keep clear of lower caps, and
+// of prices that are not published.
+func (c *Costs) Cheapest(earliest, latest, seconds, delay int64) (best Run, ok bool) {
 	if best, ok = c.From(earliest, seconds); !ok {
 		return best, false
 	}
 	lowest, blocked := best.Cost, -1 // blocked is the latest curtailed span that a run has reached.
 	for i, last := 0, 0; i < len(c.spans) && c.begin[i] <= latest; i++ {
 		r, fits := c.From(c.begin[i], seconds)
-		if !fits || (r.Guessed && !guesses) {
+		if !fits || r.Guessed {
 			break
 		}
 		for ; last < len(c.spans) && c.begin[last] < r.End; last++ {

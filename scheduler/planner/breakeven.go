@@ -19,6 +19,9 @@ const (
 	bidLimit = 2_000
 )
 
+// wouldStartAt names a bid that was tried, as a figure of a reason.
+const wouldStartAt = "would start at"
+
 // resubmit tries the advice to cancel a queued job, and to submit it again with a change.
 func (r *Round) resubmit(id workload.JobID, change func(*workload.Spec)) Submission {
 	b := r.Board
@@ -62,7 +65,7 @@ func withStartingBid(why workload.Reason, bid workload.Rate) workload.Reason {
 	why.Figures = slices.Clone(why.Figures)
 	for i, f := range why.Figures {
 		if f.Name == postedPrice {
-			why.Figures[i] = workload.RateOf("would start at", bid)
+			why.Figures[i] = workload.RateOf(wouldStartAt, bid)
 		}
 	}
 	return why
@@ -101,12 +104,18 @@ func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 	}
 	x.BreakEvenBid, x.Tried = bid, true
 	_, x.Evicts = start.Placement()
-	// A dwell holds only against a job that has had its answer. If a new job with the same bid would
-	// wait too, the dwell hides the true reason.
-	if own := market.Bid(b.Policy, spec); b.dwell.hides(why, spec) && bid > own+shownBid {
+	x.Reasons[0] = r.reasonAt(id, why, bid)
+}
+
+// reasonAt returns the reason of a waiting job that would start at a bid. A dwell holds only against
+// a job that has had its answer. If a new job with the same bid would wait too, the dwell hides the
+// true reason.
+func (r *Round) reasonAt(id workload.JobID, why workload.Reason, bid workload.Rate) workload.Reason {
+	b := r.Board
+	if spec := b.View.Jobs.At(id).Spec; b.dwell.hides(why, spec) && bid > market.Bid(b.Policy, spec)+shownBid {
 		why, _ = r.resubmit(id, func(*workload.Spec) {}).Wait()
 	}
-	x.Reasons[0] = withStartingBid(why, bid)
+	return withStartingBid(why, bid)
 }
 
 // maxBidsTried limits the waiting jobs for which the explanation of a device searches a bid.
@@ -120,11 +129,11 @@ func (r *Round) adviseOnDevice(alt *Alternative, device workload.DeviceID) {
 		alt.Reason = WithoutPrices(alt.Reason)
 		return
 	}
-	alt.Reason = withStartingBid(alt.Reason, bid)
+	alt.Reason = r.reasonAt(alt.Use.Job, alt.Reason, bid)
 	if devices, _ := start.Placement(); slices.Contains(devices, device) {
 		f := workload.RateOf("bid", bid)
 		alt.WouldWinAt = &f
-	} else {
+	} else if _, named := figureValue(alt.Reason, wouldStartAt); named {
 		alt.Reason.Figures = append(alt.Reason.Figures, workload.Name("but on", "another GPU"))
 	}
 }

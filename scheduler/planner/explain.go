@@ -153,7 +153,8 @@ func (r *Round) jobAlternatives(ci int, device workload.DeviceID, assigned workl
 				x = solve.NewExplainer(&b.Problem, &r.Result)
 			}
 			alt.Reason = r.whyJob(x, o.job)
-			if _, priced := figureValue(alt.Reason, postedPrice); priced && tried < maxBidsTried && b.View.Devices.Len() <= bidLimit {
+			_, priced := figureValue(alt.Reason, postedPrice)
+			if (priced || b.dwell.hides(alt.Reason, b.View.Jobs.At(id).Spec)) && tried < maxBidsTried && b.View.Devices.Len() <= bidLimit {
 				tried++
 				r.adviseOnDevice(&alt, device)
 			}

@@ -71,7 +71,7 @@ func newLater(in *base, s *inventory, ps *paces, q *queue, v *values) *later {
 	for ci, c := range s.classes {
 		ahead, sees := in.terms.forecasts[c.site]
 		if money, trains := ps.training(ci, 0, 0); sees && trains && c.trainable() {
-			l.costs[ci] = ahead.future.Costs(s.modesOf(ci), money.Watts, 0)
+			l.costs[ci] = ahead.future.Costs(s.modesOf(ci), money.Watts)
 		}
 	}
 	return l
@@ -106,7 +106,7 @@ func (l *later) whyWait(j *state.Job) (workload.Reason, bool) {
 		delay = 1
 	}
 	now, _ := l.costs[best].From(0, int64(left/1000))
-	then, known := l.costs[best].Cheapest(0, int64(latest/1000), int64(left/1000), delay, false)
+	then, known := l.costs[best].Cheapest(0, int64(latest/1000), int64(left/1000), delay)
 	if !known || then.Start == 0 {
 		return workload.Reason{}, false
 	}

@@ -171,6 +171,21 @@ func followQuotedStart(w *world, random *rand.Rand) string {
 	return "quoted start"
 }
 
+func followExpectedStart(w *world, random *rand.Rand) string {
+	queued := w.jobsIn(workload.Queued)
+	expected := must(w.service.Expect(w.t.Context(), w.View(), queued))(w.t)
+	if len(expected) == 0 {
+		return ""
+	}
+	id := pick(random, slices.Sorted(maps.Keys(expected))...)
+	before := len(w.state.Jobs.At(id).Attempts)
+	w.live(expected[id].Start.Add(time.Second))
+	if j := w.state.Jobs.At(id); len(j.Attempts) == before {
+		w.t.Errorf("at %s job %d still waits (%s), want it to have started", instantText(w.now), id, j.Reason.Sentence("USD"))
+	}
+	return "expected start"
+}
+
 func followOrderPreview(w *world, random *rand.Rand) string {
 	until := w.now.Add(15 * time.Minute)
 	order := fmt.Sprintf("kind: Override\nname: call\nscope: {node: n1}\n%s\nuntil: %s\nreason: a call\n", pick(random, "use: park", "use: mine", "power: {to: 500W}"), instantText(until))
@@ -202,7 +217,7 @@ func followOrderPreview(w *world, random *rand.Rand) string {
 
 // TestAdviceHoldsWhenItIsFollowed draws clusters, and follows one piece of advice in each.
 func TestAdviceHoldsWhenItIsFollowed(t *testing.T) {
-	advisers := []adviser{followJobAdvice, followDeviceAdvice, followJobAdvice, followJobPreview, followDeviceAdvice, followJobAdvice, followOrderPreview, followQuotedStart}
+	advisers := []adviser{followJobAdvice, followDeviceAdvice, followJobAdvice, followJobPreview, followDeviceAdvice, followJobAdvice, followOrderPreview, followQuotedStart, followExpectedStart}
 	kinds, followed, wrong := map[string]int{}, 0, 0
 	for seed := *adviceSeed; followed < *adviceCount && wrong < 20; seed++ {
 		held := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

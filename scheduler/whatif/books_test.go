@@ -3,6 +3,7 @@ package whatif
 import (
 	"fmt"
 	"math"
+	"regexp"
 	"testing"
 	"time"
 
@@ -102,8 +103,15 @@ func TestAReservationPaysForTheJobThatItStops(t *testing.T) {
 	if len(lost) != 1 || lost[0].Job != 1 || lost[0].Millis != 32*workload.HourMillis || workload.Decimal(int64(lost[0].Pay), 2) != "64.00" {
 		t.Errorf("the window displaces %+v, want 32 GPU-hours and 64 USD of job 1", lost)
 	}
-	if _, err := w.service.Reserve(t.Context(), w.View(), spec); workload.KindOf(err) != workload.Conflict {
-		t.Errorf("a bid of 0.06 gets %v, want a conflict", err)
+	_, err := w.service.Reserve(t.Context(), w.View(), spec)
+	if workload.KindOf(err) != workload.Conflict {
+		t.Fatalf("a bid of 0.06 gets %v, want a conflict", err)
+	}
+	// The test reads the next step as a person would, and follows it.
+	named := regexp.MustCompile(`\d+\.\d+`).FindString(workload.NextOf(err))
+	spec.Value.Bid = workload.Rate(must(workload.ParseMicro(named))(t))
+	if _, err := w.service.Reserve(t.Context(), w.View(), spec); err != nil {
+		t.Errorf("the bid of %s gets %v, want the reservation", named, err)
 	}
 }
 

@@ -116,13 +116,22 @@ type JobTrial struct {
 
 // TryJob takes a job that nobody has submitted through the steps of a submission.
 func (w *Service) TryJob(ctx context.Context, v *state.View, spec workload.Spec) (JobTrial, error) {
-	release, err := w.Acquire(ctx)
+	at := w.presentOf(v)
+	trial, err := at.trySubmit(ctx, spec)
+	if err != nil {
+		return trial, err
+	}
+	return trial, at.dropFalseStarts(ctx, trial.Forecast, replay.Job{At: at.now, Spec: trial.Job.Spec, Origin: trial.Job.ID})
+}
+
+// trySubmit decides the round that follows a submission.
+func (p present) trySubmit(ctx context.Context, spec workload.Spec) (JobTrial, error) {
+	release, err := p.service.Acquire(ctx)
 	if err != nil {
 		return JobTrial{}, err
 	}
 	defer release()
-	at := w.presentOf(v)
-	s := at.lastRound().TrySubmit(v, spec, 0, at.now, at.wall)
+	s := p.lastRound().TrySubmit(p.v, spec, 0, p.now, p.wall)
 	trial := JobTrial{Job: s.Job}
 	trial.Devices, trial.Stops = s.Placement()
 	if len(trial.Devices) > 0 {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -41,9 +42,17 @@ func gpuHours(millis int64) string {
 	return workload.Decimal(workload.MulDiv(millis, 1_000_000, workload.HourMillis, workload.Up), 1) + " GPU-h"
 }
 
+// length rounds to the minute, as an order of 30 minutes is a little shorter by the time it is priced.
+func length(millis int64) string {
+	if d := time.Duration(millis) * time.Millisecond; d >= 2*time.Minute {
+		return workload.FormatSpan(d.Round(time.Minute))
+	}
+	return display.Duration(millis)
+}
+
 // describeTotal shows the whole cost of a change that ends, or of a glide path.
 func describeTotal(d *sluicev1.DayCost, cur string) string {
-	when := " in total (" + display.Duration(d.GetUntilMs()-d.GetFromMs()) + ")"
+	when := " in total (" + length(d.GetUntilMs()-d.GetFromMs()) + ")"
 	if d.GetPath() {
 		when += " to the end of the path"
 	}
@@ -84,9 +93,9 @@ func describeShare(t *sluicev1.TargetOutcome) string {
 	if t.GetMaxPpm() >= 0 {
 		bounds = append(bounds, "at most "+display.Percent(t.GetMaxPpm()))
 	}
-	verdict := "met throughout " + display.Duration(t.GetCountedMs())
+	verdict := "met throughout " + length(t.GetCountedMs())
 	if t.GetMissedMs() > 0 {
-		verdict = "missed for " + display.Duration(t.GetMissedMs()) + " of " + display.Duration(t.GetCountedMs())
+		verdict = "missed for " + length(t.GetMissedMs()) + " of " + length(t.GetCountedMs())
 	}
 	return fmt.Sprintf("%s reaches %s of %s in the end, and %s on average; %s", t.GetName(), display.Percent(t.GetLastPpm()), strings.Join(bounds, " and "), display.Percent(t.GetMeanPpm()), verdict)
 }
@@ -101,7 +110,11 @@ func showEffects(a *command.App, m *sluicev1.PolicyComparison) {
 			l.Add(cli.Clean(v.GetName()), "%s", text)
 		}
 		if today := v.GetToday().GetCost(); today != 0 && v.GetUnpricedHours() == 0 {
-			add("costs " + amount(v.GetCost()+today, cur) + " from now, the rest of today included")
+			verb, total := "costs ", v.GetCost()+today
+			if total < 0 {
+				verb, total = "gains ", -total
+			}
+			add(verb + amount(total, cur) + " from now, the rest of today included")
 		}
 		for _, t := range v.GetTargets() {
 			add("target " + describeShare(t))

@@ -201,6 +201,7 @@ func policyPlan(a *command.App, cmd *cobra.Command, files FileFlags, exitCode bo
 	if err != nil {
 		return err
 	}
+	a.ExtendTimeout(cmd, command.SimulationTimeout)
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -266,10 +267,13 @@ type ApplyOptions struct {
 	Yes        bool
 	CheckIndex int64
 	Comment    string
+
+	cmd *cobra.Command // It has the flags, or is nil.
 }
 
 // AddFlags registers the flags that set the options.
 func (o *ApplyOptions) AddFlags(cmd *cobra.Command) {
+	o.cmd = cmd
 	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "do not ask")
 	cmd.Flags().Int64Var(&o.CheckIndex, "check-index", 0, "refuse if the policy is not at this revision, as plan printed it")
 	cmd.Flags().StringVarP(&o.Comment, "comment", "m", "", "why, for the record")
@@ -317,6 +321,9 @@ func policyDeleteCommand(a *command.App) *cobra.Command {
 // Apply applies an edit. A user at a terminal first sees the plan and confirms it. The plan's
 // revision is then checked, so that exactly what was shown is applied.
 func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question string) error {
+	if o.cmd != nil && ((a.OutTTY && a.ErrTTY) || e.from.prune) { // A plan comes first.
+		a.ExtendTimeout(o.cmd, command.SimulationTimeout)
+	}
 	c, err := a.Connect()
 	if err != nil {
 		return err
