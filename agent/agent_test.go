@@ -49,7 +49,12 @@ func TestMain(m *testing.M) {
 		case "swapped":
 			// What a script does that pays somebody else.
 			syscall.Exec(os.Args[0], append([]string{os.Args[0], "scripted", os.Args[2], os.Args[3], "127.0.0.1:9", "thief"}, os.Args[6:]...), os.Environ())
+		case "nvml-helper":
+			syscall.Exit(nvmlHelper(os.Args[2:]))
 		case "agent":
+			if os.Args[2] == "lend" {
+				syscall.Exit(lendToFake(os.Args[3:]))
+			}
 			a, err := New(config(os.Args[2], os.Args[3]))
 			if err == nil {
 				err = a.Run(context.Background())
