@@ -67,9 +67,14 @@ func (c *cluster) awaitSteps(id string, afterAttempt int, steps int64) (job *slu
 		if n <= afterAttempt || job.Attempts[n-1].Phase != "running" {
 			return false, job.String()
 		}
+		// A job that starts anew would end with the same weights, so the weights alone prove too little.
 		var resumed int64
 		for _, earlier := range job.Attempts[:n-1] {
-			resumed = max(resumed, earlier.GetCheckpoint().GetStep())
+			saved := earlier.GetCheckpoint().GetStep()
+			resumed = max(resumed, saved)
+			if step := job.Progress.GetStep(); earlier.Phase == "preempted" && step > 0 && step < saved {
+				c.t.Fatalf("attempt %d is at step %d, want %d or later:\n%s", n, step, saved, c.describe(id))
+			}
 		}
 		return job.Progress.GetStep() > resumed+steps, job.String()
 	})

@@ -73,7 +73,9 @@ def with_lightning(workers: int = 0, **options: object) -> torch.nn.Module:
         accelerator="cpu", logger=False, enable_progress_bar=False, enable_model_summary=False, **options
     )
     sluice.lightning.attach(trainer)
-    trainer.fit(model, DataLoader(data, batch_size=2, shuffle=True, num_workers=workers), DataLoader(data[:2]))
+    trainer.fit(
+        model, DataLoader(data, batch_size=2, shuffle=True, num_workers=workers), DataLoader(data[:2])
+    )
     return model
 
 
