@@ -4,6 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
@@ -78,8 +83,18 @@ func (w *worker) startFailedEvent(err error) reconcile.StartFailed {
 		e.Cause, e.Note = workload.CauseImage, faultOf(err)
 	case errors.As(err, new(nodeFault)) || w.agent.checkDisk() != nil:
 		e.Cause = workload.CauseNode
+	case cannotRun(err):
+		e.Cause = workload.CauseMissing
 	}
 	return e
+}
+
+// cannotRun reports whether a start failed for its program. The shim and container runtimes pass on
+// only the text of the operating system's error.
+func cannotRun(err error) bool {
+	return slices.ContainsFunc([]error{exec.ErrNotFound, unix.ENOENT, unix.EACCES, unix.ENOEXEC}, func(cause error) bool {
+		return strings.Contains(err.Error(), cause.Error())
+	})
 }
 
 // crashed reports whether a job exited with an error on its own.

@@ -19,7 +19,7 @@ type ProbeResult struct {
 	Error string
 }
 
-// CauseMissing is the cause of a start that failed because the miner's program is not installed.
+// CauseMissing is the cause of a start that failed because the program of a miner or job cannot run.
 const CauseMissing = "missing"
 
 // HostPort returns a pool's address in lower case, without scheme and path.

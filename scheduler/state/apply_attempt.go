@@ -128,6 +128,8 @@ type ending struct {
 	note  string
 	told  *Told
 	used  *workload.Usage
+	// noProgram says that the start failed because the command cannot run.
+	noProgram bool
 }
 
 // endedOn notes that a job's process on a node is gone. The gang policy: when

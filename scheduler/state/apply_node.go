@@ -334,7 +334,7 @@ func (s *State) applyTrainingEvent(e WorkloadEvent) {
 		if note == "" {
 			note = "not told"
 		}
-		s.endedOn(e.Job, e.Attempt, node, ending{code: code, cause: note})
+		s.endedOn(e.Job, e.Attempt, node, ending{code: code, cause: note, noProgram: e.Cause == workload.CauseMissing})
 	}
 }
 

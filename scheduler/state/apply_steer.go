@@ -63,7 +63,7 @@ func (s *State) settleHold(id workload.JobID) {
 	switch {
 	case j.Held && (j.Phase == workload.Queued || j.Phase == workload.Waiting):
 		j.Phase, j.Reason = workload.Held, workload.Why(workload.CodeOnHold, workload.Name("by", j.HeldBy))
-		if a, _ := j.Current(); j.HeldBy == heldForCheckpoint {
+		if a, _ := j.Current(); j.HeldBy == schedulerActor && lacksCheckpoint(a.Reason) {
 			j.Reason = a.Reason
 		}
 		s.putJob(j)

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// heldForCheckpoint is Job.HeldBy of a job whose nodes cannot get its checkpoint.
-const heldForCheckpoint = "scheduler, as a node lacks its checkpoint"
+// schedulerActor is Job.HeldBy of a job that no person has held.
+const schedulerActor = "scheduler"
 
 func lacksCheckpoint(why workload.Reason) bool {
 	return why.Code == workload.CodeCheckpointMissing || why.Code == workload.CodeCheckpointCopy
@@ -51,7 +51,7 @@ func (s *State) handleCheckpointFault(e WorkloadEvent) {
 		j.Gone = append(slices.Clone(j.Gone[max(len(j.Gone)-AttemptsKept, 0):]), source.Epoch)
 		a.Lost = &Lost{DeviceMillis: int64(work) * int64(len(source.Devices))}
 	} else if !j.Held {
-		j.Held, j.HeldBy = true, heldForCheckpoint
+		j.Held, j.HeldBy = true, schedulerActor
 	}
 	s.putJob(j)
 	s.attempt(e.Job, a)

@@ -93,7 +93,7 @@ func (m *machine) command() Command {
 			c.Cancel.Others = []workload.JobID{c.Cancel.Job - 1, c.Cancel.Job + 1, c.Cancel.Job}
 		}
 		if m.chance(60) {
-			c.Cancel, c.Steer = nil, &JobSteered{Job: m.job(), Hold: m.chance(50), Release: m.chance(40), Requeue: m.chance(40)}
+			c.Cancel, c.Steer = nil, &JobSteered{Job: m.job(), Hold: m.chance(50), Release: m.chance(40), Requeue: m.chance(40), Ended: m.chance(30)}
 		}
 		if m.chance(30) {
 			c.Cancel, c.Steer, c.Changed = nil, nil, m.change()
@@ -154,7 +154,7 @@ func (m *machine) command() Command {
 		c.Targets = m.targets()
 	case k < 67:
 		c.Saved = &CheckpointsSaved{Saves: []JobSave{{Job: m.job(), Attempt: m.n(0, 4), SaveMs: int64(m.n(-5, 5000)),
-			Save: Save{Node: m.node(), Step: int64(m.n(-1, 99)), At: m.at + workload.Instant(m.n(-9000, 9000))}}}}
+			Save: Save{Node: m.node(), Parts: m.n(0, 2), Held: []int{m.n(0, 2)}, Step: int64(m.n(-1, 99)), At: m.at + workload.Instant(m.n(-9000, 9000))}}}}
 	case k < 68:
 		c.Avoided = &ChoicesAvoided{Devices: []DeviceAvoids{{Device: m.device(), Avoids: []market.Avoid{{Pool: "p"}, {Miner: "m"}}[:m.n(0, 2)]}}}
 	case k < 69:

@@ -1,11 +1,6 @@
 package state
 
-import (
-	"slices"
-	"strings"
-
-	"github.com/sluice-project/sluice/workload"
-)
+import "github.com/sluice-project/sluice/workload"
 
 // StopOutcome records how the nodes of an attempt have ended, so that a job which completes its work during
 // a stop is not run again. Exit code 0 alone proves nothing, as many programs exit so on SIGTERM.
@@ -17,11 +12,14 @@ type StopOutcome struct {
 	// Finished says that some node reported the work as complete, and Unfinished that some node left work undone.
 	Finished   bool `json:"finished,omitempty"`
 	Unfinished bool `json:"unfinished,omitempty"`
+	// NoProgram says that some node could not run the job's command.
+	NoProgram bool `json:"no_program,omitempty"`
 }
 
 // add records the end of one node.
 func (o *StopOutcome) add(e ending) {
 	o.Finished = o.Finished || (e.told != nil && e.told.Finished)
+	o.NoProgram = o.NoProgram || e.noProgram
 	if !e.lost && e.cause == causeSelf {
 		return // Attempt.Code has its exit code.
 	}
@@ -90,15 +88,10 @@ func (s *State) wouldRepeat(j Job, a Attempt) bool {
 	return s.Nodes.Len() == 1
 }
 
-// notRunnable holds the words of the operating system, and of container runtimes, for a program that cannot run.
-var notRunnable = []string{"executable file not found", "no such file or directory", "permission denied", "exec format error"}
-
 // lackedProgram reports whether an attempt failed because its command is missing or cannot run.
 func (a Attempt) lackedProgram() bool {
 	if a.Reason.Code == workload.CodeExit {
 		return a.Code == 126 || a.Code == 127 // These are a shell's codes.
 	}
-	return a.Reason.Code == workload.CodeStartFailed && slices.ContainsFunc(a.Reason.Figures, func(f workload.Figure) bool {
-		return slices.ContainsFunc(notRunnable, func(words string) bool { return strings.Contains(f.Text, words) })
-	})
+	return a.Reason.Code == workload.CodeStartFailed && a.Outcome.NoProgram
 }

@@ -26,6 +26,9 @@ func (c *cluster) end(job workload.JobID, ends ...WorkloadEvent) {
 		if end.Cause == causeSelf || end.Cause == causeOOM {
 			kind = EventExited
 		}
+		if end.Kind != "" {
+			kind = end.Kind
+		}
 		c.report(c.event(kind, []workload.DeviceID{"n1/0", "n2/0"}[i], c.rank(job), func(e *WorkloadEvent) {
 			e.Code, e.Cause, e.Told = end.Code, end.Cause, end.Told
 		}))
@@ -89,6 +92,8 @@ func TestAFailureThatWouldRepeatEndsTheJob(t *testing.T) {
 		{"a full GPU after a checkpoint", SchemaVersion, WorkloadEvent{Cause: causeOOM, Code: 1, Told: &Told{Save: &Save{Node: "n1", Step: 5}}}, 3},
 		{"a full node", SchemaVersion, WorkloadEvent{Cause: causeOOM, Code: 137}, 2},
 		{"a missing command", SchemaVersion, WorkloadEvent{Cause: causeSelf, Code: 127}, 2},
+		{"a start without a program", SchemaVersion, WorkloadEvent{Kind: EventStartFailed, Cause: workload.CauseMissing}, 2},
+		{"another failed start", SchemaVersion, WorkloadEvent{Kind: EventStartFailed}, 3},
 		{"a crash", SchemaVersion, WorkloadEvent{Cause: causeSelf, Code: 1}, 3},
 		{"an older log", Version11, WorkloadEvent{Cause: causeOOM, Code: 1}, 3},
 	} {
