@@ -118,7 +118,7 @@ type OperatorClient interface {
 	// HoldJob keeps a job from being started (again); what runs goes on.
 	HoldJob(ctx context.Context, in *HoldJobRequest, opts ...grpc.CallOption) (*Job, error)
 	ReleaseJob(ctx context.Context, in *ReleaseJobRequest, opts ...grpc.CallOption) (*Job, error)
-	// RequeueJob has a running job save and end, and queues it again.
+	// RequeueJob has a running job save and end, and queues it again. A job that has ended goes on from its checkpoint.
 	RequeueJob(ctx context.Context, in *RequeueJobRequest, opts ...grpc.CallOption) (*Job, error)
 	// UpdateJob changes what was asked for: all of a job that waits, of one that runs what
 	// does not hold it to its devices.
@@ -1024,7 +1024,7 @@ type OperatorServer interface {
 	// HoldJob keeps a job from being started (again); what runs goes on.
 	HoldJob(context.Context, *HoldJobRequest) (*Job, error)
 	ReleaseJob(context.Context, *ReleaseJobRequest) (*Job, error)
-	// RequeueJob has a running job save and end, and queues it again.
+	// RequeueJob has a running job save and end, and queues it again. A job that has ended goes on from its checkpoint.
 	RequeueJob(context.Context, *RequeueJobRequest) (*Job, error)
 	// UpdateJob changes what was asked for: all of a job that waits, of one that runs what
 	// does not hold it to its devices.

@@ -24,6 +24,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/code"
 	"github.com/sluice-project/sluice/workload/display"
+	"github.com/sluice-project/sluice/workload/training"
 )
 
 type runOptions struct {
@@ -58,7 +59,7 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"; default: the tenant's`)
 	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h")
 	flags.StringVar(&o.grace, "grace", "", "time to save before a stop, such as 2m")
-	flags.StringVar(&o.checkpointDir, "checkpoint-dir", "checkpoints/{job}", "directory for checkpoints; a relative one lies on each node")
+	flags.StringVar(&o.checkpointDir, "checkpoint-dir", training.DefaultCheckpointDir, "directory for checkpoints; a relative one lies on each node")
 	flags.StringVar(&o.image, "image", "", "container image to run in")
 	flags.StringArrayVarP(&o.env, "env", "e", nil, "variable as NAME=VALUE, or NAME for its value here")
 	flags.StringArrayVar(&o.secrets, "secret", nil, "secret to pass as a variable; see sluice secret set")
