@@ -203,7 +203,7 @@ func (s *Server) make() error {
 	s.grid = grid.New(s.env, s.cluster, s.keys, s.draws.GridSamples)
 	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
-	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Sessions: s.sessions.Connected, Host: s.host})
+	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected, Host: s.host})
 	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, conf.Notify)
 	s.admin = admin.New(s.env, s.cluster, s.record, s.authority, s.policy)
 	if err := s.listen(); err != nil {

@@ -501,6 +501,6 @@ func (f *fake) core() Core {
 
 func newMetrics(core Core, conf metrics.Config) *metrics.Metrics {
 	conf.Incidents = NewOperator(core, quiet()).Incidents
-	conf.Summary = core.Draws.Summary
+	conf.Summary, conf.Services = core.Draws.Summary, core.Services
 	return metrics.New(core, conf)
 }

@@ -35,12 +35,10 @@ func (o *operator) service(r identity.Rights, v *state.View, svc state.Service) 
 		m.Load = -1
 	}
 
+	sums := leader.SumsOf(v, svc)
+	m.Ready, m.EarnsMicroPerHour = int32(sums.Ready), int64(sums.Earns)
 	for _, j := range v.Replicas(svc) {
 		m.Replicas = append(m.Replicas, o.replica(r, v, j))
-		m.EarnsMicroPerHour += int64(paysNow(v, j))
-		if v.Ready(j) {
-			m.Ready++
-		}
 		if !j.Phase.Final() && j.Spec.Replica.Revision != svc.Revision {
 			m.Outdated++
 		}
@@ -50,17 +48,6 @@ func (o *operator) service(r identity.Rights, v *state.View, svc state.Service) 
 			Started: int32(c.Started), Stopped: int32(c.Stopped), ReasonCode: string(c.Reason.Code), Reason: c.Reason.Sentence(currency)})
 	}
 	return m
-}
-
-// paysNow returns what a job pays for the devices that work for it.
-func paysNow(v *state.View, j state.Job) (rate workload.Rate) {
-	a, _ := j.Current()
-	for _, id := range a.Devices {
-		if d := v.Devices.At(id); d.Use.Kind == workload.Training && d.Use.Job == j.ID {
-			rate += d.Work.Rate
-		}
-	}
-	return rate
 }
 
 func (o *operator) replica(r identity.Rights, v *state.View, j state.Job) *sluicev1.Replica {

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/incident"
+	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/metering"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/rounds"
@@ -39,6 +40,7 @@ type Source interface {
 type Config struct {
 	Incidents func(context.Context) []incident.Incident
 	Summary   func(*state.View) *metering.Summary
+	Services  leader.ServiceReports
 	// Sessions counts the agents that are connected to this server. It may be nil.
 	Sessions func() int
 	// Host describes the server's machine. It may be nil.
@@ -138,6 +140,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 		m.collectFeeds(ctx, gauge, v, now)
 		m.collectNodes(gauge, v)
 		collectQueue(gauge, v, now)
+		m.collectServices(gauge, v)
 		collectCaps(gauge, sums, now)
 		collectOrders(gauge, v, now)
 		m.collectIncidents(ctx, gauge)
