@@ -94,6 +94,7 @@ export function fixture(token = '') {
     else if ((m = /^jobs\/(\d+)$/.exec(path))) found(answers.oneJob(m[1]));
     else if ((m = /^explain\/gpus\/(.+)$/.exec(path))) found(answers.explainGpu(m[1]));
     else if ((m = /^explain\/jobs\/(.+)$/.exec(path))) found(answers.explainJob(m[1]));
+    else if (path === 'services') send(res, { services: [] });
     else if (path === 'targets') send(res, answers.targetList(market()));
     else if ((m = /^targets\/([^/]+)\/history$/.exec(path))) send(res, answers.targetHistory(m[1], market()));
     else if ((m = /^explain\/targets\/(.+)$/.exec(path))) found(answers.explainTarget(m[1], market()));

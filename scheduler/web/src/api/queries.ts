@@ -116,6 +116,10 @@ export const useExplainGpu = (id: string) =>
   useQuery({ queryKey: ['explain', 'gpu', id], queryFn: ({ signal }) => api.explainGpu(id, signal), enabled: id !== '', placeholderData: undefined });
 export const useExplainJob = (id: string) =>
   useQuery({ queryKey: ['explain', 'job', id], queryFn: ({ signal }) => api.explainJob(id, signal), enabled: id !== '', placeholderData: undefined });
+/** The load reaches no log, and so no event: services are asked for by the clock, too. */
+export const useServices = () => useQuery({ queryKey: ['services'], queryFn: ({ signal }) => api.services(signal), refetchInterval: 5e3 });
+export const useService = (tenant: string, name: string) =>
+  useQuery({ queryKey: ['services', tenant, name], queryFn: ({ signal }) => api.service(tenant, name, signal), refetchInterval: 5e3, placeholderData: undefined });
 export const usePolicies = () => useQuery({ queryKey: ['policies'], queryFn: ({ signal }) => api.policies(signal) });
 export const useTargets = () => useQuery({ queryKey: ['targets'], queryFn: ({ signal }) => api.targets(signal) });
 export const useTargetHistory = (name: string, days: number) =>

@@ -17,6 +17,7 @@ import { Jobs } from './Jobs';
 import { Money } from './Money';
 import { Policies } from './Policies';
 import { Power } from './Power';
+import { Services } from './Services';
 import { Targets } from './Targets';
 import { Week } from './Week';
 import { WhyGpu } from './WhyGpu';
@@ -41,6 +42,9 @@ const jobs = createRoute({
   validateSearch: (q: Record<string, unknown>): JobSearch => ({
     q: text(q.q), mine: flag(q.mine), person: text(q.person), phase: phases.find((p) => p.name === q.phase)?.name, after: text(q.after),
   }),
+});
+const services = createRoute({
+  getParentRoute: () => root, path: '/services', component: Services, validateSearch: (q: Record<string, unknown>): { name?: string } => ({ name: text(q.name) }),
 });
 const moneyPage = createRoute({
   getParentRoute: () => root, path: '/money', component: Money,
@@ -82,7 +86,7 @@ const write = (o: Record<string, unknown>) => {
 };
 
 export const router = createRouter({
-  routeTree: root.addChildren([fleet, whyGpu, whyJob, devices, incidents, power, week, targets, jobs, moneyPage, policies, changes, job, device]), basepath: base, parseSearch: parse, stringifySearch: write, scrollRestoration: true,
+  routeTree: root.addChildren([fleet, whyGpu, whyJob, devices, incidents, power, week, targets, jobs, services, moneyPage, policies, changes, job, device]), basepath: base, parseSearch: parse, stringifySearch: write, scrollRestoration: true,
 });
 
 declare module '@tanstack/react-router' {

@@ -15,7 +15,7 @@ const each = 6; // results of one kind
 /** A list of more devices has megabytes. The search then reads the nodes, and the devices of a node that is named. */
 const fewDevices = 5000;
 
-const pages = [['Fleet', '/'], ['Devices', '/devices'], ['Incidents', '/incidents'], ['Power', '/power'], ['Week', '/week'], ['Targets', '/targets'], ['Jobs', '/jobs'], ['Money', '/money'], ['Policies', '/policies']] as const;
+const pages = [['Fleet', '/'], ['Devices', '/devices'], ['Incidents', '/incidents'], ['Power', '/power'], ['Week', '/week'], ['Targets', '/targets'], ['Jobs', '/jobs'], ['Services', '/services'], ['Money', '/money'], ['Policies', '/policies']] as const;
 
 interface Hit { kind: string; name: string; about?: string; go: NavigateOptions }
 

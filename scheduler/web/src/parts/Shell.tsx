@@ -27,9 +27,9 @@ export function Shell() {
   const { pathname } = useLocation();
   const caller = useCaller().data;
   const phone = usePhone();
-  // A tenant's people see its jobs alone: the other pages are about the whole fleet.
+  // A tenant's people see its jobs and services alone: the other pages are about the whole fleet.
   const tenants = status.data?.tenants ?? [];
-  const open = (path: string) => tenants.length === 0 || /\/jobs|\/why\/job\//.test(path);
+  const open = (path: string) => tenants.length === 0 || /\/jobs|\/services|\/why\/job\//.test(path);
   const drawn = useMatches({ select: (all) => all.at(-1)?.pathname ?? '' }); // lags behind the address while a page loads
   const on = (part: string) => (pathname.includes(part) ? 'active' : undefined);
   // Before the first answer, and after the server was gone, keep asking.
@@ -50,7 +50,7 @@ export function Shell() {
       <Patterns />
       <header className="top">
         <Link className="brand" to="/"><Mark />Sluice</Link>
-        {tenants.length ? <nav className="nav" aria-label="Pages"><Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link></nav> : <nav className="nav" aria-label="Pages">
+        {tenants.length ? <nav className="nav" aria-label="Pages"><Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link><Link to="/services" activeOptions={{ includeSearch: false }}>Services</Link></nav> : <nav className="nav" aria-label="Pages">
           <Link to="/" className={on('/why/gpu/')} activeOptions={{ exact: true, includeSearch: false }}>Fleet</Link>
           <Link to="/devices" activeOptions={{ includeSearch: false }}>Devices</Link>
           <Link to="/incidents" activeOptions={{ includeSearch: false }}>Incidents{status.data ? <Broken /> : null}</Link>
@@ -58,6 +58,7 @@ export function Shell() {
           <Link to="/week" activeOptions={{ includeSearch: false }}>Week</Link>
           <Link to="/targets" activeOptions={{ includeSearch: false }}>Targets</Link>
           <Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link>
+          <Link to="/services" activeOptions={{ includeSearch: false }}>Services</Link>
           <Link to="/money" activeOptions={{ includeSearch: false }}>Money</Link>
           <Link to="/policies" activeOptions={{ includeSearch: false }}>Policies</Link>
           {caller?.may.includes('ListAudit') ? <Link to="/changes" activeOptions={{ includeSearch: false }}>Changes</Link> : null}

@@ -15,7 +15,7 @@ interface Reach { place: number; tenant?: true; time?: 'day' | 'days' | 'any'; b
 
 const reaches: Record<string, Reach> = {
   '/': { place: 4, time: 'day', before: true }, '/devices': { place: 4, tenant: true }, '/incidents': { place: 4 }, '/power': { place: 3, time: 'day' }, '/week': { place: 1 },
-  '/jobs': { place: 0, tenant: true }, '/money': { place: 2, tenant: true, time: 'days', before: true }, '/changes': { place: 0, time: 'any' },
+  '/jobs': { place: 0, tenant: true }, '/services': { place: 0, tenant: true }, '/money': { place: 2, tenant: true, time: 'days', before: true }, '/changes': { place: 0, time: 'any' },
 };
 
 /** beyond names the choices that a page cannot follow, so that nobody takes its figures for theirs. */

@@ -20,7 +20,7 @@ export function useNow(every: number): number {
 const sources = {
   status: 'the server’s state', fleet: 'reports of the nodes, at present prices', devices: 'reports of the nodes, at present prices', past: 'the accounts', money: 'the accounts',
   books: 'the books', months: 'the books', power: 'meters and accounts', jobs: 'the queue', job: 'the job’s own reports', incidents: 'the leader’s checks', explain: 'the newest decision',
-  targets: 'the newest decision', changes: 'the audit trail', ahead: 'a forecast', week: 'the policy and the accounts',
+  services: 'the replicas’ reports', targets: 'the newest decision', changes: 'the audit trail', ahead: 'a forecast', week: 'the policy and the accounts',
 };
 export type Asks = keyof typeof sources;
 

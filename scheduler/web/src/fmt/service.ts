@@ -1,0 +1,22 @@
+import type { Service, ServiceChange } from '../api/types';
+import { count } from './number';
+
+export const serviceId = (s: Pick<Service, 'tenant' | 'name'>) => `${s.tenant}/${s.name}`;
+
+/** serviceState compares the ready replicas with the wanted ones. */
+export function serviceState(s: Pick<Service, 'wanted' | 'ready' | 'outdated' | 'max'>): string {
+  if (s.wanted === 0 && s.ready === 0) return s.max === 0 ? 'PAUSED' : 'IDLE';
+  if (s.ready < s.wanted) return s.ready === 0 ? 'UNREADY' : 'PARTIAL';
+  return s.outdated ? 'UPDATING' : 'READY';
+}
+
+/** loadText never shows an unknown load as zero. */
+export function loadText(load: number, kind: string): string {
+  if (load < 0) return 'not known';
+  return `${count(load)} ${kind === 'lend' ? 'GPU' : 'request'}${load === 1 ? '' : 's'}`;
+}
+
+export function changeText(c: Pick<ServiceChange, 'wanted_before' | 'wanted' | 'started' | 'stopped'>): string {
+  const wanted = c.wanted === c.wanted_before ? `${c.wanted} wanted` : `${c.wanted_before} → ${c.wanted} wanted`;
+  return [wanted, c.started ? `${c.started} started` : '', c.stopped ? `${c.stopped} stopped` : ''].filter(Boolean).join(', ');
+}

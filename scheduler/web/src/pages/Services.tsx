@@ -1,0 +1,117 @@
+import { Link, useSearch } from '@tanstack/react-router';
+import { useService, useServices, useStatus } from '../api/queries';
+import type { Replica, Service } from '../api/types';
+import { amount, count, digitsOfBooks, perGpuHour, rate } from '../fmt/number';
+import { changeText, loadText, serviceId, serviceState } from '../fmt/service';
+import { when } from '../fmt/time';
+import { zoneOf } from '../fmt/zone';
+import { Card, Code, Command, Fail, Pending, State } from '../parts/bits';
+import { Loading } from '../parts/known';
+
+/** Services answers whether each service has the replicas that it wants, what they earn, and why their number changed. */
+export function Services() {
+  const { name, tenant } = useSearch({ from: '/services' });
+  const status = useStatus();
+  const q = useServices();
+  if (!status.data || !q.data) return <Pending error={status.error ?? q.error} />;
+  const own = status.data.tenants.length > 0; // A tenant's people have no bar to undo a choice of tenant.
+  const list = q.data.services.filter((s) => own || !tenant || s.tenant === tenant);
+  const chosen = name ? list.find((s) => serviceId(s) === name) : list.at(0);
+  return (
+    <div className="main">
+      <div className="hd"><h1>Services</h1></div>
+      <div className="stackv">
+        <Card title="Services" sub="jobs without end, whose number follows demand" asks="services" command="sluice service list">
+          {list.length ? <ServiceTable list={list} chosen={chosen} /> : (
+            <div className="pad stackv">
+              <p className="sec">{tenant && !own ? `Tenant ${tenant} has no service.` : 'There is no service yet.'} A service serves a model, or lends nodes to Kubernetes or Slurm. Start from an example:</p>
+              <Command>sluice example services/vllm.yaml</Command>
+            </div>
+          )}
+          {name && !chosen ? <p className="note" role="status">The service {name} is not in this list.</p> : null}
+        </Card>
+        {chosen ? <Details key={serviceId(chosen)} of={chosen} now={status.data.market_ms} zone={zoneOf(status.data.sites, '')} /> : null}
+      </div>
+    </div>
+  );
+}
+
+function ServiceTable({ list, chosen }: { list: Service[]; chosen: Service | undefined }) {
+  return (
+    <div className="scroll">
+      <table className="rows">
+        <thead>
+          <tr><th>State</th><th>Service</th><th className="num">Ready of wanted</th><th>Load</th><th className="num">Earns</th><th>Reason</th></tr>
+        </thead>
+        <tbody>
+          {list.map((s) => (
+            <tr key={serviceId(s)}>
+              <td><State>{serviceState(s)}</State></td>
+              <td className="nw">
+                <Link className={s === chosen ? 'b' : undefined} to="/services" search={{ name: serviceId(s) }}>{s.name}</Link>
+                <span className="mut"> {s.tenant}{s.guest ? `, lends to ${s.guest}` : ''}</span>
+              </td>
+              <td className="num">{count(s.ready)} of {count(s.wanted)}<span className="only-s"> ready</span></td>
+              <td className="nw">{loadText(s.load, s.kind)}</td>
+              <td className="num">{rate(s.earns_micro_per_hour, s.currency, 2)}</td>
+              <td className="sec wide"><Code>{s.reason_code}</Code> {s.reason}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Details({ of, now, zone }: { of: Service; now: number; zone: string }) {
+  const q = useService(of.tenant, of.name);
+  const s = q.data;
+  if (!s) return q.error ? <Fail error={q.error} /> : <Loading />;
+  const id = serviceId(s);
+  const booked = (micro: number) => amount(micro, s.currency, digitsOfBooks(micro));
+  return (
+    <>
+      <Card title={`Replicas of ${s.name}`} sub={`${s.min} to ${s.max}, at ${perGpuHour(s.bid_micro_per_hour, s.currency)}`} asks="services" command={`sluice service show ${id}`}>
+        {s.withheld ? null : <p className="note">The replicas that the cluster remembers have earned <b>{booked(s.earned_micro)}</b>. Their energy cost {booked(s.energy_micro)}.</p>}
+        {s.replicas.length ? (
+          <div className="scroll">
+            <table className="rows">
+              <thead><tr><th>State</th><th>Job</th><th>Load</th><th>Address or reason</th></tr></thead>
+              <tbody>{s.replicas.map((r) => <ReplicaRow key={r.job} replica={r} of={s} />)}</tbody>
+            </table>
+          </div>
+        ) : <p className="note">No replica waits or runs.</p>}
+      </Card>
+      <Card title={`Changes of ${s.name}`} sub="the newest first" asks="services" command={`sluice explain service ${id}`}>
+        {s.changes.length ? (
+          <div className="scroll">
+            <table className="rows">
+              <thead><tr><th>Time</th><th>Change</th><th>Reason</th></tr></thead>
+              <tbody>
+                {[...s.changes].reverse().map((c, i) => (
+                  <tr key={i}>
+                    <td className="nw sec">{when(c.at_ms, now, zone, true)}</td>
+                    <td className="nw">{changeText(c)}</td>
+                    <td className="sec wide"><Code>{c.reason_code}</Code> {c.reason}</td>
+                  </tr>
+                ))}
+              </tbody>
+            </table>
+          </div>
+        ) : <p className="note">The replicas have not changed yet.</p>}
+      </Card>
+    </>
+  );
+}
+
+function ReplicaRow({ replica: r, of }: { replica: Replica; of: Service }) {
+  const facts = [r.address, r.reason, r.note, r.failures ? `exits in a row: ${r.failures}` : '', r.revision === of.revision ? '' : `outdated revision ${r.revision}`];
+  return (
+    <tr>
+      <td><State>{r.state.toUpperCase()}</State></td>
+      <td className="nw"><Link className="b" to="/why/job/$id" params={{ id: r.job }}>job {r.job}</Link> <span className="mut">{r.node}</span></td>
+      <td className="nw">{r.node ? loadText(r.load, of.kind) : '–'}</td>
+      <td className="sec wide"><Code>{r.reason_code}</Code> {facts.filter(Boolean).join(' · ')}</td>
+    </tr>
+  );
+}
