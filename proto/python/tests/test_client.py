@@ -5,6 +5,7 @@ import json
 import pickle
 import threading
 from collections.abc import Iterator
+from decimal import Decimal
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.parse import parse_qs, urlsplit
 
@@ -20,6 +21,7 @@ class Server(HTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.answers: list[tuple[int, str]] = []
         self.queries: list[dict[str, list[str]]] = []
+        self.paths: list[str] = []
         self.tokens: list[str] = []
 
     def client(self, retry_for: float = 600) -> sluice.Client:
@@ -32,6 +34,7 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.queries.append(parse_qs(urlsplit(self.path).query))
+        self.server.paths.append(urlsplit(self.path).path)
         self.server.tokens.append(self.headers.get("Authorization", ""))
         code, body = self.server.answers.pop(0)
         self.send_response(code)
@@ -110,3 +113,23 @@ def test_a_redirect_gets_no_token(server: Server) -> None:
     server.answers = [(302, ""), job("queued")]
     server.client().status("7")
     assert server.tokens == ["Bearer secret", ""]
+
+
+@pytest.mark.parametrize(("load", "want"), [(0, 0), (-1, None)])
+def test_a_service_tells_replicas_load_and_earnings(server: Server, load: int, want: int | None) -> None:
+    answer = {
+        "name": "chat",
+        "tenant": "red",
+        "wanted": 2,
+        "ready": 1,
+        "load": load,
+        "reason": "demand",
+        "earns_micro_per_hour": 2_100_000,
+        "replicas": [{"address": "n1:19000"}, {"address": ""}],
+        "changes": [{"wanted": 2}],
+    }
+    server.answers = [(200, json.dumps(answer))]
+    chat = server.client().service("red/chat")
+    assert (server.paths, server.queries) == (["/api/v1/services/chat"], [{"tenant": ["red"]}])
+    assert (chat.wanted, chat.ready, chat.load, chat.earns_per_hour) == (2, 1, want, Decimal("2.1"))
+    assert (chat.urls, chat.changes) == (["http://n1:19000"], [{"wanted": 2}])

@@ -15,6 +15,7 @@ import uuid
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
@@ -56,6 +57,36 @@ class JobStatus:
     def nodes(self) -> list[str]:
         """The nodes of the newest attempt, by rank."""
         return _nodes(self.fields["attempts"][-1]) if self.fields["attempts"] else []
+
+
+@dataclass(frozen=True)
+class ServiceStatus:
+    """A service at one moment. `reason` says why it wants this number of replicas."""
+
+    name: str
+    tenant: str
+    wanted: int
+    ready: int
+    load: int | None
+    """Running and waiting requests, or the guest's GPUs. It is None while unknown."""
+    reason: str
+    fields: dict[str, Any] = field(repr=False)
+    """The server's whole answer."""
+
+    @property
+    def earns_per_hour(self) -> Decimal:
+        """What the replicas pay now, in `fields["currency"]`."""
+        return Decimal(self.fields["earns_micro_per_hour"]) / 1_000_000
+
+    @property
+    def urls(self) -> list[str]:
+        """The replicas that take requests now."""
+        return [f"http://{replica['address']}" for replica in self.fields["replicas"] if replica["address"]]
+
+    @property
+    def changes(self) -> list[dict[str, Any]]:
+        """The latest changes of the replicas, oldest first. Each has `at_ms`, `wanted` and `reason`."""
+        return list(self.fields["changes"])
 
 
 class Client:
@@ -127,6 +158,22 @@ class Client:
                 return
             else:
                 time.sleep(_POLL_SECONDS)
+
+    def service(self, name: str) -> ServiceStatus:
+        """Returns a service as it is now. Write TENANT/NAME if several tenants have that name."""
+        tenant, _, name = name.rpartition("/")
+        if not name:
+            raise ValueError("the service needs a name")
+        fields = self.get("services/" + urllib.parse.quote(name, safe=""), tenant=tenant)
+        return ServiceStatus(
+            name=fields["name"],
+            tenant=fields["tenant"],
+            wanted=fields["wanted"],
+            ready=fields["ready"],
+            load=None if fields["load"] < 0 else fields["load"],
+            reason=fields["reason"],
+            fields=fields,
+        )
 
     def get(self, path: str, **query: object) -> dict[str, Any]:
         """Reads any path below /api/v1, as in get("books", by="tenant")."""
