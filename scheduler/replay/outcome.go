@@ -20,8 +20,9 @@ type Outcome struct {
 	Jobs               JobCounts
 	Waits              Waits
 	Broken             Broken
-	Unkept             *Unkept // the first reservation that was not kept
-	Trace              *Trace  // It is nil unless the scene asks for it.
+	Unkept             *Unkept         // the first reservation that was not kept
+	Trace              *Trace          // It is nil unless the scene asks for it.
+	Service            *ServiceOutcome // It is nil unless PlayService played.
 }
 
 // JobCounts counts jobs. A refused job asks for more than the fleet has.

@@ -32,6 +32,8 @@ type play struct {
 	work      map[workload.JobID]int64          // ms on the reference GPU that a job of the scene has left
 	origins   map[workload.JobID]workload.JobID // See Job.Origin.
 
+	serving *serving // It is nil without a service.
+
 	out   Outcome
 	waits waits
 	bills map[period]workload.Money
@@ -63,6 +65,7 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 	}
 	p.do(state.Command{Policy: &state.PolicyChanged{Revision: p.s.Revision + 1, Documents: p.Policy}})
 	p.adopt()
+	p.startService()
 	for hour := workload.Instant(0); p.now < p.Until && p.err == nil; p.now = p.next() {
 		if h := market.HourOf(p.now); h != hour {
 			hour, p.err = h, each()
@@ -71,9 +74,11 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 			}
 		}
 		p.happen()
+		p.scale()
 		if p.now >= p.due {
 			p.quote()
 			p.round()
+			p.scale()
 		}
 		p.traceStep()
 	}
@@ -83,6 +88,7 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 	p.now = p.Until
 	p.do(state.Command{Noted: &state.DeedNoted{}}) // closes the last hour
 	p.tally()
+	p.endService()
 	if p.Traced {
 		p.out.Trace.Restart = p.restartCost()
 	}
@@ -90,7 +96,7 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 	return &out, p.err
 }
 
-// next is the instant of the next round, arrival or end of a job.
+// next is the instant of the next round, arrival or end of a job, or look at a service.
 func (p *play) next() workload.Instant {
 	at := p.due
 	if len(p.events) > 0 {
@@ -98,6 +104,9 @@ func (p *play) next() workload.Instant {
 	}
 	if len(p.Jobs) > 0 {
 		at = min(at, p.Jobs[0].At)
+	}
+	if p.serving != nil {
+		at = p.serving.nextLook(p.now, at)
 	}
 	return max(at, p.now+1)
 }

@@ -40,6 +40,8 @@ type Scene struct {
 	Evenly bool
 	Turns  bool // keep the turns
 	Traced bool // The outcome gets a Trace.
+
+	service *Service // PlayService sets it.
 }
 
 // Prices are the true values of feeds, in the accounting currency.

@@ -24,6 +24,9 @@ type waits struct {
 
 // add counts the present wait of a queued job, as far as it lies between two instants.
 func (w *waits) add(j *state.Job, from, until workload.Instant) {
+	if j.Spec.Replica != nil {
+		return
+	}
 	since := max(from, j.Submitted, j.Queued)
 	if n := len(j.Attempts); n > 0 {
 		since = max(since, j.Attempts[n-1].Ended)
@@ -51,6 +54,7 @@ func (w *waits) summary() Waits {
 func (p *play) countUnfinished() {
 	for _, j := range p.s.Jobs.Refs() { // Order does not matter for counts and sums.
 		switch {
+		case j.Spec.Replica != nil: // A replica has no end.
 		case j.Phase == workload.Active:
 			p.out.Jobs.Running++
 		case !j.Phase.Final():

@@ -57,6 +57,8 @@ type comparison struct {
 	outcomes map[replay.Strategy]*replay.Outcome
 	steps    []replay.Step // It is empty if Sluice played alone.
 	split    replay.Split
+
+	withService *replay.Outcome // It is nil without a service.
 }
 
 func (c *comparison) currency() string { return c.Policy.Cluster().Currency }
@@ -107,7 +109,11 @@ func compare(ctx context.Context, a *command.App, s *scenario.Scenario, flags re
 			strategies = append(strategies, step.After)
 		}
 	}
-	bar := &progressBar{a: a, all: int64(s.Until-s.From) / workload.HourMillis * int64(len(strategies))}
+	count := int64(len(strategies))
+	if s.Service != nil {
+		count++
+	}
+	bar := &progressBar{a: a, all: int64(s.Until-s.From) / workload.HourMillis * count}
 	defer bar.end()
 	outcomes := make([]*replay.Outcome, len(strategies))
 	plays, ctx := errgroup.WithContext(ctx)
@@ -115,6 +121,12 @@ func compare(ctx context.Context, a *command.App, s *scenario.Scenario, flags re
 	eachHour := func() error {
 		bar.step()
 		return ctx.Err()
+	}
+	if s.Service != nil {
+		plays.Go(func() (err error) {
+			c.withService, err = replay.PlayService(s.Scene, *s.Service, eachHour)
+			return err
+		})
 	}
 	for i, strategy := range strategies {
 		plays.Go(func() (err error) {
@@ -179,6 +191,7 @@ type simReport struct {
 	Gain        *simGain                      `json:"gain,omitempty"`
 	Baselines   map[replay.Strategy]simResult `json:"baselines"`
 	Split       *simSplit                     `json:"split,omitempty"`
+	Service     *simService                   `json:"service,omitempty"`
 	RecordedNet *workload.Money               `json:"recorded_net,omitempty"`
 	Currency    string                        `json:"currency"`
 	FromMs      workload.Instant              `json:"from_ms"`
@@ -218,6 +231,7 @@ func (c *comparison) report() simReport {
 		r.Notes = append(r.Notes, "energy had no price in "+display.Count(n, "hour")+", and the net is without it")
 	}
 	r.Assumptions = c.assumptions(r)
+	c.reportService(&r)
 	return r
 }
 

@@ -22,6 +22,7 @@ var pageTemplate string
 // page is what report.html shows. The file holds its plots and hours, and loads nothing.
 type page struct {
 	Subject, Claim, Detail, Broken string
+	Service                        string
 	Compared                       bool
 	Tables                         []table
 	Plots                          []template.HTML
@@ -49,6 +50,7 @@ func writeFolder(a *command.App, dir string, c *comparison, r *simReport) error 
 	p := page{Subject: r.subject(), Broken: r.broken(), Compared: r.Gain != nil, Tables: r.tables(), Notes: r.Notes, Assumptions: r.Assumptions,
 		Currency: strings.ToLower(r.Currency), Hours: r.Hours, LastRow: r.Hours + 1, HoursAYear: replay.HoursAYear}
 	p.Claim, p.Detail = r.headline()
+	p.Service = r.serviceClaim()
 	for _, chart := range c.charts() {
 		svgPath, pngPath := filepath.Join(dir, chart.name+".svg"), filepath.Join(dir, chart.name+".png")
 		svg, err := writeAndKeep(a, svgPath, chart.SVG)

@@ -11,8 +11,11 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// withService names the rows of the play with a service.
+const withService replay.Strategy = "with_service"
+
 var strategyNames = map[replay.Strategy]string{
-	replay.Sluice: "Sluice", replay.WithoutSluice: "without Sluice", replay.FixedSplit: "fixed split",
+	withService: "with the service", replay.Sluice: "Sluice", replay.WithoutSluice: "without Sluice", replay.FixedSplit: "fixed split",
 	replay.AllMining: "all mining", replay.AllAI: "all AI", replay.Greedy: "greedy", replay.Foresight: "foresight",
 }
 
@@ -65,6 +68,9 @@ func (r simReport) result(s replay.Strategy) (result simResult, shown bool) {
 	if s == replay.Sluice {
 		return r.simResult, true
 	}
+	if s == withService && r.Service != nil {
+		return r.Service.Hall, true
+	}
 	result, played := r.Baselines[s]
 	return result, played && (s != replay.FixedSplit || r.Split != nil)
 }
@@ -73,6 +79,9 @@ func (r simReport) tables() []table {
 	var out []table
 	if r.Gain != nil {
 		out = append(out, r.sourceTable())
+	}
+	if r.Service != nil {
+		out = append(out, r.serviceTable())
 	}
 	if r.Jobs.Submitted > 0 {
 		out = append(out, r.jobTable())
@@ -97,7 +106,7 @@ func (r simReport) jobTable() table {
 		}
 		return display.Duration(ms)
 	}
-	for _, s := range []replay.Strategy{replay.Sluice, replay.WithoutSluice, replay.FixedSplit} {
+	for _, s := range []replay.Strategy{withService, replay.Sluice, replay.WithoutSluice, replay.FixedSplit} {
 		if o, shown := r.result(s); shown {
 			t.Rows = append(t.Rows, []string{strategyNames[s], fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Jobs.Running + o.Jobs.Queued), fmt.Sprint(o.Jobs.Queued),
 				wait(o.Waits.Mean), wait(o.Waits.Median), wait(o.Waits.P95), wait(o.Waits.Max)})
@@ -109,7 +118,7 @@ func (r simReport) jobTable() table {
 func (r simReport) ruleTable() table {
 	t := table{Title: "The hours played, under each rule",
 		Head: []string{"RULE", "NET " + r.Currency, "SLUICE GAINS", "REVENUE", "ENERGY", "CHARGES", "MWh", "JOBS DONE", "MOVES", "PREEMPTIONS", "VIOLATIONS"}}
-	for _, s := range []replay.Strategy{replay.Sluice, replay.WithoutSluice, replay.FixedSplit, replay.Foresight, replay.Greedy, replay.AllMining, replay.AllAI} {
+	for _, s := range []replay.Strategy{withService, replay.Sluice, replay.WithoutSluice, replay.FixedSplit, replay.Foresight, replay.Greedy, replay.AllMining, replay.AllAI} {
 		o, shown := r.result(s)
 		if !shown {
 			continue
@@ -141,6 +150,9 @@ func showSim(a *command.App, r simReport) {
 	if r.Gain != nil {
 		claim, detail := r.headline()
 		fmt.Fprintf(a.Out, "%s.\n%s\n\n", claim, detail)
+	}
+	if claim := r.serviceClaim(); claim != "" {
+		fmt.Fprintf(a.Out, "%s\n\n", claim)
 	}
 	for _, t := range r.tables() {
 		rows := [][]output.Cell{output.NumberRow(output.Bold, t.Head[0], t.Head[1:]...)}

@@ -23,6 +23,9 @@ It needs the column model. It may have quantity, power, hashrate, "revenue per d
 --jobs is the output of sacct -a -X -P -o JobID,Account,Submit,Start,Elapsed,AllocTRES, or a
 table with submit_s, duration_s and gpus, and where needed bid, deadline_s and tenant.
 
+--service adds a play with a Service, and states what it would add. --demand is its load over
+time: the running and waiting requests, or the GPUs that a guest uses and waits for.
+
 --power and --hashprice are flat prices, or series as their publishers write them. A series
 that lacks the first day is played from its own start. If a file leaves something open, the
 error names the flag that settles it. The report lists every assumption.`
@@ -69,6 +72,8 @@ func Command(a *command.App) *cobra.Command {
 	f := run.Flags()
 	f.StringVar(&in.Fleet, "fleet", "", "`FILE` with the devices")
 	f.StringVar(&in.Jobs, "jobs", "", "`FILE` with the output of sacct, or another trace of jobs")
+	f.StringVar(&in.Service, "service", "", "`FILE` with a Service that serves or lends")
+	f.StringVar(&in.Demand, "demand", "", "`FILE` or FILE:COLUMN with the load of --service over time")
 	f.StringVar(&in.Hashprice, "hashprice", "", "`FILE` or FILE:COLUMN with the hashprice of SHA-256, or a flat price such as '50 USD/PH/day'")
 	f.StringVar(&in.HashpriceUnit, "hashprice-unit", "", "unit of a hashprice that states none, such as USD/PH/day; default: for a TH/s and a day")
 	f.StringVar(&in.Power, "power", "", "`FILE` or FILE:COLUMN with the price of energy, or a flat price such as '0.045 USD/kWh'")

@@ -21,6 +21,7 @@ import (
 
 // Inputs are the flags of sluice sim run, as they were typed. Errors name the flags.
 type Inputs struct {
+	Service, Demand                           string
 	Fleet, Jobs, History                      string
 	Power, PowerColumn, PowerUnit, Region     string
 	Hashprice, HashpriceColumn, HashpriceUnit string
@@ -62,6 +63,8 @@ func (in Inputs) check() error {
 type Scenario struct {
 	replay.Scene
 	Notes []string
+	// Service is that of --service, or nil. The scene is without it.
+	Service *replay.Service
 	// Recorded is the net in the cluster's own accounts; nil without a history.
 	Recorded *workload.Money
 }
@@ -127,7 +130,11 @@ func Load(in Inputs) (*Scenario, error) {
 		}
 		all = append(all, s)
 	}
-	from, until, err := l.period(all)
+	demand, err := l.readDemand()
+	if err != nil {
+		return nil, err
+	}
+	from, until, err := l.period(l.dating(all, demand))
 	if err != nil {
 		return nil, err
 	}
@@ -136,6 +143,9 @@ func Load(in Inputs) (*Scenario, error) {
 		return nil, err
 	}
 	if s.Jobs, err = l.jobs(from, until); err != nil {
+		return nil, err
+	}
+	if s.Service, err = l.service(demand, from, until); err != nil {
 		return nil, err
 	}
 	s.Step = l.step(len(s.Jobs), until.Sub(from))

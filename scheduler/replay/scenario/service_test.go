@@ -1,0 +1,66 @@
+package scenario
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const lending = "{kind: Service, name: pods, job: {gang: {gpus: 8}, value: {bid: 2 EUR/GPU-h}}, replicas: {max: 2}, lend: {to: kubernetes}}"
+
+// lent has two nodes, and a guest that asks for 8.5 GPUs from 06:00 to 12:00 of one day in another year.
+func lent(t *testing.T) Inputs {
+	in := quick(t)
+	in.Fleet, in.Service = file(t, "Model,Quantity\nNVIDIA H100,16\n"), file(t, lending)
+	in.Demand = file(t, "time,gpus\n2019-05-01T00:00:00Z,0\n2019-05-01T06:00:00Z,8.5\n2019-05-01T12:00:00Z,0\n")
+	return in
+}
+
+func TestAGuestsDayRepeats(t *testing.T) {
+	s, err := Load(lent(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, err := replay.PlayService(s.Scene, *s.Service, func() error { return nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = 2 * 16 * 2_000_000 * 370 / 60 // On two days 16 GPUs stay lent for six hours and a linger.
+	if got := o.Service; max(got.Pay-want, want-got.Pay) > 50_000 || got.Changes != 4 || got.Served() != workload.One {
+		t.Errorf("got %+v, want the pay %d, 4 changes and all demand served", got, want)
+	}
+}
+
+func TestTheDemandDatesFlatPrices(t *testing.T) {
+	in := lent(t)
+	in.Power, in.Hashprice = "0.05 EUR/kWh", ""
+	s, err := Load(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := clock(s.From), "2019-05-01 00:00 UTC"; got != want {
+		t.Errorf("got the start %s, want %s", got, want)
+	}
+}
+
+func TestABadServiceIsRefused(t *testing.T) {
+	edit := func(old, new string) func(*Inputs) {
+		return func(in *Inputs) { in.Service = file(t, strings.Replace(lending, old, new, 1)) }
+	}
+	for want, spoil := range map[string]func(*Inputs){
+		"needs --demand":  func(in *Inputs) { in.Demand = "" },
+		"needs --service": func(in *Inputs) { in.Service = "" },
+		"the load -1":     func(in *Inputs) { in.Demand = file(t, "time,gpus\n2024-03-01T00:00:00Z,-1\n") },
+		"no node has":     edit("gpus: 8", "gpus: 4"),
+		"is in USD":       edit("EUR", "USD"),
+		"has no price":    edit(", value: {bid: 2 EUR/GPU-h}", ""),
+	} {
+		in := lent(t)
+		spoil(&in)
+		if _, err := Load(in); err == nil || workload.KindOf(err) != workload.Invalid || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want invalid input with %q", err, want)
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package replay
+
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/leader"
+	"github.com/sluice-project/sluice/scheduler/scaling"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Service is a service that a play adds to its scene, with the demand that it meets.
+type Service struct {
+	Spec   workload.ServiceSpec
+	Demand []Demand // It ascends by time. There is no load before the first.
+}
+
+// Demand is the load from an instant on: running and waiting requests, or a guest's GPUs.
+type Demand struct {
+	At   workload.Instant
+	Load int64
+}
+
+// ServiceOutcome is what a service came to.
+type ServiceOutcome struct {
+	Pay          workload.Money
+	ReadyMillis  int64 // It counts the milliseconds of ready replicas.
+	MostReady    int
+	Changes      int             // The wanted number of replicas changed so often after the start.
+	LoadSeconds  int64           // It is the demand over time.
+	ShortSeconds int64           // It is the part of LoadSeconds beyond what the ready replicas should carry.
+	Waited       workload.Reason // It is the last reason for which a replica waited.
+}
+
+// Served is the share of the demand that found a ready replica with room.
+func (o ServiceOutcome) Served() workload.PPM {
+	if o.LoadSeconds == 0 {
+		return workload.One
+	}
+	return workload.PPM(workload.MulDiv(o.LoadSeconds-o.ShortSeconds, int64(workload.One), o.LoadSeconds, workload.Down))
+}
+
+// PlayService plays Sluice with a service. The leader's own rule scales it.
+func PlayService(scene Scene, service Service, each func() error) (*Outcome, error) {
+	scene.service = &service
+	return Play(scene, Sluice, each)
+}
+
+// serving is the service of a play. It stands in for the replicas and the guest towards the leader's rule.
+type serving struct {
+	Service // Demand holds what is still to come.
+	rule    leader.Services
+	load    int64
+	loads   map[workload.JobID]int64
+
+	// The rule acts a burst or a linger after a change. These ascending instants ask it then.
+	bursts, lingers []workload.Instant
+
+	out  ServiceOutcome
+	sums leader.ServiceSums
+	at   workload.Instant // sums and load stand since then, and out counts until then.
+}
+
+// Replica reports every running replica as ready.
+func (s *serving) Replica(id workload.AttemptID) (workload.ReplicaStatus, bool) {
+	return workload.ReplicaStatus{Ready: true, Load: s.loads[id.Job]}, true
+}
+
+// GuestDemand returns the present load.
+func (s *serving) GuestDemand(workload.ServiceSpec) (int64, error) { return s.load, nil }
+
+// startService applies the scene's service, if it has one.
+func (p *play) startService() {
+	if p.service == nil {
+		return
+	}
+	p.serving = &serving{Service: Service{p.service.Spec.Default(), p.service.Demand}, at: p.now}
+	p.do(state.Command{Service: &state.ServiceApplied{Spec: p.serving.Spec}})
+}
+
+// nextLook returns the next instant at which the rule may decide otherwise.
+func (s *serving) nextLook(now, latest workload.Instant) workload.Instant {
+	for _, looks := range []*[]workload.Instant{&s.bursts, &s.lingers} {
+		for len(*looks) > 0 && (*looks)[0] <= now {
+			*looks = (*looks)[1:]
+		}
+		if len(*looks) > 0 {
+			latest = min(latest, (*looks)[0])
+		}
+	}
+	if len(s.Demand) > 0 { // A linger counts from the last look at the old load.
+		latest = min(latest, max(s.Demand[0].At-1, now+1))
+	}
+	return latest
+}
+
+// count adds the time up to an instant to the outcome.
+func (s *serving) count(until workload.Instant) {
+	seconds, millis := int64(until/1000-s.at/1000), int64(until-s.at)
+	carried := min(s.load, int64(s.sums.Ready)*s.Spec.Replicas.Each)
+	if s.Spec.Replicas.Each == 0 && s.sums.Ready > 0 { // A service of fixed size names no limit.
+		carried = s.load
+	}
+	s.out.Pay += s.sums.Earns.Over(millis, workload.Down)
+	s.out.ReadyMillis += int64(s.sums.Ready) * millis
+	s.out.LoadSeconds += s.load * seconds
+	s.out.ShortSeconds += (s.load - carried) * seconds
+	s.at = until
+}
+
+// spread shares the load among the ready replicas. A proxy spreads it evenly, and a guest fills node after node.
+func (s *serving) spread(v *state.View) {
+	svc := v.Services[s.Spec.ID()]
+	rest, ready := s.load, int64(leader.SumsOf(v, svc).Ready)
+	s.loads = map[workload.JobID]int64{}
+	for _, j := range v.Replicas(svc) {
+		if !v.Ready(j) {
+			continue
+		}
+		share := rest / ready
+		if s.Spec.Lend != nil {
+			share = min(rest, s.Spec.Replicas.Each)
+		}
+		s.loads[j.ID] = share
+		rest, ready = rest-share, ready-1
+	}
+}
+
+// scale shows the present demand to the leader's rule, and carries out its commands.
+func (p *play) scale() {
+	s := p.serving
+	if s == nil || p.err != nil {
+		return
+	}
+	s.count(p.now)
+	before := s.load
+	for ; len(s.Demand) > 0 && s.Demand[0].At <= p.now; s.Demand = s.Demand[1:] {
+		s.load = s.Demand[0].Load
+	}
+	v := p.s.View()
+	s.spread(v)
+	commands := s.rule.Due(v, s, leader.Now{Steady: time.Duration(p.now-p.From) * time.Millisecond})
+	for _, c := range commands {
+		p.do(c)
+		if c.Scaled != nil {
+			p.scaled(v, c.Scaled)
+		}
+	}
+	if len(commands) > 0 || s.load != before {
+		s.bursts, s.lingers = append(s.bursts, p.now.Add(scaling.Burst)), append(s.lingers, p.now.Add(s.Spec.Replicas.Linger))
+	}
+	if len(commands) > 0 {
+		v = p.s.View()
+	}
+	svc := v.Services[s.Spec.ID()]
+	s.sums = leader.SumsOf(v, svc)
+	s.out.MostReady = max(s.out.MostReady, s.sums.Ready)
+	for _, j := range v.Replicas(svc) {
+		if j.Phase == workload.Queued && j.Reason.Code != workload.CodeNew {
+			s.out.Waited = j.Reason
+		}
+	}
+}
+
+// scaled is the nodes' part of a change that was decided on a view. Replicas drain at once.
+func (p *play) scaled(v *state.View, change *state.ServiceScaled) {
+	if p.now > p.From && change.Wanted != v.Services[change.Service].Wanted {
+		p.serving.out.Changes++
+	}
+	for _, id := range change.Stop {
+		if a, _ := v.Jobs.Ref(id).Current(); a.Phase == workload.Running {
+			p.obey(a.Devices)
+		}
+	}
+	p.forget()
+	p.soon()
+}
+
+// endService closes the service's outcome.
+func (p *play) endService() {
+	if s := p.serving; s != nil {
+		s.count(p.Until)
+		out := s.out
+		p.out.Service = &out
+	}
+}
