@@ -30,28 +30,39 @@ func (r *Round) resubmit(id workload.JobID, change func(*workload.Spec)) Submiss
 	return r.TrySubmit(b.View, spec, id, b.Now, b.Wall)
 }
 
+// tryStart submits a queued job again with a change. It reports true if the next round starts the job,
+// and the rounds after that let it run.
+func (r *Round) tryStart(id workload.JobID, change func(*workload.Spec)) (Outcome, bool) {
+	s := r.resubmit(id, change)
+	if !s.Starts() {
+		return Outcome{}, false
+	}
+	out := s.Settle()
+	return out, len(out.Devices) > 0
+}
+
 // startingBid finds the lowest bid, from the job's own upward, at which a queued job would start if
 // it were submitted again. It decides anew at each bid, because the prices of a decision move with
 // the bid. The bids double, as a budget or a ceiling on revenue may refuse the highest one and
 // accept a lower one.
-func (r *Round) startingBid(id workload.JobID) (bid workload.Rate, start Submission, found bool) {
+func (r *Round) startingBid(id workload.JobID) (bid workload.Rate, start Outcome, found bool) {
 	b := r.Board
-	try := func(steps workload.Rate) Submission {
+	try := func(steps workload.Rate) (Outcome, bool) {
 		// A bid that only ties with another use may win or lose, so the trial bids a little less.
-		return r.resubmit(id, func(s *workload.Spec) { s.Value.Bid = steps*shownBid - tieMargin })
+		return r.tryStart(id, func(s *workload.Spec) { s.Value.Bid = steps*shownBid - tieMargin })
 	}
 	// The search counts in steps of shownBid. The job waits at low, and starts at high.
 	high := max((market.Bid(b.Policy, b.View.Jobs.At(id).Spec)+shownBid-1)/shownBid, 1)
 	low := high - 1
-	for start = try(high); !start.Starts(); start = try(high) {
+	for start, found = try(high); !found; start, found = try(high) {
 		if high*shownBid >= highestBid {
-			return 0, Submission{}, false
+			return 0, Outcome{}, false
 		}
 		low, high = high, min(2*high, highestBid/shownBid)
 	}
 	for high-low > max(high/bidPrecision, 1) {
 		middle := low + (high-low)/2
-		if s := try(middle); s.Starts() {
+		if s, starts := try(middle); starts {
 			high, start = middle, s
 		} else {
 			low = middle
@@ -91,7 +102,7 @@ func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 	}
 	spec := b.View.Jobs.At(id).Spec
 	if n, _ := figureValue(why, WouldFit); n > 0 && spec.Gang.Elastic == nil {
-		if r.resubmit(id, func(s *workload.Spec) { s.Gang.GPUs = int(n) }).Starts() {
+		if _, starts := r.tryStart(id, func(s *workload.Spec) { s.Gang.GPUs = int(n) }); starts {
 			x.FewerGPUs = n
 		}
 	}
@@ -102,8 +113,7 @@ func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 		x.Tried, x.Reasons[0] = !budgeted, WithoutPrices(why)
 		return
 	}
-	x.BreakEvenBid, x.Tried = bid, true
-	_, x.Evicts = start.Placement()
+	x.BreakEvenBid, x.Tried, x.Evicts = bid, true, start.Stops
 	x.Reasons[0] = r.reasonAt(id, why, bid)
 }
 
@@ -130,7 +140,7 @@ func (r *Round) adviseOnDevice(alt *Alternative, device workload.DeviceID) {
 		return
 	}
 	alt.Reason = r.reasonAt(alt.Use.Job, alt.Reason, bid)
-	if devices, _ := start.Placement(); slices.Contains(devices, device) {
+	if slices.Contains(start.Devices, device) {
 		f := workload.RateOf("bid", bid)
 		alt.WouldWinAt = &f
 	} else if _, named := figureValue(alt.Reason, wouldStartAt); named {

@@ -167,8 +167,10 @@ func TestBreakEvenBidIsTrue(t *testing.T) {
 				rt.Fatalf("two bids are named: %d and %+v", x.BreakEvenBid, f)
 			}
 		}
-		if less := x.BreakEvenBid - x.BreakEvenBid/bidPrecision - shownBid - 1; less > w.s.Jobs.At(last).Spec.Value.Bid && w.round.resubmit(last, func(s *workload.Spec) { s.Value.Bid = less }).Starts() {
-			rt.Fatalf("told to bid %d, but %d would do", x.BreakEvenBid, less)
+		if less := x.BreakEvenBid - x.BreakEvenBid/bidPrecision - shownBid - 1; less > w.s.Jobs.At(last).Spec.Value.Bid {
+			if _, starts := w.round.tryStart(last, func(s *workload.Spec) { s.Value.Bid = less }); starts {
+				rt.Fatalf("told to bid %d, but %d would do", x.BreakEvenBid, less)
+			}
 		}
 		spec := w.s.Jobs.At(last).Spec
 		spec.Value.Bid = x.BreakEvenBid

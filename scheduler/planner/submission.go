@@ -45,34 +45,15 @@ func (s Submission) placed() []int {
 // Starts reports whether the round starts the job.
 func (s Submission) Starts() bool { return len(s.placed()) > 0 }
 
-// Placement returns the devices that the job gets at once, and the running jobs that it stops. As on
-// the leader, the openings of the last round come first, and the next round second.
-func (s Submission) Placement() (devices []workload.DeviceID, stops []workload.JobID) {
-	b, last := s.Round.Board, s.last
-	if openings, fits := last.Openings(b.View); openings != nil && fits {
-		if plan, some := openings.Insert(b.View, []workload.JobID{s.Job.ID}, b.Wall); some {
-			for _, seat := range plan.Starts[0].Devices {
-				devices = append(devices, seat.Device)
-			}
-			return devices, nil
-		}
-	}
-	if !s.Starts() {
-		return nil, nil
-	}
-	for _, i := range s.placed() {
-		devices = append(devices, b.inventory.devices[i])
-	}
-	stops = slices.DeleteFunc(slices.Clone(b.active), func(id workload.JobID) bool { return !s.Round.stops(id) || last.stops(id) })
-	return devices, stops
-}
-
 // Wait returns why the job does not start, and its latest start and end as far as time limits
 // determine them.
 func (s Submission) Wait() (workload.Reason, Expected) {
 	var plan state.Plan
 	s.Round.addWaits(&plan)
-	why := workload.Why(workload.CodeQueue)
+	why := s.Job.Reason // A round repeats no reason that the job has already.
+	if why.Code == workload.CodeNew {
+		why = workload.Why(workload.CodeQueue)
+	}
 	if i := slices.IndexFunc(plan.Waits, func(w state.Wait) bool { return w.Job == s.Job.ID }); i >= 0 {
 		why = plan.Waits[i].Reason
 	}

@@ -215,13 +215,37 @@ func followOrderPreview(w *world, random *rand.Rand) string {
 	return "preview of an order"
 }
 
+// followAdvice draws a seed's cluster, and follows the kind of advice whose turn it is.
+func followAdvice(t *testing.T, seed uint64) string {
+	advisers := []adviser{followJobAdvice, followDeviceAdvice, followJobAdvice, followJobPreview, followDeviceAdvice, followJobAdvice, followOrderPreview, followQuotedStart, followExpectedStart}
+	return advisers[seed%uint64(len(advisers))](drawWorld(t, seed))
+}
+
+// TestAdviceCoversTheRoundsAfterAStart keeps clusters in which a second round changes the outcome.
+func TestAdviceCoversTheRoundsAfterAStart(t *testing.T) {
+	for _, c := range []struct {
+		name, kind string
+		seed       uint64
+	}{
+		{"the new job fills a target that another ran for", "preview of a job", 1668},
+		{"the stopped job displaces a third", "starting bid", 1670},
+		{"the stopped job displaces a third under a cap", "starting bid", 2747},
+		{"the stopped jobs displace the new one", "starting bid", 2531},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if got := followAdvice(t, c.seed); got != c.kind {
+				t.Errorf("the advice is of the kind %q, want %q", got, c.kind)
+			}
+		})
+	}
+}
+
 // TestAdviceHoldsWhenItIsFollowed draws clusters, and follows one piece of advice in each.
 func TestAdviceHoldsWhenItIsFollowed(t *testing.T) {
-	advisers := []adviser{followJobAdvice, followDeviceAdvice, followJobAdvice, followJobPreview, followDeviceAdvice, followJobAdvice, followOrderPreview, followQuotedStart, followExpectedStart}
 	kinds, followed, wrong := map[string]int{}, 0, 0
 	for seed := *adviceSeed; followed < *adviceCount && wrong < 20; seed++ {
 		held := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			if kind := advisers[seed%uint64(len(advisers))](drawWorld(t, seed)); kind != "" {
+			if kind := followAdvice(t, seed); kind != "" {
 				kinds[kind]++
 				followed++
 			}

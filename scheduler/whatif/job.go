@@ -124,7 +124,7 @@ func (w *Service) TryJob(ctx context.Context, v *state.View, spec workload.Spec)
 	return trial, at.dropFalseStarts(ctx, trial.Forecast, replay.Job{At: at.now, Spec: trial.Job.Spec, Origin: trial.Job.ID})
 }
 
-// trySubmit decides the round that follows a submission.
+// trySubmit decides the rounds that follow a submission.
 func (p present) trySubmit(ctx context.Context, spec workload.Spec) (JobTrial, error) {
 	release, err := p.service.Acquire(ctx)
 	if err != nil {
@@ -132,12 +132,12 @@ func (p present) trySubmit(ctx context.Context, spec workload.Spec) (JobTrial, e
 	}
 	defer release()
 	s := p.lastRound().TrySubmit(p.v, spec, 0, p.now, p.wall)
-	trial := JobTrial{Job: s.Job}
-	trial.Devices, trial.Stops = s.Placement()
-	if len(trial.Devices) > 0 {
+	out, trial := s.Settle(), JobTrial{Job: s.Job}
+	if len(out.Devices) > 0 {
+		trial.Devices, trial.Stops = out.Devices, out.Stops
 		return trial, nil
 	}
-	why, expected := s.Wait()
+	why, expected := out.Wait()
 	trial.Job.Reason, trial.Waits = why, true
 	if expected.Start != 0 {
 		trial.Forecast = map[workload.JobID]planner.Expected{s.Job.ID: expected}
