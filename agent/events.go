@@ -19,7 +19,7 @@ func (a *Agent) batchEvents() {
 		case call := <-a.calls:
 			call()
 		case end := <-a.runner.Ends():
-			a.diagnoseExit(end)
+			a.runEnded(end)
 		default:
 			a.flushEvents()
 			return

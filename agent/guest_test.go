@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -58,6 +59,7 @@ func buildNVML(t *testing.T) string {
 func newLentNode(t *testing.T, library string) *lentNode {
 	n := &lentNode{t: t, l: newLeader(t), g: newFakeGuest(t), library: library, stop: func() {}}
 	n.config = config(t.TempDir(), n.l.address)
+	n.config.Log = slog.New(slog.NewTextHandler(t.Output(), nil))
 	n.config.Heartbeat, n.config.SampleEvery, n.config.VacateLimit = 200*time.Millisecond, 200*time.Millisecond, 2*time.Minute
 	n.config.Guest = guest.Config{Kind: workload.GuestKubernetes, Guest: n.g, File: n.g.socket(), Poll: 50 * time.Millisecond,
 		Stop: ": >" + n.g.stopFile(), Start: "rm -f " + n.g.stopFile()}
