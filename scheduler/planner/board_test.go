@@ -19,11 +19,11 @@ import (
 // A type's name stands for all its methods.
 var writers = map[string][]string{
 	"Board":        {"compose"},
-	"base":         {"newBase"},
+	"base":         {"newBase", "base.withoutOffers"}, // The second writes a copy.
 	"sites":        {"newSites"},
 	"zones":        {"newZones"},
 	"budgets":      nil,
-	"excluded":     {"excluded.setAside", "excluded.yieldToCaps", "excluded.setAsideGangs"},
+	"excluded":     {"excluded.setAside", "excluded.yieldToCaps", "excluded.setAsideGangs", "excluded.whyOverBudget"},
 	"inventory":    {"newInventory"},
 	"class":        {"newInventory", "sites.newClass"},
 	"unit":         {"newInventory"},

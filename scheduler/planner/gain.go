@@ -202,13 +202,18 @@ func (b *Board) budgetToday(name workload.SiteName, list []miners, floor int64) 
 	return day.Outcomes().Quota(lookahead.NewDemand(floor, lookahead.Use{}, uses), spare, -1), lowest
 }
 
+// withoutOffers returns a copy that stands at another instant and ignores the grid's offers.
+func (b base) withoutOffers(now workload.Instant) *base {
+	b.Now = now
+	b.terms.rule.IgnoresOffers = true
+	return &b
+}
+
 // wholeDay lists a site's spans from now to midnight, and then the earlier ones of the day.
 func (b *Board) wholeDay(site workload.SiteName, begin, midnight workload.Instant) *lookahead.Future {
-	in := *b.base
-	in.terms.rule.IgnoresOffers = true
-	day := in.newForecaster(site).futureUntil(midnight, true)
+	day := b.withoutOffers(b.Now).newForecaster(site).futureUntil(midnight, true)
 	// A forecast gives its first hour the present price, so this one begins an hour early.
-	in.Now = begin - workload.HourMillis
+	in := b.withoutOffers(begin - workload.HourMillis)
 	at := in.Now
 	for _, s := range in.newForecaster(site).futureUntil(b.Now, true).Spans {
 		if at >= begin {

@@ -1,8 +1,8 @@
 package state
 
 import (
-	"net"
-	"strconv"
+	"fmt"
+	"strings"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -51,7 +51,11 @@ func (s *State) Endpoint(j Job) string {
 		return ""
 	}
 	a, _ := j.Current()
-	return net.JoinHostPort(s.Nodes.At(a.Devices[0].Node()).Address, strconv.Itoa(a.Readiness.Port))
+	host := s.Nodes.At(a.Devices[0].Node()).Address
+	if strings.Contains(host, ":") { // The core may not import net for JoinHostPort.
+		host = "[" + host + "]"
+	}
+	return fmt.Sprintf("%s:%d", host, a.Readiness.Port)
 }
 
 // applyReadiness passes over news of attempts that no longer run.
