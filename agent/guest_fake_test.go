@@ -145,7 +145,7 @@ func (g *fakeGuest) step() {
 	}
 }
 
-func (g *fakeGuest) Processes(context.Context) (pids []int) {
+func (g *fakeGuest) Processes(context.Context, []int) (pids []int) {
 	g.with(func() {
 		for _, p := range g.pods {
 			if p.process.Alive() {

@@ -124,7 +124,7 @@ func (n *lentNode) lend(grace time.Duration, pods ...*fakePod) {
 	n.g.with(func() { n.g.waiting = pods })
 	n.order(loanOf(grace, 0, 1)...)
 	n.l.await("started", "n1/0", loanEpoch)
-	until(n.t, "the pods run", func() bool { return len(n.g.Processes(n.t.Context())) == len(pods) })
+	until(n.t, "the pods run", func() bool { return len(n.g.Processes(n.t.Context(), nil)) == len(pods) })
 }
 
 func (n *lentNode) lendable() int {
@@ -163,7 +163,7 @@ func (n *lentNode) watchOverlap() {
 			if _, next := n.runOf(nextJob); !next.Work.Alive() {
 				continue
 			}
-			if pids := n.g.Processes(n.t.Context()); len(pids) > 0 {
+			if pids := n.g.Processes(n.t.Context(), nil); len(pids) > 0 {
 				n.t.Errorf("got the guest's processes %v beside the next work, want none", pids)
 				return
 			}

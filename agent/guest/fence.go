@@ -76,7 +76,8 @@ func (l *Lender) fence(ctx context.Context) error {
 func (l *Lender) awaitExit(ctx context.Context, timeout time.Duration, kill bool) []shim.Process {
 	for deadline := time.Now().Add(timeout); ; {
 		var left []shim.Process
-		for _, pid := range slices.Concat(l.config.Guest.Processes(ctx), l.host.GPUProcesses(ctx)) {
+		onGPUs := l.host.GPUProcesses(ctx)
+		for _, pid := range slices.Concat(l.config.Guest.Processes(ctx, onGPUs), onGPUs) {
 			p, err := shim.Identify(pid)
 			if err != nil || pid == 1 || pid == os.Getpid() || !p.Alive() {
 				continue

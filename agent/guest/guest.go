@@ -24,8 +24,8 @@ type Guest interface {
 	// Evict asks work to leave. If it is urgent, the guest's own protections no longer count.
 	Evict(ctx context.Context, work []Work, urgent bool) error
 	// Processes lists the processes of the guest's work, also those that have not opened a GPU yet.
-	// It needs none of the guest's servers.
-	Processes(ctx context.Context) []int
+	// It needs none of the guest's servers. The processes on the GPUs may lead it to further work.
+	Processes(ctx context.Context, onGPUs []int) []int
 }
 
 // Node is a node's state in the guest.

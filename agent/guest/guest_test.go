@@ -100,6 +100,7 @@ func TestProcessesOfGPUPods(t *testing.T) {
 		"12/cgroup":    "0::/kubepods/podb-2/x",
 		"13/mountinfo": "9 8 0:1 /var/lib/kubelet/pods/b-2/etc-hosts /etc/hosts rw - ext4",
 		"14/cgroup":    "0::/kubepods/podc-3/x",
+		"16/cgroup":    "0::/kubepods/podc-3/y",
 		"15/mountinfo": "9 8 0:1 / /var/lib/kubelet/pods/a-1/volumes/token rw - tmpfs",
 	} {
 		path := filepath.Join(dir, name)
@@ -111,8 +112,13 @@ func TestProcessesOfGPUPods(t *testing.T) {
 		}
 	}
 	k := &kubernetes{proc: dir, allocations: filepath.Join(dir, "record"), seen: map[string]time.Time{"b-2": time.Now()}}
-	if got, want := k.Processes(t.Context()), []int{11, 12, 13}; !slices.Equal(got, want) {
+	if got, want := k.Processes(t.Context(), nil), []int{11, 12, 13}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+	// A pod that nobody has listed is found by its process on a GPU, and is remembered after that one's end.
+	k.Processes(t.Context(), []int{16, 15})
+	if got, want := k.Processes(t.Context(), nil), []int{11, 12, 13, 14, 16}; !slices.Equal(got, want) {
+		t.Errorf("with an unlisted pod: got %v, want %v", got, want)
 	}
 }
 
@@ -194,7 +200,7 @@ func TestAnAdministratorsDrainStays(t *testing.T) {
 // quietGuest is closed and empty.
 type quietGuest struct{ Guest }
 
-func (quietGuest) Processes(context.Context) []int { return nil }
+func (quietGuest) Processes(context.Context, []int) []int { return nil }
 
 // A node whose daemon cannot be stopped stays held, also for the next agent and for one without a guest.
 func TestAFailedFenceHoldsTheNode(t *testing.T) {

@@ -225,7 +225,7 @@ func (s *slurm) Evict(ctx context.Context, work []Work, urgent bool) error {
 }
 
 // Processes implements Guest. scontrol asks the node's slurmstepd processes, and fails if there are none.
-func (s *slurm) Processes(ctx context.Context) []int {
+func (s *slurm) Processes(ctx context.Context, _ []int) []int {
 	out, _ := s.scontrol(ctx, "", "listpids")
 	var pids []int
 	for line := range strings.Lines(string(out)) {
