@@ -24,8 +24,10 @@ func TestRunKeepsItsCodeThroughALostServer(t *testing.T) {
 	if got := me.must("", "run", "--", "sh", "train.sh", "a 'b': {c}"); got != "first version sees train.sh a 'b': {c}" {
 		t.Errorf("log = %q, want the script's line with its argument and without weights.pt", got)
 	}
-	if got := me.run("", "run", "--time", "soon", "true"); got.code != 2 || !strings.Contains(got.err, "--time") {
-		t.Errorf("a bad flag gave code %d and %q, want 2 and its name", got.code, got.err)
+	for flag, value := range map[string]string{"--time": "soon", "--gpus": "999"} { // The server refuses the second.
+		if got := me.run("", "run", flag, value, "true"); got.code != 7 || !strings.Contains(got.err, flag) {
+			t.Errorf("%s %s gave code %d and %q, want 7 and the flag's name", flag, value, got.code, got.err)
+		}
 	}
 
 	h.write("project/train.sh", "echo second version; exit 7")

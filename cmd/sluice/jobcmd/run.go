@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/code"
@@ -88,7 +89,7 @@ func runFolder(ctx context.Context, a *command.App, argv []string, o runOptions)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Err, "snapshot of %s: %s, %s\n", cli.Clean(dir), display.Count(int64(len(files)), "file"), display.Bytes(sizeOf(files)))
+	fmt.Fprintf(a.Err, "snapshot of %s: %s, %.1f MiB\n", cli.Clean(dir), display.Count(int64(len(files)), "file"), float64(sizeOf(files))/(1<<20))
 	if o.dryRun {
 		for _, f := range files {
 			fmt.Fprintln(a.Out, cli.Clean(f.Name))
@@ -110,9 +111,9 @@ func runFolder(ctx context.Context, a *command.App, argv []string, o runOptions)
 		_, err := io.WriteString(a.Out, config.RenderJob(spec))
 		return err
 	}
-	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec), File: "sluice run"}))
+	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec), File: runDocument}))
 	if err != nil {
-		return err
+		return blameFlag(err)
 	}
 	for _, text := range job.GetWarnings() {
 		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(text))
@@ -178,13 +179,26 @@ func (o runOptions) spec(getenv func(string) string, folder string, argv []strin
 	if err != nil {
 		return workload.Spec{}, err
 	}
-	spec, err := config.ParseJob("sluice run", document)
-	if faults, ok := errors.AsType[*config.Errors](err); ok {
-		fault := faults.List[0]
-		return workload.Spec{}, cli.Usagef("sluice run: %s: %s", cmp.Or(flagOf[fault.Path], fault.Path), fault.Text).Hint("sluice run --help")
-	}
+	spec, err := config.ParseJob(runDocument, document)
 	spec.Run.Command, spec.Run.Env, spec.Run.Secrets = argv, env, o.secrets
-	return spec, err
+	return spec, blameFlag(err)
+}
+
+// runDocument names the job's document in errors.
+const runDocument = "sluice run"
+
+// blameFlag moves a fault from the document, which the user has never seen, to its flag.
+func blameFlag(err error) error {
+	e, ok := errors.AsType[*workload.Error](err)
+	if !ok {
+		return err
+	}
+	faults := wire.RemoteFaultsOf(e, runDocument)
+	if len(faults) == 0 {
+		return err
+	}
+	fault := faults[0]
+	return workload.Errorf(e.Kind, "%s: %s", cmp.Or(flagOf[fault.Path], fault.Path), fault.Text).Hint("%s", cmp.Or(workload.NextOf(err), "sluice run --help"))
 }
 
 // flagOf names the flag behind a key of the document.
