@@ -19,8 +19,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// feedView is what sluice feed check prints as JSON.
-type feedView struct {
+// seriesJSON is what sluice feed check prints as JSON.
+type seriesJSON struct {
 	Zone     string      `json:"zone"`
 	Unit     string      `json:"unit"`
 	Currency string      `json:"currency"`
@@ -34,9 +34,9 @@ type feedPoint struct {
 }
 
 func feedCheckCommand(a *command.App) *cobra.Command {
-	var ask tabular.Options
+	var options tabular.Options
 	var where []string
-	var least, most string
+	var minValue, maxValue string
 	cmd := &cobra.Command{
 		Use:   "check FILE|NAME",
 		Short: "Show how the servers read a file or a Feed",
@@ -50,11 +50,11 @@ func feedCheckCommand(a *command.App) *cobra.Command {
 		Args: command.Arguments("FILE or NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var err error
-			if ask.Where, err = ParseWhere(where); err != nil {
+			if options.Where, err = ParseWhere(where); err != nil {
 				return err
 			}
-			ask.Bounded = least != "" || most != ""
-			s, err := readFeed(cmd.Context(), a, cmd.Flags(), args[0], ask)
+			options.Bounded = minValue != "" || maxValue != ""
+			s, err := readFeed(cmd.Context(), a, cmd.Flags(), args[0], options)
 			if err != nil {
 				return err
 			}
@@ -62,16 +62,16 @@ func feedCheckCommand(a *command.App) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&ask.Column, "column", "", "the column with the values, or a part of its name")
+	f.StringVar(&options.Column, "column", "", "the column with the values, or a part of its name")
 	f.StringArrayVar(&where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
-	f.StringVar(&ask.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
-	f.StringVar(&ask.Unit, "unit", "", "unit of the values, such as EUR/MWh")
-	f.StringVar(&ask.Times, "times", "", "start|end: whether times begin or end their interval")
-	f.StringVar(&ask.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
-	f.StringVar(&ask.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
-	f.StringVar(&ask.Decimal, "decimal", "", "comma|point: the decimal mark")
-	f.StringVar(&least, "min", "", "the lowest plausible value")
-	f.StringVar(&most, "max", "", "the highest plausible value")
+	f.StringVar(&options.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
+	f.StringVar(&options.Unit, "unit", "", "unit of the values, such as EUR/MWh")
+	f.StringVar(&options.Times, "times", "", "start|end: whether times begin or end their interval")
+	f.StringVar(&options.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
+	f.StringVar(&options.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
+	f.StringVar(&options.Decimal, "decimal", "", "comma|point: the decimal mark")
+	f.StringVar(&minValue, "min", "", "the lowest plausible value")
+	f.StringVar(&maxValue, "max", "", "the highest plausible value")
 	return a.WithClientFlags(cmd)
 }
 
@@ -89,9 +89,9 @@ func ParseWhere(where []string) (map[string]string, error) {
 }
 
 // readFeed reads a file, or asks the leader to read a Feed.
-func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name string, ask tabular.Options) (tabular.Series, error) {
+func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name string, options tabular.Options) (tabular.Series, error) {
 	if _, err := os.Stat(name); err == nil || !workload.ValidName(name) {
-		return tabular.ReadSeriesFile(name, ask)
+		return tabular.ReadSeriesFile(name, options)
 	}
 	for _, flag := range []string{"column", "where", "zone", "unit", "times", "hours", "dates", "decimal", "min", "max"} {
 		if flags.Changed(flag) {
@@ -113,10 +113,11 @@ func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name st
 	return s, nil
 }
 
-// showSeries prints a series in full for programs, or its range and both ends for people.
+// showSeries prints a series. Formats for programs, such as JSON, get every value. The text format gets
+// a summary with the gaps and the first and last three values.
 func showSeries(a *command.App, s tabular.Series) error {
 	if !a.HumanReadable() {
-		v := feedView{Zone: s.Zone, Unit: s.Unit, Currency: s.Currency, Notes: append([]string{}, s.Notes...), Points: make([]feedPoint, 0, len(s.Points))}
+		v := seriesJSON{Zone: s.Zone, Unit: s.Unit, Currency: s.Currency, Notes: append([]string{}, s.Notes...), Points: make([]feedPoint, 0, len(s.Points))}
 		for _, p := range s.Points {
 			v.Points = append(v.Points, feedPoint{p.At.Time().UTC().Format(time.RFC3339), json.Number(p.Value)})
 		}

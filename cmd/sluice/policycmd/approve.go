@@ -32,7 +32,7 @@ func policyProposalsCommand(a *command.App) *cobra.Command {
 				}
 				return proposalList(a).Show(&a.Printer, m.GetProposals())
 			}
-			p, err := proposal(cmd.Context(), a, c, args[0])
+			p, err := fetchProposal(cmd.Context(), a, c, args[0])
 			if err != nil {
 				return err
 			}
@@ -43,7 +43,7 @@ func policyProposalsCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func proposal(ctx context.Context, a *command.App, c *client.Client, id string) (*sluicev1.Proposal, error) {
+func fetchProposal(ctx context.Context, a *command.App, c *client.Client, id string) (*sluicev1.Proposal, error) {
 	m, err := c.ListProposals(ctx, &sluicev1.ListProposalsRequest{Id: id})
 	if err != nil {
 		return nil, err
@@ -57,7 +57,9 @@ func proposalList(a *command.App) output.List[*sluicev1.Proposal] {
 		{Name: "id", Header: "ID", Cell: proposal.GetId},
 		{Name: "by", Header: "BY", Cell: proposal.GetBy},
 		{Name: "at", Header: "AT", Cell: func(p proposal) string { return a.Time(p.GetAtMs()) }, Raw: func(p proposal) string { return display.Timestamp(p.GetAtMs()) }},
-		{Name: "changes", Header: "CHANGES", Cell: func(p proposal) string { return strings.ReplaceAll(changedNames(p.GetChanges()), "\n", ", ") }},
+		{Name: "changes", Header: "CHANGES", Cell: func(p proposal) string {
+			return strings.ReplaceAll(joinChangedDocumentNames(p.GetChanges()), "\n", ", ")
+		}},
 		{Name: "until", Header: "UNTIL", Cell: func(p proposal) string { return a.Time(p.GetExpiresMs()) }, Raw: func(p proposal) string { return display.Timestamp(p.GetExpiresMs()) }},
 		{Name: "state", Header: "STATE", Cell: func(p proposal) string {
 			switch {
@@ -108,12 +110,12 @@ func policyApproveCommand(a *command.App) *cobra.Command {
 			}
 			req.Id = args[0]
 			if a.InTTY && a.ErrTTY {
-				p, err := proposal(cmd.Context(), a, c, args[0])
+				p, err := fetchProposal(cmd.Context(), a, c, args[0])
 				if err != nil {
 					return err
 				}
 				out := a.Out
-				a.Out = a.Err // This text is for the user, and standard output is kept for the answer.
+				a.Out = a.Err // The preview goes to standard error, so that standard output has only the result.
 				showProposal(a, p)
 				a.Out = out
 				if !yes && p.GetOutdated() == "" {
@@ -125,7 +127,7 @@ func policyApproveCommand(a *command.App) *cobra.Command {
 					req.Digest = p.GetDigest()
 				}
 			}
-			return judge(cmd.Context(), a, c, req, "is in force")
+			return sendProposalDecision(cmd.Context(), a, c, req, "is in force")
 		},
 	}
 	f := cmd.Flags()
@@ -147,14 +149,15 @@ func policyRejectCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			req.Id = args[0]
-			return judge(cmd.Context(), a, c, req, "is dropped")
+			return sendProposalDecision(cmd.Context(), a, c, req, "is dropped")
 		},
 	}
 	cmd.Flags().StringVarP(&req.Why, "comment", "m", "", "why, for the record")
 	return cmd
 }
 
-func judge(ctx context.Context, a *command.App, c *client.Client, req *sluicev1.JudgeProposalRequest, done string) error {
+// sendProposalDecision approves or rejects a proposal, and prints the outcome, such as "is in force", after its ID.
+func sendProposalDecision(ctx context.Context, a *command.App, c *client.Client, req *sluicev1.JudgeProposalRequest, outcome string) error {
 	m, err := c.JudgeProposal(ctx, req)
 	if err != nil {
 		return err
@@ -163,7 +166,7 @@ func judge(ctx context.Context, a *command.App, c *client.Client, req *sluicev1.
 		if len(m.GetChanges()) > 0 {
 			showChanges(a, m.GetChanges())
 		}
-		fmt.Fprintf(a.Out, "change %s %s\n", cli.Clean(req.GetId()), done)
+		fmt.Fprintf(a.Out, "change %s %s\n", cli.Clean(req.GetId()), outcome)
 		for _, n := range m.GetNotes() {
 			fmt.Fprintf(a.Out, "note: %s\n", cli.Clean(n))
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// variantFlags turn a plan into a comparison over days.
-type variantFlags struct {
+// comparisonFlags are the flags of `sluice policy plan` that simulate several days with and without a change.
+type comparisonFlags struct {
 	days     int64
 	from     string
 	coins    string
@@ -25,7 +25,7 @@ type variantFlags struct {
 	variants []string
 }
 
-func (p *variantFlags) add(cmd *cobra.Command) {
+func (p *comparisonFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.Int64Var(&p.days, "days", 0, "simulate this many days hour by hour, with and without the change; 30 if another flag needs days")
 	f.StringVar(&p.from, "from", "", "the first of those days; default: tomorrow, or the first day of a Tariff of the change")
@@ -34,12 +34,12 @@ func (p *variantFlags) add(cmd *cobra.Command) {
 	f.StringArrayVar(&p.variants, "variant", nil, "`FILE` or folder with another change to compare; may be repeated")
 }
 
-func (p variantFlags) given(cmd *cobra.Command) bool {
+func (p comparisonFlags) anyFlagSet(cmd *cobra.Command) bool {
 	f := cmd.Flags()
 	return f.Changed("days") || f.Changed("from") || f.Changed("coin-price") || f.Changed("variant") || f.Changed("demand")
 }
 
-func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p variantFlags) error {
+func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p comparisonFlags) error {
 	if cmd.Flags().Changed("days") && p.days <= 0 {
 		return cli.Usagef("--days must be at least 1")
 	}
@@ -80,12 +80,12 @@ func comparePolicies(a *command.App, cmd *cobra.Command, files FileFlags, p vari
 	if len(changes) == 0 && p.coins != "" {
 		req.Variants = []*sluicev1.PolicyVariant{{Name: "coins " + p.coins}}
 	}
-	return compare(a, cmd, req, edits)
+	return runComparison(a, cmd, req, edits)
 }
 
-// compare requests a comparison and prints it. The edits are the files from which its variants
-// were made.
-func compare(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoliciesRequest, edits []Edit) error {
+// runComparison asks the server to compare policies, and prints the result. The edits are the request's variants
+// as they were read, so that an error can name the user's file and line.
+func runComparison(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoliciesRequest, edits []Edit) error {
 	a.ExtendTimeout(cmd, command.SimulationTimeout)
 	c, err := a.Connect()
 	if err != nil {
@@ -125,8 +125,8 @@ func comparisonCells(m *sluicev1.PolicyComparison) [][]sheet.Cell {
 	return rows
 }
 
-// showComparison prints the days, each variant's cost beside the net of the policy in force,
-// and then the sums.
+// showComparison prints two tables. The first has each day's net income under the current policy, and
+// what each variant would cost on that day. The second has the totals of each policy.
 func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 	cur, all := m.GetCurrency(), m.GetVariants()
 	if len(all) < 2 || len(all[0].GetDays()) == 0 {

@@ -34,7 +34,7 @@ func policyDaysCommand(a *command.App) *cobra.Command {
 			if err != nil || end.Before(begin) || end.Year() > begin.Year()+30 {
 				return cli.Usagef("--until %q is not a date in the 30 years from %s", until, begin.Format(time.DateOnly))
 			}
-			entries, err := daysOf(a, args[0], zone, begin, end)
+			entries, err := listCalendarDays(a, args[0], zone, begin, end)
 			if err == nil && len(entries) == 0 {
 				return workload.Errorf(workload.NotFound, "%s has no day from %s to %s", args[0], begin.Format(time.DateOnly), end.Format(time.DateOnly)).Hint("give --from and --until")
 			}
@@ -50,7 +50,8 @@ func policyDaysCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func daysOf(a *command.App, source, zone string, begin, end time.Time) (entries []ical.Entry, err error) {
+// listCalendarDays lists the days from begin to end of a source, which is an iCalendar file or "holidays/REGION".
+func listCalendarDays(a *command.App, source, zone string, begin, end time.Time) (entries []ical.Entry, err error) {
 	if strings.HasPrefix(source, "holidays/") && !strings.Contains(source, ".") {
 		region, err := config.ParseDay(source)
 		for day := begin; err == nil && !day.After(end); day = day.AddDate(0, 0, 1) {

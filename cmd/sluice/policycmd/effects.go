@@ -15,12 +15,12 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// demandForm accepts "200 GPU-h/day at 1.50 USD", "200 more GPU-hours a day at 1.50 USD/GPU-h" and "200 at 1.50".
-var demandForm = regexp.MustCompile(`(?i)^\s*(\d+)(?:\s*(?:more\s+)?GPU[- ]?h(?:ours)?\s*(?:/|a |per )\s*d(?:ay)?)?\s+at\s+([\d.]+)(?:\s*([a-z]{3})(?:/GPU-h)?)?\s*$`)
+// demandPattern accepts "200 GPU-h/day at 1.50 USD", "200 more GPU-hours a day at 1.50 USD/GPU-h" and "200 at 1.50".
+var demandPattern = regexp.MustCompile(`(?i)^\s*(\d+)(?:\s*(?:more\s+)?GPU[- ]?h(?:ours)?\s*(?:/|a |per )\s*d(?:ay)?)?\s+at\s+([\d.]+)(?:\s*([a-z]{3})(?:/GPU-h)?)?\s*$`)
 
 // parseDemand reads the value of --demand.
 func parseDemand(text string) (*sluicev1.SupposedDemand, error) {
-	if parts := demandForm.FindStringSubmatch(text); parts != nil {
+	if parts := demandPattern.FindStringSubmatch(text); parts != nil {
 		hours, hoursErr := strconv.ParseInt(parts[1], 10, 64)
 		bid, bidErr := workload.ParseMicro(parts[2])
 		if hoursErr == nil && bidErr == nil && hours > 0 && bid > 0 {
@@ -30,29 +30,32 @@ func parseDemand(text string) (*sluicev1.SupposedDemand, error) {
 	return nil, cli.Usagef("--demand %.80q is not a whole number of GPU-hours a day with a bid above 0", text).Hint("--demand '200 GPU-h/day at 1.50 USD'")
 }
 
-// amount shows money in cents, and a smaller amount with four decimals so that it does not read as nothing.
-func amount(micro int64, cur string) string {
+// formatMoney formats micro-units of money with two decimals. An amount below one cent gets four, so that it
+// does not read as zero.
+func formatMoney(micro int64, currency string) string {
 	if micro != 0 && max(micro, -micro) < 10_000 {
-		return workload.Decimal(micro, 4) + " " + cur
+		return workload.Decimal(micro, 4) + " " + currency
 	}
-	return display.Cents(micro) + " " + cur
+	return display.Cents(micro) + " " + currency
 }
 
-func gpuHours(millis int64) string {
+func formatGPUHours(millis int64) string {
 	return workload.Decimal(workload.MulDiv(millis, 1_000_000, workload.HourMillis, workload.Up), 1) + " GPU-h"
 }
 
-// length rounds to the minute, as an order of 30 minutes is a little shorter by the time it is priced.
-func length(millis int64) string {
+// formatRoundedDuration formats a duration, rounded to the minute if it is two minutes or more. Without rounding, an
+// override of 30 minutes would look a little shorter, because time passes before its cost is computed.
+func formatRoundedDuration(millis int64) string {
 	if d := time.Duration(millis) * time.Millisecond; d >= 2*time.Minute {
 		return workload.FormatSpan(d.Round(time.Minute))
 	}
 	return display.Duration(millis)
 }
 
-// describeTotal shows the whole cost of a change that ends, or of a glide path.
-func describeTotal(d *sluicev1.DayCost, cur string) string {
-	when := " in total (" + length(d.GetUntilMs()-d.GetFromMs()) + ")"
+// describeTotalCost formats the total cost of a policy change that has an end date, or of a target that
+// rises gradually until a date.
+func describeTotalCost(d *sluicev1.DayCost, cur string) string {
+	when := " in total (" + formatRoundedDuration(d.GetUntilMs()-d.GetFromMs()) + ")"
 	if d.GetPath() {
 		when += " to the end of the path"
 	}
@@ -66,20 +69,20 @@ func describeTotal(d *sluicev1.DayCost, cur string) string {
 	case d.GetCost() == 0:
 		return "nothing" + when + basis
 	case d.GetCost() < 0:
-		return "nothing: it gains " + amount(-d.GetCost(), cur) + when + basis
+		return "nothing: it gains " + formatMoney(-d.GetCost(), cur) + when + basis
 	}
-	return amount(d.GetCost(), cur) + when + basis
+	return formatMoney(d.GetCost(), cur) + when + basis
 }
 
-func describeRestart(micro int64, cur string) string {
-	return "the miners' warm-up costs " + amount(micro, cur) + " more"
+func describeWarmUpCost(micro int64, cur string) string {
+	return "the miners' warm-up costs " + formatMoney(micro, cur) + " more"
 }
 
-// describeDisplaced names the jobs that lose time, with the pay for it.
+// describeDisplaced lists the jobs that would lose GPU time, each with the lost hours and their pay.
 func describeDisplaced(jobs []*sluicev1.DisplacedJob, cur string) string {
 	var parts []string
 	for _, d := range jobs {
-		parts = append(parts, fmt.Sprintf("job %s (%s, %s)", d.GetJob(), gpuHours(d.GetGpuMs()), amount(d.GetPayMicro(), cur)))
+		parts = append(parts, fmt.Sprintf("job %s (%s, %s)", d.GetJob(), formatGPUHours(d.GetGpuMs()), formatMoney(d.GetPayMicro(), cur)))
 	}
 	return display.FirstFew(parts)
 }
@@ -93,14 +96,15 @@ func describeShare(t *sluicev1.TargetOutcome) string {
 	if t.GetMaxPpm() >= 0 {
 		bounds = append(bounds, "at most "+display.Percent(t.GetMaxPpm()))
 	}
-	verdict := "met throughout " + length(t.GetCountedMs())
+	verdict := "met throughout " + formatRoundedDuration(t.GetCountedMs())
 	if t.GetMissedMs() > 0 {
-		verdict = "missed for " + length(t.GetMissedMs()) + " of " + length(t.GetCountedMs())
+		verdict = "missed for " + formatRoundedDuration(t.GetMissedMs()) + " of " + formatRoundedDuration(t.GetCountedMs())
 	}
 	return fmt.Sprintf("%s reaches %s of %s in the end, and %s on average; %s", t.GetName(), display.Percent(t.GetLastPpm()), strings.Join(bounds, " and "), display.Percent(t.GetMeanPpm()), verdict)
 }
 
-// showEffects prints what each policy of a comparison achieves, and whom it displaces.
+// showEffects prints, for each compared policy, its cost from now on, the shares that its targets reach,
+// the jobs that it displaces, and how much of the demand from --demand it serves.
 func showEffects(a *command.App, m *sluicev1.PolicyComparison) {
 	l, cur := &output.Lines{Printer: &a.Printer}, m.GetCurrency()
 	lines := 0
@@ -114,7 +118,7 @@ func showEffects(a *command.App, m *sluicev1.PolicyComparison) {
 			if total < 0 {
 				verb, total = "gains ", -total
 			}
-			add(verb + amount(total, cur) + " from now, the rest of today included")
+			add(verb + formatMoney(total, cur) + " from now, the rest of today included")
 		}
 		for _, t := range v.GetTargets() {
 			add("target " + describeShare(t))
@@ -123,7 +127,7 @@ func showEffects(a *command.App, m *sluicev1.PolicyComparison) {
 			add("displaces " + describeDisplaced(v.GetDisplaced(), cur))
 		}
 		if demand := m.GetDemand(); demand != nil {
-			add(fmt.Sprintf("serves %s a day of the supposed %d", gpuHours(v.GetDemandServedGpuMs()/int64(len(v.GetDays()))), demand.GetGpuHoursPerDay()))
+			add(fmt.Sprintf("serves %s a day of the supposed %d", formatGPUHours(v.GetDemandServedGpuMs()/int64(len(v.GetDays()))), demand.GetGpuHoursPerDay()))
 		}
 	}
 	if lines > 0 {

@@ -69,15 +69,15 @@ func ExampleFiles() (files []string) {
 func ExampleText(name string) ([]byte, error) {
 	name = strings.TrimSuffix(name, "/")
 	if info, err := fs.Stat(examples.Files, name); err == nil && info.IsDir() && name != "." {
-		return exampleFolder(name)
+		return joinExampleFolder(name)
 	}
-	bare := func(file string) string { return strings.TrimSuffix(file, ".yaml") }
+	trimYAML := func(file string) string { return strings.TrimSuffix(file, ".yaml") }
 	var known []string
-	for _, short := range []func(string) string{path.Clean, bare, path.Base, func(file string) string { return path.Base(bare(file)) }} {
+	for _, shorten := range []func(string) string{path.Clean, trimYAML, path.Base, func(file string) string { return path.Base(trimYAML(file)) }} {
 		var found []string
 		for _, file := range ExampleFiles() {
-			known = append(known, short(file))
-			if short(file) == name {
+			known = append(known, shorten(file))
+			if shorten(file) == name {
 				found = append(found, file)
 			}
 		}
@@ -95,7 +95,8 @@ func ExampleText(name string) ([]byte, error) {
 	return nil, err.Hint("sluice example lists them")
 }
 
-func exampleFolder(name string) ([]byte, error) {
+// joinExampleFolder joins the YAML files of an example folder into one text. It fails if there is none.
+func joinExampleFolder(name string) ([]byte, error) {
 	var documents, programs []string
 	for _, file := range ExampleFiles() {
 		if !strings.HasPrefix(file, name+"/") {
@@ -122,14 +123,14 @@ func ExampleSummary(text string) string {
 	var words []string
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
-		said := strings.TrimLeft(line, `#/"`)
-		if strings.HasPrefix(said, "!") {
+		comment := strings.TrimLeft(line, `#/"`)
+		if strings.HasPrefix(comment, "!") {
 			continue // This line names the interpreter.
 		}
-		if said == line {
+		if comment == line {
 			break
 		}
-		words = append(words, strings.TrimSpace(said))
+		words = append(words, strings.TrimSpace(comment))
 	}
 	sentence, _, _ := strings.Cut(strings.Join(words, " ")+" ", ". ")
 	return strings.TrimRight(sentence, ` ."`)

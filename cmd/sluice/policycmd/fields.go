@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// kindField is a key with the kind of document that it belongs to.
+// kindField describes one field of a policy document, together with the document's kind.
 type kindField struct {
 	Kind config.Kind `json:"kind"`
 	config.Field
@@ -51,8 +51,8 @@ func policyFieldsCommand(a *command.App) *cobra.Command {
 	}
 }
 
-// describedKinds lists the kinds that have a reference: those of policy, their short form,
-// Job and Service.
+// describedKinds lists the document kinds that `sluice policy fields` describes: the policy kinds, Rig
+// (a short form of several of them), Job and Service.
 func describedKinds() []config.Kind {
 	return slices.Concat(config.Kinds, []config.Kind{config.KindRig, config.KindJob, config.KindService})
 }
@@ -63,33 +63,33 @@ func showKinds(a *command.App) error {
 	}
 	rows := [][]output.Cell{{{Text: "KIND", Colour: output.Bold}, {Text: "IS", Colour: output.Bold}}}
 	for _, k := range describedKinds() {
-		rows = append(rows, []output.Cell{{Text: string(k)}, {Text: plainText(config.AboutKind(k).Short())}})
+		rows = append(rows, []output.Cell{{Text: string(k)}, {Text: stripBackticks(config.AboutKind(k).Short())}})
 	}
 	a.Table(rows)
 	return nil
 }
 
-// positions matches the list indexes in a field's path, as in halls[1].cap.
-var positions = pattern.New(`\[[^\]]*\]`)
+// listIndexPattern matches the list indexes in a field's path, as in halls[1].cap.
+var listIndexPattern = pattern.New(`\[[^\]]*\]`)
 
-// showFields prints a kind, what is at or below one key of it, or every key of
-// that name.
-func showFields(a *command.App, what string) error {
-	asked := strings.ToLower(positions.ReplaceAllString(what, "[]"))
-	kind, path, _ := strings.Cut(asked, ".")
+// showFields prints the reference for a query. The query names a whole kind (Site), a field with its
+// subfields (Site.power), or a field name that is looked up in all kinds (haircut).
+func showFields(a *command.App, query string) error {
+	normalized := strings.ToLower(listIndexPattern.ReplaceAllString(query, "[]"))
+	kind, path, _ := strings.Cut(normalized, ".")
 	for _, k := range describedKinds() {
 		if !strings.EqualFold(kind, string(k)) {
 			continue
 		}
 		found := fieldsWhere(func(f kindField) bool { return f.Kind == k && atOrBelow(f.Path, path) })
 		if len(found) == 0 {
-			return noSuchKey(what, fieldsWhere(func(f kindField) bool { return f.Kind == k }))
+			return unknownFieldError(query, fieldsWhere(func(f kindField) bool { return f.Kind == k }))
 		}
 		if path != "" || !a.HumanReadable() {
 			return listFields(a, found)
 		}
 		about := config.AboutKind(k)
-		fmt.Fprintf(a.Out, "%s\n\n", plainText(about.For))
+		fmt.Fprintf(a.Out, "%s\n\n", stripBackticks(about.For))
 		if err := listFields(a, found); err != nil {
 			return err
 		}
@@ -97,19 +97,19 @@ func showFields(a *command.App, what string) error {
 		return nil
 	}
 	found := fieldsWhere(func(f kindField) bool {
-		return strings.HasSuffix("."+strings.ToLower(f.Path), "."+asked)
+		return strings.HasSuffix("."+strings.ToLower(f.Path), "."+normalized)
 	})
 	if len(found) == 0 {
-		return noSuchKey(what, fieldsWhere(func(kindField) bool { return true }))
+		return unknownFieldError(query, fieldsWhere(func(kindField) bool { return true }))
 	}
 	return listFields(a, found)
 }
 
-// atOrBelow reports whether a key is the requested one or lies below it.
-func atOrBelow(path, asked string) bool {
-	asked = strings.TrimSuffix(asked, "[]")
-	rest, ok := strings.CutPrefix(strings.ToLower(path), asked)
-	return ok && (asked == "" || rest == "" || rest[0] == '.' || rest[0] == '[')
+// atOrBelow reports whether a field's path equals parent or is nested in it. The parent is in lower case.
+func atOrBelow(path, parent string) bool {
+	parent = strings.TrimSuffix(parent, "[]")
+	rest, ok := strings.CutPrefix(strings.ToLower(path), parent)
+	return ok && (parent == "" || rest == "" || rest[0] == '.' || rest[0] == '[')
 }
 
 func fieldsWhere(wanted func(kindField) bool) []kindField {
@@ -124,16 +124,16 @@ func fieldsWhere(wanted func(kindField) bool) []kindField {
 	return out
 }
 
-func noSuchKey(what string, among []kindField) error {
-	names := make([]string, 0, 2*len(among))
+func unknownFieldError(query string, candidates []kindField) error {
+	names := make([]string, 0, 2*len(candidates))
 	for _, k := range describedKinds() {
 		names = append(names, string(k))
 	}
-	for _, f := range among {
+	for _, f := range candidates {
 		names = append(names, f.String(), f.Path[strings.LastIndexByte(f.Path, '.')+1:])
 	}
-	e := workload.Errorf(workload.NotFound, "no document has %q", what)
-	if near := workload.Nearest(what, names); near != "" {
+	e := workload.Errorf(workload.NotFound, "no document has %q", query)
+	if near := workload.Nearest(query, names); near != "" {
 		return e.Hint("did you mean %q?", near)
 	}
 	return e.Hint("sluice policy fields")
@@ -156,23 +156,23 @@ func listFields(a *command.App, fields []kindField) error {
 		}
 		return a.ShowJSON(raw)
 	}
-	p, one := a.Painter(a.OutTTY), true
+	p, sameKind := a.Painter(a.OutTTY), true
 	for _, f := range fields {
-		one = one && f.Kind == fields[0].Kind
+		sameKind = sameKind && f.Kind == fields[0].Kind
 	}
 	for _, f := range fields {
 		name := f.Path
-		if !one {
+		if !sameKind {
 			name = f.String()
 		}
-		without := f.LeftOut()
+		ifOmitted := f.LeftOut()
 		if !f.Required {
-			without = "else " + without
+			ifOmitted = "else " + ifOmitted
 		}
-		fmt.Fprintf(a.Out, "%s: %s (%s)\n    %s\n", p.Paint(output.Bold, name), plainText(f.Value()), plainText(without), plainText(f.Meaning))
+		fmt.Fprintf(a.Out, "%s: %s (%s)\n    %s\n", p.Paint(output.Bold, name), stripBackticks(f.Value()), stripBackticks(ifOmitted), stripBackticks(f.Meaning))
 	}
 	return nil
 }
 
-// plainText removes the Markdown from a text of the reference.
-func plainText(s string) string { return strings.ReplaceAll(s, "`", "") }
+// stripBackticks removes the backticks that mark code in the field descriptions, for display on a terminal.
+func stripBackticks(s string) string { return strings.ReplaceAll(s, "`", "") }

@@ -50,7 +50,7 @@ func (f FileFlags) hasFolder() bool {
 	})
 }
 
-// String repeats the flags, safe to paste into a shell.
+// String formats the flags as command-line arguments, quoted so that they can be pasted into a shell.
 func (f FileFlags) String() string {
 	var b strings.Builder
 	for i, name := range f.Names {
@@ -68,11 +68,11 @@ func (f FileFlags) String() string {
 	return b.String()
 }
 
-// Source is a file that was read.
+// Source is the name and content of one file with policy documents.
 type Source struct {
-	File  string
-	Text  string
-	found bool // The file was found in a folder rather than named.
+	File       string
+	Text       string
+	fromFolder bool // The user named the file's folder, and not the file itself.
 }
 
 // Read returns the files that the flags name, in their order.
@@ -89,26 +89,26 @@ func (f FileFlags) Read(a *command.App, cmd *cobra.Command) ([]Source, error) {
 			sources = append(sources, Source{File: name}) // An unreadable file is reported below.
 			continue
 		}
-		inside, folders, err := f.folder(name)
+		inside, hasSubdirs, err := f.listPolicyFiles(name)
 		if err != nil {
 			return nil, err
 		}
 		if len(inside) == 0 {
 			e := workload.Errorf(workload.NotFound, "%s: the folder has no *.yaml, *.yml or *.json", name)
-			if folders && !f.recursive {
+			if hasSubdirs && !f.recursive {
 				e.Hint("-R takes the folders inside it too")
 			}
 			return nil, e
 		}
 		if f.prune && !f.recursive {
-			if all, _, err := (FileFlags{recursive: true}).folder(name); err == nil {
-				if at := slices.IndexFunc(all, func(file string) bool { return !slices.Contains(inside, file) && !f.covers(file) }); at >= 0 {
+			if all, _, err := (FileFlags{recursive: true}).listPolicyFiles(name); err == nil {
+				if at := slices.IndexFunc(all, func(file string) bool { return !slices.Contains(inside, file) && !f.namesFileOrFolder(file) }); at >= 0 {
 					return nil, cli.Usagef("--prune would remove the documents of %s, which is not read", all[at]).Hint("-R takes the folders inside %s too", name)
 				}
 			}
 		}
 		for _, file := range inside {
-			sources = append(sources, Source{File: file, found: true})
+			sources = append(sources, Source{File: file, fromFolder: true})
 		}
 	}
 	for i := range sources {
@@ -121,15 +121,15 @@ func (f FileFlags) Read(a *command.App, cmd *cobra.Command) ([]Source, error) {
 	return sources, nil
 }
 
-// covers reports whether the flags name a file, or its folder.
-func (f FileFlags) covers(file string) bool {
+// namesFileOrFolder reports whether the flags name a file, or its folder.
+func (f FileFlags) namesFileOrFolder(file string) bool {
 	return slices.ContainsFunc(f.Names, func(name string) bool {
 		return filepath.Clean(name) == file || filepath.Clean(name) == filepath.Dir(file)
 	})
 }
 
-// folder lists the documents of a folder and tells whether it has folders.
-func (f FileFlags) folder(dir string) (files []string, folders bool, err error) {
+// listPolicyFiles lists the YAML and JSON files of a directory, and reports whether it has subdirectories.
+func (f FileFlags) listPolicyFiles(dir string) (files []string, hasSubdirs bool, err error) {
 	entries, err := os.ReadDir(dir) // The entries are sorted by name.
 	if err != nil {
 		return nil, false, workload.Errorf(workload.Invalid, "%w", err)
@@ -141,9 +141,9 @@ func (f FileFlags) folder(dir string) (files []string, folders bool, err error) 
 		path := filepath.Join(dir, e.Name())
 		switch {
 		case e.IsDir():
-			folders = true
+			hasSubdirs = true
 			if f.recursive {
-				more, _, err := f.folder(path)
+				more, _, err := f.listPolicyFiles(path)
 				if err != nil {
 					return nil, false, err
 				}
@@ -153,5 +153,5 @@ func (f FileFlags) folder(dir string) (files []string, folders bool, err error) 
 			files = append(files, path)
 		}
 	}
-	return files, folders, nil
+	return files, hasSubdirs, nil
 }

@@ -15,11 +15,11 @@ import (
 // mergedFile is several files joined into one text, which a server applies whole or not at all. It
 // remembers the origin of each line, so that a server's errors can point to the user's files.
 type mergedFile struct {
-	name  string // The server's messages use this name.
+	name  string // name is the file name under which the server reports errors in text.
 	text  strings.Builder
-	lines int // This counts the lines in text.
+	lines int // lines is the number of lines in text.
 	parts []excerpt
-	known map[config.Key]foundDocument
+	known map[config.Key]sourcedDocument
 
 	faults config.Errors
 }
@@ -30,10 +30,11 @@ type excerpt struct {
 	line int // The excerpt begins at this line of the source.
 	text string
 	at   int // The excerpt begins at this line of the merged text.
-	n    int // This is the number of lines.
+	n    int // n is the number of lines in the excerpt.
 }
 
-type foundDocument struct {
+// sourcedDocument is a parsed policy document with the file that it came from.
+type sourcedDocument struct {
 	config.Document
 	*Source
 }
@@ -41,13 +42,13 @@ type foundDocument struct {
 // joinSources merges the sources. It reports all errors that can be found without a server, each
 // with its file and line.
 func joinSources(name string, sources []Source) (*mergedFile, error) {
-	j := &mergedFile{name: name, known: map[config.Key]foundDocument{}}
+	j := &mergedFile{name: name, known: map[config.Key]sourcedDocument{}}
 	for i := range sources {
 		s := &sources[i]
-		if s.found && s.Text != "" && blank(s.Text) {
+		if s.fromFolder && s.Text != "" && hasOnlyComments(s.Text) {
 			continue // A document that is commented out is skipped.
 		}
-		if err := j.add(s); err != nil {
+		if err := j.addSource(s); err != nil {
 			return nil, err
 		}
 	}
@@ -60,39 +61,39 @@ func joinSources(name string, sources []Source) (*mergedFile, error) {
 	return j, nil
 }
 
-func (j *mergedFile) add(s *Source) error {
+func (j *mergedFile) addSource(s *Source) error {
 	if _, err := config.Parse(s.File, []byte(s.Text)); err != nil {
 		return j.collectErrors(err)
 	}
-	for _, p := range s.parts() {
-		if blank(p.text) {
+	for _, p := range s.splitDocuments() {
+		if hasOnlyComments(p.text) {
 			continue
 		}
 		docs, err := config.Parse(s.File, []byte(p.text))
-		if err != nil { // The whole file was parsed without an error.
+		if err != nil { // The whole file parsed above, so the split must have cut through a value.
 			return workload.Errorf(workload.Invalid, "%s:%d: a line of --- is inside a value", s.File, p.line).Hint("indent the lines of the value")
 		}
-		said := true // This stays true if other files define all of it.
+		allDuplicates := true // This stays true if every document of the excerpt was already added.
 		for _, d := range docs {
-			first, again := j.known[d.Key()]
-			if !again {
-				j.known[d.Key()], said = foundDocument{d, s}, false
+			first, seen := j.known[d.Key()]
+			if !seen {
+				j.known[d.Key()], allDuplicates = sourcedDocument{d, s}, false
 			} else if !reflect.DeepEqual(first.Document, d) {
-				if err := j.collectErrors(first.contradiction(foundDocument{d, s})); err != nil {
+				if err := j.collectErrors(first.conflictError(sourcedDocument{d, s})); err != nil {
 					return err
 				}
 			}
 		}
-		if !said {
-			j.append(p)
+		if !allDuplicates {
+			j.appendExcerpt(p)
 		}
 	}
 	return nil
 }
 
-// append adds a document, behind a marker.
-func (j *mergedFile) append(p excerpt) {
-	if !isMarker(p.text, "---") {
+// appendExcerpt adds an excerpt to the merged text, and puts a "---" line before it if it has none.
+func (j *mergedFile) appendExcerpt(p excerpt) {
+	if !startsWithMarker(p.text, "---") {
 		j.text.WriteString("---\n")
 		j.lines++
 	}
@@ -105,7 +106,8 @@ func (j *mergedFile) append(p excerpt) {
 	j.parts = append(j.parts, p)
 }
 
-// collectErrors collects errors in the documents, and returns any other error.
+// collectErrors records err in j.faults and returns nil if it is a list of errors in policy documents.
+// It returns any other error unchanged.
 func (j *mergedFile) collectErrors(err error) error {
 	e, ok := errors.AsType[*config.Errors](err)
 	if !ok {
@@ -118,8 +120,8 @@ func (j *mergedFile) collectErrors(err error) error {
 	return nil
 }
 
-// contradiction names both locations of a document that two files define differently.
-func (f foundDocument) contradiction(g foundDocument) error {
+// conflictError returns the error for a document that two files define differently, with both locations.
+func (f sourcedDocument) conflictError(g sourcedDocument) error {
 	where := f.File
 	if e, ok := errors.AsType[*config.Errors](config.Locate(f.File, []byte(f.Text), f.Key(), "", "")); ok {
 		where = fmt.Sprintf("%s:%d:%d", f.File, e.List[0].Line, e.List[0].Column)
@@ -136,35 +138,35 @@ func (f foundDocument) contradiction(g foundDocument) error {
 	return config.Locate(g.File, []byte(g.Text), g.Key(), "", fmt.Sprintf("a second document named %s: it differs from that of %s in %s", g.Key(), where, strings.Join(differs, ", ")))
 }
 
-// parts splits a source at YAML's document markers, which cannot be hidden in quotes or block
-// text.
-func (s *Source) parts() []excerpt {
+// splitDocuments splits a file at the YAML document markers "---" and "...". A search by line is enough, because
+// YAML allows neither at the start of a line inside a quoted or block value.
+func (s *Source) splitDocuments() []excerpt {
 	list := []excerpt{{Source: s, line: 1}}
 	line, ended := 0, false
 	for text := range strings.Lines(s.Text) {
 		line++
-		if line > 1 && (ended || isMarker(text, "---")) {
+		if line > 1 && (ended || startsWithMarker(text, "---")) {
 			list = append(list, excerpt{Source: s, line: line})
 		}
 		list[len(list)-1].text += text
-		ended = isMarker(text, "...")
+		ended = startsWithMarker(text, "...")
 	}
 	return list
 }
 
-func isMarker(line, marker string) bool {
+func startsWithMarker(line, marker string) bool {
 	rest, ok := strings.CutPrefix(line, marker)
 	return ok && (rest == "" || strings.ContainsRune(" \t\r\n", rune(rest[0])))
 }
 
-// blank reports whether a text has nothing but comments and markers. A text with carriage returns
+// hasOnlyComments reports whether a text has nothing but comments and markers. A text with carriage returns
 // is never blank, because its first comment could hide all that follows.
-func blank(text string) bool {
+func hasOnlyComments(text string) bool {
 	if strings.Contains(text, "\r") {
 		return false
 	}
 	for line := range strings.Lines(text) {
-		if isMarker(line, "---") || isMarker(line, "...") {
+		if startsWithMarker(line, "---") || startsWithMarker(line, "...") {
 			line = line[3:]
 		}
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
@@ -182,7 +184,7 @@ func (j *mergedFile) relocate(err error) error {
 	}
 	var faults []error
 	for _, f := range wire.RemoteFaultsOf(e, j.name) {
-		faults = append(faults, j.origin(f))
+		faults = append(faults, j.locateInSource(f))
 	}
 	if faults == nil {
 		return err
@@ -192,8 +194,8 @@ func (j *mergedFile) relocate(err error) error {
 	return &moved
 }
 
-// origin moves a fault from the merged text to the file that its line came from.
-func (j *mergedFile) origin(f workload.Fault) error {
+// locateInSource converts a fault in the merged text into an error that names the original file and line.
+func (j *mergedFile) locateInSource(f workload.Fault) error {
 	if f.Line == 0 {
 		return errors.New(f.Text)
 	}

@@ -17,7 +17,7 @@ func sourcesOf(t *testing.T, texts ...string) []Source {
 	t.Helper()
 	var list []Source
 	for i := 0; i < len(texts); i += 2 {
-		list = append(list, Source{File: texts[i], Text: string(command.UnixLines([]byte(texts[i+1]))), found: true})
+		list = append(list, Source{File: texts[i], Text: string(command.UnixLines([]byte(texts[i+1]))), fromFolder: true})
 	}
 	return list
 }

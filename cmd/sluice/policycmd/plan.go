@@ -23,8 +23,8 @@ func PlanCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(command.Noun("plan", "Look ahead: the next hours, a second policy, the price of a job or of a GPU", planShowCommand(a), planShadowCommand(a), planJobCommand(a), planRentCommand(a)))
 }
 
-// siteTime formats an instant in the site's time zone, or in UTC with --utc.
-func siteTime(a *command.App, ms int64, zone string) string {
+// formatSiteTime formats an instant in the site's time zone, or in UTC with --utc.
+func formatSiteTime(a *command.App, ms int64, zone string) string {
 	if a.View.UTC {
 		zone = "UTC"
 	}
@@ -50,7 +50,7 @@ func planShowCommand(a *command.App) *cobra.Command {
 			if !a.HumanReadable() && a.View.Format != "csv" {
 				return output.ShowOne(&a.Printer, p, (*sluicev1.PlanAhead).GetZone, nil)
 			}
-			if err := plannedHours(a, p).Show(&a.Printer, p.GetHours()); err != nil || !a.HumanReadable() {
+			if err := plannedHourList(a, p).Show(&a.Printer, p.GetHours()); err != nil || !a.HumanReadable() {
 				return err
 			}
 			fmt.Fprintf(a.Out, "\n%s: %s kWh, net %s %s\n", display.Count(int64(len(p.GetHours())), "hour"), workload.Decimal(p.GetWattHours()*1000, 1), display.Cents(p.GetNet()), cli.Clean(p.GetCurrency()))
@@ -63,7 +63,7 @@ func planShowCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func plannedHours(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.PlannedHour] {
+func plannedHourList(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.PlannedHour] {
 	type hour = *sluicev1.PlannedHour
 	priced := func(h hour, micro int64) string {
 		if !h.GetPriced() {
@@ -76,7 +76,7 @@ func plannedHours(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.P
 		Currency: &p.Currency,
 		Name:     func(h hour) string { return display.Timestamp(h.GetAtMs()) },
 		Columns: []output.Column[hour]{
-			{Name: "hour", Header: "HOUR", Cell: func(h hour) string { return siteTime(a, h.GetAtMs(), p.GetZone()) }, Raw: func(h hour) string { return display.Timestamp(h.GetAtMs()) }},
+			{Name: "hour", Header: "HOUR", Cell: func(h hour) string { return formatSiteTime(a, h.GetAtMs(), p.GetZone()) }, Raw: func(h hour) string { return display.Timestamp(h.GetAtMs()) }},
 			{Name: "price", Header: "CUR/kWh", CSV: "micro_per_kwh", Num: hour.GetMicroPerKwh, Cell: func(h hour) string { return priced(h, h.GetMicroPerKwh()) }},
 			{Name: "watts", Header: "POWER W", Num: hour.GetWatts},
 			{Name: "mining", Header: "MINING", Num: hour.GetMining},
@@ -87,7 +87,7 @@ func plannedHours(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev1.P
 				var turns []string
 				for _, t := range h.GetTurns() {
 					why := t.GetWhy()
-					if a.View.Format == "table" { // Its figures would fill the line.
+					if a.View.Format == "table" { // The full reason, with its figures, is too long for the table.
 						why = wire.VerdictOf(t)
 					}
 					turns = append(turns, fmt.Sprintf("%d %s %s -> %s (%s)", t.GetDevices(), t.GetModel(), t.GetFrom(), t.GetTo(), why))
@@ -111,14 +111,15 @@ func planShadowCommand(a *command.App) *cobra.Command {
 			if days <= 0 {
 				return cli.Usagef("--days must be at least 1")
 			}
-			return compare(a, cmd, &sluicev1.ComparePoliciesRequest{Shadow: true, Days: days}, nil)
+			return runComparison(a, cmd, &sluicev1.ComparePoliciesRequest{Shadow: true, Days: days}, nil)
 		},
 	}
 	cmd.Flags().Int64Var(&days, "days", 30, "how many of the newest; at most 366")
 	return cmd
 }
 
-var termWords = map[string]string{"first": "at the first chance", "cheapest": "in the cheapest hours", "pausing": "if it may pause", "reserved": "for its reserved window"}
+// schedulingPhrases maps each way of scheduling a job to the phrase that is printed beside its price.
+var schedulingPhrases = map[string]string{"first": "at the first chance", "cheapest": "in the cheapest hours", "pausing": "if it may pause", "reserved": "for its reserved window"}
 
 func planJobCommand(a *command.App) *cobra.Command {
 	var file string
@@ -169,12 +170,12 @@ func showJobPrice(a *command.App, p *sluicev1.JobPrice) {
 	}
 	l.Add("pays", "%s %s at its bid", display.Cents(p.GetPays()), p.GetCurrency())
 	for _, o := range p.GetOffers() {
-		l.Add("least price", "%s %s %s: from %s to %s", display.MarkEstimate(display.Cents(o.GetPrice()), o.GetPublished()), p.GetCurrency(), cmp.Or(termWords[o.GetTerms()], o.GetTerms()), a.Time(o.GetStartMs()), a.Time(o.GetEndMs()))
+		l.Add("least price", "%s %s %s: from %s to %s", display.MarkEstimate(display.Cents(o.GetPrice()), o.GetPublished()), p.GetCurrency(), cmp.Or(schedulingPhrases[o.GetTerms()], o.GetTerms()), a.Time(o.GetStartMs()), a.Time(o.GetEndMs()))
 		if len(o.GetDisplaced()) > 0 {
 			l.Add("displaces", "%s", describeDisplaced(o.GetDisplaced(), p.GetCurrency()))
 		}
 		if o.GetRestartCost() > 0 {
-			l.Add("afterwards", "%s", describeRestart(o.GetRestartCost(), p.GetCurrency()))
+			l.Add("afterwards", "%s", describeWarmUpCost(o.GetRestartCost(), p.GetCurrency()))
 		}
 	}
 	l.Print()
@@ -240,9 +241,9 @@ func showChanges(a *command.App, changes []*sluicev1.PolicyChange) {
 	}
 }
 
-// showPlan prints what an edit would do, the most certain facts first: moves, cost, who loses
-// work, whether targets can be met, and how to apply exactly this plan.
-func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
+// showPlan prints what an edit would do, the most certain facts first: which devices change their use, the
+// cost, the displaced jobs and the targets. With showApplyHint it adds the command that applies exactly this plan.
+func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, showApplyHint bool) {
 	showChanges(a, p.GetChanges())
 	if len(p.GetChanges()) == 0 {
 		return
@@ -250,7 +251,7 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	cur := p.GetCurrency()
 	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
 	if len(p.GetMoves()) == 0 {
-		l.Add("moves", "no device%s", today(p))
+		l.Add("moves", "no device%s", presentTimeSuffix(p))
 	}
 	for _, m := range p.GetMoves() {
 		model := ""
@@ -264,16 +265,16 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	}
 	l.Add("costs", "%s", describeCost(p, cur))
 	if restart := p.GetTotal().GetRestartCost(); restart > 0 {
-		l.Add("afterwards", "%s", describeRestart(restart, cur))
+		l.Add("afterwards", "%s", describeWarmUpCost(restart, cur))
 	}
 	if p.GetBefore() != nil && p.GetAfter() != nil {
-		l.Add("net", "%s -> %s%s", display.PerHour(p.GetBefore().GetNet(), cur), display.PerHour(p.GetAfter().GetNet(), cur), today(p))
+		l.Add("net", "%s -> %s%s", display.PerHour(p.GetBefore().GetNet(), cur), display.PerHour(p.GetAfter().GetNet(), cur), presentTimeSuffix(p))
 	}
 	for _, d := range p.GetDates() {
-		l.Add("from "+d.GetDate(), "%s", describeDate(d))
+		l.Add("from "+d.GetDate(), "%s", describeTargetDate(d))
 	}
 	for _, d := range p.GetFirstDays() {
-		l.Add("on "+d.GetDate(), "%s holds; the change costs %s", d.GetDocument(), describeDay(d, cur, "that day"))
+		l.Add("on "+d.GetDate(), "%s holds; the change costs %s", d.GetDocument(), describeDayCost(d, cur, "that day"))
 	}
 	displaced := "no job"
 	if len(p.GetDisplaced()) > 0 {
@@ -289,14 +290,15 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, advise bool) {
 	for _, n := range p.GetNotes() {
 		l.Add("note", "%s", n)
 	}
-	if advise {
+	if showApplyHint {
 		l.Add("apply with:", "sluice policy apply %s --check-index %d", e.from, p.GetCheckIndex())
 	}
 	l.Print()
 }
 
-// today marks a figure as applying to the present if the change also has later effects.
-func today(p *sluicev1.PolicyPlan) string {
+// presentTimeSuffix returns " in this hour" or " today" if the change also has later effects, so that a figure is
+// not mistaken for a lasting one. Otherwise it returns "".
+func presentTimeSuffix(p *sluicev1.PolicyPlan) string {
 	switch {
 	case len(p.GetFirstDays()) > 0:
 		return " in this hour"
@@ -321,16 +323,16 @@ func describeCost(p *sluicev1.PolicyPlan, cur string) string {
 		now = "a gain of " + display.PerHour(-cost, cur) + " in this hour"
 	}
 	if total := p.GetTotal(); total != nil {
-		return describeTotal(total, cur) + "; " + now
+		return describeTotalCost(total, cur) + "; " + now
 	}
 	if day == nil {
 		return now
 	}
-	return describeDay(day, cur, "over the next 24 hours") + "; " + now
+	return describeDayCost(day, cur, "over the next 24 hours") + "; " + now
 }
 
-// describeDay shows the cost of a day whose hours were decided one by one.
-func describeDay(d *sluicev1.DayCost, cur, when string) string {
+// describeDayCost formats what a policy change costs on one simulated day. The phrase when names that day.
+func describeDayCost(d *sluicev1.DayCost, cur, when string) string {
 	switch {
 	case !d.GetKnown():
 		return "an unknown amount " + when + ", as energy has no price in some hour"
@@ -342,8 +344,8 @@ func describeDay(d *sluicev1.DayCost, cur, when string) string {
 	return display.Cents(d.GetCost()) + " " + cur + "/day " + when + ", at " + d.GetPrices()
 }
 
-// describeDate describes a target's share and cost on a future day.
-func describeDate(d *sluicev1.TargetDate) string {
+// describeTargetDate describes a target's share and cost on a future day.
+func describeTargetDate(d *sluicev1.TargetDate) string {
 	text := d.GetTarget() + "  " + d.GetText()
 	if n := d.GetMovedDevices(); n > 0 {
 		text += "; decides for " + display.Count(n, "device")

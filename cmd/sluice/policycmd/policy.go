@@ -37,19 +37,19 @@ func policyGetCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return policyGet(cmd.Context(), a, strings.Join(args, ""), cmd.Flags().Changed("output"))
+			return showPolicies(cmd.Context(), a, strings.Join(args, ""), cmd.Flags().Changed("output"))
 		},
 	}
 	a.AddListFlags(cmd)
 	return cmd
 }
 
-func policyGet(ctx context.Context, a *command.App, what string, formatGiven bool) error {
+func showPolicies(ctx context.Context, a *command.App, kindAndName string, formatGiven bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	kind, name, one := strings.Cut(canonical(what), "/")
+	kind, name, hasName := strings.Cut(canonicalizeKind(kindAndName), "/")
 	resp, err := c.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{Kind: kind, Name: name})
 	if err != nil {
 		return err
@@ -57,12 +57,12 @@ func policyGet(ctx context.Context, a *command.App, what string, formatGiven boo
 	for _, problem := range resp.GetInvalid() {
 		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(problem))
 	}
-	if one && len(resp.GetPolicies()) == 0 {
-		return workload.Errorf(workload.NotFound, "there is no policy %s", what).Hint("sluice policy get")
+	if hasName && len(resp.GetPolicies()) == 0 {
+		return workload.Errorf(workload.NotFound, "there is no policy %s", kindAndName).Hint("sluice policy get")
 	}
 	// Documents are printed as they were written, so that what get prints is
-	// what apply takes.
-	if a.View.Format == "yaml" || (one && !formatGiven && a.HumanReadable()) {
+	// valid input for `sluice policy apply`.
+	if a.View.Format == "yaml" || (hasName && !formatGiven && a.HumanReadable()) {
 		for i, p := range resp.GetPolicies() {
 			if i > 0 {
 				fmt.Fprintln(a.Out, "---")
@@ -71,22 +71,22 @@ func policyGet(ctx context.Context, a *command.App, what string, formatGiven boo
 		}
 		return nil
 	}
-	if one && a.View.Format != "csv" {
+	if hasName && a.View.Format != "csv" {
 		return output.ShowOne(&a.Printer, resp.GetPolicies()[0], doctor.PolicyKey, func(p *sluicev1.Policy) { _ = policyList(a).Show(&a.Printer, []*sluicev1.Policy{p}) })
 	}
 	return policyList(a).Show(&a.Printer, resp.GetPolicies())
 }
 
-// canonical returns a kind with its proper capitals. An unknown kind is left to the server, which
-// may be newer.
-func canonical(what string) string {
-	kind, name, one := strings.Cut(what, "/")
+// canonicalizeKind corrects the capitalisation of the kind in KIND or KIND/NAME. It leaves an unknown kind
+// unchanged, because a newer server may know it.
+func canonicalizeKind(kindAndName string) string {
+	kind, name, hasName := strings.Cut(kindAndName, "/")
 	for _, k := range config.Kinds {
 		if strings.EqualFold(kind, string(k)) {
 			kind = string(k)
 		}
 	}
-	if one {
+	if hasName {
 		return kind + "/" + name
 	}
 	return kind
@@ -116,7 +116,7 @@ func policyList(a *command.App) output.List[*sluicev1.Policy] {
 
 // Edit is a policy change that has not been applied yet.
 type Edit struct {
-	File     string // File is the name that the server's messages use.
+	File     string // File is the file name under which the server reports errors in Document.
 	Document string
 	delete   []string
 
@@ -155,21 +155,21 @@ func (e Edit) Relocate(err error) error {
 func policyPlanCommand(a *command.App) *cobra.Command {
 	var files FileFlags
 	var exitCode bool
-	var period variantFlags
+	var period comparisonFlags
 	cmd := &cobra.Command{
 		Use:   "plan -f FILE",
 		Short: "Preview a change of policy: moves, cost, displaced work",
 		Long:  "Preview a change of policy: moves, cost, displaced work.\n\n" + filesHelp,
 		Args:  command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if period.given(cmd) {
+			if period.anyFlagSet(cmd) {
 				return comparePolicies(a, cmd, files, period)
 			}
-			return policyPlan(a, cmd, files, exitCode, func(e Edit, p *sluicev1.PolicyPlan) { showPlan(a, e, p, true) })
+			return previewPolicyChange(a, cmd, files, exitCode, func(e Edit, p *sluicev1.PolicyPlan) { showPlan(a, e, p, true) })
 		},
 	}
 	files.addWithPrune(cmd)
-	period.add(cmd)
+	period.addFlags(cmd)
 	cmd.Flags().BoolVar(&exitCode, "exit-code", false, "exit 9 if anything would change")
 	return cmd
 }
@@ -183,7 +183,7 @@ func policyDiffCommand(a *command.App) *cobra.Command {
 		Long:  "Show which documents and fields differ from the policy in force, and what that costs.\n\n" + filesHelp,
 		Args:  command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return policyPlan(a, cmd, files, exitCode, func(_ Edit, p *sluicev1.PolicyPlan) {
+			return previewPolicyChange(a, cmd, files, exitCode, func(_ Edit, p *sluicev1.PolicyPlan) {
 				showChanges(a, p.GetChanges())
 				if len(p.GetChanges()) > 0 {
 					fmt.Fprintln(a.Out, "costs "+cli.Clean(describeCost(p, p.GetCurrency())))
@@ -196,7 +196,7 @@ func policyDiffCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func policyPlan(a *command.App, cmd *cobra.Command, files FileFlags, exitCode bool, show func(Edit, *sluicev1.PolicyPlan)) error {
+func previewPolicyChange(a *command.App, cmd *cobra.Command, files FileFlags, exitIfChanged bool, show func(Edit, *sluicev1.PolicyPlan)) error {
 	e, err := ReadEdit(a, cmd, files)
 	if err != nil {
 		return err
@@ -206,24 +206,24 @@ func policyPlan(a *command.App, cmd *cobra.Command, files FileFlags, exitCode bo
 	if err != nil {
 		return err
 	}
-	p, err := plan(cmd.Context(), a, c, e)
+	p, err := requestPlan(cmd.Context(), a, c, e)
 	if err != nil {
 		return err
 	}
-	name := func(p *sluicev1.PolicyPlan) string { return changedNames(p.GetChanges()) }
+	name := func(p *sluicev1.PolicyPlan) string { return joinChangedDocumentNames(p.GetChanges()) }
 	if err := output.ShowOne(&a.Printer, p, name, func(p *sluicev1.PolicyPlan) {
 		show(e, p)
 		ShowAbsent(a, e, p.GetAbsent())
 	}); err != nil {
 		return err
 	}
-	if exitCode && len(p.GetChanges()) > 0 {
+	if exitIfChanged && len(p.GetChanges()) > 0 {
 		return &cli.Exit{Code: cli.ExitChanges}
 	}
 	return nil
 }
 
-func changedNames(changes []*sluicev1.PolicyChange) string {
+func joinChangedDocumentNames(changes []*sluicev1.PolicyChange) string {
 	names := make([]string, len(changes))
 	for i, ch := range changes {
 		names[i] = ch.GetKind() + "/" + ch.GetName()
@@ -231,7 +231,8 @@ func changedNames(changes []*sluicev1.PolicyChange) string {
 	return strings.Join(names, "\n")
 }
 
-func plan(ctx context.Context, a *command.App, c *client.Client, e Edit) (*sluicev1.PolicyPlan, error) {
+// requestPlan asks the server what an edit would change, without applying it.
+func requestPlan(ctx context.Context, a *command.App, c *client.Client, e Edit) (*sluicev1.PolicyPlan, error) {
 	p, err := c.PlanPolicy(ctx, &sluicev1.PlanPolicyRequest{Document: e.Document, File: e.File, Delete: e.delete, Prune: e.from.prune})
 	if err == nil && e.from.prune && !p.GetPruned() {
 		return nil, workload.Errorf(workload.Conflict, "the server is older than this program, and cannot prune").Hint("upgrade it, or use sluice policy delete")
@@ -239,17 +240,17 @@ func plan(ctx context.Context, a *command.App, c *client.Client, e Edit) (*sluic
 	return p, e.Relocate(err)
 }
 
-// ShowAbsent names the documents that stay in force although the files lack them. A single
-// file is rarely meant as the whole policy, unless it has a Rig: a pool whose line was deleted
-// there would otherwise stay in force unnoticed.
+// ShowAbsent lists the current policy documents that the user's files lack. It prints only if the files
+// seem meant as the whole policy: with --prune, for a folder, or for a file with a Rig document, where
+// a pool whose line was deleted would otherwise stay active unnoticed.
 func ShowAbsent(a *command.App, e Edit, absent []string) {
 	if !e.from.prune && !e.from.hasFolder() && !config.HasRig([]byte(e.Document)) {
 		return
 	}
-	var documents, orders []string
+	var documents, overrides []string
 	for _, key := range absent {
 		if strings.HasPrefix(key, string(config.KindOverride)+"/") {
-			orders = append(orders, key)
+			overrides = append(overrides, key)
 		} else {
 			documents = append(documents, key)
 		}
@@ -257,8 +258,8 @@ func ShowAbsent(a *command.App, e Edit, absent []string) {
 	if len(documents) > 0 {
 		fmt.Fprintf(a.Err, "in force, but not in the files (--prune removes them): %s\n", cli.Clean(strings.Join(documents, ", ")))
 	}
-	if len(orders) > 0 {
-		fmt.Fprintf(a.Err, "orders in force, but not in the files (--prune leaves them): %s\n", cli.Clean(strings.Join(orders, ", ")))
+	if len(overrides) > 0 {
+		fmt.Fprintf(a.Err, "orders in force, but not in the files (--prune leaves them): %s\n", cli.Clean(strings.Join(overrides, ", ")))
 	}
 }
 
@@ -268,7 +269,7 @@ type ApplyOptions struct {
 	CheckIndex int64
 	Comment    string
 
-	cmd *cobra.Command // It has the flags, or is nil.
+	cmd *cobra.Command // cmd is the command that was passed to AddFlags, or nil.
 }
 
 // AddFlags registers the flags that set the options.
@@ -311,7 +312,7 @@ func policyDeleteCommand(a *command.App) *cobra.Command {
 			if kind, name, ok := strings.Cut(args[0], "/"); !ok || kind == "" || name == "" {
 				return cli.Usagef("%q is not of the form KIND/NAME", args[0]).Hint("sluice policy get lists the documents")
 			}
-			return Apply(cmd.Context(), a, Edit{delete: []string{canonical(args[0])}}, o, "Delete?")
+			return Apply(cmd.Context(), a, Edit{delete: []string{canonicalizeKind(args[0])}}, o, "Delete?")
 		},
 	}
 	o.AddFlags(cmd)
@@ -320,8 +321,8 @@ func policyDeleteCommand(a *command.App) *cobra.Command {
 
 // Apply applies an edit. A user at a terminal first sees the plan and confirms it. The plan's
 // revision is then checked, so that exactly what was shown is applied.
-func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question string) error {
-	if o.cmd != nil && ((a.OutTTY && a.ErrTTY) || e.from.prune) { // A plan comes first.
+func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, confirmPrompt string) error {
+	if o.cmd != nil && ((a.OutTTY && a.ErrTTY) || e.from.prune) { // A plan is computed first, which needs more time.
 		a.ExtendTimeout(o.cmd, command.SimulationTimeout)
 	}
 	c, err := a.Connect()
@@ -329,12 +330,12 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 		return err
 	}
 	if a.OutTTY && a.ErrTTY {
-		p, err := plan(ctx, a, c, e)
+		p, err := requestPlan(ctx, a, c, e)
 		if err != nil {
 			return err
 		}
 		out := a.Out
-		a.Out = a.Err // The plan is for the user, and standard output is kept for the answer.
+		a.Out = a.Err // The plan goes to standard error, so that standard output has only the result.
 		showPlan(a, e, p, false)
 		ShowAbsent(a, e, p.GetAbsent())
 		a.Out = out
@@ -342,7 +343,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 			return nil
 		}
 		if !o.Yes && !slices.Contains(e.from.Names, "-") {
-			if err := a.Confirm(ctx, question); err != nil {
+			if err := a.Confirm(ctx, confirmPrompt); err != nil {
 				return err
 			}
 		}
@@ -350,7 +351,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 			o.CheckIndex = p.GetCheckIndex()
 		}
 	} else if e.from.prune { // An older server would apply the files and prune nothing.
-		if _, err := plan(ctx, a, c, e); err != nil {
+		if _, err := requestPlan(ctx, a, c, e); err != nil {
 			return err
 		}
 	}
@@ -360,7 +361,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 	if err != nil {
 		return e.Relocate(err)
 	}
-	name := func(r *sluicev1.ApplyPolicyResponse) string { return changedNames(r.GetChanges()) }
+	name := func(r *sluicev1.ApplyPolicyResponse) string { return joinChangedDocumentNames(r.GetChanges()) }
 	return output.ShowOne[*sluicev1.ApplyPolicyResponse](&a.Printer, resp, name, func(r *sluicev1.ApplyPolicyResponse) {
 		showChanges(a, r.GetChanges())
 		for _, t := range r.GetTargets() {
@@ -370,17 +371,17 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, question
 			fmt.Fprintf(a.Out, "target %s from %s: %s\n", cli.Clean(d.GetTarget()), cli.Clean(d.GetDate()), cli.Clean(d.GetText()))
 		}
 		switch {
-		case r.GetProposal() != nil: // The note says what happens next.
+		case r.GetProposal() != nil: // The server's notes, printed below, give the next step.
 			fmt.Fprintf(a.Out, "proposed as change %s\n", cli.Clean(r.GetProposal().GetId()))
 		case r.GetRevision() == 0:
-			fmt.Fprintln(a.Out, "applied") // The notes say the rest.
+			fmt.Fprintln(a.Out, "applied") // The server's notes, printed below, give the details.
 		case len(r.GetChanges()) > 0:
 			fmt.Fprintf(a.Out, "applied as revision %d\n", r.GetRevision())
 		}
 		for _, n := range r.GetNotes() {
 			fmt.Fprintf(a.Out, "note: %s\n", cli.Clean(n))
 		}
-		if !a.OutTTY || !a.ErrTTY { // Otherwise the plan has named them.
+		if !a.OutTTY || !a.ErrTTY { // On a terminal, the absent documents were already listed with the plan.
 			ShowAbsent(a, e, r.GetAbsent())
 		}
 	})

@@ -23,13 +23,13 @@ func policyRestoreCommand(a *command.App) *cobra.Command {
 		Long: "Put the policy in force back into etcd, after etcd was restored from an older copy.\n" +
 			"Nothing changes for the fleet. Any other change of policy does the same first.",
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return policyRestore(cmd.Context(), a) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return restorePolicy(cmd.Context(), a) },
 	}
 }
 
-// policyRestore writes one document as it is: whatever is written into an older copy is
-// preceded by all that it lacks.
-func policyRestore(ctx context.Context, a *command.App) error {
+// restorePolicy brings an etcd that was restored from an old backup up to date. It applies one document
+// unchanged, because before any write the server stores all documents that such an etcd lacks.
+func restorePolicy(ctx context.Context, a *command.App) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func policyRestore(ctx context.Context, a *command.App) error {
 	if err != nil {
 		return err
 	}
-	stored := slices.DeleteFunc(all.GetPolicies(), func(p *sluicev1.Policy) bool { return p.GetKind() == string(config.KindOverride) }) // The log holds those documents.
+	stored := slices.DeleteFunc(all.GetPolicies(), func(p *sluicev1.Policy) bool { return p.GetKind() == string(config.KindOverride) }) // Overrides are stored in the log, not in etcd.
 	if len(stored) == 0 {
 		return workload.Errorf(workload.NotFound, "no policy is in force").Hint("sluice policy apply -f FILE")
 	}

@@ -81,8 +81,8 @@ func targetHistoryCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// bound formats a target's minimum or maximum share. The value -1 means that there is none.
-func bound(ppm int64) string {
+// formatShareBound formats a target's minimum or maximum share. The value -1 means that there is none.
+func formatShareBound(ppm int64) string {
 	if ppm < 0 {
 		return display.Unknown
 	}
@@ -100,8 +100,8 @@ func targetList(currency *string) output.List[*sluicev1.TargetStatus] {
 			{Name: "use", Header: "USE", Cell: target.GetUse},
 			{Name: "measure", Header: "OF", Cell: target.GetMeasure},
 			{Name: "scope", Header: "SCOPE", Wide: true, Cell: func(t target) string { return display.OrUnknown(t.GetScope()) }, Raw: target.GetScope},
-			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: target.GetMinPpm, Cell: func(t target) string { return bound(t.GetMinPpm()) }},
-			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: target.GetMaxPpm, Cell: func(t target) string { return bound(t.GetMaxPpm()) }},
+			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: target.GetMinPpm, Cell: func(t target) string { return formatShareBound(t.GetMinPpm()) }},
+			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: target.GetMaxPpm, Cell: func(t target) string { return formatShareBound(t.GetMaxPpm()) }},
 			{Name: "reached", Header: "REACHED", CSV: "reached_ppm", Num: target.GetActualPpm, Cell: func(t target) string {
 				if t.GetMinPpm() < 0 && t.GetMaxPpm() < 0 {
 					return display.Unknown // The target does not apply now.
@@ -121,7 +121,7 @@ func targetList(currency *string) output.List[*sluicev1.TargetStatus] {
 	}
 }
 
-// TargetDays describes the list of a target's daily results.
+// TargetDays returns the table layout for a target's daily bounds, reached share and cost.
 func TargetDays(currency string) output.List[*sluicev1.TargetDay] {
 	type day = *sluicev1.TargetDay
 	return output.List[day]{
@@ -130,8 +130,8 @@ func TargetDays(currency string) output.List[*sluicev1.TargetDay] {
 		Name:     day.GetDate,
 		Columns: []output.Column[day]{
 			{Name: "date", Header: "DAY", Cell: day.GetDate},
-			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: day.GetMinPpm, Cell: func(d day) string { return bound(d.GetMinPpm()) }},
-			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: day.GetMaxPpm, Cell: func(d day) string { return bound(d.GetMaxPpm()) }},
+			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: day.GetMinPpm, Cell: func(d day) string { return formatShareBound(d.GetMinPpm()) }},
+			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: day.GetMaxPpm, Cell: func(d day) string { return formatShareBound(d.GetMaxPpm()) }},
 			{Name: "reached", Header: "REACHED", CSV: "reached_ppm", Num: day.GetReachedPpm, Cell: func(d day) string { return display.Percent(d.GetReachedPpm()) }},
 			{Name: "cost", Header: "COST CUR", CSV: "cost_micro", Num: day.GetCost, Cell: func(d day) string {
 				if d.GetCostMillis() == 0 {
@@ -183,7 +183,7 @@ func showTargetExplanation(a *command.App, e *sluicev1.TargetExplanation) {
 	l.Print()
 }
 
-// DescribeStake says what a target makes devices do, and what that costs.
+// DescribeStake says how many devices a target gives another use than they would have, and the hourly cost.
 func DescribeStake(s *sluicev1.TargetStake, cur string) string {
 	model := ""
 	if s.GetModel() != "" {

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// targetFlags describe a target without YAML.
+// targetFlags are the flags of `sluice target set`, from which it builds a Target document.
 type targetFlags struct {
 	ApplyOptions
 	min, max, by, start string
@@ -43,7 +43,7 @@ func targetSetCommand(a *command.App) *cobra.Command {
 			"  sluice target set ai-by-march --min 20% --by 2027-03-01 --demand '200 GPU-h/day at 1.50 USD'\n" +
 			"  sluice target set less-mining --use mining --measure power --max 60% --site north",
 		Args: command.Arguments("NAME"),
-		RunE: func(cmd *cobra.Command, args []string) error { return t.run(a, cmd, args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error { return t.setTarget(a, cmd, args[0]) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&t.min, "min", "", "the least share, such as 20%")
@@ -67,9 +67,9 @@ func targetSetCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func (t targetFlags) run(a *command.App, cmd *cobra.Command, name string) error {
+func (t targetFlags) setTarget(a *command.App, cmd *cobra.Command, name string) error {
 	ctx := cmd.Context()
-	a.ExtendTimeout(cmd, command.SimulationTimeout) // This must precede the first connection.
+	a.ExtendTimeout(cmd, command.SimulationTimeout) // The timeout must be set before the client first connects.
 	switch {
 	case !workload.ValidName(name):
 		return cli.Usagef("%q is not a name of 1 to 63 of a-z, 0-9 and -", name)
@@ -78,13 +78,13 @@ func (t targetFlags) run(a *command.App, cmd *cobra.Command, name string) error 
 	case cmd.Flags().Changed("days") && t.days <= 0:
 		return cli.Usagef("--days must be at least 1")
 	}
-	target, err := t.target()
+	target, err := t.buildTarget()
 	if err != nil {
 		return err
 	}
 	pathDays := int64(0)
 	if t.by != "" {
-		if pathDays, err = t.addPath(ctx, a, target); err != nil {
+		if pathDays, err = t.addGlidePath(ctx, a, target); err != nil {
 			return err
 		}
 	}
@@ -97,18 +97,18 @@ func (t targetFlags) run(a *command.App, cmd *cobra.Command, name string) error 
 				return err
 			}
 		}
-		return compare(a, cmd, req, nil)
+		return runComparison(a, cmd, req, nil)
 	}
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	p, err := plan(ctx, a, c, e)
+	p, err := requestPlan(ctx, a, c, e)
 	if err != nil {
 		return err
 	}
 	if t.dryRun {
-		return output.ShowOne(&a.Printer, p, func(p *sluicev1.PolicyPlan) string { return changedNames(p.GetChanges()) }, func(p *sluicev1.PolicyPlan) { showPlan(a, e, p, false) })
+		return output.ShowOne(&a.Printer, p, func(p *sluicev1.PolicyPlan) string { return joinChangedDocumentNames(p.GetChanges()) }, func(p *sluicev1.PolicyPlan) { showPlan(a, e, p, false) })
 	}
 	if i := slices.IndexFunc(p.GetChanges(), func(ch *sluicev1.PolicyChange) bool { return ch.GetWhat() == "changed" }); i >= 0 && !t.replace {
 		return workload.Errorf(workload.Conflict, "the target %s exists, and this would change it: %s", name, strings.Join(p.GetChanges()[i].GetFields(), ", ")).
@@ -120,12 +120,12 @@ func (t targetFlags) run(a *command.App, cmd *cobra.Command, name string) error 
 		showPlan(a, e, p, false)
 		a.Out = out
 	}
-	t.CheckIndex = cmp.Or(t.CheckIndex, p.GetCheckIndex()) // Somebody else may take the name meanwhile.
+	t.CheckIndex = cmp.Or(t.CheckIndex, p.GetCheckIndex()) // Fail if the policy has changed meanwhile, as somebody may have used the name.
 	return Apply(ctx, a, e, t.ApplyOptions, fmt.Sprintf("Set the target %s?", name))
 }
 
-// target checks the flags, and returns the target without its path.
-func (t targetFlags) target() (*config.Target, error) {
+// buildTarget validates the flags and builds the target. The gradual rise of --by is added by addGlidePath.
+func (t targetFlags) buildTarget() (*config.Target, error) {
 	target := &config.Target{Measure: config.Measure(t.measure), Of: config.Of(cmp.Or(t.of, "active")), Use: t.use, Tier: t.tier, From: config.Date(t.from), Until: config.Date(t.until)}
 	if t.measure == "devices" {
 		target.Of = config.Of(cmp.Or(t.of, "owned"))
@@ -158,8 +158,9 @@ func (t targetFlags) target() (*config.Target, error) {
 	return target, err
 }
 
-// addPath turns the least share into a path that ends on --by, and returns the days until then.
-func (t targetFlags) addPath(ctx context.Context, a *command.App, target *config.Target) (days int64, err error) {
+// addGlidePath replaces the target's fixed minimum by one that rises from --start to --min on the day --by.
+// It returns the number of days from today until that day.
+func (t targetFlags) addGlidePath(ctx context.Context, a *command.App, target *config.Target) (days int64, err error) {
 	start, err := parseShare("--start", cmp.Or(t.start, "0%"))
 	if err != nil {
 		return 0, err
@@ -186,7 +187,7 @@ func (t targetFlags) addPath(ctx context.Context, a *command.App, target *config
 	return int64(end.Sub(begin) / (24 * time.Hour)), nil
 }
 
-// parseShare reads the value of a flag. It returns nil if the flag was not given.
+// parseShare parses a flag's percentage, such as "20%". It returns nil if the flag was not given.
 func parseShare(flag, text string) (*workload.PPM, error) {
 	if text == "" {
 		return nil, nil

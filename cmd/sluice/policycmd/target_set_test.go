@@ -16,7 +16,7 @@ func TestTargetFlagsMakeTheDocument(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		target, err := flags.target()
+		target, err := flags.buildTarget()
 		if err != nil {
 			t.Fatal(err)
 		}

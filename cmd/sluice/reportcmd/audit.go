@@ -83,9 +83,9 @@ func auditListCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// parseTime parses a day, an instant or an age. A day is read in the displayed time zone, and the
-// given number of days is added to it.
-func parseTime(a *command.App, flag, text string, days int) (int64, error) {
+// parseTime parses a date, an RFC 3339 time or an age such as 24h into Unix milliseconds, or 0 for "".
+// A date means midnight in the displayed time zone, addDays days later.
+func parseTime(a *command.App, flag, text string, addDays int) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}
@@ -103,7 +103,7 @@ func parseTime(a *command.App, flag, text string, days int) (int64, error) {
 	if err != nil {
 		return 0, cli.Usagef("--%s: %q is no day, instant or length of time", flag, text).Hint("such as 2026-11-03, 2026-11-03T14:00:00Z or 24h")
 	}
-	return t.AddDate(0, 0, days).UnixMilli(), nil
+	return t.AddDate(0, 0, addDays).UnixMilli(), nil
 }
 
 func changeList(a *command.App) output.List[*sluicev1.Change] {
@@ -152,9 +152,9 @@ func describeEarned(o *sluicev1.Outcome) string {
 
 // truncate shortens a text to fit a table.
 func truncate(s string) string {
-	const room = 72
-	if r := []rune(s); len(r) > room {
-		return string(r[:room-3]) + "..."
+	const maxRunes = 72
+	if r := []rune(s); len(r) > maxRunes {
+		return string(r[:maxRunes-3]) + "..."
 	}
 	return s
 }
@@ -196,7 +196,7 @@ func auditVerifyCommand(a *command.App) *cobra.Command {
 			req := &sluicev1.VerifyAuditRequest{}
 			if file != "" {
 				var err error
-				if req.Head, err = readHead(file); err != nil {
+				if req.Head, err = readSignedAuditHead(file); err != nil {
 					return err
 				}
 			}
@@ -209,7 +209,7 @@ func auditVerifyCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := output.ShowOne(&a.Printer, v, func(v *sluicev1.AuditVerification) string { return v.GetHead().GetHash() }, func(v *sluicev1.AuditVerification) { showAudit(a, v, req.GetHead()) }); err != nil {
+			if err := output.ShowOne(&a.Printer, v, func(v *sluicev1.AuditVerification) string { return v.GetHead().GetHash() }, func(v *sluicev1.AuditVerification) { showAuditVerification(a, v, req.GetHead()) }); err != nil {
 				return err
 			}
 			if !v.GetOk() {
@@ -225,7 +225,7 @@ func auditVerifyCommand(a *command.App) *cobra.Command {
 // maxHeadSize is far larger than any signed head of the audit log.
 const maxHeadSize = 64 << 10
 
-func readHead(file string) (*sluicev1.AuditHead, error) {
+func readSignedAuditHead(file string) (*sluicev1.AuditHead, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--head: %w", err)}
@@ -242,7 +242,7 @@ func readHead(file string) (*sluicev1.AuditHead, error) {
 	return m, nil
 }
 
-func showAudit(a *command.App, v *sluicev1.AuditVerification, kept *sluicev1.AuditHead) {
+func showAuditVerification(a *command.App, v *sluicev1.AuditVerification, savedHead *sluicev1.AuditHead) {
 	l := &output.Lines{Printer: &a.Printer}
 	if !v.GetOk() {
 		l.Add("history", "%s", "IS NOT WHAT IT WAS")
@@ -253,8 +253,8 @@ func showAudit(a *command.App, v *sluicev1.AuditVerification, kept *sluicev1.Aud
 	l.Add("history", "%s", "whole and unaltered")
 	l.Add("entries", "%d, up to log index %d", v.GetEntries(), v.GetHead().GetLogIndex())
 	l.Add("changes", "%d of people", v.GetChanges())
-	if kept != nil {
-		l.Add("holds", "entry %d, signed %s by %s", kept.GetLogIndex(), a.Time(kept.GetAtMs()), kept.GetServer())
+	if savedHead != nil {
+		l.Add("holds", "entry %d, signed %s by %s", savedHead.GetLogIndex(), a.Time(savedHead.GetAtMs()), savedHead.GetServer())
 	}
 	l.Add("head", "%s", v.GetHead().GetHash())
 	l.Print()

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-const partialRecord = "the older record is still being read from the history, or was lost with it in a restore"
+const partialRecordWarning = "the older record is still being read from the history, or was lost with it in a restore"
 
 func reportCallsCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListCallsRequest{}
@@ -40,18 +40,18 @@ func reportCallsCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			if m.GetPartial() {
-				fmt.Fprintln(a.Err, partialRecord)
+				fmt.Fprintln(a.Err, partialRecordWarning)
 			}
-			return callList(a).Show(&a.Printer, m.GetCalls())
+			return gridCallList(a).Show(&a.Printer, m.GetCalls())
 		},
 	}
-	periodFlags(cmd.Flags(), &req.From, &req.To)
+	addPeriodFlags(cmd.Flags(), &req.From, &req.To)
 	cmd.Flags().StringVar(&req.Site, "site", "", "those of one site alone")
 	a.AddListFlags(cmd)
 	return cmd
 }
 
-func callList(a *command.App) output.List[*sluicev1.GridCall] {
+func gridCallList(a *command.App) output.List[*sluicev1.GridCall] {
 	type call = *sluicev1.GridCall
 	instant := func(name string, of func(call) int64) output.Column[call] {
 		shown := func(c call, as func(int64) string) string {
@@ -76,16 +76,16 @@ func callList(a *command.App) output.List[*sluicev1.GridCall] {
 	}}
 }
 
-// thousandsColumn returns a column that shows watts as kW, or milliseconds as seconds. A negative
-// figure is unknown.
-func thousandsColumn[T any](name, head string, of func(T) int64) output.Column[T] {
+// thousandsColumn returns a column that divides its values by 1000, to show watts as kW or milliseconds
+// as seconds. A negative value is shown as unknown.
+func thousandsColumn[T any](name, header string, value func(T) int64) output.Column[T] {
 	raw := func(row T) string {
-		if of(row) < 0 {
+		if value(row) < 0 {
 			return ""
 		}
-		return workload.Decimal(of(row)*1000, 3)
+		return workload.Decimal(value(row)*1000, 3)
 	}
-	return output.Column[T]{Name: name, Header: head, Num: of, Raw: raw, Cell: func(row T) string { return display.OrUnknown(raw(row)) }}
+	return output.Column[T]{Name: name, Header: header, Num: value, Raw: raw, Cell: func(row T) string { return display.OrUnknown(raw(row)) }}
 }
 
 func reportCallCommand(a *command.App) *cobra.Command {
@@ -128,17 +128,17 @@ func reportCallCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// showQuarters implements `report energy --by quarter`. The books are hourly, so it reads the
-// power record instead, which knows sites and halls but no money.
-func showQuarters(ctx context.Context, a *command.App, asked *sluicev1.GetBooksRequest) error {
+// showQuarterHours implements `report energy --by quarter`, which lists energy per 15 minutes. The accounts
+// are hourly, so it reads the recorded power instead, which is kept by site and hall and has no money.
+func showQuarterHours(ctx context.Context, a *command.App, query *sluicev1.GetBooksRequest) error {
 	const hint = "the books have all other keys, and the money, by the hour"
-	req := &sluicev1.GetQuartersRequest{From: asked.GetFrom(), To: asked.GetTo(), Halls: slices.Contains(asked.GetBy(), "hall")}
-	for _, key := range asked.GetBy() {
+	req := &sluicev1.GetQuartersRequest{From: query.GetFrom(), To: query.GetTo(), Halls: slices.Contains(query.GetBy(), "hall")}
+	for _, key := range query.GetBy() {
 		if !slices.Contains([]string{"quarter", "site", "hall"}, key) {
 			return cli.Usagef("--by: quarters are kept by site and hall, not by %.40q", key).Hint(hint)
 		}
 	}
-	for _, where := range asked.GetWhere() {
+	for _, where := range query.GetWhere() {
 		key, value, _ := strings.Cut(where, "=")
 		field := map[string]*string{"site": &req.Site, "hall": &req.Hall}[key]
 		if field == nil || value == "" || *field != "" {
@@ -158,7 +158,7 @@ func showQuarters(ctx context.Context, a *command.App, asked *sluicev1.GetBooksR
 		return err
 	}
 	if m.GetPartial() {
-		fmt.Fprintln(a.Err, partialRecord)
+		fmt.Fprintln(a.Err, partialRecordWarning)
 	}
 	type quarter = *sluicev1.Quarter
 	l := output.List[quarter]{Noun: "quarters on record for these days", Name: func(q quarter) string {

@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
 )
 
-// showFocus writes monthly charges with one line for each account. A correction to a closed month
-// is a Correction line for that month, billed in the month in which it was made.
-func showFocus(ctx context.Context, a *command.App, c *client.Client, r report, req *sluicev1.GetBooksRequest) error {
+// writeFocusCSV writes monthly charges as CSV in the FOCUS billing format, with one line for each account. A
+// correction to a closed month is a Correction line for that month, billed in the month in which it was made.
+func writeFocusCSV(ctx context.Context, a *command.App, c *client.Client, r reportDefinition, req *sluicev1.GetBooksRequest) error {
 	f, has := export.Focuses[r.name]
 	if !has {
 		return cli.Usagef("-o focus is for the reports tenants and energy, which have charges")

@@ -19,14 +19,14 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// supplierInvoice holds a supplier's figures for a period.
+// supplierInvoice holds the flags that describe an electricity invoice: its totals, or a file of readings.
 type supplierInvoice struct {
 	kwh, amount string
-	readings    string // This file holds the readings of the supplier's meter.
+	readings    string // readings is the path of the file with the supplier's meter readings.
 	unit        string
 	columns     []string
 	where       []string
-	ask         tabular.Options
+	readOptions tabular.Options
 }
 
 func reportInvoiceCommand(a *command.App) *cobra.Command {
@@ -64,7 +64,7 @@ func reportInvoiceCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			out, notes, err := in.compare(m)
+			out, notes, err := in.compareWithBooks(m)
 			if err != nil {
 				return err
 			}
@@ -82,17 +82,18 @@ func reportInvoiceCommand(a *command.App) *cobra.Command {
 	f.StringVar(&in.unit, "unit", "", "Wh|kWh|MWh|kW|MW: unit of the readings, if their column does not name it")
 	f.StringArrayVar(&in.columns, "column", nil, "the column with the readings, or a part of its name; repeat it to add meters up")
 	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
-	f.StringVar(&in.ask.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
-	f.StringVar(&in.ask.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
-	f.StringVar(&in.ask.Decimal, "decimal", "", "comma|point: the decimal mark")
-	f.StringVar(&in.ask.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
-	f.StringVar(&in.ask.Times, "times", "", "start|end: whether times begin or end their interval")
+	f.StringVar(&in.readOptions.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
+	f.StringVar(&in.readOptions.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
+	f.StringVar(&in.readOptions.Decimal, "decimal", "", "comma|point: the decimal mark")
+	f.StringVar(&in.readOptions.Zone, "zone", "", "the zone of times that name none, such as Europe/Berlin")
+	f.StringVar(&in.readOptions.Times, "times", "", "start|end: whether times begin or end their interval")
 	a.AddListFlags(cmd)
 	return cmd
 }
 
-// compare compares the invoice with the books.
-func (in *supplierInvoice) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []string, error) {
+// compareWithBooks compares the invoice with the energy and cost that Sluice recorded. It also returns notes for
+// the user, such as about gaps in the readings.
+func (in *supplierInvoice) compareWithBooks(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []string, error) {
 	var amount int64
 	if in.amount != "" {
 		var err error
@@ -108,22 +109,22 @@ func (in *supplierInvoice) compare(m *sluicev1.Books) (*sluicev1.InvoiceComparis
 		return invoice.CompareTotal(m, amount, micro/1000), nil, nil
 	}
 	var err error
-	if in.ask.Where, err = feedcmd.ParseWhere(in.where); err != nil {
+	if in.readOptions.Where, err = feedcmd.ParseWhere(in.where); err != nil {
 		return nil, nil, err
 	}
-	meters, notes, err := tabular.ReadMeters(in.readings, in.columns, in.ask)
+	meters, notes, err := tabular.ReadMeters(in.readings, in.columns, in.readOptions)
 	if err != nil {
 		return nil, nil, err
 	}
-	out, left, err := invoice.CompareReadings(m, amount, invoice.Readings{Meters: meters, File: in.readings, Unit: in.unit})
+	out, unmatched, err := invoice.CompareReadings(m, amount, invoice.Readings{Meters: meters, File: in.readings, Unit: in.unit})
 	if err != nil {
 		return nil, nil, command.AsUsageError(err)
 	}
-	if left.Readings > 0 {
-		notes = append(notes, fmt.Sprintf("%d readings are of other days, or of hours that the books have nothing of", left.Readings))
+	if unmatched.Readings > 0 {
+		notes = append(notes, fmt.Sprintf("%d readings are of other days, or of hours that the books have nothing of", unmatched.Readings))
 	}
-	if left.Hours > 0 {
-		notes = append(notes, fmt.Sprintf("the own meter is without %s that the readings lack", display.Count(int64(left.Hours), "hour")))
+	if unmatched.Hours > 0 {
+		notes = append(notes, fmt.Sprintf("the own meter is without %s that the readings lack", display.Count(int64(unmatched.Hours), "hour")))
 	}
 	var names []string
 	for _, meter := range meters {

@@ -93,7 +93,8 @@ func reportJournalCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// requirePriced refuses books that still lack prices, because a journal is imported only once.
+// requirePriced returns an error if some energy or mining in the accounts has no price yet. An export
+// with incomplete amounts must not be written, because it is imported only once.
 func requirePriced(m *sluicev1.Books) error {
 	t := m.GetTotal()
 	if t.GetUnpricedWh() == 0 && t.GetUnpricedMiningMs() == 0 {
@@ -103,8 +104,8 @@ func requirePriced(m *sluicev1.Books) error {
 		Hint("`sluice doctor` names the feed; take other months meanwhile")
 }
 
-// printJournalNotes prints notes on standard error about anything that could surprise the importer
-// of the file.
+// printJournalNotes warns on standard error if the exported journal is empty, or if its last month is
+// not over yet.
 func printJournalNotes(a *command.App, m *sluicev1.Books, entries int) {
 	if entries == 0 {
 		fmt.Fprintln(a.Err, "no amounts in these months; simulated devices are left out")

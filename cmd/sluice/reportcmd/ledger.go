@@ -35,7 +35,7 @@ func LedgerCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := output.ShowOne(&a.Printer, v, (*sluicev1.LedgerVerification).GetHead, func(v *sluicev1.LedgerVerification) { showVerification(a, v) }); err != nil {
+			if err := output.ShowOne(&a.Printer, v, (*sluicev1.LedgerVerification).GetHead, func(v *sluicev1.LedgerVerification) { showLedgerVerification(a, v) }); err != nil {
 				return err
 			}
 			if !v.GetOk() {
@@ -64,7 +64,7 @@ func describeUnpricedMining(ms int64, coins []*sluicev1.CoinAmount) string {
 	return s
 }
 
-func showVerification(a *command.App, v *sluicev1.LedgerVerification) {
+func showLedgerVerification(a *command.App, v *sluicev1.LedgerVerification) {
 	verdict := "agrees with the history"
 	if !v.GetOk() {
 		verdict = "DOES NOT AGREE with the history"
@@ -74,7 +74,7 @@ func showVerification(a *command.App, v *sluicev1.LedgerVerification) {
 	l.Add("entries", "%d, up to log index %d", v.GetEntries(), v.GetToIndex())
 	l.Add("covers", "%s device-hours, net %s%s", workload.Decimal(v.GetDeviceMillis()*10/36, 2), workload.Decimal(v.GetNet(), 4), output.DescribeUnpriced(v.GetUnpricedWh(), describeUnpricedMining(v.GetUnpricedMiningMs(), v.GetUnpricedCoins())))
 	if ms := v.GetUnknownMs(); ms > 0 {
-		l.Add("unknown", "%s", unknownHours(ms))
+		l.Add("unknown", "%s", describeUnobservedHours(ms))
 	}
 	l.Add("head", "%s", v.GetHead())
 	if v.GetText() != "" {

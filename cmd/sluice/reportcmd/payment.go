@@ -20,7 +20,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-type lot = *sluicev1.Payment
+// coinPayment is one payment of coins from a pool or to a wallet.
+type coinPayment = *sluicev1.Payment
 
 // maxImportSize limits the size of an imported file. It is more than a server accepts in one
 // request.
@@ -74,7 +75,7 @@ func paymentImportCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := lotList(false, nil).Show(&a.Printer, m.GetPayments()); err != nil {
+			if err := paymentList(false, nil).Show(&a.Printer, m.GetPayments()); err != nil {
 				return err
 			}
 			if !a.HumanReadable() {
@@ -136,7 +137,7 @@ func paymentListCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return showLots(a, m)
+			return showPayments(a, m)
 		},
 	}
 	f := cmd.Flags()
@@ -148,17 +149,17 @@ func paymentListCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func showLots(a *command.App, m *sluicev1.ListPaymentsResponse) error {
+func showPayments(a *command.App, m *sluicev1.ListPaymentsResponse) error {
 	if form := export.CoinTaxes[a.View.Format]; form != nil {
 		return sheet.WriteCSV(a.Out, form.Rows(m.GetPayments()))
 	}
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.ListPaymentsResponse).GetFrom, nil)
 	}
-	if err := lotList(true, &m.Currency).Show(&a.Printer, m.GetPayments()); err != nil || !a.HumanReadable() {
+	if err := paymentList(true, &m.Currency).Show(&a.Printer, m.GetPayments()); err != nil || !a.HumanReadable() {
 		return err
 	}
-	if i := slices.IndexFunc(m.GetPayments(), func(l lot) bool { return !l.GetPriced() }); i >= 0 {
+	if i := slices.IndexFunc(m.GetPayments(), func(l coinPayment) bool { return !l.GetPriced() }); i >= 0 {
 		fmt.Fprintf(a.Err, "note: some lots have no value: they get it within a minute once the price of Coin/%s comes from a file with their days\n", cli.Clean(m.GetPayments()[i].GetCoin()))
 	}
 	for _, s := range m.GetCoins() {
@@ -171,19 +172,22 @@ func showLots(a *command.App, m *sluicev1.ListPaymentsResponse) error {
 	return nil
 }
 
-func lotList(valued bool, currency *string) output.List[lot] {
-	text := func(of func(lot) string) (cell, raw func(lot) string) {
-		return func(l lot) string { return display.OrUnknown(of(l)) }, of
+// paymentList returns the table layout for coin payments. withValues adds their value and price in money.
+func paymentList(withValues bool, currency *string) output.List[coinPayment] {
+	text := func(of func(coinPayment) string) (cell, raw func(coinPayment) string) {
+		return func(l coinPayment) string { return display.OrUnknown(of(l)) }, of
 	}
-	l := output.List[lot]{Noun: "payments", Currency: currency, Name: lot.GetTx, Columns: []output.Column[lot]{
-		{Name: "time", Header: "TIME (UTC)", Cell: func(l lot) string { return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04") }, Raw: func(l lot) string { return display.Timestamp(l.GetAtMs()) }},
-		{Name: "coin", Header: "COIN", Cell: lot.GetCoin},
-		{Name: "units", Header: "UNITS", Num: lot.GetNano, Cell: func(l lot) string { return export.Coins(l.GetNano()) }, Raw: func(l lot) string { return export.Coins(l.GetNano()) }},
-		{Name: "kind", Header: "KIND", Cell: lot.GetKind},
+	l := output.List[coinPayment]{Noun: "payments", Currency: currency, Name: coinPayment.GetTx, Columns: []output.Column[coinPayment]{
+		{Name: "time", Header: "TIME (UTC)", Cell: func(l coinPayment) string {
+			return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04")
+		}, Raw: func(l coinPayment) string { return display.Timestamp(l.GetAtMs()) }},
+		{Name: "coin", Header: "COIN", Cell: coinPayment.GetCoin},
+		{Name: "units", Header: "UNITS", Num: coinPayment.GetNano, Cell: func(l coinPayment) string { return export.Coins(l.GetNano()) }, Raw: func(l coinPayment) string { return export.Coins(l.GetNano()) }},
+		{Name: "kind", Header: "KIND", Cell: coinPayment.GetKind},
 	}}
-	if valued {
-		money := func(of func(lot) int64, digits int) func(lot) string {
-			return func(l lot) string {
+	if withValues {
+		money := func(of func(coinPayment) int64, digits int) func(coinPayment) string {
+			return func(l coinPayment) string {
 				if !l.GetPriced() {
 					return ""
 				}
@@ -191,18 +195,18 @@ func lotList(valued bool, currency *string) output.List[lot] {
 			}
 		}
 		l.Columns = append(l.Columns,
-			output.Column[lot]{Name: "value", Header: "VALUE CUR", Num: lot.GetValue, Cell: func(l lot) string { return display.OrUnknown(money(lot.GetValue, 2)(l)) }, Raw: money(lot.GetValue, 6)},
-			output.Column[lot]{Name: "price", Header: "PRICE CUR", Wide: true, Num: lot.GetPrice, Cell: output.LotPrice,
-				Raw: func(l lot) string { return cmp.Or(l.GetPriceExact(), money(lot.GetPrice, 6)(l)) }},
-			output.Column[lot]{Name: "source", Header: "PRICE FROM", Wide: true, Cell: func(l lot) string { return display.OrUnknown(l.GetSource()) }, Raw: lot.GetSource})
+			output.Column[coinPayment]{Name: "value", Header: "VALUE CUR", Num: coinPayment.GetValue, Cell: func(l coinPayment) string { return display.OrUnknown(money(coinPayment.GetValue, 2)(l)) }, Raw: money(coinPayment.GetValue, 6)},
+			output.Column[coinPayment]{Name: "price", Header: "PRICE CUR", Wide: true, Num: coinPayment.GetPrice, Cell: output.LotPrice,
+				Raw: func(l coinPayment) string { return cmp.Or(l.GetPriceExact(), money(coinPayment.GetPrice, 6)(l)) }},
+			output.Column[coinPayment]{Name: "source", Header: "PRICE FROM", Wide: true, Cell: func(l coinPayment) string { return display.OrUnknown(l.GetSource()) }, Raw: coinPayment.GetSource})
 	}
 	for _, c := range []struct {
 		name string
-		of   func(lot) string
+		of   func(coinPayment) string
 		wide bool
-	}{{"pool", lot.GetPool, false}, {"wallet", lot.GetWallet, false}, {"entity", lot.GetEntity, true}, {"worker", lot.GetWorker, true}, {"address", lot.GetAddress, true}, {"file", lot.GetFile, true}, {"transaction", lot.GetTx, false}} {
+	}{{"pool", coinPayment.GetPool, false}, {"wallet", coinPayment.GetWallet, false}, {"entity", coinPayment.GetEntity, true}, {"worker", coinPayment.GetWorker, true}, {"address", coinPayment.GetAddress, true}, {"file", coinPayment.GetFile, true}, {"transaction", coinPayment.GetTx, false}} {
 		cell, raw := text(c.of)
-		l.Columns = append(l.Columns, output.Column[lot]{Name: c.name, Header: strings.ToUpper(c.name), Wide: c.wide, Cell: cell, Raw: raw})
+		l.Columns = append(l.Columns, output.Column[coinPayment]{Name: c.name, Header: strings.ToUpper(c.name), Wide: c.wide, Cell: cell, Raw: raw})
 	}
 	return l
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-type imported = *sluicev1.PaymentImport
+type paymentImport = *sluicev1.PaymentImport
 
 func paymentImportsCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
@@ -37,7 +37,7 @@ func paymentImportsCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func importedCoins(i imported) string {
+func formatImportedCoins(i paymentImport) string {
 	var all []string
 	for _, c := range i.GetCoins() {
 		all = append(all, export.Coins(c.GetNano())+" "+c.GetCoin())
@@ -45,26 +45,26 @@ func importedCoins(i imported) string {
 	return strings.Join(all, ", ")
 }
 
-func importList(a *command.App) output.List[imported] {
-	text := func(name string, of func(imported) string, wide bool) output.Column[imported] {
-		return output.Column[imported]{Name: name, Header: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return display.OrUnknown(of(i)) }, Raw: of}
+func importList(a *command.App) output.List[paymentImport] {
+	text := func(name string, of func(paymentImport) string, wide bool) output.Column[paymentImport] {
+		return output.Column[paymentImport]{Name: name, Header: strings.ToUpper(name), Wide: wide, Cell: func(i paymentImport) string { return display.OrUnknown(of(i)) }, Raw: of}
 	}
-	when := func(name string, of func(imported) int64, wide bool) output.Column[imported] {
-		return output.Column[imported]{Name: name, Header: strings.ToUpper(name), Wide: wide, Cell: func(i imported) string { return a.Time(of(i)) }, Raw: func(i imported) string { return display.Timestamp(of(i)) }}
+	when := func(name string, of func(paymentImport) int64, wide bool) output.Column[paymentImport] {
+		return output.Column[paymentImport]{Name: name, Header: strings.ToUpper(name), Wide: wide, Cell: func(i paymentImport) string { return a.Time(of(i)) }, Raw: func(i paymentImport) string { return display.Timestamp(of(i)) }}
 	}
-	return output.List[imported]{Noun: "imports", Name: imported.GetId, Columns: []output.Column[imported]{
-		text("id", imported.GetId, false), text("file", imported.GetFile, false),
-		{Name: "payments", Header: "PAYMENTS", Num: imported.GetPayments},
-		text("coins", importedCoins, false),
-		when("first", imported.GetFirstMs, true), when("last", imported.GetLastMs, true),
-		text("by", imported.GetBy, false), when("at", imported.GetAtMs, false),
-		text("state", func(i imported) string {
+	return output.List[paymentImport]{Noun: "imports", Name: paymentImport.GetId, Columns: []output.Column[paymentImport]{
+		text("id", paymentImport.GetId, false), text("file", paymentImport.GetFile, false),
+		{Name: "payments", Header: "PAYMENTS", Num: paymentImport.GetPayments},
+		text("coins", formatImportedCoins, false),
+		when("first", paymentImport.GetFirstMs, true), when("last", paymentImport.GetLastMs, true),
+		text("by", paymentImport.GetBy, false), when("at", paymentImport.GetAtMs, false),
+		text("state", func(i paymentImport) string {
 			if i.GetUndone() {
 				return "taken back"
 			}
 			return "booked"
 		}, false),
-		text("undone_by", imported.GetUndoneBy, true), when("undone_at", imported.GetUndoneAtMs, true), text("because", imported.GetBecause, false),
+		text("undone_by", paymentImport.GetUndoneBy, true), when("undone_at", paymentImport.GetUndoneAtMs, true), text("because", paymentImport.GetBecause, false),
 	}}
 }
 
@@ -88,8 +88,8 @@ func paymentUndoCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return output.ShowOne(&a.Printer, m, imported.GetId, func(m imported) {
-				fmt.Fprintf(a.Out, "import %s of %s is taken back: %s, %s\n", cli.Clean(m.GetId()), cli.Clean(m.GetFile()), display.Count(m.GetPayments(), "payment"), cli.Clean(importedCoins(m)))
+			return output.ShowOne(&a.Printer, m, paymentImport.GetId, func(m paymentImport) {
+				fmt.Fprintf(a.Out, "import %s of %s is taken back: %s, %s\n", cli.Clean(m.GetId()), cli.Clean(m.GetFile()), display.Count(m.GetPayments(), "payment"), cli.Clean(formatImportedCoins(m)))
 				if m.GetStaying() > 0 {
 					fmt.Fprintf(a.Err, "note: other imports contain %d of them too, and still count\n", m.GetStaying())
 				}

@@ -21,76 +21,76 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// report describes one of the standard monthly reports.
-type report struct {
-	name, short string
-	by          string   // by groups the rows unless --by is given.
-	where       []string // where restricts the report.
-	figures     []figure
-	more        func(currency string) []output.Column[booksRow] // more adds columns of ratios.
-	quarters    bool                                            // quarters says that --by accepts "quarter".
+// reportDefinition describes one of the standard monthly reports.
+type reportDefinition struct {
+	name, short        string
+	by                 string   // by is the default of --by: the keys that group the rows, with commas.
+	where              []string // where holds KEY=VALUE filters that always apply.
+	figures            []figure
+	ratioColumns       func(currency string) []output.Column[booksRow] // It returns ratio columns that follow the figures, and may be nil.
+	allowsQuarterHours bool                                            // It is true if --by accepts "quarter", for rows of 15 minutes.
 }
 
-// figure is one column of a report.
+// figure defines one numeric column of a report: its names, its value in a row, and its scale.
 type figure struct {
-	name, head string
-	unit       string // unit is for files, if the header does not give it in one word.
-	of         func(*sluicev1.BooksRow) int64
-	micro      int64 // This many stored units make a millionth of the shown unit.
-	wide       bool
-	internal   bool // The table has this column only if some revenue is internal.
+	name, head    string
+	unit          string // If unit is set, the column is money and its CSV header ends in the currency.
+	value         func(*sluicev1.BooksRow) int64
+	storedPerUnit int64 // This many stored units make one shown unit, such as 1000 Wh for a kWh.
+	wide          bool
+	internal      bool // The default table shows the column only if some revenue is a transfer within the company.
 }
 
 type booksRow = *sluicev1.BooksRow
 
 const (
-	milliHours = workload.HourMillis // device-ms in an hour
-	kiloWatt   = 1000                // Wh in a kWh
-	microUnits = 1_000_000           // micro-units in a unit
+	millisPerHour = workload.HourMillis // An hour has this many milliseconds.
+	whPerKWh      = 1000                // A kWh has this many Wh.
+	microUnits    = 1_000_000           // One unit of a currency has this many micro-units.
 )
 
 var (
-	deviceHours  = figure{name: "device_hours", head: "DEVICE-HOURS", of: booksRow.GetDeviceMs, micro: milliHours}
-	energyDrawn  = figure{name: "kwh", head: "kWh", of: booksRow.GetWh, micro: kiloWatt}
-	energyCost   = figure{name: "energy", head: "ENERGY CUR", unit: "CUR", of: booksRow.GetEnergy, micro: microUnits}
-	peakCharges  = figure{name: "peak_charges", head: "DEMAND CHARGES CUR", unit: "CUR", of: booksRow.GetPeakCharges, micro: microUnits}
-	mined        = figure{name: "mining", head: "MINING CUR", unit: "CUR", of: booksRow.GetMiningRevenue, micro: microUnits}
-	trained      = figure{name: "training", head: "TRAINING CUR", unit: "CUR", of: booksRow.GetTrainingRevenue, micro: microUnits}
-	fromGrid     = figure{name: "grid", head: "GRID CUR", unit: "CUR", of: booksRow.GetGridRevenue, micro: microUnits}
-	allRevenue   = figure{name: "revenue", head: "REVENUE CUR", unit: "CUR", of: booksRow.GetRevenue, micro: microUnits}
-	allNet       = figure{name: "net", head: "NET CUR", unit: "CUR", of: booksRow.GetNet, micro: microUnits}
-	lostWork     = figure{name: "lost_hours", head: "LOST HOURS", of: booksRow.GetLostMs, micro: milliHours}
-	lostMoney    = figure{name: "lost", head: "LOST CUR", unit: "CUR", of: booksRow.GetLost, micro: microUnits}
-	withoutPrice = figure{name: "unpriced_kwh", head: "UNPRICED kWh", of: booksRow.GetUnpricedWh, micro: kiloWatt, wide: true}
-	notMeasured  = figure{name: "estimated_kwh", head: "ESTIMATED kWh", of: booksRow.GetEstimatedWh, micro: kiloWatt}
-	withoutCoin  = figure{name: "unpriced_hours", head: "UNPRICED HOURS", of: booksRow.GetUnpricedMiningMs, micro: milliHours, wide: true}
+	deviceHours         = figure{name: "device_hours", head: "DEVICE-HOURS", value: booksRow.GetDeviceMs, storedPerUnit: millisPerHour}
+	energyDrawn         = figure{name: "kwh", head: "kWh", value: booksRow.GetWh, storedPerUnit: whPerKWh}
+	energyCost          = figure{name: "energy", head: "ENERGY CUR", unit: "CUR", value: booksRow.GetEnergy, storedPerUnit: microUnits}
+	peakCharges         = figure{name: "peak_charges", head: "DEMAND CHARGES CUR", unit: "CUR", value: booksRow.GetPeakCharges, storedPerUnit: microUnits}
+	miningRevenue       = figure{name: "mining", head: "MINING CUR", unit: "CUR", value: booksRow.GetMiningRevenue, storedPerUnit: microUnits}
+	trainingRevenue     = figure{name: "training", head: "TRAINING CUR", unit: "CUR", value: booksRow.GetTrainingRevenue, storedPerUnit: microUnits}
+	gridRevenue         = figure{name: "grid", head: "GRID CUR", unit: "CUR", value: booksRow.GetGridRevenue, storedPerUnit: microUnits}
+	allRevenue          = figure{name: "revenue", head: "REVENUE CUR", unit: "CUR", value: booksRow.GetRevenue, storedPerUnit: microUnits}
+	allNet              = figure{name: "net", head: "NET CUR", unit: "CUR", value: booksRow.GetNet, storedPerUnit: microUnits}
+	lostWork            = figure{name: "lost_hours", head: "LOST HOURS", value: booksRow.GetLostMs, storedPerUnit: millisPerHour}
+	lostMoney           = figure{name: "lost", head: "LOST CUR", unit: "CUR", value: booksRow.GetLost, storedPerUnit: microUnits}
+	unpricedEnergy      = figure{name: "unpriced_kwh", head: "UNPRICED kWh", value: booksRow.GetUnpricedWh, storedPerUnit: whPerKWh, wide: true}
+	estimatedEnergy     = figure{name: "estimated_kwh", head: "ESTIMATED kWh", value: booksRow.GetEstimatedWh, storedPerUnit: whPerKWh}
+	unpricedMiningHours = figure{name: "unpriced_hours", head: "UNPRICED HOURS", value: booksRow.GetUnpricedMiningMs, storedPerUnit: millisPerHour, wide: true}
 )
 
 // These figures separate transfers within the company from money that comes in.
 var (
-	fromCustomers = figure{name: "customers", head: "CUSTOMERS PAY CUR", unit: "CUR", micro: microUnits, internal: true,
-		of: func(r booksRow) int64 { return r.GetTrainingRevenue() - r.GetInternalRevenue() }}
-	transferred = figure{name: "internal", head: "INTERNAL CUR", unit: "CUR", of: booksRow.GetInternalRevenue, micro: microUnits, internal: true}
-	externalNet = figure{name: "net_without_internal", head: "NET WITHOUT INTERNAL CUR", unit: "CUR", micro: microUnits, internal: true,
-		of: func(r booksRow) int64 { return r.GetNet() - r.GetInternalRevenue() }}
+	customerRevenue = figure{name: "customers", head: "CUSTOMERS PAY CUR", unit: "CUR", storedPerUnit: microUnits, internal: true,
+		value: func(r booksRow) int64 { return r.GetTrainingRevenue() - r.GetInternalRevenue() }}
+	internalRevenue = figure{name: "internal", head: "INTERNAL CUR", unit: "CUR", value: booksRow.GetInternalRevenue, storedPerUnit: microUnits, internal: true}
+	externalNet     = figure{name: "net_without_internal", head: "NET WITHOUT INTERNAL CUR", unit: "CUR", storedPerUnit: microUnits, internal: true,
+		value: func(r booksRow) int64 { return r.GetNet() - r.GetInternalRevenue() }}
 )
 
-var reports = []report{
+var reports = []reportDefinition{
 	{name: "pnl", short: "Income and costs, from revenue to net", by: "month",
-		figures: []figure{mined, trained, fromGrid, allRevenue, energyCost, peakCharges, allNet, withoutPrice, withoutCoin, fromCustomers, transferred, externalNet}},
-	{name: "energy", short: "Energy and its cost", by: "site", quarters: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, withoutPrice, notMeasured}},
-	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, mined, energyCost, allNet, withoutCoin}},
+		figures: []figure{miningRevenue, trainingRevenue, gridRevenue, allRevenue, energyCost, peakCharges, allNet, unpricedEnergy, unpricedMiningHours, customerRevenue, internalRevenue, externalNet}},
+	{name: "energy", short: "Energy and its cost", by: "site", allowsQuarterHours: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, unpricedEnergy, estimatedEnergy}},
+	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, miningRevenue, energyCost, allNet, unpricedMiningHours}},
 	{name: "tenants", short: "Usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
-		figures: []figure{deviceHours, energyDrawn, trained, energyCost, allNet, lostWork, lostMoney, fromCustomers, transferred}},
-	{name: "corrections", short: "Corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{mined, energyCost, allNet, trained}},
-	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, mined, energyCost}, more: breakEvenColumns},
+		figures: []figure{deviceHours, energyDrawn, trainingRevenue, energyCost, allNet, lostWork, lostMoney, customerRevenue, internalRevenue}},
+	{name: "corrections", short: "Corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{miningRevenue, energyCost, allNet, trainingRevenue}},
+	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, miningRevenue, energyCost}, ratioColumns: breakEvenColumns},
 }
 
 // Command returns the command `sluice report`.
 func Command(a *command.App) *cobra.Command {
 	var verbs []*cobra.Command
 	for _, r := range reports {
-		verbs = append(verbs, reportOf(a, r))
+		verbs = append(verbs, standardReportCommand(a, r))
 	}
 	cmd := a.WithClientFlags(command.Noun("report", "Report from the books by day, month and year", append(verbs, reportBridgeCommand(a), reportCostsCommand(a), reportTargetsCommand(a), reportCallsCommand(a), reportCallCommand(a), reportInvoiceCommand(a), reportJournalCommand(a),
 		reportWorkbookCommand(a), reportMonthsCommand(a), reportCloseCommand(a), reportRepriceCommand(a))...))
@@ -110,7 +110,7 @@ func Command(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func reportOf(a *command.App, r report) *cobra.Command {
+func standardReportCommand(a *command.App, r reportDefinition) *cobra.Command {
 	req := &sluicev1.GetBooksRequest{}
 	cmd := &cobra.Command{
 		Use:   r.name,
@@ -121,19 +121,19 @@ func reportOf(a *command.App, r report) *cobra.Command {
 			"and corrects (the closed month that a row is of). Days are those of each site.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if r.quarters && slices.Contains(req.By, "quarter") {
-				return showQuarters(cmd.Context(), a, req)
+			if r.allowsQuarterHours && slices.Contains(req.By, "quarter") {
+				return showQuarterHours(cmd.Context(), a, req)
 			}
 			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
 			req.Where = append(slices.Clone(r.where), req.Where...)
-			if r.more != nil && !req.Known { // Corrections of other months have no kWh here.
+			if r.ratioColumns != nil && !req.Known { // Corrections of other months have money but no kWh, and would distort the ratios.
 				req.Where = append(req.Where, "corrects=")
 			}
 			if a.View.Format == "focus" {
-				return showFocus(cmd.Context(), a, c, r, req)
+				return writeFocusCSV(cmd.Context(), a, c, r, req)
 			}
 			m, err := c.GetBooks(cmd.Context(), req)
 			if err != nil {
@@ -142,7 +142,7 @@ func reportOf(a *command.App, r report) *cobra.Command {
 			return showBooks(a, r, m)
 		},
 	}
-	if r.quarters {
+	if r.allowsQuarterHours {
 		cmd.Long += "\n\n--by quarter gives settlement periods: the measured draw and the bound of each site for every\n" +
 			"15 minutes that are over, or with --by hall,quarter of each hall."
 	}
@@ -156,7 +156,7 @@ func reportOf(a *command.App, r report) *cobra.Command {
 	return cmd
 }
 
-func showBooks(a *command.App, r report, m *sluicev1.Books) error {
+func showBooks(a *command.App, r reportDefinition, m *sluicev1.Books) error {
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.Books).GetFrom, nil)
 	}
@@ -177,10 +177,10 @@ func showBooks(a *command.App, r report, m *sluicev1.Books) error {
 		}, Raw: func(row booksRow) string { return row.GetKeys()[k] }})
 	}
 	for _, f := range r.figures {
-		l.Columns = append(l.Columns, f.column(m))
+		l.Columns = append(l.Columns, f.buildColumn(m))
 	}
-	if r.more != nil {
-		l.Columns = append(l.Columns, r.more(m.GetCurrency())...)
+	if r.ratioColumns != nil {
+		l.Columns = append(l.Columns, r.ratioColumns(m.GetCurrency())...)
 	}
 	if slices.Contains(m.GetBy(), "coin") {
 		l.Columns = append(l.Columns, coinColumn("coins", "COINS", booksRow.GetCoinsNano, booksRow.GetDeviceMs, false),
@@ -193,7 +193,8 @@ func showBooks(a *command.App, r report, m *sluicev1.Books) error {
 	return nil
 }
 
-// printBooksNotes prints on standard error what the figures leave out.
+// printBooksNotes prints a report's caveats on standard error, such as missing prices, estimated energy
+// and later corrections. It prints nothing for machine-readable formats.
 func printBooksNotes(a *command.App, m *sluicev1.Books) {
 	if !a.HumanReadable() {
 		return
@@ -212,7 +213,7 @@ func printBooksNotes(a *command.App, m *sluicev1.Books) {
 		fmt.Fprintln(a.Err, "internal revenue is transfer prices, which no customer pays; billing: customer in a Tenant says that it pays")
 	}
 	if ms := m.GetUnknownMs(); ms > 0 {
-		fmt.Fprintf(a.Err, "unknown: %s\n", unknownHours(ms))
+		fmt.Fprintf(a.Err, "unknown: %s\n", describeUnobservedHours(ms))
 	}
 	if later := m.GetLater(); later.GetNet() != 0 {
 		fmt.Fprintf(a.Err, "as closed; later corrections change the net of these months by %s %s: --known shows them as they are known now\n", workload.Decimal(later.GetNet(), 2), cli.Clean(m.GetCurrency()))
@@ -222,41 +223,41 @@ func printBooksNotes(a *command.App, m *sluicev1.Books) {
 	}
 }
 
-// unknownHours describes the device time for which there are no observations.
-func unknownHours(ms int64) string {
+// describeUnobservedHours describes the device time for which there are no observations.
+func describeUnobservedHours(ms int64) string {
 	return workload.Decimal(workload.MulDiv(ms, 100, workload.HourMillis, workload.Up)*10_000, 2) + " device-hours that nobody saw"
 }
 
-// column returns a column that shows hundredths in tables and millionths in files. In both the
-// rows add up to the total.
-func (f figure) column(m *sluicev1.Books) output.Column[booksRow] {
-	shown, whole := map[booksRow]string{}, map[booksRow]string{}
-	var short, long export.Rounder
+// buildColumn builds the figure's column, with two decimals in tables and six in files. Values are rounded so
+// that the rows add up to the total in both.
+func (f figure) buildColumn(m *sluicev1.Books) output.Column[booksRow] {
+	tableCells, fileCells := map[booksRow]string{}, map[booksRow]string{}
+	var tableRounder, fileRounder export.Rounder
 	for _, row := range m.GetRows() {
-		shown[row] = workload.Decimal(short.Next(f.of(row), f.micro, 100)*10_000, 2)
-		whole[row] = workload.Decimal(long.Next(f.of(row), f.micro, microUnits), 6)
+		tableCells[row] = workload.Decimal(tableRounder.Next(f.value(row), f.storedPerUnit, 100)*10_000, 2)
+		fileCells[row] = workload.Decimal(fileRounder.Next(f.value(row), f.storedPerUnit, microUnits), 6)
 	}
-	shown[m.GetTotal()] = workload.Decimal(short.Total()*10_000, 2)
+	tableCells[m.GetTotal()] = workload.Decimal(tableRounder.Total()*10_000, 2)
 	head := f.name
 	if f.unit != "" {
 		head += "_" + strings.ToLower(m.GetCurrency())
 	}
 	wide := f.wide || (f.internal && m.GetTotal().GetInternalRevenue() == 0)
-	return output.Column[booksRow]{Name: f.name, Header: f.head, CSV: head, Wide: wide, Num: f.of,
-		Cell: func(row booksRow) string { return shown[row] },
-		Raw:  func(row booksRow) string { return whole[row] }}
+	return output.Column[booksRow]{Name: f.name, Header: f.head, CSV: head, Wide: wide, Num: f.value,
+		Cell: func(row booksRow) string { return tableCells[row] },
+		Raw:  func(row booksRow) string { return fileCells[row] }}
 }
 
-// coinColumn returns a column with the amount of each row's coin. Amounts of different coins have
-// no total, and an amount is unknown without a difficulty.
-func coinColumn(name, head string, of, time func(booksRow) int64, wide bool) output.Column[booksRow] {
+// coinColumn returns a column with the amount of each row's coin. The total row is empty, since different
+// coins do not add up. Mining time without an amount shows as unknown: the network difficulty was missing.
+func coinColumn(name, header string, nanoCoins, miningMs func(booksRow) int64, wide bool) output.Column[booksRow] {
 	raw := func(row booksRow) string {
-		if row.GetKeys()["coin"] == "" || (of(row) == 0 && time(row) > 0) {
+		if row.GetKeys()["coin"] == "" || (nanoCoins(row) == 0 && miningMs(row) > 0) {
 			return ""
 		}
-		return export.Coins(of(row))
+		return export.Coins(nanoCoins(row))
 	}
-	return output.Column[booksRow]{Name: name, Header: head, Wide: wide, Num: of, Raw: raw, Cell: func(row booksRow) string {
+	return output.Column[booksRow]{Name: name, Header: header, Wide: wide, Num: nanoCoins, Raw: raw, Cell: func(row booksRow) string {
 		if row.GetKeys()["coin"] == "" {
 			return ""
 		}
@@ -318,7 +319,7 @@ func reportTargetsCommand(a *command.App) *cobra.Command {
 // dayFilter returns a function that reports whether a day lies in a period. The ends of the period
 // are days, months or years.
 func dayFilter(from, to string) (func(day string) bool, error) {
-	for flag, text := range map[string]string{"from": from, "to": to} { // Order does not matter: both have to be right.
+	for flag, text := range map[string]string{"from": from, "to": to} { // The map's random order is harmless, since both flags must be valid.
 		layout := time.DateOnly[:min(len(text), len(time.DateOnly))]
 		if _, err := time.Parse(layout, text); err != nil || !slices.Contains([]int{0, len("2006"), len("2006-01"), len(time.DateOnly)}, len(text)) {
 			return nil, cli.Usagef("--%s: %q is no day, month or year", flag, text).Hint("write 2026-11-03, 2026-11 or 2026")
@@ -335,15 +336,15 @@ func dayFilter(from, to string) (func(day string) bool, error) {
 	}, nil
 }
 
-// targetUnits defines the columns for files, in the units of the other reports. Bounds that were
-// not set and unknown figures stay empty.
-var targetUnits = map[string]struct {
+// targetCSVColumns gives the CSV header and value of each column of `report targets`, in the units that the
+// other reports use. Bounds that were not set and unknown figures stay empty.
+var targetCSVColumns = map[string]struct {
 	name string
 	of   func(*sluicev1.TargetDay) string
 }{
-	"min":     {"min_percent", func(d *sluicev1.TargetDay) string { return percent(d.GetMinPpm()) }},
-	"max":     {"max_percent", func(d *sluicev1.TargetDay) string { return percent(d.GetMaxPpm()) }},
-	"reached": {"reached_percent", func(d *sluicev1.TargetDay) string { return percent(d.GetReachedPpm()) }},
+	"min":     {"min_percent", func(d *sluicev1.TargetDay) string { return formatPPMAsPercent(d.GetMinPpm()) }},
+	"max":     {"max_percent", func(d *sluicev1.TargetDay) string { return formatPPMAsPercent(d.GetMaxPpm()) }},
+	"reached": {"reached_percent", func(d *sluicev1.TargetDay) string { return formatPPMAsPercent(d.GetReachedPpm()) }},
 	"cost": {"cost", func(d *sluicev1.TargetDay) string {
 		if d.GetCostMillis() == 0 {
 			return ""
@@ -354,7 +355,7 @@ var targetUnits = map[string]struct {
 	"priced":   {"priced_hours", func(d *sluicev1.TargetDay) string { return export.Hours(d.GetCostMillis()) }},
 }
 
-func percent(ppm int64) string {
+func formatPPMAsPercent(ppm int64) string {
 	if ppm < 0 {
 		return ""
 	}
@@ -374,8 +375,8 @@ func showTargetDays(a *command.App, all []*sluicev1.TargetHistory, currency stri
 	}
 	l := policycmd.TargetDays(currency)
 	for i := range l.Columns {
-		if c := &l.Columns[i]; targetUnits[c.Name].name != "" {
-			c.CSV, c.Raw = targetUnits[c.Name].name, targetUnits[c.Name].of
+		if c := &l.Columns[i]; targetCSVColumns[c.Name].name != "" {
+			c.CSV, c.Raw = targetCSVColumns[c.Name].name, targetCSVColumns[c.Name].of
 		}
 	}
 	for i, c := range l.Columns {

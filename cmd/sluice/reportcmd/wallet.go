@@ -61,16 +61,16 @@ func walletKeygenCommand(a *command.App) *cobra.Command {
 	}
 }
 
-// payoutFiles are the keys and the policy that a signature is made with.
-type payoutFiles struct {
-	policy   policycmd.FileFlags
-	key, old string
-	lost     bool
-	bare     bool // The signature leaves the miners out.
+// walletSignFlags are the flags of `sluice wallet sign`, which name the policy files and the private key files.
+type walletSignFlags struct {
+	policy        policycmd.FileFlags
+	key, oldKey   string
+	oldKeyLost    bool
+	withoutMiners bool // The signature does not cover the mining programs, as in older releases.
 }
 
 func walletSignCommand(a *command.App) *cobra.Command {
-	var f payoutFiles
+	var f walletSignFlags
 	cmd := &cobra.Command{
 		Use:   "sign --key FILE",
 		Short: "Sign the wallets that pools pay to, and print the documents to apply",
@@ -84,7 +84,7 @@ func walletSignCommand(a *command.App) *cobra.Command {
 		Example: "  sluice wallet sign --key payout.key > signed.yaml\n  sluice policy apply -f signed.yaml",
 		Args:    command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			set, err := policySet(a, cmd, f.policy)
+			set, err := loadPolicySet(a, cmd, f.policy)
 			if err != nil {
 				return err
 			}
@@ -93,14 +93,14 @@ func walletSignCommand(a *command.App) *cobra.Command {
 	}
 	f.policy.Add(cmd)
 	cmd.Flags().StringVar(&f.key, "key", "", "file with the private key")
-	cmd.Flags().StringVar(&f.old, "old-key", "", "file with the current private key")
-	cmd.Flags().BoolVar(&f.lost, "lost", false, "the current private key is lost")
-	cmd.Flags().BoolVar(&f.bare, "without-miners", false, "sign as older releases do, for a cluster that still has their servers or agents")
+	cmd.Flags().StringVar(&f.oldKey, "old-key", "", "file with the current private key")
+	cmd.Flags().BoolVar(&f.oldKeyLost, "lost", false, "the current private key is lost")
+	cmd.Flags().BoolVar(&f.withoutMiners, "without-miners", false, "sign as older releases do, for a cluster that still has their servers or agents")
 	return cmd
 }
 
-// policySet returns the policy in the given files, or else the policy in force.
-func policySet(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) (*config.Set, error) {
+// loadPolicySet returns the policy in the given files, or else the policy in force.
+func loadPolicySet(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) (*config.Set, error) {
 	var texts []policycmd.Source
 	if len(files.Names) > 0 {
 		var err error
@@ -108,7 +108,7 @@ func policySet(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) (*
 			return nil, err
 		}
 	} else {
-		all, err := policyTexts(cmd.Context(), a)
+		all, err := fetchPolicySources(cmd.Context(), a)
 		if err != nil {
 			return nil, err
 		}
@@ -125,7 +125,7 @@ func policySet(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) (*
 	return config.NewSet(docs...), nil
 }
 
-func policyTexts(ctx context.Context, a *command.App) ([]policycmd.Source, error) {
+func fetchPolicySources(ctx context.Context, a *command.App) ([]policycmd.Source, error) {
 	c, err := a.Connect()
 	if err != nil {
 		return nil, err
@@ -141,7 +141,7 @@ func policyTexts(ctx context.Context, a *command.App) ([]policycmd.Source, error
 	return out, nil
 }
 
-func readPrivate(flag, file string) (ed25519.PrivateKey, error) {
+func readPrivateKey(flag, file string) (ed25519.PrivateKey, error) {
 	if file == "" {
 		return nil, cli.Usagef("%s FILE is missing", flag).Hint("sluice wallet keygen FILE makes a key")
 	}
@@ -156,8 +156,8 @@ func readPrivate(flag, file string) (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-func signWallets(a *command.App, set *config.Set, f payoutFiles) error {
-	key, err := readPrivate("--key", f.key)
+func signWallets(a *command.App, set *config.Set, f walletSignFlags) error {
+	key, err := readPrivateKey("--key", f.key)
 	if err != nil {
 		return err
 	}
@@ -176,11 +176,11 @@ func signWallets(a *command.App, set *config.Set, f payoutFiles) error {
 	for d := range set.OfKind(config.KindWallet) {
 		terms := set.PayoutTerms(d.Name)
 		if len(terms.Endpoints) == 0 {
-			continue // Nobody pays to it.
+			continue // No pool pays to this wallet.
 		}
 		paid++
 		var miners []workload.MineOrder
-		if !f.bare {
+		if !f.withoutMiners {
 			miners = set.MinersOf(d.Wallet)
 		}
 		w := *d.Wallet
@@ -222,7 +222,7 @@ func signWallets(a *command.App, set *config.Set, f payoutFiles) error {
 
 // clusterWithKey returns the Cluster document with a payout key added. It returns nil if the
 // document already has that key.
-func clusterWithKey(set *config.Set, key ed25519.PrivateKey, f payoutFiles) (*config.Document, error) {
+func clusterWithKey(set *config.Set, key ed25519.PrivateKey, f walletSignFlags) (*config.Document, error) {
 	d, there := set.Get(config.Key{Kind: config.KindCluster, Name: config.ClusterName})
 	c := config.Cluster{}
 	if there {
@@ -232,16 +232,16 @@ func clusterWithKey(set *config.Set, key ed25519.PrivateKey, f payoutFiles) (*co
 	switch {
 	case c.Payout != nil && c.Payout.Key == next.Key:
 		return nil, nil
-	case c.Payout != nil && f.old != "":
-		old, err := readPrivate("--old-key", f.old)
+	case c.Payout != nil && f.oldKey != "":
+		old, err := readPrivateKey("--old-key", f.oldKey)
 		if err != nil {
 			return nil, err
 		}
 		if payout.Public(old) != c.Payout.Key {
-			return nil, cli.Usagef("--old-key: %s holds %s, and the policy names %s", f.old, payout.Public(old), c.Payout.Key)
+			return nil, cli.Usagef("--old-key: %s holds %s, and the policy names %s", f.oldKey, payout.Public(old), c.Payout.Key)
 		}
 		next.Before = append([]config.PayoutKey{config.PayoutKey(payout.SignSuccessor(old, next.Key))}, c.Payout.Before...)
-	case c.Payout != nil && !f.lost:
+	case c.Payout != nil && !f.oldKeyLost:
 		return nil, cli.Usagef("--key: %s holds %s, and the policy names %s", f.key, next.Key, c.Payout.Key).Hint("to change the key, give the old key with --old-key, or --lost if it is lost")
 	}
 	c.Payout = &next
@@ -259,7 +259,7 @@ func walletVerifyCommand(a *command.App) *cobra.Command {
 			"of the policy's.",
 		Args: command.OnlyFiles,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			set, err := policySet(a, cmd, files)
+			set, err := loadPolicySet(a, cmd, files)
 			if err != nil {
 				return err
 			}
@@ -280,27 +280,27 @@ func walletVerifyCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func verifyWallets(a *command.App, set *config.Set, public string) error {
-	wrong := 0
+func verifyWallets(a *command.App, set *config.Set, publicKey string) error {
+	unsigned := 0
 	for d := range set.OfKind(config.KindWallet) {
 		terms := set.PayoutTerms(d.Name)
-		word := "signed"
+		status := "signed"
 		switch {
 		case len(terms.Endpoints) == 0:
-			word = "not paid"
-		case !payout.Signed(public, terms), len(terms.Miners) > 0 && len(set.UnsignedMiners(d.Wallet)) > 0:
-			word = "NOT SIGNED"
-			wrong++
+			status = "not paid"
+		case !payout.Signed(publicKey, terms), len(terms.Miners) > 0 && len(set.UnsignedMiners(d.Wallet)) > 0:
+			status = "NOT SIGNED"
+			unsigned++
 		}
-		fmt.Fprintf(a.Out, "%-10s  %s  %s  Wallet/%s\n", word, cli.Clean(string(terms.Coin)), cli.Clean(terms.Address), cli.Clean(d.Name))
+		fmt.Fprintf(a.Out, "%-10s  %s  %s  Wallet/%s\n", status, cli.Clean(string(terms.Coin)), cli.Clean(terms.Address), cli.Clean(d.Name))
 		for _, name := range set.UnsignedMiners(d.Wallet) {
 			if len(terms.Endpoints) > 0 {
 				fmt.Fprintf(a.Err, "note: the signature of Wallet/%s does not cover Miner/%s\n", cli.Clean(d.Name), name)
 			}
 		}
 	}
-	if wrong > 0 {
-		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the payout key has not signed %s", display.Count(int64(wrong), "wallet")).Hint("sluice wallet sign")}
+	if unsigned > 0 {
+		return &cli.Exit{Code: cli.ExitFailed, Err: workload.Errorf(workload.Invalid, "the payout key has not signed %s", display.Count(int64(unsigned), "wallet")).Hint("sluice wallet sign")}
 	}
 	return nil
 }

@@ -20,24 +20,24 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-func periodFlags(f *pflag.FlagSet, from, to *string) {
+func addPeriodFlags(f *pflag.FlagSet, from, to *string) {
 	f.StringVar(from, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
 	f.StringVar(to, "to", "", "last day, month or year; default the period that --from names")
 }
 
-// moneyColumn returns a column that shows hundredths in tables and millionths in files.
-func moneyColumn[T any](name, head, currency string, of func(T) int64) output.Column[T] {
-	return output.Column[T]{Name: name, Header: head + " CUR", CSV: name + "_" + strings.ToLower(currency), Num: of,
-		Cell: func(r T) string { return workload.Decimal(of(r), 2) }, Raw: func(r T) string { return workload.Decimal(of(r), 6) }}
+// moneyColumn returns a column for micro-units of money, with two decimals in tables and six in files.
+func moneyColumn[T any](name, header, currency string, value func(T) int64) output.Column[T] {
+	return output.Column[T]{Name: name, Header: header + " CUR", CSV: name + "_" + strings.ToLower(currency), Num: value,
+		Cell: func(r T) string { return workload.Decimal(value(r), 2) }, Raw: func(r T) string { return workload.Decimal(value(r), 6) }}
 }
 
-// breakEvenColumns compare what a kWh of mining earned with what it cost. Both are unknown while a
-// price of the row is missing.
+// breakEvenColumns returns three columns per kWh: mining revenue, energy cost and their difference.
+// A cell is unknown while a price that it depends on is missing.
 func breakEvenColumns(currency string) []output.Column[booksRow] {
 	perKWh := func(name, head string, of func(booksRow) (amount int64, known bool)) output.Column[booksRow] {
 		price := func(r booksRow) int64 {
 			amount, _ := of(r)
-			return workload.MulDiv(amount, kiloWatt, r.GetWh(), workload.Down)
+			return workload.MulDiv(amount, whPerKWh, r.GetWh(), workload.Down)
 		}
 		show := func(r booksRow, digits int) string {
 			if _, known := of(r); !known || r.GetWh() == 0 {
@@ -78,11 +78,11 @@ func reportBridgeCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return showBridge(a, m)
+			return showNetIncomeChange(a, m)
 		},
 	}
 	f := cmd.Flags()
-	periodFlags(f, &req.From, &req.To)
+	addPeriodFlags(f, &req.From, &req.To)
 	f.StringVar(&req.AgainstFrom, "against", "", "first day, month or year of the period to compare with")
 	f.StringVar(&req.AgainstTo, "against-to", "", "its last day, month or year")
 	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as site=bratsk-1; repeat for more")
@@ -90,7 +90,7 @@ func reportBridgeCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func showBridge(a *command.App, m *sluicev1.Bridge) error {
+func showNetIncomeChange(a *command.App, m *sluicev1.Bridge) error {
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.Bridge).GetFrom, nil)
 	}
@@ -109,7 +109,7 @@ func showBridge(a *command.App, m *sluicev1.Bridge) error {
 	rows = append(rows, &sluicev1.BridgeStep{Cause: "after", Text: "net of " + m.GetFrom() + " to " + after, Amount: m.GetAfter().GetNet()})
 	amount := moneyColumn("amount", "NET", m.GetCurrency(), step.GetAmount)
 	shown := map[step]string{}
-	var sum export.Rounder // so that the cents add up too
+	var sum export.Rounder // The rounder makes the rounded steps add up to the rounded total.
 	for _, s := range rows[:len(rows)-1] {
 		shown[s] = workload.Decimal(sum.Next(s.GetAmount(), microUnits, 100)*10_000, 2)
 	}
@@ -153,16 +153,16 @@ func reportCostsCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return showCosts(a, m)
+			return showTenantCosts(a, m)
 		},
 	}
-	periodFlags(cmd.Flags(), &req.From, &req.To)
+	addPeriodFlags(cmd.Flags(), &req.From, &req.To)
 	cmd.Flags().StringVar(&req.Site, "site", "", "only this site")
 	a.AddListFlags(cmd)
 	return cmd
 }
 
-func showCosts(a *command.App, m *sluicev1.TenantCosts) error {
+func showTenantCosts(a *command.App, m *sluicev1.TenantCosts) error {
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.TenantCosts).GetFrom, nil)
 	}
@@ -173,7 +173,7 @@ func showCosts(a *command.App, m *sluicev1.TenantCosts) error {
 		{Name: "tenant", Header: "TENANT", Cell: func(r row) string { return display.OrUnknown(r.GetTenant()) }, Raw: row.GetTenant},
 		{Name: "device_hours", Header: "DEVICE-HOURS", Num: row.GetDeviceMs, Raw: func(r row) string { return export.Hours(r.GetDeviceMs()) },
 			Cell: func(r row) string {
-				return workload.Decimal(workload.MulDiv(r.GetDeviceMs(), microUnits, milliHours, workload.Down), 2)
+				return workload.Decimal(workload.MulDiv(r.GetDeviceMs(), microUnits, millisPerHour, workload.Down), 2)
 			}},
 		moneyColumn("energy", "ENERGY", in, row.GetEnergy), moneyColumn("idle", "IDLE", in, row.GetIdle), moneyColumn("peak_charges", "DEMAND CHARGES", in, row.GetPeakCharges),
 		moneyColumn("cost", "FULL COST", in, row.GetCost), moneyColumn("revenue", "REVENUE", in, row.GetRevenue), moneyColumn("margin", "MARGIN", in, row.GetMargin),
@@ -199,7 +199,7 @@ func reportWorkbookCommand(a *command.App) *cobra.Command {
 			return exportReport(cmd.Context(), a, req)
 		},
 	}
-	periodFlags(cmd.Flags(), &req.From, &req.To)
+	addPeriodFlags(cmd.Flags(), &req.From, &req.To)
 	return cmd
 }
 

@@ -7,11 +7,11 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// assumptions lists what the method takes for granted, as far as it bears on this scenario.
+// assumptions returns a sentence for each simplification of the simulation that affects this scenario.
 func (c *comparison) assumptions(r simReport) []string {
 	var out []string
-	assume := func(holds bool, format string, args ...any) {
-		if holds {
+	assume := func(relevant bool, format string, args ...any) {
+		if relevant {
 			out = append(out, fmt.Sprintf(format, args...))
 		}
 	}

@@ -17,25 +17,25 @@ import (
 	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
-// DecideCommand asks the decision from files, without a cluster.
+// DecideCommand returns the command `sluice decide`, which solves allocation problems from files.
 func DecideCommand(a *command.App) *cobra.Command {
 	return command.Noun("decide", "Solve, prove and export allocation problems from files", decideSolveCommand(a), decideVerifyCommand(a), decideExportCommand(a), decideGenerateCommand(a))
 }
 
-// maxIssues is the largest number of a problem's defects that one message lists.
+// maxIssues is the largest number of validation errors that one message lists for a problem file.
 const maxIssues = 10
 
-const fieldsPage = "scheduler/decide/FILES.md"
+const fileFormatDocPath = "scheduler/decide/FILES.md"
 
-// problemFlag adds --in, which every verb but generate needs.
-func problemFlag(cmd *cobra.Command, in *string) {
+// addProblemFlag registers --in, the problem file that every `sluice decide` command except generate reads.
+func addProblemFlag(cmd *cobra.Command, in *string) {
 	cmd.Flags().StringVar(in, "in", "", "the problem, JSON; - for standard input")
 }
 
 // readProblem reads and validates a problem; the error names every defect up to
 // maxIssues.
 func readProblem(a *command.App, file string) (*decide.Problem, error) {
-	p, err := readDecision(a, file, decide.ReadProblem, fieldsPage+" lists every field with its unit")
+	p, err := readSolverFile(a, file, decide.ReadProblem, fileFormatDocPath+" lists every field with its unit")
 	if err != nil {
 		return nil, err
 	}
@@ -51,19 +51,19 @@ func readProblem(a *command.App, file string) (*decide.Problem, error) {
 	if more := len(issues) - maxIssues; more > 0 {
 		return nil, e.Hint("correct these and try again; %d more follow", more)
 	}
-	return nil, e.Hint("%s lists every field with its range", fieldsPage)
+	return nil, e.Hint("%s lists every field with its range", fileFormatDocPath)
 }
 
 func readResult(a *command.App, file string) (*decide.Result, error) {
-	return readDecision(a, file, decide.ReadResult, "sluice decide solve --in PROBLEM --out FILE writes a result")
+	return readSolverFile(a, file, decide.ReadResult, "sluice decide solve --in PROBLEM --out FILE writes a result")
 }
 
-// readDecision reads a problem or a result; next is the hint for a malformed file.
-func readDecision[T any](a *command.App, file string, read func(io.Reader) (T, error), next string) (*T, error) {
+// readSolverFile decodes an allocation problem or its result from a file, or from standard input for "-".
+func readSolverFile[T any](a *command.App, file string, decode func(io.Reader) (T, error), malformedHint string) (*T, error) {
 	var v T
 	err := cli.Stream(cli.Stdin{In: a.In, TTY: a.InTTY, Prompt: a.Err}, file, decide.MaxFile, func(r io.Reader) (err error) {
-		if v, err = read(r); err != nil {
-			return workload.Errorf(workload.Invalid, "%s: %w", output.FileName(file), err).Hint("%s", next)
+		if v, err = decode(r); err != nil {
+			return workload.Errorf(workload.Invalid, "%s: %w", output.FileName(file), err).Hint("%s", malformedHint)
 		}
 		return nil
 	})
@@ -73,12 +73,12 @@ func readDecision[T any](a *command.App, file string, read func(io.Reader) (T, e
 	return &v, nil
 }
 
-// writeTo gives fill a buffered file, or standard output for "-". A file
-// appears under its name only when it is complete.
-func writeTo(a *command.App, file string, fill func(io.Writer) error) error {
+// writeFileOrStdout calls write with a buffered writer for the file, or for standard output if file is "-". The
+// file appears under its name only when it is complete.
+func writeFileOrStdout(a *command.App, file string, write func(io.Writer) error) error {
 	buffered := func(to io.Writer) error {
 		w := bufio.NewWriter(to)
-		if err := fill(w); err != nil {
+		if err := write(w); err != nil {
 			return err
 		}
 		return w.Flush()

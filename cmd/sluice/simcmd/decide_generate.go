@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxGenerated limits the size of a generated problem, because a larger file could not be read
+// maxGeneratedDevices limits the size of a generated problem, because a larger file could not be read
 // back.
-const maxGenerated = 1_000_000
+const maxGeneratedDevices = 1_000_000
 
 func decideGenerateCommand(a *command.App) *cobra.Command {
 	var devices, jobs int
@@ -29,11 +29,11 @@ func decideGenerateCommand(a *command.App) *cobra.Command {
 		Use: "generate", Short: "Write a synthetic problem, the same for the same flags", Args: command.Arguments(),
 		Example: "  sluice decide generate --devices 10000 --seed 1 --jobs 1000 --shape default > problem.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if devices < 1 || devices > maxGenerated {
-				return cli.Usagef("--devices must be 1 to %d, is %d", maxGenerated, devices)
+			if devices < 1 || devices > maxGeneratedDevices {
+				return cli.Usagef("--devices must be 1 to %d, is %d", maxGeneratedDevices, devices)
 			}
-			if jobs < 0 || jobs > maxGenerated/10 {
-				return cli.Usagef("--jobs must be 0 to %d, is %d", maxGenerated/10, jobs)
+			if jobs < 0 || jobs > maxGeneratedDevices/10 {
+				return cli.Usagef("--jobs must be 0 to %d, is %d", maxGeneratedDevices/10, jobs)
 			}
 			if !slices.Contains(solve.Shapes, shape) {
 				e := cli.Usagef("--shape %q is none of %s", shape, strings.Join(solve.Shapes, ", "))
@@ -43,7 +43,7 @@ func decideGenerateCommand(a *command.App) *cobra.Command {
 				return e
 			}
 			p := solve.Generate(devices, jobs, shape, seed)
-			return writeTo(a, "-", func(w io.Writer) error { return decide.WriteProblem(w, &p) })
+			return writeFileOrStdout(a, "-", func(w io.Writer) error { return decide.WriteProblem(w, &p) })
 		},
 	}
 	f := cmd.Flags()
@@ -87,10 +87,10 @@ func decideExportCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return workload.Errorf(workload.Invalid, "%s: %w", output.FileName(cmp.Or(result, in)), err).Hint("sluice decide verify says whether the result belongs to the problem")
 			}
-			return writeTo(a, "-", func(w io.Writer) error { return write(prog, w) })
+			return writeFileOrStdout(a, "-", func(w io.Writer) error { return write(prog, w) })
 		},
 	}
-	problemFlag(cmd, &in)
+	addProblemFlag(cmd, &in)
 	cmd.Flags().StringVar(&format, "format", "mps", "mps or lp")
 	cmd.Flags().StringVar(&result, "result", "", "a result of the problem, to save solving it")
 	return cmd

@@ -33,16 +33,16 @@ func decideSolveCommand(a *command.App) *cobra.Command {
 			}
 			r, _ := solve.Solve(p, nil, solve.BudgetOf(budget))
 			r.Work = decide.Budget{}
-			if err := writeTo(a, out, writeJSON(r)); err != nil {
+			if err := writeFileOrStdout(a, out, writeJSON(r)); err != nil {
 				return err
 			}
 			if out != "-" {
-				fmt.Fprintln(a.Out, summarize(&r))
+				fmt.Fprintln(a.Out, summarizeResult(&r))
 			}
 			return nil
 		},
 	}
-	problemFlag(cmd, &in)
+	addProblemFlag(cmd, &in)
 	cmd.Flags().StringVar(&out, "out", "-", "where the result goes")
 	cmd.Flags().Int64Var(&budget, "budget", 0, "units of work to spend at most; 0: the default")
 	return cmd
@@ -73,17 +73,17 @@ func decideVerifyCommand(a *command.App) *cobra.Command {
 			if err := verify.Verify(p, r); err != nil {
 				return workload.Errorf(workload.Invalid, "%s: refused: %w", output.FileName(result), err).Hint("do not use this plan; sluice decide solve --in %s makes one that holds", in)
 			}
-			fmt.Fprintln(a.Out, "holds: "+summarize(r))
+			fmt.Fprintln(a.Out, "holds: "+summarizeResult(r))
 			return nil
 		},
 	}
-	problemFlag(cmd, &in)
+	addProblemFlag(cmd, &in)
 	cmd.Flags().StringVar(&result, "result", "", "the output of solve; - for standard input")
 	return cmd
 }
 
-// summarize describes a result in one line.
-func summarize(r *decide.Result) string {
+// summarizeResult describes a result in one line.
+func summarizeResult(r *decide.Result) string {
 	return fmt.Sprintf("%s, objective %d micro/h, bound %d micro/h, gap %.4f %%, %d moves, %d preemptions", r.Stage,
 		r.ObjectiveMicroPerHour, r.BoundMicroPerHour, float64(r.GapPPM)/10_000, r.Moves, r.Preemptions)
 }

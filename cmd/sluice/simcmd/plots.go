@@ -23,14 +23,14 @@ type namedChart struct {
 	plot.Chart
 }
 
-// timeline cuts the hours of a replay into the periods of its plots.
+// timeline divides the simulated hours into the periods, hours or days, that the plots show as points.
 type timeline struct {
 	unit   string
 	bounds []int // Period i has the hours from bounds[i] up to bounds[i+1].
 	times  []time.Time
 }
 
-func (c *comparison) timeline() timeline {
+func (c *comparison) buildTimeline() timeline {
 	zone := c.Policy.Zone()
 	t, periods := timeline{unit: "hour", bounds: []int{0}}, slices.Collect(slices.Chunk(c.hours(), 1))
 	if len(periods) > maxHourlyPlot {
@@ -44,8 +44,8 @@ func (c *comparison) timeline() timeline {
 	return t
 }
 
-// means is a series of each period's mean.
-func (t timeline) means(name string, value func(hour int) float64) plot.Series {
+// meanSeries returns a plot series with the mean of the hourly values in each period.
+func (t timeline) meanSeries(name string, value func(hour int) float64) plot.Series {
 	s := plot.Series{Name: name}
 	for i, end := range t.bounds[1:] {
 		sum := 0.0
@@ -57,8 +57,8 @@ func (t timeline) means(name string, value func(hour int) float64) plot.Series {
 	return s
 }
 
-// sums is a series of the money up to each period's end.
-func (t timeline) sums(name string, amount func(hour int) workload.Money) plot.Series {
+// cumulativeSeries returns a plot series with the running total of the hourly amounts at the end of each period.
+func (t timeline) cumulativeSeries(name string, amount func(hour int) workload.Money) plot.Series {
 	s, sum := plot.Series{Name: name}, workload.Money(0)
 	for i, end := range t.bounds[1:] {
 		for hour := t.bounds[i]; hour < end; hour++ {
@@ -69,43 +69,44 @@ func (t timeline) sums(name string, amount func(hour int) workload.Money) plot.S
 	return s
 }
 
-// charts draws power, the use of devices and money, each above the price of energy.
+// charts builds the report's charts of power, device use and money. Each has the energy price below it.
 func (c *comparison) charts() []namedChart {
-	t, own := c.timeline(), c.hours()
+	t, own := c.buildTimeline(), c.hours()
 	price := c.priceChart(t)
 	power := plot.Chart{Title: "Power in kW, mean of each " + t.unit, Times: t.times, Below: price}
 	for _, s := range []replay.Strategy{replay.Sluice, replay.WithoutSluice} {
 		if o := c.outcomes[s]; o != nil {
-			power.Series = append(power.Series, t.means(strategyNames[s], func(i int) float64 { return float64(o.Hours[i].WattHours) / 1000 }))
+			power.Series = append(power.Series, t.meanSeries(strategyNames[s], func(i int) float64 { return float64(o.Hours[i].WattHours) / 1000 }))
 		}
 	}
 	use := plot.Chart{Title: "Devices by use under Sluice, mean of each " + t.unit, Times: t.times, Stacked: true, Below: price, Series: []plot.Series{
-		t.means("jobs", func(i int) float64 { return float64(own[i].Training) / workload.HourMillis }),
-		t.means("mining", func(i int) float64 { return float64(own[i].Mining) / workload.HourMillis }),
-		t.means("rest", func(i int) float64 { return float64(own[i].Resting) / workload.HourMillis }),
+		t.meanSeries("jobs", func(i int) float64 { return float64(own[i].Training) / workload.HourMillis }),
+		t.meanSeries("mining", func(i int) float64 { return float64(own[i].Mining) / workload.HourMillis }),
+		t.meanSeries("rest", func(i int) float64 { return float64(own[i].Resting) / workload.HourMillis }),
 	}}
 	money := c.moneyChart(t)
 	money.Below = price
 	return []namedChart{{"power", power}, {"use", use}, {"money", money}}
 }
 
-// moneyChart shows the gain with its sources, or Sluice's net if it played alone.
+// moneyChart plots the cumulative gain and its sources, or Sluice's net income if no baseline was simulated.
 func (c *comparison) moneyChart(t timeline) plot.Chart {
 	if len(c.steps) == 0 {
-		net := t.sums("Sluice", func(i int) workload.Money { return c.hours()[i].Net() })
+		net := t.cumulativeSeries("Sluice", func(i int) workload.Money { return c.hours()[i].Net() })
 		return plot.Chart{Title: "Net in " + c.currency() + ", added up", Times: t.times, Running: true, Series: []plot.Series{net}}
 	}
 	chart := plot.Chart{Title: "Gain over the hall without Sluice in " + c.currency() + ", added up", Times: t.times, Running: true,
-		Series: []plot.Series{t.sums("total", c.hourlyGain(replay.WithoutSluice, replay.Sluice))}}
+		Series: []plot.Series{t.cumulativeSeries("total", c.hourlyGain(replay.WithoutSluice, replay.Sluice))}}
 	for _, step := range c.steps {
 		if step.Before != step.After {
-			chart.Series = append(chart.Series, t.sums(sourceNames[step.Source], c.hourlyGain(step.Before, step.After)))
+			chart.Series = append(chart.Series, t.cumulativeSeries(sourceNames[step.Source], c.hourlyGain(step.Before, step.After)))
 		}
 	}
 	return chart
 }
 
-// priceChart returns nil if no site has a price. An hour without a price repeats the one before.
+// priceChart plots the sites' energy prices, or returns nil if no site has one. An hour without a price
+// shows the price of the hour before.
 func (c *comparison) priceChart(t timeline) *plot.Chart {
 	sites := c.pricedSites()
 	if len(sites) == 0 {
@@ -117,8 +118,8 @@ func (c *comparison) priceChart(t timeline) *plot.Chart {
 		if len(sites) == 1 {
 			name = "price"
 		}
-		chart.Series = append(chart.Series, t.means(name, func(i int) float64 {
-			if m, known := priceIn(c.hours()[i], ledger.Mean{Site: site}); known {
+		chart.Series = append(chart.Series, t.meanSeries(name, func(i int) float64 {
+			if m, known := findHourPrice(c.hours()[i], ledger.Mean{Site: site}); known {
 				last = float64(m.Micro) / 1000
 			}
 			return last

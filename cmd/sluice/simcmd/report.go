@@ -17,22 +17,22 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// reportFlags say what the report compares, and where it goes.
+// reportFlags are the flags of `sluice sim run` that choose the baselines and the folder for the report.
 type reportFlags struct {
 	plots, split string
-	alone        bool
-	jobShare     workload.PPM // check reads it from split.
+	noBaselines  bool
+	jobShare     workload.PPM // jobShare is the parsed value of --split. validate sets it.
 }
 
-func (r *reportFlags) add(a *command.App, run *cobra.Command) {
+func (r *reportFlags) addFlags(a *command.App, run *cobra.Command) {
 	f := run.Flags()
 	f.StringVar(&r.plots, "plots", "sim-plots", "`FOLDER` for report.html, hours.csv and the plots; '' writes none")
 	f.StringVar(&r.split, "split", "", "`SHARE` of the GPUs that the fixed split keeps for jobs, such as 60%; default: twice the jobs' mean demand")
-	f.BoolVar(&r.alone, "no-baselines", false, "play Sluice alone, which is quicker and states no gain")
+	f.BoolVar(&r.noBaselines, "no-baselines", false, "play Sluice alone, which is quicker and states no gain")
 	a.AddViewFlags(run)
 }
 
-func (r *reportFlags) check(a *command.App) (err error) {
+func (r *reportFlags) validate(a *command.App) (err error) {
 	if err := a.CheckView(); err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (r *reportFlags) check(a *command.App) (err error) {
 	if r.split == "" {
 		return nil
 	}
-	if r.alone {
+	if r.noBaselines {
 		return cli.Usagef("--split sets a baseline, and --no-baselines plays none").Hint("leave one of them out")
 	}
 	if r.jobShare, err = workload.ParseShare(r.split); err != nil {
@@ -51,35 +51,35 @@ func (r *reportFlags) check(a *command.App) (err error) {
 	return nil
 }
 
-// comparison is a scenario with its outcome under each strategy that was played.
+// comparison holds a scenario and the outcome of simulating it under each scheduling strategy.
 type comparison struct {
 	*scenario.Scenario
 	outcomes map[replay.Strategy]*replay.Outcome
-	steps    []replay.Step // It is empty if Sluice played alone.
+	steps    []replay.Step // Each step adds one source of gain. There are none with --no-baselines.
 	split    replay.Split
 
-	withService *replay.Outcome // It is nil without a service.
+	withService *replay.Outcome // This is the outcome of the extra simulation for --service, or nil.
 }
 
 func (c *comparison) currency() string { return c.Policy.Cluster().Currency }
 
-// hours are those of Sluice. Every outcome has the same hours.
+// hours returns the hourly results of the Sluice strategy. All other strategies cover the same hours.
 func (c *comparison) hours() []replay.Hour { return c.outcomes[replay.Sluice].Hours }
 
-func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) error {
-	if err := plotFolder(flags.plots); err != nil { // The folder is checked before the long run.
+func simulateAndReport(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) error {
+	if err := createPlotFolder(flags.plots); err != nil { // The folder is checked before the long run.
 		return err
 	}
-	c, err := compare(ctx, a, s, flags)
+	c, err := simulateStrategies(ctx, a, s, flags)
 	if err != nil {
 		return err
 	}
-	report := c.report()
-	if err := writeFolder(a, flags.plots, c, &report); err != nil {
+	report := c.buildReport()
+	if err := writeReportFiles(a, flags.plots, c, &report); err != nil {
 		return err
 	}
 	if a.HumanReadable() {
-		showSim(a, report)
+		showSimReport(a, report)
 		return nil
 	}
 	raw, err := json.Marshal(report)
@@ -89,17 +89,17 @@ func simRun(ctx context.Context, a *command.App, s *scenario.Scenario, flags rep
 	return a.ShowJSON(raw)
 }
 
-// compare plays the strategies that the report needs, on all processors.
-func compare(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) (*comparison, error) {
+// simulateStrategies simulates the scenario under each strategy that the report needs, in parallel.
+func simulateStrategies(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) (*comparison, error) {
 	c := &comparison{Scenario: s, outcomes: map[replay.Strategy]*replay.Outcome{}}
 	strategies := []replay.Strategy{replay.Sluice}
-	if !flags.alone {
+	if !flags.noBaselines {
 		c.steps, c.split = s.Steps(), s.DefaultSplit()
 		if flags.split != "" {
 			c.split = s.SplitAt(flags.jobShare)
 		}
 		for _, strategy := range replay.Baselines {
-			if strategy != replay.Threshold || !a.HumanReadable() { // Only JSON has that rule.
+			if strategy != replay.Threshold || !a.HumanReadable() { // The text report omits the threshold strategy.
 				strategies = append(strategies, strategy)
 			}
 		}
@@ -113,13 +113,13 @@ func compare(ctx context.Context, a *command.App, s *scenario.Scenario, flags re
 	if s.Service != nil {
 		count++
 	}
-	bar := &progressBar{a: a, all: int64(s.Until-s.From) / workload.HourMillis * count}
-	defer bar.end()
+	bar := &progressBar{a: a, total: int64(s.Until-s.From) / workload.HourMillis * count}
+	defer bar.erase()
 	outcomes := make([]*replay.Outcome, len(strategies))
 	plays, ctx := errgroup.WithContext(ctx)
 	plays.SetLimit(runtime.GOMAXPROCS(0))
 	eachHour := func() error {
-		bar.step()
+		bar.advance()
 		return ctx.Err()
 	}
 	if s.Service != nil {
@@ -147,13 +147,13 @@ func compare(ctx context.Context, a *command.App, s *scenario.Scenario, flags re
 	return c, nil
 }
 
-// simResult is one strategy's figures. Money is in micro-units.
+// simResult holds the totals of simulating one strategy. Money is in micro-units.
 type simResult struct {
 	Net         workload.Money   `json:"net"`
 	Violations  int64            `json:"violations"`
 	Moves       int64            `json:"moves"`
 	Preemptions int64            `json:"preemptions"`
-	Revenue     workload.Money   `json:"revenue"` // Warm-ups are deducted.
+	Revenue     workload.Money   `json:"revenue"` // Revenue is what remains after the losses during the miners' warm-up.
 	Energy      workload.Money   `json:"energy"`
 	Charges     workload.Money   `json:"charges"`
 	WattHours   int64            `json:"watt_hours"`
@@ -162,30 +162,32 @@ type simResult struct {
 	Broken      replay.Broken    `json:"broken"`
 }
 
-// simAmount is money in the hours that were played, and the same scaled to a year.
+// simAmount is an amount of money over the simulated hours, and the same amount scaled to a year.
 type simAmount struct {
 	Amount  workload.Money `json:"amount"`
 	PerYear workload.Money `json:"per_year"`
 }
 
-// simGain is Sluice's net less that of the hall without it.
+// simGain is how much more net income the fleet earns with Sluice than without it, in total and by source.
 type simGain struct {
 	Against replay.Strategy `json:"against"`
 	simAmount
-	Sources []simSource `json:"sources"`
+	Sources []gainBySource `json:"sources"`
 }
 
-type simSource struct {
+// gainBySource is the part of the gain that comes from one source, such as mining on idle GPUs.
+type gainBySource struct {
 	Source replay.Source `json:"source"`
 	simAmount
 }
 
-// simSplit counts the GPUs on both sides of the fixed split.
+// simSplit says how many GPUs the fixed-split baseline reserves for jobs, and how many only mine.
 type simSplit struct {
 	JobGPUs    int `json:"job_gpus"`
 	MiningGPUs int `json:"mining_gpus"`
 }
 
+// simReport is the result of `sluice sim run`, as printed by -o json. The embedded totals are Sluice's own.
 type simReport struct {
 	simResult
 	Gain        *simGain                      `json:"gain,omitempty"`
@@ -206,19 +208,19 @@ type simReport struct {
 	CSV         string   `json:"csv,omitempty"`
 }
 
-func (c *comparison) report() simReport {
-	r := simReport{simResult: resultOf(c.outcomes[replay.Sluice]), Baselines: map[replay.Strategy]simResult{}, Currency: c.currency(),
+func (c *comparison) buildReport() simReport {
+	r := simReport{simResult: summarizeOutcome(c.outcomes[replay.Sluice]), Baselines: map[replay.Strategy]simResult{}, Currency: c.currency(),
 		FromMs: c.From, ToMs: c.Until, Hours: len(c.hours()), Devices: c.Start.Devices.Len(), RecordedNet: c.Recorded,
 		Notes: slices.Clone(c.Notes), Plots: []string{}}
 	for _, strategy := range replay.Baselines {
 		if o := c.outcomes[strategy]; o != nil {
-			r.Baselines[strategy] = resultOf(o)
+			r.Baselines[strategy] = summarizeOutcome(o)
 		}
 	}
 	if len(c.steps) > 0 {
-		r.Gain = &simGain{Against: replay.WithoutSluice, simAmount: c.gainOf(replay.WithoutSluice, replay.Sluice)}
+		r.Gain = &simGain{Against: replay.WithoutSluice, simAmount: c.gainBetween(replay.WithoutSluice, replay.Sluice)}
 		for _, step := range c.steps {
-			r.Gain.Sources = append(r.Gain.Sources, simSource{step.Source, c.gainOf(step.Before, step.After)})
+			r.Gain.Sources = append(r.Gain.Sources, gainBySource{step.Source, c.gainBetween(step.Before, step.After)})
 		}
 		if gpus := c.GPUs(); gpus > 0 {
 			r.Split = &simSplit{JobGPUs: gpus - len(c.split), MiningGPUs: len(c.split)}
@@ -231,16 +233,16 @@ func (c *comparison) report() simReport {
 		r.Notes = append(r.Notes, "energy had no price in "+display.Count(n, "hour")+", and the net is without it")
 	}
 	r.Assumptions = c.assumptions(r)
-	c.reportService(&r)
+	c.addServiceToReport(&r)
 	return r
 }
 
-func (c *comparison) gainOf(before, after replay.Strategy) simAmount {
+func (c *comparison) gainBetween(before, after replay.Strategy) simAmount {
 	gain := c.outcomes[after].Net() - c.outcomes[before].Net()
 	return simAmount{Amount: gain, PerYear: replay.PerYear(gain, len(c.hours()))}
 }
 
-func resultOf(o *replay.Outcome) simResult {
+func summarizeOutcome(o *replay.Outcome) simResult {
 	t := replay.Total(o.Hours)
 	return simResult{Net: t.Net(), Violations: o.Broken.Sum(), Moves: o.Moves, Preemptions: o.Preemptions, Revenue: t.Revenue(),
 		Energy: t.Energy, Charges: t.Peaks, WattHours: t.WattHours, Jobs: o.Jobs, Waits: o.Waits, Broken: o.Broken}

@@ -18,7 +18,7 @@ type hourColumn struct {
 	value func(hour int) string
 }
 
-// hourRows is the file hours.csv. Money has all its six decimals, so each column adds up to the report's figure.
+// hourRows builds the rows of hours.csv. Money keeps all six decimals, so each column adds up to the report's total.
 func (c *comparison) hourRows() [][]sheet.Cell {
 	columns := slices.Concat(c.gainColumns(), c.priceColumns())
 	for _, s := range []replay.Strategy{replay.Sluice, replay.WithoutSluice} {
@@ -45,14 +45,15 @@ func (c *comparison) moneyColumn(name string, amount func(hour int) workload.Mon
 	return hourColumn{name + "_" + strings.ToLower(c.currency()), func(i int) string { return workload.Decimal(int64(amount(i)), 6) }}
 }
 
-// hourlyGain is what one strategy nets more than another in an hour.
+// hourlyGain returns a function that gives an hour's net income under after, minus that under before.
 func (c *comparison) hourlyGain(before, after replay.Strategy) func(hour int) workload.Money {
 	return func(i int) workload.Money {
 		return c.outcomes[after].Hours[i].Net() - c.outcomes[before].Hours[i].Net()
 	}
 }
 
-// gainColumns begins with the whole gain, which the report's formula expects in column B.
+// gainColumns returns the CSV columns of the hourly gain: first the total, which the formula in report.html
+// expects in column B, and then each source.
 func (c *comparison) gainColumns() []hourColumn {
 	if len(c.steps) == 0 {
 		return nil
@@ -69,7 +70,7 @@ func (c *comparison) priceColumns() []hourColumn {
 	currency := strings.ToLower(c.currency())
 	add := func(name string, key ledger.Mean, show func(ledger.Mean) string) {
 		columns = append(columns, hourColumn{name, func(i int) string {
-			if m, known := priceIn(c.hours()[i], key); known {
+			if m, known := findHourPrice(c.hours()[i], key); known {
 				return show(m)
 			}
 			return ""
@@ -87,8 +88,8 @@ func (c *comparison) priceColumns() []hourColumn {
 	return columns
 }
 
-// priceIn finds an hour's price of the key's site or coin.
-func priceIn(h replay.Hour, key ledger.Mean) (ledger.Mean, bool) {
+// findHourPrice returns the hour's mean price for the site or coin that key names, and whether there is one.
+func findHourPrice(h replay.Hour, key ledger.Mean) (ledger.Mean, bool) {
 	for _, m := range h.Prices {
 		if m.Site == key.Site && m.Coin == key.Coin {
 			return m, true
@@ -109,7 +110,7 @@ func (c *comparison) pricedSites() (sites []workload.SiteName) {
 	return sites
 }
 
-// accountColumns lead from a strategy's use of energy and devices to its net.
+// accountColumns returns one strategy's CSV columns: energy, device hours, revenues, costs and net income.
 func (c *comparison) accountColumns(s replay.Strategy, hours []replay.Hour) []hourColumn {
 	prefix := string(s) + "_"
 	deviceHours := func(ms int64) string { return fmt.Sprintf("%.4f", float64(ms)/workload.HourMillis) }

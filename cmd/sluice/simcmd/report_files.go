@@ -19,8 +19,8 @@ import (
 //go:embed report.html
 var pageTemplate string
 
-// page is what report.html shows. The file holds its plots and hours, and loads nothing.
-type page struct {
+// htmlReportData is the data for the template report.html. The page embeds its plots and hours.csv, and loads no other file.
+type htmlReportData struct {
 	Subject, Claim, Detail, Broken string
 	Service                        string
 	Compared                       bool
@@ -32,7 +32,7 @@ type page struct {
 	Hours, LastRow, HoursAYear     int
 }
 
-func plotFolder(dir string) error {
+func createPlotFolder(dir string) error {
 	if dir == "" {
 		return nil
 	}
@@ -42,22 +42,22 @@ func plotFolder(dir string) error {
 	return nil
 }
 
-// writeFolder writes the plots, the hours and the HTML file, and enters their paths into the report.
-func writeFolder(a *command.App, dir string, c *comparison, r *simReport) error {
+// writeReportFiles writes the plots, hours.csv and report.html into dir, and records their paths in r.
+func writeReportFiles(a *command.App, dir string, c *comparison, r *simReport) error {
 	if dir == "" {
 		return nil
 	}
-	p := page{Subject: r.subject(), Broken: r.broken(), Compared: r.Gain != nil, Tables: r.tables(), Notes: r.Notes, Assumptions: r.Assumptions,
+	p := htmlReportData{Subject: r.describeScenario(), Broken: r.describeViolations(), Compared: r.Gain != nil, Tables: r.tables(), Notes: r.Notes, Assumptions: r.Assumptions,
 		Currency: strings.ToLower(r.Currency), Hours: r.Hours, LastRow: r.Hours + 1, HoursAYear: replay.HoursAYear}
 	p.Claim, p.Detail = r.headline()
-	p.Service = r.serviceClaim()
+	p.Service = r.describeServiceGain()
 	for _, chart := range c.charts() {
 		svgPath, pngPath := filepath.Join(dir, chart.name+".svg"), filepath.Join(dir, chart.name+".png")
 		svg, err := writeAndKeep(a, svgPath, chart.SVG)
 		if err != nil {
 			return err
 		}
-		if err := writeTo(a, pngPath, chart.PNG); err != nil {
+		if err := writeFileOrStdout(a, pngPath, chart.PNG); err != nil {
 			return err
 		}
 		r.Plots = append(r.Plots, svgPath, pngPath)
@@ -73,12 +73,12 @@ func writeFolder(a *command.App, dir string, c *comparison, r *simReport) error 
 	if err != nil {
 		return err
 	}
-	return writeTo(a, r.HTML, func(w io.Writer) error { return t.Execute(w, p) })
+	return writeFileOrStdout(a, r.HTML, func(w io.Writer) error { return t.Execute(w, p) })
 }
 
 // writeAndKeep writes a file, and returns its content.
 func writeAndKeep(a *command.App, path string, fill func(io.Writer) error) ([]byte, error) {
 	var kept bytes.Buffer
-	err := writeTo(a, path, func(w io.Writer) error { return fill(io.MultiWriter(w, &kept)) })
+	err := writeFileOrStdout(a, path, func(w io.Writer) error { return fill(io.MultiWriter(w, &kept)) })
 	return kept.Bytes(), err
 }

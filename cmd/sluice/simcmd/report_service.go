@@ -8,10 +8,11 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// simService is a further play of Sluice, with the service of --service. No other figure of the report includes it.
+// simService is the result of an extra simulation that includes the service of --service. No other figure
+// of the report includes that service.
 type simService struct {
 	Name string `json:"name"`
-	// Adds is the net with the service less Sluice's net without it.
+	// Adds is the net income with the service minus the net income without it.
 	Adds         simAmount      `json:"adds"`
 	Pay          workload.Money `json:"pay"`
 	ServedPPM    workload.PPM   `json:"served_ppm"`
@@ -21,14 +22,14 @@ type simService struct {
 	Hall         simResult      `json:"hall"`
 }
 
-// reportService adds the service's figures, notes and assumptions to a report.
-func (c *comparison) reportService(r *simReport) {
+// addServiceToReport adds the service's figures, notes and assumptions to a report.
+func (c *comparison) addServiceToReport(r *simReport) {
 	if c.withService == nil {
 		return
 	}
 	o, adds := c.withService.Service, c.withService.Net()-r.Net
 	r.Service = &simService{Name: c.Service.Spec.Job.Name, Adds: simAmount{Amount: adds, PerYear: replay.PerYear(adds, r.Hours)}, Pay: o.Pay,
-		ServedPPM: o.Served(), ReplicaHours: o.ReadyMillis / workload.HourMillis, MostReady: o.MostReady, Changes: o.Changes, Hall: resultOf(c.withService)}
+		ServedPPM: o.Served(), ReplicaHours: o.ReadyMillis / workload.HourMillis, MostReady: o.MostReady, Changes: o.Changes, Hall: summarizeOutcome(c.withService)}
 	if o.Waited.Code != "" {
 		r.Notes = append(r.Notes, "a wanted replica had to wait: "+o.Waited.Sentence(r.Currency))
 	}
@@ -38,8 +39,8 @@ func (c *comparison) reportService(r *simReport) {
 		"demand is served as far as the ready replicas can carry it; the rest does not come back later")
 }
 
-// serviceClaim states what the service adds; it is empty without one.
-func (r simReport) serviceClaim() string {
+// describeServiceGain returns a sentence on how the service changes the yearly net income, or "" if there is no service.
+func (r simReport) describeServiceGain() string {
 	if r.Service == nil {
 		return ""
 	}
@@ -53,6 +54,6 @@ func (r simReport) serviceTable() table {
 	s := r.Service
 	return table{Title: "The service in the hours played",
 		Head: []string{"SERVICE", "ADDS " + r.Currency, "PAYS", "DEMAND SERVED", "REPLICA-HOURS", "MOST REPLICAS", "CHANGES"},
-		Rows: [][]string{{s.Name, signed(s.Adds.Amount), display.Cents(s.Pay), fmt.Sprintf("%.1f %%", float64(s.ServedPPM/1000)/10),
+		Rows: [][]string{{s.Name, formatSignedMoney(s.Adds.Amount), display.Cents(s.Pay), fmt.Sprintf("%.1f %%", float64(s.ServedPPM/1000)/10),
 			fmt.Sprint(s.ReplicaHours), fmt.Sprint(s.MostReady), fmt.Sprint(s.Changes)}}}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// withService names the rows of the play with a service.
+// withService is a placeholder strategy that labels the table rows of the simulation with --service.
 const withService replay.Strategy = "with_service"
 
 var strategyNames = map[replay.Strategy]string{
@@ -32,13 +32,13 @@ type table struct {
 	Rows  [][]string
 }
 
-func (r simReport) subject() string {
+func (r simReport) describeScenario() string {
 	const form = "2006-01-02 15:04"
 	return fmt.Sprintf("%s and %s from %s to %s UTC", display.Count(int64(r.Devices), "device"), display.Count(r.Jobs.Submitted, "job"),
 		r.FromMs.Time().Format(form), r.ToMs.Time().Format(form))
 }
 
-// headline states the gain in a year, and then in the hours that were played.
+// headline returns the report's opening sentences: the gain per year, and the gain in the simulated hours.
 func (r simReport) headline() (claim, detail string) {
 	if r.Gain == nil {
 		return fmt.Sprintf("Sluice nets %s %s", display.Cents(r.Net), r.Currency), "No baseline was played."
@@ -47,15 +47,15 @@ func (r simReport) headline() (claim, detail string) {
 	if r.Gain.PerYear < 0 {
 		claim = fmt.Sprintf("With Sluice the hall nets %s %s a year less than without it", display.Cents(-r.Gain.PerYear), r.Currency)
 	}
-	detail = fmt.Sprintf("That is %s %s in the %s played", signed(r.Gain.Amount), r.Currency, display.Count(int64(r.Hours), "hour"))
-	// A percentage of a net near zero says nothing, so the base has to be a tenth of the revenue.
+	detail = fmt.Sprintf("That is %s %s in the %s played", formatSignedMoney(r.Gain.Amount), r.Currency, display.Count(int64(r.Hours), "hour"))
+	// A percentage of a net near zero is meaningless, so the baseline's net must be at least a tenth of the revenue.
 	if base := r.Baselines[replay.WithoutSluice].Net; base > 0 && base >= r.Revenue/10 {
 		detail += fmt.Sprintf(", or %+.2f %% of the net without Sluice", 100*float64(r.Gain.Amount)/float64(base))
 	}
 	return claim, detail + "."
 }
 
-func signed(m workload.Money) string {
+func formatSignedMoney(m workload.Money) string {
 	text := display.Cents(m)
 	if strings.HasPrefix(text, "-") || text == display.Cents(workload.Money(0)) {
 		return text
@@ -63,8 +63,8 @@ func signed(m workload.Money) string {
 	return "+" + text
 }
 
-// result returns the figures of a strategy that the tables show.
-func (r simReport) result(s replay.Strategy) (result simResult, shown bool) {
+// strategyResult returns a strategy's totals, and whether the report's tables have a row for that strategy.
+func (r simReport) strategyResult(s replay.Strategy) (result simResult, shown bool) {
 	if s == replay.Sluice {
 		return r.simResult, true
 	}
@@ -86,15 +86,15 @@ func (r simReport) tables() []table {
 	if r.Jobs.Submitted > 0 {
 		out = append(out, r.jobTable())
 	}
-	return append(out, r.ruleTable())
+	return append(out, r.strategyTable())
 }
 
 func (r simReport) sourceTable() table {
 	t := table{Title: "The gain by its source", Head: []string{"SOURCE", r.Currency + " A YEAR", r.Currency + " PLAYED"}}
 	for _, s := range r.Gain.Sources {
-		t.Rows = append(t.Rows, []string{sourceNames[s.Source], signed(s.PerYear), signed(s.Amount)})
+		t.Rows = append(t.Rows, []string{sourceNames[s.Source], formatSignedMoney(s.PerYear), formatSignedMoney(s.Amount)})
 	}
-	t.Rows = append(t.Rows, []string{"total", signed(r.Gain.PerYear), signed(r.Gain.Amount)})
+	t.Rows = append(t.Rows, []string{"total", formatSignedMoney(r.Gain.PerYear), formatSignedMoney(r.Gain.Amount)})
 	return t
 }
 
@@ -107,7 +107,7 @@ func (r simReport) jobTable() table {
 		return display.Duration(ms)
 	}
 	for _, s := range []replay.Strategy{withService, replay.Sluice, replay.WithoutSluice, replay.FixedSplit} {
-		if o, shown := r.result(s); shown {
+		if o, shown := r.strategyResult(s); shown {
 			t.Rows = append(t.Rows, []string{strategyNames[s], fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Jobs.Running + o.Jobs.Queued), fmt.Sprint(o.Jobs.Queued),
 				wait(o.Waits.Mean), wait(o.Waits.Median), wait(o.Waits.P95), wait(o.Waits.Max)})
 		}
@@ -115,29 +115,29 @@ func (r simReport) jobTable() table {
 	return t
 }
 
-func (r simReport) ruleTable() table {
+func (r simReport) strategyTable() table {
 	t := table{Title: "The hours played, under each rule",
 		Head: []string{"RULE", "NET " + r.Currency, "SLUICE GAINS", "REVENUE", "ENERGY", "CHARGES", "MWh", "JOBS DONE", "MOVES", "PREEMPTIONS", "VIOLATIONS"}}
 	for _, s := range []replay.Strategy{withService, replay.Sluice, replay.WithoutSluice, replay.FixedSplit, replay.Foresight, replay.Greedy, replay.AllMining, replay.AllAI} {
-		o, shown := r.result(s)
+		o, shown := r.strategyResult(s)
 		if !shown {
 			continue
 		}
 		gain := ""
-		if s == replay.WithoutSluice || s == replay.FixedSplit || s == replay.Foresight { // Nobody runs a hall by the others.
-			gain = signed(r.Net - o.Net)
+		if s == replay.WithoutSluice || s == replay.FixedSplit || s == replay.Foresight { // The other strategies are unrealistic, so no gain over them is shown.
+			gain = formatSignedMoney(r.Net - o.Net)
 		}
 		t.Rows = append(t.Rows, []string{strategyNames[s], display.Cents(o.Net), gain, display.Cents(o.Revenue), display.Cents(o.Energy), display.Cents(o.Charges),
 			workload.Decimal(o.WattHours, 1), fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Moves), fmt.Sprint(o.Preemptions), fmt.Sprint(o.Violations)})
 	}
 	if r.RecordedNet != nil {
-		t.Rows = append(t.Rows, []string{"as recorded", display.Cents(*r.RecordedNet), signed(r.Net - *r.RecordedNet)})
+		t.Rows = append(t.Rows, []string{"as recorded", display.Cents(*r.RecordedNet), formatSignedMoney(r.Net - *r.RecordedNet)})
 	}
 	return t
 }
 
-// broken lists the rules that Sluice broke; it is empty if there are none.
-func (r simReport) broken() string {
+// describeViolations formats the number of violations of each kind of limit under Sluice, or returns "" if there were none.
+func (r simReport) describeViolations() string {
 	if r.Violations == 0 {
 		return ""
 	}
@@ -145,13 +145,13 @@ func (r simReport) broken() string {
 	return fmt.Sprintf("caps %d, quotas %d, bans %d, dwell times %d, deadlines %d", b.Caps, b.Quotas, b.Bans, b.Dwells, b.Deadlines)
 }
 
-func showSim(a *command.App, r simReport) {
-	fmt.Fprintf(a.Out, "%s\n\n", r.subject())
+func showSimReport(a *command.App, r simReport) {
+	fmt.Fprintf(a.Out, "%s\n\n", r.describeScenario())
 	if r.Gain != nil {
 		claim, detail := r.headline()
 		fmt.Fprintf(a.Out, "%s.\n%s\n\n", claim, detail)
 	}
-	if claim := r.serviceClaim(); claim != "" {
+	if claim := r.describeServiceGain(); claim != "" {
 		fmt.Fprintf(a.Out, "%s\n\n", claim)
 	}
 	for _, t := range r.tables() {
@@ -163,7 +163,7 @@ func showSim(a *command.App, r simReport) {
 		fmt.Fprintln(a.Out)
 	}
 	l := &output.Lines{Printer: &a.Printer}
-	if text := r.broken(); text != "" {
+	if text := r.describeViolations(); text != "" {
 		l.Add("broken", "%s", text)
 	}
 	for _, text := range r.Notes {

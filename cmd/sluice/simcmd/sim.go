@@ -45,7 +45,7 @@ func Command(a *command.App) *cobra.Command {
 			"  sluice sim run --history /var/lib/sluice --policy new-contract.yaml",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if err := report.check(a); err != nil {
+			if err := report.validate(a); err != nil {
 				return err
 			}
 			if in.Fleet == "" && in.History == "" {
@@ -54,7 +54,7 @@ func Command(a *command.App) *cobra.Command {
 			if in.Slack < 0 {
 				return cli.Usagef("--slack must not be negative")
 			}
-			if in.Policy, err = simPolicy(a, cmd, policy); err != nil {
+			if in.Policy, err = readPolicyDocuments(a, cmd, policy); err != nil {
 				return err
 			}
 			if in.Where, err = feedcmd.ParseWhere(where); err != nil {
@@ -66,7 +66,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return simRun(cmd.Context(), a, s, report)
+			return simulateAndReport(cmd.Context(), a, s, report)
 		},
 	}
 	f := run.Flags()
@@ -97,11 +97,11 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&in.Bid, "bid", "", "price for jobs without a bid, such as '1.20 USD/GPU-h'; default: their tenant's price, or 0.30")
 	f.DurationVar(&in.Slack, "slack", 0, "how long jobs without a deadline may wait")
 	f.DurationVar(&in.Step, "step", 0, "how soon a round follows a job's arrival or end; default: at once, or later for more than 25,000 jobs")
-	report.add(a, run)
+	report.addFlags(a, run)
 	return command.Noun("sim", "Replay a hall on recorded prices and jobs, without a cluster", run)
 }
 
-func simPolicy(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) ([]config.Document, error) {
+func readPolicyDocuments(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) ([]config.Document, error) {
 	if len(files.Names) == 0 {
 		return nil, nil
 	}

@@ -48,7 +48,7 @@ func siteCallCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			day, err := calledDay(week, docs[0].Key().String(), args[1], hours)
+			day, err := calendarEntryForCall(week, docs[0].Key().String(), args[1], hours)
 			if err != nil {
 				return err
 			}
@@ -62,7 +62,7 @@ func siteCallCommand(a *command.App) *cobra.Command {
 				cal.Dates = append(cal.Dates, day)
 				slices.Sort(cal.Dates)
 			}
-			o.CheckIndex = cmp.Or(o.CheckIndex, found.GetRevision()) // A call that a colleague enters meanwhile must not be lost.
+			o.CheckIndex = cmp.Or(o.CheckIndex, found.GetRevision()) // Fail rather than overwrite a date that somebody else adds meanwhile.
 			return policycmd.Apply(cmd.Context(), a, policycmd.Edit{File: "Calendar/" + name, Document: string(config.Render(docs[0]))}, o, "Apply?")
 		},
 	}
@@ -72,26 +72,26 @@ func siteCallCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// calledDay returns the calendar entry for a grid operator's call. "Today" and "tomorrow" follow
-// the market clock at the contract's sites.
-func calledDay(week *sluicev1.Obligations, document, day, hours string) (config.Day, error) {
+// calendarEntryForCall builds the Calendar entry for a day on which the grid operator demands less power. The words
+// "today" and "tomorrow" are resolved by the market clock, in the time zones of the calendar's sites.
+func calendarEntryForCall(obligations *sluicev1.Obligations, calendarKey, day, hours string) (config.Day, error) {
 	var dates []string
-	for _, n := range week.GetAllowances() {
-		if n.GetDocument() != document {
+	for _, n := range obligations.GetAllowances() {
+		if n.GetDocument() != calendarKey {
 			continue
 		}
 		date := day
 		if ahead := slices.Index([]string{"today", "tomorrow"}, day); ahead >= 0 {
-			y, m, d := time.UnixMilli(week.GetFromMs()).In(config.Zone(n.GetZone())).Date()
+			y, m, d := time.UnixMilli(obligations.GetFromMs()).In(config.Zone(n.GetZone())).Date()
 			date = time.Date(y, m, d+ahead, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
 		}
 		dates = append(dates, date)
 	}
 	switch dates = slices.Compact(dates); {
 	case len(dates) == 0:
-		return "", workload.Errorf(workload.Invalid, "%s takes no calls: it lacks the key calls, has ended, or holds at no site", document).Hint("sluice site curtail bounds a site without a contract")
+		return "", workload.Errorf(workload.Invalid, "%s takes no calls: it lacks the key calls, has ended, or holds at no site", calendarKey).Hint("sluice site curtail bounds a site without a contract")
 	case len(dates) > 1:
-		return "", cli.Usagef("%s is another day at some sites of %s", day, document).Hint("give the date, such as %s", dates[0])
+		return "", cli.Usagef("%s is another day at some sites of %s", day, calendarKey).Hint("give the date, such as %s", dates[0])
 	}
 	if _, err := time.Parse(time.DateOnly, dates[0]); err != nil {
 		return "", cli.Usagef("%q is not today, tomorrow or a date such as 2026-12-23", day)

@@ -26,7 +26,8 @@ func explainOverCap(ctx context.Context, c *client.Client, site string) string {
 	return "sluice node list shows each node's draw; silent nodes keep to their share by themselves"
 }
 
-// describeDisobedient names the devices of a site that ignore their orders, each with its remedy.
+// describeDisobedient lists the devices of a site that do not follow Sluice's commands, each with its
+// power draw, the cause and the remedy.
 func describeDisobedient(gpus []*sluicev1.Gpu, site string) string {
 	var parts []string
 	more := 0

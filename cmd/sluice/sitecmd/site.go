@@ -82,7 +82,7 @@ func (p Location) overrideName() string {
 // locationFlags name a location. The site may be left out if there is only one.
 type locationFlags struct{ hall string }
 
-func (f *locationFlags) add(cmd *cobra.Command) {
+func (f *locationFlags) addFlagsAndArgs(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.hall, "hall", "", "one hall of the site alone")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
@@ -141,14 +141,14 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 			if err := policycmd.ApplyOverrides(cmd.Context(), a, "curtail", []policycmd.Override{{Name: p.overrideName(), Rule: rule}}, o, "Curtail "+p.String()+"?"); err != nil || within == 0 {
 				return err
 			}
-			bound, err := boundOf(rule)
+			bound, err := parsePowerLimit(rule)
 			if err != nil {
 				return err
 			}
-			return awaitDraw(cmd.Context(), a, p.Site, bound, within)
+			return waitForPowerLimit(cmd.Context(), a, p.Site, bound, within)
 		},
 	}
-	f.add(cmd)
+	f.addFlagsAndArgs(cmd)
 	cmd.Flags().StringVar(&to, "to", "", "the most that may be drawn at the meter, such as 1.2MW")
 	command.DurationVar(cmd.Flags(), &within, "within", 0, "wait until the draw is below it, at most this long")
 	o.Add(cmd, "resume")
@@ -156,8 +156,8 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// boundOf extracts the power limit from an override's rule.
-func boundOf(rule string) (int64, error) {
+// parsePowerLimit parses the YAML rule of an Override, and returns its power limit in watts.
+func parsePowerLimit(rule string) (int64, error) {
 	docs, err := config.Parse("curtail", []byte("kind: Override\nname: bound\nreason: bound\n"+rule))
 	if err != nil {
 		return 0, err
@@ -165,13 +165,13 @@ func boundOf(rule string) (int64, error) {
 	return docs[0].Override.Power.To, nil
 }
 
-// settleTime is how long a draw must stay below its limit to count. Devices do not report while
-// they change their use, so a short dip proves nothing.
+// settleTime is how long a site's power draw must stay below a limit before the limit is considered met.
+// Devices do not report their draw while they change their use, so a short dip proves nothing.
 const settleTime = 3 * time.Second
 
-// awaitDraw waits until a site draws no more than the requested limit. The site's status may still
-// name the previous cap, so that cap counts only if it is lower.
-func awaitDraw(ctx context.Context, a *command.App, name string, bound int64, within time.Duration) error {
+// waitForPowerLimit waits until a site's power draw is at most limitWatts, and fails after the timeout. The site's
+// status may still show its previous cap, so that cap is used only if it is lower.
+func waitForPowerLimit(ctx context.Context, a *command.App, siteName string, limitWatts int64, timeout time.Duration) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -183,12 +183,12 @@ func awaitDraw(ctx context.Context, a *command.App, name string, bound int64, wi
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(s.GetSites(), func(site *sluicev1.SiteStatus) bool { return site.GetName() == name })
+		i := slices.IndexFunc(s.GetSites(), func(site *sluicev1.SiteStatus) bool { return site.GetName() == siteName })
 		if i < 0 {
-			return workload.Errorf(workload.NotFound, "there is no site %s any more", name)
+			return workload.Errorf(workload.NotFound, "there is no site %s any more", siteName)
 		}
 		site, now := s.GetSites()[i], a.Now()
-		limit := bound
+		limit := limitWatts
 		if site.GetCapW() >= 0 {
 			limit = min(limit, site.GetCapW())
 		}
@@ -197,11 +197,11 @@ func awaitDraw(ctx context.Context, a *command.App, name string, bound int64, wi
 		case below && since.IsZero():
 			since = now
 		case below && now.Sub(since) >= settleTime:
-			fmt.Fprintf(a.Err, "%s draws %s after %s\n", name, draw, display.Duration(since.Sub(began).Milliseconds()))
+			fmt.Fprintf(a.Err, "%s draws %s after %s\n", siteName, draw, display.Duration(since.Sub(began).Milliseconds()))
 			return command.ErrDone
-		case !below && now.Sub(began) > within:
-			return workload.Errorf(workload.Exhausted, "%s still draws %s after %s", name, draw, display.Duration(now.Sub(began).Milliseconds())).
-				Hint("%s", explainOverCap(ctx, c, name))
+		case !below && now.Sub(began) > timeout:
+			return workload.Errorf(workload.Exhausted, "%s still draws %s after %s", siteName, draw, display.Duration(now.Sub(began).Milliseconds())).
+				Hint("%s", explainOverCap(ctx, c, siteName))
 		case !below:
 			since = time.Time{}
 		}
@@ -227,7 +227,7 @@ func siteResumeCommand(a *command.App) *cobra.Command {
 			return policycmd.RemoveOverrides(cmd.Context(), a, []string{p.overrideName()}, o, "Resume "+p.String()+"?")
 		},
 	}
-	f.add(cmd)
+	f.addFlagsAndArgs(cmd)
 	o.AddFlags(cmd)
 	return cmd
 }

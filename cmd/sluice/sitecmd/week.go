@@ -45,7 +45,7 @@ func siteWeekCommand(a *command.App) *cobra.Command {
 			if err := obligationList(a).Show(&a.Printer, w.GetObligations()); err != nil || !a.HumanReadable() {
 				return err
 			}
-			showWeek(a, w)
+			showCostsAndQuotas(a, w)
 			return nil
 		},
 	}
@@ -55,8 +55,8 @@ func siteWeekCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// siteTime formats an instant in a site's time zone, or in UTC with --utc.
-func siteTime(a *command.App, ms int64, zone string) string {
+// formatSiteTime formats an instant in a site's time zone, or in UTC with --utc.
+func formatSiteTime(a *command.App, ms int64, zone string) string {
 	if a.View.UTC {
 		zone = "UTC"
 	}
@@ -67,12 +67,12 @@ func obligationList(a *command.App) output.List[*sluicev1.Obligation] {
 	type duty = *sluicev1.Obligation
 	return output.List[duty]{Noun: "obligations", Name: duty.GetDocument, Columns: []output.Column[duty]{
 		{Name: "site", Header: "SITE", Cell: func(d duty) string { return cmp.Or(d.GetSite(), "all") }, Raw: duty.GetSite},
-		{Name: "from", Header: "FROM", Cell: func(d duty) string { return siteTime(a, d.GetFromMs(), d.GetZone()) }, Raw: func(d duty) string { return display.Timestamp(d.GetFromMs()) }},
+		{Name: "from", Header: "FROM", Cell: func(d duty) string { return formatSiteTime(a, d.GetFromMs(), d.GetZone()) }, Raw: func(d duty) string { return display.Timestamp(d.GetFromMs()) }},
 		{Name: "until", Header: "UNTIL", Raw: func(d duty) string { return display.Timestamp(d.GetUntilMs()) }, Cell: func(d duty) string {
 			if d.GetUntilMs() == 0 {
 				return "later"
 			}
-			return siteTime(a, d.GetUntilMs(), d.GetZone())
+			return formatSiteTime(a, d.GetUntilMs(), d.GetZone())
 		}},
 		{Name: "document", Header: "DOCUMENT", Cell: duty.GetDocument},
 		{Name: "duty", Header: "DUTY", Cell: duty.GetText},
@@ -80,7 +80,7 @@ func obligationList(a *command.App) output.List[*sluicev1.Obligation] {
 	}}
 }
 
-func showWeek(a *command.App, w *sluicev1.Obligations) {
+func showCostsAndQuotas(a *command.App, w *sluicev1.Obligations) {
 	l := &output.Lines{Printer: &a.Printer}
 	for _, c := range w.GetCosts() {
 		switch {
@@ -105,15 +105,15 @@ func showWeek(a *command.App, w *sluicev1.Obligations) {
 	a.ShowNotes(w.GetNotes())
 }
 
-// DescribeQuota says how much of a quota is left, and whether that lasts.
+// DescribeQuota says how much of a site's energy quota is left, and whether it lasts until its period ends.
 func DescribeQuota(a *command.App, q *sluicev1.EnergyQuota, cur string) string {
 	kWh := func(wh int64) string { return workload.Decimal(workload.MulDiv(wh, 1000, 1, workload.Down), 1) }
-	text := fmt.Sprintf("%s  %s of %s kWh used, %s left until %s; ", q.GetSite(), kWh(q.GetUsedWh()), kWh(q.GetAmountWh()), kWh(q.GetLeftWh()), siteTime(a, q.GetUntilMs(), q.GetZone()))
+	text := fmt.Sprintf("%s  %s of %s kWh used, %s left until %s; ", q.GetSite(), kWh(q.GetUsedWh()), kWh(q.GetAmountWh()), kWh(q.GetLeftWh()), formatSiteTime(a, q.GetUntilMs(), q.GetZone()))
 	switch {
 	case q.GetLeftWh() == 0:
 		return text + "devices rest until then"
 	case q.GetRunsOutAtMs() != 0:
-		text += "the present draw would use it up by " + siteTime(a, q.GetRunsOutAtMs(), q.GetZone()) + ", so work will rest in some hours"
+		text += "the present draw would use it up by " + formatSiteTime(a, q.GetRunsOutAtMs(), q.GetZone()) + ", so work will rest in some hours"
 	default:
 		text += "it lasts at the present draw"
 	}
@@ -123,15 +123,15 @@ func DescribeQuota(a *command.App, q *sluicev1.EnergyQuota, cur string) string {
 	return text
 }
 
-// describeAllowance says how many calls and hours of a contract's year are used, and how many are
-// left.
+// describeAllowance says how many of the curtailments and hours that a contract allows the grid operator
+// in a year are used, and how many are left.
 func describeAllowance(n *sluicev1.CallAllowance) string {
 	hours := func(ms int64) string { return strconv.FormatFloat(float64(ms/36_000)/100, 'f', -1, 64) + " h" }
-	left := func(rest int64, words func(int64) string) string {
-		if rest < 0 {
-			return ", " + words(-rest) + " too many"
+	left := func(remaining int64, format func(int64) string) string {
+		if remaining < 0 {
+			return ", " + format(-remaining) + " too many"
 		}
-		return ", " + words(rest) + " left"
+		return ", " + format(remaining) + " left"
 	}
 	calls := func(n int64) string { return display.Count(n, "call") }
 	text := calls(n.GetCalls()) + " of " + hours(n.GetCalledMs())

@@ -25,7 +25,7 @@ func ExplainCommand(a *command.App) *cobra.Command {
 		Short:   "Explain a device's use, and show its alternatives",
 		Args:    command.Arguments("DEVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			site, id := splitDevice(args[0])
+			site, id := splitSiteAndDeviceID(args[0])
 			c, err := a.Connect()
 			if err != nil {
 				return err
@@ -59,9 +59,9 @@ func ExplainCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(command.Noun("explain", "Explain the decision about a device, job, service or target", gpu, job, servicecmd.ExplainCommand(a), policycmd.ExplainTargetCommand(a)))
 }
 
-// splitDevice splits "site/node/slot", which people copy from the dashboard. Node names are unique
-// in a cluster, so the site is only checked.
-func splitDevice(s string) (site, id string) {
+// splitSiteAndDeviceID splits "site/node/slot", which people copy from the dashboard, into the site and the device
+// ID "node/slot". Any other text is the ID itself. The ID suffices, since node names are unique in a cluster.
+func splitSiteAndDeviceID(s string) (site, id string) {
 	if strings.Count(s, "/") == 2 {
 		site, id, _ = strings.Cut(s, "/")
 		return site, id
@@ -86,7 +86,7 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 	fmt.Fprintf(a.Out, "%s          %s, %s\n", head, output.DescribePlan(e.GetPlan()), prices)
 
 	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
-	addFailure(a, l, g.GetFailure())
+	addMiningFailureLines(a, l, g.GetFailure())
 	if g.GetHealth() == string(workload.Degraded) {
 		l.Add("health", "degraded: %s", cli.Clean(cmp.Or(g.GetNote(), g.GetHealthCode())))
 	}
@@ -106,7 +106,7 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 			label = "would earn"
 		}
 		l.Add(label, "%s   %s", display.PerHour(now.GetNet(), cur), describeBreakdown(now, cur))
-		if figures := figureSources(now); figures != "" && !g.GetSim() {
+		if figures := describeHashrateAndPower(now); figures != "" && !g.GetSim() {
 			l.Add("figures", "%s", figures)
 		}
 		if booked := g.GetMoneyPerHour().GetNet(); g.GetSeen() != "" && booked != now.GetNet() {
@@ -137,7 +137,7 @@ func showGpuExplanation(a *command.App, e *sluicev1.GpuExplanation) {
 		}
 		l.Add(label, "%s", describeAlternative(label, alt, cur))
 	}
-	if parks := describeParks(e); parks != "" {
+	if parks := describeParkingThresholds(e); parks != "" {
 		l.Add("parks", "%s", parks)
 	}
 	for _, iv := range lastIntervals(e.GetHistory(), 3) {
@@ -158,8 +158,8 @@ func describeUse(use, option, job string) string {
 	return use
 }
 
-// describeBreakdown shows how a net rate is computed. It starts from the draw at the board, which
-// the power usage effectiveness turns into the draw at the meter.
+// describeBreakdown formats a device's hourly net income as gross minus risk minus energy. The energy cost
+// is shown as the device's watts times the site's power usage effectiveness (PUE) times the price.
 func describeBreakdown(b *sluicev1.Breakdown, cur string) string {
 	s := fmt.Sprintf("gross %s - risk %s - energy %s", workload.Decimal(b.GetGross(), 4), workload.Decimal(b.GetRisk(), 4), workload.Decimal(b.GetEnergy(), 4))
 	if b.GetBoardWatts() > 0 {
@@ -168,8 +168,8 @@ func describeBreakdown(b *sluicev1.Breakdown, cur string) string {
 	return s
 }
 
-// figureSources names the hashrate and the draw behind a breakdown, and where each comes from.
-func figureSources(b *sluicev1.Breakdown) string {
+// describeHashrateAndPower formats a device's hashrate and power draw, each marked as measured or assumed.
+func describeHashrateAndPower(b *sluicev1.Breakdown) string {
 	source := map[bool]string{true: " measured", false: " assumed"}
 	var parts []string
 	if b.GetHashrate() > 0 {
@@ -217,7 +217,8 @@ func describeAlternative(label string, alt *sluicev1.Alternative, cur string) st
 	return s
 }
 
-func describeParks(e *sluicev1.GpuExplanation) string {
+// describeParkingThresholds names the revenue below which, and the energy price above which, a device is made idle.
+func describeParkingThresholds(e *sluicev1.GpuExplanation) string {
 	var parts []string
 	if v := e.GetParksBelowGrossMicroPerHour(); v >= 0 {
 		parts = append(parts, "below "+display.PerHour(v, e.GetCurrency())+" gross")

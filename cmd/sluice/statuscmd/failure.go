@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// addFailure adds the lines that say why a device cannot mine. They come before all other lines.
-func addFailure(a *command.App, l *output.Lines, f *sluicev1.MiningFailure) {
+// addMiningFailureLines adds the lines that say why a device cannot mine. They come before all other lines.
+func addMiningFailureLines(a *command.App, l *output.Lines, f *sluicev1.MiningFailure) {
 	if f == nil {
 		return
 	}

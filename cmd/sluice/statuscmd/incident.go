@@ -26,10 +26,10 @@ func IncidentCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			now := &sluicev1.ListIncidentsResponse{}
-			return output.WatchList(cmd.Context(), &a.Printer, c, incidentList(now), func() ([]*sluicev1.Incident, error) {
+			latest := &sluicev1.ListIncidentsResponse{}
+			return output.WatchList(cmd.Context(), &a.Printer, c, incidentList(latest), func() ([]*sluicev1.Incident, error) {
 				m, err := c.ListIncidents(cmd.Context(), req)
-				now.Currency, now.MarketMs = m.GetCurrency(), m.GetMarketMs()
+				latest.Currency, latest.MarketMs = m.GetCurrency(), m.GetMarketMs()
 				return m.GetIncidents(), err
 			})
 		},
@@ -44,12 +44,13 @@ func IncidentCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(command.Noun("incident", "List incidents, and take or drop them", ls, incidentTakeCommand(a), incidentDropCommand(a)))
 }
 
-// incidentList describes the list of incidents, as of the market time of the answer.
-func incidentList(now *sluicev1.ListIncidentsResponse) output.List[*sluicev1.Incident] {
+// incidentList returns the table layout for incidents. It takes the currency and the current time from
+// latest, which the caller updates after each request.
+func incidentList(latest *sluicev1.ListIncidentsResponse) output.List[*sluicev1.Incident] {
 	type incident = *sluicev1.Incident
 	return output.List[incident]{
 		Noun:     "incidents: nothing is broken",
-		Currency: &now.Currency,
+		Currency: &latest.Currency,
 		Name:     incident.GetKey,
 		Columns: []output.Column[incident]{
 			{Name: "key", Header: "KEY", Cell: incident.GetKey, Colour: func(i incident) output.Colour {
@@ -74,7 +75,7 @@ func incidentList(now *sluicev1.ListIncidentsResponse) output.List[*sluicev1.Inc
 				if i.GetSinceMs() == 0 {
 					return "just now"
 				}
-				return display.Duration(max(now.GetMarketMs()-i.GetSinceMs(), 0))
+				return display.Duration(max(latest.GetMarketMs()-i.GetSinceMs(), 0))
 			}, Raw: func(i incident) string { return display.Timestamp(i.GetSinceMs()) }},
 			{Name: "owner", Header: "WHO", Cell: func(i incident) string { return display.OrUnknown(i.GetOwner()) }, Raw: incident.GetOwner},
 			{Name: "command", Header: "TRY", Cell: incident.GetCommand},
@@ -85,13 +86,13 @@ func incidentList(now *sluicev1.ListIncidentsResponse) output.List[*sluicev1.Inc
 			{Name: "kind", Header: "KIND", Wide: true, Cell: incident.GetKind},
 			{Name: "severity", Header: "SEVERITY", Wide: true, Cell: incident.GetSeverity},
 			{Name: "code", Header: "CODE", Wide: true, Cell: incident.GetCode},
-			{Name: "place", Header: "PLACE", Wide: true, Cell: func(i incident) string { return display.OrUnknown(describePlace(i)) }, Raw: describePlace},
+			{Name: "place", Header: "PLACE", Wide: true, Cell: func(i incident) string { return display.OrUnknown(formatIncidentLocation(i)) }, Raw: formatIncidentLocation},
 			{Name: "node", Header: "NODE", Wide: true, Cell: func(i incident) string { return display.OrUnknown(i.GetNode()) }, Raw: incident.GetNode},
 			{Name: "devices", Header: "DEVICES", Wide: true, Num: incident.GetDevices},
 		},
 	}
 }
 
-func describePlace(i *sluicev1.Incident) string {
+func formatIncidentLocation(i *sluicev1.Incident) string {
 	return strings.Trim(strings.Join([]string{i.GetSite(), i.GetHall(), i.GetRack()}, "/"), "/")
 }

@@ -46,7 +46,7 @@ func incidentDropCommand(a *command.App) *cobra.Command {
 	}
 }
 
-// assignIncident changes who handles an incident, and prints who does.
+// assignIncident sends a request that sets or removes an incident's owner, and prints the resulting owner.
 func assignIncident(ctx context.Context, a *command.App, change func(context.Context, *client.Client) (*sluicev1.Incident, error)) error {
 	c, err := a.Connect()
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// addSiteObligations adds lines for a site's demand charge, grid promises and income, minimum
-// draws and energy quota.
+// addSiteObligations adds status lines for a site's peak-power charge, the power reductions promised to the
+// grid operator, the pay from the grid, the site's minimum draws and its energy quota.
 func addSiteObligations(a *command.App, l *output.Lines, site *sluicev1.SiteStatus, cur string) {
 	if p := site.GetHighest(); p != nil {
 		l.Add("highest", "%s  %s so far, which costs %s %s; above it a kWh costs %s more until %s", site.GetName(), display.Watts(p.GetWatts()),

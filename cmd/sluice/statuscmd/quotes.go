@@ -19,7 +19,7 @@ func describeQuote(q *sluicev1.Quote, currency string) string {
 		case "micro_per_kwh":
 			return workload.Decimal(value, 4) + " " + currency + "/kWh"
 		case "micro_per_hour":
-			unit := cmp.Or(q.GetHashUnit(), "MH") // Older servers name none.
+			unit := cmp.Or(q.GetHashUnit(), "MH") // Older servers send no unit, and mean MH.
 			perDay := workload.Hashprice{MicroPerHour: value, Scale: uint8(scale)}.PerDay(unit)
 			return workload.FormatPrice(perDay) + " " + currency + "/" + unit + "/day"
 		case "difficulty":
@@ -46,7 +46,7 @@ func describeQuote(q *sluicev1.Quote, currency string) string {
 	return fmt.Sprintf("%s  %s  %s old%s", q.GetFeed(), amount, display.Duration(q.GetAgeMs()), stale)
 }
 
-// addHashprices adds a line for what each coin's work earns.
+// addHashprices adds a line for each coin with its hashprice, the daily revenue of a unit of hashrate.
 func addHashprices(l *output.Lines, list []*sluicev1.CoinHashprice) {
 	for _, h := range list {
 		coins := strings.Join(append([]string{h.GetCoin()}, h.GetMerged()...), " + ")

@@ -25,13 +25,13 @@ func Command(a *command.App) *cobra.Command {
 		Use:   "status",
 		Short: "Show the cluster: servers, devices, power, money, the current plan",
 		Args:  command.Arguments(),
-		RunE:  func(cmd *cobra.Command, _ []string) error { return status(cmd.Context(), a) },
+		RunE:  func(cmd *cobra.Command, _ []string) error { return runStatus(cmd.Context(), a) },
 	}
 	a.AddWatchFlag(cmd)
 	return a.WithClientFlags(cmd)
 }
 
-func status(ctx context.Context, a *command.App) error {
+func runStatus(ctx context.Context, a *command.App) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		leader = fmt.Sprintf("leader %s in term %d", s.GetLeader(), s.GetTerm())
 	}
 	l.Add("cluster", "%s  %s  %s  log %d", display.OrUnknown(s.GetCluster()), s.GetVersion(), leader, s.GetLogIndex())
-	if len(s.GetTenants()) > 0 { // power, prices and money are the operator's
+	if len(s.GetTenants()) > 0 { // A tenant sees no power, prices or money; those are for the operator.
 		l.Add("tenant", "%s", strings.Join(s.GetTenants(), ", "))
 		l.Add("devices", "%d on %s", s.GetDevices().GetTotal(), display.Count(s.GetNodes(), "node"))
 		for _, b := range s.GetBudgets() {
@@ -94,7 +94,7 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		}
 		l.Add("server", "%s  %s  %s%s", srv.GetId(), srv.GetAddress(), srv.GetState(), voter)
 	}
-	l.Add("policy", "revision %d  %s", s.GetConfigRevision(), describeConfig(s))
+	l.Add("policy", "revision %d  %s", s.GetConfigRevision(), describePolicyState(s))
 	d := s.GetDevices()
 	l.Add("devices", "%d on %s: %d training, %d mining, %d parked, %d other%s", d.GetTotal(), display.Count(s.GetNodes(), "node"),
 		d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther(), output.SimulatedNote(s.GetSim()))
@@ -151,7 +151,7 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 	l.Print()
 }
 
-// describeUnpriced says what the hourly money leaves out because its price is unknown.
+// describeUnpriced names the energy and mining that the hourly net income omits because their price is unknown.
 func describeUnpriced(m *sluicev1.MoneyPerHour) string {
 	mining := ""
 	if n := m.GetUnpricedDevices(); n > 0 {
@@ -160,7 +160,7 @@ func describeUnpriced(m *sluicev1.MoneyPerHour) string {
 	return output.DescribeUnpriced(m.GetUnpricedW(), mining)
 }
 
-func describeConfig(s *sluicev1.Status) string {
+func describePolicyState(s *sluicev1.Status) string {
 	state := display.OrUnknown(s.GetConfigState())
 	if s.GetConfigAgeMs() > 0 {
 		state += ", read " + display.Duration(s.GetConfigAgeMs()) + " ago"
