@@ -20,7 +20,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// loginTimeout is longer than a server waits for a user to log in at the provider.
+// loginTimeout limits one request of `sluice login`. It is longer than the time for which a server keeps
+// the request open while the user logs in at the provider.
 const loginTimeout = 90 * time.Second
 
 // LoginCommand returns the command `sluice login`.
@@ -34,7 +35,7 @@ func LoginCommand(a *command.App) *cobra.Command {
 			"take precedence.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			file, err := loginFile(a)
+			file, err := loginFilePath(a)
 			if err != nil {
 				return err
 			}
@@ -80,7 +81,7 @@ func LogoutCommand(a *command.App) *cobra.Command {
 		Short: "End the login of this terminal, on every server",
 		Args:  command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			file, err := loginFile(a)
+			file, err := loginFilePath(a)
 			if err != nil {
 				return err
 			}
@@ -101,8 +102,8 @@ func LogoutCommand(a *command.App) *cobra.Command {
 	})
 }
 
-// loginFile is where the login at these servers is kept.
-func loginFile(a *command.App) (string, error) {
+// loginFilePath returns the path of the file that stores the login token for the selected servers.
+func loginFilePath(a *command.App) (string, error) {
 	file, err := a.Remote.LoginFile(a.Env)
 	if err != nil {
 		return "", cli.Misconfigured(err)

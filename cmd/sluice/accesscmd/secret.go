@@ -32,36 +32,37 @@ func SecretCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(cmd)
 }
 
-// valueSource says where a secret's value comes from. That is never the command line, which
-// everybody on the machine can read.
-type valueSource struct {
+// secretFlags holds the flags that say whom a secret is for and which file has its value. The value
+// never comes from the command line, which everybody on the machine can read.
+type secretFlags struct {
 	file, tenant string
 	policy       bool
 }
 
-func (f *valueSource) add(cmd *cobra.Command) {
+func (f *secretFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.file, "file", "-", "file with the value; - is standard input")
 	cmd.Flags().StringVar(&f.tenant, "tenant", "", "for all jobs of this tenant, instead of yours")
 	cmd.Flags().BoolVar(&f.policy, "policy", false, "for documents, such as the key of a Feed; no job gets it")
 }
 
 func secretSetCommand(a *command.App) *cobra.Command {
-	var f valueSource
+	var f secretFlags
 	cmd := &cobra.Command{
 		Use:   "set NAME",
 		Short: "Set a secret to a value from standard input or a file",
 		Long: "Set a secret to a value from standard input or a file. The command drops the line\n" +
 			"end of a one-line value. Running jobs keep their old value.",
 		Example: "  sluice secret set hf-token < ~/.cache/huggingface/token\n  sluice secret set deploy-key --file ~/.ssh/deploy --tenant research",
-		Args:    secretName,
+		Args:    checkSecretNameArg,
 		RunE:    func(cmd *cobra.Command, args []string) error { return setSecret(cmd.Context(), a, args[0], f, "") },
 	}
-	f.add(cmd)
+	f.addFlags(cmd)
 	return cmd
 }
 
-// secretName checks the arguments. It refuses a value on the command line without repeating it.
-func secretName(cmd *cobra.Command, args []string) error {
+// checkSecretNameArg checks that the only argument is a valid name of a secret. It refuses a value on the
+// command line without printing that value.
+func checkSecretNameArg(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
 		return cli.Usagef("%s: NAME is missing", cmd.CommandPath()).Hint("%s", cmd.UseLine())
@@ -74,8 +75,8 @@ func secretName(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-func setSecret(ctx context.Context, a *command.App, name string, f valueSource, verb string) error {
-	value, err := readSecret(a, name, f.file)
+func setSecret(ctx context.Context, a *command.App, name string, flags secretFlags, subcommand string) error {
+	value, err := readSecret(a, name, flags.file)
 	if err != nil {
 		return err
 	}
@@ -83,12 +84,12 @@ func setSecret(ctx context.Context, a *command.App, name string, f valueSource, 
 	if err != nil {
 		return err
 	}
-	if verb == "rotate" {
-		if err := requireSecret(ctx, a, c, name, f); err != nil {
+	if subcommand == "rotate" {
+		if err := requireSecret(ctx, a, c, name, flags); err != nil {
 			return err
 		}
 	}
-	s, err := c.SetSecret(ctx, &sluicev1.SetSecretRequest{Name: name, Tenant: f.tenant, Policy: f.policy, Value: value})
+	s, err := c.SetSecret(ctx, &sluicev1.SetSecretRequest{Name: name, Tenant: flags.tenant, Policy: flags.policy, Value: value})
 	if err != nil {
 		return err
 	}
@@ -197,14 +198,14 @@ func secretList() output.List[*sluicev1.Secret] {
 }
 
 // requireSecret returns an error if the secret does not exist, which catches mistyped names.
-func requireSecret(ctx context.Context, a *command.App, c *client.Client, name string, f valueSource) error {
+func requireSecret(ctx context.Context, a *command.App, c *client.Client, name string, flags secretFlags) error {
 	r, err := c.ListSecrets(ctx, &sluicev1.ListSecretsRequest{})
 	if err != nil {
 		return err
 	}
 	var known []string
 	for _, s := range r.GetSecrets() {
-		if s.GetName() == name && s.GetTenant() == f.tenant && s.GetPolicy() == f.policy {
+		if s.GetName() == name && s.GetTenant() == flags.tenant && s.GetPolicy() == flags.policy {
 			return nil
 		}
 		known = append(known, s.GetName())
@@ -223,7 +224,7 @@ func secretDeleteCommand(a *command.App) *cobra.Command {
 		Use:     "delete NAME",
 		Aliases: []string{"rm"},
 		Short:   "Delete a secret; jobs that name it do not start any more",
-		Args:    secretName,
+		Args:    checkSecretNameArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := a.Connect()
 			if err != nil {
@@ -243,7 +244,7 @@ func secretDeleteCommand(a *command.App) *cobra.Command {
 }
 
 func secretRotateCommand(a *command.App) *cobra.Command {
-	var f valueSource
+	var f secretFlags
 	cmd := &cobra.Command{
 		Use:   "rotate [NAME]",
 		Short: "Replace the value of a secret, or seal all secrets under new keys",
@@ -256,7 +257,7 @@ func secretRotateCommand(a *command.App) *cobra.Command {
 			if len(args) == 0 {
 				return nil
 			}
-			return secretName(cmd, args)
+			return checkSecretNameArg(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
@@ -275,6 +276,6 @@ func secretRotateCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	f.add(cmd)
+	f.addFlags(cmd)
 	return cmd
 }

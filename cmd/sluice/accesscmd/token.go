@@ -11,10 +11,10 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-// TokenCommand makes join tokens and people's tokens, and looks after them.
+// TokenCommand returns the command `sluice token`, which issues, lists and revokes tokens.
 func TokenCommand(a *command.App) *cobra.Command {
 	var roles []string
-	var life time.Duration
+	var ttl time.Duration
 	var tenant, site, hall string
 	var bind bool
 	cmd := &cobra.Command{
@@ -23,7 +23,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 		Example: "  sluice token node n07 --site bratsk-1 --hall air\n  sluice token person alice --role submitter --tenant research --bind --life 2160h\n  sluice token person prometheus --role metrics",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			req := &sluicev1.IssueTokenRequest{Kind: args[0], Roles: roles, LifeMs: life.Milliseconds(), Tenant: tenant, Site: site, Hall: hall}
+			req := &sluicev1.IssueTokenRequest{Kind: args[0], Roles: roles, LifeMs: ttl.Milliseconds(), Tenant: tenant, Site: site, Hall: hall}
 			if req.Kind == "person" && !cmd.Flags().Changed("life") {
 				req.LifeMs = 0 // A person's token is valid until it is revoked.
 			}
@@ -46,7 +46,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 			}
 			fmt.Fprintln(a.Out, r.Token)
 			if bind {
-				return bindPerson(cmd.Context(), a, c, req)
+				return applyRoleBindings(cmd.Context(), a, c, req)
 			}
 			if r.GetNote() != "" {
 				fmt.Fprintf(a.Err, "note: %s; --bind applies one with the token\n", cli.Clean(r.GetNote()))
@@ -59,7 +59,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 	cmd.Flags().BoolVar(&bind, "bind", false, "also apply a RoleBinding that gives the person this role, in the tenant if one is named")
 	cmd.Flags().StringVar(&site, "site", "", "the only site at which the node may register")
 	cmd.Flags().StringVar(&hall, "hall", "", "the only hall of that site")
-	command.DurationVar(cmd.Flags(), &life, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")
+	command.DurationVar(cmd.Flags(), &ttl, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")
 	cmd.AddCommand(tokenListCommand(a), tokenRevokeCommand(a))
 	return a.WithClientFlags(cmd)
 }

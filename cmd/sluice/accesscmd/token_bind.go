@@ -13,8 +13,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// bindPerson applies a RoleBinding for each role of a person's token, in its tenant where it has one.
-func bindPerson(ctx context.Context, a *command.App, c *client.Client, req *sluicev1.IssueTokenRequest) error {
+// applyRoleBindings applies a RoleBinding for each role of a person's new token. If the token is limited to a
+// tenant, so are the bindings.
+func applyRoleBindings(ctx context.Context, a *command.App, c *client.Client, req *sluicev1.IssueTokenRequest) error {
 	var docs, names []string
 	for _, role := range req.GetRoles() {
 		if role == "admin" || role == "metrics" {

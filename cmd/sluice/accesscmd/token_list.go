@@ -47,18 +47,18 @@ func tokenList(a *command.App) output.List[*sluicev1.Token] {
 			{Name: "roles", Header: "ROLES", Cell: func(t token) string { return display.OrUnknown(strings.Join(t.GetRoles(), ", ")) }, Raw: func(t token) string { return strings.Join(t.GetRoles(), ",") }},
 			{Name: "tenant", Header: "TENANT", Cell: func(t token) string { return display.OrUnknown(t.GetTenant()) }, Raw: token.GetTenant},
 			{Name: "state", Header: "STATE", Cell: token.GetState},
-			{Name: "expires", Header: "EXPIRES", Cell: func(t token) string { return expiry(a, t.GetExpiresMs()) }, Raw: func(t token) string { return display.Timestamp(t.GetExpiresMs()) }},
+			{Name: "expires", Header: "EXPIRES", Cell: func(t token) string { return formatExpiry(a, t.GetExpiresMs()) }, Raw: func(t token) string { return display.Timestamp(t.GetExpiresMs()) }},
 			{Name: "created", Header: "CREATED", Wide: true, Cell: func(t token) string { return display.OrUnknown(display.Timestamp(t.GetCreatedMs())) }, Raw: func(t token) string { return display.Timestamp(t.GetCreatedMs()) }},
 			{Name: "by", Header: "BY", Wide: true, Cell: func(t token) string { return display.OrUnknown(t.GetIssuedBy()) }, Raw: token.GetIssuedBy},
 		},
 	}
 }
 
-// expiry says when something ends, as seen from now.
-func expiry(a *command.App, ms int64) string {
-	left := ms - a.Now().UnixMilli()
+// formatExpiry formats an expiry time relative to now: "in ...", "... ago", or "never" for 0.
+func formatExpiry(a *command.App, expiresMs int64) string {
+	left := expiresMs - a.Now().UnixMilli()
 	switch {
-	case ms == 0:
+	case expiresMs == 0:
 		return "never"
 	case left <= 0:
 		return display.Duration(-left) + " ago"

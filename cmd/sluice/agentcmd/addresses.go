@@ -22,32 +22,32 @@ type minerAddresses struct {
 	places   fleet.Places
 }
 
-// readMiners reads addresses, ranges, and files with a line for each machine.
-func readMiners(args []string) (n minerAddresses, err error) {
-	var words []string
+// parseMinerAddresses parses arguments that name miners: addresses, ranges, and files with a line per miner.
+func parseMinerAddresses(args []string) (addrs minerAddresses, err error) {
+	var targets []string
 	for _, arg := range args {
 		if !IsTable(arg) {
-			words = append(words, arg)
+			targets = append(targets, arg)
 			continue
 		}
 		list, err := readLocations(arg)
 		if err != nil {
-			return n, err
+			return addrs, err
 		}
 		if len(list.ByAddress) == 0 {
-			return n, workload.Errorf(workload.Invalid, "%s names no address", arg).Hint("add a column of addresses; a list of MACs goes to --miner-places, beside a range")
+			return addrs, workload.Errorf(workload.Invalid, "%s names no address", arg).Hint("add a column of addresses; a list of MACs goes to --miner-places, beside a range")
 		}
 		for addr := range list.ByAddress { // Targets sorts the addresses.
-			words = append(words, addr.String())
+			targets = append(targets, addr.String())
 		}
-		n.places = n.places.With(list)
+		addrs.places = addrs.places.With(list)
 	}
-	n.expected = fleet.Expected(words...)
-	n.all, err = fleet.Targets(words...)
-	return n, err
+	addrs.expected = fleet.Expected(targets...)
+	addrs.all, err = fleet.Targets(targets...)
+	return addrs, err
 }
 
-// IsTable reports whether an argument names a file of machines.
+// IsTable reports whether an argument is a file that lists miners, judging by its extension.
 func IsTable(arg string) bool {
 	return slices.Contains([]string{".csv", ".tsv", ".txt", ".xlsx"}, strings.ToLower(filepath.Ext(arg)))
 }
@@ -66,9 +66,9 @@ func (n minerAddresses) scan(ctx context.Context, ports control.Ports) (found []
 	return found, err
 }
 
-func (n minerAddresses) expects(addr netip.Addr) bool {
-	_, is := slices.BinarySearchFunc(n.expected, addr, netip.Addr.Compare)
-	return is
+func (n minerAddresses) isExpected(addr netip.Addr) bool {
+	_, found := slices.BinarySearchFunc(n.expected, addr, netip.Addr.Compare)
+	return found
 }
 
 // readLocations reads the miners' locations from a table with one line for each miner.

@@ -60,7 +60,7 @@ func Command(a *command.App) *cobra.Command {
 					return &cli.Exit{Code: cli.ExitUsage, Err: workload.Errorf(workload.Invalid, "--payout-key: %w", err).Hint("%s", workload.NextOf(err))}
 				}
 			}
-			if err := checkGuest(&conf.Guest, node); err != nil {
+			if err := validateGuestFlags(&conf.Guest, node); err != nil {
 				return err
 			}
 			if conf.Shares, err = device.ParseDivision(shares); err != nil {
@@ -72,7 +72,7 @@ func Command(a *command.App) *cobra.Command {
 			}
 			conf.Drivers = HardwareDrivers(ports...)
 			if len(simulate) > 0 {
-				models, err := parseModels(simulate)
+				models, err := parseSimulatedModels(simulate)
 				if err != nil {
 					return err
 				}
@@ -82,7 +82,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			network, err := minerDrivers(miners, reach, fleet.Config{Log: log, Places: where, Memory: minerMemory(conf.DataDir)})
+			network, err := startMinerDrivers(miners, reach, fleet.Config{Log: log, Places: where, Memory: agentSettingsStore(conf.DataDir)})
 			if err != nil {
 				return err
 			}
@@ -98,7 +98,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Address, "address", host, "host by which other nodes reach this one")
 	// Manual pages must not name the machine that generated them.
 	f.Lookup("node").DefValue, f.Lookup("address").DefValue = "this machine", "this machine"
-	agentDataDir(cmd, &conf.DataDir)
+	addDataDirFlag(cmd, &conf.DataDir)
 	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
 	f.StringVar(&token, "join-token", "", "join token for the first start")
 	f.StringArrayVar(&simulate, "sim", nil, "simulated devices, as COUNTxMODEL, such as '4xRTX 3080'; repeat for more")
@@ -112,15 +112,15 @@ func Command(a *command.App) *cobra.Command {
 	command.DurationVar(f, &conf.KeepLogs, "keep-logs", runner.DefaultKeepEnded, "how long the logs and default working directories of ended jobs stay")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")
-	maintenanceFlags(f, &conf.Maintenance)
-	guestFlags(f, &conf.Guest)
-	fenceFlags(f, &conf.Guest)
+	addMaintenanceFlags(f, &conf.Maintenance)
+	addGuestFlags(f, &conf.Guest)
+	addGuestDaemonFlags(f, &conf.Guest)
 	logs.Add(f)
 	cmd.AddCommand(agentDevicesCommand(a), agentImageCommand(a), agentClearCommand(a), agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a), agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a), agentLendCommand(a))
 	return cmd
 }
 
-// temperatureLimit converts the degrees given in a flag to the agent's limit.
+// temperatureLimit converts a flag's degrees Celsius to millidegrees. It turns 0 into -1, no limit.
 func temperatureLimit(celsius int64) int64 {
 	if celsius == 0 {
 		return -1
@@ -135,8 +135,8 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 		return err
 	}
 	conf.DataDir = dir
-	home := filepath.Join(conf.DataDir, "identity")
-	cred, err := enroll.Node(ctx, conf.Servers, token, string(conf.Node), home)
+	identityDir := filepath.Join(conf.DataDir, "identity")
+	cred, err := enroll.Node(ctx, conf.Servers, token, string(conf.Node), identityDir)
 	if err != nil {
 		return err
 	}
@@ -145,16 +145,16 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 			return err
 		}
 	}
-	conf.StartPath = shimProgram(conf.SelfPath, conf.Log)
+	conf.StartPath = chooseShimProgram(conf.SelfPath, conf.Log)
 	conf.Cluster = cred.Trust().Cluster
 	conf.VerifyPlan = identity.NewPlanVerifier(cred.Trust()).Verify
 	conf.TLS = func() (*tls.Config, error) { return identity.AgentTLS(cred), nil }
-	early := make(chan struct{}, 1)
+	renewNow := make(chan struct{}, 1)
 	conf.Trusts = func(wanted []byte) []byte {
 		own := cred.Digest()
 		if !bytes.Equal(own, wanted) {
 			select {
-			case early <- struct{}{}:
+			case renewNow <- struct{}{}:
 			default:
 			}
 		}
@@ -165,10 +165,12 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 		return err
 	}
 	command.NotifyReady()
-	parts, ctx := errgroup.WithContext(ctx)
-	parts.Go(func() error { return ag.Run(ctx) })
-	parts.Go(func() error { return enroll.Renew(ctx, cred, early, conf.Servers, string(conf.Node), home, conf.Log) })
-	err = parts.Wait()
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return ag.Run(ctx) })
+	group.Go(func() error {
+		return enroll.Renew(ctx, cred, renewNow, conf.Servers, string(conf.Node), identityDir, conf.Log)
+	})
+	err = group.Wait()
 	if errors.Is(err, context.Canceled) {
 		err = nil
 	}

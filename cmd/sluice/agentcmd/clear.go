@@ -31,12 +31,12 @@ func agentClearCommand(a *command.App) *cobra.Command {
 			return err
 		},
 	}
-	agentDataDir(cmd, &dir)
+	addDataDirFlag(cmd, &dir)
 	return cmd
 }
 
 const defaultAgentDir = "/var/lib/sluice/agent"
 
-func agentDataDir(cmd *cobra.Command, dir *string) {
+func addDataDirFlag(cmd *cobra.Command, dir *string) {
 	cmd.Flags().StringVar(dir, "data-dir", defaultAgentDir, "data directory")
 }

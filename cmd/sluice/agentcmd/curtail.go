@@ -17,22 +17,23 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// agentCurtailCommand returns the command that sends one order to many miners at once.
+// agentCurtailCommand returns `sluice agent curtail`, which puts many miners to sleep, wakes them or
+// limits their power.
 func agentCurtailCommand(a *command.App) *cobra.Command {
 	var to string
 	var dir string
-	var flags waitFlags
+	var flags minerWaitFlags
 	cmd := &cobra.Command{
 		Use: "curtail ADDRESS|RANGE|FILE... --to sleep|wake|WATTSW", Short: "Put miners to sleep, wake them or limit their power, at once",
 		Long: "Give one order to every miner at the given addresses, and wait until its hashrate\n" +
 			"or draw shows the effect. If an agent controls a miner, that agent undoes the\n" +
 			"order.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			order, err := curtailment(to)
+			order, err := parseCurtailTarget(to)
 			if err != nil {
 				return err
 			}
-			return orderMiners(cmd.Context(), a, args, flags, manualMemory(a, dir), func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
+			return sendToMiners(cmd.Context(), a, args, flags, manualSettingsStore(a, dir), func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
 				return control.Curtail(ctx, list, order, watch, flags.parallel), nil
 			})
 		},
@@ -40,11 +41,12 @@ func agentCurtailCommand(a *command.App) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&to, "to", "", "sleep, wake, or a power target such as 2500W for each")
 	f.StringVar(&dir, "data-dir", "", "directory that stores the modes of sleeping miners; default the agent's, else ~/.local/state/sluice")
-	flags.add(cmd, time.Minute)
+	flags.addFlags(cmd, time.Minute)
 	return cmd
 }
 
-func curtailment(to string) (control.Order, error) {
+// parseCurtailTarget parses the value of --to: sleep, wake, or a power target such as 2500W.
+func parseCurtailTarget(to string) (control.Order, error) {
 	switch to {
 	case "sleep":
 		return control.Sleep(), nil
@@ -58,21 +60,21 @@ func curtailment(to string) (control.Order, error) {
 	return control.Order{Power: watts}, nil
 }
 
-// minerMemory returns the store in which an agent keeps the miner settings that its orders
-// overwrite. The agent's pilot works in another directory.
-func minerMemory(dataDir string) control.Memory {
+// agentSettingsStore returns the store in which an agent saves miners' settings before it changes them. The
+// path is made absolute, because the process that controls the miners has another working directory.
+func agentSettingsStore(dataDir string) control.Memory {
 	if whole, err := filepath.Abs(dataDir); err == nil {
 		dataDir = whole
 	}
 	return control.MemoryIn(dataDir)
 }
 
-// manualMemory returns the store of overwritten settings for commands that may run without an
-// agent.
-func manualMemory(a *command.App, dir string) control.Memory {
+// manualSettingsStore returns the store of miners' saved settings for commands that may run without an agent.
+// It uses dir, else the agent's directory if that is writable, else the user's state directory.
+func manualSettingsStore(a *command.App, dir string) control.Memory {
 	switch home := a.Env("HOME"); {
 	case dir != "":
-	case unix.Access(string(minerMemory(defaultAgentDir)), unix.W_OK) == nil:
+	case unix.Access(string(agentSettingsStore(defaultAgentDir)), unix.W_OK) == nil:
 		dir = defaultAgentDir
 	case a.Env("XDG_STATE_HOME") != "":
 		dir = filepath.Join(a.Env("XDG_STATE_HOME"), "sluice")
@@ -81,20 +83,20 @@ func manualMemory(a *command.App, dir string) control.Memory {
 	default:
 		return ""
 	}
-	return minerMemory(dir)
+	return agentSettingsStore(dir)
 }
 
-// waitFlags are the flags of a manual order that waits for its effect.
-type waitFlags struct {
+// minerWaitFlags are the flags of commands that change miners and then wait until the change shows.
+type minerWaitFlags struct {
 	MinerFlags
-	within, apart time.Duration
-	parallel      int
+	timeout, pause time.Duration
+	parallel       int
 }
 
-func (o *waitFlags) add(cmd *cobra.Command, within time.Duration) {
+func (o *minerWaitFlags) addFlags(cmd *cobra.Command, defaultTimeout time.Duration) {
 	f := cmd.Flags()
-	f.DurationVar(&o.within, "within", within, "deadline for all miners, not counting the pauses of --apart")
-	f.DurationVar(&o.apart, "apart", 0, "pause between two miners, so that a hall wakes in steps")
+	f.DurationVar(&o.timeout, "within", defaultTimeout, "deadline for all miners, not counting the pauses of --apart")
+	f.DurationVar(&o.pause, "apart", 0, "pause between two miners, so that a hall wakes in steps")
 	f.IntVar(&o.parallel, "parallel", 64, "miners at once")
 	o.MinerFlags.Add(cmd)
 }
@@ -102,7 +104,7 @@ func (o *waitFlags) add(cmd *cobra.Command, within time.Duration) {
 // scanMiners returns the miners at the given addresses, and the addresses where an expected miner
 // is missing.
 func (m *MinerFlags) scanMiners(ctx context.Context, args []string) (list []*control.Miner, missing []fleet.Found, err error) {
-	named, err := readMiners(args)
+	named, err := parseMinerAddresses(args)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -117,7 +119,7 @@ func (m *MinerFlags) scanMiners(ctx context.Context, args []string) (list []*con
 	for _, f := range found {
 		if f.Err == nil {
 			list = append(list, control.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)))
-		} else if named.expects(f.Addr) {
+		} else if named.isExpected(f.Addr) {
 			missing = append(missing, f)
 		}
 	}
@@ -127,10 +129,11 @@ func (m *MinerFlags) scanMiners(ctx context.Context, args []string) (list []*con
 	return list, missing, err
 }
 
-func orderMiners(ctx context.Context, a *command.App, args []string, flags waitFlags, memory control.Memory,
-	order func(context.Context, []*control.Miner, control.Watch) ([]control.Result, error)) error {
+// sendToMiners finds the miners that args name, calls send on them and prints the result for each.
+func sendToMiners(ctx context.Context, a *command.App, args []string, flags minerWaitFlags, memory control.Memory,
+	send func(context.Context, []*control.Miner, control.Watch) ([]control.Result, error)) error {
 	began := time.Now()
-	scanning, cancel := context.WithTimeout(ctx, flags.within)
+	scanning, cancel := context.WithTimeout(ctx, flags.timeout)
 	defer cancel()
 	list, missing, err := flags.scanMiners(scanning, args)
 	if err != nil {
@@ -143,16 +146,16 @@ func orderMiners(ctx context.Context, a *command.App, args []string, flags waitF
 	for _, m := range list {
 		m.Memory, m.Log = memory, log
 	}
-	ctx, cancel = context.WithDeadline(ctx, began.Add(flags.within+time.Duration(len(list))*flags.apart))
+	ctx, cancel = context.WithDeadline(ctx, began.Add(flags.timeout+time.Duration(len(list))*flags.pause))
 	defer cancel()
-	results, err := order(ctx, list, control.Watch{Within: flags.within, Apart: flags.apart})
+	results, err := send(ctx, list, control.Watch{Within: flags.timeout, Apart: flags.pause})
 	if err != nil {
 		return err
 	}
 	return showResults(a, results, missing)
 }
 
-// showResults prints a line for each addressed miner, and fails unless all of them obeyed.
+// showResults prints a line for each miner. It returns an error if any miner failed or is missing.
 func showResults(a *command.App, results []control.Result, missing []fleet.Found) error {
 	failed := len(missing)
 	for _, r := range results {

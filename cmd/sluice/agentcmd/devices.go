@@ -21,11 +21,11 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// Machine is the answer of `sluice agent devices`.
+// Machine describes the local drivers and devices, as `sluice agent devices` prints them.
 type Machine struct {
 	Drivers  []workload.DriverStatus `json:"drivers"`
 	Devices  []ObservedDevice        `json:"devices"`
-	Supports []supported             `json:"supports"`
+	Supports []supportedHardware     `json:"supports"`
 }
 
 // ObservedDevice is a device together with what its driver currently reports about it.
@@ -35,11 +35,11 @@ type ObservedDevice struct {
 	Processes []int           `json:"processes,omitempty"`
 	Traits    []device.Trait  `json:"traits,omitempty"`
 	Abilities []string        `json:"abilities,omitempty"`
-	// Benchmarks are what this machine's agent has seen the device do.
+	// Benchmarks are the hashrates that this machine's agent has measured on the device.
 	Benchmarks []workload.Benchmark `json:"benchmarks"`
 }
 
-type supported struct {
+type supportedHardware struct {
 	Driver string `json:"driver"`
 	device.Support
 }
@@ -58,14 +58,14 @@ func agentDevicesCommand(a *command.App) *cobra.Command {
 			}
 			drivers := HardwareDrivers()
 			if len(simulate) > 0 {
-				models, err := parseModels(simulate)
+				models, err := parseSimulatedModels(simulate)
 				if err != nil {
 					return err
 				}
 				drivers = append(drivers, sim.New(sim.Config{Name: "local", Models: models}))
 			}
 			if supports {
-				return showSupports(a, catalogue(drivers))
+				return showSupportedHardware(a, listSupportedHardware(drivers))
 			}
 			m, err := SampleDevices(cmd.Context(), drivers)
 			if err != nil {
@@ -99,7 +99,7 @@ func (m *Machine) addBenchmarks(dir string) {
 // SampleDevices asks every driver once for its devices and their readings.
 func SampleDevices(ctx context.Context, drivers []device.Driver) (Machine, error) {
 	set := device.NewSet("local", drivers, nil, 0)
-	m := Machine{Supports: catalogue(drivers), Devices: []ObservedDevice{}}
+	m := Machine{Supports: listSupportedHardware(drivers), Devices: []ObservedDevice{}}
 	if self, err := os.Executable(); err == nil {
 		m.Drivers = append(m.Drivers, agent.IsolationStatus(shim.Survey([]string{self, "shim"}), true))
 	}
@@ -122,12 +122,12 @@ func SampleDevices(ctx context.Context, drivers []device.Driver) (Machine, error
 	return m, errors.Join(ctx.Err(), set.Close())
 }
 
-func catalogue(drivers []device.Driver) []supported {
-	list := []supported{}
+func listSupportedHardware(drivers []device.Driver) []supportedHardware {
+	list := []supportedHardware{}
 	for _, d := range drivers {
 		if c, ok := d.(device.Catalogue); ok {
 			for _, s := range c.Supports() {
-				list = append(list, supported{d.Name(), s})
+				list = append(list, supportedHardware{d.Name(), s})
 			}
 		}
 	}
@@ -180,7 +180,7 @@ func showMachine(a *command.App, m Machine) error {
 			note = d.Code + ": " + note
 		}
 		rows = append(rows, []output.Cell{{Text: cli.Clean(d.UUID)}, {Text: cli.Clean(string(d.Model))}, {Text: d.Driver}, {Text: string(d.Health), Colour: output.UseColour(string(d.Health))},
-			{Text: display.Number(d.Sample.Watts), Right: true}, {Text: scaled(d.Sample.MilliC, 1000), Right: true}, {Text: scaled(int64(d.Sample.Utilisation), 10_000), Right: true},
+			{Text: display.Number(d.Sample.Watts), Right: true}, {Text: formatInUnits(d.Sample.MilliC, 1000), Right: true}, {Text: formatInUnits(int64(d.Sample.Utilisation), 10_000), Right: true},
 			{Text: fmt.Sprint(len(d.Processes)), Right: true}, {Text: cli.Clean(note)}})
 	}
 	a.Table(rows)
@@ -198,15 +198,15 @@ func showMachine(a *command.App, m Machine) error {
 	return nil
 }
 
-// scaled formats a figure in larger units, or as unknown.
-func scaled(v, unit int64) string {
+// formatInUnits formats v divided by unit as a whole number. A negative v is shown as unknown.
+func formatInUnits(v, unit int64) string {
 	if v < 0 {
 		return display.Unknown
 	}
 	return fmt.Sprint(v / unit)
 }
 
-func showSupports(a *command.App, list []supported) error {
+func showSupportedHardware(a *command.App, list []supportedHardware) error {
 	if !a.HumanReadable() {
 		raw, err := json.Marshal(list)
 		if err != nil {

@@ -41,7 +41,7 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list, names, err := miners(a, replay, play, delay)
+			list, names, err := buildEmulatedMiners(a, replay, play, delay)
 			if err != nil {
 				return err
 			}
@@ -67,11 +67,11 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func miners(a *command.App, replay string, play []string, delay time.Duration) (list []emulate.Miner, names []string, err error) {
-	if (replay == "") == (len(play) == 0) {
+func buildEmulatedMiners(a *command.App, replayDir string, families []string, delay time.Duration) (list []emulate.Miner, names []string, err error) {
+	if (replayDir == "") == (len(families) == 0) {
 		return nil, nil, cli.Usagef("give either --replay DIR or --model FAMILY")
 	}
-	for _, word := range play {
+	for _, word := range families {
 		family, v3 := strings.CutSuffix(word, "3")
 		m, err := emulate.NewModel(parse.Family(family), v3)
 		if err != nil {
@@ -80,8 +80,8 @@ func miners(a *command.App, replay string, play []string, delay time.Duration) (
 		m.Delay = delay
 		list, names = append(list, m), append(names, m.Name)
 	}
-	if replay != "" {
-		recorded, skipped, err := emulate.Load(replay)
+	if replayDir != "" {
+		recorded, skipped, err := emulate.Load(replayDir)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -95,7 +95,7 @@ func miners(a *command.App, replay string, play []string, delay time.Duration) (
 	return list, names, nil
 }
 
-// runEmulator serves until the context ends.
+// runEmulator serves each emulated miner and prints its address. It returns when the context ends.
 func runEmulator(ctx context.Context, a *command.App, list []emulate.Miner, names []string, host string, ports control.Ports, faults emulate.Faults, format string) (err error) {
 	for i, m := range list {
 		s, serveErr := emulate.Serve(m, host, ports, faults)

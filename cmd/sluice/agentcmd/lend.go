@@ -17,22 +17,23 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// guestFlags registers the flags that name a node's guest.
-func guestFlags(f *pflag.FlagSet, c *guest.Config) {
+// addGuestFlags registers the flags that name the guest: the Kubernetes or Slurm that may borrow this node.
+func addGuestFlags(f *pflag.FlagSet, c *guest.Config) {
 	f.StringVar((*string)(&c.Kind), "guest", "", "scheduler to which a Service may lend this node: kubernetes or slurm")
 	f.StringVar(&c.Node, "guest-node", "", "name of this node in the guest; empty = that of --node")
 	f.StringVar(&c.File, "guest-config", "", "kubeconfig or slurm.conf for the guest's tools; Kubernetes needs one")
 }
 
-// fenceFlags registers the guest's flags that only the agent itself needs.
-func fenceFlags(f *pflag.FlagSet, c *guest.Config) {
+// addGuestDaemonFlags registers the flags by which the agent polls, stops and restarts a guest scheduler.
+func addGuestDaemonFlags(f *pflag.FlagSet, c *guest.Config) {
 	f.StringVar(&c.Stop, "guest-stop", "", "shell command that stops the daemon of a guest that does not leave; empty = systemctl stop kubelet, or slurmd")
 	f.StringVar(&c.Start, "guest-start", "", "shell command that starts that daemon again; empty = systemctl start kubelet, or slurmd")
 	f.DurationVar(&c.Poll, "guest-poll", guest.DefaultPoll, "time between two readings of the guest's queue")
 }
 
-// checkGuest checks the guest's flags, and fills in what follows from the node's name.
-func checkGuest(c *guest.Config, node string) (err error) {
+// validateGuestFlags validates the --guest flags. It defaults the node's name in the guest scheduler to node,
+// and makes the path of the guest's configuration absolute.
+func validateGuestFlags(c *guest.Config, node string) (err error) {
 	switch {
 	case c.Kind == "" && c.Node+c.File+c.Stop+c.Start != "":
 		return cli.Usagef("the --guest-* flags need --guest kubernetes or --guest slurm")
@@ -54,7 +55,8 @@ func checkGuest(c *guest.Config, node string) (err error) {
 	return err
 }
 
-// agentLendCommand returns the process of a replica that lends its node. Only the agent starts it.
+// agentLendCommand returns the hidden command `sluice agent lend`, which lets Kubernetes or Slurm use
+// this node until a signal arrives. Only the agent starts it, as a replica of a Service.
 func agentLendCommand(a *command.App) *cobra.Command {
 	var config guest.Config
 	var dir string
@@ -76,8 +78,8 @@ func agentLendCommand(a *command.App) *cobra.Command {
 			return nil
 		},
 	}
-	guestFlags(cmd.Flags(), &config)
-	agentDataDir(cmd, &dir)
+	addGuestFlags(cmd.Flags(), &config)
+	addDataDirFlag(cmd, &dir)
 	cmd.Flags().DurationVar(&grace, "grace", time.Minute, "time that the guest has to leave")
 	return cmd
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// agentLocateCommand returns the command that makes miners show where they stand.
+// agentLocateCommand returns `sluice agent locate`, which switches miners' locator lights on or off.
 func agentLocateCommand(a *command.App) *cobra.Command {
 	var off bool
 	cmd := forEachMiner(a, &cobra.Command{
@@ -32,8 +32,8 @@ func agentRebootCommand(a *command.App) *cobra.Command {
 	}, func(ctx context.Context, m *control.Miner) error { return m.Reboot(ctx) })
 }
 
-// forEachMiner completes a command that performs one action on many miners, 64 at a time.
-func forEachMiner(a *command.App, cmd *cobra.Command, do func(context.Context, *control.Miner) error) *cobra.Command {
+// forEachMiner sets cmd up to call action on every miner that its arguments name, 64 at a time.
+func forEachMiner(a *command.App, cmd *cobra.Command, action func(context.Context, *control.Miner) error) *cobra.Command {
 	var flags MinerFlags
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx, cancel := context.WithTimeout(cmd.Context(), time.Minute)
@@ -42,13 +42,13 @@ func forEachMiner(a *command.App, cmd *cobra.Command, do func(context.Context, *
 		if err != nil {
 			return err
 		}
-		results, places := make([]control.Result, len(list)), make(chan struct{}, 64)
+		results, slots := make([]control.Result, len(list)), make(chan struct{}, 64)
 		var all sync.WaitGroup
 		for i, m := range list {
 			all.Go(func() {
-				places <- struct{}{}
-				defer func() { <-places }()
-				results[i] = control.Result{Miner: m, Outcome: control.Outcome{Changed: true}, Err: do(ctx, m)}
+				slots <- struct{}{}
+				defer func() { <-slots }()
+				results[i] = control.Result{Miner: m, Outcome: control.Outcome{Changed: true}, Err: action(ctx, m)}
 			})
 		}
 		all.Wait()

@@ -6,10 +6,10 @@ import (
 	"github.com/sluice-project/sluice/agent"
 )
 
-// maintenanceFlags registers the flags that name the site's maintenance commands. None has a
+// addMaintenanceFlags registers the flags that name the site's maintenance commands. None has a
 // default, because a node runs only what its owner configured.
-func maintenanceFlags(f *pflag.FlagSet, care *agent.Maintenance) {
-	f.StringVar(&care.Check, "health-check", "", "shell command that runs before each job, after a failed one and every 5 min; the node starts no job while it fails")
-	f.StringVar(&care.Update, "update-command", "", "shell command that \"sluice node drain --update\" runs on the empty node")
-	f.StringVar(&care.Reboot, "reboot-command", "", "shell command that \"sluice node drain --reboot\" runs on the empty node, such as 'systemctl reboot'")
+func addMaintenanceFlags(f *pflag.FlagSet, conf *agent.Maintenance) {
+	f.StringVar(&conf.Check, "health-check", "", "shell command that runs before each job, after a failed one and every 5 min; the node starts no job while it fails")
+	f.StringVar(&conf.Update, "update-command", "", "shell command that \"sluice node drain --update\" runs on the empty node")
+	f.StringVar(&conf.Reboot, "reboot-command", "", "shell command that \"sluice node drain --reboot\" runs on the empty node, such as 'systemctl reboot'")
 }

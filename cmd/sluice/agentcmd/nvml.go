@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 )
 
-// RunNVMLHelper calls NVIDIA's library on behalf of an agent, which kills it
-// when a call hangs.
+// RunNVMLHelper is the main function of the child process that calls NVIDIA's library for an agent, and
+// returns its exit code. The agent kills that process when a call hangs.
 func RunNVMLHelper(args []string) int {
 	if err := nvml.Helper(args, os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "nvml-helper:", err)

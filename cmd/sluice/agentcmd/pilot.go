@@ -20,8 +20,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// agentPilotCommand returns the command that does the work of `sluice agent steer` for all ASICs
-// of an agent in one process. The agent starts it and names the devices; see runner.Pilot.
+// agentPilotCommand returns the hidden command `sluice agent pilot`: one process that controls all
+// network ASICs of an agent. The agent starts it and names the devices; see runner.Pilot.
 func agentPilotCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "pilot DIR", Short: "Steer the ASICs that an agent names", Args: cobra.ExactArgs(1), Hidden: true,
@@ -36,39 +36,40 @@ func agentPilotCommand(a *command.App) *cobra.Command {
 	}
 }
 
-// maxConcurrentControl limits how many devices the pilot configures at the same time.
-var maxConcurrentControl = make(chan struct{}, 64)
+// controlSemaphore is a semaphore that limits how many ASICs this process configures at once.
+var controlSemaphore = make(chan struct{}, 64)
 
-// controlDevice runs one device's `sluice agent steer` command line inside the pilot. It reports
-// the outcome with that command's messages and exit code.
-func controlDevice(life, asked context.Context, spec shim.Spec, log io.Writer) int {
+// controlDevice controls one ASIC within this process, as the `sluice agent steer` command line in spec
+// would. It writes that command's messages to log and returns its exit code.
+func controlDevice(processCtx, deviceCtx context.Context, spec shim.Spec, log io.Writer) int {
 	a := &command.App{Printer: output.Printer{Err: log, Env: func(name string) string { return lookupEnv(spec.Env, name) }}}
 	var o controlFlags
 	flags := pflag.NewFlagSet("steer", pflag.ContinueOnError)
-	o.add(flags)
+	o.addFlags(flags)
 	err := flags.Parse(spec.Argv[min(3, len(spec.Argv)):]) // The flags follow "sluice agent steer".
 	if err != nil {
 		err = cli.Usagef("%v", err)
-	} else if s, wrong := o.session(a); wrong != nil {
-		err = wrong
+	} else if s, sessionErr := o.newSession(a); sessionErr != nil {
+		err = sessionErr
 	} else {
-		s.Miner.Turns = maxConcurrentControl
-		err = s.Within(life, asked)
+		s.Miner.Turns = controlSemaphore
+		err = s.Within(processCtx, deviceCtx)
 	}
 	a.PrintError(err)
 	if relief := a.Env(device.EnvRelief); relief != "" && workload.KindOf(err) == workload.Denied {
-		a.PrintError(runner.WriteRefusal(filepath.Dir(relief), spec, refusalOf(err))) // That file lies in the run's directory.
+		a.PrintError(runner.WriteRefusal(filepath.Dir(relief), spec, refusalFromError(err))) // The relief file is in the run's directory.
 	}
 	return cli.CodeOf(err)
 }
 
-// refusalOf describes a device's refusal for the agent.
-func refusalOf(err error) runner.Refusal {
+// refusalFromError converts the error of a miner that rejected a login or a command into a report for the
+// agent.
+func refusalFromError(err error) runner.Refusal {
 	r := runner.Refusal{Refused: workload.OrderRefused}
 	if control.IsLoginError(err) {
 		r.Refused = workload.LoginRefused
 	}
-	if workload.NextOf(err) != "" { // The log ends with a hint for manual runs. The leader gives a better one.
+	if workload.NextOf(err) != "" { // Omit the logged hint, which is for manual runs; the leader gives a better one.
 		r.Said = "error: " + err.Error()
 	}
 	return r

@@ -27,7 +27,7 @@ func agentProbeCommand(a *command.App) *cobra.Command {
 			return probeMiners(cmd.Context(), a, args, miners)
 		},
 	}
-	miners.add(cmd)
+	miners.addFlags(cmd)
 	cmd.Flags().StringVar(&port, "serial", "", "port with hashing chips, as PATH[,model=bm1370][,chips=4]")
 	a.AddViewFlags(cmd)
 	cmd.PersistentPreRunE = func(*cobra.Command, []string) error { return a.CheckView() }

@@ -30,7 +30,7 @@ type ProbeResult struct {
 	Report  *parse.Report     `json:"report,omitempty"`
 	Control bool              `json:"control"` // Control says that Sluice can control this firmware.
 	Error   string            `json:"error,omitempty"`
-	// Unused lists the fields of the replies that Sluice does not know, as newer firmware has them.
+	// Unused lists the fields of the replies that Sluice does not know. Newer firmware adds such fields.
 	Unused []parse.Unused `json:"unused,omitempty"`
 
 	Silent bool `json:"-"` // Silent says that an expected miner did not answer.
@@ -70,29 +70,29 @@ func (m *MinerFlags) Parse() (control.Ports, control.Logins, error) {
 	return ports, logins, nil
 }
 
-// probeFlags select what a probe asks of miners.
+// probeFlags are the flags of `sluice agent probe` for network miners and their recorded replies.
 type probeFlags struct {
 	MinerFlags
-	replay      []string
-	one, models bool
+	replay                 []string
+	sameDevice, listModels bool
 }
 
-func (p *probeFlags) add(cmd *cobra.Command) {
+func (p *probeFlags) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVar(&p.replay, "replay", nil, "recorded reply to read instead, - for standard input; repeat for more")
-	f.BoolVar(&p.one, "one", false, "all recorded replies are of one device")
-	f.BoolVar(&p.models, "models", false, "list the families of miners, with their readings and controls")
+	f.BoolVar(&p.sameDevice, "one", false, "all recorded replies are of one device")
+	f.BoolVar(&p.listModels, "models", false, "list the families of miners, with their readings and controls")
 	p.MinerFlags.Add(cmd)
 }
 
 func probeMiners(ctx context.Context, a *command.App, args []string, p probeFlags) error {
 	switch {
-	case p.models:
-		return showAbilities(a)
+	case p.listModels:
+		return showFirmwareAbilities(a)
 	case len(p.replay) > 0 && len(args) > 0:
 		return cli.Usagef("give addresses or --replay, not both")
 	case len(p.replay) > 0:
-		return showProbed(a, probeFiles(a, p.replay, p.one))
+		return showProbeResults(a, probeFiles(a, p.replay, p.sameDevice))
 	case len(args) == 0:
 		return cli.Usagef("nothing to probe").Hint("give an address, a CIDR range or --replay FILE")
 	}
@@ -104,7 +104,7 @@ func probeMiners(ctx context.Context, a *command.App, args []string, p probeFlag
 	if err != nil {
 		return err
 	}
-	return showProbed(a, list)
+	return showProbeResults(a, list)
 }
 
 func readRecording(a *command.App, file string) ([]byte, error) {
@@ -114,7 +114,7 @@ func readRecording(a *command.App, file string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-func probeFiles(a *command.App, files []string, one bool) []ProbeResult {
+func probeFiles(a *command.App, files []string, sameDevice bool) []ProbeResult {
 	var list []ProbeResult
 	var bodies [][]byte
 	for _, file := range files {
@@ -124,27 +124,27 @@ func probeFiles(a *command.App, files []string, one bool) []ProbeResult {
 			continue
 		}
 		bodies = append(bodies, body)
-		if !one {
-			list = append(list, probedReport(ProbeResult{File: file}, "", body))
+		if !sameDevice {
+			list = append(list, parseRecordedReplies(ProbeResult{File: file}, "", body))
 		}
 	}
-	if one && len(bodies) > 0 {
-		list = append(list, probedReport(ProbeResult{File: strings.Join(files, " ")}, "", bodies...))
+	if sameDevice && len(bodies) > 0 {
+		list = append(list, parseRecordedReplies(ProbeResult{File: strings.Join(files, " ")}, "", bodies...))
 	}
 	return list
 }
 
-func probedReport(p ProbeResult, address string, bodies ...[]byte) ProbeResult {
+func parseRecordedReplies(p ProbeResult, address string, bodies ...[]byte) ProbeResult {
 	r, unused, err := parse.Examine(bodies...)
 	if err != nil {
 		p.Error = err.Error()
 		return p
 	}
 	p.Unused = unused
-	return p.interpret(r, address, 0)
+	return p.withReport(r, address, 0)
 }
 
-func (p ProbeResult) interpret(r parse.Report, address string, at workload.Instant) ProbeResult {
+func (p ProbeResult) withReport(r parse.Report, address string, at workload.Instant) ProbeResult {
 	device, sample := r.Device(address), r.Sample(at)
 	p.Report, p.Device, p.Sample, p.Control = &r, &device, &sample, r.Family.Controllable()
 	return p
@@ -152,7 +152,7 @@ func (p ProbeResult) interpret(r parse.Report, address string, at workload.Insta
 
 // ProbeAddresses identifies and reads the miners at the addresses that args name.
 func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, logins control.Logins) ([]ProbeResult, error) {
-	named, err := readMiners(args)
+	named, err := parseMinerAddresses(args)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +178,7 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 			continue
 		}
 		list[i].Unused = unused
-		list[i] = list[i].interpret(r, f.Addr.String(), workload.Instant(time.Now().UnixMilli()))
+		list[i] = list[i].withReport(r, f.Addr.String(), workload.Instant(time.Now().UnixMilli()))
 	}
 	if len(list) == silent {
 		return nil, workload.Errorf(workload.NotFound, "nothing answers at %s", strings.Join(args, ", "))
@@ -186,12 +186,12 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 	return list, nil
 }
 
-func showProbed(a *command.App, list []ProbeResult) error {
+func showProbeResults(a *command.App, list []ProbeResult) error {
 	var err error
 	if !a.HumanReadable() {
-		err = showRecords(a, list, len(list) == 1, probedColumns)
+		err = showRecords(a, list, len(list) == 1, probeColumns)
 	} else {
-		err = probedTable(a, list)
+		err = printProbeTable(a, list)
 	}
 	silent := 0
 	for _, p := range list {
@@ -208,7 +208,7 @@ func showProbed(a *command.App, list []ProbeResult) error {
 	return err
 }
 
-func probedTable(a *command.App, list []ProbeResult) error {
+func printProbeTable(a *command.App, list []ProbeResult) error {
 	w := tabwriter.NewWriter(a.Out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(w, "WHERE\tFAMILY\tMODEL\tFIRMWARE\tSTATE\tHASHRATE\tWATTS\tTEMP\tERRORS\tCONTROL")
 	for _, p := range list {
@@ -250,28 +250,28 @@ func probedTable(a *command.App, list []ProbeResult) error {
 			fmt.Fprintf(a.Err, "%s: %s %s: %s\n", cmp.Or(p.Address, p.File), x.Field, x.Value, x.Reason)
 		}
 	}
-	return unusedTable(a, list)
+	return printUnusedFields(a, list)
 }
 
-// unusedTable lists the fields of the replies that Sluice does not know, each once. An operator
+// printUnusedFields lists the fields of the replies that Sluice does not know, each once. An operator
 // with newer firmware can send this list to the developers.
-func unusedTable(a *command.App, list []ProbeResult) error {
-	type told struct {
+func printUnusedFields(a *command.App, list []ProbeResult) error {
+	type unusedField struct {
 		parse.Unused
 		where  string
 		others int
 	}
-	var all []told
-	at := map[string]int{}
+	var all []unusedField
+	indexOf := map[string]int{}
 	for _, p := range list {
 		for _, u := range p.Unused {
 			where := string(p.Report.Family) + " " + u.Key
-			if i, known := at[where]; known {
+			if i, known := indexOf[where]; known {
 				all[i].others++
 				continue
 			}
-			at[where] = len(all)
-			all = append(all, told{u, cmp.Or(p.Address, p.File), 0})
+			indexOf[where] = len(all)
+			all = append(all, unusedField{u, cmp.Or(p.Address, p.File), 0})
 		}
 	}
 	if len(all) == 0 {
@@ -293,7 +293,7 @@ func unusedTable(a *command.App, list []ProbeResult) error {
 	return w.Flush()
 }
 
-func showAbilities(a *command.App) error {
+func showFirmwareAbilities(a *command.App) error {
 	if !a.HumanReadable() {
 		return showRecords(a, parse.Abilities(), false, abilityColumns)
 	}

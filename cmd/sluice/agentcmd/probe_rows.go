@@ -15,16 +15,16 @@ import (
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
 )
 
-// field is one column of a list that is made locally. The first column names the item.
-type field[T any] struct {
+// recordColumn is one column of a list that showRecords prints. The first column names the item.
+type recordColumn[T any] struct {
 	name   string
 	number bool
 	text   func(T) string
 }
 
-// showRecords prints a locally made list in any format but the tables. With lone, JSON and YAML
-// leave out the list around a single item.
-func showRecords[T any](a *command.App, items []T, lone bool, fields []field[T]) error {
+// showRecords prints items in the selected output format, which must not be a table. With unwrap, JSON
+// and YAML leave out the list around a single item.
+func showRecords[T any](a *command.App, items []T, unwrap bool, fields []recordColumn[T]) error {
 	switch a.View.Format {
 	case "name":
 		for _, it := range items {
@@ -54,12 +54,12 @@ func showRecords[T any](a *command.App, items []T, lone bool, fields []field[T])
 		}
 		return sheet.WriteCSV(a.Out, rows)
 	}
-	return a.Encode(items, lone)
+	return a.Encode(items, unwrap)
 }
 
 // reportColumn returns a column that is empty for a device that could not be read.
-func reportColumn(name string, number bool, text func(*parse.Report) string) field[ProbeResult] {
-	return field[ProbeResult]{name, number, func(p ProbeResult) string {
+func reportColumn(name string, numeric bool, text func(*parse.Report) string) recordColumn[ProbeResult] {
+	return recordColumn[ProbeResult]{name, numeric, func(p ProbeResult) string {
 		if p.Report == nil {
 			return ""
 		}
@@ -67,8 +67,9 @@ func reportColumn(name string, number bool, text func(*parse.Report) string) fie
 	}}
 }
 
-// probedColumns are the columns of a file that --miners and --miner-places can read unchanged.
-var probedColumns = []field[ProbeResult]{
+// probeColumns are the CSV and XLSX columns of `sluice agent probe`. The flags --miners and
+// --miner-places can read such a file unchanged.
+var probeColumns = []recordColumn[ProbeResult]{
 	{"where", false, func(p ProbeResult) string { return cmp.Or(p.Address, p.File) }},
 	{"address", false, func(p ProbeResult) string { return p.Address }},
 	reportColumn("mac", false, func(r *parse.Report) string { return r.MAC }),
@@ -102,7 +103,7 @@ var probedColumns = []field[ProbeResult]{
 	{"error", false, func(p ProbeResult) string { return p.Error }},
 }
 
-var abilityColumns = []field[parse.Ability]{
+var abilityColumns = []recordColumn[parse.Ability]{
 	{"family", false, func(x parse.Ability) string { return string(x.Family) }},
 	{"make", false, func(x parse.Ability) string { return x.Make }},
 	{"firmware", false, func(x parse.Ability) string { return x.Firmware }},

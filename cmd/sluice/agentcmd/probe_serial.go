@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ParsePorts reads --serial.
+// ParsePorts parses the values of --serial, each of which describes a serial port with hashing chips.
 func ParsePorts(list []string) ([]serial.PortSpec, error) {
 	var specs []serial.PortSpec
 	for _, text := range list {
@@ -25,11 +25,11 @@ func ParsePorts(list []string) ([]serial.PortSpec, error) {
 	return specs, nil
 }
 
-// probeTimeout limits a probe, which tries all line speeds.
+// probeTimeout limits the probe of a serial port, which tries all baud rates.
 const probeTimeout = 30 * time.Second
 
-// probeSerial returns the command that shows which chips answer on a port. For a port in use it
-// asks the process that holds it.
+// probeSerial prints which hashing chips answer on a serial port. If the port is in use, it asks the
+// process that has it open.
 func probeSerial(ctx context.Context, a *command.App, port, format string) error {
 	spec, err := serial.ParsePort(port)
 	if err != nil {

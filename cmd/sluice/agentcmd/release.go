@@ -14,7 +14,7 @@ import (
 func agentReleaseCommand(a *command.App) *cobra.Command {
 	var dir string
 	var asleep bool
-	var flags waitFlags
+	var flags minerWaitFlags
 	cmd := &cobra.Command{
 		Use: "release ADDRESS|RANGE|FILE...", Short: "Give miners back the pools and settings that they had before Sluice",
 		Long: "Wake every miner at the given addresses, and restore its original pools, power\n" +
@@ -22,8 +22,8 @@ func agentReleaseCommand(a *command.App) *cobra.Command {
 			"Those pools may pay somebody else. Stop the agent first, or take the miners out of\n" +
 			"its --miners.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			memory := minerMemory(dir)
-			return orderMiners(cmd.Context(), a, args, flags, memory, func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
+			memory := agentSettingsStore(dir)
+			return sendToMiners(cmd.Context(), a, args, flags, memory, func(ctx context.Context, list []*control.Miner, watch control.Watch) ([]control.Result, error) {
 				if err := memory.Unwatched(list); err != nil {
 					return nil, err
 				}
@@ -31,8 +31,8 @@ func agentReleaseCommand(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	agentDataDir(cmd, &dir)
+	addDataDirFlag(cmd, &dir)
 	cmd.Flags().BoolVar(&asleep, "asleep", false, "leave them asleep")
-	flags.add(cmd, 10*time.Minute)
+	flags.addFlags(cmd, 10*time.Minute)
 	return cmd
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// shimProgram returns the program that runs shims and script keepers. That is the small
-// sluice-slurm if one of the same build lies beside this program. Size matters because each start
-// of a job runs three of them.
-func shimProgram(self string, log *slog.Logger) string {
+// chooseShimProgram returns the path of the program from which the agent starts a workload's helper processes
+// (shims and script keepers). That is the small sluice-slurm if one of the same build lies beside self,
+// and otherwise self. Size matters because each start of a job runs three helpers.
+func chooseShimProgram(self string, log *slog.Logger) string {
 	beside := filepath.Join(filepath.Dir(self), "sluice-slurm")
 	there, err := buildinfo.ReadFile(beside)
 	if err != nil {

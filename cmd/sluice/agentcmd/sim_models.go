@@ -17,8 +17,8 @@ var KnownModels = map[string]sim.Model{
 	"S19j Pro": {Name: "S19j Pro", Kind: workload.ASIC, Idle: 20},
 }
 
-// parseModels reads "4xRTX 3080".
-func parseModels(specs []string) ([]sim.Model, error) {
+// parseSimulatedModels parses values of --sim, such as "4xRTX 3080", into models of simulated devices.
+func parseSimulatedModels(specs []string) ([]sim.Model, error) {
 	var out []sim.Model
 	for _, s := range specs {
 		count, name, ok := strings.Cut(s, "x")

@@ -19,48 +19,48 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// agentSteerCommand returns the command that is the workload of a grant on a self-contained ASIC.
-// A Miner document for `devices: [netminer]` names it as its program. An agent's pilot does the
-// same for many devices at once.
+// agentSteerCommand returns the hidden command `sluice agent steer`, which keeps one network ASIC mining
+// and puts it to sleep on exit. A Miner document for `devices: [netminer]` names it as its program.
+// `sluice agent pilot` does the same for many devices at once.
 func agentSteerCommand(a *command.App) *cobra.Command {
 	var o controlFlags
 	cmd := &cobra.Command{
 		Use: "steer", Short: "Have an ASIC mine for a pool, and sleep at the end", Args: cobra.NoArgs, Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := o.session(a)
+			s, err := o.newSession(a)
 			if err != nil {
 				return err
 			}
 			return s.Run(cmd.Context())
 		},
 	}
-	o.add(cmd.Flags())
+	o.addFlags(cmd.Flags())
 	return cmd
 }
 
-// controlFlags hold one device's order, as a Miner document passes it.
+// controlFlags are the flags of `sluice agent steer`: the pools, worker and power target of one ASIC.
 type controlFlags struct {
-	pools                   []string
-	worker, password, level string
-	with                    control.Session
+	pools                      []string
+	worker, password, logLevel string
+	base                       control.Session
 }
 
-func (o *controlFlags) add(f *pflag.FlagSet) {
+func (o *controlFlags) addFlags(f *pflag.FlagSet) {
 	f.StringArrayVar(&o.pools, "pool", nil, "pool to mine for; repeat for more, in order of preference")
 	f.StringVar(&o.worker, "worker", "", "user at the pool")
 	f.StringVar(&o.password, "password", "x", "password at the pool")
-	f.Int64Var(&o.with.Power, "power", 0, "power target in watts; 0 leaves it")
-	f.StringVar(&o.with.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
-	f.DurationVar(&o.with.Every, "every", 15*time.Second, "how often the device is looked at")
-	f.DurationVar(&o.with.Watch.Within, "settle", 10*time.Minute, "how long the device may take to obey")
-	f.StringVar(&o.level, "log-level", "info", "debug, info, warn or error")
+	f.Int64Var(&o.base.Power, "power", 0, "power target in watts; 0 leaves it")
+	f.StringVar(&o.base.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
+	f.DurationVar(&o.base.Every, "every", 15*time.Second, "how often the device is looked at")
+	f.DurationVar(&o.base.Watch.Within, "settle", 10*time.Minute, "how long the device may take to obey")
+	f.StringVar(&o.logLevel, "log-level", "info", "debug, info, warn or error")
 }
 
-// session builds the control session for the device that the environment names.
-func (o *controlFlags) session(a *command.App) (*control.Session, error) {
-	s := &o.with
+// newSession builds the control session for the device that the environment names.
+func (o *controlFlags) newSession(a *command.App) (*control.Session, error) {
+	s := &o.base
 	var err error
-	if s.Log, err = command.Logger(a.Err, o.level); err != nil {
+	if s.Log, err = command.Logger(a.Err, o.logLevel); err != nil {
 		return nil, err
 	}
 	if s.Miner, err = control.FromEnvironment(a.Env); err != nil {
@@ -86,12 +86,12 @@ func (o *controlFlags) session(a *command.App) (*control.Session, error) {
 	return s, nil
 }
 
-// minerDrivers returns the drivers for the network miners that an agent manages.
-func minerDrivers(targets []string, flags MinerFlags, config fleet.Config) ([]device.Driver, error) {
+// startMinerDrivers returns the drivers for the network miners that an agent manages.
+func startMinerDrivers(targets []string, flags MinerFlags, config fleet.Config) ([]device.Driver, error) {
 	if len(targets) == 0 {
 		return nil, nil
 	}
-	named, err := readMiners(targets)
+	named, err := parseMinerAddresses(targets)
 	if err != nil {
 		return nil, err
 	}

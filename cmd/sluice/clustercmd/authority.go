@@ -84,8 +84,8 @@ func authorityKeepCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// authorityStepCommand returns the command `replace` or `switch`.
-func authorityStepCommand(a *command.App, change bool) *cobra.Command {
+// authorityStepCommand returns `sluice cluster authority switch` if isSwitch is set, else `... replace`.
+func authorityStepCommand(a *command.App, isSwitch bool) *cobra.Command {
 	var yes, force bool
 	cmd := &cobra.Command{
 		Use:   "replace",
@@ -93,7 +93,7 @@ func authorityStepCommand(a *command.App, change bool) *cobra.Command {
 		Args:  command.Arguments(),
 	}
 	question := "Make another authority for this cluster?"
-	if change {
+	if isSwitch {
 		cmd.Use, cmd.Short = "switch", "Switch to the next authority, and drop the old one once no machine needs it"
 		question = "Renew all certificates by the next authority? Every client needs the new file: sluice cluster authority --pem"
 		cmd.Flags().BoolVar(&force, "force", false, "switch even if some machines do not know the next authority; they must enrol again")
@@ -105,7 +105,7 @@ func authorityStepCommand(a *command.App, change bool) *cobra.Command {
 			return err
 		}
 		defer c.Close()
-		r, err := c.ReplaceAuthority(cmd.Context(), &sluicev1.ReplaceAuthorityRequest{Switch: change, Force: force})
+		r, err := c.ReplaceAuthority(cmd.Context(), &sluicev1.ReplaceAuthorityRequest{Switch: isSwitch, Force: force})
 		if err != nil {
 			return err
 		}
@@ -114,8 +114,8 @@ func authorityStepCommand(a *command.App, change bool) *cobra.Command {
 	return cmd
 }
 
-// authorityWords describes the state of the next certificate authority.
-var authorityWords = map[string]string{
+// authorityStepMessages maps each step of replacing the certificate authority to the text that users see.
+var authorityStepMessages = map[string]string{
 	"none":    "the first one; it was never replaced",
 	"trusted": "another one is trusted beside it, and issues after: sluice cluster authority switch",
 	"used":    "a new one issues; the old one is dropped when nobody needs it",
@@ -125,13 +125,13 @@ var authorityWords = map[string]string{
 func showAuthority(a *command.App, r *sluicev1.Authority) error {
 	return output.ShowOne(&a.Printer, r, (*sluicev1.Authority).GetStep, func(r *sluicev1.Authority) {
 		l := &output.Lines{Printer: &a.Printer}
-		l.Add("authority", "%s", authorityWords[r.GetStep()])
+		l.Add("authority", "%s", authorityStepMessages[r.GetStep()])
 		if r.GetSinceMs() != 0 {
 			l.Add("since", "%s", a.Time(r.GetSinceMs()))
 		}
 		l.Add("good until", "%s", a.Time(r.GetUntilMs()))
 		if holders := r.GetHolders(); len(holders) > 0 {
-			l.Add("its key", "on %s%s", cli.Clean(strings.Join(holders, ", ")), pendingKeySteps(r))
+			l.Add("its key", "on %s%s", cli.Clean(strings.Join(holders, ", ")), describePendingKeyMoves(r))
 		}
 		if waits := r.GetWaits(); len(waits) > 0 {
 			l.Add("not there yet", "%s", cli.Clean(strings.Join(waits, ", ")))
@@ -140,8 +140,8 @@ func showAuthority(a *command.App, r *sluicev1.Authority) error {
 	})
 }
 
-// pendingKeySteps says what must still happen with the authority's key.
-func pendingKeySteps(r *sluicev1.Authority) string {
+// describePendingKeyMoves describes which servers have yet to receive or delete the authority's private key.
+func describePendingKeyMoves(r *sluicev1.Authority) string {
 	var lack, drop []string
 	for _, id := range r.GetKeepers() {
 		if !slices.Contains(r.GetHolders(), id) {

@@ -52,7 +52,7 @@ func clusterStatusCommand(a *command.App) *cobra.Command {
 				if text, next := doctor.UnfinishedUpgrade(m); text != "" {
 					l.Add("commands", "%s; next: %s", text, next)
 				}
-				if on := keyHolders(m); on != "" {
+				if on := describeKeyHolders(m); on != "" {
 					l.Add("authority", "its key is on %s alone", on)
 				}
 				for _, s := range m.GetMembers() {
@@ -72,9 +72,9 @@ func clusterStatusCommand(a *command.App) *cobra.Command {
 	}
 }
 
-// keyHolders names the servers that have the authority's key. It is empty if all reachable servers
+// describeKeyHolders names the servers that have the authority's key. It is empty if all reachable servers
 // have it.
-func keyHolders(m *sluicev1.GetMembersResponse) string {
+func describeKeyHolders(m *sluicev1.GetMembersResponse) string {
 	var on []string
 	without := false
 	for _, s := range m.GetMembers() {
@@ -111,7 +111,7 @@ func clusterMembersCommand(a *command.App) *cobra.Command {
 
 func memberList(a *command.App) output.List[*sluicev1.Member] {
 	type member = *sluicev1.Member
-	heard := func(text func(member) string) func(member) string { // These cells are known only for a server that answers.
+	ifReachable := func(text func(member) string) func(member) string { // These cells are known only for a server that answers.
 		return func(m member) string {
 			if m.GetState() == "unreachable" {
 				return display.Unknown
@@ -128,20 +128,20 @@ func memberList(a *command.App) output.List[*sluicev1.Member] {
 			{Name: "voter", Header: "VOTES", Cell: func(m member) string { return yesNo(m.GetVoter()) }, Raw: func(m member) string { return strconv.FormatBool(m.GetVoter()) }},
 			{Name: "address", Header: "ADDRESS", Cell: func(m member) string { return display.OrUnknown(m.GetGrpcAddress()) }, Raw: member.GetGrpcAddress},
 			{Name: "version", Header: "VERSION", Cell: func(m member) string { return display.OrUnknown(m.GetVersion()) }, Raw: member.GetVersion},
-			{Name: "commands", Header: "COMMANDS", Wide: true, Num: func(m member) int64 { return int64(m.GetCommands()) }, Cell: heard(func(m member) string { return strconv.Itoa(int(m.GetCommands())) })},
-			{Name: "behind", Header: "BEHIND", Num: func(m member) int64 { return int64(m.GetBehind()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetBehind(), 10) })},
-			{Name: "applied", Header: "APPLIED", Wide: true, Num: func(m member) int64 { return int64(m.GetAppliedIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetAppliedIndex(), 10) })},
-			{Name: "last", Header: "LAST", Wide: true, Num: func(m member) int64 { return int64(m.GetLastIndex()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetLastIndex(), 10) })},
-			{Name: "term", Header: "TERM", Wide: true, Num: func(m member) int64 { return int64(m.GetTerm()) }, Cell: heard(func(m member) string { return strconv.FormatUint(m.GetTerm(), 10) })},
+			{Name: "commands", Header: "COMMANDS", Wide: true, Num: func(m member) int64 { return int64(m.GetCommands()) }, Cell: ifReachable(func(m member) string { return strconv.Itoa(int(m.GetCommands())) })},
+			{Name: "behind", Header: "BEHIND", Num: func(m member) int64 { return int64(m.GetBehind()) }, Cell: ifReachable(func(m member) string { return strconv.FormatUint(m.GetBehind(), 10) })},
+			{Name: "applied", Header: "APPLIED", Wide: true, Num: func(m member) int64 { return int64(m.GetAppliedIndex()) }, Cell: ifReachable(func(m member) string { return strconv.FormatUint(m.GetAppliedIndex(), 10) })},
+			{Name: "last", Header: "LAST", Wide: true, Num: func(m member) int64 { return int64(m.GetLastIndex()) }, Cell: ifReachable(func(m member) string { return strconv.FormatUint(m.GetLastIndex(), 10) })},
+			{Name: "term", Header: "TERM", Wide: true, Num: func(m member) int64 { return int64(m.GetTerm()) }, Cell: ifReachable(func(m member) string { return strconv.FormatUint(m.GetTerm(), 10) })},
 			{Name: "raft", Header: "RAFT", Wide: true, Cell: member.GetRaftAddress},
-			{Name: "clock", Header: "CLOCK ms", Wide: true, Num: member.GetClockMs, Cell: heard(func(m member) string { return fmt.Sprintf("%+d", m.GetClockMs()) })},
+			{Name: "clock", Header: "CLOCK ms", Wide: true, Num: member.GetClockMs, Cell: ifReachable(func(m member) string { return fmt.Sprintf("%+d", m.GetClockMs()) })},
 			{Name: "disk", Header: "DISK FREE", CSV: "disk_free_bytes", Wide: true, Num: member.GetDiskFree, Cell: func(m member) string { return display.Bytes(m.GetDiskFree()) }},
 		},
 	}
 }
 
-func yesNo(is bool) string {
-	if is {
+func yesNo(value bool) string {
+	if value {
 		return "yes"
 	}
 	return "no"

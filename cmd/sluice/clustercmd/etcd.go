@@ -14,25 +14,25 @@ import (
 // ownEtcd is the flag value that asks for an etcd to be set up beside the servers.
 const ownEtcd = "own"
 
-// etcdFlags say which etcd keeps the policy.
+// etcdFlags hold the address and the TLS files of the etcd that stores the policy.
 type etcdFlags struct {
-	at, cacert, cert, key string
+	endpoints, cacert, cert, key string
 }
 
-func (e *etcdFlags) add(f *pflag.FlagSet) {
+func (e *etcdFlags) addTLSFlags(f *pflag.FlagSet) {
 	f.StringVar(&e.cacert, "etcd-cacert", "", "CA certificate of an etcd that is there already")
 	f.StringVar(&e.cert, "etcd-cert", "", "client certificate for it")
 	f.StringVar(&e.key, "etcd-key", "", "key of that certificate")
 }
 
-func (e *etcdFlags) check() error {
-	if e.at == ownEtcd {
+func (e *etcdFlags) validate() error {
+	if e.endpoints == ownEtcd {
 		if e.cacert+e.cert+e.key != "" {
 			return cli.Usagef("certificates are for an etcd that is there already: name it with --etcd https://HOST:2379")
 		}
 		return nil
 	}
-	for url := range strings.SplitSeq(e.at, ",") {
+	for url := range strings.SplitSeq(e.endpoints, ",") {
 		if !strings.HasPrefix(url, "https://") && !strings.HasPrefix(url, "http://") {
 			return cli.Usagef("--etcd %q is neither %s nor an address like https://HOST:2379", cli.Clean(url), ownEtcd)
 		}
@@ -40,10 +40,10 @@ func (e *etcdFlags) check() error {
 	return nil
 }
 
-// String repeats the flags for another machine.
+// String formats the flags as command-line arguments, for the join command of another server.
 func (e etcdFlags) String() string {
 	text := ""
-	for _, f := range []struct{ key, value string }{{"etcd", e.at}, {"etcd-cacert", e.cacert}, {"etcd-cert", e.cert}, {"etcd-key", e.key}} {
+	for _, f := range []struct{ key, value string }{{"etcd", e.endpoints}, {"etcd-cacert", e.cacert}, {"etcd-cert", e.cert}, {"etcd-key", e.key}} {
 		if f.value != "" && f.value != ownEtcd {
 			text += " --" + f.key + " " + output.QuoteArg(f.value)
 		}
@@ -53,9 +53,9 @@ func (e etcdFlags) String() string {
 
 // config returns the etcd settings that the flags describe.
 func (e etcdFlags) config(a *command.App) setup.Etcd {
-	if e.at == ownEtcd {
+	if e.endpoints == ownEtcd {
 		return setup.Etcd{}
 	}
-	return setup.Etcd{Endpoints: e.at, CACert: e.cacert, Cert: e.cert, Key: e.key,
+	return setup.Etcd{Endpoints: e.endpoints, CACert: e.cacert, Cert: e.cert, Key: e.key,
 		Read: func(name string) ([]byte, error) { return a.ReadUpTo(name, 1<<20) }}
 }

@@ -25,22 +25,22 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// clusterAnswers holds the answers of `sluice cluster init`.
+// clusterAnswers holds the settings of `sluice cluster init`, which come from flags, a file or prompts.
 type clusterAnswers struct {
 	name, servers, nodes, site, zone, cap, currency, admin string
 
-	etcd etcdFlags
-	life time.Duration
-	file string
-	rig  rigAnswers
+	etcd     etcdFlags
+	tokenTTL time.Duration
+	file     string
+	rig      rigAnswers
 
-	machine setup.Machine
-	seats   []setup.Server
+	machine       setup.Machine
+	parsedServers []setup.Server
 }
 
-func (n *clusterAnswers) questions(a *command.App) []question {
+func (n *clusterAnswers) questions(a *command.App) []setupQuestion {
 	host, _ := os.Hostname()
-	named := func(value *string) func() error {
+	nameCheck := func(value *string) func() error {
 		return func() error {
 			if !workload.ValidName(*value) {
 				return cli.Usagef("%q must be 1 to 63 of a-z, 0-9 and hyphen", cli.Clean(*value))
@@ -48,17 +48,17 @@ func (n *clusterAnswers) questions(a *command.App) []question {
 			return nil
 		}
 	}
-	return []question{
-		{"name", "Name of the cluster", "sluice", &n.name, named(&n.name)},
+	return []setupQuestion{
+		{"name", "Name of the cluster", "sluice", &n.name, nameCheck(&n.name)},
 		{"servers", "Servers, by name or address, this one first (three survive the loss of one)", cmp.Or(host, "127.0.0.1"), &n.servers, func() (err error) {
-			n.seats, err = parseServers(n.servers)
+			n.parsedServers, err = parseServers(n.servers)
 			return err
 		}},
-		{"etcd", "etcd that keeps the policy: own sets one up here, or https://HOST:2379 of yours", ownEtcd, &n.etcd.at, n.etcd.check},
-		{"site", "Site of the devices", "main", &n.site, named(&n.site)},
-		{"zone", "Its time zone", localZone(a), &n.zone, func() error { return validatePolicy(firstPolicy("main", n.zone, "0W", "USD")) }},
-		{"cap", "Its power cap, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return validatePolicy(firstPolicy("main", "UTC", n.cap, "USD")) }},
-		{"currency", "Currency of prices and accounts", "USD", &n.currency, func() error { return validatePolicy(firstPolicy("main", "UTC", "0W", n.currency)) }},
+		{"etcd", "etcd that keeps the policy: own sets one up here, or https://HOST:2379 of yours", ownEtcd, &n.etcd.endpoints, n.etcd.validate},
+		{"site", "Site of the devices", "main", &n.site, nameCheck(&n.site)},
+		{"zone", "Its time zone", localZone(a), &n.zone, func() error { return validatePolicy(renderInitialPolicy("main", n.zone, "0W", "USD")) }},
+		{"cap", "Its power cap, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return validatePolicy(renderInitialPolicy("main", "UTC", n.cap, "USD")) }},
+		{"currency", "Currency of prices and accounts", "USD", &n.currency, func() error { return validatePolicy(renderInitialPolicy("main", "UTC", "0W", n.currency)) }},
 		{"nodes", "First nodes, by name (more can join at any time)", "", &n.nodes, func() error {
 			for _, node := range n.nodeNames() {
 				if !workload.ValidName(node) {
@@ -77,10 +77,10 @@ func (n *clusterAnswers) questions(a *command.App) []question {
 }
 
 func clusterInitCommand(a *command.App) *cobra.Command {
-	return clusterInitWith(a, &clusterAnswers{rig: rigAnswers{gpus: localGPUs}})
+	return newClusterInitCommand(a, &clusterAnswers{rig: rigAnswers{sampleGPUs: sampleLocalGPUs}})
 }
 
-func clusterInitWith(a *command.App, n *clusterAnswers) *cobra.Command {
+func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Set up a new cluster: this machine's server, and the commands for the other machines",
@@ -99,37 +99,36 @@ func clusterInitWith(a *command.App, n *clusterAnswers) *cobra.Command {
 			if err := n.machine.CheckWritable(); err != nil {
 				return err
 			}
-			if err := n.collect(a, cmd); err != nil {
+			if err := n.collectAnswers(a, cmd); err != nil {
 				return err
 			}
-			return n.write(a)
+			return n.setUpMachine(a)
 		},
 	}
 	f := cmd.Flags()
 	for _, q := range n.questions(a) {
-		f.StringVar(q.value, q.name, q.preset, strings.ToLower(q.prompt[:1])+q.prompt[1:])
+		f.StringVar(q.value, q.name, q.defaultValue, strings.ToLower(q.prompt[:1])+q.prompt[1:])
 	}
 	// Manual pages and the reference must not name the machine that generated them.
 	f.Lookup("servers").DefValue, f.Lookup("zone").DefValue = "this machine", "this machine's"
-	n.etcd.add(f)
-	n.rig.add(cmd)
-	command.DurationVar(f, &n.life, "life", 24*time.Hour, "lifetime of the join tokens")
+	n.etcd.addTLSFlags(f)
+	n.rig.addFlags(cmd)
+	command.DurationVar(f, &n.tokenTTL, "life", 24*time.Hour, "lifetime of the join tokens")
 	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers, - for standard input")
 	return cmd
 }
 
-// collect takes the answers from flags and file, and asks for the rest if a user is at the
-// terminal.
-func (n *clusterAnswers) collect(a *command.App, cmd *cobra.Command) error {
-	told := map[string]bool{}
+// collectAnswers reads the settings from the flags and the answer file. At a terminal it prompts for the rest.
+func (n *clusterAnswers) collectAnswers(a *command.App, cmd *cobra.Command) error {
+	fromFile := map[string]bool{}
 	if n.file != "" {
-		if err := n.read(a, cmd, told); err != nil {
+		if err := n.readAnswerFile(a, cmd, fromFile); err != nil {
 			return err
 		}
 	}
-	v := interview{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), interactive: a.InTTY && a.ErrTTY && n.file != "-",
-		given: func(name string) bool { return cmd.Flags().Changed(name) || told[name] }}
-	if n.rig.wanted {
+	v := setupDialogue{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), interactive: a.InTTY && a.ErrTTY && n.file != "-",
+		given: func(name string) bool { return cmd.Flags().Changed(name) || fromFile[name] }}
+	if n.rig.enabled {
 		if err := n.machine.CheckRig(); err != nil {
 			return err
 		}
@@ -137,22 +136,23 @@ func (n *clusterAnswers) collect(a *command.App, cmd *cobra.Command) error {
 		return cli.Usagef("--%s describes a rig", rigFlags[i]).Hint("add --rig")
 	}
 	for _, q := range n.questions(a) {
-		settle := v.resolve
-		if n.rig.wanted && !slices.Contains(rigQuestions, q.name) {
-			settle = question.verify
+		resolve := v.resolveAnswer
+		if n.rig.enabled && !slices.Contains(rigQuestions, q.name) {
+			resolve = setupQuestion.verify
 		}
-		if err := settle(q); err != nil {
+		if err := resolve(q); err != nil {
 			return err
 		}
 	}
-	if n.rig.wanted {
-		return n.rig.collect(v, n)
+	if n.rig.enabled {
+		return n.rig.collectAnswers(v, n)
 	}
 	return nil
 }
 
-// read takes answers from a file. Flags take precedence.
-func (n *clusterAnswers) read(a *command.App, cmd *cobra.Command, told map[string]bool) error {
+// readAnswerFile sets flags from the YAML file that --file names, and records their names in fromFile. Flags given
+// on the command line take precedence.
+func (n *clusterAnswers) readAnswerFile(a *command.App, cmd *cobra.Command, fromFile map[string]bool) error {
 	data, err := a.ReadDocument(n.file)
 	if err != nil {
 		return err
@@ -193,7 +193,7 @@ func (n *clusterAnswers) read(a *command.App, cmd *cobra.Command, told map[strin
 				return cli.Usagef("%s: %s: %v", n.file, key, err)
 			}
 		}
-		told[key] = true
+		fromFile[key] = true
 	}
 	return nil
 }
@@ -202,9 +202,9 @@ func (n *clusterAnswers) nodeNames() []string {
 	return strings.FieldsFunc(n.nodes, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
-// firstPolicy returns the policy with which the cluster starts.
-func firstPolicy(site, zone, most, currency string) string {
-	return fmt.Sprintf("kind: Cluster\nname: default\ncurrency: %s\n---\nkind: Site\nname: %s\nzone: %s\npower: {cap: %s, cooling: {pue: 1}}\n---\nkind: Tenant\nname: default\n", currency, site, zone, most)
+// renderInitialPolicy returns the policy with which the cluster starts.
+func renderInitialPolicy(site, zone, powerCap, currency string) string {
+	return fmt.Sprintf("kind: Cluster\nname: default\ncurrency: %s\n---\nkind: Site\nname: %s\nzone: %s\npower: {cap: %s, cooling: {pue: 1}}\n---\nkind: Tenant\nname: default\n", currency, site, zone, powerCap)
 }
 
 // validatePolicy checks a generated policy that contains one of the user's answers.
@@ -241,12 +241,12 @@ func localZone(a *command.App) string {
 	return "UTC"
 }
 
-// write sets up this machine and prints the next steps.
-func (n *clusterAnswers) write(a *command.App) error {
-	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.seats, Nodes: n.nodeNames(), Etcd: n.etcd.config(a),
-		Policy: firstPolicy(n.site, n.zone, n.cap, n.currency), TokenTTL: n.life}
-	if n.rig.wanted {
-		if err := n.rig.describe(&c, n.site); err != nil {
+// setUpMachine sets up this machine and prints the next steps.
+func (n *clusterAnswers) setUpMachine(a *command.App) error {
+	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.parsedServers, Nodes: n.nodeNames(), Etcd: n.etcd.config(a),
+		Policy: renderInitialPolicy(n.site, n.zone, n.cap, n.currency), TokenTTL: n.tokenTTL}
+	if n.rig.enabled {
+		if err := n.rig.addToCluster(&c, n.site); err != nil {
 			return err
 		}
 	}
@@ -259,9 +259,9 @@ func (n *clusterAnswers) write(a *command.App) error {
 }
 
 // printNextSteps prints the next steps as commands that can be copied.
-func (n *clusterAnswers) printNextSteps(a *command.App, own bool, tokens setup.Tokens) {
-	hosts := make([]string, len(n.seats))
-	for i, s := range n.seats {
+func (n *clusterAnswers) printNextSteps(a *command.App, runsEtcd bool, tokens setup.Tokens) {
+	hosts := make([]string, len(n.parsedServers))
+	for i, s := range n.parsedServers {
 		hosts[i] = s.Host
 	}
 	if strings.Contains(n.servers, "=") {
@@ -269,15 +269,15 @@ func (n *clusterAnswers) printNextSteps(a *command.App, own bool, tokens setup.T
 	}
 	servers := strings.Join(hosts, ",")
 	start := "  systemctl enable --now sluice-server\n"
-	if own {
+	if runsEtcd {
 		start = "  systemctl restart etcd\n" + start
 	}
-	if n.rig.wanted {
+	if n.rig.enabled {
 		fmt.Fprintf(a.Out, "The rig is set up, and its policy is in %s. Start it:\n%s sluice-agent\n", setup.PolicyFile, strings.TrimSuffix(start, "\n"))
 	} else {
-		fmt.Fprintf(a.Out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.seats[0].ID, start)
+		fmt.Fprintf(a.Out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.parsedServers[0].ID, start)
 	}
-	for _, s := range n.seats[1:] {
+	for _, s := range n.parsedServers[1:] {
 		fmt.Fprintf(a.Out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.Host, s.ID, tokens.Servers[s.ID], servers, n.etcd, start)
 	}
 	for _, node := range n.nodeNames() {
@@ -289,21 +289,22 @@ func (n *clusterAnswers) printNextSteps(a *command.App, own bool, tokens setup.T
 	if len(tokens.Servers)+len(tokens.Nodes) > 0 {
 		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.Time(tokens.Until.UnixMilli()))
 	}
-	fmt.Fprintf(a.Out, "\nThe page is at https://%s:7080/. %s\n", n.seats[0].Host, n.context(a))
+	fmt.Fprintf(a.Out, "\nThe page is at https://%s:7080/. %s\n", n.parsedServers[0].Host, n.configureAdminClient(a))
 	fmt.Fprintf(a.Out, "Only this machine gets the admin's token. Keep a secret copy of %s elsewhere: you need it to replace this server.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))
 }
 
-// context says how root calls the cluster.
-func (n *clusterAnswers) context(a *command.App) string {
-	addr, ca, token := setup.Addresses(n.seats), filepath.Join(setup.ServerData, "ca"), filepath.Join(setup.ServerData, scheduler.AdminToken)
+// configureAdminClient tries to save the new cluster in root's client configuration. It returns the sentence that
+// tells the admin how to reach the cluster from this machine.
+func (n *clusterAnswers) configureAdminClient(a *command.App) string {
+	addr, ca, token := setup.Addresses(n.parsedServers), filepath.Join(setup.ServerData, "ca"), filepath.Join(setup.ServerData, scheduler.AdminToken)
 	if exports := saveContext(a, n.name, addr, ca, token); exports != "" {
 		return n.admin + " is admin; here:\n  " + exports
 	}
 	return n.admin + " is admin; here `sluice status` works as soon as the server runs."
 }
 
-// contextPath returns the path of root's context file, or "" without a home directory.
-func contextPath(a *command.App) string {
+// clientConfigPath returns the path of the client configuration file, or "" without a home directory.
+func clientConfigPath(a *command.App) string {
 	dir := a.Env("XDG_CONFIG_HOME")
 	if dir == "" && a.Env("HOME") != "" {
 		dir = filepath.Join(a.Env("HOME"), ".config")
@@ -316,25 +317,25 @@ func contextPath(a *command.App) string {
 
 // saveContext writes a context file so that root can call this machine's cluster without flags. If
 // root already has a context file from elsewhere, it returns the settings as a command instead.
-func saveContext(a *command.App, name, addr, caDir, token string) (exports string) {
-	path, cacert := contextPath(a), filepath.Join(caDir, "ca.pem")
-	text := fmt.Sprintf("current: %s\ncontexts:\n  %s: {addr: %q, cacert: %s, tokenFile: %s}\n", name, name, addr, cacert, token)
-	if (path != "" && os.MkdirAll(filepath.Dir(path), 0o700) == nil && writeNew(path, text) == nil) || moveContext(a, addr, caDir) {
+func saveContext(a *command.App, name, addr, caDir, tokenFile string) (exports string) {
+	path, cacert := clientConfigPath(a), filepath.Join(caDir, "ca.pem")
+	text := fmt.Sprintf("current: %s\ncontexts:\n  %s: {addr: %q, cacert: %s, tokenFile: %s}\n", name, name, addr, cacert, tokenFile)
+	if (path != "" && os.MkdirAll(filepath.Dir(path), 0o700) == nil && writeNewFile(path, text) == nil) || updateContextAddresses(a, addr, caDir) {
 		return ""
 	}
-	return fmt.Sprintf("export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s", addr, cacert, token)
+	return fmt.Sprintf("export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s", addr, cacert, tokenFile)
 }
 
-// moveContext changes the addresses in the context that saveContext wrote, and reports whether it
-// did.
-func moveContext(a *command.App, addr, caDir string) bool {
-	old, err := os.ReadFile(contextPath(a))
+// updateContextAddresses replaces the servers' addresses in the client configuration that saveContext wrote, and
+// reports whether it did.
+func updateContextAddresses(a *command.App, addr, caDir string) (updated bool) {
+	old, err := os.ReadFile(clientConfigPath(a))
 	own := regexp.MustCompile(`\{addr: "[^"]*"(, cacert: ` + regexp.QuoteMeta(filepath.Join(caDir, "ca.pem")) + `,)`)
-	return err == nil && own.Match(old) && os.WriteFile(contextPath(a), own.ReplaceAll(old, fmt.Appendf(nil, "{addr: %q$1", addr)), 0o600) == nil
+	return err == nil && own.Match(old) && os.WriteFile(clientConfigPath(a), own.ReplaceAll(old, fmt.Appendf(nil, "{addr: %q$1", addr)), 0o600) == nil
 }
 
-// writeNew writes a file that does not exist yet.
-func writeNew(path, text string) error {
+// writeNewFile writes a file that does not exist yet.
+func writeNewFile(path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err

@@ -24,52 +24,54 @@ import (
 )
 
 const (
-	// asicMiner is the catalogue's entry that controls ASICs on the network.
+	// asicMiner is the name of the built-in Miner document that controls ASICs on the network.
 	asicMiner = "asic-remote"
-	// restingLoad is the utilisation up to which a GPU without processes counts as resting.
-	restingLoad = 5 * workload.One / 100
-	// idleDivisor estimates a resting card's draw from its limit, when all cards of a model are busy.
-	idleDivisor = 20
+	// maxIdleUtilisation is the utilisation up to which a GPU without processes counts as resting.
+	maxIdleUtilisation = 5 * workload.One / 100
+	// idlePowerDivisor divides a GPU's power limit to estimate its idle power, if no card of its model is
+	// idle.
+	idlePowerDivisor = 20
 )
 
-// localGPUs reads this machine's GPUs once.
-func localGPUs(ctx context.Context) (agentcmd.Machine, error) {
+// sampleLocalGPUs returns this machine's NVIDIA GPUs, with one sample of their readings.
+func sampleLocalGPUs(ctx context.Context) (agentcmd.Machine, error) {
 	return agentcmd.SampleDevices(ctx, []device.Driver{nvml.New(nvml.Config{})})
 }
 
 // findGPUs adds the machine's GPU models and their installed miners to the rig.
-func (r *rigAnswers) findGPUs(v interview, m setup.Machine) error {
-	found, err := r.gpus(v.ctx)
+func (r *rigAnswers) findGPUs(v setupDialogue, m setup.Machine) error {
+	found, err := r.sampleGPUs(v.ctx)
 	if err != nil {
 		return err
 	}
 	for _, s := range found.Drivers {
 		if s.Driver == "nvml" && s.State != workload.DriverOK && s.State != workload.DriverAbsent {
-			v.say("The NVIDIA driver is %s: %s; %s", s.State, s.Text, s.Next)
+			v.printLine("The NVIDIA driver is %s: %s; %s", s.State, s.Text, s.Next)
 		}
 	}
 	for _, cards := range display.GroupBy(found.Devices, func(d agentcmd.ObservedDevice) workload.ModelName { return d.Model }) {
-		gpu, estimated := gpuFigures(cards)
+		gpu, estimated := summariseGPUPower(cards)
 		switch {
 		case gpu.Limit <= 0:
-			v.say("Found %d x %s. Its driver reports no power limit: add it to gpus in the policy, or it takes no jobs.", len(cards), gpu.Model)
+			v.printLine("Found %d x %s. Its driver reports no power limit: add it to gpus in the policy, or it takes no jobs.", len(cards), gpu.Model)
 			continue
 		case estimated:
-			v.say("Found %d x %s, in use. Its draw at rest is estimated as %d W.", len(cards), gpu.Model, gpu.Idle)
+			v.printLine("Found %d x %s, in use. Its draw at rest is estimated as %d W.", len(cards), gpu.Model, gpu.Idle)
 		default:
-			v.say("Found %d x %s.", len(cards), gpu.Model)
+			v.printLine("Found %d x %s.", len(cards), gpu.Model)
 		}
 		r.doc.GPUs = append(r.doc.GPUs, gpu)
 	}
 	if len(found.Devices) == 0 {
-		v.say("Found no NVIDIA GPU.")
+		v.printLine("Found no NVIDIA GPU.")
 		return nil
 	}
 	return r.findMiners(v, m)
 }
 
-// gpuFigures returns the highest limit and the lowest resting draw among cards of one model.
-func gpuFigures(cards []agentcmd.ObservedDevice) (gpu config.RigGPU, estimated bool) {
+// summariseGPUPower returns the highest power limit and the lowest idle power among cards of one model. If no
+// card is idle, the idle power is estimated from the limit.
+func summariseGPUPower(cards []agentcmd.ObservedDevice) (gpu config.RigGPU, estimated bool) {
 	gpu.Model = string(cards[0].Model)
 	var resting []int64
 	for _, card := range cards {
@@ -77,20 +79,20 @@ func gpuFigures(cards []agentcmd.ObservedDevice) (gpu config.RigGPU, estimated b
 		if s.Vitals != nil {
 			gpu.Limit = max(gpu.Limit, s.Vitals.LimitMW/1000)
 		}
-		if len(card.Processes) == 0 && s.Utilisation <= restingLoad && s.Watts >= 0 {
+		if len(card.Processes) == 0 && s.Utilisation <= maxIdleUtilisation && s.Watts >= 0 {
 			resting = append(resting, s.Watts)
 		}
 	}
 	if len(resting) == 0 {
-		gpu.Idle = gpu.Limit / idleDivisor
+		gpu.Idle = gpu.Limit / idlePowerDivisor
 		return gpu, true
 	}
 	gpu.Idle = slices.Min(resting)
 	return gpu, false
 }
 
-// findMiners adds the catalogue's GPU miners that are installed.
-func (r *rigAnswers) findMiners(v interview, m setup.Machine) error {
+// findMiners searches --miner-dir and the PATH for known GPU mining programs, and adds them to the rig.
+func (r *rigAnswers) findMiners(v setupDialogue, m setup.Machine) error {
 	dir, err := filepath.Abs(r.minerDir)
 	if err != nil {
 		return err
@@ -108,46 +110,46 @@ func (r *rigAnswers) findMiners(v interview, m setup.Machine) error {
 	for _, d := range miners {
 		miner := config.RigMiner{Name: d.Name, Program: d.Miner.Program}
 		if strings.ContainsAny(miner.Program, " \t") {
-			v.say("Skipped the miner %q: a policy takes no path with spaces.", miner.Program)
+			v.printLine("Skipped the miner %q: a policy takes no path with spaces.", miner.Program)
 			continue
 		}
-		v.say("Found the miner %s at %s.", miner.Name, miner.Program)
+		v.printLine("Found the miner %s at %s.", miner.Name, miner.Program)
 		r.doc.Miners = append(r.doc.Miners, miner)
 		r.algorithms = append(r.algorithms, d.Miner.Algorithms...)
 	}
 	if len(r.doc.Miners) == 0 {
-		v.say("Found no GPU miner of the catalogue in %s or on the PATH, so the GPUs cannot mine.", dir)
+		v.printLine("Found no GPU miner of the catalogue in %s or on the PATH, so the GPUs cannot mine.", dir)
 	}
 	return nil
 }
 
 // findASICs asks where the ASICs are, how to log in, and for the figures that they do not report.
-func (r *rigAnswers) findASICs(v interview) error {
-	_, _, err := r.reach.Parse()
+func (r *rigAnswers) findASICs(v setupDialogue) error {
+	_, _, err := r.minerFlags.Parse()
 	if err != nil {
 		return command.AsUsageError(err)
 	}
-	if r.reach.Logins != "" {
-		text, err := os.ReadFile(r.reach.Logins)
+	if r.minerFlags.Logins != "" {
+		text, err := os.ReadFile(r.minerFlags.Logins)
 		if err != nil {
 			return err
 		}
 		r.logins = string(text)
 	}
-	where := question{"miners", "ASICs on the network, as addresses or ranges such as 10.0.1.10-13 (Enter: none)", "", &r.miners, func() error { return r.probe(v.ctx) }}
-	if err := v.resolve(where); err != nil {
+	where := setupQuestion{"miners", "ASICs on the network, as addresses or ranges such as 10.0.1.10-13 (Enter: none)", "", &r.miners, func() error { return r.probeASICs(v.ctx) }}
+	if err := v.resolveAnswer(where); err != nil {
 		return err
 	}
 	if err := r.askLogins(v); err != nil {
 		return err
 	}
 	models := display.GroupBy(r.asics, func(p agentcmd.ProbeResult) workload.ModelName { return p.Device.Model })
-	draws, err := r.givenDraws(models)
+	draws, err := r.parseASICPowerFlags(models)
 	if err != nil {
 		return answerError("asic-power", err)
 	}
 	for _, machines := range models {
-		if err := r.describeASIC(v, machines, draws); err != nil {
+		if err := r.addASICModel(v, machines, draws); err != nil {
 			return err
 		}
 	}
@@ -157,14 +159,14 @@ func (r *rigAnswers) findASICs(v interview) error {
 	return nil
 }
 
-// probe reads the ASICs at the named addresses, and at no others.
-func (r *rigAnswers) probe(ctx context.Context) error {
+// probeASICs reads the ASICs at the named addresses, and at no others.
+func (r *rigAnswers) probeASICs(ctx context.Context) error {
 	r.asics = nil
-	targets, err := r.targets()
+	targets, err := r.minerTargets()
 	if err != nil || len(targets) == 0 {
 		return err
 	}
-	ports, err := control.ParsePorts(r.reach.Ports)
+	ports, err := control.ParsePorts(r.minerFlags.Ports)
 	if err != nil {
 		return err
 	}
@@ -193,8 +195,9 @@ func (r *rigAnswers) probe(ctx context.Context) error {
 	return nil
 }
 
-// targets splits the answer about ASICs. A file gets its absolute path, as the agent runs elsewhere.
-func (r *rigAnswers) targets() ([]string, error) {
+// minerTargets splits --miners into addresses, ranges and files. Paths of files are made absolute, because
+// the agent has another working directory.
+func (r *rigAnswers) minerTargets() ([]string, error) {
 	var targets []string
 	for part := range strings.SplitSeq(r.miners, ",") {
 		part = strings.TrimSpace(part)
@@ -212,7 +215,7 @@ func (r *rigAnswers) targets() ([]string, error) {
 }
 
 // askLogins asks for one login for each firmware that needs one, and reads the ASICs again with it.
-func (r *rigAnswers) askLogins(v interview) error {
+func (r *rigAnswers) askLogins(v setupDialogue) error {
 	if !v.mustAsk("miner-logins") {
 		return nil
 	}
@@ -222,11 +225,11 @@ func (r *rigAnswers) askLogins(v interview) error {
 			continue
 		}
 		var user, password string
-		err := v.resolve(question{"miner-logins", fmt.Sprintf("User of the %s machines", family), "root", &user, func() error { return checkLoginWord(user) }})
+		err := v.resolveAnswer(setupQuestion{"miner-logins", fmt.Sprintf("User of the %s machines", family), "root", &user, func() error { return checkLoginWord(user) }})
 		if err != nil {
 			return err
 		}
-		err = v.resolveHidden(question{"miner-logins", "Their password (Enter: only watch them)", "", &password, func() error { return checkLoginWord(password) }})
+		err = v.resolveHiddenAnswer(setupQuestion{"miner-logins", "Their password (Enter: only watch them)", "", &password, func() error { return checkLoginWord(password) }})
 		if err != nil {
 			return err
 		}
@@ -237,7 +240,7 @@ func (r *rigAnswers) askLogins(v interview) error {
 	if r.logins == "" {
 		return nil
 	}
-	return r.probe(v.ctx)
+	return r.probeASICs(v.ctx)
 }
 
 func checkLoginWord(word string) error {
@@ -247,14 +250,14 @@ func checkLoginWord(word string) error {
 	return nil
 }
 
-// givenDraws reads the flags --asic-power.
-func (r *rigAnswers) givenDraws(models [][]agentcmd.ProbeResult) (map[workload.ModelName]string, error) {
+// parseASICPowerFlags parses the --asic-power flags into the power of each model. It rejects models not found.
+func (r *rigAnswers) parseASICPowerFlags(models [][]agentcmd.ProbeResult) (map[workload.ModelName]string, error) {
 	var names []string
 	for _, machines := range models {
 		names = append(names, string(machines[0].Device.Model))
 	}
 	draws := map[workload.ModelName]string{}
-	for _, text := range r.draws {
+	for _, text := range r.asicPower {
 		model, watts, ok := strings.Cut(text, "=")
 		if !ok {
 			return nil, cli.Usagef("%q is not of the form MODEL=3250W", cli.Clean(text))
@@ -268,15 +271,16 @@ func (r *rigAnswers) givenDraws(models [][]agentcmd.ProbeResult) (map[workload.M
 	return draws, nil
 }
 
-// describeASIC reports the machines of one model. It asks for their draw if one of them reports none.
-func (r *rigAnswers) describeASIC(v interview, machines []agentcmd.ProbeResult, draws map[workload.ModelName]string) error {
+// addASICModel prints what was found of one ASIC model. If a machine reports no power, it asks for the
+// watts and adds a profile of the model to the rig.
+func (r *rigAnswers) addASICModel(v setupDialogue, machines []agentcmd.ProbeResult, draws map[workload.ModelName]string) error {
 	model := machines[0].Device.Model
 	asic := config.RigASIC{Model: string(model)}
 	logins, err := control.ParseLogins(r.logins)
 	if err != nil {
 		return err
 	}
-	metered, watched := true, 0
+	metered, readOnly := true, 0
 	for _, p := range machines {
 		asic.Algorithm = cmp.Or(asic.Algorithm, p.Report.Algorithm)
 		asic.Hashrate = max(asic.Hashrate, p.Sample.Hashrate)
@@ -289,39 +293,39 @@ func (r *rigAnswers) describeASIC(v interview, machines []agentcmd.ProbeResult, 
 			return err
 		}
 		if family := p.Found.Family; !family.Controllable() || (family.NeedsLogin() && logins.For(addr, family).Password == "") {
-			watched++
+			readOnly++
 		}
 	}
-	v.say("Found %d x %s (%s).", len(machines), model, cmp.Or(asic.Algorithm, "unknown algorithm"))
-	if watched > 0 {
-		v.say("Sluice will only watch %d of them: a login is missing, or their firmware takes no orders.", watched)
+	v.printLine("Found %d x %s (%s).", len(machines), model, cmp.Or(asic.Algorithm, "unknown algorithm"))
+	if readOnly > 0 {
+		v.printLine("Sluice will only watch %d of them: a login is missing, or their firmware takes no orders.", readOnly)
 	}
 	draw, given := draws[model]
 	if metered && !given && asic.Algorithm != "" {
 		return nil
 	}
 	if asic.Algorithm == "" || asic.Hashrate <= 0 {
-		v.say("They report too little for a profile: add them to asics in the policy.")
+		v.printLine("They report too little for a profile: add them to asics in the policy.")
 		return nil
 	}
 	ask := fmt.Sprintf("They report no draw. Watts of one %s, such as 3250W (Enter: unknown)", cli.Clean(string(model)))
-	err = v.resolve(question{"asic-power", ask, "", &draw, func() (err error) {
-		asic.Power, err = parseDraw(draw)
+	err = v.resolveAnswer(setupQuestion{"asic-power", ask, "", &draw, func() (err error) {
+		asic.Power, err = parseASICPower(draw)
 		return err
 	}})
 	if err != nil {
 		return err
 	}
 	if asic.Power == 0 {
-		v.say("Their draw is unknown, so they mine at any price of power until you add them to asics in the policy.")
+		v.printLine("Their draw is unknown, so they mine at any price of power until you add them to asics in the policy.")
 		return nil
 	}
 	r.doc.ASICs = append(r.doc.ASICs, asic)
 	return nil
 }
 
-// parseDraw reads a positive draw. It returns 0 for an empty answer.
-func parseDraw(text string) (int64, error) {
+// parseASICPower parses a positive power, such as 3250W, into watts. It returns 0 for an empty text.
+func parseASICPower(text string) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}

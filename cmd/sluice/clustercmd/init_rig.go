@@ -16,15 +16,16 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// rigAnswers holds the answers of `sluice cluster init --rig`, and what it has found.
+// rigAnswers holds the settings of `sluice cluster init --rig`, and the devices and miners that it
+// found.
 type rigAnswers struct {
-	wanted                       bool
+	enabled                      bool
 	miners, minerDir, powerPrice string
 	prices, pricesURL, usdRate   string
-	pools, draws                 []string
-	reach                        agentcmd.MinerFlags
-	// gpus reads the machine's GPUs.
-	gpus func(context.Context) (agentcmd.Machine, error)
+	pools, asicPower             []string
+	minerFlags                   agentcmd.MinerFlags
+	// sampleGPUs reads the machine's GPUs.
+	sampleGPUs func(context.Context) (agentcmd.Machine, error)
 
 	doc        config.Rig
 	currency   string
@@ -36,41 +37,42 @@ type rigAnswers struct {
 // rigFlags are the flags that need --rig.
 var rigFlags = []string{"miners", "miner-logins", "miner-ports", "miner-dir", "asic-power", "power-price", "prices", "prices-url", "usd-rate", "pool"}
 
-// rigQuestions are the cluster's questions that the owner of a rig is asked too.
+// rigQuestions names the general questions of `sluice cluster init` that are still asked with --rig.
 var rigQuestions = []string{"zone", "cap"}
 
-const poolForm = "COIN URL WALLET [fee=1%] [password=TEXT]"
+const poolSyntax = "COIN URL WALLET [fee=1%] [password=TEXT]"
 
-func (r *rigAnswers) add(cmd *cobra.Command) {
+func (r *rigAnswers) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.BoolVar(&r.wanted, "rig", false, "make this machine a node too: find its devices and miners, and write a policy that mines")
+	f.BoolVar(&r.enabled, "rig", false, "make this machine a node too: find its devices and miners, and write a policy that mines")
 	f.StringVar(&r.miners, "miners", "", "ASICs of the rig, as addresses, ranges and CSV files; nothing else is looked at")
-	r.reach.Add(cmd)
+	r.minerFlags.Add(cmd)
 	f.StringVar(&r.minerDir, "miner-dir", setup.MinerDir, "folder with the rig's mining programs; the PATH is searched too")
-	f.StringArrayVar(&r.draws, "asic-power", nil, "draw of an ASIC model that reports none, as 'Antminer S19 Pro=3250W'; repeat for more")
+	f.StringArrayVar(&r.asicPower, "asic-power", nil, "draw of an ASIC model that reports none, as 'Antminer S19 Pro=3250W'; repeat for more")
 	f.StringVar(&r.powerPrice, "power-price", "", "the rig's price of power, such as '0.06 USD/kWh'")
 	f.StringVar(&r.prices, "prices", "whattomine", "public source of the rig's coin prices: whattomine, nicehash or mempool")
 	f.StringVar(&r.pricesURL, "prices-url", "", "address of a mirror of that source")
 	f.StringVar(&r.usdRate, "usd-rate", "", "price of one US dollar in the currency of --power-price, if the source does not quote in that")
-	f.StringArrayVar(&r.pools, "pool", nil, "pool of the rig, as '"+poolForm+"', with account=NAME for WALLET where the pool has accounts; repeat for more")
+	f.StringArrayVar(&r.pools, "pool", nil, "pool of the rig, as '"+poolSyntax+"', with account=NAME for WALLET where the pool has accounts; repeat for more")
 }
 
-// collect looks at the machine and gets the rig's answers. The cluster's answers are checked already.
-func (r *rigAnswers) collect(v interview, n *clusterAnswers) error {
-	limit, err := workload.ParseWatts(n.cap)
+// collectAnswers finds the machine's GPUs, miners and ASICs, and gets the price of power and the pools from
+// flags or prompts. The caller has already validated the cluster's answers.
+func (r *rigAnswers) collectAnswers(v setupDialogue, cluster *clusterAnswers) error {
+	limit, err := workload.ParseWatts(cluster.cap)
 	if err != nil {
 		return err
 	}
-	r.doc = config.Rig{Zone: n.zone, Cap: limit, Prices: config.PriceSource(r.prices)}
+	r.doc = config.Rig{Zone: cluster.zone, Cap: limit, Prices: config.PriceSource(r.prices)}
 	r.currency = "USD"
-	if err := r.check(r.doc); err != nil {
+	if err := r.validateRig(r.doc); err != nil {
 		return answerError("prices", err)
 	}
 	r.doc.PricesURL = r.pricesURL
-	if err := r.check(r.doc); err != nil {
+	if err := r.validateRig(r.doc); err != nil {
 		return answerError("prices-url", err)
 	}
-	if err := r.findGPUs(v, n.machine); err != nil {
+	if err := r.findGPUs(v, cluster.machine); err != nil {
 		return err
 	}
 	if err := r.findASICs(v); err != nil {
@@ -80,11 +82,11 @@ func (r *rigAnswers) collect(v interview, n *clusterAnswers) error {
 		return workload.Errorf(workload.NotFound, "nothing was changed: this rig has no ASIC, and no GPU with a miner").
 			Hint("name ASICs with --miners, or put a miner of `sluice example policy/miners` into %s; `sluice agent devices` shows the GPUs", r.minerDir)
 	}
-	if err := r.check(r.doc); err != nil {
+	if err := r.validateRig(r.doc); err != nil {
 		return err
 	}
-	err = v.resolve(question{"power-price", "Price of power, such as 0.06 USD/kWh", "", &r.powerPrice, func() error {
-		return r.setPowerPrice(n.currency, v.given("currency"))
+	err = v.resolveAnswer(setupQuestion{"power-price", "Price of power, such as 0.06 USD/kWh", "", &r.powerPrice, func() error {
+		return r.setPowerPrice(cluster.currency, v.given("currency"))
 	}})
 	if err != nil {
 		return err
@@ -104,37 +106,38 @@ func (r *rigAnswers) collect(v interview, n *clusterAnswers) error {
 	return nil
 }
 
-// setPowerPrice takes the answer. The price's currency becomes the cluster's, unless that is fixed.
-func (r *rigAnswers) setPowerPrice(currency string, fixed bool) error {
+// setPowerPrice parses the answer about the price of power and stores it. The price's currency becomes
+// the cluster's. If the user has also given --currency, the two must agree.
+func (r *rigAnswers) setPowerPrice(currency string, currencyGiven bool) error {
 	if r.powerPrice == "" {
 		return cli.Usagef("the price of power is missing").Hint("write it with its unit, such as 0.06 USD/kWh")
 	}
-	micro, own, err := workload.ParseEnergyPrice(r.powerPrice)
+	micro, priceCurrency, err := workload.ParseEnergyPrice(r.powerPrice)
 	if err != nil {
 		return err
 	}
-	if fixed && own != currency {
-		return cli.Usagef("the price is in %s, and --currency says %s", own, currency)
+	if currencyGiven && priceCurrency != currency {
+		return cli.Usagef("the price is in %s, and --currency says %s", priceCurrency, currency)
 	}
-	r.currency, r.doc.PowerPrice = own, config.Amount{Micro: micro, Currency: own}
+	r.currency, r.doc.PowerPrice = priceCurrency, config.Amount{Micro: micro, Currency: priceCurrency}
 	return nil
 }
 
-// askUSDRate gets the exchange rate, unless the source quotes in the rig's currency.
-func (r *rigAnswers) askUSDRate(v interview) error {
-	if r.usdRate == "" && r.check(r.doc) == nil {
+// askUSDRate asks for the dollar's exchange rate, unless coin prices come in the rig's currency.
+func (r *rigAnswers) askUSDRate(v setupDialogue) error {
+	if r.usdRate == "" && r.validateRig(r.doc) == nil {
 		return nil
 	}
-	return v.resolve(question{"usd-rate", "Coin prices come in USD. Price of one US dollar in " + r.currency, "", &r.usdRate, func() error {
+	return v.resolveAnswer(setupQuestion{"usd-rate", "Coin prices come in USD. Price of one US dollar in " + r.currency, "", &r.usdRate, func() error {
 		r.doc.USDRate = r.usdRate
-		return r.check(r.doc)
+		return r.validateRig(r.doc)
 	}})
 }
 
-// readPools takes the pools from the flags.
+// readPools parses and validates the --pool flags, and adds their pools to the rig.
 func (r *rigAnswers) readPools() error {
 	if len(r.pools) == 0 {
-		return cli.Usagef("--pool is missing: Sluice has no pool or wallet of its own").Hint("--pool '%s'", poolForm)
+		return cli.Usagef("--pool is missing: Sluice has no pool or wallet of its own").Hint("--pool '%s'", poolSyntax)
 	}
 	for _, text := range r.pools {
 		pool, err := parsePool(text)
@@ -150,15 +153,15 @@ func (r *rigAnswers) readPools() error {
 }
 
 // askPools asks for pools until the person has given at least one and names no further coin.
-func (r *rigAnswers) askPools(v interview) error {
-	v.say("Coins for these devices: %s.", r.minableCoins())
+func (r *rigAnswers) askPools(v setupDialogue) error {
+	v.printLine("Coins for these devices: %s.", r.minableCoins())
 	for {
 		var coin, url, payee, options string
 		var pool config.RigPool
-		err := v.resolve(question{"pool", "Coin to mine (Enter: no more)", "", &coin, func() error {
+		err := v.resolveAnswer(setupQuestion{"pool", "Coin to mine (Enter: no more)", "", &coin, func() error {
 			switch {
 			case coin != "":
-				return r.checkPool(config.RigPool{Coin: coinName(coin), URL: trialPool.URL, Account: trialPool.Account})
+				return r.checkPool(config.RigPool{Coin: coinName(coin), URL: placeholderPool.URL, Account: placeholderPool.Account})
 			case len(r.doc.Pools) == 0:
 				return cli.Usagef("name at least one coin")
 			}
@@ -168,10 +171,10 @@ func (r *rigAnswers) askPools(v interview) error {
 			return err
 		}
 		pool.Coin = coinName(coin)
-		for _, q := range []question{
+		for _, q := range []setupQuestion{
 			{"pool", "  Its pool, such as stratum+tcp://host:3333", "", &url, func() error {
 				pool.URL = poolURL(url)
-				return r.checkPool(config.RigPool{Coin: pool.Coin, URL: pool.URL, Account: trialPool.Account})
+				return r.checkPool(config.RigPool{Coin: pool.Coin, URL: pool.URL, Account: placeholderPool.Account})
 			}},
 			{"pool", "  Your wallet's address, or account=NAME", "", &payee, func() error {
 				setPayee(&pool, payee)
@@ -184,7 +187,7 @@ func (r *rigAnswers) askPools(v interview) error {
 				return r.checkPool(pool)
 			}},
 		} {
-			if err := v.resolve(q); err != nil {
+			if err := v.resolveAnswer(q); err != nil {
 				return err
 			}
 		}
@@ -192,11 +195,11 @@ func (r *rigAnswers) askPools(v interview) error {
 	}
 }
 
-// parsePool reads a pool in poolForm. It leaves the check of the values to checkPool.
+// parsePool reads a pool in poolSyntax. It leaves the check of the values to checkPool.
 func parsePool(text string) (config.RigPool, error) {
 	words := strings.Fields(text)
 	if len(words) < 3 {
-		return config.RigPool{}, cli.Usagef("%q is not of the form '%s'", cli.Clean(text), poolForm).Hint("put the words into one pair of quotes")
+		return config.RigPool{}, cli.Usagef("%q is not of the form '%s'", cli.Clean(text), poolSyntax).Hint("put the words into one pair of quotes")
 	}
 	pool := config.RigPool{Coin: coinName(words[0]), URL: poolURL(words[1])}
 	setPayee(&pool, words[2])
@@ -205,7 +208,7 @@ func parsePool(text string) (config.RigPool, error) {
 
 func coinName(text string) workload.CoinName { return workload.CoinName(strings.ToUpper(text)) }
 
-// poolURL completes the HOST:PORT that many pools publish.
+// poolURL prefixes stratum+tcp:// to a bare HOST:PORT, the form that many pools publish.
 func poolURL(text string) string {
 	if text == "" || strings.Contains(text, "://") {
 		return text
@@ -239,11 +242,11 @@ func setPoolOptions(pool *config.RigPool, words []string) error {
 	return nil
 }
 
-// checkPool checks a further pool, and that some device can mine its coin.
+// checkPool checks that the rig stays valid with this pool added, and that a device can mine its coin.
 func (r *rigAnswers) checkPool(pool config.RigPool) error {
 	doc := r.doc
 	doc.Pools = slices.Concat(doc.Pools, []config.RigPool{pool})
-	if err := r.check(doc); err != nil {
+	if err := r.validateRig(doc); err != nil {
 		return err
 	}
 	if algorithm := algorithmOf(pool.Coin); !r.supportsAlgorithm(algorithm) {
@@ -258,13 +261,14 @@ func algorithmOf(name workload.CoinName) string {
 	return coin.Algorithm
 }
 
-// supportsAlgorithm reports whether an installed miner has an algorithm, or an ASIC may have it.
+// supportsAlgorithm reports whether an installed miner or an ASIC can compute the algorithm. An ASIC
+// that reports no algorithm is assumed to.
 func (r *rigAnswers) supportsAlgorithm(algorithm string) bool {
 	return slices.Contains(r.algorithms, algorithm) ||
 		slices.ContainsFunc(r.asics, func(p agentcmd.ProbeResult) bool { return p.Report.Algorithm == algorithm || p.Report.Algorithm == "" })
 }
 
-// minableCoins lists the known coins that the rig may compute.
+// minableCoins returns the names of the known coins that the rig's devices can mine, joined by commas.
 func (r *rigAnswers) minableCoins() string {
 	var names []string
 	for _, coin := range config.KnownCoins() {
@@ -276,21 +280,21 @@ func (r *rigAnswers) minableCoins() string {
 }
 
 // warnOfUnusedASICs names the ASIC models for whose algorithm the rig has no pool.
-func (r *rigAnswers) warnOfUnusedASICs(v interview) {
+func (r *rigAnswers) warnOfUnusedASICs(v setupDialogue) {
 	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.ProbeResult) workload.ModelName { return p.Device.Model }) {
 		algorithm := machines[0].Report.Algorithm
 		served := slices.ContainsFunc(r.doc.Pools, func(p config.RigPool) bool { return algorithmOf(p.Coin) == algorithm })
 		if algorithm != "" && !served {
-			v.say("No pool takes %s, so Sluice has no work for the %s machines.", algorithm, machines[0].Device.Model)
+			v.printLine("No pool takes %s, so Sluice has no work for the %s machines.", algorithm, machines[0].Device.Model)
 		}
 	}
 }
 
-// trialPool completes a rig for the check of an early answer. It is never written.
-var trialPool = config.RigPool{Coin: "BTC", URL: "stratum+tcp://pool.invalid:3333", Account: "nobody"}
+// placeholderPool is a dummy pool that lets a rig be validated before it has pools. It is never saved.
+var placeholderPool = config.RigPool{Coin: "BTC", URL: "stratum+tcp://pool.invalid:3333", Account: "nobody"}
 
-// check reports the first fault of a rig. It fills in the answers that are still to come.
-func (r *rigAnswers) check(doc config.Rig) error {
+// validateRig returns the first error in the policy that doc yields. Unanswered parts get placeholders.
+func (r *rigAnswers) validateRig(doc config.Rig) error {
 	if doc.PowerPrice.Currency == "" {
 		doc.PowerPrice.Currency = r.currency
 	}
@@ -298,24 +302,24 @@ func (r *rigAnswers) check(doc config.Rig) error {
 		doc.Miners = []config.RigMiner{{Name: asicMiner}}
 	}
 	if len(doc.Pools) == 0 {
-		doc.Pools = []config.RigPool{trialPool}
+		doc.Pools = []config.RigPool{placeholderPool}
 	}
-	return validatePolicy(rigPolicy("main", r.currency, doc))
+	return validatePolicy(renderRigPolicy("main", r.currency, doc))
 }
 
-// rigPolicy is the whole first policy of a rig.
-func rigPolicy(site, currency string, doc config.Rig) string {
+// renderRigPolicy returns the YAML of a rig's initial policy: its Rig, Cluster and Tenant documents.
+func renderRigPolicy(site, currency string, doc config.Rig) string {
 	return fmt.Sprintf("# After a change: sluice policy apply --prune -f %s\n%s---\nkind: Cluster\nname: default\ncurrency: %s\n---\nkind: Tenant\nname: default\n",
 		setup.PolicyFile, doc.Render(site), currency)
 }
 
-// describe completes the description of the cluster with the rig.
-func (r *rigAnswers) describe(c *setup.Cluster, site string) error {
-	targets, err := r.targets()
+// addToCluster puts the rig's policy and its agent's settings into the cluster that is to be set up.
+func (r *rigAnswers) addToCluster(c *setup.Cluster, site string) error {
+	targets, err := r.minerTargets()
 	if err != nil {
 		return err
 	}
-	c.Policy = rigPolicy(site, r.currency, r.doc)
-	c.Rig = &setup.Rig{Node: c.Servers[0].ID, Site: site, Miners: strings.Join(targets, ","), Ports: r.reach.Ports, Logins: r.logins}
+	c.Policy = renderRigPolicy(site, r.currency, r.doc)
+	c.Rig = &setup.Rig{Node: c.Servers[0].ID, Site: site, Miners: strings.Join(targets, ","), Ports: r.minerFlags.Ports, Logins: r.logins}
 	return nil
 }

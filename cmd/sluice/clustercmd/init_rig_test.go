@@ -40,7 +40,7 @@ func bareRig(t *testing.T) *clusterAnswers {
 	gpus := func(context.Context) (agentcmd.Machine, error) {
 		return agentcmd.Machine{Devices: []agentcmd.ObservedDevice{card(400, workload.One), card(21, 0)}}, nil
 	}
-	return &clusterAnswers{machine: setup.Machine{Root: root}, rig: rigAnswers{gpus: gpus}}
+	return &clusterAnswers{machine: setup.Machine{Root: root}, rig: rigAnswers{sampleGPUs: gpus}}
 }
 
 func put(t *testing.T, root, path, text string, mode os.FileMode) string {
@@ -109,7 +109,7 @@ func TestRigAsksAndAsksAgain(t *testing.T) {
 		`  - {coin: BTC, url: "stratum+tcp://btc.example:3333", account: ann, password: "d=1,c=BTC", fee: 2%}`,
 		`  - {coin: RVN, url: "stratum+ssl://rvn.example:3333", wallet: `+rvnAddress+"}")
 	policy := read(t, root, setup.PolicyFile)
-	if strings.Contains(policy, "lolminer") || strings.Contains(policy, trialPool.Account) {
+	if strings.Contains(policy, "lolminer") || strings.Contains(policy, placeholderPool.Account) {
 		t.Errorf("got a miner or a pool that the rig does not have:\n%s", policy)
 	}
 	wantLines(t, root, setup.MinerLogins, "antminer root root")
@@ -203,7 +203,7 @@ func TestRigKeepsWhatIsThere(t *testing.T) {
 
 func TestGPUFiguresOfBusyCardsAreEstimated(t *testing.T) {
 	busy := agentcmd.ObservedDevice{Sample: workload.Sample{Watts: 300, Vitals: &workload.Vitals{LimitMW: 400_000}}, Processes: []int{7}}
-	if got, estimated := gpuFigures([]agentcmd.ObservedDevice{busy}); got.Idle != 20 || got.Limit != 400 || !estimated {
+	if got, estimated := summariseGPUPower([]agentcmd.ObservedDevice{busy}); got.Idle != 20 || got.Limit != 400 || !estimated {
 		t.Errorf("got %+v, estimated %t; want 20 W of 400 W, estimated", got, estimated)
 	}
 }

@@ -32,7 +32,7 @@ func setUpWith(t *testing.T, n *clusterAnswers, typed string, tty bool, args ...
 	home := t.TempDir()
 	a := &command.App{In: strings.NewReader(typed), InTTY: tty, Now: time.Now, Printer: output.Printer{Out: &o, Err: &e, ErrTTY: tty, Env: func(name string) string { return map[string]string{"HOME": home, "TZ": "Europe/Berlin"}[name] }}}
 	a.View.Format = "table"
-	cmd := clusterInitWith(a, n)
+	cmd := newClusterInitCommand(a, n)
 	cmd.SetArgs(args)
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
 	err = cmd.ExecuteContext(context.Background())
@@ -175,7 +175,7 @@ func TestNodeJoin(t *testing.T) {
 	}
 	a := &command.App{Printer: output.Printer{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}, Env: func(string) string { return "" }}}
 	j := &joinRequest{id: "n1", token: token.Text(), servers: "s1.example.org,10.0.0.2", site: "main", machine: setup.Machine{Root: root}}
-	if err := j.node(a); err != nil {
+	if err := j.joinAsNode(a); err != nil {
 		t.Fatal(err)
 	}
 	got := strings.Split(strings.TrimSpace(read(t, root, setup.AgentSettings)), "\n")
@@ -183,7 +183,7 @@ func TestNodeJoin(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	j.site = "other"
-	if err := j.node(a); cli.CodeOf(err) != cli.ExitConflict {
+	if err := j.joinAsNode(a); cli.CodeOf(err) != cli.ExitConflict {
 		t.Errorf("another site: %v", err)
 	}
 }

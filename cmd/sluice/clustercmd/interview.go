@@ -13,16 +13,16 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// question is one question of `sluice cluster init`. Its name is also its flag and its key in a
+// setupQuestion is one question of `sluice cluster init`. Its name is also its flag and its key in a
 // file.
-type question struct {
-	name, prompt, preset string
-	value                *string
-	check                func() error
+type setupQuestion struct {
+	name, prompt, defaultValue string
+	value                      *string
+	check                      func() error
 }
 
-// interview gets the answers of a set-up, from flags or from a person at a terminal.
-type interview struct {
+// setupDialogue gets the answers of a set-up, from flags or from a person at a terminal.
+type setupDialogue struct {
 	a           *command.App
 	ctx         context.Context
 	in          *bufio.Reader
@@ -31,11 +31,11 @@ type interview struct {
 }
 
 // mustAsk reports whether a question must be put to the user.
-func (v interview) mustAsk(name string) bool { return v.interactive && !v.given(name) }
+func (v setupDialogue) mustAsk(name string) bool { return v.interactive && !v.given(name) }
 
-// resolve checks the existing answer to a question, or asks the user until an answer passes the
+// resolveAnswer checks the existing answer to a question, or asks the user until an answer passes the
 // check.
-func (v interview) resolve(q question) error {
+func (v setupDialogue) resolveAnswer(q setupQuestion) error {
 	if !v.mustAsk(q.name) {
 		return q.verify()
 	}
@@ -44,20 +44,20 @@ func (v interview) resolve(q question) error {
 		if err != nil {
 			return err
 		}
-		*q.value = cmp.Or(typed, q.preset)
+		*q.value = cmp.Or(typed, q.defaultValue)
 		err = q.check()
 		if err == nil {
 			return nil
 		}
-		if typed == "" && q.preset != "" { // The default does not work on this machine.
+		if typed == "" && q.defaultValue != "" { // The default does not work on this machine.
 			return answerError(q.name, err)
 		}
 		v.a.PrintError(err)
 	}
 }
 
-// resolveHidden is like resolve, but the terminal does not show the answer.
-func (v interview) resolveHidden(q question) error {
+// resolveHiddenAnswer is like resolveAnswer, but the terminal does not show the answer.
+func (v setupDialogue) resolveHiddenAnswer(q setupQuestion) error {
 	if f, ok := v.a.In.(*os.File); ok {
 		defer command.DisableEcho(f)()
 	}
@@ -66,11 +66,11 @@ func (v interview) resolveHidden(q question) error {
 		fmt.Fprintln(v.a.Err)
 		return check()
 	}
-	return v.resolve(q)
+	return v.resolveAnswer(q)
 }
 
-// verify validates a prefilled answer.
-func (q question) verify() error {
+// verify checks the current answer without prompting. Its error names the question's flag.
+func (q setupQuestion) verify() error {
 	if err := q.check(); err != nil {
 		return answerError(q.name, err)
 	}
@@ -79,11 +79,11 @@ func (q question) verify() error {
 
 // ask asks one question and returns what was typed, which is empty if the user accepts the
 // default.
-func (v interview) ask(q question) (string, error) {
-	if q.preset == "" {
+func (v setupDialogue) ask(q setupQuestion) (string, error) {
+	if q.defaultValue == "" {
 		fmt.Fprintf(v.a.Err, "%s: ", q.prompt)
 	} else {
-		fmt.Fprintf(v.a.Err, "%s [%s]: ", q.prompt, q.preset)
+		fmt.Fprintf(v.a.Err, "%s [%s]: ", q.prompt, q.defaultValue)
 	}
 	type typed struct {
 		line string
@@ -102,14 +102,14 @@ func (v interview) ask(q question) (string, error) {
 	}
 }
 
-// say prints a finding between the questions.
-func (v interview) say(format string, args ...any) {
+// printLine prints one line of information for the user to standard error.
+func (v setupDialogue) printLine(format string, args ...any) {
 	fmt.Fprintln(v.a.Err, cli.Clean(fmt.Sprintf(format, args...)))
 }
 
-// answerError returns a usage error that names the answer which caused err.
-func answerError(name string, err error) error {
-	e := cli.Usagef("--%s: %v", name, err)
+// answerError turns err into a usage error that names the flag whose value caused it.
+func answerError(flag string, err error) error {
+	e := cli.Usagef("--%s: %v", flag, err)
 	if next := workload.NextOf(err); next != "" {
 		return e.Hint("%s", next)
 	}

@@ -24,8 +24,8 @@ type joinRequest struct {
 	machine            setup.Machine
 }
 
-// args takes the machine's name and its token.
-func (j *joinRequest) args(cmd *cobra.Command, args []string) error {
+// parseArgs validates and stores the arguments NAME and TOKEN, and checks that --servers was given.
+func (j *joinRequest) parseArgs(cmd *cobra.Command, args []string) error {
 	if err := command.Arguments("NAME", "TOKEN")(cmd, args); err != nil {
 		return err
 	}
@@ -53,23 +53,23 @@ func clusterJoinCommand(a *command.App) *cobra.Command {
 			"server, make a token with `sluice token server NAME` and add its host to the list.\n" +
 			"The list must include a running server.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := j.args(cmd, args); err != nil {
+			if err := j.parseArgs(cmd, args); err != nil {
 				return err
 			}
-			if err := errors.Join(j.etcd.check(), j.machine.CheckWritable()); err != nil {
+			if err := errors.Join(j.etcd.validate(), j.machine.CheckWritable()); err != nil {
 				return err
 			}
-			return j.server(cmd.Context(), a)
+			return j.joinAsServer(cmd.Context(), a)
 		},
 	}
 	cmd.Flags().StringVar(&j.servers, "servers", "", "all servers in the order given to sluice cluster init, by name or address, or each as NAME=HOST")
-	cmd.Flags().StringVar(&j.etcd.at, "etcd", ownEtcd, "etcd that keeps the policy: own, or https://HOST:2379")
-	j.etcd.add(cmd.Flags())
+	cmd.Flags().StringVar(&j.etcd.endpoints, "etcd", ownEtcd, "etcd that keeps the policy: own, or https://HOST:2379")
+	j.etcd.addTLSFlags(cmd.Flags())
 	return cmd
 }
 
-// server sets up one more server.
-func (j *joinRequest) server(ctx context.Context, a *command.App) error {
+// joinAsServer sets this machine up as a further server of the cluster, and prints how to start it.
+func (j *joinRequest) joinAsServer(ctx context.Context, a *command.App) error {
 	all, err := parseServers(j.servers)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (j *joinRequest) server(ctx context.Context, a *command.App) error {
 		return err
 	}
 	fmt.Fprintf(a.Out, "Server %s of cluster %s is set up. Start it now:\n", j.id, cluster)
-	if j.etcd.at == ownEtcd {
+	if j.etcd.endpoints == ownEtcd {
 		fmt.Fprintln(a.Out, "  systemctl restart etcd")
 	}
 	fmt.Fprintln(a.Out, "  systemctl enable --now sluice-server")
@@ -102,7 +102,7 @@ func parseServers(list string) ([]setup.Server, error) {
 	return nil, command.AsUsageError(err)
 }
 
-// NodeJoinCommand returns the command `sluice nodejoin`.
+// NodeJoinCommand returns the command `sluice node join`.
 func NodeJoinCommand(a *command.App) *cobra.Command {
 	j := &joinRequest{}
 	cmd := &cobra.Command{
@@ -111,13 +111,13 @@ func NodeJoinCommand(a *command.App) *cobra.Command {
 		Long: "Set up this machine as a node of a cluster. `sluice cluster init` prints the whole command\n" +
 			"for the first nodes; for others `sluice token node NAME` makes the token. Nothing is started.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := j.args(cmd, args); err != nil {
+			if err := j.parseArgs(cmd, args); err != nil {
 				return err
 			}
 			if err := j.machine.CheckWritable(); err != nil {
 				return err
 			}
-			return j.node(a)
+			return j.joinAsNode(a)
 		},
 	}
 	f := cmd.Flags()
@@ -128,7 +128,7 @@ func NodeJoinCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func (j *joinRequest) node(a *command.App) error {
+func (j *joinRequest) joinAsNode(a *command.App) error {
 	all, err := parseServers(j.servers)
 	if err != nil {
 		return err

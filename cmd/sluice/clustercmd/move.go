@@ -43,8 +43,8 @@ func clusterMoveCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if in, server, _ := machine.Installed(); server { // Move has read the same file
-				moveContext(a, setup.Addresses(all), in.CADir)
+			if in, server, _ := machine.Installed(); server { // An error is unlikely, as Move has just read the same file.
+				updateContextAddresses(a, setup.Addresses(all), in.CADir)
 			}
 			fmt.Fprintf(a.Out, "This machine looks for the servers at %s.\n", setup.Addresses(all))
 			if len(units) > 0 {

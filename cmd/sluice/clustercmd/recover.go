@@ -55,7 +55,8 @@ func clusterRecoverCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// installedServer returns this machine's server if dir is its data directory or is empty.
+// installedServer returns the settings of the server that is installed on this machine. It reports false
+// if there is none, or if dir is set and is not that server's data directory.
 func installedServer(machine setup.Machine, dir string) (setup.Installed, bool) {
 	in, ok, _ := machine.Installed() // Whoever cannot read the settings cannot write the directory either.
 	if own, err := filepath.Abs(dir); !ok || (dir != "" && (err != nil || own != filepath.Clean(in.Dir))) {
@@ -66,12 +67,12 @@ func installedServer(machine setup.Machine, dir string) (setup.Installed, bool) 
 
 // finishRestore sets up the machine of a restored server, and prints what was made and the next
 // steps.
-func finishRestore(a *command.App, o scheduler.Restore, r scheduler.Restored, machine setup.Machine, in setup.Installed, installed bool, head func(*sluicev1.SnapshotRestored)) error {
-	caDir, token := cmp.Or(o.CADir, filepath.Join(o.Dir, "ca")), filepath.Join(o.Dir, scheduler.AdminToken)
-	ca, noCA := identity.LoadCA(caDir)
-	next := "sluice server --id " + o.ID + " --data-dir " + o.Dir + "   (with its addresses and without --join; the server fills an empty etcd)"
-	if noCA != nil {
-		next = "sluice server --id " + o.ID + " --data-dir " + o.Dir + " --bootstrap   (makes a new authority: enrol every node again; or copy the old one to " + caDir + ")"
+func finishRestore(a *command.App, restore scheduler.Restore, result scheduler.Restored, machine setup.Machine, in setup.Installed, installed bool, printSummary func(*sluicev1.SnapshotRestored)) error {
+	caDir, token := cmp.Or(restore.CADir, filepath.Join(restore.Dir, "ca")), filepath.Join(restore.Dir, scheduler.AdminToken)
+	ca, caErr := identity.LoadCA(caDir)
+	next := "sluice server --id " + restore.ID + " --data-dir " + restore.Dir + "   (with its addresses and without --join; the server fills an empty etcd)"
+	if caErr != nil {
+		next = "sluice server --id " + restore.ID + " --data-dir " + restore.Dir + " --bootstrap   (makes a new authority: enrol every node again; or copy the old one to " + caDir + ")"
 	} else if installed {
 		units, err := machine.MakeSoleServer(in, time.Now())
 		if err != nil {
@@ -82,17 +83,17 @@ func finishRestore(a *command.App, o scheduler.Restore, r scheduler.Restored, ma
 			next += "; " + exports
 		}
 	}
-	m := &sluicev1.SnapshotRestored{Directory: o.Dir, Server: o.ID, From: r.From, Index: r.Index, Documents: int64(r.Documents), History: r.History,
-		TokenFile: token, Revoked: r.Revoked, Kept: r.Kept, LastMs: int64(r.Last)}
+	m := &sluicev1.SnapshotRestored{Directory: restore.Dir, Server: restore.ID, From: result.From, Index: result.Index, Documents: int64(result.Documents), History: result.History,
+		TokenFile: token, Revoked: result.Revoked, Kept: result.Kept, LastMs: int64(result.Last)}
 	return output.ShowOne(&a.Printer, m, (*sluicev1.SnapshotRestored).GetDirectory, func(m *sluicev1.SnapshotRestored) {
-		head(m)
+		printSummary(m)
 		if !m.GetHistory() {
 			fmt.Fprintln(a.Out, "the history did not come with it: sluice ledger verify cannot prove the accounts")
 		}
 		if len(m.GetRevoked()) > 0 {
 			fmt.Fprintf(a.Out, "revoked since, and still so: %s\n", cli.Clean(strings.Join(m.GetRevoked(), ", ")))
 		}
-		if noCA == nil && !ca.HoldsKey() {
+		if caErr == nil && !ca.HoldsKey() {
 			fmt.Fprintf(a.Out, "this server lacks the authority's key: put a copy of ca.key into %s, or all certificates end within a week\n", caDir)
 		}
 		fmt.Fprintf(a.Out, "an admin's token is in %s\nnext: %s\nthen: sluice cluster thaw, when the nodes are back\n", token, next)

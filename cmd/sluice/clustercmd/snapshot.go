@@ -31,7 +31,7 @@ func snapshotCommand(a *command.App) *cobra.Command {
 }
 
 func snapshotSaveCommand(a *command.App) *cobra.Command {
-	var whole bool
+	var withHistory bool
 	disk := scheduler.Disk{Version: release.Version()}
 	cmd := &cobra.Command{
 		Use:   "save FILE",
@@ -46,27 +46,27 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 			"--data-dir reads the directory of a stopped server instead.",
 		Args: command.Arguments("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			write := func(to *os.File) error { return fetchSnapshot(cmd.Context(), a, to, whole) }
+			write := func(to *os.File) error { return fetchSnapshot(cmd.Context(), a, to, withHistory) }
 			if disk.Dir != "" {
 				in, _ := installedServer(setup.Machine{}, disk.Dir)
 				disk.CADir = cmp.Or(disk.CADir, in.CADir)
 				write = func(to *os.File) error { _, err := disk.Save(to); return err }
 			}
-			if err := snapshotSave(args[0], write); err != nil {
+			if err := writeSnapshotFile(args[0], write); err != nil {
 				return err
 			}
-			return snapshotShow(a, args[0])
+			return showSnapshot(a, args[0])
 		},
 	}
-	cmd.Flags().BoolVar(&whole, "history", false, "include the whole history")
+	cmd.Flags().BoolVar(&withHistory, "history", false, "include the whole history")
 	cmd.Flags().StringVar(&disk.Dir, "data-dir", "", "read this directory of a stopped server instead; always includes the history")
 	cmd.Flags().StringVar(&disk.CADir, "ca-dir", "", "directory of that server's authority; default <data-dir>/ca")
 	return cmd
 }
 
-// snapshotSave writes to a temporary file and renames it. The name thus never holds half a backup,
-// and a failure never destroys an older one.
-func snapshotSave(file string, write func(*os.File) error) error {
+// writeSnapshotFile writes a backup to a temporary file, verifies it and renames it to file. That file thus
+// never contains half a backup, and a failure never destroys an older one.
+func writeSnapshotFile(file string, write func(*os.File) error) error {
 	return atomicfile.Fill(file, atomicfile.Options{Mode: 0o600, Sync: true}, func(temp *os.File) error {
 		if err := write(temp); err != nil {
 			return err
@@ -76,7 +76,7 @@ func snapshotSave(file string, write func(*os.File) error) error {
 	})
 }
 
-func fetchSnapshot(ctx context.Context, a *command.App, temp *os.File, whole bool) error {
+func fetchSnapshot(ctx context.Context, a *command.App, temp *os.File, withHistory bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func fetchSnapshot(ctx context.Context, a *command.App, temp *os.File, whole boo
 		if err := temp.Truncate(0); err != nil {
 			return err
 		}
-		stream, err := s.SaveSnapshot(ctx, &sluicev1.SaveSnapshotRequest{History: whole})
+		stream, err := s.SaveSnapshot(ctx, &sluicev1.SaveSnapshotRequest{History: withHistory})
 		for err == nil {
 			var m *sluicev1.SaveSnapshotResponse
 			if m, err = stream.Recv(); err == nil {
@@ -107,11 +107,11 @@ func snapshotInspectCommand(a *command.App) *cobra.Command {
 		Use:   "inspect FILE",
 		Short: "Check a backup and show its contents; needs no server",
 		Args:  command.Arguments("FILE"),
-		RunE:  func(_ *cobra.Command, args []string) error { return snapshotShow(a, args[0]) },
+		RunE:  func(_ *cobra.Command, args []string) error { return showSnapshot(a, args[0]) },
 	}
 }
 
-func snapshotShow(a *command.App, file string) error {
+func showSnapshot(a *command.App, file string) error {
 	f, err := backup.Open(file)
 	if err != nil {
 		return err
@@ -138,13 +138,13 @@ func snapshotShow(a *command.App, file string) error {
 		}
 		l.Add("history", "up to entry %d, %s; %s", m.GetHistoryIndex(), m.GetHistoryHash(), within)
 		l.Add("fleet", "%s, %s", display.Count(m.GetNodes(), "node"), display.Count(m.GetDevices(), "device"))
-		l.Add("jobs", "%s", describeJob(m.GetJobs()))
+		l.Add("jobs", "%s", describeJobCounts(m.GetJobs()))
 		l.Add("policy", "%s", display.Count(m.GetDocuments(), "document"))
 		l.Print()
 	})
 }
 
-func describeJob(jobs map[string]int64) string {
+func describeJobCounts(jobs map[string]int64) string {
 	var words []string
 	for phase, n := range jobs {
 		words = append(words, fmt.Sprintf("%d %s", n, phase))

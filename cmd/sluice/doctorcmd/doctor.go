@@ -43,7 +43,7 @@ func runDoctor(ctx context.Context, a *command.App) error {
 	c := doctor.Checkup{Checkup: &sluicev1.Checkup{}}
 	checkIsolation(c)
 	checkServerFiles(c, setup.ServerSettings, setup.ServerAccount)
-	checkNodeCertificate(c, agentIdentity, time.Now())
+	checkNodeCertificate(c, agentIdentityDir, time.Now())
 	if err := checkCluster(ctx, a, c); err != nil {
 		return err
 	}
@@ -138,8 +138,8 @@ func checkIsolation(c doctor.Checkup) {
 	}
 }
 
-func checkContainment(c doctor.Checkup, kind string) {
-	switch kind {
+func checkContainment(c doctor.Checkup, mechanism string) {
+	switch mechanism {
 	case shim.ContainCgroup2:
 		c.OK("this machine", "workloads run in a cgroup, so the agent can end all their processes")
 	case shim.ContainFreezer:

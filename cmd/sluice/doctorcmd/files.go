@@ -17,12 +17,12 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// The packaged server runs under an account of its own, and those who set it up are root:
-// what they put down is often theirs alone. The server then ends at its start, and says no
-// more than "permission denied".
+// The packaged server runs under its own account but is set up by root, whose files are often
+// readable by root alone. The server then exits at startup with nothing but "permission denied".
+// The checks in this file find such files.
 
-// fileSettings are the settings of a server that name what it reads, and those that name
-// what it writes.
+// readSettings are the environment variables that name files or folders which a server must read.
+// writeSettings are those that name folders which it must also write.
 var (
 	readSettings  = []string{"SLUICE_CA_DIR", "SLUICE_ETCD_CACERT", "SLUICE_ETCD_CERT", "SLUICE_ETCD_KEY", "SLUICE_HTTP_CERT", "SLUICE_HTTP_KEY"}
 	writeSettings = []string{"SLUICE_DATA_DIR"}
@@ -34,7 +34,7 @@ type account struct {
 	groups []uint32
 }
 
-func accountNamed(name string) (account, error) {
+func lookupAccount(name string) (account, error) {
 	u, err := user.Lookup(name)
 	if err != nil {
 		return account{}, err
@@ -75,7 +75,7 @@ func (w account) hasAccess(info fs.FileInfo, rights fs.FileMode) bool {
 
 // firstObstacle names the first part of a path that keeps the account from using it. It returns ""
 // if there is none.
-func (w account) firstObstacle(path string, rights fs.FileMode) (at string, err error) {
+func (w account) firstObstacle(path string, rights fs.FileMode) (obstacle string, err error) {
 	path = filepath.Clean(path)
 	for i := 1; i <= len(path); i++ {
 		if i < len(path) && path[i] != '/' {
@@ -100,8 +100,8 @@ func (w account) firstObstacle(path string, rights fs.FileMode) (at string, err 
 }
 
 // checkServerFiles checks that this machine's server can use the files that its settings name.
-func checkServerFiles(c doctor.Checkup, file, name string) {
-	f, err := os.Open(file)
+func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
+	f, err := os.Open(settingsFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return // This machine has no packaged server.
 	}
@@ -110,9 +110,9 @@ func checkServerFiles(c doctor.Checkup, file, name string) {
 		return
 	}
 	defer f.Close()
-	w, err := accountNamed(name)
+	w, err := lookupAccount(accountName)
 	if err != nil {
-		c.Warn("settings", "systemd-sysusers sluice.conf: docs/cluster.md#the-programs", "there is no account %s, under which the unit runs", name)
+		c.Warn("settings", "systemd-sysusers sluice.conf: docs/cluster.md#the-programs", "there is no account %s, under which the unit runs", accountName)
 		return
 	}
 	seen, bad := 0, 0
@@ -133,38 +133,38 @@ func checkServerFiles(c doctor.Checkup, file, name string) {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			bad++
-			c.Fail("settings", "put it there, or correct "+file, "%s names %s, which is not there", key, value)
+			c.Fail("settings", "put it there, or correct "+settingsFile, "%s names %s, which is not there", key, value)
 		case err != nil:
 			bad++
 			c.Warn("settings", "run it as root", "%s: %s", key, err)
 		case at != "":
 			bad++
-			c.Fail("settings", accessCommand(at, filepath.Clean(value), name, write), "the account %s cannot %s %s, which %s names, because of the rights of %s", name, word, value, key, at)
+			c.Fail("settings", suggestAccessFix(at, filepath.Clean(value), accountName, write), "the account %s cannot %s %s, which %s names, because of the rights of %s", accountName, word, value, key, at)
 		}
 	}
 	if err := lines.Err(); err != nil {
-		c.Warn("settings", "write it again", "%s cannot be read to its end: %s", file, err)
+		c.Warn("settings", "write it again", "%s cannot be read to its end: %s", settingsFile, err)
 	} else if bad == 0 && seen > 0 {
-		c.OK("settings", "the account %s can use the %s that %s names", name, display.Count(int64(seen), "file"), file)
+		c.OK("settings", "the account %s can use the %s that %s names", accountName, display.Count(int64(seen), "file"), settingsFile)
 	}
 }
 
-// accessCommand returns the shell command that gives an account access to a path. It changes
+// suggestAccessFix returns the shell command that gives an account access to a path. It changes
 // owners and permissions only in Sluice's own folders, because a key elsewhere may belong to
 // another service too, and a folder above it may be /root.
-func accessCommand(at, path, name string, write bool) string {
-	own := func(path string) bool {
+func suggestAccessFix(obstacle, path, accountName string, write bool) string {
+	inSluiceDir := func(path string) bool {
 		return strings.HasPrefix(path, "/etc/sluice/") || strings.HasPrefix(path, "/var/lib/sluice/")
 	}
 	switch info, err := os.Stat(path); {
-	case at == path && own(path):
-		return fmt.Sprintf("chown -R %s: %s", name, shellQuote(path))
-	case at != path && own(at+"/"):
-		return "chmod o+x " + shellQuote(at)
+	case obstacle == path && inSluiceDir(path):
+		return fmt.Sprintf("chown -R %s: %s", accountName, shellQuote(path))
+	case obstacle != path && inSluiceDir(obstacle+"/"):
+		return "chmod o+x " + shellQuote(obstacle)
 	case write || err != nil || info.IsDir():
-		return fmt.Sprintf("name a folder that belongs to %s, such as one below /var/lib/sluice", name)
+		return fmt.Sprintf("name a folder that belongs to %s, such as one below /var/lib/sluice", accountName)
 	}
-	return fmt.Sprintf("install -o %s -m 400 %s /etc/sluice/, and name that copy", name, shellQuote(path))
+	return fmt.Sprintf("install -o %s -m 400 %s /etc/sluice/, and name that copy", accountName, shellQuote(path))
 }
 
 func shellQuote(path string) string {

@@ -57,8 +57,8 @@ func (r clientSource) ListIncidents(ctx context.Context, q *sluicev1.ListInciden
 	return r.cl.ListIncidents(ctx, q)
 }
 
-// machineCredential returns this machine's certificate and its servers if the caller has no token
-// and may read them. Otherwise the certificate is nil.
+// machineCredential returns this machine's certificate and the servers' addresses, for a user who has no
+// token. It returns nil if the user has a token or cannot read the certificate.
 func machineCredential(a *command.App, machine setup.Machine) (*identity.Credential, []string) {
 	given, err := a.Remote.Resolve(a.Env)
 	if (err != nil && a.Remote.TokenFile+a.Remote.Addr+a.Remote.Context != "") || given.Token != "" {
@@ -76,12 +76,12 @@ func machineCredential(a *command.App, machine setup.Machine) (*identity.Credent
 	return nil, nil
 }
 
-// checkAsMachine asks a server to run the checks, and tries to reach each server from this
-// machine.
+// checkAsMachine logs in with the machine's certificate and asks a server to run the cluster's checks.
+// It also tries to reach each server from this machine.
 func checkAsMachine(ctx context.Context, c doctor.Checkup, cred *identity.Credential, servers []string, timeout time.Duration) {
 	conf, reached := identity.AgentTLS(cred), map[string]*sluicev1.Finding{}
 	conf.NextProtos = []string{"h2"}
-	try := func(addrs []string) {
+	checkServers := func(addrs []string) {
 		addrs = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(addrs))), func(addr string) bool { return reached[addr] != nil })
 		found := make([]*sluicev1.Finding, len(addrs))
 		var all sync.WaitGroup
@@ -93,27 +93,27 @@ func checkAsMachine(ctx context.Context, c doctor.Checkup, cred *identity.Creden
 			reached[addr] = found[i]
 		}
 	}
-	try(servers)
+	checkServers(servers)
 	var answer *sluicev1.ExamineResponse
 	var err error = workload.Errorf(workload.Unavailable, "no server can be reached from this machine").Hint("see the lines below; after a change of addresses: sluice cluster move")
 	for _, addr := range servers {
 		if reached[addr].GetVerdict() == "ok" && answer == nil {
-			answer, err = examineAt(ctx, conf, addr, timeout)
+			answer, err = requestCheckup(ctx, conf, addr, timeout)
 		}
 	}
 	if err != nil {
 		c.FailWith("servers", err)
 	}
-	try(answer.GetServers())
-	var ways []*sluicev1.Finding
+	checkServers(answer.GetServers())
+	var reachability []*sluicev1.Finding
 	for _, addr := range slices.Sorted(maps.Keys(reached)) {
 		f := reached[addr]
 		if f.Verdict != "ok" && answer != nil && !slices.Contains(answer.Servers, addr) {
 			f.Verdict, f.Text, f.Next = "warn", "is in this machine's settings, but is not a server of the cluster", "sluice cluster move --servers HOST,HOST..."
 		}
-		ways = append(ways, f)
+		reachability = append(reachability, f)
 	}
-	c.Findings = slices.Concat(c.Findings, answer.GetCheckup().GetFindings(), ways)
+	c.Findings = slices.Concat(c.Findings, answer.GetCheckup().GetFindings(), reachability)
 }
 
 func checkHandshake(ctx context.Context, conf *tls.Config, addr string, timeout time.Duration) *sluicev1.Finding {
@@ -132,7 +132,7 @@ func checkHandshake(ctx context.Context, conf *tls.Config, addr string, timeout 
 	return &sluicev1.Finding{Check: "server " + addr, Verdict: "fail", Text: display.FirstLine(err.Error()), Next: next}
 }
 
-func examineAt(ctx context.Context, conf *tls.Config, addr string, timeout time.Duration) (*sluicev1.ExamineResponse, error) {
+func requestCheckup(ctx context.Context, conf *tls.Config, addr string, timeout time.Duration) (*sluicev1.ExamineResponse, error) {
 	conn, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(credentials.NewTLS(conf)))
 	if err != nil {
 		return nil, err

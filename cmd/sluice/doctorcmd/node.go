@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// agentIdentity is where the packaged agent of this machine keeps its certificate.
-const agentIdentity = "/var/lib/sluice/agent/identity"
+// agentIdentityDir is where the packaged agent of this machine keeps its certificate.
+const agentIdentityDir = "/var/lib/sluice/agent/identity"
 
 // checkNodeCertificate checks the certificate of this machine's agent. Once it has expired the
 // servers hear nothing from the node, although the node still looks busy.

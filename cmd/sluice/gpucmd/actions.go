@@ -13,16 +13,16 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// gpuLocateCommand returns the command that makes devices show where they stand.
+// gpuLocateCommand returns `sluice gpu locate`, which switches network miners' locator lights on or off.
 func gpuLocateCommand(a *command.App) *cobra.Command {
-	var g selector
+	var g deviceSelector
 	var off bool
 	cmd := &cobra.Command{
 		Use: "locate [DEVICE|NODE...]", Short: "Blink the lights of devices, to find them",
 		Long: "Switch the locator light of network miners on, or off with --off. Sluice cannot\n" +
 			"control a light on GPUs.",
 		Example: "  sluice gpu locate --site bratsk-1 --hall tank --model \"Antminer S21\"",
-		Args:    g.args,
+		Args:    g.checkArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			action := "locate"
 			if off {
@@ -36,16 +36,16 @@ func gpuLocateCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// gpuRebootCommand returns the command that restarts self-contained devices.
+// gpuRebootCommand returns `sluice gpu reboot`, which restarts network miners.
 func gpuRebootCommand(a *command.App) *cobra.Command {
-	var g selector
+	var g deviceSelector
 	var because string
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "reboot [DEVICE|NODE...]", Short: "Restart miners on the network",
 		Long: "Restart miners on the network. They keep their settings, and mine again within\n" +
 			"minutes. The audit records the author and the reason.",
-		Args: g.args,
+		Args: g.checkArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return actOnDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)
 		},
@@ -56,8 +56,8 @@ func gpuRebootCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// actOnDevices performs a manual action on many devices, and reports each failure.
-func actOnDevices(ctx context.Context, a *command.App, args []string, g selector, req *sluicev1.TendDevicesRequest, yes bool) error {
+// actOnDevices sends a locate or reboot request for the selected devices, and prints each failure.
+func actOnDevices(ctx context.Context, a *command.App, args []string, sel deviceSelector, req *sluicev1.TendDevicesRequest, confirmed bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -66,10 +66,10 @@ func actOnDevices(ctx context.Context, a *command.App, args []string, g selector
 	if err != nil {
 		return err
 	}
-	if req.Devices, err = selectDevices(all.GetGpus(), args, g); err != nil {
+	if req.Devices, err = selectDevices(all.GetGpus(), args, sel); err != nil {
 		return err
 	}
-	if !yes {
+	if !confirmed {
 		if err := a.Confirm(ctx, fmt.Sprintf("Restart %s?", display.Count(int64(len(req.Devices)), "device"))); err != nil {
 			return err
 		}

@@ -21,10 +21,10 @@ func gpuForgetCommand(a *command.App) *cobra.Command {
 		Long: "Remove sold, moved or scrapped devices from the lists. Their past stays in the\n" +
 			"books. The command is refused while a node still has the device. A device that is\n" +
 			"put back is listed again.",
-		Args: devicesOrNodes,
+		Args: checkDeviceOrNodeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, arg := range args {
-				if scopeOf(arg) == "node" {
+				if scopeKindOf(arg) == "node" {
 					return cli.Usagef("%s is a node", arg).Hint("name its devices, such as %s/3, or: sluice node remove %s", arg, arg)
 				}
 			}

@@ -40,7 +40,7 @@ func Command(a *command.App) *cobra.Command {
 				return resp.GetGpus(), err
 			})
 			if err == nil {
-				warnOfUnusable(cmd.Context(), a, c, node)
+				warnOfUnusableMiners(cmd.Context(), a, c, node)
 			}
 			return err
 		},
@@ -48,12 +48,12 @@ func Command(a *command.App) *cobra.Command {
 	ls.Flags().StringVar(&node, "node", "", "only those of one node")
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
-	return a.WithClientFlags(command.Noun("gpu", "See and steer devices: GPUs and ASICs", append(orderCommands(a), ls, gpuReleaseCommand(a), gpuForgetCommand(a))...))
+	return a.WithClientFlags(command.Noun("gpu", "See and steer devices: GPUs and ASICs", append(manualControlCommands(a), ls, gpuReleaseCommand(a), gpuForgetCommand(a))...))
 }
 
-// warnOfUnusable names, below the list, the miner addresses that agents cannot use. It prints
+// warnOfUnusableMiners names, below the list, the miner addresses that agents cannot use. It prints
 // nothing if the nodes cannot be listed.
-func warnOfUnusable(ctx context.Context, a *command.App, c *client.Client, node string) {
+func warnOfUnusableMiners(ctx context.Context, a *command.App, c *client.Client, node string) {
 	if !a.HumanReadable() {
 		return
 	}
@@ -67,7 +67,7 @@ func warnOfUnusable(ctx context.Context, a *command.App, c *client.Client, node 
 	}
 }
 
-// DeviceList describes the list of devices.
+// DeviceList returns the columns of `sluice gpu list`. It reads currency only when the list is printed.
 func DeviceList(a *command.App, currency *string) output.List[*sluicev1.Gpu] {
 	type gpu = *sluicev1.Gpu
 	byLoss := slices.ContainsFunc(a.View.Sort, func(name string) bool {

@@ -14,25 +14,26 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// orderCommands returns the commands by which a user overrides what devices do.
-func orderCommands(a *command.App) []*cobra.Command {
+// manualControlCommands returns the subcommands of `sluice gpu` that control devices by hand, such as park.
+func manualControlCommands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{
-		gpuOrder(a, "park", "use: "+string(config.OverridePark), "Park devices, even if they would earn money"),
-		gpuOrder(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and start no others; the devices mine, or rest if mining does not pay"),
-		gpuOrder(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they train, or rest until a job fits"),
-		gpuOrder(a, "pin", "freeze: true", "Keep devices at their present use; a job runs to its end, and nothing follows it"),
+		gpuOverrideCommand(a, "park", "use: "+string(config.OverridePark), "Park devices, even if they would earn money"),
+		gpuOverrideCommand(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and start no others; the devices mine, or rest if mining does not pay"),
+		gpuOverrideCommand(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they train, or rest until a job fits"),
+		gpuOverrideCommand(a, "pin", "freeze: true", "Keep devices at their present use; a job runs to its end, and nothing follows it"),
 		gpuResumeCommand(a), gpuLocateCommand(a), gpuRebootCommand(a),
 	}
 }
 
-func gpuOrder(a *command.App, verb, rule, short string) *cobra.Command {
+// gpuOverrideCommand returns a command that applies an Override with the given rule to the selected devices.
+func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Command {
 	var o policycmd.OverrideFlags
-	var g selector
+	var g deviceSelector
 	cmd := &cobra.Command{
 		Use:   verb + " [DEVICE|NODE...]",
-		Short: short,
-		Long:  short + ".\n\nThe order lasts until --for has passed or \"sluice gpu resume\"; a later order for the same\ndevice or node replaces it. \"sluice explain gpu\" names it with its reason.",
-		Args:  g.args,
+		Short: summary,
+		Long:  summary + ".\n\nThe order lasts until --for has passed or \"sluice gpu resume\"; a later order for the same\ndevice or node replaces it. \"sluice explain gpu\" names it with its reason.",
+		Args:  g.checkArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if verb == "park" || verb == "mine" {
 				c, err := a.Connect()
@@ -44,13 +45,13 @@ func gpuOrder(a *command.App, verb, rule, short string) *cobra.Command {
 				}
 			}
 			if len(args) == 0 {
-				return policycmd.ApplyOverrides(cmd.Context(), a, verb, []policycmd.Override{{Name: g.orderName(), Rule: g.scope() + "\n" + rule + "\n"}}, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
+				return policycmd.ApplyOverrides(cmd.Context(), a, verb, []policycmd.Override{{Name: g.overrideName(), Rule: g.renderScope() + "\n" + rule + "\n"}}, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
 			}
-			var orders []policycmd.Override
+			var overrides []policycmd.Override
 			for _, arg := range args {
-				orders = append(orders, policycmd.Override{Name: orderName(arg), Rule: fmt.Sprintf("scope: {%s: %s}\n%s\n", scopeOf(arg), arg, rule)})
+				overrides = append(overrides, policycmd.Override{Name: overrideName(arg), Rule: fmt.Sprintf("scope: {%s: %s}\n%s\n", scopeKindOf(arg), arg, rule)})
 			}
-			return policycmd.ApplyOverrides(cmd.Context(), a, verb, orders, o, strings.ToUpper(verb[:1])+verb[1:]+" "+strings.Join(args, ", ")+"?")
+			return policycmd.ApplyOverrides(cmd.Context(), a, verb, overrides, o, strings.ToUpper(verb[:1])+verb[1:]+" "+strings.Join(args, ", ")+"?")
 		},
 	}
 	o.Add(cmd, "resume")
@@ -61,18 +62,18 @@ func gpuOrder(a *command.App, verb, rule, short string) *cobra.Command {
 
 func gpuResumeCommand(a *command.App) *cobra.Command {
 	var o policycmd.ApplyOptions
-	var g selector
+	var g deviceSelector
 	cmd := &cobra.Command{
 		Use:   "resume [DEVICE|NODE...]",
 		Short: "Return devices to Sluice's control after park, mine, train or pin",
-		Args:  g.args,
+		Args:  g.checkArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return policycmd.RemoveOverrides(cmd.Context(), a, []string{g.orderName()}, o, "Resume "+g.String()+"?")
+				return policycmd.RemoveOverrides(cmd.Context(), a, []string{g.overrideName()}, o, "Resume "+g.String()+"?")
 			}
 			var names []string
 			for _, arg := range args {
-				names = append(names, orderName(arg))
+				names = append(names, overrideName(arg))
 			}
 			return policycmd.RemoveOverrides(cmd.Context(), a, names, o, "Resume "+strings.Join(args, ", ")+"?")
 		},
@@ -82,15 +83,15 @@ func gpuResumeCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// devicesOrNodes checks arguments such as n07/3 and n07 before they become part
+// checkDeviceOrNodeArgs checks arguments such as n07/3 and n07 before they become part
 // of a document.
-func devicesOrNodes(cmd *cobra.Command, args []string) error {
+func checkDeviceOrNodeArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return cli.Usagef("%s: DEVICE|NODE is missing", cmd.CommandPath()).Hint("%s; such as n07/3, or n07 for all its devices", cmd.UseLine())
 	}
 	for _, arg := range args {
 		node, slot := arg, 0
-		if scopeOf(arg) == "device" {
+		if scopeKindOf(arg) == "device" {
 			node, slot = string(workload.DeviceID(arg).Node()), workload.DeviceID(arg).Slot()
 		}
 		if !workload.ValidName(node) || slot < 0 {
@@ -100,12 +101,14 @@ func devicesOrNodes(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-func scopeOf(arg string) string {
+func scopeKindOf(arg string) string {
 	if strings.Contains(arg, "/") {
 		return "device"
 	}
 	return "node"
 }
 
-// orderName returns the name of the Override for a device or node.
-func orderName(arg string) string { return scopeOf(arg) + "-" + strings.ReplaceAll(arg, "/", "-") }
+// overrideName returns the name of the Override for a device or node.
+func overrideName(arg string) string {
+	return scopeKindOf(arg) + "-" + strings.ReplaceAll(arg, "/", "-")
+}

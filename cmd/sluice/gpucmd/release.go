@@ -28,7 +28,7 @@ func gpuReleaseCommand(a *command.App) *cobra.Command {
 			"probation for half an hour, and then returns to all work. A device that fails\n" +
 			"keeps waiting. An offline node gets the release when it is back.\n\n" +
 			"The audit records the release, its reason and its author.",
-		Args: devicesOrNodes,
+		Args: checkDeviceOrNodeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return releaseDevices(cmd.Context(), a, args, because, yes)
 		},
@@ -38,18 +38,18 @@ func gpuReleaseCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func releaseDevices(ctx context.Context, a *command.App, args []string, because string, yes bool) error {
+func releaseDevices(ctx context.Context, a *command.App, args []string, reason string, confirmed bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
 	devices := args
-	if len(args) > 1 || scopeOf(args[0]) == "node" {
-		if devices, err = heldDevices(ctx, c, args); err != nil {
+	if len(args) > 1 || scopeKindOf(args[0]) == "node" {
+		if devices, err = listQuarantinedDevices(ctx, c, args); err != nil {
 			return err
 		}
 	}
-	if !yes {
+	if !confirmed {
 		verb := "Was"
 		if len(devices) > 1 {
 			verb = "Were"
@@ -60,7 +60,7 @@ func releaseDevices(ctx context.Context, a *command.App, args []string, because 
 	}
 	var failed []error
 	for _, device := range devices {
-		r, err := c.ReleaseDevice(ctx, &sluicev1.ReleaseDeviceRequest{Device: device, Because: because})
+		r, err := c.ReleaseDevice(ctx, &sluicev1.ReleaseDeviceRequest{Device: device, Because: reason})
 		if err == nil {
 			err = output.ShowOne(&a.Printer, r, (*sluicev1.ReleaseDeviceResponse).GetDevice, func(r *sluicev1.ReleaseDeviceResponse) {
 				fmt.Fprintf(a.Out, "%s is released; it was held for %s and is tested now\n", cli.Clean(r.GetDevice()), cli.Clean(r.GetCode()))
@@ -71,14 +71,14 @@ func releaseDevices(ctx context.Context, a *command.App, args []string, because 
 	return errors.Join(failed...)
 }
 
-// heldDevices lists the devices that the arguments name. Each argument must name one that waits
-// for its release.
-func heldDevices(ctx context.Context, c *client.Client, args []string) ([]string, error) {
+// listQuarantinedDevices returns the IDs of the quarantined devices among the devices and nodes in args. It fails
+// if an argument matches no quarantined device.
+func listQuarantinedDevices(ctx context.Context, c *client.Client, args []string) ([]string, error) {
 	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return nil, err
 	}
-	if _, err := selectDevices(resp.GetGpus(), args, selector{}); err != nil {
+	if _, err := selectDevices(resp.GetGpus(), args, deviceSelector{}); err != nil {
 		return nil, err
 	}
 	held := slices.DeleteFunc(resp.GetGpus(), func(g *sluicev1.Gpu) bool { return g.GetHealth() != string(workload.InQuarantine) })
@@ -87,5 +87,5 @@ func heldDevices(ctx context.Context, c *client.Client, args []string) ([]string
 			return nil, workload.Errorf(workload.Conflict, "%s does not wait for service; nothing was released", arg).Hint("sluice incident list")
 		}
 	}
-	return selectDevices(held, args, selector{})
+	return selectDevices(held, args, deviceSelector{})
 }

@@ -13,21 +13,21 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// selector selects devices by location and model instead of one by one.
-type selector struct{ site, hall, model string }
+// deviceSelector selects devices by location and model instead of one by one.
+type deviceSelector struct{ site, hall, model string }
 
-func (g *selector) addFlags(cmd *cobra.Command) {
+func (g *deviceSelector) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&g.site, "site", "", "all devices of this site")
 	f.StringVar(&g.hall, "hall", "", "all devices of this hall; goes with --site")
 	f.StringVar(&g.model, "model", "", "all devices of this model")
 }
 
-// args checks that a command names its devices either by arguments or by flags.
-func (g *selector) args(cmd *cobra.Command, args []string) error {
+// checkArgs checks that a command names its devices either by arguments or by flags.
+func (g *deviceSelector) checkArgs(cmd *cobra.Command, args []string) error {
 	switch {
-	case *g == selector{}:
-		return devicesOrNodes(cmd, args)
+	case *g == deviceSelector{}:
+		return checkDeviceOrNodeArgs(cmd, args)
 	case len(args) > 0:
 		return cli.Usagef("give devices and nodes, or --site, --hall and --model")
 	case g.hall != "" && g.site == "":
@@ -37,7 +37,7 @@ func (g *selector) args(cmd *cobra.Command, args []string) error {
 }
 
 // String describes the selector for people.
-func (g selector) String() string {
+func (g deviceSelector) String() string {
 	var parts []string
 	for _, p := range []struct{ what, name string }{{"model", g.model}, {"hall", g.hall}, {"site", g.site}} {
 		if p.name != "" {
@@ -47,8 +47,8 @@ func (g selector) String() string {
 	return "all of " + strings.Join(parts, ", ")
 }
 
-// scope returns the selector as the scope of a policy document.
-func (g selector) scope() string {
+// renderScope returns the selector as the scope of a policy document.
+func (g deviceSelector) renderScope() string {
 	var parts []string
 	for _, p := range []struct{ key, value string }{{"site", g.site}, {"hall", g.hall}, {"model", g.model}} {
 		if p.value != "" {
@@ -58,9 +58,9 @@ func (g selector) scope() string {
 	return "scope: {" + strings.Join(parts, ", ") + "}"
 }
 
-// orderName returns the name of the selector's Override. The next order for the same selector
-// replaces that document.
-func (g selector) orderName() string {
+// overrideName returns the name of the Override for the selected devices. Equal selectors get the same
+// name, so a later command replaces the earlier Override.
+func (g deviceSelector) overrideName() string {
 	parts := []string{"group"}
 	for _, p := range []string{g.site, g.hall, g.model} {
 		if name := places.Name([]string{strings.ReplaceAll(p, "+", "-plus")}); name != "" {
@@ -71,17 +71,18 @@ func (g selector) orderName() string {
 	return strings.Trim(name[:min(len(name), 63)], "-")
 }
 
-func (g selector) has(d *sluicev1.Gpu) bool {
+func (g deviceSelector) matchesFlags(d *sluicev1.Gpu) bool {
 	return (g.site == "" || d.GetSite() == g.site) && (g.hall == "" || d.GetHall() == g.hall) && (g.model == "" || d.GetModel() == g.model)
 }
 
-// matches reports whether the arguments name a device. Without arguments the selector decides.
-func (g selector) matches(args []string, d *sluicev1.Gpu) bool {
-	return slices.Contains(args, d.GetId()) || slices.Contains(args, d.GetNode()) || (len(args) == 0 && g.has(d))
+// matches reports whether args name the device or its node. Without args it reports whether the device
+// has the selected site, hall and model.
+func (g deviceSelector) matches(args []string, d *sluicev1.Gpu) bool {
+	return slices.Contains(args, d.GetId()) || slices.Contains(args, d.GetNode()) || (len(args) == 0 && g.matchesFlags(d))
 }
 
 // selectDevices lists the devices that the arguments or the selector name.
-func selectDevices(list []*sluicev1.Gpu, args []string, g selector) (out []string, err error) {
+func selectDevices(list []*sluicev1.Gpu, args []string, g deviceSelector) (out []string, err error) {
 	left := slices.Clone(args)
 	for _, d := range list {
 		if g.matches(args, d) {

@@ -11,37 +11,37 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// WarnOfStoppedJobs warns of the jobs that an order for some devices would stop, and of their work
-// since the last checkpoint. It reports whether there are any. It ignores errors, because the
-// order itself will meet them again.
-func WarnOfStoppedJobs(ctx context.Context, a *command.App, c *client.Client, covered func(*sluicev1.Gpu) bool) bool {
+// WarnOfStoppedJobs prints the jobs that run on the affected devices and would be stopped, each with its
+// work since the last checkpoint. It reports whether there are any. It ignores errors, because the
+// caller's next request will meet them again.
+func WarnOfStoppedJobs(ctx context.Context, a *command.App, c *client.Client, affected func(*sluicev1.Gpu) bool) (warned bool) {
 	gpus, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {
 		return false
 	}
 	var jobs []string
 	for _, g := range gpus.GetGpus() {
-		if g.GetJob() != "" && covered(g) && !slices.Contains(jobs, g.GetJob()) {
+		if g.GetJob() != "" && affected(g) && !slices.Contains(jobs, g.GetJob()) {
 			jobs = append(jobs, g.GetJob())
 		}
 	}
 	if len(jobs) == 0 {
 		return false
 	}
-	const few = 20
+	const maxListed = 20
 	status, _ := a.ClusterStatus(ctx)
-	for _, id := range jobs[:min(len(jobs), few)] {
+	for _, id := range jobs[:min(len(jobs), maxListed)] {
 		j, _ := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
-		fmt.Fprintf(a.Err, "job %s has to leave: %s\n", id, describeUnsaved(j, status.GetMarketMs()))
+		fmt.Fprintf(a.Err, "job %s has to leave: %s\n", id, describeUnsavedWork(j, status.GetMarketMs()))
 	}
-	if len(jobs) > few {
-		fmt.Fprintf(a.Err, "and so have %d more jobs\n", len(jobs)-few)
+	if len(jobs) > maxListed {
+		fmt.Fprintf(a.Err, "and so have %d more jobs\n", len(jobs)-maxListed)
 	}
 	return true
 }
 
-// describeUnsaved says what a running job loses unless it saves a checkpoint when asked.
-func describeUnsaved(j *sluicev1.Job, now int64) string {
+// describeUnsavedWork says what a running job loses unless it saves a checkpoint when asked.
+func describeUnsavedWork(j *sluicev1.Job, now int64) string {
 	attempts := j.GetAttempts()
 	if len(attempts) == 0 || now == 0 {
 		return "it is asked to save first"

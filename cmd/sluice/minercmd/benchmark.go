@@ -27,7 +27,7 @@ import (
 type benchmarkFlags struct {
 	file, name, algorithm, uuid, wallet, precision, dir string
 	pools, serials                                      []string
-	cap                                                 int64
+	powerCap                                            int64
 	warmUp, limit                                       time.Duration
 	byShares                                            bool
 }
@@ -52,7 +52,7 @@ func minerBenchmarkCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			b.byShares = cmd.Flags().Changed("precision")
-			return benchmark(cmd.Context(), a, b)
+			return runBenchmark(cmd.Context(), a, b)
 		},
 	}
 	f := cmd.Flags()
@@ -63,7 +63,7 @@ func minerBenchmarkCommand(a *command.App) *cobra.Command {
 	f.StringArrayVar(&b.serials, "serial", nil, "port with hashing chips, as PATH[,model=bm1370][,chips=4]")
 	f.StringArrayVar(&b.pools, "pool", nil, "pool endpoint; repeat for more, in order of preference")
 	f.StringVar(&b.wallet, "wallet", "benchmark", "wallet or account at the pool")
-	f.Int64Var(&b.cap, "power-cap", 0, "limit of the device's draw in watts; 0 = none")
+	f.Int64Var(&b.powerCap, "power-cap", 0, "limit of the device's draw in watts; 0 = none")
 	f.StringVar(&b.precision, "precision", "3%", "measure by accepted shares, until the 95 % interval is within this much of the rate")
 	f.DurationVar(&b.warmUp, "warm-up", 30*time.Second, "time left out at the beginning")
 	f.DurationVar(&b.limit, "limit", 30*time.Minute, "longest time to measure")
@@ -72,7 +72,7 @@ func minerBenchmarkCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
+func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	precision, err := workload.ParseShare(b.precision)
 	if err != nil || precision <= 0 {
 		return cli.Usagef("--precision %q is not a share above nothing, such as 3%%", b.precision)
@@ -84,7 +84,7 @@ func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 		return workload.Errorf(workload.Conflict, "the agent of %s runs, and may want the device", b.dir).
 			Hint("a running agent measures by itself: `sluice agent devices`; or stop it first")
 	}
-	order, cuda, err := benchmarkOrder(a, b)
+	order, cuda, err := buildBenchmarkOrder(a, b)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 		b.uuid = firstFreeGPU(ctx)
 	}
 	if b.uuid != "" || len(b.serials) > 0 {
-		if m.Devices, m.Device, err = benchmarkDevice(ctx, b); err != nil {
+		if m.Devices, m.Device, err = findBenchmarkDevice(ctx, b); err != nil {
 			return err
 		}
 		defer m.Devices.Close()
@@ -135,10 +135,10 @@ func benchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	return showBenchmark(a, result, m.Device.Model, end)
 }
 
-// benchmarkOrder builds a benchmark's order from the miner's catalogue entry, and reports whether
-// the miner uses NVIDIA GPUs.
-func benchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineOrder, cuda bool, err error) {
-	order = workload.MineOrder{Coin: "benchmark", Algorithm: b.algorithm, Pool: "benchmark", Wallet: b.wallet, Endpoints: b.pools, PowerCap: b.cap, Miner: "practice",
+// buildBenchmarkOrder returns the miner's command line and pool settings for a benchmark, from the Miner
+// document in --file or else for the practice miner. It also reports whether the miner uses NVIDIA GPUs.
+func buildBenchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineOrder, cuda bool, err error) {
+	order = workload.MineOrder{Coin: "benchmark", Algorithm: b.algorithm, Pool: "benchmark", Wallet: b.wallet, Endpoints: b.pools, PowerCap: b.powerCap, Miner: "practice",
 		Command: []string{"sluice", "practice", "miner", "--pool", "{pool.endpoint}", "--worker", "{wallet.address}", "--api", "127.0.0.1:{api.port}", "--duty-ppm", "900000"}}
 	if b.file == "" {
 		return order, false, nil
@@ -173,8 +173,9 @@ func firstFreeGPU(ctx context.Context) (uuid string) {
 	return uuid
 }
 
-// benchmarkDevice finds the device, and refuses one that is busy.
-func benchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, workload.Device, error) {
+// findBenchmarkDevice finds the device that --device or --serial names. It fails if that is busy or
+// unusable.
+func findBenchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, workload.Device, error) {
 	ports, err := agentcmd.ParsePorts(b.serials)
 	if err != nil {
 		return nil, workload.Device{}, err
@@ -205,8 +206,8 @@ func benchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, worklo
 	return nil, workload.Device{}, workload.Errorf(workload.NotFound, "no device %s on this machine", b.uuid).Hint("sluice agent devices")
 }
 
-// profileMode writes a measurement as an entry of a DeviceProfile's modes. An unknown draw is left out.
-func profileMode(b workload.Benchmark) string {
+// formatProfileMode formats a benchmark as a YAML entry of a DeviceProfile's modes, without an unknown power.
+func formatProfileMode(b workload.Benchmark) string {
 	mode := fmt.Sprintf("algorithm: %s, hashrate: %s", b.Algorithm, strings.ReplaceAll(workload.FormatHashrate(b.Hashrate), " ", ""))
 	if b.Watts >= 0 {
 		mode += fmt.Sprintf(", power: %dW", b.Watts)
@@ -217,7 +218,7 @@ func profileMode(b workload.Benchmark) string {
 	return "{" + mode + "}"
 }
 
-func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, end string) error {
+func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, endReason string) error {
 	if !a.HumanReadable() {
 		raw, err := json.Marshal(struct {
 			rate.Result
@@ -225,7 +226,7 @@ func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, end 
 			End       string             `json:"end"`
 			Model     workload.ModelName `json:"model,omitempty"`
 			Mode      string             `json:"mode"`
-		}{r, r.HalfWidth(), end, model, profileMode(r.Benchmark)})
+		}{r, r.HalfWidth(), endReason, model, formatProfileMode(r.Benchmark)})
 		if err != nil {
 			return err
 		}
@@ -241,21 +242,21 @@ func showBenchmark(a *command.App, r rate.Result, model workload.ModelName, end 
 		l.Add("hashrate", "%s", output.DescribeBenchmark(r.Benchmark))
 	} else {
 		l.Add("hashrate", "%s by the miner, readings from %s to %s in %d s", workload.FormatHashrate(r.Hashrate), workload.FormatHashrate(r.Low), workload.FormatHashrate(r.High), r.Seconds)
-		l.Add("shares", "%s", describeCheck(r))
+		l.Add("shares", "%s", describeShareCheck(r))
 	}
 	if r.Watts >= 0 {
 		l.Add("power", "%d W by the %s, %s per joule", r.Watts, r.PowerSource, strings.TrimSuffix(workload.FormatHashrate(r.PerJoule), "/s"))
 	} else {
 		l.Add("power", "not known: add the draw to the mode")
 	}
-	l.Add("ended by", "%s", end)
-	l.Add("mode", "%s", profileMode(r.Benchmark))
+	l.Add("ended by", "%s", endReason)
+	l.Add("mode", "%s", formatProfileMode(r.Benchmark))
 	l.Print()
 	return nil
 }
 
-// describeCheck says whether the accepted shares confirm the rate that the miner reports.
-func describeCheck(r rate.Result) string {
+// describeShareCheck says whether the accepted shares confirm the rate that the miner reports.
+func describeShareCheck(r rate.Result) string {
 	if r.Check == nil {
 		return fmt.Sprintf("%d accepted; the rate is not checked, as no work behind them is known", r.Shares)
 	}

@@ -39,7 +39,7 @@ func minerCheckCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func checkMiner(a *command.App, file, name, reply string) error {
+func checkMiner(a *command.App, file, name, replyFile string) error {
 	if file == "" {
 		return cli.Usagef("no file").Hint("give -f FILE with the Miner document")
 	}
@@ -60,8 +60,8 @@ func checkMiner(a *command.App, file, name, reply string) error {
 		// NotKnown gives the reason for each mapped figure that the answer lacks.
 		NotKnown map[string]string `json:"not_known,omitempty"`
 	}{Command: argv}
-	if reply != "" {
-		body, err := os.ReadFile(reply)
+	if replyFile != "" {
+		body, err := os.ReadFile(replyFile)
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func checkMiner(a *command.App, file, name, reply string) error {
 	return nil
 }
 
-// readMiner reads the Miner of a file.
+// readMiner returns the named Miner document of a file, or the file's only one if name is empty.
 func readMiner(a *command.App, file, name string) (config.Document, error) {
 	data, err := a.ReadDocument(file)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 )
 
-// Command is what mines on hardware that no other miner needs to drive. The
-// agent starts it under a shim, as it would any miner.
+// Command returns the command `sluice miner`, which benchmarks miners, checks Miner documents and mines
+// on serial hashing chips. The agent starts `sluice miner serial` as it would any other miner.
 func Command(a *command.App) *cobra.Command {
 	return command.Noun("miner", "Mine on hardware directly, as the agent's workloads do, and measure it", minerSerialCommand(a), minerBenchmarkCommand(a), minerCheckCommand(a))
 }

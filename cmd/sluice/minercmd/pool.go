@@ -55,7 +55,7 @@ func poolCheckCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(cmd)
 }
 
-func checkPool(ctx context.Context, a *command.App, what string, f poolFlags) error {
+func checkPool(ctx context.Context, a *command.App, urlOrName string, f poolFlags) error {
 	if f.samples < 1 || f.samples > 1000 {
 		return cli.Usagef("--samples %d is not in 1..1000", f.samples)
 	}
@@ -70,16 +70,16 @@ func checkPool(ctx context.Context, a *command.App, what string, f poolFlags) er
 			return cli.Usagef("--ca %s has no certificate", f.ca)
 		}
 	}
-	endpoints := []string{what}
-	if !strings.ContainsAny(what, ":/") {
-		pool, wallet, err := readPool(ctx, a, what)
+	endpoints := []string{urlOrName}
+	if !strings.ContainsAny(urlOrName, ":/") {
+		pool, wallet, err := readPool(ctx, a, urlOrName)
 		if err != nil {
 			return err
 		}
 		endpoints = pool.Endpoints
 		conf.User, conf.Password = cmp.Or(conf.User, wallet), cmp.Or(conf.Password, pool.Password)
 		if conf.Password == workload.Masked {
-			return workload.Errorf(workload.Denied, "only operators and admins may read the password of Pool %s", what).Hint("give --password")
+			return workload.Errorf(workload.Denied, "only operators and admins may read the password of Pool %s", urlOrName).Hint("give --password")
 		}
 	}
 	conf.User, conf.Password = cmp.Or(conf.User, "check"), cmp.Or(conf.Password, mining.DefaultPassword)

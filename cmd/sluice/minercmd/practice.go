@@ -21,8 +21,8 @@ import (
 // looks for it.
 const PracticePoolAddr = "127.0.0.1:3333"
 
-// PracticeCommand is real work for trying Sluice out: a pool that verifies shares,
-// a miner that finds them, and a training job that learns.
+// PracticeCommand returns the command `sluice practice`, which runs small real workloads for trying
+// Sluice out: a pool that verifies shares, a miner that finds them, and a training job.
 func PracticeCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{Use: "practice", Short: "Run a practice pool, miner or training job on this machine"}
 	cmd.AddCommand(practicePoolCommand(a), practiceMinerCommand(a), practiceTrainCommand(a))
@@ -67,13 +67,13 @@ func practiceTrainCommand(a *command.App) *cobra.Command {
 					return workload.Errorf(workload.Invalid, "there is nowhere to save to").Hint("give --dir, or run it as a job with checkpoint.dir")
 				}
 			}
-			// Each epoch has a directory of its own beside the earlier ones.
+			// A restarted job saves to a new directory, and resumes from that of an earlier run.
 			if old := os.Getenv("SLUICE_RESUME_DIR"); old != "" {
 				conf.Resume = append(conf.Resume, filepath.Clean(old))
 			}
 			conf.Out = a.Out
 			err := trainee.Run(cmd.Context(), conf)
-			if errors.Is(err, trainee.ErrSaved) { // The trainee has already reported that.
+			if errors.Is(err, trainee.ErrSaved) { // Run has already printed that it saved a checkpoint.
 				return &cli.Exit{Code: trainee.ExitCode(err)}
 			}
 			return err

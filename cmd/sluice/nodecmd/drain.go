@@ -35,13 +35,13 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 			"that wait for their turn keep working. Without these flags, a node stays drained\n" +
 			"until \"sluice node resume\".",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if req.Nodes, err = nodeNames(cmd, args); err != nil {
+			if req.Nodes, err = parseNodeNames(cmd, args); err != nil {
 				return err
 			}
 			if cmd.Flags().Changed("within") {
 				req.WithinMs = new(within.Milliseconds())
 			}
-			return drain(cmd.Context(), a, req, wait, yes)
+			return drainNodes(cmd.Context(), a, req, wait, yes)
 		},
 	}
 	f := cmd.Flags()
@@ -56,8 +56,8 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// nodeNames parses node names, including lists in Slurm's notation.
-func nodeNames(cmd *cobra.Command, args []string) (nodes []string, err error) {
+// parseNodeNames parses node names, including lists in Slurm's notation.
+func parseNodeNames(cmd *cobra.Command, args []string) (nodes []string, err error) {
 	for _, arg := range args {
 		names, err := slurm.Expand(arg)
 		if err != nil || len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { return !workload.ValidName(n) }) {
@@ -71,7 +71,7 @@ func nodeNames(cmd *cobra.Command, args []string) (nodes []string, err error) {
 	return nodes, nil
 }
 
-func drain(ctx context.Context, a *command.App, req *sluicev1.DrainNodesRequest, wait, yes bool) error {
+func drainNodes(ctx context.Context, a *command.App, req *sluicev1.DrainNodesRequest, wait, confirmed bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func drain(ctx context.Context, a *command.App, req *sluicev1.DrainNodesRequest,
 	if req.WithinMs != nil {
 		gpucmd.WarnOfStoppedJobs(ctx, a, c, func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
 	}
-	if !yes && a.OutTTY && a.ErrTTY && (req.WithinMs != nil || req.Update || req.Reboot) {
+	if !confirmed && a.OutTTY && a.ErrTTY && (req.WithinMs != nil || req.Update || req.Reboot) {
 		if err := a.Confirm(ctx, "Drain "+slurm.Compress(req.Nodes)+"?"); err != nil {
 			return err
 		}
@@ -124,7 +124,7 @@ func nodeWaitCommand(a *command.App) *cobra.Command {
 			"update and reboot. The command fails as soon as the maintenance of a node fails.\n" +
 			"Interrupting it does not stop the drain.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			nodes, err := nodeNames(cmd, args)
+			nodes, err := parseNodeNames(cmd, args)
 			if err != nil {
 				return err
 			}
@@ -138,7 +138,7 @@ func nodeWaitCommand(a *command.App) *cobra.Command {
 }
 
 func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []string) error {
-	over, told := errors.New("over"), map[string]string{}
+	errDone, lastPrinted := errors.New("over"), map[string]string{}
 	progress := a.Out
 	if !a.HumanReadable() {
 		progress = a.Err
@@ -152,7 +152,7 @@ func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []s
 		for _, n := range resp.GetNodes() {
 			nodes[n.GetId()] = n
 		}
-		result := over
+		result := errDone
 		for _, name := range names {
 			if nodes[name] == nil {
 				return workload.Errorf(workload.NotFound, "there is no node %q", name).Hint("sluice node list")
@@ -162,9 +162,9 @@ func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []s
 				return workload.Errorf(workload.Conflict, "the maintenance of %s failed: %s", name, cli.Clean(m.GetText())).
 					Hint("repair it, then drain it again or resume it; the waiting nodes then continue")
 			}
-			if words := describeMaintenance(a, m); told[name] != words {
-				told[name] = words
-				fmt.Fprintf(progress, "%s %s\n", name, words)
+			if text := describeMaintenance(a, m); lastPrinted[name] != text {
+				lastPrinted[name] = text
+				fmt.Fprintf(progress, "%s %s\n", name, text)
 			}
 			if m.GetBy() != "" && (m.GetState() != string(workload.StepDrained) || m.GetUpdate() || m.GetReboot()) {
 				result = nil
@@ -172,7 +172,7 @@ func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []s
 		}
 		return result
 	})
-	if errors.Is(err, over) {
+	if errors.Is(err, errDone) {
 		return nil
 	}
 	if err == nil {
@@ -187,7 +187,7 @@ func nodeResumeCommand(a *command.App) *cobra.Command {
 		Use:   "resume NODE...",
 		Short: "Return nodes to work after a drain, or after quick failures of jobs",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if req.Nodes, err = nodeNames(cmd, args); err != nil {
+			if req.Nodes, err = parseNodeNames(cmd, args); err != nil {
 				return err
 			}
 			c, err := a.Connect()

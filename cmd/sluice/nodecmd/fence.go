@@ -25,44 +25,44 @@ func nodeFenceCommand(a *command.App) *cobra.Command {
 			"devices again after a reboot.\n\n" +
 			"The command is refused while the node still answers.",
 		Args: command.Arguments("NODE"),
-		RunE: func(cmd *cobra.Command, args []string) error { return fence(cmd.Context(), a, args[0], yes) },
+		RunE: func(cmd *cobra.Command, args []string) error { return fenceNode(cmd.Context(), a, args[0], yes) },
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
 }
 
-func fence(ctx context.Context, a *command.App, node string, yes bool) error {
+func fenceNode(ctx context.Context, a *command.App, node string, confirmed bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	now, err := c.FenceNode(ctx, &sluicev1.FenceNodeRequest{Node: node, Preview: true})
+	preview, err := c.FenceNode(ctx, &sluicev1.FenceNodeRequest{Node: node, Preview: true})
 	if err != nil {
 		return err
 	}
-	if !yes {
-		fmt.Fprintf(a.Err, "node %s is %s; this work may still run there:\n", cli.Clean(now.GetNode()), now.GetState())
-		for _, r := range now.GetRanks() {
+	if !confirmed {
+		fmt.Fprintf(a.Err, "node %s is %s; this work may still run there:\n", cli.Clean(preview.GetNode()), preview.GetState())
+		for _, r := range preview.GetRanks() {
 			fmt.Fprintf(a.Err, "  %s\n", cli.Clean(describeRank(r)))
 		}
-		if len(now.GetRanks()) == 0 {
+		if len(preview.GetRanks()) == 0 {
 			fmt.Fprintln(a.Err, "  nothing")
 		}
 		if err := a.Confirm(ctx, fmt.Sprintf("Is %s powered off?", cli.Clean(node))); err != nil {
 			return err
 		}
 	}
-	// The fence applies to the boot that the user confirmed, not to a later one.
-	r, err := c.FenceNode(ctx, &sluicev1.FenceNodeRequest{Node: node, Boot: now.GetBoot()})
+	// Naming the boot that the user saw keeps a node that has rebooted since from being fenced.
+	r, err := c.FenceNode(ctx, &sluicev1.FenceNodeRequest{Node: node, Boot: preview.GetBoot()})
 	if err != nil {
 		return err
 	}
 	return output.ShowOne(&a.Printer, r, (*sluicev1.FenceNodeResponse).GetNode, func(r *sluicev1.FenceNodeResponse) {
-		fmt.Fprintf(a.Out, "node %s is %s; %s ended as lost\n", r.GetNode(), r.GetState(), display.Count(jobsIn(r.GetRanks()), "job"))
+		fmt.Fprintf(a.Out, "node %s is %s; %s ended as lost\n", r.GetNode(), r.GetState(), display.Count(countJobRanks(r.GetRanks()), "job"))
 	})
 }
 
-func jobsIn(ranks []*sluicev1.FencedRank) (n int64) {
+func countJobRanks(ranks []*sluicev1.FencedRank) (n int64) {
 	for _, r := range ranks {
 		if r.GetJob() != "" {
 			n++

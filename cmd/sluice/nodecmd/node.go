@@ -44,7 +44,7 @@ func Command(a *command.App) *cobra.Command {
 		Use:   "show NODE",
 		Short: "Show one node and its devices",
 		Args:  command.Arguments("NODE"),
-		RunE:  func(cmd *cobra.Command, args []string) error { return nodeShow(cmd.Context(), a, args[0]) },
+		RunE:  func(cmd *cobra.Command, args []string) error { return showNode(cmd.Context(), a, args[0]) },
 	}
 	return a.WithClientFlags(command.Noun("node", "Set up, list, drain, fence and remove nodes", ls, show, clustercmd.NodeJoinCommand(a),
 		nodeDrainCommand(a), nodeWaitCommand(a), nodeResumeCommand(a), nodeMoveCommand(a), nodeFenceCommand(a), nodeRemoveCommand(a)))
@@ -65,7 +65,7 @@ func nodeList(a *command.App) output.List[*sluicev1.Node] {
 			{Name: "mining", Header: "MINING", Num: func(n node) int64 { return n.GetDevices().GetMining() }},
 			{Name: "parked", Header: "PARKED", Num: func(n node) int64 { return n.GetDevices().GetParked() }},
 			{Name: "watts", Header: "POWER W", Num: node.GetWatts, Cell: func(n node) string { return display.Draw(n.GetWatts(), n.GetWattsEstimated()) }},
-			{Name: "seen", Header: "HEARD", Cell: func(n node) string { return ago(a, n.GetLastSeenMs()) }, Raw: func(n node) string { return display.Timestamp(n.GetLastSeenMs()) }},
+			{Name: "seen", Header: "HEARD", Cell: func(n node) string { return formatTimeAgo(a, n.GetLastSeenMs()) }, Raw: func(n node) string { return display.Timestamp(n.GetLastSeenMs()) }},
 			{Name: "sim", Header: "SIM", Cell: func(n node) string { return output.SimulatedMark(n.GetSim()) }, Raw: func(n node) string { return strconv.FormatBool(n.GetSim()) }},
 			{Name: "rack", Header: "RACK", Wide: true, Cell: node.GetRack},
 			{Name: "version", Header: "VERSION", Wide: true, Cell: node.GetVersion},
@@ -74,8 +74,8 @@ func nodeList(a *command.App) output.List[*sluicev1.Node] {
 	}
 }
 
-// nodeState describes a node's state for people. It includes what keeps a reachable node from
-// working, and why a rebooting node is silent.
+// nodeState returns the state to display for a node. For a ready or rebooting node in maintenance that
+// is the maintenance step, which explains why it does not work or does not answer.
 func nodeState(n *sluicev1.Node) string {
 	if m := n.GetMaintenance(); m != nil && (n.GetState() == "ready" || m.GetState() == string(workload.StepRebooting)) {
 		return m.GetState()
@@ -83,16 +83,16 @@ func nodeState(n *sluicev1.Node) string {
 	return n.GetState()
 }
 
-// ago shows how long ago an instant of the real clock was. A server's clock may
-// be a little ahead of ours.
-func ago(a *command.App, ms int64) string {
-	if ms == 0 {
+// formatTimeAgo formats the time since a wall-clock timestamp. A future timestamp is treated as now, because a
+// server's clock may be a little ahead of ours.
+func formatTimeAgo(a *command.App, unixMs int64) string {
+	if unixMs == 0 {
 		return "not yet"
 	}
-	return display.Duration(max(0, a.Now().UnixMilli()-ms)) + " ago"
+	return display.Duration(max(0, a.Now().UnixMilli()-unixMs)) + " ago"
 }
 
-func nodeShow(ctx context.Context, a *command.App, id string) error {
+func showNode(ctx context.Context, a *command.App, id string) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func nodeShow(ctx context.Context, a *command.App, id string) error {
 		}
 	}
 	l.Add("place", "%s / %s / %s", display.OrUnknown(node.GetSite()), display.OrUnknown(node.GetHall()), display.OrUnknown(node.GetRack()))
-	l.Add("agent", "%s at %s, heard %s", display.OrUnknown(node.GetVersion()), display.OrUnknown(node.GetAddress()), ago(a, node.GetLastSeenMs()))
+	l.Add("agent", "%s at %s, heard %s", display.OrUnknown(node.GetVersion()), display.OrUnknown(node.GetAddress()), formatTimeAgo(a, node.GetLastSeenMs()))
 	if m, err := c.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{Node: id, Kind: string(incident.NodeClock)}); err == nil { // Older servers do not know this kind.
 		for _, i := range m.GetIncidents() {
 			if i.GetKind() == string(incident.NodeClock) {

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// withOwnerHint adds a hint to a permission error that names the account which must own the file.
-// Such errors occur when the server was set up as root.
+// withOwnerHint adds to a permission error the chown command that gives the file to the server's
+// account. Such errors occur when the server was set up as root. Other errors are returned unchanged.
 func withOwnerHint(err error) error {
 	at, ok := errors.AsType[*fs.PathError](err)
 	if !ok || !errors.Is(at, fs.ErrPermission) {

@@ -44,8 +44,8 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if election < shortestElection || election > longestElection {
-				return cli.Usagef("--election-timeout must be from %s to %s, not %s", shortestElection, longestElection, election)
+			if election < minElectionTimeout || election > maxElectionTimeout {
+				return cli.Usagef("--election-timeout must be from %s to %s, not %s", minElectionTimeout, maxElectionTimeout, election)
 			}
 			if notices != "" {
 				if conf.Notify, err = notify.Read(notices); err != nil {
@@ -115,11 +115,11 @@ func openBackupLocation(a *command.App, address string, plan record.BackupPlan) 
 		File: a.Env("AWS_SHARED_CREDENTIALS_FILE"), Profile: a.Env("AWS_PROFILE"), Region: a.Env("AWS_REGION")})
 }
 
-// Below the shortest, servers replace leaders that live; beyond the longest, nodes
-// stop waiting for a new one.
+// These are the limits of --election-timeout. With a shorter timeout, servers would replace healthy
+// leaders. With a longer one, nodes would give up before a new leader is elected.
 const (
-	shortestElection = 200 * time.Millisecond
-	longestElection  = 5 * time.Second
+	minElectionTimeout = 200 * time.Millisecond
+	maxElectionTimeout = 5 * time.Second
 )
 
 func runServer(ctx context.Context, conf scheduler.Config) error {
@@ -164,7 +164,8 @@ func runServer(ctx context.Context, conf scheduler.Config) error {
 	return errors.Join(err, s.Close())
 }
 
-// issueFirstToken gives a new cluster its first admin. Later starts change nothing.
+// issueFirstToken issues a new cluster's first admin token and writes it into dir. It does nothing if
+// that file exists or the cluster already has users.
 func issueFirstToken(ctx context.Context, s *scheduler.Server, dir, name string) error {
 	file := filepath.Join(dir, scheduler.AdminToken)
 	if _, err := os.Stat(file); err == nil {
