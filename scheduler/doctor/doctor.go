@@ -14,37 +14,39 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// What doctor thinks worth a word.
+// These are the thresholds at which the checks warn or fail, and the limits on what they read.
 const (
-	clockWarn = 500 * time.Millisecond
-	clockFail = 2 * time.Second // A leader so far ahead is not to be trusted.
+	clockSkewWarn = 500 * time.Millisecond
+	clockSkewFail = 2 * time.Second // A leader whose clock is this far ahead cannot be trusted.
 	// CertificateWarn is the remaining lifetime below which a certificate gets a warning.
-	CertificateWarn = 48 * time.Hour // Certificates are valid for a week.
-	diskWarnPercent = 15
-	diskFailBytes   = 1 << 30
-	lagWarn         = 1000 // This counts log entries.
-	policyOldWarn   = time.Minute
-	newestJobs      = 500 // The documents of this many jobs are read.
+	CertificateWarn     = 48 * time.Hour // Certificates are valid for a week.
+	diskFreeWarnPercent = 15
+	diskFreeFailBytes   = 1 << 30
+	logLagWarnEntries   = 1000 // A server that is more Raft log entries behind than this gets a warning.
+	policyAgeWarn       = time.Minute
+	maxJobsChecked      = 500 // This many of the newest jobs are searched for plaintext secrets.
 )
 
-// Checkup collects the findings of checks.
+// Checkup runs health checks on a cluster and collects their results, each of which is ok, warn or fail.
 type Checkup struct{ *sluicev1.Checkup }
 
-func (c Checkup) add(verdict, check, next, format string, args ...any) {
+func (c Checkup) addFinding(verdict, check, next, format string, args ...any) {
 	c.Findings = append(c.Findings, &sluicev1.Finding{Check: check, Verdict: verdict, Text: fmt.Sprintf(format, args...), Next: next})
 }
 
 // OK records a check that passed.
-func (c Checkup) OK(check, format string, args ...any) { c.add("ok", check, "", format, args...) }
+func (c Checkup) OK(check, format string, args ...any) {
+	c.addFinding("ok", check, "", format, args...)
+}
 
 // Warn records a warning and the next step to take.
 func (c Checkup) Warn(check, next, format string, args ...any) {
-	c.add("warn", check, next, format, args...)
+	c.addFinding("warn", check, next, format, args...)
 }
 
 // Fail records a failure and the next step to take.
 func (c Checkup) Fail(check, next, format string, args ...any) {
-	c.add("fail", check, next, format, args...)
+	c.addFinding("fail", check, next, format, args...)
 }
 
 // FailWith records an error as a failure, with the next step that the error carries.
@@ -52,8 +54,8 @@ func (c Checkup) FailWith(check string, err error) {
 	c.Fail(check, workload.NextOf(err), "%s", display.FirstLine(err.Error()))
 }
 
-// CheckFleet checks everything but the servers themselves. With forNode it leaves out jobs and
-// tokens, which a node may not see.
+// CheckFleet checks the policy, price feeds, budgets, nodes, devices, jobs, tokens and incidents. If the caller is
+// a node (forNode), it skips jobs and tokens, which a node may not see.
 func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 	st, err := cl.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 	if err != nil { // Every other request would fail in the same way.
@@ -72,14 +74,14 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 	if gpus, err := cl.ListGpus(ctx, &sluicev1.ListGpusRequest{}); err != nil {
 		c.FailWith("devices", err)
 	} else {
-		c.checkDevices(gpus.GetGpus())
+		c.checkQuarantinedDevices(gpus.GetGpus())
 		c.checkMining(gpus.GetGpus())
 		c.checkProfiles(gpus.GetGpus())
 	}
 	if docs, err := cl.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{}); err != nil {
 		c.FailWith("policy", err)
 	} else {
-		c.checkDocuments(docs)
+		c.checkPolicyDocuments(docs)
 		c.checkTenants(docs, nodes.GetNodes())
 	}
 	if !forNode {
@@ -96,7 +98,7 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 }
 
 func (c Checkup) checkJobsAndTokens(ctx context.Context, cl Source) {
-	if m, err := cl.ListJobs(ctx, &sluicev1.ListJobsRequest{Limit: newestJobs, Newest: true}); err != nil {
+	if m, err := cl.ListJobs(ctx, &sluicev1.ListJobsRequest{Limit: maxJobsChecked, Newest: true}); err != nil {
 		c.FailWith("jobs", err)
 	} else {
 		c.checkPlaintextSecrets(m.GetJobs())

@@ -117,11 +117,15 @@ func TestDoctorVerdicts(t *testing.T) {
 		{"nodes in trouble", func(c Checkup) {
 			c.checkNodes([]*sluicev1.Node{{Id: "a", State: "unknown"}, {Id: "b", State: "fenced"}, {Id: "c", State: "ready", Drivers: []*sluicev1.NodeDriver{{Driver: "nvml", State: "mismatch"}}}})
 		}, "warn nodes, warn nodes, warn drivers"},
-		{"quarantine", func(c Checkup) { c.checkDevices([]*sluicev1.Gpu{{Id: "a/0"}, {Id: "a/1", Health: "quarantined"}}) }, "warn devices"},
+		{"quarantine", func(c Checkup) {
+			c.checkQuarantinedDevices([]*sluicev1.Gpu{{Id: "a/0"}, {Id: "a/1", Health: "quarantined"}})
+		}, "warn devices"},
 		{"policy not acted on", func(c Checkup) {
-			c.checkDocuments(&sluicev1.ListPoliciesResponse{Policies: []*sluicev1.Policy{{Kind: "RoleBinding", Name: "b", Yaml: "kind: RoleBinding\nname: b\nrole: user\nsubjects: [ann]\nscope: {site: s}\n"}}})
+			c.checkPolicyDocuments(&sluicev1.ListPoliciesResponse{Policies: []*sluicev1.Policy{{Kind: "RoleBinding", Name: "b", Yaml: "kind: RoleBinding\nname: b\nrole: user\nsubjects: [ann]\nscope: {site: s}\n"}}})
 		}, "warn policy"},
-		{"invalid policy", func(c Checkup) { c.checkDocuments(&sluicev1.ListPoliciesResponse{Invalid: []string{"Site/x: bad"}}) }, "fail policy"},
+		{"invalid policy", func(c Checkup) {
+			c.checkPolicyDocuments(&sluicev1.ListPoliciesResponse{Invalid: []string{"Site/x: bad"}})
+		}, "fail policy"},
 		{"a key in the open", func(c Checkup) {
 			c.OK("jobs", "")
 			c.checkPlaintextSecrets([]*sluicev1.Job{{Id: "7", SpecYaml: "kind: Job\nname: a\ngang: {gpus: 1}\nrun: {command: [x], env: {HF_HOME: /data, WANDB_API_KEY: abc}}\n"}})

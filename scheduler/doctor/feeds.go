@@ -39,10 +39,10 @@ func GroupFaults(faults []*sluicev1.FeedFault) [][]*sluicev1.FeedFault {
 }
 
 // DescribeFault says why a group of feeds cannot be read, and for how long.
-func DescribeFault(alike ...*sluicev1.FeedFault) string {
-	f, names := alike[0], alike[0].GetFeed()
-	if len(alike) > 1 {
-		names += " and " + display.Count(int64(len(alike)-1), "other feed")
+func DescribeFault(faults ...*sluicev1.FeedFault) string {
+	f, names := faults[0], faults[0].GetFeed()
+	if len(faults) > 1 {
+		names += " and " + display.Count(int64(len(faults)-1), "other feed")
 	}
 	return fmt.Sprintf("%s cannot be read for %s: %s", names, display.Duration(f.GetAgeMs()), display.FirstLine(f.GetText()))
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// checkClocksAndNotifications reports the incidents that no other check finds.
+// checkClocksAndNotifications warns of incidents about node clocks and failed notifications, which no other check
+// finds.
 func (c Checkup) checkClocksAndNotifications(list []*sluicev1.Incident) {
 	var clocks []string
 	for _, i := range list {

@@ -9,37 +9,37 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// checkMining warns of devices that repeatedly fail to mine. A single failure may be due to a pool
-// or a cable, and is ignored unless a login or an order was refused. Each cause gives one warning,
-// as many devices may fail together.
+// checkMining warns of devices that repeatedly fail to mine. A single failure may be due to a pool or a cable, and
+// is ignored unless a login or the instruction to mine was refused. Each cause gives one warning, as many devices
+// may fail together.
 func (c Checkup) checkMining(gpus []*sluicev1.Gpu) {
 	type cause struct{ text, next string }
-	var order []cause
+	var causes []cause
 	devices := map[cause][]string{}
 	for _, g := range gpus {
 		f := g.GetFailure()
 		if f == nil || (f.GetInARow() < 2 && f.GetCode() != string(workload.CodeLoginRefused) && f.GetCode() != string(workload.CodeOrderRefused)) {
 			continue
 		}
-		k := cause{describeCause(f), f.GetNext()}
+		k := cause{describeMiningFailure(f), f.GetNext()}
 		if devices[k] == nil {
-			order = append(order, k)
+			causes = append(causes, k)
 		}
 		devices[k] = append(devices[k], g.GetId())
 	}
-	const few = 5
-	for i, k := range order {
-		if i == few {
-			c.Warn("devices", "sluice gpu list", "fails for %d more causes", len(order)-few)
+	const maxCauses = 5
+	for i, k := range causes {
+		if i == maxCauses {
+			c.Warn("devices", "sluice gpu list", "fails for %d more causes", len(causes)-maxCauses)
 			break
 		}
 		c.Warn("devices", k.next, "%s: %s", display.FirstFew(devices[k]), k.text)
 	}
 }
 
-// describeCause describes a failure without the details that differ between devices, such as how
+// describeMiningFailure describes a failure without the details that differ between devices, such as how
 // often it occurred.
-func describeCause(f *sluicev1.MiningFailure) string {
+func describeMiningFailure(f *sluicev1.MiningFailure) string {
 	words := []string{f.GetCode()}
 	if f.GetMiner() != "" {
 		words = append(words, "miner "+f.GetMiner())

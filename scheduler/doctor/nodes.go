@@ -35,7 +35,7 @@ func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 	}
 }
 
-func (c Checkup) checkDevices(gpus []*sluicev1.Gpu) {
+func (c Checkup) checkQuarantinedDevices(gpus []*sluicev1.Gpu) {
 	var out []string
 	for _, g := range gpus {
 		if g.GetUse() == string(workload.Quarantined) || g.GetHealth() == string(workload.InQuarantine) {

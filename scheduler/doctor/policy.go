@@ -23,27 +23,27 @@ func (c Checkup) checkPolicyStore(st *sluicev1.Status) {
 		c.Warn("policy store", "sluice policy get shows which; apply it again", "%s", store)
 	case !store.Works():
 		c.Fail("policy store", cmp.Or(store.Next, "check etcd; until then the last good policy stays in force"), "%s", store.Text)
-	case age > policyOldWarn:
+	case age > policyAgeWarn:
 		c.Warn("policy store", "check etcd", "revision %d, read %s ago", st.GetConfigRevision(), display.Duration(age.Milliseconds()))
 	default:
 		c.OK("policy store", "revision %d, read %s ago", st.GetConfigRevision(), display.Duration(age.Milliseconds()))
 	}
 }
 
-// checkDocuments reports policy documents that are invalid, or that have fields which this version
+// checkPolicyDocuments reports policy documents that are invalid, or that have fields which this version
 // ignores.
-func (c Checkup) checkDocuments(docs *sluicev1.ListPoliciesResponse) {
-	var idle []string
+func (c Checkup) checkPolicyDocuments(docs *sluicev1.ListPoliciesResponse) {
+	var ignoredFields []string
 	var all []config.Document
 	for _, p := range docs.GetPolicies() {
 		parsed, err := config.Parse(PolicyKey(p), []byte(p.GetYaml()))
 		if err != nil {
-			continue // written by a newer program; the server has judged it
+			continue // A newer version wrote this document, and the server has validated it.
 		}
 		all = append(all, parsed...)
 		for _, d := range parsed {
 			if keys := planner.NotActedOn(d); len(keys) > 0 {
-				idle = append(idle, PolicyKey(p)+" "+strings.Join(keys, ", "))
+				ignoredFields = append(ignoredFields, PolicyKey(p)+" "+strings.Join(keys, ", "))
 			}
 		}
 	}
@@ -51,16 +51,16 @@ func (c Checkup) checkDocuments(docs *sluicev1.ListPoliciesResponse) {
 	if len(docs.GetInvalid()) > 0 {
 		c.Fail("policy", "apply them again", "cannot be used: %s", display.FirstFew(docs.GetInvalid()))
 	}
-	if len(idle) > 0 {
-		c.Warn("policy", "do not rely on them", "stored, but not acted on: %s", display.FirstFew(idle))
+	if len(ignoredFields) > 0 {
+		c.Warn("policy", "do not rely on them", "stored, but not acted on: %s", display.FirstFew(ignoredFields))
 	}
-	if len(docs.GetInvalid())+len(idle) == 0 {
+	if len(docs.GetInvalid())+len(ignoredFields) == 0 {
 		c.OK("policy", "%s, every field acted on", display.Count(int64(len(docs.GetPolicies())), "document"))
 	}
 }
 
-// checkAlgorithms reports algorithm names that are probably misspelt. A profile that merely fits
-// no coin may be intended, and is not reported.
+// checkAlgorithms warns of mining algorithms in the policy whose names are probably misspelt. A device profile
+// whose algorithm merely matches no coin may be intended, and is not reported.
 func (c Checkup) checkAlgorithms(docs []config.Document) {
 	var notes []string
 	set := config.NewSet(docs...)

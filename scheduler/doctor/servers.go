@@ -11,17 +11,17 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// Quorum counts the voters that are reachable, and all voters.
-func Quorum(m *sluicev1.GetMembersResponse) (up, voters int) {
+// Quorum returns how many of the servers that vote in Raft are reachable, and how many vote in total.
+func Quorum(m *sluicev1.GetMembersResponse) (reachable, voters int) {
 	for _, s := range m.GetMembers() {
 		if s.GetVoter() {
 			voters++
 			if Reachable(s) {
-				up++
+				reachable++
 			}
 		}
 	}
-	return up, voters
+	return reachable, voters
 }
 
 // Reachable reports whether a server is running and can be reached.
@@ -109,11 +109,11 @@ func (c Checkup) checkServer(s *sluicev1.Member) {
 		c.Fail(s.GetId(), "see its checks below; docs/operations.md", "%s", s.GetTrouble())
 	}
 	clock := time.Duration(s.GetClockMs()) * time.Millisecond
-	unsure := time.Duration(s.GetClockErrorMs()) * time.Millisecond
-	switch off := clock.Abs() - unsure; {
-	case off > clockFail:
+	clockUncertainty := time.Duration(s.GetClockErrorMs()) * time.Millisecond
+	switch off := clock.Abs() - clockUncertainty; {
+	case off > clockSkewFail:
 		c.Fail(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
-	case off > clockWarn:
+	case off > clockSkewWarn:
 		c.Warn(s.GetId()+" clock", "repair NTP there", "is off by %s", clock)
 	}
 	switch left := time.Until(time.UnixMilli(s.GetCertificateUntilMs())); {
@@ -124,16 +124,16 @@ func (c Checkup) checkServer(s *sluicev1.Member) {
 	}
 	if free, size := s.GetDiskFree(), s.GetDiskSize(); free >= 0 && size > 0 {
 		switch {
-		case free < diskFailBytes:
+		case free < diskFreeFailBytes:
 			c.Fail(s.GetId()+" disk", "make room below its data directory", "has %s left", display.Bytes(free))
-		case free < size/100*diskWarnPercent:
+		case free < size/100*diskFreeWarnPercent:
 			c.Warn(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.Bytes(free), display.Bytes(size))
 		}
 	}
 	if store := wire.ConditionFromProto(s.GetStoreCondition(), s.GetStoreTrouble()); store.Fails() {
 		c.Warn(s.GetId()+" etcd", "check that etcd runs, and that "+s.GetId()+" reaches it", "%s", store.Text)
 	}
-	if s.GetBehind() > lagWarn {
+	if s.GetBehind() > logLagWarnEntries {
 		c.Warn(s.GetId()+" log", "look at its disk and network", "is %d entries behind", s.GetBehind())
 	}
 	if !s.GetHistoryComplete() {

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
-// The same checks run in two places: in `sluice doctor` for a person with a token, and in a server
-// for a machine that shows its certificate.
+// The same checks run in two places: in `sluice doctor` if the caller is a person with a token, and
+// inside a server if the caller is a machine that authenticates with its certificate.
 
 // Source is the part of a cluster's API that the checks read.
 type Source interface {
@@ -21,8 +21,8 @@ type Source interface {
 	ListIncidents(context.Context, *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error)
 }
 
-// Examine runs the checks inside a server, for a machine that shows its certificate. It is a
-// scheduler.Doctor.
+// Examine runs all checks inside a server, on behalf of a machine that authenticates with its certificate. It
+// implements scheduler.Doctor.
 func Examine(ctx context.Context, operator sluicev1.OperatorServer, cluster sluicev1.ClusterServer, forNode bool) *sluicev1.Checkup {
 	c := Checkup{&sluicev1.Checkup{}}
 	if m, err := cluster.GetMembers(ctx, &sluicev1.GetMembersRequest{}); err != nil {

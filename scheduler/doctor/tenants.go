@@ -15,7 +15,7 @@ import (
 // isolationDriver is the driver name under which an agent reports how it isolates workloads.
 const isolationDriver = "isolation"
 
-const tenantsPage = "docs/tenants.md"
+const tenantsDocPath = "docs/tenants.md"
 
 // checkTenants checks the settings that keep tenants apart, in a cluster that has several.
 func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.Node) {
@@ -31,7 +31,7 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 		return
 	}
 	if !docs.GetBindingsRequired() {
-		c.Warn("tenants", "bind every person, then set bindings: required in the Cluster document; "+tenantsPage, "a token without a binding has rights")
+		c.Warn("tenants", "bind every person, then set bindings: required in the Cluster document; "+tenantsDocPath, "a token without a binding has rights")
 	}
 	var open, unlisted []string
 	for _, d := range tenants {
@@ -48,11 +48,11 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 	}{
 		{open, "jobs run without isolation or as root", "take isolation: open and root: true out of the Tenant"},
 		{unlisted, "containers may mount every folder that their account can reach", "list the folders under mounts of the Tenant, or write mounts: [none]"},
-		{sharedAccounts(tenants), "tenants share an account of the nodes", "give each its own users, or rename a tenant"},
+		{describeSharedAccounts(tenants), "tenants share an account of the nodes", "give each its own users, or rename a tenant"},
 		{poorlyIsolatedNodes(nodes), "nodes cannot keep tenants apart", "run this version of the agent as root, with cgroups of version 2, on Linux 5.10 or later"},
 	} {
 		if len(f.names) > 0 {
-			c.Warn("tenants", f.next+"; "+tenantsPage, "%s: %s", f.text, display.FirstFew(f.names))
+			c.Warn("tenants", f.next+"; "+tenantsDocPath, "%s: %s", f.text, display.FirstFew(f.names))
 		}
 	}
 	if len(c.Findings) == before {
@@ -60,20 +60,20 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 	}
 }
 
-// checkMinerSignatures warns of wallet signatures that do not cover the miners' command lines.
+// checkMinerSignatures warns of signed wallets whose signature does not include the command lines of their miners.
 func (c Checkup) checkMinerSignatures(set *config.Set) {
-	var older []string
+	var wallets []string
 	for d := range set.OfKind(config.KindWallet) {
 		if d.Wallet.Signature != "" && len(d.Wallet.Miners) == 0 && len(set.MinersOf(d.Wallet)) > 0 {
-			older = append(older, d.Name)
+			wallets = append(wallets, d.Name)
 		}
 	}
-	if len(older) > 0 {
-		c.Warn("payout", "upgrade every agent, then sluice wallet sign", "the signature does not cover the miners of wallet %s", display.FirstFew(older))
+	if len(wallets) > 0 {
+		c.Warn("payout", "upgrade every agent, then sluice wallet sign", "the signature does not cover the miners of wallet %s", display.FirstFew(wallets))
 	}
 }
 
-func sharedAccounts(tenants []config.Document) (shared []string) {
+func describeSharedAccounts(tenants []config.Document) (shared []string) {
 	holders := map[string]string{}
 	for _, d := range tenants {
 		accounts := []string{fmt.Sprint(workload.TenantName(d.Name).Account())}

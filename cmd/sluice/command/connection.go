@@ -23,7 +23,7 @@ func (a *App) Members(ctx context.Context) (*sluicev1.GetMembersResponse, error)
 	return c.GetMembers(ctx, &sluicev1.GetMembersRequest{})
 }
 
-// ErrDone ends the loop of client.Repeat once the awaited state is reached.
+// ErrDone is returned by a callback of client.Repeat to stop polling once the awaited state is reached.
 var ErrDone = errors.New("enough")
 
 // ClusterStatus asks a server for the status of the cluster.
@@ -35,7 +35,8 @@ func (a *App) ClusterStatus(ctx context.Context) (*sluicev1.Status, error) {
 	return c.GetStatus(ctx, &sluicev1.GetStatusRequest{})
 }
 
-// SimulationTimeout is the longest wait for a server that simulates many hours of decisions.
+// SimulationTimeout is the timeout of requests that are slow because the server simulates many hours of
+// scheduling.
 const SimulationTimeout = 10 * time.Minute
 
 // AddRemoteFlags adds the flags that say which servers to call, and with which credentials.

@@ -13,7 +13,7 @@ import (
 )
 
 // FlagsFromEnvironment sets each flag that the command line leaves out from the variable
-// SLUICE_<FLAG>. A settings file can thus configure a service whose unit stays as it was packaged.
+// SLUICE_<FLAG>. An environment file can thus configure a daemon without edits to its systemd unit.
 // Semicolons separate the values of a repeated flag.
 func FlagsFromEnvironment(a *App, cmd *cobra.Command) error {
 	var err error
@@ -36,7 +36,7 @@ func FlagsFromEnvironment(a *App, cmd *cobra.Command) error {
 	return err
 }
 
-// EnvironmentHelp ends the help text of the commands that call FlagsFromEnvironment.
+// EnvironmentHelp is appended to the help text of the commands that call FlagsFromEnvironment.
 const EnvironmentHelp = "\n\nEvery flag can also be given in the environment, --data-dir as SLUICE_DATA_DIR and\n" +
 	"so on; the command line goes before it."
 

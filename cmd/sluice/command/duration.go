@@ -12,8 +12,8 @@ import (
 type durationFlag time.Duration
 
 // DurationVar registers a duration flag that also accepts days, such as 90d.
-func DurationVar(f *pflag.FlagSet, d *time.Duration, name string, preset time.Duration, usage string) {
-	*d = preset
+func DurationVar(f *pflag.FlagSet, d *time.Duration, name string, defaultValue time.Duration, usage string) {
+	*d = defaultValue
 	f.Var((*durationFlag)(d), name, usage)
 }
 

@@ -10,8 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// PrintError prints each line of an error behind "error:", and then the next step on a line of its
-// own.
+// PrintError prints each line of an error with the prefix "error:", and then the error's suggested next step.
 func (a *App) PrintError(err error) {
 	if err == nil {
 		return
@@ -22,7 +21,7 @@ func (a *App) PrintError(err error) {
 	p := a.Painter(a.ErrTTY)
 	for line := range strings.Lines(err.Error()) {
 		line = strings.TrimRight(line, "\n")
-		if strings.HasPrefix(line, " ") || line == "" { // This line quotes the document.
+		if strings.HasPrefix(line, " ") || line == "" { // An indented line quotes the faulty document, and gets no prefix.
 			fmt.Fprintln(a.Err, cli.Clean(line))
 			continue
 		}

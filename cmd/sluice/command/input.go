@@ -38,9 +38,9 @@ func (a *App) Confirm(ctx context.Context, question string) error {
 	}
 }
 
-// ConfirmAndConnect asks for confirmation unless yes is set, and then connects.
-func (a *App) ConfirmAndConnect(ctx context.Context, yes bool, question string) (*client.Client, error) {
-	if !yes {
+// ConfirmAndConnect asks the user the question, unless confirmed is set by --yes, and then connects to a server.
+func (a *App) ConfirmAndConnect(ctx context.Context, confirmed bool, question string) (*client.Client, error) {
+	if !confirmed {
 		if err := a.Confirm(ctx, question); err != nil {
 			return nil, err
 		}

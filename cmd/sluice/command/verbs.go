@@ -18,8 +18,8 @@ func RequireFlag(cmd *cobra.Command, flag, value string) error {
 	return cli.Usagef("%s: --%s is missing", cmd.CommandPath(), flag).Hint("%s --help", cmd.CommandPath())
 }
 
-// OnlyFiles refuses positional arguments. They usually come from `-f *.yaml`, which the shell
-// expands to one flag and many arguments.
+// OnlyFiles refuses positional arguments in a command that gets its files from -f. They usually come from `-f
+// *.yaml`, which the shell expands to one flag and many arguments.
 func OnlyFiles(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -27,8 +27,8 @@ func OnlyFiles(cmd *cobra.Command, args []string) error {
 	return cli.Usagef("%s: %q is one argument too many", cmd.CommandPath(), args[0]).Hint("-f takes one name: give it the folder, or repeat it for each file")
 }
 
-// Noun returns a command that only groups verbs. Called without a verb, it lists them in a usage
-// error.
+// Noun returns a command that only groups subcommands, as `job` groups `job list` and `job show`. Called without a
+// subcommand, it lists them in a usage error.
 func Noun(use, short string, verbs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   use,
@@ -38,14 +38,14 @@ func Noun(use, short string, verbs ...*cobra.Command) *cobra.Command {
 			if len(args) > 0 {
 				return UnknownVerb(cmd, args[0])
 			}
-			return cli.Usagef("%s needs one of: %s", cmd.CommandPath(), strings.Join(verbNames(cmd), ", ")).Hint("%s --help", cmd.CommandPath())
+			return cli.Usagef("%s needs one of: %s", cmd.CommandPath(), strings.Join(subcommandNames(cmd), ", ")).Hint("%s --help", cmd.CommandPath())
 		},
 	}
 	cmd.AddCommand(verbs...)
 	return cmd
 }
 
-func verbNames(cmd *cobra.Command) []string {
+func subcommandNames(cmd *cobra.Command) []string {
 	var names []string
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() {
@@ -58,7 +58,7 @@ func verbNames(cmd *cobra.Command) []string {
 // UnknownVerb returns the usage error for a word that is no subcommand of cmd, and suggests a
 // similar one.
 func UnknownVerb(cmd *cobra.Command, word string) error {
-	known := verbNames(cmd)
+	known := subcommandNames(cmd)
 	for _, c := range cmd.Commands() {
 		known = append(known, c.Aliases...)
 	}
@@ -82,7 +82,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 	return e
 }
 
-// Arguments returns a check that exactly the named arguments are given.
+// Arguments returns a validator that requires exactly one positional argument for each of the names.
 func Arguments(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < len(names) {

@@ -12,18 +12,18 @@ import (
 	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
-// The market clock of a kept data directory is saved ahead of itself. After a kill it goes on
-// from there, so that it neither repeats an instant nor waits for the log to catch up.
+// With --data-dir, the simulated market time is saved regularly, set slightly into the future. A demo that was
+// killed resumes from there, so its clock neither repeats an instant nor starts behind the times in the log.
 const (
-	clockEvery = 250 * time.Millisecond
-	clockAhead = time.Second
+	clockSaveInterval = 250 * time.Millisecond
+	clockSaveLead     = time.Second
 )
 
 func (d *cluster) clockFile() string { return filepath.Join(d.dir, "market-clock") }
 
-// marketBase returns the start of the market clock. That is the morning, or the time saved in a
-// reused data directory, so that the clock never runs backwards.
-func (d *cluster) marketBase() (workload.Instant, error) {
+// marketStartTime returns the time at which the simulated market clock starts: 10:00 UTC today, or a later time saved
+// in a reused data directory, so that it never runs backwards. It also arranges to save the clock on close.
+func (d *cluster) marketStartTime() (workload.Instant, error) {
 	d.onClose(func() error {
 		if d.server == nil || d.o.dir == "" {
 			return nil
@@ -32,7 +32,7 @@ func (d *cluster) marketBase() (workload.Instant, error) {
 	})
 	data, err := os.ReadFile(d.clockFile())
 	if errors.Is(err, os.ErrNotExist) {
-		return d.market, nil
+		return d.marketMorning, nil
 	}
 	if err != nil {
 		return 0, err
@@ -41,18 +41,18 @@ func (d *cluster) marketBase() (workload.Instant, error) {
 	if _, err := fmt.Sscan(string(data), &at); err != nil {
 		return 0, workload.Errorf(workload.Invalid, "%s does not contain an instant", d.clockFile()).Hint("remove it to start the market clock at the present")
 	}
-	return max(at, d.market), nil
+	return max(at, d.marketMorning), nil
 }
 
-// keepClock saves the market clock until ctx ends.
-func (d *cluster) keepClock(ctx context.Context) error {
+// saveClockRegularly saves the simulated market time to the data directory at regular intervals, until ctx ends.
+func (d *cluster) saveClockRegularly(ctx context.Context) error {
 	if d.o.dir == "" {
 		return nil
 	}
-	tick := time.NewTicker(clockEvery)
+	tick := time.NewTicker(clockSaveInterval)
 	defer tick.Stop()
 	for {
-		if err := d.saveClock(d.server.MarketNow() + workload.Instant(clockAhead.Milliseconds()*d.o.speed)); err != nil {
+		if err := d.saveClock(d.server.MarketNow() + workload.Instant(clockSaveLead.Milliseconds()*d.o.speed)); err != nil {
 			return err
 		}
 		select {

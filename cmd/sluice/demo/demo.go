@@ -60,7 +60,7 @@ func Command(a *command.App) *cobra.Command {
 			"devices and this machine's real GPUs, a practice pool, and example jobs that run\n" +
 			"as real processes. Ctrl-C ends it and leaves nothing behind.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := o.check(cmd.Flags().Changed); err != nil {
+			if err := o.validateAndSetDefaults(cmd.Flags().Changed); err != nil {
 				return err
 			}
 			if set := a.Env("SLUICE_ORIGINS"); set != "" && !cmd.Flags().Changed("origins") { // A server reads the same variable.
@@ -89,7 +89,7 @@ func Command(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func (o *options) check(given func(string) bool) error {
+func (o *options) validateAndSetDefaults(flagGiven func(string) bool) error {
 	switch {
 	case o.nodes < 0 || o.gpus < 0 || o.asics < 0:
 		return cli.Usagef("--nodes, --gpus-per-node and --asics must not be negative")
@@ -98,7 +98,7 @@ func (o *options) check(given func(string) bool) error {
 	case o.speed < 1 || o.speed > 100_000:
 		return cli.Usagef("--speed %d is not between 1 and 100000", o.speed)
 	}
-	if !given("asics") && (!given("nodes") || o.hashprice != "") {
+	if !flagGiven("asics") && (!flagGiven("nodes") || o.hashprice != "") {
 		o.asics = 4
 	}
 	if o.noSim {
@@ -107,17 +107,17 @@ func (o *options) check(given func(string) bool) error {
 	return nil
 }
 
-// cluster is one running demo. Each part registers its cleanup when it is created.
+// cluster is the state of a running `sluice dev`. Each component registers its cleanup with onClose when created.
 type cluster struct {
-	a      *command.App
-	o      options
-	log    *slog.Logger
-	dir    string
-	market workload.Instant
-	server *scheduler.Server
-	pool   *practice.Pool
-	token  string
-	undo   []func() error
+	a             *command.App
+	o             options
+	log           *slog.Logger
+	dir           string
+	marketMorning workload.Instant
+	server        *scheduler.Server
+	pool          *practice.Pool
+	token         string
+	cleanups      []func() error
 }
 
 func runDemo(ctx context.Context, a *command.App, o options) (err error) {
@@ -126,7 +126,7 @@ func runDemo(ctx context.Context, a *command.App, o options) (err error) {
 	if err != nil {
 		return err
 	}
-	d := &cluster{a: a, o: o, log: log, market: morning(workload.InstantOf(time.Now()))}
+	d := &cluster{a: a, o: o, log: log, marketMorning: morningOf(workload.InstantOf(time.Now()))}
 	defer func() { err = errors.Join(err, d.close()) }()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -137,10 +137,10 @@ func runDemo(ctx context.Context, a *command.App, o options) (err error) {
 	run := func(f func(context.Context) error) { parts.Go(func() error { return f(ctx) }) }
 	run(d.pool.Run)
 	run(d.server.Run)
-	run(d.keepClock)
+	run(d.saveClockRegularly)
 	fleet, err := d.populate(ctx, run)
 	if err == nil {
-		err = d.announce(ctx, time.Since(started), fleet)
+		err = d.announceReady(ctx, time.Since(started), fleet)
 	}
 	if err == nil {
 		<-ctx.Done()
@@ -155,18 +155,18 @@ func runDemo(ctx context.Context, a *command.App, o options) (err error) {
 	return err
 }
 
-func (d *cluster) onClose(f func() error) { d.undo = append(d.undo, f) }
+func (d *cluster) onClose(f func() error) { d.cleanups = append(d.cleanups, f) }
 
 func (d *cluster) close() error {
 	var errs []error
-	for _, f := range slices.Backward(d.undo) {
+	for _, f := range slices.Backward(d.cleanups) {
 		errs = append(errs, f())
 	}
 	return errors.Join(errs...)
 }
 
-// prepare makes the directory, the series, the pool and the server.
-func (d *cluster) prepare(fatal func(error)) error {
+// prepare creates the data directory, the files of demo prices, the practice mining pool and the server.
+func (d *cluster) prepare(onFatal func(error)) error {
 	d.dir = d.o.dir
 	if d.dir == "" {
 		dir, err := os.MkdirTemp("", "sluice-dev-")
@@ -184,21 +184,21 @@ func (d *cluster) prepare(fatal func(error)) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return workload.Errorf(workload.Invalid, "data directory: %w", err)
 	}
-	if err := d.writeSeries(); err != nil {
+	if err := d.writePriceFiles(); err != nil {
 		return err
 	}
 	if d.pool, err = startPool(); err != nil {
 		return err
 	}
 	d.onClose(func() error { d.pool.Close(); return nil })
-	base, err := d.marketBase()
+	base, err := d.marketStartTime()
 	if err != nil {
 		return err
 	}
 	d.server, err = scheduler.New(scheduler.Config{
 		ID: "dev", Dir: filepath.Join(dir, "server"), GRPC: d.o.grpc, HTTP: d.o.http, Raft: "127.0.0.1:0", Bootstrap: true,
 		Volatile: d.o.dir == "", Clock: part.NewClock(base, d.o.speed), Replay: true, Held: true, Demo: true, Timers: replica.LoneTimers(),
-		Origins: d.o.origins, Version: release.Version(), Fatal: fatal, Log: d.log})
+		Origins: d.o.origins, Version: release.Version(), Fatal: onFatal, Log: d.log})
 	if err != nil {
 		return err
 	}
@@ -218,18 +218,18 @@ func startPool() (*practice.Pool, error) {
 	return pool, err
 }
 
-// morning returns ten o'clock on the given day. The demo's market always starts then, when all
-// mining pays. During the evening price peak a newcomer would find every miner parked.
-func morning(at workload.Instant) workload.Instant {
+// morningOf returns 10:00 UTC on the given day. The demo's market always starts then, when all mining is profitable.
+// During the evening peak of power prices a new user would find every miner idle.
+func morningOf(at workload.Instant) workload.Instant {
 	return at - at%(24*workload.HourMillis) + 10*workload.HourMillis
 }
 
-// writeSeries puts the demo's recorded series into the data directory.
-func (d *cluster) writeSeries() error {
+// writePriceFiles writes the demo's power prices and hashprices as CSV files into the data directory.
+func (d *cluster) writePriceFiles() error {
 	for name, write := range map[string]func(io.Writer, workload.Instant) error{
 		"power.csv": feed.WriteDemoPower, "hashprice.csv": feed.WriteDemoHashprice} {
 		var b bytes.Buffer
-		if err := write(&b, d.market); err != nil {
+		if err := write(&b, d.marketMorning); err != nil {
 			return err
 		}
 		if err := os.WriteFile(filepath.Join(d.dir, name), b.Bytes(), 0o600); err != nil {
@@ -239,9 +239,9 @@ func (d *cluster) writeSeries() error {
 	return nil
 }
 
-// policy returns the demo's policy with its placeholders filled in, and with the user's series in
+// buildPolicy returns the demo's policy with its placeholders filled in, and with the user's series in
 // place of the synthetic ones.
-func (d *cluster) policy() ([]config.Document, error) {
+func (d *cluster) buildPolicy() ([]config.Document, error) {
 	text, err := examples.Files.ReadFile("demo/policy.yaml")
 	if err != nil {
 		return nil, err
@@ -252,38 +252,38 @@ func (d *cluster) policy() ([]config.Document, error) {
 		return nil, err
 	}
 	if d.o.power != "" {
-		if docs, err = d.replay(docs, "demo-power", d.o.power, d.o.region); err != nil {
+		if docs, err = d.useRecordedPrices(docs, "demo-power", d.o.power, d.o.region); err != nil {
 			return nil, err
 		}
 	}
 	if d.o.hashprice != "" {
 		file, column, _ := strings.Cut(d.o.hashprice, ":")
-		if docs, err = d.replay(docs, "btc-hashprice", file, column); err != nil {
+		if docs, err = d.useRecordedPrices(docs, "btc-hashprice", file, column); err != nil {
 			return nil, err
 		}
 	}
 	return docs, nil
 }
 
-// replay points a feed at a recorded series. A series in another currency is converted at the rate
-// that the user gives, because the demo knows none.
-func (d *cluster) replay(docs []config.Document, name, file, column string) ([]config.Document, error) {
+// useRecordedPrices changes the price feed with the given name to read a column of a file of recorded prices. Prices in
+// another currency are converted at the rate of --fx, because the demo has no exchange rates.
+func (d *cluster) useRecordedPrices(docs []config.Document, name, file, column string) ([]config.Document, error) {
 	file, err := filepath.Abs(file)
 	if err != nil {
 		return nil, err
 	}
 	i := slices.IndexFunc(docs, func(doc config.Document) bool { return doc.Kind == config.KindFeed && doc.Name == name })
 	f := *docs[i].Feed
-	ask := feed.OptionsOf(config.NewSet(docs...), docs[i], config.FeedSource{File: file, Column: column})
-	ask.AnyCurrency = true
-	s, err := tabular.ReadSeriesFile(file, ask)
+	readOptions := feed.OptionsOf(config.NewSet(docs...), docs[i], config.FeedSource{File: file, Column: column})
+	readOptions.AnyCurrency = true
+	s, err := tabular.ReadSeriesFile(file, readOptions)
 	if err != nil {
 		return nil, err
 	}
 	for _, note := range s.Notes {
 		fmt.Fprintf(d.a.Err, "note: %s: %s\n", file, cli.Clean(note))
 	}
-	if s.Currency == "BTC" { // One bitcoin is nowhere near one dollar.
+	if s.Currency == "BTC" { // Prices in BTC are refused, because they are far from the dollar prices that the feed expects.
 		return nil, workload.Errorf(workload.Invalid, "%s:1: column %q is in BTC, not in %s", file, s.Column, f.Currency).Hint("name another column, as --hashprice FILE:COLUMN does")
 	}
 	if s.Currency != "" && s.Currency != f.Currency {
@@ -307,7 +307,7 @@ func (d *cluster) replay(docs []config.Document, name, file, column string) ([]c
 // applyPolicy stores the demo's policy. In a reused directory it keeps the user's changes, and
 // renews only the documents that name this run's ports.
 func (d *cluster) applyPolicy(ctx context.Context) error {
-	docs, err := d.policy()
+	docs, err := d.buildPolicy()
 	if err != nil {
 		return err
 	}
@@ -319,7 +319,7 @@ func (d *cluster) applyPolicy(ctx context.Context) error {
 	stored := config.NewSet(have.Documents...)
 	for i := range docs {
 		if kept := stored.Pool(workload.PoolName(docs[i].Name)); kept != nil && docs[i].Pool != nil {
-			docs[i].Pool.LastResort = kept.LastResort // The cluster of an earlier release refuses the key.
+			docs[i].Pool.LastResort = kept.LastResort // Keep the stored value, because a cluster from an earlier release refuses this key.
 		}
 		if len(have.Documents) == 0 || docs[i].Kind == config.KindPool || docs[i].Kind == config.KindFeed {
 			edits = append(edits, config.Edit{Put: &docs[i]})
@@ -329,8 +329,8 @@ func (d *cluster) applyPolicy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The first devices should meet prices, or they would be parked for want of
-	// them for a moment.
+	// Wait until the energy price is known. Devices that join before that would briefly be left
+	// idle for lack of a price.
 	return d.server.WaitFor(ctx, func(v *state.View) bool {
 		_, priced := v.EnergyPrice("demo")
 		return v.Revision >= revision && (priced || len(have.Documents) > 0)
@@ -361,8 +361,8 @@ func (d *cluster) populate(ctx context.Context, run func(func(context.Context) e
 			return fl, err
 		}
 	}
-	// Decisions start only now. A fleet that had begun to mine would keep the
-	// example jobs waiting until its minimum dwell is over.
+	// Scheduling starts only after the example jobs are submitted. Devices that had begun to mine
+	// would keep the jobs waiting until their minimum mining time is over.
 	d.server.Begin()
 	return fl, d.server.WaitFor(ctx, func(v *state.View) bool { return fl.devices == 0 || v.Plan.ID > 0 })
 }
@@ -381,13 +381,13 @@ func (d *cluster) submitExamples(ctx context.Context) error {
 			return err
 		}
 		if _, _, err := d.server.Propose(ctx, state.Command{Actor: "dev", Submit: &state.JobSubmitted{Spec: spec, YAML: string(text)}}); err != nil && workload.KindOf(err) != workload.Invalid {
-			return err // A fleet of a few devices has no room for every example.
+			return err // Invalid is ignored above, because a small fleet has no room for every example.
 		}
 	}
 	return nil
 }
 
-// readyFile is what --ready-file receives.
+// readyFile is the JSON that is written to the path of --ready-file once the demo is ready for use.
 type readyFile struct {
 	HTTP    string            `json:"http"`
 	Env     map[string]string `json:"env"`
@@ -396,8 +396,8 @@ type readyFile struct {
 	DataDir string            `json:"data_dir"`
 }
 
-// announce writes the CA file, prints the banner and writes the ready file.
-func (d *cluster) announce(_ context.Context, took time.Duration, fl fleet) error {
+// announceReady writes the CA file, prints the banner and writes the ready file.
+func (d *cluster) announceReady(_ context.Context, took time.Duration, fl fleet) error {
 	ca := filepath.Join(d.dir, "ca.pem")
 	if err := os.WriteFile(ca, d.server.CAPEM(), 0o600); err != nil {
 		return err
@@ -410,7 +410,7 @@ func (d *cluster) announce(_ context.Context, took time.Duration, fl fleet) erro
 	}
 	url := d.server.PageURL()
 	env := map[string]string{"SLUICE_ADDR": d.server.GRPCAddr(), "SLUICE_TOKEN": d.token, "SLUICE_TOKEN_FILE": token, "SLUICE_CACERT": ca}
-	d.banner(took, url, env, fl) // The banner comes first, because a script reads it once the file exists.
+	d.printBanner(took, url, env, fl) // The banner comes first, because a script reads it once the file exists.
 	if d.o.ready != "" {
 		data, err := json.Marshal(readyFile{HTTP: url, Env: env, Pid: os.Getpid(), Seconds: took.Seconds(), DataDir: d.dir})
 		if err != nil {
@@ -426,13 +426,13 @@ func (d *cluster) announce(_ context.Context, took time.Duration, fl fleet) erro
 	return nil
 }
 
-func (d *cluster) banner(took time.Duration, url string, env map[string]string, fl fleet) {
+func (d *cluster) printBanner(took time.Duration, url string, env map[string]string, fl fleet) {
 	out := d.a.Out
 	fmt.Fprintf(out, "sluice dev is ready after %.1f s.  Ctrl-C ends it and leaves nothing behind.\n\n", took.Seconds())
 	fmt.Fprintf(out, "  page    %s/#token=%s\n", url, d.token)
 	fmt.Fprintf(out, "  fleet   %s\n", fl.describe())
-	if fl.real != "" {
-		fmt.Fprintf(out, "  GPUs    %s\n", fl.real)
+	if fl.realGPUs != "" {
+		fmt.Fprintf(out, "  GPUs    %s\n", fl.realGPUs)
 	}
 	fmt.Fprintf(out, "  pool    stratum+tcp://%s\n", d.pool.Addr())
 	fmt.Fprintf(out, "  market  %d x real time; prices and money of simulated devices are modelled, shares and jobs are real\n", d.o.speed)
@@ -442,7 +442,7 @@ func (d *cluster) banner(took time.Duration, url string, env map[string]string, 
 	if dir := programDir(); dir != "" {
 		fmt.Fprintf(out, "  export PATH=%s:\"$PATH\"\n", output.QuoteArg(dir))
 	}
-	fmt.Fprintf(out, "\n  sluice gpu list\n  sluice example train | sluice job submit -\n  sluice explain gpu %s\n\n", fl.example)
+	fmt.Fprintf(out, "\n  sluice gpu list\n  sluice example train | sluice job submit -\n  sluice explain gpu %s\n\n", fl.exampleDevice)
 }
 
 // programDir returns this program's directory, or "" if a shell already finds it as `sluice`.

@@ -19,17 +19,17 @@ import (
 
 // fleet describes the devices on which a demo runs.
 type fleet struct {
-	devices int
-	parts   []string
-	real    string            // real describes the real hardware that was found.
-	example workload.DeviceID // example is a device for the banner to suggest.
+	devices       int
+	descriptions  []string
+	realGPUs      string            // real describes the real hardware that was found.
+	exampleDevice workload.DeviceID // example is a device for the banner to suggest.
 }
 
 func (f fleet) describe() string {
-	if len(f.parts) == 0 {
+	if len(f.descriptions) == 0 {
 		return "no simulated devices"
 	}
-	return strings.Join(f.parts, ", ")
+	return strings.Join(f.descriptions, ", ")
 }
 
 // startAgents runs an agent for each simulated node and, where this machine has
@@ -40,7 +40,7 @@ func (d *cluster) startAgents(ctx context.Context, run func(func(context.Context
 	if err != nil {
 		return f, err
 	}
-	// One survey serves all agents, because they share a machine and an account.
+	// The available isolation features are probed once, because all agents share a machine and an account.
 	available := shim.Survey([]string{self, "shim"})
 	start := func(node, hall string, drivers ...device.Driver) error {
 		token, err := d.server.IssueToken(ctx, "node", node, nil, time.Minute, "dev")
@@ -56,8 +56,8 @@ func (d *cluster) startAgents(ctx context.Context, run func(func(context.Context
 	add := func(node, hall string, model sim.Model, count int) error {
 		model.Count = count
 		f.devices += count
-		if f.example == "" {
-			f.example = workload.NewDeviceID(workload.NodeID(node), 0)
+		if f.exampleDevice == "" {
+			f.exampleDevice = workload.NewDeviceID(workload.NodeID(node), 0)
 		}
 		return start(node, hall, sim.New(sim.Config{Name: node, Models: []sim.Model{model}}))
 	}
@@ -73,25 +73,26 @@ func (d *cluster) startAgents(ctx context.Context, run func(func(context.Context
 		}
 	}
 	if d.o.nodes*d.o.gpus > 0 {
-		f.parts = append(f.parts, fmt.Sprintf("%d simulated nodes with %d GPUs each", d.o.nodes, d.o.gpus))
+		f.descriptions = append(f.descriptions, fmt.Sprintf("%d simulated nodes with %d GPUs each", d.o.nodes, d.o.gpus))
 	}
 	if d.o.asics > 0 {
 		if err := add("a01", "tank", agentcmd.KnownModels["S19j Pro"], d.o.asics); err != nil {
 			return f, err
 		}
-		f.parts = append(f.parts, fmt.Sprintf("%d simulated ASICs", d.o.asics))
+		f.descriptions = append(f.descriptions, fmt.Sprintf("%d simulated ASICs", d.o.asics))
 	}
-	return f, d.addLocal(ctx, &f, start)
+	return f, d.addLocalGPUs(ctx, &f, start)
 }
 
-// addLocal looks for real GPUs. Finding none is reported, but is no error.
-func (d *cluster) addLocal(ctx context.Context, f *fleet, start func(string, string, ...device.Driver) error) error {
+// addLocalGPUs starts an agent for this machine's real GPUs, if it has any, and adds them to f. Finding none is no
+// error.
+func (d *cluster) addLocalGPUs(ctx context.Context, f *fleet, startAgent func(string, string, ...device.Driver) error) error {
 	drivers := agentcmd.HardwareDrivers()
 	n := 0
 	for _, driver := range drivers {
 		found, err := driver.Discover(ctx)
 		if err != nil {
-			f.real = err.Error()
+			f.realGPUs = err.Error()
 		}
 		n += len(found)
 	}
@@ -101,10 +102,10 @@ func (d *cluster) addLocal(ctx context.Context, f *fleet, start func(string, str
 		}
 		return nil
 	}
-	f.real = fmt.Sprintf("%d real ones on node local; they stay parked until a DeviceProfile names their model", n)
+	f.realGPUs = fmt.Sprintf("%d real ones on node local; they stay parked until a DeviceProfile names their model", n)
 	f.devices += n
-	if f.example == "" {
-		f.example = "local/0"
+	if f.exampleDevice == "" {
+		f.exampleDevice = "local/0"
 	}
-	return start("local", "air", drivers...)
+	return startAgent("local", "air", drivers...)
 }

@@ -30,14 +30,14 @@ func cancelCommand(a *command.App) *cobra.Command {
 					return err
 				}
 			}
-			return cancel(cmd.Context(), a, args)
+			return cancelJobs(cmd.Context(), a, args)
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	return cmd
 }
 
-func cancel(ctx context.Context, a *command.App, ids []string) error {
+func cancelJobs(ctx context.Context, a *command.App, ids []string) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -70,12 +70,12 @@ func cancel(ctx context.Context, a *command.App, ids []string) error {
 	return nil
 }
 
-// cancelSweep cancels the unfinished jobs of an array. The last go first, so that none starts in the place
-// of a cancelled one.
+// cancelSweep cancels the unfinished jobs of a job array. It begins with the last ones, so that no queued job of
+// the array starts on the GPUs that a cancelled one has freed.
 func cancelSweep(ctx context.Context, a *command.App, c *client.Client, sweep []*sluicev1.Job) error {
-	ids, first := idsOf(sweep, unfinished), sweep[0].GetSweep()
+	ids, first := matchingJobIDs(sweep, isUnfinished), sweep[0].GetSweep()
 	if len(ids) == 0 {
-		return workload.Errorf(workload.Conflict, "array %s has already ended: %s", first, countPhases(sweep))
+		return workload.Errorf(workload.Conflict, "array %s has already ended: %s", first, describePhaseCounts(sweep))
 	}
 	var j *sluicev1.Job
 	for _, batch := range slices.Backward(slices.Collect(slices.Chunk(ids, workload.MaxCancelled))) {

@@ -35,7 +35,7 @@ func execCommand(a *command.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.Id, c.Argv = args[0], args[1:]
 			if len(c.Argv) == 0 {
-				c.Argv, terminal = shell, terminal || a.InTTY
+				c.Argv, terminal = defaultShellCommand, terminal || a.InTTY
 			}
 			code, err := Exec(cmd.Context(), a, c, terminal)
 			if err == nil && code != 0 {
@@ -49,8 +49,8 @@ func execCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// shell is what `job exec` runs without a command. It prefers bash if the node has it.
-var shell = []string{"sh", "-c", `exec "$(command -v bash || echo sh)"`}
+// defaultShellCommand is the command that `sluice job exec` runs if the user names none: bash if the node has it, or else sh.
+var defaultShellCommand = []string{"sh", "-c", `exec "$(command -v bash || echo sh)"`}
 
 // execSession is the caller's side of a command that runs inside a job.
 type execSession struct {
@@ -84,10 +84,10 @@ func Exec(ctx context.Context, a *command.App, command *sluicev1.JobCommand, ter
 	}
 	if reply.GetEnd() == nil {
 		if terminal && a.InTTY {
-			defer rawTerminal(a)()
+			defer enterRawMode(a)()
 			defer forwardResizes(a, v)()
 		}
-		go v.passInput(a.In)
+		go v.forwardInput(a.In)
 	}
 	return copyOutput(a, v, reply)
 }
@@ -110,7 +110,8 @@ func openExec(ctx context.Context, c *client.Client, command *sluicev1.JobComman
 	return v, reply, err
 }
 
-// streamError returns the server's reason for ending a stream.
+// streamError returns the server's error if err is io.EOF, which is all that Send reports when the server has
+// ended the stream. It returns any other err unchanged.
 func streamError(stream grpc.ClientStream, err error) error {
 	if errors.Is(err, io.EOF) {
 		return stream.RecvMsg(&sluicev1.VisitReply{})
@@ -142,7 +143,7 @@ func copyOutput(a *command.App, v *execSession, m *sluicev1.VisitReply) (int, er
 	}
 }
 
-func (v *execSession) passInput(in io.Reader) {
+func (v *execSession) forwardInput(in io.Reader) {
 	buf := make([]byte, 32<<10)
 	for {
 		n, err := in.Read(buf)
@@ -168,7 +169,7 @@ func terminalSize(a *command.App) *sluicev1.TerminalSize {
 	return &sluicev1.TerminalSize{Rows: 24, Columns: 80}
 }
 
-// forwardResizes tells the command whenever the terminal's size changes.
+// forwardResizes sends the terminal's new size to the remote command whenever it changes, until stop is called.
 func forwardResizes(a *command.App, v *execSession) (stop func()) {
 	changed := make(chan os.Signal, 1)
 	signal.Notify(changed, unix.SIGWINCH)
@@ -180,8 +181,8 @@ func forwardResizes(a *command.App, v *execSession) (stop func()) {
 	return func() { signal.Stop(changed); close(changed) }
 }
 
-// rawTerminal puts the terminal into raw mode until the returned function is called.
-func rawTerminal(a *command.App) (restore func()) {
+// enterRawMode puts the terminal into raw mode until the returned function is called.
+func enterRawMode(a *command.App) (restore func()) {
 	file, ok := a.In.(*os.File)
 	if !ok {
 		return func() {}

@@ -30,19 +30,19 @@ func forwardCommand(a *command.App) *cobra.Command {
 			"Ctrl-C or the job's end.",
 		Args: command.Arguments("JOB", "PORT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			local, port, err := forwardPorts(args[1])
+			local, port, err := parseForwardPorts(args[1])
 			if err != nil {
 				return err
 			}
-			return forward(cmd.Context(), a, args[0], node, local, port)
+			return forwardPort(cmd.Context(), a, args[0], node, local, port)
 		},
 	}
 	cmd.Flags().StringVar(&node, "node", "", "one of the job's nodes; default its first")
 	return cmd
 }
 
-// forwardPorts parses a port such as 8888, or a pair such as 9000:8888.
-func forwardPorts(text string) (local, port int, err error) {
+// parseForwardPorts parses a port such as 8888, or a pair such as 9000:8888.
+func parseForwardPorts(text string) (local, port int, err error) {
 	here, there, two := strings.Cut(text, ":")
 	if !two {
 		there = here
@@ -55,8 +55,8 @@ func forwardPorts(text string) (local, port int, err error) {
 	return int(l), int(p), nil
 }
 
-// forward serves a local port until the job ends.
-func forward(ctx context.Context, a *command.App, job, node string, local, port int) error {
+// forwardPort listens on a local port and passes each connection to a port inside the job, until the job ends.
+func forwardPort(ctx context.Context, a *command.App, job, node string, localPort, jobPort int) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -70,11 +70,11 @@ func forward(ctx context.Context, a *command.App, job, node string, local, port 
 	case workload.Phase(j.GetPhase()).Final():
 		return workload.Errorf(workload.Conflict, "job %s has ended: %s", j.GetId(), j.GetPhase())
 	}
-	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(local)))
+	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(localPort)))
 	if err != nil {
-		return workload.Errorf(workload.Conflict, "%w", err).Hint("take any free port: sluice job forward %s 0:%d", j.GetId(), port)
+		return workload.Errorf(workload.Conflict, "%w", err).Hint("take any free port: sluice job forward %s 0:%d", j.GetId(), jobPort)
 	}
-	fmt.Fprintf(a.Out, "%s leads to port %d of job %s\n", l.Addr(), port, j.GetId())
+	fmt.Fprintf(a.Out, "%s leads to port %d of job %s\n", l.Addr(), jobPort, j.GetId())
 	var open sync.WaitGroup
 	defer open.Wait()
 	serving, stop := context.WithCancel(ctx)
@@ -82,9 +82,9 @@ func forward(ctx context.Context, a *command.App, job, node string, local, port 
 	context.AfterFunc(serving, func() { l.Close() })
 	open.Go(func() {
 		defer stop()
-		awaitEnd(serving, c, j.GetId())
+		awaitJobEnd(serving, c, j.GetId())
 	})
-	var telling sync.Mutex
+	var stderrMu sync.Mutex
 	for {
 		conn, err := l.Accept()
 		if serving.Err() != nil {
@@ -97,17 +97,17 @@ func forward(ctx context.Context, a *command.App, job, node string, local, port 
 			return err
 		}
 		open.Go(func() {
-			if err := tunnel(serving, c, &sluicev1.JobCommand{Id: j.GetId(), Node: node, Argv: shim.Forward(port)}, conn); err != nil && serving.Err() == nil {
-				telling.Lock()
-				defer telling.Unlock()
+			if err := tunnelConnection(serving, c, &sluicev1.JobCommand{Id: j.GetId(), Node: node, Argv: shim.Forward(jobPort)}, conn); err != nil && serving.Err() == nil {
+				stderrMu.Lock()
+				defer stderrMu.Unlock()
 				fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(err.Error()))
 			}
 		})
 	}
 }
 
-// awaitEnd returns once a job has ended. It keeps waiting while servers do not answer.
-func awaitEnd(ctx context.Context, c *client.Client, id string) {
+// awaitJobEnd returns once a job has ended. It keeps waiting while servers do not answer.
+func awaitJobEnd(ctx context.Context, c *client.Client, id string) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -120,8 +120,8 @@ func awaitEnd(ctx context.Context, c *client.Client, id string) {
 	}
 }
 
-// tunnel passes one connection to a command in a job, until the job's side closes.
-func tunnel(ctx context.Context, c *client.Client, command *sluicev1.JobCommand, conn net.Conn) error {
+// tunnelConnection passes one connection to a command in a job, until the job's side closes.
+func tunnelConnection(ctx context.Context, c *client.Client, command *sluicev1.JobCommand, conn net.Conn) error {
 	defer conn.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -130,7 +130,7 @@ func tunnel(ctx context.Context, c *client.Client, command *sluicev1.JobCommand,
 	if err != nil {
 		return err
 	}
-	go v.passInput(conn)
+	go v.forwardInput(conn)
 	for m.GetEnd() == nil {
 		if _, err := conn.Write(m.GetOutput()); err != nil {
 			return nil //nolint:nilerr // a browser that leaves is no fault

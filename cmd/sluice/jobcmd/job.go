@@ -118,8 +118,8 @@ func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
 	}
 }
 
-// staleProgress is the age from which a report of progress is shown with its age.
-const staleProgress = 20 * time.Second
+// staleProgressAge is how old a job's last progress report must be for `sluice job show` to print its age.
+const staleProgressAge = 20 * time.Second
 
 func describeProgress(p *sluicev1.Progress) string {
 	var parts []string
@@ -143,7 +143,7 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	}
 	l.Add("job", "%s %s  %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()), why)
 	if len(sweep) > 0 {
-		l.Add("array", "this is %s; of all %d jobs %s", indexName(j), len(sweep), countPhases(sweep))
+		l.Add("array", "this is %s; of all %d jobs %s", arrayJobName(j), len(sweep), describePhaseCounts(sweep))
 	}
 	l.Add("tenant", "%s, submitted by %s at %s", j.GetTenant(), display.OrUnknown(j.GetActor()), a.Time(j.GetSubmittedMs()))
 	models := "any model"
@@ -152,7 +152,7 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	}
 	l.Add("gang", "%s of %s, holds %d, bids %s per GPU-h", display.Count(j.GetGpus(), "GPU"), models, j.GetWidth(), workload.Decimal(j.GetBidMicroPerHour(), 4))
 	if p := describeProgress(j.GetProgress()); p != "" {
-		if age := time.Duration(j.GetProgress().GetAgeMs()) * time.Millisecond; age >= staleProgress {
+		if age := time.Duration(j.GetProgress().GetAgeMs()) * time.Millisecond; age >= staleProgressAge {
 			p += "; no step for " + workload.FormatSpan(age.Truncate(time.Second))
 		}
 		l.Add("progress", "%s", p)
@@ -160,8 +160,8 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	for _, p := range j.GetPulls() {
 		l.Add("image", "%s  %s", p.GetNode(), p.GetText())
 	}
-	addUsage(a, l, j)
-	addCheckpoints(a, l, j)
+	addUsageLines(a, l, j)
+	addCheckpointLines(a, l, j)
 	if j.GetStartedMs() != 0 {
 		l.Add("started", "%s", a.Time(j.GetStartedMs()))
 	}
@@ -169,10 +169,10 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 		l.Add("ended", "%s, exit code %d", a.Time(j.GetEndedMs()), j.GetExitCode())
 	}
 	for _, at := range j.GetAttempts() {
-		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.Time(first2(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
+		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.Time(firstNonZero(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
 		if at.GetEndedMs() != 0 {
 			text += "  ended " + a.Time(at.GetEndedMs())
-			if at.GetPhase() != string(workload.Lost) { // The end of a lost attempt was not observed.
+			if at.GetPhase() != string(workload.Lost) { // Nobody saw a lost attempt end, so it has no exit code.
 				text += fmt.Sprintf(", exit code %d", at.GetExitCode())
 			}
 		}
@@ -183,7 +183,7 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 			text += fmt.Sprintf("  saved step %d", c.GetStep())
 		}
 		if lost := at.GetLost(); lost != nil {
-			text += "  lost " + describeLost(lost)
+			text += "  lost " + describeLostWork(lost)
 		}
 		l.Add("attempt", "%s", text)
 	}
@@ -196,7 +196,7 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	}
 }
 
-func first2(a, b int64) int64 {
+func firstNonZero(a, b int64) int64 {
 	if a != 0 {
 		return a
 	}

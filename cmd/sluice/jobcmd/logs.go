@@ -55,11 +55,11 @@ func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest
 	if req.GetNode() != "" || req.GetOffset() != 0 || req.GetProgress() || !a.HumanReadable() {
 		if len(sweep) > 1 {
 			req.Id = sweep[0].GetId()
-			fmt.Fprintf(a.Err, "this is %s, the first of %d jobs of an array\n", indexName(sweep[0]), len(sweep))
+			fmt.Fprintf(a.Err, "this is %s, the first of %d jobs of an array\n", arrayJobName(sweep[0]), len(sweep))
 		}
 		return CopyLogs(ctx, a, req)
 	}
-	w := &client.LogWriter{Out: logOutput(a), Notice: func(text string) { fmt.Fprintln(a.Err, cli.Clean(text)) }}
+	w := &client.LogWriter{Out: logDestination(a), Notice: func(text string) { fmt.Fprintln(a.Err, cli.Clean(text)) }}
 	if len(sweep) > 0 {
 		return printSweepLogs(ctx, a, c, sweep, req, w)
 	}
@@ -96,29 +96,30 @@ func chooseAttempt(j *sluicev1.Job, number int32) *sluicev1.Attempt {
 	return nil
 }
 
-// followedAtOnce is how many jobs of an array are followed at a time. The others get their turn as these end.
-const followedAtOnce = 16
+// maxFollowedJobs limits how many jobs of a job array have their logs followed at once. The rest wait for a free
+// slot.
+const maxFollowedJobs = 16
 
 // printSweepLogs prints the logs of an array, and marks each line with its index. It fails only if no log
 // can be read.
 func printSweepLogs(ctx context.Context, a *command.App, c *client.Client, sweep []*sluicev1.Job, req *sluicev1.JobLogsRequest, w *client.LogWriter) error {
-	ready := slices.DeleteFunc(slices.Clone(sweep), func(j *sluicev1.Job) bool {
+	withLogs := slices.DeleteFunc(slices.Clone(sweep), func(j *sluicev1.Job) bool {
 		return chooseAttempt(j, req.GetAttempt()) == nil && (req.GetAttempt() != 0 || !req.GetFollow())
 	})
-	if len(ready) == 0 || ready[0].GetWithheld() {
+	if len(withLogs) == 0 || withLogs[0].GetWithheld() {
 		return printJobLogs(ctx, a, c, sweep[0], req, "", w)
 	}
-	turns := make(chan struct{}, 1)
+	slots := make(chan struct{}, 1)
 	if req.GetFollow() {
-		turns = make(chan struct{}, followedAtOnce)
+		slots = make(chan struct{}, maxFollowedJobs)
 	}
-	errs := make([]error, len(ready))
+	errs := make([]error, len(withLogs))
 	var wg sync.WaitGroup
-	for i, j := range ready {
-		turns <- struct{}{}
+	for i, j := range withLogs {
+		slots <- struct{}{}
 		wg.Go(func() {
-			errs[i] = printJobLogs(ctx, a, c, j, req, indexName(j)+": ", w)
-			<-turns
+			errs[i] = printJobLogs(ctx, a, c, j, req, arrayJobName(j)+": ", w)
+			<-slots
 		})
 	}
 	wg.Wait()
@@ -127,17 +128,17 @@ func printSweepLogs(ctx context.Context, a *command.App, c *client.Client, sweep
 	}
 	for i, err := range errs {
 		if err != nil {
-			w.Notice(fmt.Sprintf("%s: [the log cannot be read: %v]", indexName(ready[i]), err))
+			w.Notice(fmt.Sprintf("%s: [the log cannot be read: %v]", arrayJobName(withLogs[i]), err))
 		}
 	}
-	if left := len(sweep) - len(ready); left > 0 {
+	if left := len(sweep) - len(withLogs); left > 0 {
 		w.Notice(fmt.Sprintf("[%d of %d jobs have no log yet]", left, len(sweep)))
 	}
 	return nil
 }
 
-// logOutput returns standard output, without control characters on a terminal.
-func logOutput(a *command.App) io.Writer {
+// logDestination returns the writer for logs: standard output, with control characters replaced if it is a terminal.
+func logDestination(a *command.App) io.Writer {
 	if a.OutTTY {
 		return &output.SafeWriter{W: a.Out}
 	}
@@ -156,7 +157,7 @@ func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest)
 		ctx, cancel = context.WithTimeout(ctx, a.Remote.Timeout)
 		defer cancel()
 	}
-	out := logOutput(a)
+	out := logDestination(a)
 	return c.ReadLog(ctx, req, func(chunk *sluicev1.JobLogsResponse) (err error) {
 		if chunk.GetNode() != req.GetNode() {
 			return workload.Errorf(workload.Invalid, "--node: this server reads only a job's first node").Hint("upgrade it: sluice cluster status")

@@ -37,8 +37,8 @@ func requeueCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// queueCommand returns a command that changes the position of jobs in the queue.
-func queueCommand(a *command.App, verb, short string, steer func(context.Context, *client.Client, string) (*sluicev1.Job, error)) *cobra.Command {
+// queueCommand builds the command for hold, release or requeue, which calls change for each job that is named.
+func queueCommand(a *command.App, verb, short string, change func(context.Context, *client.Client, string) (*sluicev1.Job, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:   verb + " JOB...",
 		Short: short,
@@ -56,7 +56,7 @@ func queueCommand(a *command.App, verb, short string, steer func(context.Context
 				return err
 			}
 			for _, id := range ids {
-				j, err := steer(cmd.Context(), c, id)
+				j, err := change(cmd.Context(), c, id)
 				if err != nil {
 					return err
 				}
@@ -71,7 +71,7 @@ func queueCommand(a *command.App, verb, short string, steer func(context.Context
 	}
 }
 
-// describeQueueState describes a job's state after such a change.
+// describeQueueState returns a job's phase for the user, and adds whether a running job will be held afterwards.
 func describeQueueState(j *sluicev1.Job) string {
 	if phase := workload.Phase(j.GetPhase()); phase != workload.Active || !j.GetHeld() {
 		return string(phase)
@@ -91,8 +91,8 @@ func requeueJob(ctx context.Context, a *command.App, c *client.Client, id string
 	return c.RequeueJob(ctx, &sluicev1.RequeueJobRequest{Id: id, Hold: hold})
 }
 
-// addCheckpoints adds lines that say how much of a job's work is saved and how much was lost.
-func addCheckpoints(a *command.App, l *output.Lines, j *sluicev1.Job) {
+// addCheckpointLines adds lines that say how much of a job's work is saved and how much was lost.
+func addCheckpointLines(a *command.App, l *output.Lines, j *sluicev1.Job) {
 	if c := j.GetCheckpoint(); c != nil {
 		text := fmt.Sprintf("step %d of attempt %d, acknowledged %s", c.GetStep(), c.GetAttempt(), a.Time(c.GetAtMs()))
 		if c.GetBytes() > 0 {
@@ -101,7 +101,7 @@ func addCheckpoints(a *command.App, l *output.Lines, j *sluicev1.Job) {
 		if c.GetPath() != "" {
 			text += ", " + c.GetPath()
 		}
-		text += " (" + proofs[c.GetProof()] + ")"
+		text += " (" + checkpointProofTexts[c.GetProof()] + ")"
 		if c.GetSaveMs() > 0 {
 			text += ", saved in " + workload.Decimal(c.GetSaveMs()*1000, 2) + " s"
 		}
@@ -111,13 +111,14 @@ func addCheckpoints(a *command.App, l *output.Lines, j *sluicev1.Job) {
 		l.Add("refused", "%s, the newest because %s", display.Count(int64(p.GetRefused()), "checkpoint"), p.GetRefusedWhy())
 	}
 	if lost := j.GetLost(); lost.GetAttempts() > 0 {
-		l.Add("lost", "%s in %s", describeLost(lost), display.Count(int64(lost.GetAttempts()), "attempt"))
+		l.Add("lost", "%s in %s", describeLostWork(lost), display.Count(int64(lost.GetAttempts()), "attempt"))
 	}
 }
 
-var proofs = map[string]string{"digest": "every byte compared", "size": "its length compared", "word": "by the job's word"}
+// checkpointProofTexts describes, for the user, each way in which a checkpoint can have been verified.
+var checkpointProofTexts = map[string]string{"digest": "every byte compared", "size": "its length compared", "word": "by the job's word"}
 
-func describeLost(l *sluicev1.LostWork) string {
+func describeLostWork(l *sluicev1.LostWork) string {
 	if l.GetDeviceMs() == 0 {
 		return "nothing"
 	}

@@ -49,7 +49,7 @@ func RunCommand(a *command.App) *cobra.Command {
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments("COMMAND")(cmd, args[:min(len(args), 1)])
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return runFolder(cmd.Context(), a, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error { return runFolderAsJob(cmd.Context(), a, args, o) },
 	}
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
@@ -71,7 +71,7 @@ func RunCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func runFolder(ctx context.Context, a *command.App, argv []string, o runOptions) error {
+func runFolderAsJob(ctx context.Context, a *command.App, argv []string, o runOptions) error {
 	dir, err := os.Getwd()
 	if err != nil {
 		return err
@@ -81,15 +81,15 @@ func runFolder(ctx context.Context, a *command.App, argv []string, o runOptions)
 			return err
 		}
 	}
-	spec, err := o.spec(a.Env, filepath.Base(dir), argv)
+	spec, err := o.buildSpec(a.Env, filepath.Base(dir), argv)
 	if err != nil {
 		return err
 	}
-	files, err := listCode(ctx, dir)
+	files, err := listSnapshotFiles(ctx, dir)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Err, "snapshot of %s: %s, %.1f MiB\n", cli.Clean(dir), display.Count(int64(len(files)), "file"), float64(sizeOf(files))/(1<<20))
+	fmt.Fprintf(a.Err, "snapshot of %s: %s, %.1f MiB\n", cli.Clean(dir), display.Count(int64(len(files)), "file"), float64(totalFileSize(files))/(1<<20))
 	if o.dryRun {
 		for _, f := range files {
 			fmt.Fprintln(a.Out, cli.Clean(f.Name))
@@ -111,9 +111,9 @@ func runFolder(ctx context.Context, a *command.App, argv []string, o runOptions)
 		_, err := io.WriteString(a.Out, config.RenderJob(spec))
 		return err
 	}
-	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec), File: runDocument}))
+	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec), File: runDocumentName}))
 	if err != nil {
-		return blameFlag(err)
+		return attributeErrorToFlag(err)
 	}
 	for _, text := range job.GetWarnings() {
 		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(text))
@@ -150,9 +150,10 @@ func followJob(ctx context.Context, a *command.App, c *client.Client, id string)
 	return nil
 }
 
-// spec builds the job through its document, so that flags take the same units and checks as keys.
-func (o runOptions) spec(getenv func(string) string, folder string, argv []string) (workload.Spec, error) {
-	env := map[string]string{"PYTHONUNBUFFERED": "1"} // Python would otherwise hold back the log.
+// buildSpec builds the job's specification from the flags of `sluice run`. It writes them into a job document and
+// parses that, so that the flags accept the same units and get the same validation as a document's keys.
+func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []string) (workload.Spec, error) {
+	env := map[string]string{"PYTHONUNBUFFERED": "1"} // Python would otherwise buffer its output and delay the log.
 	if path := getenv("PATH"); o.image == "" && path != "" {
 		env["PATH"] = path
 	}
@@ -166,49 +167,50 @@ func (o runOptions) spec(getenv func(string) string, folder string, argv []strin
 		}
 		env[name] = value
 	}
-	document, err := json.MarshalIndent(present(map[string]any{
+	document, err := json.MarshalIndent(dropEmptyValues(map[string]any{
 		"kind":       "Job",
-		"name":       cmp.Or(o.name, jobName(folder)),
+		"name":       cmp.Or(o.name, jobNameFromFolder(folder)),
 		"tenant":     o.tenant,
 		"gang":       map[string]any{"gpus": o.gpus, "perNode": o.perNode},
-		"run":        present(map[string]any{"command": argv[:1], "image": o.image}),
-		"checkpoint": present(map[string]any{"dir": o.checkpointDir, "grace": o.grace}),
-		"value":      present(map[string]any{"bid": o.bid}),
-		"limits":     present(map[string]any{"time": o.time}),
+		"run":        dropEmptyValues(map[string]any{"command": argv[:1], "image": o.image}),
+		"checkpoint": dropEmptyValues(map[string]any{"dir": o.checkpointDir, "grace": o.grace}),
+		"value":      dropEmptyValues(map[string]any{"bid": o.bid}),
+		"limits":     dropEmptyValues(map[string]any{"time": o.time}),
 	}), "", "  ")
 	if err != nil {
 		return workload.Spec{}, err
 	}
-	spec, err := config.ParseJob(runDocument, document)
+	spec, err := config.ParseJob(runDocumentName, document)
 	spec.Run.Command, spec.Run.Env, spec.Run.Secrets = argv, env, o.secrets
-	return spec, blameFlag(err)
+	return spec, attributeErrorToFlag(err)
 }
 
-// runDocument names the job's document in errors.
-const runDocument = "sluice run"
+// runDocumentName is the file name that errors give the job document which `sluice run` generates.
+const runDocumentName = "sluice run"
 
-// blameFlag moves a fault from the document, which the user has never seen, to its flag.
-func blameFlag(err error) error {
+// attributeErrorToFlag rewrites an error about a key of the generated job document, which the user has never seen, so that it
+// names the flag that set the key. Other errors are returned unchanged.
+func attributeErrorToFlag(err error) error {
 	e, ok := errors.AsType[*workload.Error](err)
 	if !ok {
 		return err
 	}
-	faults := wire.RemoteFaultsOf(e, runDocument)
+	faults := wire.RemoteFaultsOf(e, runDocumentName)
 	if len(faults) == 0 {
 		return err
 	}
 	fault := faults[0]
-	return workload.Errorf(e.Kind, "%s: %s", cmp.Or(flagOf[fault.Path], fault.Path), fault.Text).Hint("%s", cmp.Or(workload.NextOf(err), "sluice run --help"))
+	return workload.Errorf(e.Kind, "%s: %s", cmp.Or(flagByDocumentKey[fault.Path], fault.Path), fault.Text).Hint("%s", cmp.Or(workload.NextOf(err), "sluice run --help"))
 }
 
-// flagOf names the flag behind a key of the document.
-var flagOf = map[string]string{
+// flagByDocumentKey maps each key of the generated job document to the flag of `sluice run` that sets it.
+var flagByDocumentKey = map[string]string{
 	"name": "--name", "tenant": "--tenant", "gang.gpus": "--gpus", "gang.perNode": "--per-node", "run.image": "--image",
 	"checkpoint.dir": "--checkpoint-dir", "checkpoint.grace": "--grace", "value.bid": "--bid", "limits.time": "--time",
 }
 
-// present removes the keys of flags that were not given.
-func present(keys map[string]any) map[string]any {
+// dropEmptyValues deletes the entries whose value is the empty string, as it is for an unset flag, and returns the map.
+func dropEmptyValues(keys map[string]any) map[string]any {
 	for key, value := range keys {
 		if value == "" {
 			delete(keys, key)
@@ -217,13 +219,13 @@ func present(keys map[string]any) map[string]any {
 	return keys
 }
 
-var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
+var invalidNameChars = regexp.MustCompile(`[^a-z0-9]+`)
 
-// jobName turns a folder's name into a job's.
-func jobName(folder string) string {
-	name := notInNames.ReplaceAllString(strings.ToLower(folder), "-")
+// jobNameFromFolder derives a valid job name from a folder's name.
+func jobNameFromFolder(folder string) string {
+	name := invalidNameChars.ReplaceAllString(strings.ToLower(folder), "-")
 	name = strings.Trim(name[:min(len(name), 59)], "-")
-	if strings.Trim(name, "0123456789") == "" { // Commands would take a number for an id.
+	if strings.Trim(name, "0123456789") == "" { // Commands would mistake a name of digits alone for a job id.
 		return strings.TrimSuffix("run-"+name, "-")
 	}
 	return name

@@ -20,17 +20,17 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// listCode returns the files below dir that git would not ignore, sorted by name. It refuses a
+// listSnapshotFiles returns the files below dir that git would not ignore, sorted by name. It refuses a
 // folder beyond the limits of a snapshot.
-func listCode(ctx context.Context, dir string) ([]code.File, error) {
+func listSnapshotFiles(ctx context.Context, dir string) ([]code.File, error) {
 	files, err := listFolder(ctx, dir, "")
 	if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(files, func(a, b code.File) int { return cmp.Compare(a.Name, b.Name) })
-	if size := sizeOf(files); size > code.MaxBytes || len(files) > code.MaxFiles {
+	if size := totalFileSize(files); size > code.MaxBytes || len(files) > code.MaxFiles {
 		return nil, workload.Errorf(workload.Invalid, "%s holds %s in %s, and a snapshot at most %s in %d; the largest parts are %s",
-			dir, display.Bytes(size), display.Count(int64(len(files)), "file"), display.Bytes(code.MaxBytes), code.MaxFiles, largestParts(files)).
+			dir, display.Bytes(size), display.Count(int64(len(files)), "file"), display.Bytes(code.MaxBytes), code.MaxFiles, describeLargestEntries(files)).
 			Hint("list data, weights and environments in .gitignore, and keep them in a directory that the nodes have")
 	}
 	return files, nil
@@ -39,7 +39,7 @@ func listCode(ctx context.Context, dir string) ([]code.File, error) {
 // listFolder lists the folder dir/prefix. It descends into nested repositories, for which git
 // names only the folder.
 func listFolder(ctx context.Context, dir, prefix string) ([]code.File, error) {
-	names, err := unignored(ctx, filepath.Join(dir, prefix))
+	names, err := listUnignoredFiles(ctx, filepath.Join(dir, prefix))
 	if err != nil {
 		return nil, err
 	}
@@ -67,24 +67,24 @@ func listFolder(ctx context.Context, dir, prefix string) ([]code.File, error) {
 	return files, nil
 }
 
-// unignored asks git for the tracked and the new files of a folder. A folder that belongs to no
-// repository, or that its repository ignores, gets an empty repository for this one question.
-func unignored(ctx context.Context, dir string) ([]string, error) {
+// listUnignoredFiles returns the tracked and untracked files of a folder that git does not ignore. If the folder belongs to
+// no repository, or its repository ignores it, git is run with a temporary empty repository.
+func listUnignoredFiles(ctx context.Context, dir string) ([]string, error) {
 	if _, err := exec.LookPath("git"); err != nil {
 		return nil, workload.Errorf(workload.Invalid, "git is missing, which reads .gitignore for the snapshot").Hint("install git")
 	}
 	list := []string{"ls-files", "-z", "--cached", "--others", "--exclude-standard"}
-	out, err := git(ctx, dir, list...)
+	out, err := runGit(ctx, dir, list...)
 	if err != nil || out == "" {
 		empty, err := os.MkdirTemp("", "sluice-run-")
 		if err != nil {
 			return nil, err
 		}
 		defer os.RemoveAll(empty)
-		if _, err := git(ctx, empty, "init", "--quiet", "--bare", "."); err != nil {
+		if _, err := runGit(ctx, empty, "init", "--quiet", "--bare", "."); err != nil {
 			return nil, err
 		}
-		out, err = git(ctx, dir, append([]string{"--git-dir", empty, "--work-tree", "."}, list...)...)
+		out, err = runGit(ctx, dir, append([]string{"--git-dir", empty, "--work-tree", "."}, list...)...)
 		if err != nil {
 			return nil, err
 		}
@@ -93,7 +93,7 @@ func unignored(ctx context.Context, dir string) ([]string, error) {
 	return slices.Compact(names), nil // Git repeats a file with a merge conflict.
 }
 
-func git(ctx context.Context, dir string, args ...string) (string, error) {
+func runGit(ctx context.Context, dir string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Dir = dir
 	var stderr bytes.Buffer
@@ -105,15 +105,15 @@ func git(ctx context.Context, dir string, args ...string) (string, error) {
 	return string(out), nil
 }
 
-func sizeOf(files []code.File) (size int64) {
+func totalFileSize(files []code.File) (size int64) {
 	for _, f := range files {
 		size += f.Info.Size()
 	}
 	return size
 }
 
-// largestParts names the three entries of the top folder that use most of a snapshot's limits.
-func largestParts(files []code.File) string {
+// describeLargestEntries names the three entries of the top folder that use most of a snapshot's limits.
+func describeLargestEntries(files []code.File) string {
 	parts := map[string][]code.File{}
 	for _, f := range files {
 		top, _, _ := strings.Cut(f.Name, "/")
@@ -121,14 +121,14 @@ func largestParts(files []code.File) string {
 	}
 	weights := map[string]int64{}
 	for name, part := range parts {
-		weights[name] = max(sizeOf(part), int64(len(part))*code.MaxBytes/code.MaxFiles)
+		weights[name] = max(totalFileSize(part), int64(len(part))*code.MaxBytes/code.MaxFiles)
 	}
 	names := slices.SortedFunc(maps.Keys(parts), func(a, b string) int {
 		return cmp.Or(cmp.Compare(weights[b], weights[a]), cmp.Compare(a, b))
 	})
 	var texts []string
 	for _, name := range names[:min(3, len(names))] {
-		texts = append(texts, fmt.Sprintf("%s (%s, %s)", name, display.Bytes(sizeOf(parts[name])), display.Count(int64(len(parts[name])), "file")))
+		texts = append(texts, fmt.Sprintf("%s (%s, %s)", name, display.Bytes(totalFileSize(parts[name])), display.Count(int64(len(parts[name])), "file")))
 	}
 	return strings.Join(texts, ", ")
 }

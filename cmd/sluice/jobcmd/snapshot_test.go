@@ -31,7 +31,7 @@ func TestASnapshotLeavesOutWhatGitIgnores(t *testing.T) {
 		"runs/a/ü x.py": "", "lib/.gitignore": "build\n", "lib/model.py": "", "lib/build/x.so": ""})
 	check := func(folder string, want ...string) {
 		t.Helper()
-		files, err := listCode(t.Context(), filepath.Join(dir, folder))
+		files, err := listSnapshotFiles(t.Context(), filepath.Join(dir, folder))
 		var got []string
 		for _, f := range files {
 			got = append(got, f.Name)
@@ -44,7 +44,7 @@ func TestASnapshotLeavesOutWhatGitIgnores(t *testing.T) {
 
 	// In a repository, tracked files count even if ignored, and so do those of a nested repository.
 	for _, args := range [][]string{{"init", "-q"}, {"init", "-q", "lib"}, {"add", "-f", "old.pt", "gone.py"}} {
-		if _, err := git(t.Context(), dir, args...); err != nil {
+		if _, err := runGit(t.Context(), dir, args...); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -59,7 +59,7 @@ func TestALargeFolderIsRefusedWithItsLargestPart(t *testing.T) {
 	if err := os.Truncate(filepath.Join(dir, "weights/model.bin"), code.MaxBytes); err != nil {
 		t.Fatal(err)
 	}
-	_, err := listCode(t.Context(), dir)
+	_, err := listSnapshotFiles(t.Context(), dir)
 	if err == nil || workload.KindOf(err) != workload.Invalid || !strings.Contains(err.Error(), "weights") {
 		t.Errorf("error = %v, want one of kind Invalid that names weights", err)
 	}
@@ -67,7 +67,7 @@ func TestALargeFolderIsRefusedWithItsLargestPart(t *testing.T) {
 
 func TestEveryFolderGivesAJobName(t *testing.T) {
 	for folder, want := range map[string]string{"My_Project v2": "my-project-v2", "2026": "run-2026", "模型": "run", "/": "run"} {
-		if got := jobName(folder); got != want {
+		if got := jobNameFromFolder(folder); got != want {
 			t.Errorf("jobName(%q) = %q, want %q", folder, got, want)
 		}
 	}

@@ -39,9 +39,9 @@ func submitCommand(a *command.App) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.file != "" {
-				return submit(cmd.Context(), a, o.file, args, o)
+				return submitFile(cmd.Context(), a, o.file, args, o)
 			}
-			return submit(cmd.Context(), a, args[0], args[1:], o)
+			return submitFile(cmd.Context(), a, args[0], args[1:], o)
 		},
 	}
 	cmd.Flags().VarP((*command.SingleValue)(&o.file), "file", "f", "the same as the argument FILE")
@@ -56,7 +56,7 @@ type submitOptions struct {
 	detach, waitPlaced, dryRun bool
 }
 
-func submit(ctx context.Context, a *command.App, file string, args []string, o submitOptions) error {
+func submitFile(ctx context.Context, a *command.App, file string, args []string, o submitOptions) error {
 	data, err := a.ReadDocument(file)
 	if err != nil {
 		return err
@@ -116,11 +116,10 @@ func PinImage(ctx context.Context, a *command.App, image string) (string, error)
 	return pinned, nil
 }
 
-// followPlacement shows the phases of a job until it runs or has ended. With
-// strict it ends as soon as the decision has said why the job must wait, or
-// when --timeout has passed without one.
-func followPlacement(ctx context.Context, a *command.App, c *client.Client, id string, strict bool) error {
-	if strict {
+// followPlacement shows the phases of a job until it runs or has ended. With failIfUnplaced it returns an error as
+// soon as the scheduler gives a reason why the job must wait, or when --timeout passes without a decision.
+func followPlacement(ctx context.Context, a *command.App, c *client.Client, id string, failIfUnplaced bool) error {
+	if failIfUnplaced {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, a.Remote.Timeout)
 		defer cancel()
@@ -128,7 +127,7 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 	unplaced := func(why string) error {
 		return &cli.Exit{Code: cli.ExitUnplaced, Err: workload.Errorf(workload.Exhausted, "job %s was accepted but is not placed: %s", id, why).Hint("sluice explain job %s", id)}
 	}
-	last, moving := "", false // These are the last line, and whether only a counter in it changes.
+	lastLine, wasPulling := "", false // While an image is pulled, each progress line overwrites the last.
 	err := c.Repeat(ctx, func() error {
 		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
 		if err != nil {
@@ -139,18 +138,18 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 			attempt = workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase())
 		}
 		line := fmt.Sprintf("job %s %s %s", id, display.OrUnknown(cmp.Or(string(attempt), string(phase))), output.DescribeReason(j.GetReason()))
-		pulls := len(j.GetPulls()) > 0
-		if line != last && a.ErrTTY {
-			if moving && pulls {
+		pulling := len(j.GetPulls()) > 0
+		if line != lastLine && a.ErrTTY {
+			if wasPulling && pulling {
 				fmt.Fprint(a.Err, "\x1b[1A\x1b[2K") // This overwrites the previous line.
 			}
 			fmt.Fprintln(a.Err, cli.Clean(line))
-			last, moving = line, pulls
+			lastLine, wasPulling = line, pulling
 		}
 		switch {
-		case phase.Final(), attempt == workload.Running, strict && phase == workload.Active:
+		case phase.Final(), attempt == workload.Running, failIfUnplaced && phase == workload.Active:
 			return command.ErrDone
-		case strict && j.GetReason().GetCode() != "" && workload.Code(j.GetReason().GetCode()) != workload.CodeNew:
+		case failIfUnplaced && j.GetReason().GetCode() != "" && workload.Code(j.GetReason().GetCode()) != workload.CodeNew:
 			return unplaced(output.DescribeReason(j.GetReason()))
 		}
 		return nil
@@ -158,7 +157,7 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 	switch {
 	case errors.Is(err, command.ErrDone):
 		return nil
-	case strict && errors.Is(err, context.DeadlineExceeded):
+	case failIfUnplaced && errors.Is(err, context.DeadlineExceeded):
 		return unplaced(fmt.Sprintf("no decision within %s", a.Remote.Timeout))
 	case errors.Is(err, context.Canceled):
 		fmt.Fprintf(a.Err, "job %s goes on; sluice job wait %s, sluice job cancel %s\n", id, id, id)

@@ -12,13 +12,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// sweepHelp ends the help of the verbs that take a whole array.
+// sweepHelp is appended to the help text of the commands that accept a whole job array.
 const sweepHelp = "The first id of an array, or its name, stands for all its jobs. ID_3 names one index."
 
-// listSweep returns the jobs of the array that an id or a name stands for. It returns none for a single job,
-// and for an index. The first job's id means only that job inside it, and among the ids of other jobs of
-// the array, such as those from `job list`.
-func listSweep(ctx context.Context, c *client.Client, ref string, named ...string) ([]*sluicev1.Job, error) {
+// listSweep returns all jobs of the job array that ref, an id or a name, refers to. It returns none if ref means
+// one job or one index. An array shares its id with its first job. That id means the one job if the caller runs
+// inside it, or if allRefs, the command's arguments, include another job of the array, as ids from `job list` do.
+func listSweep(ctx context.Context, c *client.Client, ref string, allRefs ...string) ([]*sluicev1.Job, error) {
 	if !workload.ValidName(ref) || ref == os.Getenv("SLUICE_JOB") {
 		return nil, nil
 	}
@@ -27,61 +27,62 @@ func listSweep(ctx context.Context, c *client.Client, ref string, named ...strin
 	sweep := slices.DeleteFunc(resp.GetJobs(), func(j *sluicev1.Job) bool {
 		return j.GetSweep() == "" || (isID && j.GetSweep() != ref)
 	})
-	if isID && slices.ContainsFunc(sweep, func(j *sluicev1.Job) bool { return j.GetId() != ref && slices.Contains(named, j.GetId()) }) {
+	if isID && slices.ContainsFunc(sweep, func(j *sluicev1.Job) bool { return j.GetId() != ref && slices.Contains(allRefs, j.GetId()) }) {
 		return nil, err
 	}
 	return sweep, err
 }
 
-// indexName names a job of an array as squeue does: 437_1.
-func indexName(j *sluicev1.Job) string {
+// arrayJobName returns a job's name in the form ARRAY_INDEX, such as 437_1, as Slurm's squeue prints it.
+func arrayJobName(j *sluicev1.Job) string {
 	return fmt.Sprintf("%s_%d", j.GetSweep(), j.GetSweepIndex())
 }
 
-// idsOf returns the ids of the jobs that are wanted.
-func idsOf(jobs []*sluicev1.Job, wanted func(*sluicev1.Job) bool) (ids []string) {
+// matchingJobIDs returns the ids of the jobs for which match returns true.
+func matchingJobIDs(jobs []*sluicev1.Job, match func(*sluicev1.Job) bool) (ids []string) {
 	for _, j := range jobs {
-		if wanted(j) {
+		if match(j) {
 			ids = append(ids, j.GetId())
 		}
 	}
 	return ids
 }
 
-func unfinished(j *sluicev1.Job) bool { return !workload.Phase(j.GetPhase()).Final() }
+func isUnfinished(j *sluicev1.Job) bool { return !workload.Phase(j.GetPhase()).Final() }
 
-// countPhases describes the jobs of an array: "78 succeeded, 2 failed".
-func countPhases(jobs []*sluicev1.Job) string {
+// describePhaseCounts says how many of the jobs are in each phase, such as "78 succeeded, 2 failed".
+func describePhaseCounts(jobs []*sluicev1.Job) string {
 	var parts []string
 	for _, phase := range []workload.Phase{workload.Succeeded, workload.Failed, workload.Cancelled, workload.Active, workload.Queued, workload.Waiting, workload.Held} {
-		if n := len(idsOf(jobs, func(j *sluicev1.Job) bool { return j.GetPhase() == string(phase) })); n > 0 {
+		if n := len(matchingJobIDs(jobs, func(j *sluicev1.Job) bool { return j.GetPhase() == string(phase) })); n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, phase))
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
-// expandSweeps replaces each array by its unfinished jobs, or by its running ones. An array without any
-// stands for its failed jobs, or else for its first job, whose error says why.
-func expandSweeps(ctx context.Context, c *client.Client, refs []string, running bool) (ids []string, err error) {
+// expandSweeps replaces each job array in refs by the ids of its unfinished jobs, or with onlyRunning of its
+// running jobs. If it has none, its failed jobs are used, or else its first job, so that the server's error
+// explains why.
+func expandSweeps(ctx context.Context, c *client.Client, refs []string, onlyRunning bool) (ids []string, err error) {
 	for _, ref := range refs {
 		sweep, err := listSweep(ctx, c, ref, refs...)
 		if err != nil {
 			return nil, err
 		}
-		some := idsOf(sweep, func(j *sluicev1.Job) bool {
-			return unfinished(j) && (!running || j.GetPhase() == string(workload.Active))
+		selected := matchingJobIDs(sweep, func(j *sluicev1.Job) bool {
+			return isUnfinished(j) && (!onlyRunning || j.GetPhase() == string(workload.Active))
 		})
-		if len(some) == 0 {
-			some = idsOf(sweep, func(j *sluicev1.Job) bool { return j.GetPhase() == string(workload.Failed) })
+		if len(selected) == 0 {
+			selected = matchingJobIDs(sweep, func(j *sluicev1.Job) bool { return j.GetPhase() == string(workload.Failed) })
 		}
 		switch {
 		case len(sweep) == 0:
-			some = []string{ref}
-		case len(some) == 0:
-			some = []string{sweep[0].GetId()}
+			selected = []string{ref}
+		case len(selected) == 0:
+			selected = []string{sweep[0].GetId()}
 		}
-		ids = append(ids, some...)
+		ids = append(ids, selected...)
 	}
 	return ids, nil
 }

@@ -16,19 +16,21 @@ import (
 )
 
 const (
-	// tracebackWait bounds the search, which must not hold up the verb for a node that is away.
-	tracebackWait = 5 * time.Second
-	// tracebackWindow is how much of a log's end is searched. A program may have survived earlier errors.
-	tracebackWindow = 128 << 10
-	tracebackLines  = 20
-	tracebackHeader = "Traceback (most recent call last):"
+	// tracebackSearchTimeout limits the search of the logs, so that an unreachable node does not stall the command.
+	tracebackSearchTimeout = 5 * time.Second
+	// tracebackSearchBytes is how much of a log's end is searched. A program may have survived earlier errors.
+	tracebackSearchBytes = 128 << 10
+	maxTracebackLines    = 20
+	tracebackHeader      = "Traceback (most recent call last):"
 )
 
-// echoOfFailure matches the errors of launchers, and of ranks that have only lost a peer.
-var echoOfFailure = pattern.New(`ChildFailedError|SignalException|CalledProcessError|DistNetworkError|DistStoreError|ncclRemoteError|Connection (closed|reset) by peer|Broken pipe|remote process exited`)
+// secondaryErrorPattern matches Python errors that merely follow from another process's failure: those of a launcher whose
+// child failed, and of a training process that lost its connection to a peer.
+var secondaryErrorPattern = pattern.New(`ChildFailedError|SignalException|CalledProcessError|DistNetworkError|DistStoreError|ncclRemoteError|Connection (closed|reset) by peer|Broken pipe|remote process exited`)
 
-// firstTraceback returns the first Python traceback of a log that is no echo of another process's failure.
-// Of chained exceptions that is the cause. Lines of other ranks are left out where ranks mark theirs.
+// firstTraceback returns the first Python traceback in a log that does not merely follow from another process's
+// failure. For chained exceptions this is the original cause. If lines have rank prefixes, other ranks' are
+// skipped.
 func firstTraceback(log string) []string {
 	var found []string
 	prefix := ""
@@ -45,7 +47,7 @@ func firstTraceback(log string) []string {
 		found = append(found, line)
 		switch {
 		case strings.HasPrefix(line, " "):
-		case echoOfFailure.MatchString(line):
+		case secondaryErrorPattern.MatchString(line):
 			found = nil
 		default:
 			return found
@@ -54,11 +56,12 @@ func firstTraceback(log string) []string {
 	return nil
 }
 
-// rankPrefix matches the marks of PyTorch ("[rank1]: ") and of srun --label ("1: ").
+// rankPrefix matches the process number that PyTorch ("[rank1]: ") or srun --label ("1: ") puts before a log line.
 var rankPrefix = pattern.New(`^( *\d+: )?(\[\w+\]: ?)*`)
 
-// lastFailure returns the attempt whose failure is the job's latest news, or nil.
-func lastFailure(j *sluicev1.Job) *sluicev1.Attempt {
+// lastAttemptIfFailed returns the job's last attempt if that exited with a non-zero code. It returns nil otherwise, and
+// also if the job was cancelled or the caller may not see its details.
+func lastAttemptIfFailed(j *sluicev1.Job) *sluicev1.Attempt {
 	n := len(j.GetAttempts())
 	if n == 0 || j.GetWithheld() || j.GetPhase() == string(workload.Cancelled) {
 		return nil
@@ -72,23 +75,23 @@ func lastFailure(j *sluicev1.Job) *sluicev1.Attempt {
 // printFailure prints the traceback that began a job's failure, if a node's log has one, and the command
 // that shows the log.
 func printFailure(ctx context.Context, c *client.Client, out io.Writer, j *sluicev1.Job) {
-	a := lastFailure(j)
+	a := lastAttemptIfFailed(j)
 	if a == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, tracebackWait)
+	ctx, cancel := context.WithTimeout(ctx, tracebackSearchTimeout)
 	defer cancel()
 	ref := j.GetId()
 	if j.GetSweep() != "" {
-		ref = indexName(j)
+		ref = arrayJobName(j)
 	}
-	for _, node := range failedFirst(a) {
-		lines := firstTraceback(logTail(ctx, c, j.GetId(), a, node))
+	for _, node := range nodesWithFailedFirst(a) {
+		lines := firstTraceback(readLogTail(ctx, c, j.GetId(), a, node))
 		if lines == nil {
 			continue
 		}
-		if len(lines) > tracebackLines {
-			lines = slices.Concat(lines[:1], []string{"  ..."}, lines[len(lines)-tracebackLines+2:])
+		if len(lines) > maxTracebackLines {
+			lines = slices.Concat(lines[:1], []string{"  ..."}, lines[len(lines)-maxTracebackLines+2:])
 		}
 		fmt.Fprintf(out, "\nattempt %d failed on %s:\n", a.GetNumber(), node)
 		for _, line := range lines {
@@ -99,8 +102,8 @@ func printFailure(ctx context.Context, c *client.Client, out io.Writer, j *sluic
 	}
 }
 
-// failedFirst lists an attempt's nodes, beginning with the one that its reason names.
-func failedFirst(a *sluicev1.Attempt) []string {
+// nodesWithFailedFirst returns an attempt's nodes. The node that the attempt's failure reason names, if any, comes first.
+func nodesWithFailedFirst(a *sluicev1.Attempt) []string {
 	nodes := client.Nodes(a)
 	for _, f := range a.GetReason().GetFigures() {
 		if i := slices.Index(nodes, f.GetText()); i > 0 {
@@ -110,12 +113,12 @@ func failedFirst(a *sluicev1.Attempt) []string {
 	return nodes
 }
 
-// logTail returns the end of a node's log, as far as it can be read.
-func logTail(ctx context.Context, c *client.Client, id string, a *sluicev1.Attempt, node string) string {
+// readLogTail returns the end of a node's log, as far as it can be read.
+func readLogTail(ctx context.Context, c *client.Client, id string, a *sluicev1.Attempt, node string) string {
 	var tail []byte
 	c.ReadLog(ctx, &sluicev1.JobLogsRequest{Id: id, Attempt: a.GetNumber(), Node: node}, func(m *sluicev1.JobLogsResponse) error {
 		if m.GetNode() == node { // An older server sends the first node's log instead.
-			tail = append(tail[max(len(tail)-tracebackWindow, 0):], m.GetData()...)
+			tail = append(tail[max(len(tail)-tracebackSearchBytes, 0):], m.GetData()...)
 		}
 		return nil
 	})

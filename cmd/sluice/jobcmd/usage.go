@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// usageOf returns the newest known resource usage of a job, and the attempt that it belongs to.
-func usageOf(j *sluicev1.Job) (*sluicev1.Usage, *sluicev1.Attempt) {
+// latestUsage returns the newest known resource usage of a job, and the attempt that it belongs to.
+func latestUsage(j *sluicev1.Job) (*sluicev1.Usage, *sluicev1.Attempt) {
 	for _, a := range slices.Backward(j.GetAttempts()) {
 		if a.GetUsage() != nil {
 			return a.GetUsage(), a
@@ -22,9 +22,9 @@ func usageOf(j *sluicev1.Job) (*sluicev1.Usage, *sluicev1.Attempt) {
 	return nil, nil
 }
 
-// addUsage adds lines that say what a job used and what the books recorded for it.
-func addUsage(a *command.App, l *output.Lines, j *sluicev1.Job) {
-	if u, at := usageOf(j); u != nil {
+// addUsageLines adds lines with a job's use of processors, memory and GPUs, and with its cost in GPU-hours and energy.
+func addUsageLines(a *command.App, l *output.Lines, j *sluicev1.Job) {
+	if u, at := latestUsage(j); u != nil {
 		text := []string{display.Duration(u.GetUserMs()+u.GetSystemMs()) + " of processor time"}
 		if u.GetPeakMemory() > 0 {
 			memory := "at most " + workload.FormatBytes(u.GetPeakMemory()) + " of memory"

@@ -32,14 +32,14 @@ func waitCommand(a *command.App) *cobra.Command {
 				ctx, cancel = context.WithTimeout(ctx, limit)
 				defer cancel()
 			}
-			return wait(ctx, a, args[0], limit)
+			return waitAndReport(ctx, a, args[0], limit)
 		},
 	}
 	command.DurationVar(cmd.Flags(), &limit, "for", 0, "longest wait; 0 = as long as it takes")
 	return cmd
 }
 
-func wait(ctx context.Context, a *command.App, id string, limit time.Duration) error {
+func waitAndReport(ctx context.Context, a *command.App, id string, limit time.Duration) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -54,13 +54,13 @@ func wait(ctx context.Context, a *command.App, id string, limit time.Duration) e
 		}
 		return err
 	}
-	// The first job that did not succeed speaks for an array. One that failed says more than a cancelled one.
+	// A job array's result is that of its first failed job, or else of the first that did not succeed.
 	ended := jobs[max(slices.IndexFunc(jobs, func(j *sluicev1.Job) bool { return cli.JobExitCode(j) != 0 }), 0)]
 	if i := slices.IndexFunc(jobs, func(j *sluicev1.Job) bool { return j.GetPhase() == string(workload.Failed) }); i >= 0 {
 		ended = jobs[i]
 	}
 	if a.HumanReadable() {
-		printEnd(a, jobs, ended)
+		printJobOutcome(a, jobs, ended)
 		printFailure(ctx, c, a.Err, ended)
 	} else if err := output.ShowOne(&a.Printer, ended, (*sluicev1.Job).GetId, nil); err != nil {
 		return err
@@ -92,16 +92,16 @@ func awaitAll(ctx context.Context, c *client.Client, id string) ([]*sluicev1.Job
 	return jobs, nil
 }
 
-func printEnd(a *command.App, jobs []*sluicev1.Job, ended *sluicev1.Job) {
+func printJobOutcome(a *command.App, jobs []*sluicev1.Job, ended *sluicev1.Job) {
 	name := ended.GetId()
 	if len(jobs) > 1 {
-		fmt.Fprintf(a.Err, "array %s has ended: %s\n", ended.GetSweep(), countPhases(jobs))
-		name = indexName(ended)
+		fmt.Fprintf(a.Err, "array %s has ended: %s\n", ended.GetSweep(), describePhaseCounts(jobs))
+		name = arrayJobName(ended)
 	}
 	if len(jobs) == 1 || cli.JobExitCode(ended) != 0 {
 		fmt.Fprintf(a.Err, "job %s %s, exit code %d\n", name, ended.GetPhase(), ended.GetExitCode())
 	}
-	if why := lastFailure(ended).GetReason(); why != nil && why.GetCode() != string(workload.CodeExit) {
+	if why := lastAttemptIfFailed(ended).GetReason(); why != nil && why.GetCode() != string(workload.CodeExit) {
 		fmt.Fprintln(a.Err, cli.Clean(output.DescribeReason(why)))
 	}
 }

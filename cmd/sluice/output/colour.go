@@ -14,7 +14,7 @@ const (
 	Cyan   Colour = "36"
 )
 
-// Painter colours text if it is true. No meaning is carried by colour alone.
+// Painter is true if coloured output is on. Output must stay understandable without colours.
 type Painter bool
 
 // Paint returns s in the colour c, or unchanged if colours are off.
@@ -36,7 +36,7 @@ func (p *Printer) Painter(tty bool) Painter {
 	return Painter(tty && p.Env("NO_COLOR") == "" && p.Env("TERM") != "dumb")
 }
 
-// UseColour returns the colour in which a device's use, or any other state, is shown.
+// UseColour returns the colour for the name of a state, such as "mining" for a device or "failed" for a job.
 func UseColour(use string) Colour {
 	switch use {
 	case "training", "active", "succeeded", "ready", "leader":

@@ -13,11 +13,13 @@ func DescribeBenchmark(b workload.Benchmark) string {
 	return fmt.Sprintf("%s, 95 %% interval %s to %s, %d shares in %d s", workload.FormatHashrate(b.Hashrate), workload.FormatHashrate(b.Low), workload.FormatHashrate(b.High), b.Shares, b.Seconds)
 }
 
-// WithObserved appends a device's observed activity, if there is any, to its assigned use.
-func WithObserved(use, seen string) string { return strings.TrimSuffix(use+", "+seen, ", ") }
+// WithObserved joins what a device is assigned to do and what it was observed doing, if anything, with a comma.
+func WithObserved(assigned, observed string) string {
+	return strings.TrimSuffix(assigned+", "+observed, ", ")
+}
 
-// UseCell returns the use of a device for a list, with any contrary observation and any cause of
-// slowness.
+// UseCell returns the table cell that says what a device is assigned to do. It adds what the device was observed
+// doing if that differs, and the health code if the device is slow.
 func UseCell(g *sluicev1.Gpu) string {
 	use := WithObserved(g.GetUse(), g.GetSeen())
 	if (workload.Device{Health: workload.Health(g.GetHealth()), Code: g.GetHealthCode()}).Slow() {
@@ -26,10 +28,11 @@ func UseCell(g *sluicev1.Gpu) string {
 	return use
 }
 
-// MaxDisobedientShown is how many devices that ignore their orders are listed with a remedy.
+// MaxDisobedientShown is how many devices that ignore Sluice's instructions are printed, each with advice for
+// the operator.
 const MaxDisobedientShown = 3
 
-// EstimatedMark returns the cell that says whether a figure is an estimate.
+// EstimatedMark returns the table cell "yes" for a value that is an estimate, and an empty cell otherwise.
 func EstimatedMark(estimated bool) string {
 	if estimated {
 		return "yes"

@@ -23,12 +23,12 @@ import (
 // Column describes one column of a list.
 type Column[T any] struct {
 	Name       string // Name identifies the column in --columns and --sort.
-	Header     string // Header heads a table, with the unit. CUR stands for the currency.
-	CSV        string // CSV, if set, heads a CSV file in place of Name, with the unit.
+	Header     string // Header is the column's title in a table, with its unit. CUR is replaced by the currency.
+	CSV        string // CSV is the column's title in a CSV file, with its unit. It defaults to Name.
 	Wide       bool   // Wide hides the column except in -o wide and CSV.
 	Cell       func(T) string
 	Num        func(T) int64  // Num makes the column numeric for alignment, sorting and CSV.
-	Raw        func(T) string // Raw gives the CSV value if neither Cell nor Num fits.
+	Raw        func(T) string // Raw, if set, returns the value for CSV, in place of Cell and Num.
 	Colour     func(T) Colour
 	Descending bool // Descending makes --sort put the greatest value first.
 }
@@ -36,7 +36,7 @@ type Column[T any] struct {
 // List describes how a list of messages is shown.
 type List[T proto.Message] struct {
 	Noun     string
-	Currency *string // Currency is read once the items are fetched. It may be nil.
+	Currency *string // Currency replaces CUR in headers. It is a pointer, as it is known only after the fetch, and may be nil.
 	Columns  []Column[T]
 	Name     func(T) string
 	Footer   T // Footer, if not nil, is the last row of a table however it is sorted.
@@ -53,7 +53,7 @@ func (l List[T]) Show(p *Printer, items []T) error {
 		return err
 	}
 	switch p.View.Format {
-	case "name": // A single write succeeds even if the reader is head -n 1.
+	case "name": // All names go into one write, which succeeds even if the reader exits early, as head -n 1 does.
 		var b []byte
 		for _, it := range items {
 			b = append(append(b, cli.Clean(l.Name(it))...), '\n')
@@ -61,9 +61,9 @@ func (l List[T]) Show(p *Printer, items []T) error {
 		_, err := p.Out.Write(b)
 		return err
 	case "csv":
-		return writeRows(p.Out, cols, items, HeaderRows(p))
+		return writeCSV(p.Out, cols, items, HeaderRows(p))
 	case "xlsx":
-		return sheet.WriteWorkbook(p.Out, cellsOf(cols, items, HeaderRows(p)), HeaderRows(p))
+		return sheet.WriteWorkbook(p.Out, toSheetRows(cols, items, HeaderRows(p)), HeaderRows(p))
 	case "jsonl":
 		for _, it := range items {
 			if _, err := p.Out.Write(append(wire.JSON(it), '\n')); err != nil {
@@ -72,7 +72,7 @@ func (l List[T]) Show(p *Printer, items []T) error {
 		}
 		return nil
 	case "json":
-		return writeArray(p.Out, items)
+		return writeJSONArray(p.Out, items)
 	case "yaml":
 		b := []byte{'['}
 		for i, it := range items {
@@ -101,7 +101,7 @@ func (l List[T]) Show(p *Printer, items []T) error {
 	for _, it := range items {
 		row := make([]Cell, len(cols))
 		for i, c := range cols {
-			row[i] = Cell{Text: cli.Clean(c.text(it)), Right: c.Num != nil}
+			row[i] = Cell{Text: cli.Clean(c.cellText(it)), Right: c.Num != nil}
 			if c.Colour != nil {
 				row[i].Colour = c.Colour(it)
 			}
@@ -119,7 +119,7 @@ func (l List[T]) currencyName() string {
 	return cli.Clean(*l.Currency)
 }
 
-func (c Column[T]) text(it T) string {
+func (c Column[T]) cellText(it T) string {
 	if c.Cell != nil {
 		return c.Cell(it)
 	}
@@ -143,7 +143,7 @@ func (l List[T]) selectColumns(p *Printer) ([]Column[T], error) {
 	}
 	var cols []Column[T]
 	for _, name := range p.View.columns {
-		c, err := l.column(name)
+		c, err := l.findColumn(name)
 		if err != nil {
 			return nil, err
 		}
@@ -152,7 +152,7 @@ func (l List[T]) selectColumns(p *Printer) ([]Column[T], error) {
 	return cols, nil
 }
 
-func (l List[T]) column(name string) (Column[T], error) {
+func (l List[T]) findColumn(name string) (Column[T], error) {
 	var names []string
 	for _, c := range l.Columns {
 		if strings.EqualFold(c.Name, name) || (c.CSV != "" && strings.EqualFold(c.CSV, name)) {
@@ -175,7 +175,7 @@ func (l List[T]) sort(p *Printer, items []T) error {
 	var keys []key
 	for _, name := range p.View.Sort {
 		bare, down := strings.CutPrefix(name, "-")
-		c, err := l.column(bare)
+		c, err := l.findColumn(bare)
 		if err != nil {
 			return err
 		}
@@ -191,7 +191,7 @@ func (l List[T]) sort(p *Printer, items []T) error {
 			if k.Num != nil {
 				order = cmp.Compare(k.Num(x), k.Num(y))
 			} else {
-				order = compareNatural(k.text(x), k.text(y))
+				order = compareNatural(k.cellText(x), k.cellText(y))
 			}
 			if order != 0 {
 				return order * k.sign
@@ -205,8 +205,8 @@ func (l List[T]) sort(p *Printer, items []T) error {
 // compareNatural orders text so that numbers in it compare by value: n/9 comes before n/10.
 func compareNatural(a, b string) int {
 	for a != "" && b != "" {
-		x, restA := leadingDigits(a)
-		y, restB := leadingDigits(b)
+		x, restA := cutLeadingDigits(a)
+		y, restB := cutLeadingDigits(b)
 		if x != "" && y != "" {
 			if order := cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y)); order != 0 {
 				return order
@@ -222,9 +222,9 @@ func compareNatural(a, b string) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// leadingDigits returns the digits at the start without leading zeros (but "0"
+// cutLeadingDigits returns the digits at the start without leading zeros (but "0"
 // for only zeros), and the rest.
-func leadingDigits(s string) (string, string) {
+func cutLeadingDigits(s string) (string, string) {
 	end := 0
 	for end < len(s) && s[end] >= '0' && s[end] <= '9' {
 		end++
@@ -239,8 +239,8 @@ func leadingDigits(s string) (string, string) {
 	return digits, s[end:]
 }
 
-// writeArray writes an indented JSON array, and holds the text of one item at a time.
-func writeArray[T proto.Message](out io.Writer, items []T) error {
+// writeJSONArray writes the items as an indented JSON array. It encodes one item at a time to save memory.
+func writeJSONArray[T proto.Message](out io.Writer, items []T) error {
 	w := bufio.NewWriterSize(out, 64<<10) // The writer keeps its first error for Flush.
 	var raw []byte
 	var text bytes.Buffer
@@ -260,26 +260,25 @@ func writeArray[T proto.Message](out io.Writer, items []T) error {
 	return w.Flush()
 }
 
-// csvRows is how many rows of CSV are held at a time.
-const csvRows = 1000
+// csvBatchRows is how many rows are converted and written at a time, which limits the memory that CSV output needs.
+const csvBatchRows = 1000
 
-func writeRows[T any](out io.Writer, cols []Column[T], items []T, heads int) error {
-	if err := sheet.WriteCSV(out, cellsOf(cols, nil, heads)); err != nil {
+func writeCSV[T any](out io.Writer, cols []Column[T], items []T, headerRows int) error {
+	if err := sheet.WriteCSV(out, toSheetRows(cols, nil, headerRows)); err != nil {
 		return err
 	}
-	for some := range slices.Chunk(items, csvRows) {
-		if err := sheet.WriteCSV(out, cellsOf(cols, some, 0)); err != nil {
+	for batch := range slices.Chunk(items, csvBatchRows) {
+		if err := sheet.WriteCSV(out, toSheetRows(cols, batch, 0)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// cellsOf returns the rows of a CSV file or workbook. Numbers are bare, and their unit is in the
-// header.
-func cellsOf[T any](cols []Column[T], items []T, heads int) [][]sheet.Cell {
+// toSheetRows converts items to the rows of a CSV file or workbook. Numbers have no unit, because the header names it.
+func toSheetRows[T any](cols []Column[T], items []T, headerRows int) [][]sheet.Cell {
 	rows := make([][]sheet.Cell, 0, len(items)+1)
-	if heads > 0 {
+	if headerRows > 0 {
 		row := make([]sheet.Cell, len(cols))
 		for i, c := range cols {
 			row[i].Text = cmp.Or(c.CSV, c.Name)
@@ -293,7 +292,7 @@ func cellsOf[T any](cols []Column[T], items []T, heads int) [][]sheet.Cell {
 			case c.Raw != nil:
 				row[i] = sheet.Cell{Text: c.Raw(it), Number: c.Num != nil}
 				row[i].Number = row[i].Number && sheet.IsNumber(row[i].Text)
-			case c.Num != nil && c.text(it) == display.Unknown: // An unknown value stays empty.
+			case c.Num != nil && c.cellText(it) == display.Unknown: // An unknown value stays empty.
 			case c.Num != nil:
 				row[i] = sheet.Cell{Text: strconv.FormatInt(c.Num(it), 10), Number: true}
 			default:

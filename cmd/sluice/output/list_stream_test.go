@@ -24,7 +24,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 
 // A list leaves in pieces, which add up to the text of the whole.
 func TestLongListsAreWrittenInPieces(t *testing.T) {
-	for _, n := range []int{0, 1, 2*csvRows + 1} {
+	for _, n := range []int{0, 1, 2*csvBatchRows + 1} {
 		var gpus []*sluicev1.Gpu
 		var items []string
 		rows := "id\n"
@@ -37,11 +37,11 @@ func TestLongListsAreWrittenInPieces(t *testing.T) {
 		if err := json.Indent(&whole, []byte("["+strings.Join(items, ",")+"]\n"), "", "  "); err != nil {
 			t.Fatal(err)
 		}
-		if err := writeArray(&array, gpus); err != nil || array.text.String() != whole.String() || array.largest > 64<<10 {
+		if err := writeJSONArray(&array, gpus); err != nil || array.text.String() != whole.String() || array.largest > 64<<10 {
 			t.Errorf("JSON of %d devices: %v, %d bytes at once: %.200s", n, err, array.largest, &array.text)
 		}
 		id := []Column[*sluicev1.Gpu]{{Name: "id", Cell: (*sluicev1.Gpu).GetId}}
-		if err := writeRows(&file, id, gpus, 1); err != nil || file.text.String() != rows {
+		if err := writeCSV(&file, id, gpus, 1); err != nil || file.text.String() != rows {
 			t.Errorf("CSV of %d devices: %v: %.200s", n, err, &file.text)
 		}
 	}

@@ -11,29 +11,29 @@ import (
 // title or type into the shell. A lone carriage return becomes a line end, so that a progress bar
 // shows as lines.
 type SafeWriter struct {
-	W    io.Writer
-	rest []byte // rest holds the first bytes of an incomplete character.
-	cr   bool
+	W                   io.Writer
+	partialRune         []byte // rest holds the first bytes of an incomplete character.
+	afterCarriageReturn bool
 }
 
 // Write implements io.Writer. It holds back an incomplete character until the next call.
 func (n *SafeWriter) Write(p []byte) (int, error) {
-	data := append(n.rest, p...)
-	n.rest = nil
+	data := append(n.partialRune, p...)
+	n.partialRune = nil
 	out := make([]byte, 0, len(data))
 	for len(data) > 0 {
 		if !utf8.FullRune(data) {
-			n.rest = append([]byte(nil), data...)
+			n.partialRune = append([]byte(nil), data...)
 			break
 		}
 		r, size := utf8.DecodeRune(data)
 		data = data[size:]
-		if n.cr && r != '\n' {
+		if n.afterCarriageReturn && r != '\n' {
 			out = append(out, '\n')
 		}
-		n.cr = r == '\r'
+		n.afterCarriageReturn = r == '\r'
 		switch {
-		case n.cr:
+		case n.afterCarriageReturn:
 		case r == '\n' || r == '\t':
 			out = append(out, byte(r))
 		case unicode.IsControl(r) || unicode.Is(unicode.Cf, r):

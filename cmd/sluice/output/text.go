@@ -45,8 +45,8 @@ func QuoteArg(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
-// LotPrice formats the price of a payment's coin with two decimals, or with four digits if it is
-// below 1.
+// LotPrice formats the price of the coin in which a mining payout was made: with two decimals, or with four digits
+// if it is below 1.
 func LotPrice(p *sluicev1.Payment) string {
 	switch {
 	case !p.GetPriced():
@@ -69,8 +69,8 @@ func Nearest(word string, known []string) string {
 	return best
 }
 
-// DescribeUnpriced says which energy and mining a sum of money leaves out because their price is
-// unknown.
+// DescribeUnpriced returns a clause, ", without ...", that names the energy and the mining which a total of money
+// omits because their price is unknown. It returns "" if nothing is omitted.
 func DescribeUnpriced(wattHours int64, mining string) string {
 	var parts []string
 	if wattHours > 0 {
@@ -86,16 +86,16 @@ func DescribeUnpriced(wattHours int64, mining string) string {
 }
 
 // SimulatedNote returns the remark for figures that include simulated devices, or "".
-func SimulatedNote(is bool) string {
-	if is {
+func SimulatedNote(simulated bool) string {
+	if simulated {
 		return " (some simulated: their rate and money are modelled)"
 	}
 	return ""
 }
 
-// SimulatedMark returns the cell that marks a simulated device or node.
-func SimulatedMark(is bool) string {
-	if is {
+// SimulatedMark returns the table cell "sim" for a simulated device or node, and an empty cell otherwise.
+func SimulatedMark(simulated bool) string {
+	if simulated {
 		return "sim"
 	}
 	return ""
@@ -135,7 +135,7 @@ func Sentence(r *sluicev1.Reason, currency string) string {
 	return reason.Sentence(currency)
 }
 
-// DescribePlan names the plan on which an answer is based.
+// DescribePlan returns the id of a scheduling plan and its gap, the proven bound on its distance from the optimum.
 func DescribePlan(p *sluicev1.PlanSummary) string {
 	if p.GetId() == 0 {
 		return "no plan yet"

@@ -18,14 +18,14 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
-// Encode prints a list as JSON, JSON lines or YAML. With lone it prints the only item without the
-// list around it.
-func (p *Printer) Encode(list any, lone bool) error {
+// Encode prints a list as JSON, JSON lines or YAML. If unwrap is set, the list must have one item, which is
+// printed without the list around it.
+func (p *Printer) Encode(list any, unwrap bool) error {
 	raw, err := json.Marshal(list)
 	if err != nil {
 		return err
 	}
-	if lone {
+	if unwrap {
 		raw = raw[1 : len(raw)-1]
 	}
 	return p.ShowJSON(raw)

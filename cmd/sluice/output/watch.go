@@ -20,14 +20,14 @@ func WatchList[T proto.Message](ctx context.Context, p *Printer, c *client.Clien
 		}
 		return l.Show(p, items)
 	}
-	lined := p.View.Format == "json" || p.View.Format == "jsonl"
+	jsonLines := p.View.Format == "json" || p.View.Format == "jsonl"
 	last := make(map[string][]byte)
 	return c.Repeat(ctx, func() error {
 		items, err := fetch()
 		if err != nil {
 			return err
 		}
-		if !lined {
+		if !jsonLines {
 			return p.Redraw(func() error { return l.Show(p, items) })
 		}
 		for _, it := range items {

@@ -32,7 +32,7 @@ func applyCommand(a *command.App) *cobra.Command {
 			if file == "" {
 				file = args[0]
 			}
-			return apply(cmd.Context(), a, file, dryRun)
+			return applyServiceFile(cmd.Context(), a, file, dryRun)
 		},
 	}
 	cmd.Flags().VarP((*command.SingleValue)(&file), "file", "f", "the same as the argument FILE")
@@ -40,7 +40,7 @@ func applyCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-func apply(ctx context.Context, a *command.App, file string, dryRun bool) error {
+func applyServiceFile(ctx context.Context, a *command.App, file string, dryRun bool) error {
 	data, err := a.ReadDocument(file)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func apply(ctx context.Context, a *command.App, file string, dryRun bool) error 
 	if data, err = config.PinServiceImage(file, command.UnixLines(data), pin); err != nil {
 		return err
 	}
-	// An error shows its line even if no server can be reached.
+	// The document is parsed here too, so that a mistake is reported with its line even without a server.
 	if _, err := config.ParseService(file, data); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func apply(ctx context.Context, a *command.App, file string, dryRun bool) error 
 	for _, text := range resp.GetWarnings() {
 		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(text))
 	}
-	name := func(r *sluicev1.ApplyServiceResponse) string { return fullName(r.GetService()) }
+	name := func(r *sluicev1.ApplyServiceResponse) string { return qualifiedServiceName(r.GetService()) }
 	return output.ShowOne(&a.Printer, resp, name, func(r *sluicev1.ApplyServiceResponse) {
 		switch outcome := cli.Clean(r.GetOutcome()); {
 		case dryRun:

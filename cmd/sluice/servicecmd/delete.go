@@ -28,8 +28,8 @@ func deleteCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return output.ShowOne(&a.Printer, s, fullName, func(s *sluicev1.Service) {
-				fmt.Fprintf(a.Out, "service %s deleted; %s still draining\n", fullName(s), display.Count(int64(len(s.GetReplicas())), "replica"))
+			return output.ShowOne(&a.Printer, s, qualifiedServiceName, func(s *sluicev1.Service) {
+				fmt.Fprintf(a.Out, "service %s deleted; %s still draining\n", qualifiedServiceName(s), display.Count(int64(len(s.GetReplicas())), "replica"))
 			})
 		},
 	}

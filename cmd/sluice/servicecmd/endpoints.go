@@ -27,7 +27,7 @@ func endpointsCommand(a *command.App) *cobra.Command {
 					endpoints.Urls = append(endpoints.Urls, "http://"+r.GetAddress())
 				}
 			}
-			name := func(*sluicev1.ServiceEndpoints) string { return fullName(s) }
+			name := func(*sluicev1.ServiceEndpoints) string { return qualifiedServiceName(s) }
 			return output.ShowOne(&a.Printer, endpoints, name, func(e *sluicev1.ServiceEndpoints) {
 				for _, url := range e.GetUrls() {
 					fmt.Fprintln(a.Out, cli.Clean(url))

@@ -23,20 +23,20 @@ func ExplainCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return output.ShowOne(&a.Printer, s, fullName, func(s *sluicev1.Service) { explain(a, s) })
+			return output.ShowOne(&a.Printer, s, qualifiedServiceName, func(s *sluicev1.Service) { printExplanation(a, s) })
 		},
 	}
 }
 
-func explain(a *command.App, s *sluicev1.Service) {
-	l := heading(a, s)
+func printExplanation(a *command.App, s *sluicev1.Service) {
+	l := printHeading(a, s)
 	l.Add("why", "%s  %s", cli.Clean(s.GetReasonCode()), cli.Clean(s.GetReason()))
 	if n := s.GetOutdated(); n > 0 {
 		l.Add("update", "revision %d has still to replace %s", s.GetRevision(), display.Count(int64(n), "replica"))
 	}
 	for _, r := range s.GetReplicas() {
 		if r.GetState() != "ready" {
-			l.Add("job "+cli.Clean(r.GetJob()), "%s; %s", describeReplica(s, r), nextStep(r))
+			l.Add("job "+cli.Clean(r.GetJob()), "%s; %s", describeReplica(s, r), diagnosticCommand(r))
 		}
 	}
 	for _, c := range s.GetChanges() {
@@ -45,8 +45,8 @@ func explain(a *command.App, s *sluicev1.Service) {
 	l.Print()
 }
 
-// nextStep names the command that tells more about a replica that is not ready.
-func nextStep(r *sluicev1.Replica) string {
+// diagnosticCommand returns the command that a user should run to learn why a replica is not ready.
+func diagnosticCommand(r *sluicev1.Replica) string {
 	if r.GetState() == "waiting" && r.GetFailures() == 0 {
 		return "sluice explain job " + cli.Clean(r.GetJob())
 	}

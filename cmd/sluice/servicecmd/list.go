@@ -46,7 +46,7 @@ func serviceList(currency string) output.List[*sluicev1.Service] {
 	return output.List[service]{
 		Noun:     "services",
 		Currency: &currency,
-		Name:     fullName,
+		Name:     qualifiedServiceName,
 		Columns: []output.Column[service]{
 			{Name: "name", Header: "NAME", Cell: service.GetName},
 			{Name: "tenant", Header: "TENANT", Cell: service.GetTenant},

@@ -1,4 +1,4 @@
-// Package servicecmd holds the verbs of `sluice service`.
+// Package servicecmd implements the subcommands of `sluice service`.
 package servicecmd
 
 import (
@@ -29,7 +29,9 @@ func splitName(arg string) (tenant, name string) {
 	return "", arg
 }
 
-func fullName(s *sluicev1.Service) string { return cli.Clean(s.GetTenant() + "/" + s.GetName()) }
+func qualifiedServiceName(s *sluicev1.Service) string {
+	return cli.Clean(s.GetTenant() + "/" + s.GetName())
+}
 
 func getService(ctx context.Context, a *command.App, arg string) (*sluicev1.Service, error) {
 	c, err := a.Connect()
@@ -40,7 +42,8 @@ func getService(ctx context.Context, a *command.App, arg string) (*sluicev1.Serv
 	return c.GetService(ctx, &sluicev1.GetServiceRequest{Tenant: tenant, Name: name})
 }
 
-// describeWork says whether a service serves, or to whom it lends.
+// describeWork says whether a service serves a model or lends nodes to a guest system, such as Kubernetes or
+// Slurm.
 func describeWork(s *sluicev1.Service) string {
 	if s.GetGuest() != "" {
 		return "lends to " + s.GetGuest()

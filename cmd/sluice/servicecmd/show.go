@@ -30,7 +30,7 @@ func showCommand(a *command.App) *cobra.Command {
 			if document {
 				return showDocument(a, s)
 			}
-			return output.ShowOne(&a.Printer, s, fullName, func(s *sluicev1.Service) { show(a, s) })
+			return output.ShowOne(&a.Printer, s, qualifiedServiceName, func(s *sluicev1.Service) { printService(a, s) })
 		},
 	}
 	cmd.Flags().BoolVar(&document, "document", false, "print the document as it was applied")
@@ -39,14 +39,14 @@ func showCommand(a *command.App) *cobra.Command {
 
 func showDocument(a *command.App, s *sluicev1.Service) error {
 	if s.GetWithheld() {
-		return workload.Errorf(workload.Denied, "service %s belongs to %s: you may not read its document", fullName(s), cli.Clean(s.GetActor()))
+		return workload.Errorf(workload.Denied, "service %s belongs to %s: you may not read its document", qualifiedServiceName(s), cli.Clean(s.GetActor()))
 	}
 	_, err := fmt.Fprint(a.Out, s.GetDocument())
 	return err
 }
 
-func show(a *command.App, s *sluicev1.Service) {
-	l := heading(a, s)
+func printService(a *command.App, s *sluicev1.Service) {
+	l := printHeading(a, s)
 	currency := s.GetCurrency()
 	l.Add("replicas", "%d to %d, each with %s", s.GetMin(), s.GetMax(), display.Count(s.GetGpus(), "GPU"))
 	l.Add("load", "%s", describeLoad(s.GetLoad()))
@@ -61,9 +61,9 @@ func show(a *command.App, s *sluicev1.Service) {
 	l.Print()
 }
 
-// heading prints a service's first line, and returns the lines that follow it.
-func heading(a *command.App, s *sluicev1.Service) *output.Lines {
-	fmt.Fprintf(a.Out, "service %s  %s  %d of %d ready\n", fullName(s), cli.Clean(describeWork(s)), s.GetReady(), s.GetWanted())
+// printHeading prints a service's summary line, and returns an empty, indented list for the details below it.
+func printHeading(a *command.App, s *sluicev1.Service) *output.Lines {
+	fmt.Fprintf(a.Out, "service %s  %s  %d of %d ready\n", qualifiedServiceName(s), cli.Clean(describeWork(s)), s.GetReady(), s.GetWanted())
 	return &output.Lines{Printer: &a.Printer, Indent: "  "}
 }
 

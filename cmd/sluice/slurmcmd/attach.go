@@ -26,10 +26,10 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// placeholderScript is the script of a placeholder job, which holds an allocation for a command
-// from outside and ends with that command's exit code. The command keeps a pipe open while it
-// lives. If no command arrives, the job ends after a while, except that the job of salloc stays
-// until it is told to end.
+// placeholderScript is the script of a placeholder job, which only keeps resources allocated for a command that is
+// started from outside the job. The command keeps a named pipe open while it runs and writes its exit code there,
+// and the job exits with that code. If no command opens the pipe within two minutes the job ends, except that a
+// job of salloc waits until it is released.
 const placeholderScript = `#!/bin/bash
 cd "$SLURM_TMPDIR" && mkfifo -m 600 end place || exit 1
 if [ -n "$SLUICE_PLACE_STAYS" ]; then
@@ -46,11 +46,12 @@ done
 exit "$code"
 `
 
-// placeholderStays makes a placeholder job wait for its end without a time limit.
-const placeholderStays = "SLUICE_PLACE_STAYS"
+// placeholderStaysVar names the environment variable that makes the placeholder job of salloc wait until it is
+// released.
+const placeholderStaysVar = "SLUICE_PLACE_STAYS"
 
-// placeholderWrapper runs a command in a placeholder job. The job ends with the command, and the
-// command is told when the job must end.
+// placeholderWrapper is a shell script that runs a command in a placeholder job. It passes the command's exit code
+// to the job, which then ends, and sends the command SIGTERM if the job is stopped first.
 const placeholderWrapper = `until [ -p "$SLURM_TMPDIR/place" ]; do sleep 0.05; done
 exec 9> "$SLURM_TMPDIR/place"
 (read -r _ < "$SLURM_TMPDIR/end"; kill -TERM 0) 9>&- < /dev/null > /dev/null 2>&1 &
@@ -60,8 +61,9 @@ code=$?
 echo $code >&9
 exit $code`
 
-// inCallerDirectory changes to the caller's directory if the node has it, as Slurm does.
-const inCallerDirectory = `cd "$0" 2> /dev/null || echo "srun: warning: couldn't chdir to $0: No such file or directory: going to $PWD instead" >&2; exec "$@"`
+// callerDirectoryScript is a shell script that runs a command in the directory $0, or warns like Slurm if it is
+// missing.
+const callerDirectoryScript = `cd "$0" 2> /dev/null || echo "srun: warning: couldn't chdir to $0: No such file or directory: going to $PWD instead" >&2; exec "$@"`
 
 // runStepInJob runs a step of srun in a running job, from outside that job.
 func runStepInJob(ctx context.Context, a *command.App, s slurm.Step) error {
@@ -69,7 +71,7 @@ func runStepInJob(ctx context.Context, a *command.App, s slurm.Step) error {
 	if err != nil {
 		return err
 	}
-	// This is done here, where the caller's credentials are.
+	// Image tags are resolved to digests on this machine, because it has the caller's registry credentials.
 	for i, o := range s.Options {
 		if image, ok := strings.CutPrefix(o, "--container-image="); ok {
 			box, _, err := slurm.Container{}.With([]slurm.ContainerOption{{Name: "container-image", Value: image}}, "/")
@@ -82,14 +84,14 @@ func runStepInJob(ctx context.Context, a *command.App, s slurm.Step) error {
 			s.Options[i] = "--container-image=" + image
 		}
 	}
-	return attach(ctx, a, id, s, nil)
+	return runRemoteStep(ctx, a, id, s, nil)
 }
 
-// attach runs a step through the srun on a job's first node, or on the node where a terminal is
-// wanted. A wrapper command may precede it.
-func attach(ctx context.Context, a *command.App, id string, s slurm.Step, behind []string) error {
-	c := &sluicev1.JobCommand{Id: id, Argv: slices.Concat(behind, innerStep(a, s)), Env: []string{remoteCallerVar + "=" + slurmtools.Umask()}}
-	if behind == nil && s.Job == a.Env("SLURM_JOB_ID") {
+// runRemoteStep runs a step by calling srun inside a running job, on its first node or on the node named for a terminal.
+// If wrapper is not nil, it is put in front of srun's command line.
+func runRemoteStep(ctx context.Context, a *command.App, id string, s slurm.Step, wrapper []string) error {
+	c := &sluicev1.JobCommand{Id: id, Argv: slices.Concat(wrapper, innerSrunArgv(a, s)), Env: []string{remoteCallerVar + "=" + slurmtools.Umask()}}
+	if wrapper == nil && s.Job == a.Env("SLURM_JOB_ID") {
 		c.Env = append(c.Env, batch.AllocationVar+"=1")
 	}
 	if s.PTY && len(s.Nodes) > 0 {
@@ -114,52 +116,53 @@ func attach(ctx context.Context, a *command.App, id string, s slurm.Step, behind
 	return err
 }
 
-// innerStep builds the srun command line that runs a step inside the job.
-func innerStep(a *command.App, s slurm.Step) []string {
+// innerSrunArgv builds the srun command line that runs a step inside the job.
+func innerSrunArgv(a *command.App, s slurm.Step) []string {
 	here, err := os.Getwd()
 	if err != nil {
 		here = "/"
 	}
-	argv := []string{"sh", "-c", inCallerDirectory, here, "srun"}
+	argv := []string{"sh", "-c", callerDirectoryScript, here, "srun"}
 	if s.PTY {
 		argv = append(argv, "--pty")
 	}
-	s.Own = slices.Concat(ofStep(s.Options), s.Own)
+	s.Own = slices.Concat(dropAllocationOptions(s.Options), s.Own)
 	s.More = slices.Clone(s.More)
 	for i, m := range s.More {
-		s.More[i].Own = slices.Concat(ofStep(m.Options), m.Own)
+		s.More[i].Own = slices.Concat(dropAllocationOptions(m.Options), m.Own)
 	}
 	return append(argv, s.Inner()...)
 }
 
-func ofStep(options []string) []string {
+func dropAllocationOptions(options []string) []string {
 	return slices.DeleteFunc(slices.Clone(options), func(option string) bool {
 		name, _, _ := strings.Cut(option, "=")
 		return slices.Contains(allocationOptions, name)
 	})
 }
 
-// allocationOptions are the options that do not apply to a step in an existing job.
+// allocationOptions are the options of srun that describe a new job, and so do not apply to a step in an existing
+// one.
 var allocationOptions = []string{"--partition", "--account", "--qos", "--job-name", "--dependency", "--begin", "--hold", "--constraint", "--mail-type", "--mail-user", "--comment", "--reservation"}
 
-// remoteCallerVar tells an srun inside a job that its caller is outside, and gives the caller's
-// umask.
+// remoteCallerVar names the environment variable that is set for an srun inside a job if the user called srun from
+// outside. Its value is the user's umask.
 const remoteCallerVar = "SLUICE_VISIT"
 
-// interactiveStep is the number that Slurm gives the step of a person's shell.
-const interactiveStep = "4294967290"
+// interactiveStepID is the step id that Slurm gives an interactive shell.
+const interactiveStepID = "4294967290"
 
 // execStep replaces this process by the program of a step with one task. The program thus gets the
 // terminal, or standard input as a stream. It returns only on failure.
-func execStep(a *command.App, s slurm.Step, box slurm.Container) error {
+func execStep(a *command.App, s slurm.Step, container slurm.Container) error {
 	env := map[string]string{}
-	for _, kv := range batch.InContainer(stepEnv(os.Environ(), s.Export), box) {
+	for _, kv := range batch.InContainer(filterExportedEnv(os.Environ(), s.Export), container) {
 		name, v, _ := strings.Cut(kv, "=")
 		env[name] = v
 	}
 	delete(env, remoteCallerVar)
 	node := env["SLURMD_NODENAME"]
-	maps.Copy(env, map[string]string{"SLURM_PROCID": "0", "SLURM_LOCALID": "0", "SLURM_GTIDS": "0", "SLURM_NODEID": "0", "SLURM_STEP_ID": interactiveStep, "SLURM_STEPID": interactiveStep,
+	maps.Copy(env, map[string]string{"SLURM_PROCID": "0", "SLURM_LOCALID": "0", "SLURM_GTIDS": "0", "SLURM_NODEID": "0", "SLURM_STEP_ID": interactiveStepID, "SLURM_STEPID": interactiveStepID,
 		"SLURM_STEP_NUM_TASKS": "1", "SLURM_NTASKS": "1", "SLURM_NPROCS": "1", "SLURM_STEP_NODELIST": node, "SLURM_STEP_NUM_NODES": "1", "SLURM_NNODES": "1",
 		"SLURM_STEP_TASKS_PER_NODE": "1", "SLURM_TASKS_PER_NODE": "1"})
 	if s.Dir != "" {
@@ -172,18 +175,18 @@ func execStep(a *command.App, s slurm.Step, box slurm.Container) error {
 	}
 	path, err := exec.LookPath(s.Argv[0])
 	if err != nil && !errors.Is(err, exec.ErrDot) {
-		words, _ := batch.NotStarted(s.Argv[0], err)
-		fmt.Fprintln(a.Err, words)
+		message, _ := batch.NotStarted(s.Argv[0], err)
+		fmt.Fprintln(a.Err, message)
 		return &cli.Exit{Code: 127}
 	}
-	if mask, err := strconv.ParseUint(umask(a), 8, 9); err == nil {
+	if mask, err := strconv.ParseUint(callerUmask(a), 8, 9); err == nil {
 		syscall.Umask(int(mask))
 	}
-	var flat []string
+	var environ []string
 	for name, v := range env { // The order of variables does not matter.
-		flat = append(flat, name+"="+v)
+		environ = append(environ, name+"="+v)
 	}
-	return workload.Errorf(workload.Invalid, "srun: %s: %w", s.Argv[0], syscall.Exec(path, s.Argv, flat))
+	return workload.Errorf(workload.Invalid, "srun: %s: %w", s.Argv[0], syscall.Exec(path, s.Argv, environ))
 }
 
 // canExecDirectly reports whether a step is one task on this node that needs nothing from srun
@@ -195,7 +198,7 @@ func canExecDirectly(a *command.App, s slurm.Step) bool {
 	if s.PTY || a.Env(remoteCallerVar) == "" {
 		return s.PTY && a.InTTY
 	}
-	if s.NoGPUs || (a.Env(batch.AllocationVar) != "" && a.Env("SLURM_GPUS_PER_TASK") != "" && !s.Overlap) { // The keeper shares the GPUs out.
+	if s.NoGPUs || (a.Env(batch.AllocationVar) != "" && a.Env("SLURM_GPUS_PER_TASK") != "" && !s.Overlap) { // The job's supervising process must assign the step's GPUs.
 		return false
 	}
 	tasks := cmp.Or(s.Tasks, s.PerNode)
@@ -206,9 +209,9 @@ func canExecDirectly(a *command.App, s slurm.Step) bool {
 		(len(s.Nodes) == 0 || slices.Equal(s.Nodes, []string{a.Env("SLURMD_NODENAME")}))
 }
 
-// runAttached implements an srun outside a job that needs a terminal or streamed input. It submits
+// runInPlaceholderJob implements an srun outside a job that needs a terminal or streamed input. It submits
 // a placeholder job and runs a step in it.
-func runAttached(ctx context.Context, a *command.App, s slurm.Step) error {
+func runInPlaceholderJob(ctx context.Context, a *command.App, s slurm.Step) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
@@ -221,27 +224,27 @@ func runAttached(ctx context.Context, a *command.App, s slurm.Step) error {
 		fmt.Fprintf(a.Err, "srun: job %s queued and waiting for resources\n", id)
 	}
 	defer ForwardSignals(ctx, a, c, id)()
-	end := func() { cancelJob(ctx, a, c, id) }
+	cancelPlaceholder := func() { cancelJob(ctx, a, c, id) }
 	j, err := awaitRunning(ctx, a, c, id, s.Patience)
 	if err != nil {
-		end()
+		cancelPlaceholder()
 		return err
 	}
 	if !s.Quiet {
 		fmt.Fprintf(a.Err, "srun: job %s has been allocated resources\n", j.GetId())
 	}
 	// The step gets all resources of the job.
-	given := func(o string) bool {
+	isJobResourceOption := func(o string) bool {
 		name, _, _ := strings.Cut(o, "=")
 		return slices.Contains([]string{"--gpus", "--gres", "--gpus-per-node", "--exclusive", "--nodelist", "--time"}, name) || strings.HasPrefix(name, "--container-")
 	}
-	s.Options, s.More = slices.DeleteFunc(slices.Clone(s.Options), given), slices.Clone(s.More)
+	s.Options, s.More = slices.DeleteFunc(slices.Clone(s.Options), isJobResourceOption), slices.Clone(s.More)
 	for i, m := range s.More {
-		s.More[i].Options = slices.DeleteFunc(slices.Clone(m.Options), given)
+		s.More[i].Options = slices.DeleteFunc(slices.Clone(m.Options), isJobResourceOption)
 	}
-	err = attach(ctx, a, id, s, []string{"bash", "-c", placeholderWrapper, "srun"})
+	err = runRemoteStep(ctx, a, id, s, []string{"bash", "-c", placeholderWrapper, "srun"})
 	if coded, ok := errors.AsType[*cli.Exit](err); (err != nil && (!ok || coded.Err != nil)) || ctx.Err() != nil {
-		end()
+		cancelPlaceholder()
 	}
 	return err
 }
@@ -261,10 +264,10 @@ func submitPlaceholder(ctx context.Context, a *command.App, tool, name string, o
 	if j.Array != nil {
 		return "", workload.Errorf(workload.Invalid, "%s: --array: is for sbatch", name)
 	}
-	j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // What is written goes to the caller.
+	j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // The step's output is streamed to the caller instead of a file.
 	j.Spec.Run.Env[slurm.VarOutside] = "1"
 	if tool == slurm.Salloc {
-		j.Spec.Run.Env[placeholderStays] = "1"
+		j.Spec.Run.Env[placeholderStaysVar] = "1"
 	}
 	ids, err := jobcmd.SubmitSlurm(ctx, a, j)
 	if err != nil {
@@ -278,11 +281,11 @@ func submitPlaceholder(ctx context.Context, a *command.App, tool, name string, o
 const minImmediateWait = 5 * time.Second
 
 // awaitRunning waits until a job runs, but no longer than the timeout if one is given.
-func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id string, patience time.Duration) (*sluicev1.Job, error) {
-	var at *sluicev1.Job
+func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id string, timeout time.Duration) (*sluicev1.Job, error) {
+	var job *sluicev1.Job
 	waiting, cancel := ctx, func() {}
-	if patience > 0 {
-		waiting, cancel = context.WithTimeout(ctx, max(patience, minImmediateWait))
+	if timeout > 0 {
+		waiting, cancel = context.WithTimeout(ctx, max(timeout, minImmediateWait))
 	}
 	defer cancel()
 	err := c.Repeat(waiting, func() error {
@@ -291,20 +294,20 @@ func awaitRunning(ctx context.Context, a *command.App, c *client.Client, id stri
 			return err
 		}
 		if n := len(j.GetAttempts()); cli.JobGone(j) || (n > 0 && j.GetAttempts()[n-1].GetStartedMs() > 0) {
-			at = j
+			job = j
 			return command.ErrDone
 		}
 		return nil
 	})
 	switch {
-	case at == nil && waiting.Err() != nil && ctx.Err() == nil:
+	case job == nil && waiting.Err() != nil && ctx.Err() == nil:
 		return nil, workload.Errorf(workload.Conflict, "Unable to allocate resources: Requested nodes are busy").Hint("without --immediate the job waits for them")
-	case at == nil:
+	case job == nil:
 		return nil, err
-	case cli.JobGone(at):
-		return nil, workload.Errorf(workload.Conflict, "job %s has ended before it ran: %s", id, at.GetPhase()).Hint("sluice explain job %s", id)
+	case cli.JobGone(job):
+		return nil, workload.Errorf(workload.Conflict, "job %s has ended before it ran: %s", id, job.GetPhase()).Hint("sluice explain job %s", id)
 	}
-	return at, nil
+	return job, nil
 }
 
 // inAllocation reports whether the caller runs under salloc, so that the steps of srun belong to
@@ -327,8 +330,8 @@ func hasStreamedInput(a *command.App, file string) (bool, error) {
 	if err != nil || info.Mode()&os.ModeCharDevice != 0 || a.In != io.Reader(os.Stdin) {
 		return false, nil
 	}
-	if !readable(os.Stdin, inputTimeout) {
-		fmt.Fprintf(a.Err, "srun: warning: standard input is open and gave nothing for %d s: the program gets none (srun ... < /dev/null says so at once)\n", int(inputTimeout.Seconds()))
+	if !waitReadable(os.Stdin, firstInputTimeout) {
+		fmt.Fprintf(a.Err, "srun: warning: standard input is open and gave nothing for %d s: the program gets none (srun ... < /dev/null says so at once)\n", int(firstInputTimeout.Seconds()))
 		return false, nil
 	}
 	first := make([]byte, 1)

@@ -29,7 +29,7 @@ import (
 // code.
 func srun(ctx context.Context, a *command.App, args []string) error {
 	inside := batch.Inside(a.Env)
-	s, err := slurm.ParseStep(append(stepDefaults(a), args...))
+	s, err := slurm.ParseStep(append(stepOptionsFromEnv(a), args...))
 	if errors.Is(err, slurm.ErrAsksMPI) {
 		fmt.Fprint(a.Err, "MPI plugin types are...\n\tnone\n\tpmi2\n")
 		return nil
@@ -37,7 +37,7 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.ReadPrograms(os.ReadFile); err != nil { // It is read here, because the nodes may not see the file.
+	if err := s.ReadPrograms(os.ReadFile); err != nil { // The list of programs is read here, because the nodes may not see its file.
 		return err
 	}
 	if file := a.Env("SLURM_HOSTFILE"); file != "" && len(s.Nodes) == 0 {
@@ -49,7 +49,7 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 		return runStepInJob(ctx, a, s)
 	}
 	if !inside {
-		return runOutside(ctx, a, s)
+		return srunOutsideJob(ctx, a, s)
 	}
 	for i, one := range s.Programs() {
 		if len(one.Plain) > 0 {
@@ -58,14 +58,14 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 		for _, note := range one.Notes {
 			fmt.Fprintf(a.Err, "srun: warning: %s\n", note)
 		}
-		if err := expandStep(a, &one, i); err != nil {
+		if err := resolveRelativeNodes(a, &one, i); err != nil {
 			return err
 		}
 		if i == 0 {
 			s = one
 			continue
 		}
-		if err := checkWholeStep(one); err != nil {
+		if err := rejectStepWideOptions(one); err != nil {
 			return err
 		}
 		s.More[i-1] = one
@@ -77,7 +77,7 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	box, err := stepContainer(ctx, a, s, here)
+	box, err := resolveStepContainer(ctx, a, s, here)
 	if err != nil {
 		return err
 	}
@@ -89,26 +89,26 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 		return execStep(a, s, box)
 	}
 	l := batch.NewLaunch(s, a.Env)
-	if l.Input, l.Rest, err = stepInput(s.Input); err != nil {
+	if l.Input, l.Rest, err = readStepInput(s.Input); err != nil {
 		return err
 	}
-	l.Open, l.Umask = l.Rest != nil, umask(a)
+	l.Open, l.Umask = l.Rest != nil, callerUmask(a)
 	if a.Env(remoteCallerVar) == "" {
 		l.Ulimits = batch.CallersUlimits()
 	}
-	files := make([]*stepFiles, 1+len(s.More))
+	files := make([]*stepOutputFiles, 1+len(s.More))
 	for i, one := range s.Programs() {
-		if i > 0 { // as under Slurm a program takes over what the one before it was told
+		if i > 0 { // As in Slurm, a program inherits --export, --chdir, --output and --error from the previous one.
 			before := files[i-1].step
 			one.Export, one.Dir, one.Output, one.Error = cmp.Or(one.Export, before.Export), cmp.Or(one.Dir, before.Dir), cmp.Or(one.Output, before.Output), cmp.Or(one.Error, before.Error)
 		}
-		files[i] = stepOutputs(a, one, here)
+		files[i] = newStepOutputFiles(a, one, here)
 		files[i].open = files[0].open // Two programs may write to one file.
 		defer files[i].close()
 	}
 	l.Of(func(one *batch.Launch) {
 		step := files[one.Section].step
-		one.Env = batch.InContainer(stepEnv(os.Environ(), step.Export), box)
+		one.Env = batch.InContainer(filterExportedEnv(os.Environ(), step.Export), box)
 		if one.Dir = cmp.Or(step.Dir, here); !filepath.IsAbs(one.Dir) {
 			one.Dir = filepath.Join(here, one.Dir)
 		}
@@ -128,16 +128,16 @@ func srun(ctx context.Context, a *command.App, args []string) error {
 	return nil
 }
 
-// umask returns the umask of srun's caller, who may be outside the job.
-func umask(a *command.App) string {
-	if mask := a.Env(remoteCallerVar); mask != "1" && mask != "" { // An older srun says 1.
+// callerUmask returns the umask of srun's caller, who may be outside the job.
+func callerUmask(a *command.App) string {
+	if mask := a.Env(remoteCallerVar); mask != "1" && mask != "" { // An older srun sets the variable to "1" instead of a umask.
 		return mask
 	}
 	return slurmtools.Umask()
 }
 
-// stepDefaults returns the options that a step takes from the environment.
-func stepDefaults(a *command.App) (args []string) {
+// stepOptionsFromEnv returns the options that a step takes from the environment.
+func stepOptionsFromEnv(a *command.App) (args []string) {
 	for _, name := range slices.Sorted(maps.Keys(slurm.StepEnv)) {
 		if v := a.Env(name); v != "" {
 			args = append(args, "--"+slurm.StepEnv[name]+"="+v)
@@ -146,9 +146,9 @@ func stepDefaults(a *command.App) (args []string) {
 	return args
 }
 
-// stepEnv applies --export of srun: ALL is the default, NONE leaves what Slurm
-// and the job's keeper set.
-func stepEnv(env []string, export string) []string {
+// filterExportedEnv filters env by srun's --export option. The default, ALL, keeps everything. NONE keeps only the variables
+// of Slurm and Sluice and a few basic ones, such as PATH.
+func filterExportedEnv(env []string, export string) []string {
 	if export == "" {
 		return env
 	}
@@ -174,8 +174,8 @@ func stepEnv(env []string, export string) []string {
 	return append(out, more...)
 }
 
-// checkWholeStep refuses options that apply only to all programs of a step together.
-func checkWholeStep(s slurm.Step) error {
+// rejectStepWideOptions returns an error if a later program in `srun A : B` has an option that applies to the whole step.
+func rejectStepWideOptions(s slurm.Step) error {
 	for option, given := range map[string]bool{"input": s.Input != "", "container-image": len(s.Container) > 0, "pty": s.PTY, "jobid": s.Job != ""} { // Usually at most one is given.
 		if given {
 			return workload.Errorf(workload.Invalid, "srun: --%s: is for the whole step: write it in front of the first colon", option)
@@ -184,9 +184,9 @@ func checkWholeStep(s slurm.Step) error {
 	return nil
 }
 
-// expandStep resolves --relative to nodes. The step belongs to the given part of the job unless it
-// names another.
-func expandStep(a *command.App, s *slurm.Step, part int) error {
+// resolveRelativeNodes turns srun's --relative, an offset into the job's node list, into node names. In a heterogeneous job
+// it uses the nodes of the given part, unless the step names another part.
+func resolveRelativeNodes(a *command.App, s *slurm.Step, part int) error {
 	if s.From > 0 {
 		if len(s.Groups) > 0 {
 			part = s.Groups[0]
@@ -201,9 +201,9 @@ func expandStep(a *command.App, s *slurm.Step, part int) error {
 	return nil
 }
 
-// stepInput returns what every task of a step reads, which is a file or srun's own input. Data
+// readStepInput returns what every task of a step reads, which is a file or srun's own input. Data
 // that has not arrived yet comes from rest while the step runs.
-func stepInput(file string) (data []byte, rest io.Reader, err error) {
+func readStepInput(file string) (data []byte, rest io.Reader, err error) {
 	in := os.Stdin
 	switch file {
 	case "none", "/dev/null":
@@ -219,13 +219,13 @@ func stepInput(file string) (data []byte, rest io.Reader, err error) {
 		}
 		defer in.Close() // A file is always read to its end.
 	}
-	return readReady(in)
+	return readAvailable(in)
 }
 
-// readReady reads a file as far as that can be done without waiting for its writer.
-func readReady(in *os.File) (data []byte, rest io.Reader, err error) {
+// readAvailable reads what is available from in without waiting for its writer. rest is nil if the input has ended.
+func readAvailable(in *os.File) (data []byte, rest io.Reader, err error) {
 	buf := make([]byte, 64<<10)
-	for readable(in, initialInputWait) {
+	for waitReadable(in, initialInputWait) {
 		n, err := in.Read(buf)
 		data = append(data, buf[:n]...)
 		switch {
@@ -245,9 +245,9 @@ func readReady(in *os.File) (data []byte, rest io.Reader, err error) {
 // read so far.
 const initialInputWait = 20 * time.Millisecond
 
-// stepFiles holds the files of --output and --error, one for each name that their patterns expand
+// stepOutputFiles holds the files of --output and --error, one for each name that their patterns expand
 // to.
-type stepFiles struct {
+type stepOutputFiles struct {
 	a     *command.App
 	step  slurm.Step
 	dir   string
@@ -256,15 +256,15 @@ type stepFiles struct {
 	files []*os.File
 }
 
-func stepOutputs(a *command.App, s slurm.Step, dir string) *stepFiles {
+func newStepOutputFiles(a *command.App, s slurm.Step, dir string) *stepOutputFiles {
 	s.Append = s.Append || strings.HasPrefix(a.Env("SLURM_OPEN_MODE"), "a")
-	return &stepFiles{a: a, step: s, dir: dir, open: map[string]io.Writer{}, names: slurm.Names{Job: a.Env("SLURM_JOB_ID"), Name: a.Env("SLURM_JOB_NAME"),
+	return &stepOutputFiles{a: a, step: s, dir: dir, open: map[string]io.Writer{}, names: slurm.Names{Job: a.Env("SLURM_JOB_ID"), Name: a.Env("SLURM_JOB_NAME"),
 		User: a.Env("SLURM_JOB_USER"), ArrayJob: a.Env("SLURM_ARRAY_JOB_ID"), ArrayTask: a.Env("SLURM_ARRAY_TASK_ID")}}
 }
 
 // writerFor returns the destination of a task's output. A file that cannot be written is reported
 // once and replaced by srun's own output, so that no work is lost because of a log.
-func (f *stepFiles) writerFor(from batch.Source) io.Writer {
+func (f *stepOutputFiles) writerFor(from batch.Source) io.Writer {
 	own, pattern := f.a.Out, f.step.Output
 	if from.Stream == 2 {
 		own, pattern = f.a.Err, cmp.Or(f.step.Error, f.step.Output)
@@ -292,7 +292,7 @@ func (f *stepFiles) writerFor(from batch.Source) io.Writer {
 	return file
 }
 
-func (f *stepFiles) close() {
+func (f *stepOutputFiles) close() {
 	for _, file := range f.files {
 		file.Close()
 	}

@@ -18,16 +18,16 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// inputTimeout is how long srun waits for a pipe's first byte. The pipes of ssh and many other
+// firstInputTimeout is how long srun waits for a pipe's first byte. The pipes of ssh and many other
 // programs stay open and never deliver one.
-const inputTimeout = 3 * time.Second
+const firstInputTimeout = 3 * time.Second
 
-// jobScript is the script of a job that runs one step of srun without input.
-const jobScript = "#!/bin/sh\nexec srun --quiet \"$@\"\n"
+// singleStepScript is the script of a job that runs one step of srun without input.
+const singleStepScript = "#!/bin/sh\nexec srun --quiet \"$@\"\n"
 
-// readable waits until a file has something to read or has ended.
-func readable(f *os.File, patience time.Duration) bool {
-	for end := time.Now().Add(patience); ; {
+// waitReadable waits until f has data or has ended, and reports whether that happened within the timeout.
+func waitReadable(f *os.File, timeout time.Duration) bool {
+	for end := time.Now().Add(timeout); ; {
 		left := time.Until(end)
 		n, err := unix.Poll([]unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLIN}}, int(max(left, 0).Milliseconds()))
 		if n > 0 || (err != nil && !errors.Is(err, unix.EINTR)) {
@@ -39,10 +39,10 @@ func readable(f *os.File, patience time.Duration) bool {
 	}
 }
 
-// runOutside implements srun outside a job. A step that needs a terminal or input is run from
+// srunOutsideJob implements srun outside a job. A step that needs a terminal or input is run from
 // here, in a job that waits for it. Any other step becomes a job of its own, which survives a
 // server's outage and whose output is kept.
-func runOutside(ctx context.Context, a *command.App, s slurm.Step) error {
+func srunOutsideJob(ctx context.Context, a *command.App, s slurm.Step) error {
 	if inAllocation(a) {
 		s.Job = a.Env("SLURM_JOB_ID")
 		return runStepInJob(ctx, a, s)
@@ -52,18 +52,19 @@ func runOutside(ctx context.Context, a *command.App, s slurm.Step) error {
 		return err
 	}
 	if (s.PTY || reads) && !s.TestOnly {
-		return runAttached(ctx, a, s)
+		return runInPlaceholderJob(ctx, a, s)
 	}
-	return runJob(ctx, a, s)
+	return runStepAsJob(ctx, a, s)
 }
 
-// runJob submits a job of one step.
-func runJob(ctx context.Context, a *command.App, s slurm.Step) error {
+// runStepAsJob submits a job that runs only this step, prints its output, and returns its exit code as an error if not
+// 0.
+func runStepAsJob(ctx context.Context, a *command.App, s slurm.Step) error {
 	options := s.JobOptions()
 	if s.TestOnly {
 		options = append([]string{"--test-only"}, options...)
 	}
-	in, err := jobcmd.SlurmInput(a, s.Name, []byte(jobScript), options, s.Inner())
+	in, err := jobcmd.SlurmInput(a, s.Name, []byte(singleStepScript), options, s.Inner())
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func runJob(ctx context.Context, a *command.App, s slurm.Step) error {
 		return err
 	}
 	if j.Spec.Run.Env[slurm.VarOutput] == "" {
-		j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // What it prints is shown here.
+		j.Spec.Run.Env[slurm.VarOutput] = os.DevNull // The job's log is printed by this process, so no file is needed.
 	}
 	j.Spec.Run.Env[slurm.VarOutside] = "1"
 	if s.TestOnly {
@@ -107,7 +108,7 @@ func runJob(ctx context.Context, a *command.App, s slurm.Step) error {
 	case err == nil || ctx.Err() == nil:
 		return err
 	}
-	cancelJob(ctx, a, c, ids[0]) // Ctrl-C at an srun ends its job
+	cancelJob(ctx, a, c, ids[0]) // Interrupting srun with Ctrl-C cancels its job.
 	return ctx.Err()
 }
 

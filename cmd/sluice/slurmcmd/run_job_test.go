@@ -14,11 +14,11 @@ func TestAnOpenPipeKeepsNobodyWaiting(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if readable(r, 10*time.Millisecond) {
+	if waitReadable(r, 10*time.Millisecond) {
 		t.Error("a silent pipe counts as one with input")
 	}
 	w.Close()
-	if !readable(r, time.Minute) {
+	if !waitReadable(r, time.Minute) {
 		t.Error("a pipe that has ended counts as silent")
 	}
 }

@@ -24,15 +24,15 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// AllocationVar marks the environment of an salloc.
+// AllocationVar names the environment variable in which salloc gives its command the id of the allocated job.
 const AllocationVar = "SLUICE_ALLOCATION"
 
 // salloc waits for an allocation, runs a command on this machine whose srun steps use it, and
 // releases it.
 func salloc(ctx context.Context, a *command.App, args []string) error {
-	var keep bool
+	var noShell bool
 	args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
-		keep = keep || arg == "--no-shell"
+		noShell = noShell || arg == "--no-shell"
 		kill := arg == "-K" || strings.HasPrefix(arg, "--kill-command")
 		if kill {
 			fmt.Fprintf(a.Err, "salloc: warning: %s: the command is not ended with its allocation\n", arg)
@@ -42,7 +42,7 @@ func salloc(ctx context.Context, a *command.App, args []string) error {
 	shell := []string{"--", cmp.Or(a.Env("SHELL"), "/bin/sh")}
 	s, err := slurm.ParseStep(append(args, shell...))
 	if err != nil {
-		return sallocError(err)
+		return relabelAsSallocError(err)
 	}
 	if n := len(s.Argv) - len(shell); n > 0 { // The user gave a command, and the default shell follows it.
 		s.Argv = s.Argv[:n]
@@ -55,41 +55,41 @@ func salloc(ctx context.Context, a *command.App, args []string) error {
 	if err != nil {
 		return err
 	}
-	say := func(format string, args ...any) {
+	printStatus := func(format string, args ...any) {
 		if !s.Quiet {
 			fmt.Fprintf(a.Err, "salloc: "+format+"\n", args...)
 		}
 	}
-	say("Pending job allocation %s", id)
-	say("job %s queued and waiting for resources", id)
+	printStatus("Pending job allocation %s", id)
+	printStatus("job %s queued and waiting for resources", id)
 	j, err := awaitRunning(ctx, a, c, id, s.Patience)
 	if err != nil {
 		cancelJob(ctx, a, c, id)
-		say("Job allocation %s has been revoked.", id)
+		printStatus("Job allocation %s has been revoked.", id)
 		return err
 	}
-	say("job %s has been allocated resources", id)
-	say("Granted job allocation %s", id)
-	if keep {
+	printStatus("job %s has been allocated resources", id)
+	printStatus("Granted job allocation %s", id)
+	if noShell {
 		return nil
 	}
 	defer func() {
-		say("Relinquishing job allocation %s", id)
-		relinquish(context.WithoutCancel(ctx), a, c, id)
+		printStatus("Relinquishing job allocation %s", id)
+		releaseAllocation(context.WithoutCancel(ctx), a, c, id)
 	}()
 	return runLocally(a, s.Argv, allocationEnv(j))
 }
 
-// sallocError puts salloc's name into errors about the options that it shares with srun.
-func sallocError(err error) error {
+// relabelAsSallocError puts salloc's name into errors about the options that it shares with srun.
+func relabelAsSallocError(err error) error {
 	if e, ok := errors.AsType[*workload.Error](err); ok {
 		e.Text = strings.Replace(e.Text, "srun: ", "salloc: ", 1)
 	}
 	return err
 }
 
-// relinquish ends an allocation cleanly, or by force if that fails.
-func relinquish(ctx context.Context, a *command.App, c *client.Client, id string) {
+// releaseAllocation asks the placeholder job of salloc to exit with code 0, and cancels the job if that fails.
+func releaseAllocation(ctx context.Context, a *command.App, c *client.Client, id string) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	quiet := *a

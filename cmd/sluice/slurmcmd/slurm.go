@@ -1,5 +1,5 @@
-// Package slurmcmd implements `sluice slurm`, and those of Slurm's tools that need the whole
-// program.
+// Package slurmcmd implements `sluice slurm`, and the Slurm commands srun and salloc, which need
+// more of Sluice than package slurmtools links in.
 package slurmcmd
 
 import (
@@ -41,7 +41,7 @@ func Command(a *command.App) *cobra.Command {
 		cmd.AddCommand(&cobra.Command{Use: name, Short: "As Slurm's " + name, DisableFlagParsing: true,
 			RunE: func(cmd *cobra.Command, args []string) error { return RunTool(cmd.Context(), a, name, args) }})
 	}
-	cmd.AddCommand(&cobra.Command{Use: "image IMAGE", Hidden: true, Args: command.Arguments("IMAGE"), RunE: func(cmd *cobra.Command, args []string) error { // sluice-slurm calls this.
+	cmd.AddCommand(&cobra.Command{Use: "image IMAGE", Hidden: true, Args: command.Arguments("IMAGE"), RunE: func(cmd *cobra.Command, args []string) error { // The program sluice-slurm calls this to resolve an image's tag.
 		pinned, err := jobcmd.PinContainer(cmd.Context(), a, args[0])
 		if err == nil {
 			fmt.Fprintln(a.Out, pinned)

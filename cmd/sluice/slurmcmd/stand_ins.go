@@ -10,22 +10,22 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// StandIns replace commands that most scripts call and that a node may lack. They come last on a
-// job's PATH, so that the node's own take precedence.
+// StandIns maps commands that batch scripts often call, and that a node may lack, to simple substitutes. They come
+// last on a job's PATH, so that the node's real commands take precedence.
 var StandIns = map[string]func(context.Context, *command.App, []string) error{
-	"module": module, "ml": module, "nvidia-smi": nvidiaSMI,
+	"module": moduleStandIn, "ml": moduleStandIn, "nvidia-smi": nvidiaSMIStandIn,
 }
 
-// module stands in for environment modules where none are installed. Whatever a script loads must
+// moduleStandIn stands in for environment modules where none are installed. Whatever a script loads must
 // already be on PATH.
-func module(_ context.Context, a *command.App, args []string) error {
+func moduleStandIn(_ context.Context, a *command.App, args []string) error {
 	fmt.Fprintf(a.Err, "module: not installed on this node: %q changes nothing\n", strings.Join(args, " "))
 	return nil
 }
 
-// nvidiaSMI lists a job's GPUs where the driver's tool is missing, as on simulated nodes. Unknown
+// nvidiaSMIStandIn lists a job's GPUs where the driver's tool is missing, as on simulated nodes. Unknown
 // values are shown as [N/A], as that tool does.
-func nvidiaSMI(_ context.Context, a *command.App, args []string) error {
+func nvidiaSMIStandIn(_ context.Context, a *command.App, args []string) error {
 	ids := strings.FieldsFunc(cmp.Or(a.Env("NVIDIA_VISIBLE_DEVICES"), a.Env("CUDA_VISIBLE_DEVICES")), func(r rune) bool { return r == ',' })
 	name := func(id string) string {
 		if strings.HasPrefix(id, "sim-") {
