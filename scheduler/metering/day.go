@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// SpanMillis is the market time that one point of the record covers.
+	// SpanMillis is the length of one interval of the power history, in milliseconds of market time.
 	SpanMillis = 5 * 60_000
 	// maxPlaces limits the recorded places. Sites and halls come first.
 	maxPlaces = 1000
@@ -20,22 +20,23 @@ const (
 	minRecordInterval = time.Second
 )
 
-// dayLog keeps a day of each place's draw and cap, as this server saw them. It is the only
-// record that has figures for each rack.
-type dayLog struct {
-	mu    sync.Mutex
-	at    map[Place]int              // It holds the index of each place in span.worst.
-	over  map[Place]workload.Instant // It holds the start of each present excess.
-	spans []span                     // The oldest comes first.
+// dayHistory keeps the last day's power draw and cap of each site, hall and rack, as this server saw them. No
+// other history has figures for racks.
+type dayHistory struct {
+	mu           sync.Mutex
+	placeIndex   map[Place]int              // It holds the index of each place in historyInterval.worst.
+	overCapSince map[Place]workload.Instant // It says since when each place has been over its cap.
+	spans        []historyInterval          // The oldest comes first.
 }
 
-// span holds the worst moment of each place within SpanMillis.
-type span struct {
+// historyInterval is one interval of SpanMillis. For each place it keeps the reading that exceeds its cap most, or else
+// the highest one.
+type historyInterval struct {
 	from  workload.Instant
 	worst []Reading // It may lack the newest places.
 }
 
-// Reading is a draw with the cap of its moment. CapW is negative if there was no cap.
+// Reading is a power draw with the cap that applied at that time. CapW is negative if there was no cap.
 type Reading struct{ Watts, CapW int64 }
 
 // noReading marks a span in which nothing was recorded.
@@ -57,24 +58,24 @@ func (r Reading) worseThan(other Reading) bool {
 }
 
 // add records the draws of an instant.
-func (l *dayLog) add(now workload.Instant, draws []Draw) {
+func (l *dayHistory) add(now workload.Instant, draws []Draw) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	from := now - now%SpanMillis
 	if n := len(l.spans); n == 0 || l.spans[n-1].from < from {
-		l.spans = append(l.spans, span{from: from})
+		l.spans = append(l.spans, historyInterval{from: from})
 	}
 	if oldest := from - 24*workload.HourMillis; l.spans[0].from < oldest {
-		l.spans = slices.DeleteFunc(l.spans, func(s span) bool { return s.from < oldest })
+		l.spans = slices.DeleteFunc(l.spans, func(s historyInterval) bool { return s.from < oldest })
 	}
-	if l.at == nil {
-		l.at = map[Place]int{}
+	if l.placeIndex == nil {
+		l.placeIndex = map[Place]int{}
 	}
-	before := l.over
-	l.over = map[Place]workload.Instant{}
+	before := l.overCapSince
+	l.overCapSince = map[Place]workload.Instant{}
 	for _, d := range draws {
 		if Excess(d.Watts, d.CapW) > 0 {
-			l.over[d.Place] = cmp.Or(before[d.Place], now)
+			l.overCapSince[d.Place] = cmp.Or(before[d.Place], now)
 		}
 	}
 	s := &l.spans[len(l.spans)-1]
@@ -87,14 +88,14 @@ func (l *dayLog) add(now workload.Instant, draws []Draw) {
 	}
 }
 
-func (l *dayLog) keepWorst(s *span, d Draw) {
-	i, ok := l.at[d.Place]
+func (l *dayHistory) keepWorst(s *historyInterval, d Draw) {
+	i, ok := l.placeIndex[d.Place]
 	if !ok {
-		if len(l.at) >= maxPlaces {
+		if len(l.placeIndex) >= maxPlaces {
 			return
 		}
-		i = len(l.at)
-		l.at[d.Place] = i
+		i = len(l.placeIndex)
+		l.placeIndex[d.Place] = i
 	}
 	for len(s.worst) <= i {
 		s.worst = append(s.worst, noReading)
@@ -104,31 +105,31 @@ func (l *dayLog) keepWorst(s *span, d Draw) {
 	}
 }
 
-// History is the record of one place, with a reading for each span. OverSince is the start of its
-// present excess, or 0.
+// History is the recorded power draw of one place, with a reading for each interval. OverSince is when the
+// place went over its cap, or 0 if it is within its cap now.
 type History struct {
 	Spans     []Reading
 	OverSince workload.Instant
 }
 
-// Since returns the starts of the spans from an instant on, and a function that reads a place's
-// history in them.
-func (l *dayLog) Since(from workload.Instant) ([]workload.Instant, func(Place) History) {
+// Since returns the start times of the recorded intervals from an instant on, and a function that returns a
+// place's readings in those intervals.
+func (l *dayHistory) Since(from workload.Instant) ([]workload.Instant, func(Place) History) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var at []workload.Instant
-	var spans []span
+	var spans []historyInterval
 	for _, s := range l.spans {
 		if s.from+SpanMillis > from {
 			at = append(at, s.from)
-			spans = append(spans, span{s.from, slices.Clone(s.worst)}) // The newest span still changes.
+			spans = append(spans, historyInterval{s.from, slices.Clone(s.worst)}) // The newest span still changes.
 		}
 	}
 	return at, func(p Place) History {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		i, known := l.at[p]
-		out := History{Spans: make([]Reading, len(spans)), OverSince: l.over[p]}
+		i, known := l.placeIndex[p]
+		out := History{Spans: make([]Reading, len(spans)), OverSince: l.overCapSince[p]}
 		for k, s := range spans {
 			out.Spans[k] = noReading
 			if known && i < len(s.worst) {

@@ -14,7 +14,7 @@ var start = workload.InstantOf(time.Date(2026, 1, 15, 12, 0, 0, 0, time.UTC))
 // The record keeps the worst moment of each span with the cap that held then, not
 // the cap of today.
 func TestPowerIsRecordedWithItsCap(t *testing.T) {
-	var l dayLog
+	var l dayHistory
 	site, rack := Place{Site: "a"}, Place{"a", "h", "r"}
 	at := func(minutes int64) workload.Instant { return start + workload.Instant(minutes*60_000) }
 	l.add(at(0), []Draw{{Place: site, Watts: 900, CapW: 1000}})
@@ -44,14 +44,14 @@ func TestPowerIsRecordedWithItsCap(t *testing.T) {
 
 // However many racks there are, the record stays small and has every site.
 func TestRecordOfPowerIsBounded(t *testing.T) {
-	var l dayLog
+	var l dayHistory
 	var draws []Draw
 	for i := range maxPlaces + 50 {
 		draws = append(draws, Draw{Place: Place{"a", "h", workload.RackName(fmt.Sprintf("r%04d", i))}, Watts: 1, CapW: -1})
 	}
 	l.add(start, append(draws, Draw{Place: Place{Site: "z"}, Watts: 7, CapW: -1}))
-	if len(l.at) != maxPlaces {
-		t.Errorf("%d places", len(l.at))
+	if len(l.placeIndex) != maxPlaces {
+		t.Errorf("%d places", len(l.placeIndex))
 	}
 	if _, read := l.Since(start); read(Place{Site: "z"}).Spans[0].Watts != 7 {
 		t.Error("a site was crowded out")

@@ -20,19 +20,19 @@ func (p Place) Compare(q Place) int {
 	return cmp.Or(cmp.Compare(p.Site, q.Site), cmp.Compare(p.Hall, q.Hall), cmp.Compare(p.Rack, q.Rack))
 }
 
-// Draw is the present draw of a place, with its cap.
+// Draw is the present power consumption of a site, hall or rack, with its power cap.
 type Draw struct {
 	Place
 	Watts, Devices int64
-	// Silent is the part of Watts that devices on silent nodes may draw.
+	// Silent is the part of Watts that is assumed for devices whose nodes have stopped reporting.
 	Silent int64
-	// Sheddable is how much less the place would draw if its miners were parked. Silent devices do
-	// not count, as no order reaches them.
+	// Sheddable is the watts that parking the miners would save. It excludes devices whose nodes have stopped
+	// reporting, as no command reaches them.
 	Sheddable int64
 	// CapW is negative if the place has no cap. CapBy names the document that lowers the cap.
 	CapW  int64
 	CapBy string
-	drawParts
+	drawBreakdown
 }
 
 // Draws returns the draw of every site, every hall and every capped rack, ordered by Compare.
@@ -65,7 +65,7 @@ func (s *Summary) Draws(now workload.Instant) []Draw {
 			}
 		}
 	}
-	// above lists the site, hall and rack that count a device.
+	// above returns the site's, hall's and rack's totals to which a device at p is added.
 	above := func(p Place) []*Draw {
 		if at[Place{Site: p.Site}] == nil {
 			site(p.Site)

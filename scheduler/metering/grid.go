@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// GridSamples samples the draw for signed proofs. It covers sites, halls,
-// transformers and the Targets that promise a share.
-func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []proof.Sample) {
+// GridSamples returns the present power draw of sites, halls, transformers and the Targets that promise a
+// share. Signed proofs of compliance are built from these samples.
+func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (samples []proof.Sample) {
 	snap, summary := NewSnapshot(v, r.source), r.Summary(v)
 	for _, d := range summary.Draws(now) {
 		if d.Rack != "" || d.Site == "" || d.Devices == 0 {
@@ -20,37 +20,37 @@ func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (looks []pro
 		if d.sim {
 			l.Source = state.FromSimulated
 		}
-		looks = append(looks, l)
+		samples = append(samples, l)
 	}
 	for d := range v.Policy.OfKind(config.KindTarget) {
 		if proof.Promises(d.Target) {
 			census := proof.Census{Target: d.Target}
-			l := snap.groupDraw(proof.PlaceOf(d), census.Add)
+			l := snap.sampleGroupDraw(proof.PlaceOf(d), census.Add)
 			l.Count = census.Count()
-			looks = append(looks, l)
+			samples = append(samples, l)
 		}
 	}
 	for d := range v.Policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
 		for _, ramp := range d.Site.Ramps(site) {
 			if at := proof.RampPlace(site, ramp); at.Group != "" {
-				looks = append(looks, snap.groupDraw(at, func(d *state.Device) bool { return d.Site == site && ramp.Covers(d.Hall, d.Rack) }))
+				samples = append(samples, snap.sampleGroupDraw(at, func(d *state.Device) bool { return d.Site == site && ramp.Covers(d.Hall, d.Rack) }))
 			}
 		}
 	}
-	return looks
+	return samples
 }
 
-// groupDraw samples the draw of a group of devices.
-func (snap *Snapshot) groupDraw(group state.Place, belongs func(*state.Device) bool) proof.Sample {
+// sampleGroupDraw returns the total power draw of the devices for which belongs is true.
+func (snap *Snapshot) sampleGroupDraw(group state.Place, belongs func(*state.Device) bool) proof.Sample {
 	l := proof.Sample{Place: group}
-	var parts drawParts
+	var parts drawBreakdown
 	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
 		if belongs(d) {
 			s := snap.Sample(d)
 			watts, estimated := snap.Watts(d, s)
 			l.Watts += watts
-			parts.add(snap.partsOf(d, &s, watts, estimated))
+			parts.add(snap.classifyDraw(d, &s, watts, estimated))
 		}
 	}
 	l.Estimated, l.Mining, l.Pooled = parts.estimated, parts.mining, parts.pooled
@@ -60,16 +60,17 @@ func (snap *Snapshot) groupDraw(group state.Place, belongs func(*state.Device) b
 	return l
 }
 
-// drawParts are the parts of a draw that a proof lists separately.
-type drawParts struct {
+// drawBreakdown has the watts of a power draw that are estimated, used for mining, and used for mining in a pool.
+// Proofs list them separately.
+type drawBreakdown struct {
 	estimated, mining, pooled int64
 	sim                       bool
 }
 
-// partsOf classifies a device's draw. A device that hashes counts as mining, whatever its order. A
-// silent device's draw counts only as estimated.
-func (snap *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, estimated bool) drawParts {
-	p := drawParts{sim: d.Sim}
+// classifyDraw classifies a device's power draw. A device that hashes is classed as mining, whatever it was told to
+// do. The draw of a device that has stopped reporting is classed only as estimated.
+func (snap *Snapshot) classifyDraw(d *state.Device, s *workload.Sample, watts int64, estimated bool) drawBreakdown {
+	p := drawBreakdown{sim: d.Sim}
 	if estimated || d.Use.Kind == workload.Unknown {
 		p.estimated = watts
 	}
@@ -88,7 +89,7 @@ func (snap *Snapshot) partsOf(d *state.Device, s *workload.Sample, watts int64, 
 	return p
 }
 
-func (p *drawParts) add(q drawParts) {
+func (p *drawBreakdown) add(q drawBreakdown) {
 	p.estimated += q.estimated
 	p.mining += q.mining
 	p.pooled += q.pooled

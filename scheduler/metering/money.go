@@ -39,15 +39,15 @@ func (m *Money) Add(other Money) {
 	m.UnpricedDevices += other.UnpricedDevices
 }
 
-// Booked is what the ledger and the newest decision say of a Group.
+// Booked holds a Group's revenue and cost from the ledger, and how many of its devices can run jobs.
 type Booked struct {
 	Money
 	// Trainable counts the devices that jobs can have.
 	Trainable int64
 }
 
-// Booked returns the figures of each of the summary's Groups. Only the first reader of a group
-// computes them, so a server that nobody asks never does.
+// Booked returns the ledger's figures for each of the summary's Groups, in the same order. They are computed
+// at the first request and then cached, so a server that gets no request does no work.
 func (s *Summary) Booked(accounts part.Accounts, trainable func(*state.Device) bool) []Booked {
 	out := make([]Booked, len(s.Groups))
 	var missing []int

@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	// MaxCalls limits the calls in one answer.
+	// MaxCalls limits how many calls, which are obligations to limit power, one query returns.
 	MaxCalls = 20_000
 	// QuarterMillis is a quarter of an hour.
 	QuarterMillis = workload.HourMillis / 4
-	// maxRecordLag is how far the record may lag behind a working leader, in real milliseconds.
+	// maxRecordLag is how far the power history may lag behind a working leader, in real milliseconds.
 	maxRecordLag = 90_000
-	// recordTimeout is how long a proof waits for the last span of its call.
+	// recordTimeout is how long Prove waits for the last interval of a call to be recorded.
 	recordTimeout = 5 * time.Second
 )
 
@@ -35,7 +35,8 @@ type ProofSource interface {
 	Changes() *trail.Trail
 }
 
-// Prove measures the call with an id or a name, in periods of some minutes. It also returns who gave its orders.
+// Prove reports the power draw during a call, which is an obligation to limit power, in periods of the given
+// minutes. id is the call's ID or name. The Origin names the policy changes that caused the call.
 func Prove(ctx context.Context, source ProofSource, v *state.View, id string, minutes int64) (*proof.Report, proof.Origin, error) {
 	record := source.Power()
 	q := record.Read(ctx)
@@ -44,7 +45,7 @@ func Prove(ctx context.Context, source ProofSource, v *state.View, id string, mi
 		return nil, proof.Origin{}, err
 	}
 	first := call.Steps[0]
-	for end := time.Now().Add(recordTimeout); pending(source, v, call.Until) && lastSpan(q.Places(), first.Place) < call.Until && time.Now().Before(end); {
+	for end := time.Now().Add(recordTimeout); mayStillBeRecorded(source, v, call.Until) && historyEnd(q.Places(), first.Place) < call.Until && time.Now().Before(end); {
 		select { // The last span of a call that has just ended may still arrive.
 		case <-ctx.Done():
 			return nil, proof.Origin{}, ctx.Err()
@@ -62,7 +63,7 @@ func Prove(ctx context.Context, source ProofSource, v *state.View, id string, mi
 	}
 	origin := proof.Origin{Partial: first.Index <= record.Missing()}
 	for _, step := range call.Steps {
-		by, err := authorOf(ctx, source, step)
+		by, err := auditEntryOf(ctx, source, step)
 		if err != nil {
 			return nil, proof.Origin{}, err
 		}
@@ -89,33 +90,33 @@ func findCall(q *power.Reader, id string) (proof.Call, error) {
 	return proof.Call{}, workload.Errorf(workload.Invalid, "%s has %d obligations", id, len(found)).Hint("name one by its ID: %s", strings.Join(choices, ", "))
 }
 
-// recordedUntil returns the end of a proof's period. That is the last span while the next one is
-// pending. Otherwise it is now, so that a stopped record shows as a gap.
+// recordedUntil returns the end of a proof's period. That is the end of the recorded history while more may
+// still arrive. Otherwise it is now, so that a recording that has stopped shows as a gap.
 func recordedUntil(source ProofSource, v *state.View, places []power.Covered, p state.Place) workload.Instant {
-	if last := lastSpan(places, p); pending(source, v, last) {
+	if last := historyEnd(places, p); mayStillBeRecorded(source, v, last) {
 		return last
 	}
 	now, _ := part.Now(source, v)
 	return now
 }
 
-// pending reports whether the record of an instant may still arrive.
-func pending(source ProofSource, v *state.View, at workload.Instant) bool {
+// mayStillBeRecorded reports whether an instant is so recent that its power data may still arrive.
+func mayStillBeRecorded(source ProofSource, v *state.View, at workload.Instant) bool {
 	now, _ := part.Now(source, v)
 	_, speed := source.Market()
 	return int64(now-at) < maxRecordLag*speed
 }
 
-// lastSpan returns the end of a place's record, or 0 if it has none.
-func lastSpan(places []power.Covered, p state.Place) workload.Instant {
+// historyEnd returns the end of a place's recorded power history, or 0 if it has none.
+func historyEnd(places []power.Covered, p state.Place) workload.Instant {
 	if i := slices.IndexFunc(places, func(c power.Covered) bool { return c.Place == p }); i >= 0 {
 		return places[i].Until
 	}
 	return 0
 }
 
-// authorOf returns the audit entry that wrote a step's document, or the zero entry.
-func authorOf(ctx context.Context, source ProofSource, step proof.Edge) (audit.Entry, error) {
+// auditEntryOf returns the audit entry that wrote a step's document, or the zero entry.
+func auditEntryOf(ctx context.Context, source ProofSource, step proof.Edge) (audit.Entry, error) {
 	record := source.Changes()
 	if record == nil {
 		return audit.Entry{}, nil

@@ -18,13 +18,13 @@ type Source interface {
 	Sampler
 	part.Market
 	View() *state.View
-	// Power returns the lasting record of sites and halls, or nil if the server keeps none.
+	// Power returns the stored power history of sites and halls, or nil if the server keeps none.
 	Power() *power.Record
 }
 
-// Recorder keeps the fleet's summary, and the last day's draw of every place, in memory.
+// Recorder keeps in memory the fleet's Summary, and the last day's power draw of every site, hall and rack.
 type Recorder struct {
-	dayLog
+	dayHistory
 	source Source
 	log    *slog.Logger
 
@@ -59,7 +59,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 	}
 }
 
-// Load fills the last day of sites and halls from the lasting record, after a restart.
+// Load restores the last day's power draw of sites and halls from the stored history, after a restart.
 func (r *Recorder) Load(ctx context.Context, now workload.Instant) error {
 	record := r.source.Power()
 	if record == nil {
@@ -90,7 +90,7 @@ func (r *Recorder) Load(ctx context.Context, now workload.Instant) error {
 	return q.Err()
 }
 
-// ByPlace groups calls by their place.
+// ByPlace groups calls, which are obligations to limit power, by the place that they apply to.
 func ByPlace(calls []proof.Call) map[state.Place][]proof.Call {
 	out := map[state.Place][]proof.Call{}
 	for _, c := range calls {
@@ -101,7 +101,7 @@ func ByPlace(calls []proof.Call) map[state.Place][]proof.Call {
 
 // Overdrawn returns the places that have exceeded their caps for longer than miners take to stop.
 func (r *Recorder) Overdrawn(summary *Summary, now workload.Instant, speed int64) []incident.Draw {
-	const grace = 15_000 // It is in real milliseconds.
+	const grace = 15_000 // This is in milliseconds of real time, not of market time.
 	var out []incident.Draw
 	_, record := r.Since(now)
 	for _, d := range summary.Draws(now) {

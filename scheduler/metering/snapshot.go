@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// SampleTTL is the age up to which a sample counts as present. A node's clock may run ahead by as
-// much.
+// SampleTTL is the greatest age at which a sample is still used. A sample may also lie this far in the future,
+// as a node's clock may run ahead.
 const SampleTTL = time.Minute
 
 // Sampler is a source of the devices' newest measurements.
@@ -25,7 +25,7 @@ type Sampler interface {
 // concurrent use.
 type Snapshot struct {
 	View *state.View
-	// Wall is the real time by which samples count as fresh.
+	// Wall is the wall-clock time against which the age of samples is measured.
 	Wall  workload.Instant
 	Rater *state.Rater
 
@@ -56,14 +56,14 @@ func (snap *Snapshot) Watts(d *state.Device, s workload.Sample) (watts int64, es
 
 func observedWatts(rating state.Rating, s *workload.Sample) (watts int64, estimated bool) {
 	hashrate := s.Hashrate
-	if s.Age > 0 && hashrate == 0 { // It may have woken since.
+	if s.Age > 0 && hashrate == 0 { // The reading is old, and the device may have resumed hashing.
 		hashrate = -1
 	}
 	return rating.Observed(s.Watts, hashrate)
 }
 
-// Mismatch describes how a device's observed activity differs from its use, or returns "" if they
-// agree. Only ASICs can hash without an order, as a GPU's hashrate comes from Sluice's own miner.
+// Mismatch describes how a device's observed activity differs from its assigned use, or returns "" if they
+// agree. Only ASICs can hash on their own, as a GPU's hashrate comes from Sluice's own miner.
 func (snap *Snapshot) Mismatch(d *state.Device, s workload.Sample) string {
 	works := d.Kind == workload.ASIC && !d.Sim && s.Hashrate > 0 && s.Age == 0
 	switch {
@@ -73,14 +73,14 @@ func (snap *Snapshot) Mismatch(d *state.Device, s workload.Sample) string {
 		return "does not answer, may hash on"
 	case d.Use.Kind == workload.Mining:
 		switch {
-		case works && snap.foreignPool(s.Pool):
+		case works && snap.isForeignPool(s.Pool):
 			return "hashes for another pool"
 		case d.Kind == workload.ASIC && !d.Sim && s.Hashrate == 0 && s.Age == 0:
 			return "does not hash"
 		}
 	case works:
 		text := "still hashes " + strings.Replace(workload.FormatHashrate(s.Hashrate), ".00 ", " ", 1)
-		if snap.foreignPool(s.Pool) {
+		if snap.isForeignPool(s.Pool) {
 			text += " for another pool"
 		}
 		return text
@@ -92,8 +92,8 @@ func (snap *Snapshot) Mismatch(d *state.Device, s workload.Sample) string {
 	return ""
 }
 
-// foreignPool reports whether a device works for a pool that no Pool document names.
-func (snap *Snapshot) foreignPool(pool string) bool {
+// isForeignPool reports whether a device works for a pool that no Pool document names.
+func (snap *Snapshot) isForeignPool(pool string) bool {
 	if pool == "" {
 		return false
 	}

@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// LargeFleet is the number of devices from which readers share their work.
+	// LargeFleet is the number of devices from which results are cached and shared between requests.
 	LargeFleet = 10_000
 	// Samples and prices change without a change of any device. A large fleet's sums therefore
-	// expire, after lifePerDevice for each device and after maxLife at the latest.
-	lifePerDevice = 40 * time.Microsecond
-	maxLife       = 4 * time.Second
+	// expire, after ttlPerDevice for each device and after maxSummaryTTL at the latest.
+	ttlPerDevice  = 40 * time.Microsecond
+	maxSummaryTTL = 4 * time.Second
 )
 
-// Summary adds up the devices of one view. Readers share it, and must not change it.
+// Summary holds the power totals of all devices in one view of the state. It is shared and must not be changed.
 type Summary struct {
 	View *state.View
 	// Groups cover every device once, in the order of the nodes.
@@ -28,13 +28,13 @@ type Summary struct {
 	Suspects []*state.Device
 }
 
-// Group adds up the devices of one node that are alike and do the same.
+// Group holds the power totals of those devices of one node that have the same GroupKey.
 type Group struct {
 	GroupKey
 	Devices []*state.Device
-	// FirstID is the least of the devices' IDs as text.
+	// FirstID is the device ID that sorts first as a string.
 	FirstID workload.DeviceID
-	// Watts is the observed draw, and Ordered the draw if every device obeyed.
+	// Watts is the observed power draw. Ordered is the draw if every device did what it was assigned.
 	Watts, Ordered int64
 	// Sheddable is how much less the group would draw if its miners were parked.
 	Sheddable int64
@@ -43,7 +43,7 @@ type Group struct {
 	EstimatedWatts int64
 	Estimated      bool
 
-	parts  drawParts
+	parts  drawBreakdown
 	booked atomic.Pointer[Booked] // It is nil until a reader asks for it.
 }
 
@@ -65,8 +65,8 @@ type nodeSummary struct {
 	groups            []*Group
 }
 
-// summarizer keeps the newest Summary. The state replaces a device instead of editing it, so
-// comparing two tables finds the nodes that must be added up again.
+// summarizer caches the newest Summary. The state replaces a device instead of editing it, so comparing the
+// old and new device tables finds the nodes whose totals must be recomputed.
 type summarizer struct {
 	mu      sync.Mutex
 	last    *Summary
@@ -88,7 +88,7 @@ func (z *summarizer) update(v *state.View, sampler Sampler) *Summary {
 		return z.last
 	}
 	if expired {
-		z.expires = time.Now().Add(lifeOf(v.Devices.Len()))
+		z.expires = time.Now().Add(summaryTTL(v.Devices.Len()))
 	}
 	snap, summary := NewSnapshot(v, sampler), &Summary{View: v}
 	nodes := make(map[workload.NodeID]nodeSummary, v.Nodes.Len())
@@ -123,12 +123,12 @@ func (z *summarizer) changedNodes(v *state.View) map[workload.NodeID]bool {
 	return changed
 }
 
-// lifeOf returns how long the sums of a fleet stay valid.
-func lifeOf(devices int) time.Duration {
+// summaryTTL returns how long the sums of a fleet stay valid.
+func summaryTTL(devices int) time.Duration {
 	if devices < LargeFleet {
 		return 0
 	}
-	return min(time.Duration(devices)*lifePerDevice, maxLife)
+	return min(time.Duration(devices)*ttlPerDevice, maxSummaryTTL)
 }
 
 func devicesOf(v *state.View, node workload.NodeID) []*state.Device {
@@ -178,5 +178,5 @@ func (snap *Snapshot) addDevice(g *Group, d *state.Device, s *workload.Sample) {
 		g.EstimatedWatts += watts
 		g.Estimated = true
 	}
-	g.parts.add(snap.partsOf(d, s, watts, estimated))
+	g.parts.add(snap.classifyDraw(d, s, watts, estimated))
 }

@@ -107,7 +107,7 @@ func TestSummaryReadsOnlyWhatMayHaveChanged(t *testing.T) {
 		s.Policy = config.NewSet()
 		expect("under a new policy", LargeFleet)
 		putNode(s, nodeName(3), 0)
-		time.Sleep(maxLife)
+		time.Sleep(maxSummaryTTL)
 		expect("after the sums have expired", LargeFleet-perNode)
 		expect("in a small fleet", LargeFleet-perNode)
 	})

@@ -14,23 +14,24 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// question asks what a change of the policy costs.
-type question struct {
-	present
+// changeQuery holds the inputs for estimating what a change of the policy costs.
+type changeQuery struct {
+	baseState
 	after *config.Set
-	// readable is that policy without the feeds that the caller may not read.
+	// readable is the changed policy without the feeds that the caller may not read.
 	readable *config.Set
 }
 
-// price decides a period with the change and without it. A total follows the books. A day stands
-// for all days, so it bears an even share of demand charges, and its jobs come again.
-func (q question) price(ctx context.Context, from, until workload.Instant, total bool) (Cost, error) {
+// pricePeriod simulates a period with and without the policy change, and returns the difference. If isTotal is set,
+// demand charges are counted as the ledger would count them. Otherwise the period is a typical day: it bears
+// an even share of demand charges, and jobs that end are submitted again.
+func (q changeQuery) pricePeriod(ctx context.Context, from, until workload.Instant, isTotal bool) (Cost, error) {
 	s, err := q.newSimulation(from, until, 2)
 	if err != nil {
 		return Cost{}, err
 	}
-	if total {
-		s.asBooked()
+	if isTotal {
+		s.useLedgerDemandCharges()
 		s.scene.Again = until > q.now+dayMillis
 	}
 	without, err := s.run(ctx, q.v.Policy, q.v.Policy, workload.One)
@@ -42,8 +43,8 @@ func (q question) price(ctx context.Context, from, until workload.Instant, total
 		return Cost{}, err
 	}
 	cost := s.costOf(with, without)
-	if !total {
-		cost.Restart = 0 // The change goes on after the day.
+	if !isTotal {
+		cost.Restart = 0 // The change outlasts the day, so miners do not restart then.
 	}
 	return cost, nil
 }
@@ -52,34 +53,35 @@ func (q question) price(ctx context.Context, from, until workload.Instant, total
 type ChangeCosts struct {
 	// Day covers the next 24 hours. It is nil in a large fleet.
 	Day *Cost
-	// Total covers a change that ends, or a glide path. It is nil for a lasting change.
+	// Total covers the whole duration of a temporary change, or of a target's gradual change (its glide path). It
+	// is nil for any other permanent change.
 	Total     *Cost
 	FirstDays []Cost
 	Notes     []string
 }
 
-// maxFirstDays limits the future days that one change is priced on.
+// maxFirstDays limits ChangeCosts.FirstDays, as each of those days needs its own simulation.
 const maxFirstDays = 4
 
-// PriceChange returns the cost of a change in the next 24 hours, in total, and on the first days on
-// which its documents hold.
+// PriceChange estimates the cost of a policy change for the next 24 hours, for its whole duration, and for the
+// first day on which each changed document takes effect.
 func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Change) (costs ChangeCosts, err error) {
 	if len(c.Diff) == 0 || v.Devices.Len() == 0 {
 		return costs, nil
 	}
 	readable, _, _ := c.ReadableFeeds(v, identity.CallerFrom(ctx))
-	q := question{present: w.presentOf(v), after: c.After, readable: readable}
+	q := changeQuery{baseState: w.captureBaseState(v), after: c.After, readable: readable}
 	now, zone, quick := q.now, v.Policy.Zone(), v.Devices.Len() <= planner.QuickFleet
 	if quick {
-		day, err := q.price(ctx, now, now+dayMillis, false)
+		day, err := q.pricePeriod(ctx, now, now+dayMillis, false)
 		if err != nil {
 			return costs, err
 		}
 		costs.Day = &day
 	}
-	if t, ok := termOf(v.Policy, c, now); ok {
+	if t, ok := effectPeriodOf(v.Policy, c, now); ok {
 		var note string
-		if costs.Total, note, err = q.priceTerm(ctx, t); err != nil {
+		if costs.Total, note, err = q.priceWholeDuration(ctx, t); err != nil {
 			return costs, err
 		}
 		if note != "" {
@@ -89,18 +91,18 @@ func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Chang
 	_, tomorrow := config.PeriodOf("day", now, zone)
 	for _, changed := range c.Diff {
 		d, _ := c.After.Get(changed.Key)
-		at, timed := firstDay(c.After, d, tomorrow)
+		at, timed := firstEffectiveTime(c.After, d, tomorrow)
 		switch {
 		case !timed:
 		case at == 0 && costs.Total != nil: // It ends today.
-		case at == 0 || at > now+maxLead:
+		case at == 0 || at > now+maxLookahead:
 			costs.Notes = append(costs.Notes, changed.Key.String()+" holds on no day of the next years after today")
 		case !quick || len(costs.FirstDays) == maxFirstDays:
 			day := string(config.DateOf(at, zone))
 			costs.Notes = append(costs.Notes, changed.Key.String()+" holds on "+day+", which is not priced here: sluice policy plan --days 1 --from "+day)
 		default:
 			from, until := config.PeriodOf("day", at, zone)
-			day, err := q.price(ctx, nextHour(from), nextHour(until), false)
+			day, err := q.pricePeriod(ctx, nextHour(from), nextHour(until), false)
 			if err != nil {
 				return costs, err
 			}
@@ -111,10 +113,10 @@ func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Chang
 	return costs, nil
 }
 
-// firstDay returns the first instant at or after from at which a document holds, or at which a
-// tariff's next season begins. It returns 0 if there is none. timed is false if the document holds
-// alike on every day.
-func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at workload.Instant, timed bool) {
+// firstEffectiveTime returns the first instant at or after from at which a policy document takes effect, or at which a
+// tariff's next season begins. It returns 0 if there is none. timed is false if the document has the same
+// effect on every day.
+func firstEffectiveTime(policy *config.Set, d config.Document, from workload.Instant) (at workload.Instant, timed bool) {
 	zone := policy.Zone()
 	switch {
 	case d.Override != nil:
@@ -152,10 +154,10 @@ func firstDay(policy *config.Set, d config.Document, from workload.Instant) (at 
 	return 0, false
 }
 
-// PriceDocuments returns what each document costs over some days, by deciding them with and without
-// it. The note explains the basis, or why there are no costs.
+// PriceDocuments returns what each policy document costs over the next days, by simulating them with and
+// without it. The note says how the costs were computed, or why there are none.
 func (w *Service) PriceDocuments(ctx context.Context, v *state.View, keys []config.Key, days int64) (costs []Cost, note string, err error) {
-	at := w.presentOf(v)
+	at := w.captureBaseState(v)
 	s, err := at.newSimulation(at.now, at.now+workload.Instant(days*dayMillis), len(keys)+1)
 	if err != nil || days*int64(len(keys)+1) > maxSimulatedDays {
 		return nil, fmt.Sprintf("the costs of %d documents over %d days take too long to decide: ask for fewer days, or for one site", len(keys), days), nil
@@ -177,5 +179,5 @@ func (w *Service) PriceDocuments(ctx context.Context, v *state.View, keys []conf
 	return costs, "costs count from now, at " + describePrices(s.until, with) + "; each document is left out alone", nil
 }
 
-// maxSimulatedDays limits the days that one answer decides, for all documents together.
+// maxSimulatedDays limits the days that PriceDocuments simulates, for all documents together.
 const maxSimulatedDays = 250

@@ -7,22 +7,22 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Demand is work that no job asks for yet. The zero value is none.
+// Demand is hypothetical GPU work that a simulation adds to the real jobs. The zero value adds none.
 type Demand struct {
 	GPUHoursPerDay int64
 	Bid            workload.Rate
 }
 
-// maxDemandJobs limits the endless jobs that stand for a demand. A greater demand gets wider jobs.
+// maxDemandJobs limits the endless jobs that simulate a Demand. Beyond it, each job gets more GPUs.
 const maxDemandJobs = 256
 
-// jobs turns the demand into jobs that the trace lists under the first free id. Each full 24
-// GPU-hours keep one GPU busy without an end, so work that finds no GPU lapses and no queue grows.
-// The remaining hours are one job a day.
-func (d Demand) jobs(s *simulation) []replay.Job {
+// simulatedJobs turns the demand into simulated jobs, which the trace lists under the next unused job ID. Each full 24
+// GPU-hours keep one GPU busy without an end, so work that finds no GPU is lost and no queue grows. The
+// remaining hours become one job a day.
+func (d Demand) simulatedJobs(s *simulation) []replay.Job {
 	var out []replay.Job
 	add := func(at workload.Instant, gpus, hours int64) {
-		spec := supposedJob(int(gpus), d.Bid)
+		spec := hypotheticalJob(int(gpus), d.Bid)
 		spec.Limits.Time = time.Duration(hours) * time.Hour
 		out = append(out, replay.Job{At: at, Spec: spec, Origin: s.v.NextJob})
 	}
@@ -40,8 +40,8 @@ func (d Demand) jobs(s *simulation) []replay.Job {
 	return out
 }
 
-// supposedJob is a job of the default tenant that exists only in a simulation.
-func supposedJob(gpus int, bid workload.Rate) workload.Spec {
+// hypotheticalJob returns the spec of a job of the default tenant that exists only in a simulation.
+func hypotheticalJob(gpus int, bid workload.Rate) workload.Spec {
 	spec := workload.Spec{Name: "supposed", Gang: workload.Gang{GPUs: gpus}, Run: workload.Run{Command: []string{"true"}}, Value: workload.Value{Bid: bid}}
 	return spec.Default()
 }

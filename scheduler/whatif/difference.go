@@ -10,12 +10,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Cost is the answer to every what-if about a period: the planner's net without a change, less its
-// net with the change.
+// Cost is what a change costs over a period: the simulated net profit without the change, less the net profit
+// with it.
 type Cost struct {
 	From, Until workload.Instant
 	Amount      workload.Money
-	// Restart is what miners miss while they warm up just after the period. It is not in Amount.
+	// Restart is the revenue that miners lose while they warm up just after the period. It is not in Amount.
 	Restart workload.Money
 	// WattHours is the energy that the change draws in addition.
 	WattHours int64
@@ -25,14 +25,14 @@ type Cost struct {
 	Known bool
 	// Published is false if some energy prices are estimates.
 	Published bool
-	// Prices says in words which prices the amount rests on.
+	// Prices is a phrase for people that says whether Amount comes from known or estimated prices.
 	Prices string
-	// Document and Date are set for the first day on which a changed document holds.
+	// Document and Date are set if the period is the first day on which a changed document takes effect.
 	Document config.Key
 	Date     config.Date
-	// Path says that the period is that of a glide path.
+	// Path is true if the period ends with the last point of a target's glide path.
 	Path bool
-	// SampledDays is the number of days from which the figures are estimated, or 0 if all were decided.
+	// SampledDays is the number of days from which the figures are extrapolated, or 0 if all were simulated.
 	SampledDays int64
 }
 
@@ -43,28 +43,28 @@ type Displaced struct {
 	Pay    workload.Money
 }
 
-// TargetOutcome is a target's share over a period.
+// TargetOutcome says how well a Target of the policy was met during a simulated period.
 type TargetOutcome struct {
 	Name string
 	Mean workload.PPM
 	Last replay.Share
-	// Counted and Missed are the milliseconds in which the target counts, and in which it is missed.
+	// Counted is the milliseconds in which the target applies, and Missed those in which it is not met.
 	Counted, Missed int64
 }
 
 // costOf compares a result with a baseline over the simulation's period.
-func (s *simulation) costOf(with, baseline result) Cost {
+func (s *simulation) costOf(with, baseline simulationResult) Cost {
 	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
 	return Cost{From: s.from, Until: s.until, Amount: a.Net() - b.Net(), Restart: with.trace.Restart - baseline.trace.Restart, WattHours: b.WattHours - a.WattHours,
-		Displaced: s.displaced(with, baseline, s.period()), Targets: with.targets(s.period()),
-		Known: a.Unpriced+b.Unpriced == 0, Published: min(with.published, baseline.published) >= s.until, Prices: describePrices(s.until, baseline, with)}
+		Displaced: s.displacedJobs(with, baseline, s.period()), Targets: with.targetOutcomes(s.period()),
+		Known: a.Unpriced+b.Unpriced == 0, Published: min(with.publishedUntil, baseline.publishedUntil) >= s.until, Prices: describePrices(s.until, baseline, with)}
 }
 
 // maxDisplaced limits the jobs that an answer names.
 const maxDisplaced = 50
 
-// displaced lists the cluster's jobs that run less in a period than under the baseline.
-func (s *simulation) displaced(with, baseline result, period workload.Window) []Displaced {
+// displacedJobs lists the real jobs that get less device time in a period than they do in the baseline.
+func (s *simulation) displacedJobs(with, baseline simulationResult, period workload.Window) []Displaced {
 	var out []Displaced
 	for id := range baseline.trace.Jobs { // The list is sorted below.
 		had, has := baseline.trace.Usage(id, period), with.trace.Usage(id, period)
@@ -81,8 +81,8 @@ func mostDisplaced(jobs []Displaced) []Displaced {
 	return jobs[:min(len(jobs), maxDisplaced)]
 }
 
-// targets sums the shares of the targets that count in a period, in order of name.
-func (p result) targets(period workload.Window) []TargetOutcome {
+// targetOutcomes returns the outcome of each target that applies during a period, sorted by name.
+func (p simulationResult) targetOutcomes(period workload.Window) []TargetOutcome {
 	var out []TargetOutcome
 	for _, name := range slices.Sorted(maps.Keys(p.trace.Targets)) {
 		t, sum := TargetOutcome{Name: name}, int64(0)
@@ -106,7 +106,7 @@ func (p result) targets(period workload.Window) []TargetOutcome {
 	return out
 }
 
-// addSample adds a day that stands for so many milliseconds. The days must come in order of time.
+// addSample scales a sampled day's cost to millis milliseconds and adds it. Days must be added in order of time.
 func (c *Cost) addSample(day Cost, millis int64) {
 	scale := func(n int64) int64 { return workload.MulDiv(n, millis, int64(day.Until-day.From), workload.Up) }
 	c.SampledDays++

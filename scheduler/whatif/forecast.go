@@ -15,18 +15,18 @@ type Forecast struct {
 	Hours []replay.Hour
 	// Published is the end of the published energy prices.
 	Published workload.Instant
-	// Prices says in words which prices the hours rest on.
+	// Prices is a phrase for people that says whether known or estimated prices were used.
 	Prices string
 }
 
-// Forecast decides the rest of this hour and the following ones. No new job comes.
+// Forecast simulates the rest of this hour and the following ones, assuming that no new job arrives.
 func (w *Service) Forecast(ctx context.Context, v *state.View, hours int64) (Forecast, error) {
-	at := w.presentOf(v)
+	at := w.captureBaseState(v)
 	s, err := at.newSimulation(at.now, market.HourOf(at.now)+workload.Instant(hours)*workload.HourMillis, 1)
 	if err != nil {
 		return Forecast{}, err
 	}
 	s.scene.Again, s.scene.Turns = false, true
 	p, err := s.run(ctx, v.Policy, v.Policy, workload.One)
-	return Forecast{From: at.now, Hours: p.hours, Published: p.published, Prices: describePrices(s.until, p)}, err
+	return Forecast{From: at.now, Hours: p.hours, Published: p.publishedUntil, Prices: describePrices(s.until, p)}, err
 }

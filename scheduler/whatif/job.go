@@ -11,25 +11,25 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Reserve finds the GPUs for a job's window. It refuses a bid that does not pay for the window.
+// Reserve chooses the GPUs to reserve for a job. It fails if the job would pay less than the reservation costs.
 func (w *Service) Reserve(ctx context.Context, v *state.View, spec workload.Spec) (*state.Reservation, error) {
 	quote, err := w.QuoteJob(ctx, v, spec)
 	if err != nil {
 		return nil, err
 	}
 	if offer := quote.Offers[0]; quote.Pays < offer.Amount {
-		return nil, underpaid(v, spec, quote.Pays, offer)
+		return nil, underpaidError(v, spec, quote.Pays, offer)
 	}
 	// Jobs may have started while the window was simulated.
-	place, err := w.presentOf(w.source.View()).placeJob(ctx, spec)
+	place, err := w.captureBaseState(w.source.View()).placeJob(ctx, spec)
 	if err != nil {
 		return nil, err
 	}
 	return &state.Reservation{Devices: place.Reserved, Before: v.NextJob}, nil
 }
 
-// underpaid refuses a reservation that pays less than its window costs.
-func underpaid(v *state.View, spec workload.Spec, pays workload.Money, offer Offer) error {
+// underpaidError returns the error for a reservation that pays less than it costs the site.
+func underpaidError(v *state.View, spec workload.Spec, pays workload.Money, offer Offer) error {
 	currency, lost := v.Policy.Cluster().Currency, "energy and mining"
 	if n := len(offer.Displaced); n == 1 {
 		lost = fmt.Sprintf("energy, mining and the pay of job %s", offer.Displaced[0].Job)
@@ -47,7 +47,7 @@ func underpaid(v *state.View, spec workload.Spec, pays workload.Money, offer Off
 }
 
 // placeJob finds the GPUs for a job.
-func (p present) placeJob(ctx context.Context, spec workload.Spec) (planner.JobPlace, error) {
+func (p baseState) placeJob(ctx context.Context, spec workload.Spec) (planner.JobPlace, error) {
 	done, err := p.service.Acquire(ctx)
 	if err != nil {
 		return planner.JobPlace{}, err
@@ -59,14 +59,14 @@ func (p present) placeJob(ctx context.Context, spec workload.Spec) (planner.JobP
 	return p.lastRound().PlaceJob(p.v, spec, p.now, p.wall)
 }
 
-// lastRound returns the round that a submission would follow. The caller holds the slot.
-func (p present) lastRound() *planner.Round {
+// lastRound returns the newest scheduling round. The caller must have called Acquire.
+func (p baseState) lastRound() *planner.Round {
 	return p.service.Round(p.v, func(*state.View) bool { return true })
 }
 
-// checkWindow simulates a reservation with all that overlap it. It refuses the window if a cap, a
-// target or a tenant's limit would stop one of them.
-func (q jobQuestion) checkWindow(ctx context.Context) error {
+// checkWindow simulates the job's reservation together with all reservations that overlap it. It returns an
+// error if a power cap, a target or a tenant's limit would stop one of them.
+func (q jobQuery) checkWindow(ctx context.Context) error {
 	v := q.v
 	from, until := q.spec.Window()
 	shift := q.now - q.wall // The simulation has only the market clock.
@@ -89,9 +89,9 @@ func (q jobQuestion) checkWindow(ctx context.Context) error {
 			add(j.Spec, id.String(), j.Reserved)
 		}
 	}
-	add(q.spec, "new", q.on.Reserved)
+	add(q.spec, "new", q.gpuKind.Reserved)
 	window, err := s.run(ctx, v.Policy, v.Policy, workload.One)
-	if u := window.unkept; err == nil && u != nil {
+	if u := window.brokenReservation; err == nil && u != nil {
 		whose := "the job"
 		if u.Name != "new" {
 			whose = "beside it, reserved job " + u.Name
@@ -109,23 +109,23 @@ type JobTrial struct {
 	Devices []workload.DeviceID
 	// Stops lists the running jobs that such a start would stop.
 	Stops []workload.JobID
-	// Waits is set if the decision gave the job a reason to wait.
+	// Waits is true if the job would have to wait. Job.Reason then says why.
 	Waits    bool
 	Forecast map[workload.JobID]planner.Expected
 }
 
-// TryJob takes a job that nobody has submitted through the steps of a submission.
+// TryJob is a dry run of submitting a job. It reports whether and when the job would start.
 func (w *Service) TryJob(ctx context.Context, v *state.View, spec workload.Spec) (JobTrial, error) {
-	at := w.presentOf(v)
+	at := w.captureBaseState(v)
 	trial, err := at.trySubmit(ctx, spec)
 	if err != nil {
 		return trial, err
 	}
-	return trial, at.dropFalseStarts(ctx, trial.Forecast, replay.Job{At: at.now, Spec: trial.Job.Spec, Origin: trial.Job.ID})
+	return trial, at.dropUnconfirmedStarts(ctx, trial.Forecast, replay.Job{At: at.now, Spec: trial.Job.Spec, Origin: trial.Job.ID})
 }
 
-// trySubmit decides the rounds that follow a submission.
-func (p present) trySubmit(ctx context.Context, spec workload.Spec) (JobTrial, error) {
+// trySubmit computes the scheduling rounds that would follow the submission of a job.
+func (p baseState) trySubmit(ctx context.Context, spec workload.Spec) (JobTrial, error) {
 	release, err := p.service.Acquire(ctx)
 	if err != nil {
 		return JobTrial{}, err

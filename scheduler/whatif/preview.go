@@ -33,12 +33,12 @@ func (w *Service) readAhead(v *state.View, caller identity.Caller, c change.Chan
 			}
 		}
 	}
-	w.readDays(ahead, readable, planner.PricedAt(v, c.After, now))
+	w.readFeedsAt(ahead, readable, planner.PricedAt(v, c.After, now))
 	return ahead, notes
 }
 
-// readDays adds the feeds' values at future instants.
-func (w *Service) readDays(ahead planner.Ahead, set *config.Set, at []workload.Instant) {
+// readFeedsAt reads the feeds' values at the given future instants, and adds them to ahead.
+func (w *Service) readFeedsAt(ahead planner.Ahead, set *config.Set, at []workload.Instant) {
 	for _, at := range at {
 		for _, r := range w.source.ReadAhead(set, at) {
 			if r.Err == nil {
@@ -48,22 +48,22 @@ func (w *Service) readDays(ahead planner.Ahead, set *config.Set, at []workload.I
 	}
 }
 
-// Preview decides with a change and without it. The notes name feeds that could not be read.
+// Preview compares the planner's decisions with and without a policy change. The notes name unreadable feeds.
 func (w *Service) Preview(ctx context.Context, v *state.View, c change.Change) (plan planner.Preview, notes []string, err error) {
 	release, err := w.Acquire(ctx)
 	if err != nil {
 		return plan, nil, err
 	}
 	defer release()
-	at := w.presentOf(v)
+	at := w.captureBaseState(v)
 	ahead, notes := w.readAhead(v, identity.CallerFrom(ctx), c, at.now)
 	return planner.PlanChange(v, c.After, ahead, at.now, at.wall), notes, nil
 }
 
-// TargetDates prices a target on the days on which its share changes. The caller holds the slot.
+// TargetDates returns a target's cost on each day on which its share changes. The caller must have called Acquire.
 func (w *Service) TargetDates(v *state.View, name string) []planner.TargetDate {
-	at := w.presentOf(v)
+	at := w.captureBaseState(v)
 	ahead := planner.Ahead{}
-	w.readDays(ahead, v.Policy, planner.HoursAhead(v, v.Policy, name, at.now))
+	w.readFeedsAt(ahead, v.Policy, planner.HoursAhead(v, v.Policy, name, at.now))
 	return ahead.Price(v, v.Policy, name, at.now, at.wall)
 }

@@ -30,7 +30,7 @@ func (s *simulation) feedReader(readable *config.Set, name string) (read func(at
 		}
 		return market.Observation{}, false
 	}
-	for _, at := range []workload.Instant{s.until + 2*leadIn, s.until, s.now} { // An exchange rate may not reach that far.
+	for _, at := range []workload.Instant{s.until + 2*maxLeadIn, s.until, s.now} { // An exchange rate may not reach that far.
 		if o, ok := read(at); ok {
 			return read, o.At
 		}
@@ -38,8 +38,8 @@ func (s *simulation) feedReader(readable *config.Set, name string) (read func(at
 	return read, 0
 }
 
-// energyPrices returns a feed's hourly prices around the period. An unpublished hour repeats the
-// price of a week before, or else of a day before, or else today's.
+// energyPrices returns a feed's hourly prices around the simulated period, and the end of the known prices. An
+// unpublished hour repeats the price of a week before, or else of a day before, or else the current one.
 func (s *simulation) energyPrices(policy, readable *config.Set, name string) (c market.Curve, published workload.Instant) {
 	read, last := s.feedReader(readable, name)
 	key := config.Key{Kind: config.KindFeed, Name: name}
@@ -54,10 +54,10 @@ func (s *simulation) energyPrices(policy, readable *config.Set, name string) (c 
 		today, fresh = market.Quote{Observation: o}, !(market.Quote{Observation: o}).Stale(policy.Feed(name), s.now)
 	}
 	c.From, published = market.HourOf(min(s.now, s.from))-market.CurvePast, market.HourOf(s.now)+workload.HourMillis
-	for at := c.From; at < s.until+leadIn; at += workload.HourMillis {
+	for at := c.From; at < s.until+maxLeadIn; at += workload.HourMillis {
 		micro, known := logged.At(at)
 		if !known {
-			micro, known = s.bookedEnergy(name, at)
+			micro, known = s.bookedEnergyPrice(name, at)
 		}
 		before := at < s.scene.From-WeekHours*workload.HourMillis && at < last-WeekHours*workload.HourMillis // Only forecasts would use it.
 		if !known && at <= last && !before {
@@ -86,8 +86,8 @@ func (s *simulation) energyPrices(policy, readable *config.Set, name string) (c 
 	return c, published
 }
 
-// coinPrices returns the values of one of a coin's feeds. known is false if today's value stands in
-// for later ones.
+// coinPrices returns the values of one of a coin's feeds, multiplied by factor. known is false if the feed
+// ends too early, so that its last value is used for the later days.
 func (s *simulation) coinPrices(readable *config.Set, name string, factor workload.PPM) (list []market.Observation, known bool) {
 	read, last := s.feedReader(readable, name)
 	add := func(o market.Observation, at workload.Instant) {
@@ -109,8 +109,8 @@ func (s *simulation) coinPrices(readable *config.Set, name string, factor worklo
 	return list, last > s.until-dayMillis
 }
 
-// bookedHashprices returns the hashprices at which the books hold a coin's past hours. It returns
-// nil if the policy prices the coin from other feeds than the policy in force.
+// bookedHashprices returns the hashprices that the ledger recorded for a coin in the period's past hours. It
+// returns nil if the simulated policy prices the coin from other feeds than the policy in force.
 func (s *simulation) bookedHashprices(coin config.Document) (list []market.Observation) {
 	name := workload.CoinName(coin.Name)
 	if was := s.v.Policy.Coin(name); was == nil || !reflect.DeepEqual(was.Earns(), coin.Coin.Earns()) || !reflect.DeepEqual(was.Block, coin.Coin.Block) {
@@ -124,9 +124,9 @@ func (s *simulation) bookedHashprices(coin config.Document) (list []market.Obser
 	return list
 }
 
-// bookedEnergy recovers a feed's value for an hour that is older than its curve. The value is the
-// booked price less the tariff's adders.
-func (s *simulation) bookedEnergy(feed string, at workload.Instant) (micro int64, known bool) {
+// bookedEnergyPrice recovers an energy feed's value from the ledger, for an hour that is older than the feed's
+// stored curve. The value is the recorded price less the tariff's surcharges.
+func (s *simulation) bookedEnergyPrice(feed string, at workload.Instant) (micro int64, known bool) {
 	i, found := slices.BinarySearchFunc(s.books, at, func(h ledger.Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 	if !found || at >= market.HourOf(s.now)-market.CurvePast {
 		return 0, false
@@ -142,11 +142,11 @@ func (s *simulation) bookedEnergy(feed string, at workload.Instant) (micro int64
 	return 0, false
 }
 
-// describePrices says in words which prices the results rest on.
-func describePrices(until workload.Instant, runs ...result) string {
+// describePrices returns a phrase for people that says whether the simulations used known or estimated prices.
+func describePrices(until workload.Instant, runs ...simulationResult) string {
 	energy, coins := true, true
 	for _, p := range runs {
-		energy, coins = energy && p.published >= until, coins && p.coins
+		energy, coins = energy && p.publishedUntil >= until, coins && p.coinPricesKnown
 	}
 	switch {
 	case energy && coins:

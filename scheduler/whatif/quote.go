@@ -16,46 +16,46 @@ import (
 // Quote says when a job would start, and at which prices the site loses nothing by it.
 type Quote struct {
 	planner.JobPlace
-	// Offers begins with the job as it is. A later offer is harder on the job, and cheaper.
+	// Offers begins with the job as it was specified. Each later offer is cheaper, but delays or pauses the job.
 	Offers []Offer
 }
 
-// Terms name the ways to run a job.
+// Terms say when a quoted job runs, and whether it may be paused.
 type Terms string
 
 const (
 	First    Terms = "first"    // The job runs at its first chance.
 	Cheapest Terms = "cheapest" // It runs in the cheapest hours, without a pause.
-	Pausing  Terms = "pausing"  // It pauses in dear hours.
+	Pausing  Terms = "pausing"  // It pauses in expensive hours.
 	Reserved Terms = "reserved" // It runs in its window.
 )
 
-// Offer is the least price of one way to run a job. Its Amount is the net without the job, less the
-// net with the job unpaid.
+// Offer is the break-even price of one way to run a job. Its Amount is the site's net profit without the job,
+// less the net profit if the job ran and paid nothing.
 type Offer struct {
 	Cost
 	Terms      Terms
 	Start, End workload.Instant
-	Usage      replay.Usage // It is the job's own.
+	Usage      replay.Usage // It covers only the quoted job.
 	// MinesLess says that devices mine for less time because of the job.
 	MinesLess bool
 }
 
-// jobQuestion asks what one more job costs the site. No other job comes meanwhile.
-type jobQuestion struct {
-	present
-	spec workload.Spec
-	on   planner.GPUKind
+// jobQuery holds the inputs for pricing one additional job. It assumes that no other job arrives.
+type jobQuery struct {
+	baseState
+	spec    workload.Spec
+	gpuKind planner.GPUKind
 }
 
 // QuoteJob prices a job, which has a time limit. It refuses a reservation that could not be kept.
 func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spec) (Quote, error) {
-	p := w.presentOf(v)
+	p := w.captureBaseState(v)
 	place, err := p.placeJob(ctx, spec)
 	if err != nil {
 		return Quote{}, err
 	}
-	q, quote := jobQuestion{present: p, spec: spec.Default(), on: place.GPUKind}, Quote{JobPlace: place}
+	q, quote := jobQuery{baseState: p, spec: spec.Default(), gpuKind: place.GPUKind}, Quote{JobPlace: place}
 	q.spec.After, q.spec.Group, q.spec.Unmet = nil, nil, ""
 	if !spec.Reserve {
 		return quote, q.addOffers(ctx, &quote)
@@ -63,13 +63,13 @@ func (w *Service) QuoteJob(ctx context.Context, v *state.View, spec workload.Spe
 	if err := q.checkWindow(ctx); err != nil {
 		return Quote{}, err
 	}
-	offer, err := q.offerIn(ctx, Reserved, workload.Window{From: place.StartsBy, Until: place.StartsBy.Add(spec.Limits.Time)})
+	offer, err := q.priceInWindows(ctx, Reserved, workload.Window{From: place.StartsBy, Until: place.StartsBy.Add(spec.Limits.Time)})
 	quote.Offers = []Offer{offer}
 	return quote, err
 }
 
 // addOffers prices a job without a reservation, and corrects its start by what the simulation shows.
-func (q jobQuestion) addOffers(ctx context.Context, quote *Quote) error {
+func (q jobQuery) addOffers(ctx context.Context, quote *Quote) error {
 	run := workload.Instant(q.spec.Limits.Time.Milliseconds())
 	earliest := q.now + max(q.spec.NotBefore-q.wall, 0)
 	expected := max(earliest, quote.StartsBy)
@@ -81,12 +81,12 @@ func (q jobQuestion) addOffers(ctx context.Context, quote *Quote) error {
 	}
 	reach := workload.Window{From: earliest, Until: cmp.Or(q.spec.Value.Deadline, earliest+run+dayMillis)}
 	reach.Until = min(max(reach.Until, expected+run), q.now+market.CurveAhead)
-	if !isQuick(q.v, q.now, reach.Until) {
-		first, err := q.offerIn(ctx, First, workload.Window{From: expected, Until: expected + run})
+	if !isQuickToSimulate(q.v, q.now, reach.Until) {
+		first, err := q.priceInWindows(ctx, First, workload.Window{From: expected, Until: expected + run})
 		quote.Offers = []Offer{first}
 		return err
 	}
-	first, err := q.firstOffer(ctx, quote, reach)
+	first, err := q.priceEarliestRun(ctx, quote, reach)
 	if err != nil {
 		return err
 	}
@@ -102,24 +102,24 @@ func (q jobQuestion) addOffers(ctx context.Context, quote *Quote) error {
 		if len(way.windows) == 0 {
 			continue
 		}
-		offer, err := q.offerIn(ctx, way.terms, way.windows...)
+		offer, err := q.priceInWindows(ctx, way.terms, way.windows...)
 		if err != nil {
 			return err
 		}
-		// Harder terms stand only where they are cheaper by more than the noise of a simulation.
+		// An offer that delays or pauses the job is kept only if it saves more than the simulation's noise.
 		last := quote.Offers[len(quote.Offers)-1].Amount
-		if q.completes(offer.Usage) && offer.Amount < last-max(last, -last)/100 {
+		if q.ranToCompletion(offer.Usage) && offer.Amount < last-max(last, -last)/100 {
 			quote.Offers = append(quote.Offers, offer)
 		}
 	}
 	return nil
 }
 
-// firstOffer lets the job run at its own bid. If it does not finish within reach, the offer is that
-// of a run without a pause from the earliest start.
-func (q jobQuestion) firstOffer(ctx context.Context, quote *Quote, reach workload.Window) (Offer, error) {
+// priceEarliestRun prices the job as it would run at its own bid. If it would not finish within the window reach,
+// the offer is for a run without a pause from the earliest start.
+func (q jobQuery) priceEarliestRun(ctx context.Context, quote *Quote, reach workload.Window) (Offer, error) {
 	job := replay.Job{Spec: q.spec}
-	s, with, err := q.play(ctx, q.now, reach.Until+workload.HourMillis, job)
+	s, with, err := q.simulateWithJobs(ctx, q.now, reach.Until+workload.HourMillis, job)
 	if err != nil {
 		return Offer{}, err
 	}
@@ -130,43 +130,43 @@ func (q jobQuestion) firstOffer(ctx context.Context, quote *Quote, reach workloa
 			quote.StartsBy = runs[0].From
 		}
 	}
-	if q.completes(with.trace.Usage(q.v.NextJob, s.period())) {
-		return q.offer(ctx, First, runs[0].From, runs[len(runs)-1].Until, job)
+	if q.ranToCompletion(with.trace.Usage(q.v.NextJob, s.period())) {
+		return q.priceJobs(ctx, First, runs[0].From, runs[len(runs)-1].Until, job)
 	}
 	from := max(reach.From, quote.StartsBy)
-	return q.offerIn(ctx, First, workload.Window{From: from, Until: from.Add(q.spec.Limits.Time)})
+	return q.priceInWindows(ctx, First, workload.Window{From: from, Until: from.Add(q.spec.Limits.Time)})
 }
 
-// completes reports whether the job has had its time, but for the moments that starts take.
-func (q jobQuestion) completes(u replay.Usage) bool {
-	return u.Millis >= q.spec.Limits.Time.Milliseconds()*int64(q.on.Devices)/100*99
+// ranToCompletion reports whether the job ran for 99 % of its time limit. The rest allows for the time that starts take.
+func (q jobQuery) ranToCompletion(u replay.Usage) bool {
+	return u.Millis >= q.spec.Limits.Time.Milliseconds()*int64(q.gpuKind.Devices)/100*99
 }
 
-// offerIn prices the job in given windows. It runs there as a reservation, whatever its bid.
-func (q jobQuestion) offerIn(ctx context.Context, terms Terms, windows ...workload.Window) (Offer, error) {
+// priceInWindows prices the job in given windows. It runs there as a reservation, whatever its bid.
+func (q jobQuery) priceInWindows(ctx context.Context, terms Terms, windows ...workload.Window) (Offer, error) {
 	var jobs []replay.Job
 	for _, window := range windows {
-		jobs = append(jobs, q.reservation(window))
+		jobs = append(jobs, q.asReservation(window))
 	}
-	return q.offer(ctx, terms, windows[0].From, windows[len(windows)-1].Until, jobs...)
+	return q.priceJobs(ctx, terms, windows[0].From, windows[len(windows)-1].Until, jobs...)
 }
 
-// reservation returns the job as it reserves a window of the market clock.
-func (q jobQuestion) reservation(window workload.Window) replay.Job {
+// asReservation returns a copy of the job that reserves its GPUs for a window, given in market time.
+func (q jobQuery) asReservation(window workload.Window) replay.Job {
 	spec := q.spec
 	spec.Reserve, spec.NotBefore, spec.Limits.Time = true, window.From+q.wall-q.now, window.Until.Sub(window.From)
-	spec.Gang.GPUs, spec.Gang.Elastic, spec.Value.Deadline = q.on.Devices, nil, 0
+	spec.Gang.GPUs, spec.Gang.Elastic, spec.Value.Deadline = q.gpuKind.Devices, nil, 0
 	spec.Limits.Protected = min(spec.Limits.Protected, spec.Limits.Time)
-	return replay.Job{Spec: spec, Reserved: q.on.Reserved}
+	return replay.Job{Spec: spec, Reserved: q.gpuKind.Reserved}
 }
 
-// play simulates a period with some jobs, which the trace lists as one.
-func (q jobQuestion) play(ctx context.Context, from, until workload.Instant, jobs ...replay.Job) (*simulation, result, error) {
+// simulateWithJobs simulates a period with additional jobs. The trace lists them all under the next unused job ID.
+func (q jobQuery) simulateWithJobs(ctx context.Context, from, until workload.Instant, jobs ...replay.Job) (*simulation, simulationResult, error) {
 	s, err := q.newSimulation(from, until, 2)
 	if err != nil {
-		return nil, result{}, err
+		return nil, simulationResult{}, err
 	}
-	s.asBooked()
+	s.useLedgerDemandCharges()
 	s.scene.Again = false
 	s.scene.Wall += s.scene.From - q.now // Windows keep their distance from the start of the scene.
 	for _, job := range jobs {
@@ -177,9 +177,9 @@ func (q jobQuestion) play(ctx context.Context, from, until workload.Instant, job
 	return s, p, err
 }
 
-// compare simulates a period with some jobs and without them.
-func (q jobQuestion) compare(ctx context.Context, start, end workload.Instant, jobs ...replay.Job) (s *simulation, with, without result, err error) {
-	if s, with, err = q.play(ctx, q.startFor(start, end), end, jobs...); err != nil {
+// simulateWithAndWithout simulates a period with some jobs and without them.
+func (q jobQuery) simulateWithAndWithout(ctx context.Context, start, end workload.Instant, jobs ...replay.Job) (s *simulation, with, without simulationResult, err error) {
+	if s, with, err = q.simulateWithJobs(ctx, q.simulationStart(start, end), end, jobs...); err != nil {
 		return nil, with, without, err
 	}
 	s.scene.Jobs = nil
@@ -187,9 +187,9 @@ func (q jobQuestion) compare(ctx context.Context, start, end workload.Instant, j
 	return s, with, without, err
 }
 
-// offer prices jobs that run from start to end.
-func (q jobQuestion) offer(ctx context.Context, terms Terms, start, end workload.Instant, jobs ...replay.Job) (Offer, error) {
-	s, with, without, err := q.compare(ctx, start, end, jobs...)
+// priceJobs returns the break-even price of additional jobs that run from start to end.
+func (q jobQuery) priceJobs(ctx context.Context, terms Terms, start, end workload.Instant, jobs ...replay.Job) (Offer, error) {
+	s, with, without, err := q.simulateWithAndWithout(ctx, start, end, jobs...)
 	if err != nil {
 		return Offer{}, err
 	}
@@ -198,8 +198,8 @@ func (q jobQuestion) offer(ctx context.Context, terms Terms, start, end workload
 	if !o.Known {
 		return Offer{}, workload.Errorf(workload.Unavailable, "energy has no price in some hours of the job").Hint("sluice feed check")
 	}
-	// The energy that the job takes from a quota is missed after the period, where no simulation sees it.
-	o.Amount += o.Usage.Pay + workload.Money(workload.MulDiv(o.WattHours, q.on.QuotaPrice, 1000, workload.Up))
+	// Energy that the job uses from a quota is lacking after the simulated period, so its value is added here.
+	o.Amount += o.Usage.Pay + workload.Money(workload.MulDiv(o.WattHours, q.gpuKind.QuotaPrice, 1000, workload.Up))
 	return o, nil
 }
 
@@ -209,10 +209,10 @@ type hourCost struct {
 	rate workload.Rate
 }
 
-// hourlyCosts lets the job run through all hours within reach. It leaves out those in which a cap or
-// another rule stops the job.
-func (q jobQuestion) hourlyCosts(ctx context.Context, reach workload.Window) ([]hourCost, error) {
-	s, with, without, err := q.compare(ctx, reach.From, reach.Until, q.reservation(reach))
+// hourlyCosts returns what running the job would cost in each hour of the window reach. It leaves out the
+// hours in which a cap or another rule stops the job.
+func (q jobQuery) hourlyCosts(ctx context.Context, reach workload.Window) ([]hourCost, error) {
+	s, with, without, err := q.simulateWithAndWithout(ctx, reach.From, reach.Until, q.asReservation(reach))
 	if err != nil {
 		return nil, err
 	}
@@ -220,12 +220,12 @@ func (q jobQuestion) hourlyCosts(ctx context.Context, reach workload.Window) ([]
 	for i, h := range with.hours {
 		hour := workload.Window{From: max(h.At, reach.From), Until: min(h.At+workload.HourMillis, s.until)}
 		used, millis := with.trace.Usage(q.v.NextJob, hour), int64(hour.Until-hour.From)
-		if millis <= 0 || used.Millis < millis*int64(q.on.Devices)/4*3 {
+		if millis <= 0 || used.Millis < millis*int64(q.gpuKind.Devices)/4*3 {
 			continue
 		}
 		// Warm-ups stay out, as they depend on where the run begins and ends.
 		cost := without.hours[i].Gross - without.hours[i].Cost() - (h.Gross - h.Cost() - used.Pay)
-		costs = append(costs, hourCost{hour, workload.Rate(workload.MulDiv(int64(cost), workload.HourMillis*int64(q.on.Devices), used.Millis, workload.Up))})
+		costs = append(costs, hourCost{hour, workload.Rate(workload.MulDiv(int64(cost), workload.HourMillis*int64(q.gpuKind.Devices), used.Millis, workload.Up))})
 	}
 	return costs, nil
 }
@@ -254,7 +254,7 @@ func cheapestRun(costs []hourCost, run workload.Instant) []workload.Window {
 // cheapestHours returns the cheapest windows that add up to a run, in order of time, or nil.
 func cheapestHours(costs []hourCost, run workload.Instant) []workload.Window {
 	byCost := slices.Clone(costs)
-	slices.SortStableFunc(byCost, func(a, b hourCost) int { return cmp.Compare(a.rate/shownRate, b.rate/shownRate) })
+	slices.SortStableFunc(byCost, func(a, b hourCost) int { return cmp.Compare(a.rate/ratePrecision, b.rate/ratePrecision) })
 	var taken []workload.Window
 	for _, c := range byCost {
 		if length := min(c.Until-c.From, run); length > 0 {
@@ -277,9 +277,9 @@ func cheapestHours(costs []hourCost, run workload.Instant) []workload.Window {
 	return joined
 }
 
-// shownRate is the step in which rates are shown. Hours that differ by less count as equal, so that
-// rounding causes no pause.
-const shownRate = 100
+// ratePrecision is the precision with which rates are displayed. Hourly costs that differ by less are treated as
+// equal, so that rounding causes no pause.
+const ratePrecision = 100
 
 // Rent is the least hourly price at which renting out one GPU of a kind beats its best use.
 type Rent struct {
@@ -290,8 +290,8 @@ type Rent struct {
 	Published     bool
 }
 
-// Rents prices one GPU of each kind for the next hours. A renter draws as much as a job. A kind is
-// left out if no GPU of it could be had.
+// Rents returns the break-even rent of one GPU of each kind for the next hours. It assumes that a renter draws
+// as much power as a job. A kind is left out if none of its GPUs is available.
 func (w *Service) Rents(ctx context.Context, v *state.View, hours int64) ([]Rent, error) {
 	release, err := w.Acquire(ctx)
 	if err != nil {
@@ -299,16 +299,16 @@ func (w *Service) Rents(ctx context.Context, v *state.View, hours int64) ([]Rent
 	}
 	kinds := w.Round(v, func(decided *state.View) bool { return decided.Index == v.Index }).GPUKinds()
 	release()
-	p := w.presentOf(v)
+	p := w.captureBaseState(v)
 	window := workload.Window{From: p.now, Until: p.now.Add(time.Duration(hours) * time.Hour)}
 	if err := checkSize(v, window.From, window.Until, 2*len(kinds)); err != nil {
 		return nil, err
 	}
 	var rents []Rent
 	for _, kind := range kinds {
-		q := jobQuestion{present: p, spec: supposedJob(1, 1), on: kind}
-		q.spec.Gang.Models, q.spec.Gang.Site, q.on.Devices = []workload.ModelName{kind.Model}, kind.Site, 1
-		o, err := q.offerIn(ctx, Reserved, window)
+		q := jobQuery{baseState: p, spec: hypotheticalJob(1, 1), gpuKind: kind}
+		q.spec.Gang.Models, q.spec.Gang.Site, q.gpuKind.Devices = []workload.ModelName{kind.Model}, kind.Site, 1
+		o, err := q.priceInWindows(ctx, Reserved, window)
 		if err != nil {
 			return nil, err
 		}

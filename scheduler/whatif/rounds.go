@@ -8,49 +8,49 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-// maxJobsToDecide limits the queue that a follower decides by itself, to explain a list of jobs.
+// maxJobsToDecide is the most jobs for which a server runs the planner only to explain or forecast them.
 const maxJobsToDecide = 500
 
-// cachedRound is a decision that was made only for explanations.
+// cachedRound is a scheduling round that was computed only to explain decisions, and is never carried out.
 type cachedRound struct {
 	index uint64
 	at    time.Time
 	round *planner.Round
 }
 
-// roundTTL is how long such a decision serves other explanations.
+// roundTTL is how long a cachedRound may be reused.
 const roundTTL = time.Second
 
-// Round returns the leader's newest decision if usable accepts its view, and else decides now. The
-// caller holds the slot.
+// Round returns the leader's newest scheduling round if usable accepts the state that it was based on.
+// Otherwise it computes a round. The caller must have called Acquire.
 func (w *Service) Round(v *state.View, usable func(decided *state.View) bool) *planner.Round {
 	if r := w.source.Round().Round; r != nil && r.Board.View.Edition() == v.Edition() && usable(r.Board.View) {
 		return r
 	}
 	if w.round.round == nil || w.round.index != v.Index || time.Since(w.round.at) > roundTTL {
-		at := w.presentOf(v)
+		at := w.captureBaseState(v)
 		r, _ := planner.Compose(v, v.Policy, at.now, at.wall).Decide(nil, decide.Budget{})
 		w.round = cachedRound{index: v.Index, at: time.Now(), round: r}
 	}
 	return w.round.round
 }
 
-// cachedTrial holds the costs of one round's targets.
+// cachedTrial caches what the policy's targets cost in one scheduling round.
 type cachedTrial struct {
-	of    *planner.Round
+	round *planner.Round
 	trial *planner.Trial
 }
 
-// Trial prices the targets of a round. The caller holds the slot.
+// Trial returns what the policy's targets cost in a scheduling round. The caller must have called Acquire.
 func (w *Service) Trial(r *planner.Round) *planner.Trial {
-	if w.trial.of != r {
+	if w.trial.round != r {
 		w.trial = cachedTrial{r, r.Trial()}
 	}
 	return w.trial.trial
 }
 
-// Waiting explains the waiting jobs of the newest round. It returns nil if a round would take too
-// long. The caller holds the slot.
+// Waiting returns the reasons why jobs wait in the newest scheduling round. It returns nil if there is no
+// round and computing one would take too long. The caller must have called Acquire.
 func (w *Service) Waiting(v *state.View) *planner.Waiting {
 	r := w.source.Round().Round
 	if r == nil && v.Devices.Len() <= planner.QuickFleet && v.Jobs.Len() <= maxJobsToDecide {

@@ -18,12 +18,12 @@ import (
 const (
 	// shadowInterval is how often the leader checks for a new hour.
 	shadowInterval = time.Second
-	// shadowPauseFactor keeps the second policy to a twentieth of the leader's time.
+	// shadowPauseFactor is the ratio of pause to work. It limits shadow simulations to a twentieth of the time.
 	shadowPauseFactor = 20
 )
 
-// ShadowRecord returns the record of a Shadow document. It has no hours until the leader has seen
-// the document.
+// ShadowRecord returns the stored comparison of a Shadow document's policy with the policy in force. The
+// comparison is empty until the leader has seen the document.
 func ShadowRecord(v *state.View, d config.Document) state.Shadow {
 	sum := sha256.Sum256([]byte(d.Name + "\n" + string(d.Shadow.From) + "\n" + d.Shadow.Policy))
 	of := hex.EncodeToString(sum[:8])
@@ -33,8 +33,8 @@ func ShadowRecord(v *state.View, d config.Document) state.Shadow {
 	return state.Shadow{Of: of}
 }
 
-// RunShadow extends the record of the second policy to the last full hour, until ctx ends. The
-// leader runs it.
+// RunShadow simulates the shadow policy for each hour that has ended, and commits the results to the log. It
+// runs on the leader until ctx ends.
 func (w *Service) RunShadow(ctx context.Context) error {
 	for {
 		start := time.Now()
@@ -51,9 +51,8 @@ func (w *Service) RunShadow(ctx context.Context) error {
 	}
 }
 
-// NextShadow decides the hours that the record lacks, a month at most, and reports whether the
-// record changed. It starts on the first of the month, as quotas, peaks and budgets count from
-// there.
+// NextShadow simulates the hours that the shadow policy's record lacks, a month at most, and reports whether
+// the record changed. It simulates from the first of the month, as quotas, peaks and budgets start there.
 func (w *Service) NextShadow(ctx context.Context) (record state.Shadow, changed bool) {
 	v := w.source.View()
 	d, ok := v.Policy.Shadow()
@@ -73,26 +72,26 @@ func (w *Service) NextShadow(ctx context.Context) (record state.Shadow, changed 
 		from = max(nextHour(from), nextHour(booked+1)) // The first hour of the books is incomplete.
 		return state.Shadow{Of: previous.Of, From: from, Until: from}, true
 	}
-	// The accounts note an hour's prices once the log has passed its end.
+	// The ledger records an hour's prices only after the log's clock has passed the end of that hour.
 	first, next := v.Policy.Month(previous.Until)
 	record = state.Shadow{Of: previous.Of, From: previous.From, Until: min(market.HourOf(v.At), nextHour(next))}
 	if record.Until <= previous.Until {
 		return record, false
 	}
 	var err error
-	if record.Days, err = w.shadowDays(ctx, v, d, max(previous.From, nextHour(first)), record.Until); err != nil {
+	if record.Days, err = w.simulateShadowDays(ctx, v, d, max(previous.From, nextHour(first)), record.Until); err != nil {
 		record.Until, record.Problem = previous.Until, workload.OneLine(err.Error(), 500)
 		return record, record.Problem != previous.Problem
 	}
 	return record, true
 }
 
-func (w *Service) shadowDays(ctx context.Context, v *state.View, d config.Document, from, until workload.Instant) (days []state.ShadowDay, err error) {
+func (w *Service) simulateShadowDays(ctx context.Context, v *state.View, d config.Document, from, until workload.Instant) (days []state.ShadowDay, err error) {
 	second, err := change.ShadowPolicy(v, d)
 	if err != nil {
 		return nil, err
 	}
-	s, err := w.presentOf(v).newSimulation(from, until, 0) // Nobody waits for it, so no limit applies.
+	s, err := w.captureBaseState(v).newSimulation(from, until, 0) // Nobody waits for it, so no limit applies.
 	if err != nil {
 		return nil, err
 	}
@@ -104,8 +103,8 @@ func (w *Service) shadowDays(ctx context.Context, v *state.View, d config.Docume
 	if err != nil {
 		return nil, err
 	}
-	others := other.days(v.Policy.Zone())
-	for i, day := range inForce.days(v.Policy.Zone()) {
+	others := other.dailyTotals(v.Policy.Zone())
+	for i, day := range inForce.dailyTotals(v.Policy.Zone()) {
 		days = append(days, state.ShadowDay{InForce: day, Second: others[i]})
 	}
 	return days, nil

@@ -18,39 +18,40 @@ import (
 const (
 	// WeekHours is the number of hours in a week.
 	WeekHours = 7 * 24
-	// maxDeviceDays limits one question to a month of 10,000 devices under two policies.
+	// maxDeviceDays limits days times devices times runs in one request. It allows a month of 10,000 devices under two policies.
 	maxDeviceDays = 640_000
-	// leadIn is the furthest start of a period that is reached by simulating from the present.
-	leadIn = 2 * dayMillis
+	// maxLeadIn is how far ahead a period may begin for the time until then to be simulated too.
+	maxLeadIn = 2 * dayMillis
 )
 
-// present is the cluster at the instant of a question. All simulations of one answer begin from it.
-type present struct {
+// baseState is the cluster's state and clocks when a request arrives. All its simulations begin from it.
+type baseState struct {
 	service   *Service
 	v         *state.View
 	now, wall workload.Instant
 }
 
-func (w *Service) presentOf(v *state.View) present {
+func (w *Service) captureBaseState(v *state.View) baseState {
 	now, _ := part.Now(w.source, v)
-	return present{service: w, v: v, now: now, wall: w.wall()}
+	return baseState{service: w, v: v, now: now, wall: w.wall()}
 }
 
 // simulation holds the fleet, the jobs and the period of one question. It can run under several
 // policies.
 type simulation struct {
-	present
+	baseState
 	from, until workload.Instant // They bound the period of the question.
 	scene       replay.Scene     // Each run adds its policy and prices.
-	books       []ledger.Hour    // For past hours, it holds their accounts and those of the weeks before.
+	books       []ledger.Hour    // For a past period, these are the ledger's hours of it and of the weeks before.
 }
 
 func (s *simulation) period() workload.Window { return workload.Window{From: s.from, Until: s.until} }
 
-// asBooked makes a simulation count demand charges as the books will, unless it lacks their past.
-func (s *simulation) asBooked() { s.scene.Evenly = s.scene.Alone }
+// useLedgerDemandCharges makes the simulation count demand charges as the ledger will, instead of evenly over all hours. A
+// simulation that lacks the ledger's earlier hours still spreads them evenly.
+func (s *simulation) useLedgerDemandCharges() { s.scene.Evenly = s.scene.Alone }
 
-// checkSize refuses a question whose number of runs would take too long.
+// checkSize returns an error if simulating the period so many times would take too long for this fleet.
 func checkSize(v *state.View, from, until workload.Instant, runs int) error {
 	if days := int64(until-from+dayMillis-1) / dayMillis; days*int64(runs*v.Devices.Len()) > maxDeviceDays {
 		return workload.Errorf(workload.Invalid, "%d days of %d devices in %d simulations are more than a server decides while you wait", days, v.Devices.Len(), runs).
@@ -59,9 +60,9 @@ func checkSize(v *state.View, from, until workload.Instant, runs int) error {
 	return nil
 }
 
-// stepFor returns how soon a round follows the arrival or end of a job. It is the shortest step at
-// which even a busy queue needs few rounds.
-func stepFor(v *state.View, from, until workload.Instant) time.Duration {
+// roundDelay returns the simulated delay between a job's arrival or end and the next scheduling round. It is the
+// shortest delay at which even a busy queue needs few rounds.
+func roundDelay(v *state.View, from, until workload.Instant) time.Duration {
 	rounds := time.Duration(min(quickDeviceHours/(v.Devices.Len()+v.Jobs.Len()+1), 3000))
 	for _, step := range []time.Duration{time.Second, 10 * time.Second, time.Minute, 5 * time.Minute} {
 		if until.Sub(from) <= rounds*step {
@@ -71,16 +72,16 @@ func stepFor(v *state.View, from, until workload.Instant) time.Duration {
 	return 15 * time.Minute
 }
 
-// newSimulation prepares a past or future period. It begins now or at a full hour, and may end at
-// any instant.
-func (p present) newSimulation(from, until workload.Instant, runs int) (*simulation, error) {
+// newSimulation prepares the simulation of a past or future period, which begins now or at a full hour. runs
+// is how often the caller will run it, and serves only to refuse requests that are too large.
+func (p baseState) newSimulation(from, until workload.Instant, runs int) (*simulation, error) {
 	w, v, now := p.service, p.v, p.now
 	if err := checkSize(v, from, until, runs); err != nil {
 		return nil, err
 	}
-	s := &simulation{present: p, from: from, until: until,
-		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: p.wall, Step: stepFor(v, from, until), Again: true, Evenly: true, Traced: true}}
-	if from > now+leadIn { // The quotas of that time are unknown.
+	s := &simulation{baseState: p, from: from, until: until,
+		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: p.wall, Step: roundDelay(v, from, until), Again: true, Evenly: true, Traced: true}}
+	if from > now+maxLeadIn { // The quotas of that time are unknown.
 		s.scene.From, s.scene.Alone = from, true
 		return s, nil
 	}
@@ -110,27 +111,27 @@ func (p present) newSimulation(from, until workload.Instant, runs int) (*simulat
 	return s, err
 }
 
-// result is the outcome of a simulation under one policy.
-type result struct {
-	hours     []replay.Hour
-	lead      []replay.Hour // It holds the hours from now to the period.
-	trace     *replay.Trace
-	unkept    *replay.Unkept
-	published workload.Instant // It is the end of the published energy prices.
-	coins     bool             // It is false if today's price stands in for a coin.
+// simulationResult is the outcome of a simulation under one policy.
+type simulationResult struct {
+	hours             []replay.Hour
+	leadInHours       []replay.Hour // These are the hours between now and the start of the period.
+	trace             *replay.Trace
+	brokenReservation *replay.Unkept
+	publishedUntil    workload.Instant // It is the end of the published energy prices.
+	coinPricesKnown   bool             // It is false if a coin's current price replaces unknown later ones.
 }
 
-// run decides the hours under a policy. readable is that policy without the feeds that the caller
-// may not read. Coins earn factor times as much.
-func (s *simulation) run(ctx context.Context, policy, readable *config.Set, factor workload.PPM) (result, error) {
-	scene, p := s.scene, result{published: s.until + leadIn, coins: true}
+// run simulates the period under a policy. readable is that policy without the feeds that the caller may not
+// read. The revenue of mining is multiplied by coinFactor.
+func (s *simulation) run(ctx context.Context, policy, readable *config.Set, coinFactor workload.PPM) (simulationResult, error) {
+	scene, p := s.scene, simulationResult{publishedUntil: s.until + maxLeadIn, coinPricesKnown: true}
 	scene.Policy = s.v.Acting(policy)
 	scene.Prices = replay.Prices{Energy: map[string]market.Curve{}, Others: map[string][]market.Observation{}}
 	for d := range policy.OfKind(config.KindSite) {
 		for _, t := range policy.Contracts(d.Site) {
 			if _, read := scene.Prices.Energy[t.Feed]; t.Feed != "" && !read {
 				c, published := s.energyPrices(policy, readable, t.Feed)
-				scene.Prices.Energy[t.Feed], p.published = c, min(p.published, published)
+				scene.Prices.Energy[t.Feed], p.publishedUntil = c, min(p.publishedUntil, published)
 			}
 		}
 	}
@@ -145,15 +146,15 @@ func (s *simulation) run(ctx context.Context, policy, readable *config.Set, fact
 		}
 		for _, ref := range d.Coin.Earns() {
 			if ref != nil && scene.Prices.Others[ref.Feed] == nil {
-				list, known := s.coinPrices(readable, ref.Feed, factor)
-				scene.Prices.Others[ref.Feed], p.coins = list, p.coins && known
+				list, known := s.coinPrices(readable, ref.Feed, coinFactor)
+				scene.Prices.Others[ref.Feed], p.coinPricesKnown = list, p.coinPricesKnown && known
 			}
 		}
 	}
 	if s.from >= s.now {
-		scene.Prices.Published = p.published
+		scene.Prices.Published = p.publishedUntil
 	}
-	// Other questions get the slot between the hours.
+	// The semaphore is released after each simulated hour, so that other requests need not wait long.
 	release := func() {}
 	defer func() { release() }()
 	out, err := replay.Play(scene, replay.Sluice, func() (err error) {
@@ -167,7 +168,7 @@ func (s *simulation) run(ctx context.Context, policy, readable *config.Set, fact
 		return p, err
 	}
 	first := slices.IndexFunc(out.Hours, func(h replay.Hour) bool { return h.At >= market.HourOf(s.from) })
-	p.unkept, p.trace, p.lead, p.hours = out.Unkept, out.Trace, out.Hours[:first], out.Hours[first:]
+	p.brokenReservation, p.trace, p.leadInHours, p.hours = out.Unkept, out.Trace, out.Hours[:first], out.Hours[first:]
 	return p, nil
 }
 
@@ -177,26 +178,26 @@ func nextHour(at workload.Instant) workload.Instant {
 }
 
 // miningMillis returns the device-milliseconds of mining.
-func (p result) miningMillis() (sum int64) {
+func (p simulationResult) miningMillis() (sum int64) {
 	for _, h := range p.hours {
 		sum += h.Mining
 	}
 	return sum
 }
 
-// days sums a result by the day.
-func (p result) days(zone *time.Location) (out []state.PlayedDay) {
+// dailyTotals returns the simulation's totals for each calendar day in a time zone.
+func (p simulationResult) dailyTotals(zone *time.Location) (out []state.PlayedDay) {
 	for _, hours := range replay.Days(p.hours, zone) {
-		out = append(out, p.day(hours))
+		out = append(out, p.sumDay(hours))
 	}
 	return out
 }
 
-// day sums the hours of one day.
-func (p result) day(hours []replay.Hour) state.PlayedDay {
+// sumDay adds up the revenue, cost and energy of one day's simulated hours.
+func (p simulationResult) sumDay(hours []replay.Hour) state.PlayedDay {
 	t := replay.Total(hours)
 	day := state.PlayedDay{At: hours[0].At, Revenue: t.Revenue(), Cost: t.Cost(), WattHours: t.WattHours, Unpriced: t.Unpriced,
-		Estimated: hours[len(hours)-1].At >= p.published, Binds: map[string]int64{}}
+		Estimated: hours[len(hours)-1].At >= p.publishedUntil, Binds: map[string]int64{}}
 	for _, h := range hours {
 		for _, name := range h.Binds {
 			day.Binds[name]++

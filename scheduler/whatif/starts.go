@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxStartTried is how far ahead the start of a queued job is tried.
-const maxStartTried = 3 * dayMillis
+// startCheckHorizon is how far ahead a queued job's forecast start is checked by simulation.
+const startCheckHorizon = 3 * dayMillis
 
 // Expect returns the latest start and end of some jobs, as far as time limits determine them.
 func (w *Service) Expect(ctx context.Context, v *state.View, jobs []workload.JobID) (map[workload.JobID]planner.Expected, error) {
@@ -27,15 +27,15 @@ func (w *Service) Expect(ctx context.Context, v *state.View, jobs []workload.Job
 			expected[id] = e
 		}
 	}
-	return expected, w.presentOf(v).dropFalseStarts(ctx, expected)
+	return expected, w.captureBaseState(v).dropUnconfirmedStarts(ctx, expected)
 }
 
-// dropFalseStarts removes the starts that a simulation does not bear out. The queue's forecast knows
-// only when GPUs come free, and not whether a job's bid, a cap or a target then lets it have them.
-// Starts that are too far ahead to try stay. more are jobs that nobody has submitted.
-func (p present) dropFalseStarts(ctx context.Context, expected map[workload.JobID]planner.Expected, more ...replay.Job) error {
+// dropUnconfirmedStarts removes from expected the start times that a simulation does not confirm. The queue's
+// forecast knows only when GPUs come free, and not whether a job's bid, a cap or a target lets it have them.
+// Starts that are too far ahead to simulate stay. extraJobs are simulated in addition to the real jobs.
+func (p baseState) dropUnconfirmedStarts(ctx context.Context, expected map[workload.JobID]planner.Expected, extraJobs ...replay.Job) error {
 	tried := func(e planner.Expected) bool {
-		return e.Start != 0 && e.Start <= p.now+maxStartTried && isQuick(p.v, p.now, e.Start)
+		return e.Start != 0 && e.Start <= p.now+startCheckHorizon && isQuickToSimulate(p.v, p.now, e.Start)
 	}
 	last := workload.Instant(0)
 	for _, e := range expected { // Order does not matter for a maximum.
@@ -47,12 +47,12 @@ func (p present) dropFalseStarts(ctx context.Context, expected map[workload.JobI
 		return nil
 	}
 	// A round of the simulation may follow a job's end by one step.
-	slack := stepFor(p.v, p.now, last)
+	slack := roundDelay(p.v, p.now, last)
 	s, err := p.newSimulation(p.now, last.Add(slack)+1, 1)
 	if err != nil {
 		return err
 	}
-	s.scene.Again, s.scene.Step, s.scene.Jobs = false, slack, more
+	s.scene.Again, s.scene.Step, s.scene.Jobs = false, slack, extraJobs
 	played, err := s.run(ctx, p.v.Policy, p.v.Policy, workload.One)
 	if err != nil {
 		return err

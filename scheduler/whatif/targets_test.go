@@ -93,7 +93,7 @@ func TestOnlyAChangeThatEndsHasATotal(t *testing.T) {
 		aiTarget + "min: 10%\nuntil: 2026-01-16":                 "2026-01-17T00:00:00Z",
 	} {
 		got := ""
-		if term, ok := termOf(w.View().Policy, w.change(documents), w.now); ok {
+		if term, ok := effectPeriodOf(w.View().Policy, w.change(documents), w.now); ok {
 			got = instantText(term.ends)
 		}
 		if got != ends {

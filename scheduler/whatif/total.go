@@ -13,22 +13,23 @@ import (
 )
 
 const (
-	// maxTotalFleet is the largest fleet for which a preview has a total.
-	maxTotalFleet = 20_000
-	// minSamples and maxSamples bound the days from which a long target's total is estimated.
+	// maxDevicesForTotal is the largest number of devices for which a change's whole duration is simulated.
+	maxDevicesForTotal = 20_000
+	// minSamples and maxSamples bound the number of days sampled to estimate a long-lasting target's cost.
 	minSamples, maxSamples = 3, 12
 )
 
-// term is the time in which a change has its effect.
-type term struct {
-	begins, ends workload.Instant
-	path         bool // The change lasts, and the term ends with the last point of a glide path.
-	targetsOnly  bool
+// effectPeriod is the period in which a policy change has an effect.
+type effectPeriod struct {
+	begins, ends      workload.Instant
+	endsWithGlidePath bool // The change is permanent, and the period ends with the last point of a glide path.
+	targetsOnly       bool
 }
 
-// termOf returns the term of a change. ok is false if the change lasts and has no glide path.
-func termOf(before *config.Set, c change.Change, now workload.Instant) (t term, ok bool) {
-	t = term{begins: now + maxLead, targetsOnly: true}
+// effectPeriodOf returns the period in which a change has an effect. ok is false if the change is permanent and has no
+// glide path.
+func effectPeriodOf(before *config.Set, c change.Change, now workload.Instant) (t effectPeriod, ok bool) {
+	t = effectPeriod{begins: now + maxLookahead, targetsOnly: true}
 	bounded := true
 	for _, changed := range c.Diff {
 		t.targetsOnly = t.targetsOnly && changed.Key.Kind == config.KindTarget
@@ -37,19 +38,19 @@ func termOf(before *config.Set, c change.Change, now workload.Instant) (t term, 
 			if !exists {
 				continue
 			}
-			begins, ends := documentTerm(policy, d, now)
-			if last := pathEnd(policy, d); policy == c.After && ends == 0 && last > now {
-				ends, t.path = last, true
+			begins, ends := documentEffectPeriod(policy, d, now)
+			if last := glidePathEnd(policy, d); policy == c.After && ends == 0 && last > now {
+				ends, t.endsWithGlidePath = last, true
 			}
 			bounded = bounded && ends != 0
 			t.begins, t.ends = min(t.begins, max(begins, now)), max(t.ends, ends)
 		}
 	}
-	return t, (bounded || t.path) && t.ends > t.begins && t.ends <= now+maxLead
+	return t, (bounded || t.endsWithGlidePath) && t.ends > t.begins && t.ends <= now+maxLookahead
 }
 
-// documentTerm returns when a document first and last has an effect. ends is 0 if it lasts.
-func documentTerm(policy *config.Set, d config.Document, now workload.Instant) (begins, ends workload.Instant) {
+// documentEffectPeriod returns when a policy document's effect begins and ends. ends is 0 if the effect is permanent.
+func documentEffectPeriod(policy *config.Set, d config.Document, now workload.Instant) (begins, ends workload.Instant) {
 	switch {
 	case d.Override != nil:
 		return d.Override.From, d.Override.Until
@@ -57,21 +58,21 @@ func documentTerm(policy *config.Set, d config.Document, now workload.Instant) (
 		begins, _ = d.Target.From.Begins(planner.TargetZone(policy, d.Target))
 		return begins, endOfTargetDay(policy, d.Target, d.Target.Until)
 	case d.Calendar != nil:
-		begins = now + maxLead
+		begins = now + maxLookahead
 		for _, site := range policy.SitesUnder(d.Calendar, "") {
 			zone := site.Site.Location()
 			edge, more := d.Calendar.NextEdge(now, zone)
 			if !more || d.Calendar.ActiveAt(now, zone) {
 				edge = now
 			}
-			begins, ends = min(begins, edge.Add(-d.Calendar.Lead())), max(ends, d.Calendar.Ended(now+maxLead, zone))
+			begins, ends = min(begins, edge.Add(-d.Calendar.Lead())), max(ends, d.Calendar.Ended(now+maxLookahead, zone))
 		}
 	}
 	return begins, ends
 }
 
-// pathEnd returns the end of the day of a glide path's last point, or 0 for another document.
-func pathEnd(policy *config.Set, d config.Document) workload.Instant {
+// glidePathEnd returns the end of the day of a glide path's last point, or 0 for another document.
+func glidePathEnd(policy *config.Set, d config.Document) workload.Instant {
 	if d.Target == nil || len(d.Target.Glide) == 0 {
 		return 0
 	}
@@ -89,17 +90,17 @@ func endOfTargetDay(policy *config.Set, t *config.Target, day config.Date) workl
 	return ends
 }
 
-// priceTerm returns the total of a change over its term. If that would take too long, it returns a
-// note instead.
-func (q question) priceTerm(ctx context.Context, t term) (total *Cost, note string, err error) {
-	from, devices := q.startFor(t.begins, t.ends), q.v.Devices.Len()
+// priceWholeDuration returns the total cost of a change over the period of its effect. If computing that would take too
+// long, it returns a note for the user instead.
+func (q changeQuery) priceWholeDuration(ctx context.Context, t effectPeriod) (total *Cost, note string, err error) {
+	from, devices := q.simulationStart(t.begins, t.ends), q.v.Devices.Len()
 	samples := min(quickDeviceHours/(24*int64(devices)), maxSamples)
 	var cost Cost
 	switch {
-	case devices <= maxTotalFleet && isQuick(q.v, from, t.ends):
-		cost, err = q.price(ctx, from, t.ends, true)
+	case devices <= maxDevicesForTotal && isQuickToSimulate(q.v, from, t.ends):
+		cost, err = q.pricePeriod(ctx, from, t.ends, true)
 	case t.targetsOnly && samples >= minSamples && t.ends-t.begins > workload.Instant(samples)*dayMillis:
-		cost, err = q.estimate(ctx, t, samples)
+		cost, err = q.estimateFromSampleDays(ctx, t, samples)
 	default:
 		days := (t.ends - q.now + dayMillis - 1) / dayMillis
 		if days > 366 {
@@ -107,13 +108,13 @@ func (q question) priceTerm(ctx context.Context, t term) (total *Cost, note stri
 		}
 		return nil, fmt.Sprintf("the total until %s is not priced here: sluice policy plan --days %d", config.DateOf(t.ends-1, q.v.Policy.Zone()), days), nil
 	}
-	cost.Path = t.path
+	cost.Path = t.endsWithGlidePath
 	return &cost, "", err
 }
 
-// estimate prices a long term by its last day, and by the middle days of equal parts of the rest. A
-// target's cost moves slowly from day to day, whereas a calendar may hold on a few days only.
-func (q question) estimate(ctx context.Context, t term, samples int64) (Cost, error) {
+// estimateFromSampleDays extrapolates a long period's cost from its last day and from the middle days of equal parts of the
+// rest. That suits targets, whose cost changes slowly, but not calendars, which may apply on few days.
+func (q changeQuery) estimateFromSampleDays(ctx context.Context, t effectPeriod, samples int64) (Cost, error) {
 	total := Cost{From: t.begins, Until: t.ends, Known: true}
 	lastDay := t.ends - dayMillis
 	part := (lastDay - t.begins) / workload.Instant(samples-1)
@@ -122,7 +123,7 @@ func (q question) estimate(ctx context.Context, t term, samples int64) (Cost, er
 		if i == workload.Instant(samples-1) {
 			from, millis = lastDay, dayMillis
 		}
-		day, err := q.price(ctx, nextHour(from), nextHour(from)+dayMillis, false)
+		day, err := q.pricePeriod(ctx, nextHour(from), nextHour(from)+dayMillis, false)
 		if err != nil {
 			return Cost{}, err
 		}
@@ -131,19 +132,19 @@ func (q question) estimate(ctx context.Context, t term, samples int64) (Cost, er
 	return total, nil
 }
 
-// quickDeviceHours limits the plays that a person does not ask for by name.
+// quickDeviceHours limits devices times hours in simulations that the user did not request explicitly.
 const quickDeviceHours = 200_000
 
-// isQuick reports whether a period is short enough to be decided as part of a preview.
-func isQuick(v *state.View, from, until workload.Instant) bool {
+// isQuickToSimulate reports whether a period is short enough to be simulated as part of a preview.
+func isQuickToSimulate(v *state.View, from, until workload.Instant) bool {
 	hours := int64(until-from+workload.HourMillis-1) / workload.HourMillis
 	return until-from <= market.CurveAhead && hours*int64(v.Devices.Len()) <= quickDeviceHours
 }
 
-// startFor returns the instant from which a later period is priced. That is now, unless the way
-// there is too long.
-func (p present) startFor(begins, ends workload.Instant) workload.Instant {
-	if isQuick(p.v, p.now, ends) {
+// simulationStart returns the instant at which to start simulating a future period. That is now, or shortly before
+// the period if simulating all the time until its end would take too long.
+func (p baseState) simulationStart(begins, ends workload.Instant) workload.Instant {
+	if isQuickToSimulate(p.v, p.now, ends) {
 		return p.now
 	}
 	return max(p.now, market.HourOf(begins)-workload.HourMillis)

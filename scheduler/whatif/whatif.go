@@ -1,5 +1,5 @@
-// Package whatif answers questions that need decisions of their own: what a change, a job or a
-// contract would cost, and what the next hours will bring. Its answers change nothing in the fleet.
+// Package whatif runs the planner on hypothetical inputs, to estimate what a policy change, a job or a
+// contract would cost, and to forecast the next hours. It changes nothing in the fleet.
 package whatif
 
 import (
@@ -25,14 +25,14 @@ type Source interface {
 	Round() rounds.Info
 }
 
-// Service solves one question at a time, so that readers leave the processors to the leader's
-// own decisions.
+// Service answers what-if requests. It runs one computation at a time, so that these requests do not take CPU
+// time from the leader's real scheduling.
 type Service struct {
 	source Source
 	log    *slog.Logger
 	wall   func() workload.Instant // It reads the real clock.
 
-	// The slot is held while a question solves. It guards the fields below it.
+	// slot is a semaphore that admits one computation at a time. It guards the fields below it.
 	slot    chan struct{}
 	round   cachedRound
 	trial   cachedTrial
@@ -44,7 +44,7 @@ func New(source Source, log *slog.Logger) *Service {
 	return &Service{source: source, log: log, wall: part.Wall, slot: make(chan struct{}, 1)}
 }
 
-// Acquire waits for the slot. The caller must call release.
+// Acquire waits until no other computation runs, and locks the service. The caller must call release.
 func (w *Service) Acquire(ctx context.Context) (release func(), err error) {
 	select {
 	case w.slot <- struct{}{}:
@@ -54,7 +54,7 @@ func (w *Service) Acquire(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// TryAcquire takes the slot if it is free.
+// TryAcquire is like Acquire, but returns false instead of waiting.
 func (w *Service) TryAcquire() (release func(), ok bool) {
 	select {
 	case w.slot <- struct{}{}:

@@ -133,7 +133,7 @@ func (w *world) addNode(model workload.ModelName, gpus int) {
 }
 
 func job(gpus int, bid workload.Rate, limit time.Duration) workload.Spec {
-	spec := supposedJob(gpus, bid)
+	spec := hypotheticalJob(gpus, bid)
 	spec.Name, spec.Limits.Time = "job", limit
 	return spec
 }

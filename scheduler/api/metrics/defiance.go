@@ -5,11 +5,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// These compare the ordered draw with sluice_power_watts, which is the observed one.
+// These metrics show devices that do not obey. Compare them with the observed draw, sluice_power_watts.
 var (
-	defyingDesc      = describe("devices_defying", "Devices that work, or may, against orders, by why they cannot be made to stop.", "cause")
-	defiedPowerDesc  = describe("power_defied_watts", "Draw at the meter of the devices that work, or may, against orders.", "site")
-	orderedPowerDesc = describe("power_ordered_watts", "Draw at the meter if every device obeyed its order.", "site")
+	defyingDesc      = newDesc("devices_defying", "Devices that work, or may, against orders, by why they cannot be made to stop.", "cause")
+	defiedPowerDesc  = newDesc("power_defied_watts", "Draw at the meter of the devices that work, or may, against orders.", "site")
+	orderedPowerDesc = newDesc("power_ordered_watts", "Draw at the meter if every device obeyed its order.", "site")
 )
 
 // collectDefying counts the devices that do not obey. Every cause gets a series, as an alert on a

@@ -32,8 +32,10 @@ type sampledDevice struct {
 	sample workload.Sample
 }
 
-// scaled divides a figure by per, and reports whether it is known.
-func scaled(v int64, per float64) (float64, bool) { return float64(v) / per, v >= 0 }
+// scaleIfKnown divides v by divisor. known is false for a negative v, which marks a missing measurement.
+func scaleIfKnown(v int64, divisor float64) (value float64, known bool) {
+	return float64(v) / divisor, v >= 0
+}
 
 var deviceMetrics = []deviceSeries{
 	{name: "sluice_device_info", kind: "gauge", help: "Always 1; the labels give a device's identity and place.", labels: func(line []byte, d *sampledDevice) []byte {
@@ -48,65 +50,65 @@ var deviceMetrics = []deviceSeries{
 		return appendLabel(appendLabel(line, "use", string(d.Use.Kind)), "coin", coin)
 	}, value: func(*sampledDevice) (float64, bool) { return 1, true }},
 	{name: "sluice_device_healthy", kind: "gauge", help: "1 if a device may be given work.", value: func(d *sampledDevice) (float64, bool) { return boolValue(d.Health.Usable()), true }},
-	{name: "sluice_device_power_watts", kind: "gauge", help: "Draw at the board.", value: func(d *sampledDevice) (float64, bool) { return scaled(d.sample.Watts, 1) }},
+	{name: "sluice_device_power_watts", kind: "gauge", help: "Draw at the board.", value: func(d *sampledDevice) (float64, bool) { return scaleIfKnown(d.sample.Watts, 1) }},
 	{name: "sluice_device_temperature_celsius", kind: "gauge", help: "Temperature.", value: func(d *sampledDevice) (float64, bool) {
 		return float64(d.sample.MilliC) / 1000, d.sample.MilliC != -1
 	}},
 	{name: "sluice_device_hashrate", kind: "gauge", help: "Hashes a second.", value: func(d *sampledDevice) (float64, bool) {
-		v, ok := scaled(d.sample.Hashrate, 1000)
+		v, ok := scaleIfKnown(d.sample.Hashrate, 1000)
 		return v, ok && d.Use.Kind == workload.Mining
 	}},
-	{name: "sluice_device_shares_accepted_total", kind: "counter", help: "Shares that pools took, since the miner started.", value: func(d *sampledDevice) (float64, bool) { return scaled(d.sample.Accepted, 1) }},
-	{name: "sluice_device_shares_rejected_total", kind: "counter", help: "Shares that pools refused, since the miner started.", value: func(d *sampledDevice) (float64, bool) { return scaled(d.sample.Rejected, 1) }},
+	{name: "sluice_device_shares_accepted_total", kind: "counter", help: "Shares that pools took, since the miner started.", value: func(d *sampledDevice) (float64, bool) { return scaleIfKnown(d.sample.Accepted, 1) }},
+	{name: "sluice_device_shares_rejected_total", kind: "counter", help: "Shares that pools refused, since the miner started.", value: func(d *sampledDevice) (float64, bool) { return scaleIfKnown(d.sample.Rejected, 1) }},
 	{name: "DCGM_FI_DEV_GPU_TEMP", kind: "gauge", dcgm: true, help: "GPU temperature (in C).", value: func(d *sampledDevice) (float64, bool) {
 		return float64(d.sample.MilliC / 1000), d.sample.MilliC != -1
 	}},
-	{name: "DCGM_FI_DEV_POWER_USAGE", kind: "gauge", dcgm: true, help: "Power draw (in W).", value: func(d *sampledDevice) (float64, bool) { return scaled(d.sample.Watts, 1) }},
-	{name: "DCGM_FI_DEV_GPU_UTIL", kind: "gauge", dcgm: true, help: "GPU utilization (in %).", value: func(d *sampledDevice) (float64, bool) { return scaled(int64(d.sample.Utilisation), 10_000) }},
+	{name: "DCGM_FI_DEV_POWER_USAGE", kind: "gauge", dcgm: true, help: "Power draw (in W).", value: func(d *sampledDevice) (float64, bool) { return scaleIfKnown(d.sample.Watts, 1) }},
+	{name: "DCGM_FI_DEV_GPU_UTIL", kind: "gauge", dcgm: true, help: "GPU utilization (in %).", value: func(d *sampledDevice) (float64, bool) { return scaleIfKnown(int64(d.sample.Utilisation), 10_000) }},
 	{name: "DCGM_FI_DEV_FB_USED", kind: "gauge", dcgm: true, help: "Framebuffer memory used (in MiB).", value: func(d *sampledDevice) (float64, bool) {
 		return float64(d.sample.MemoryUsed >> 20), d.sample.MemoryUsed >= 0
 	}},
 	{name: "DCGM_FI_DEV_FB_FREE", kind: "gauge", dcgm: true, help: "Framebuffer memory free (in MiB).", value: func(d *sampledDevice) (float64, bool) {
 		return float64((d.Memory - d.sample.MemoryUsed) >> 20), d.sample.MemoryUsed >= 0 && d.Memory >= d.sample.MemoryUsed
 	}},
-	dcgmVital("DCGM_FI_DEV_SM_CLOCK", "gauge", "SM clock frequency (in MHz).", 1, func(v *workload.Vitals) int64 { return v.CoreMHz }),
-	dcgmVital("DCGM_FI_DEV_MEM_CLOCK", "gauge", "Memory clock frequency (in MHz).", 1, func(v *workload.Vitals) int64 { return v.MemoryMHz }),
-	dcgmVital("DCGM_FI_DEV_CLOCKS_EVENT_REASONS", "gauge", "Bits of why clocks are held down: 0x4 power cap, 0x8 hardware slowdown, 0x20 and 0x40 heat, 0x80 power brake.", 1, func(v *workload.Vitals) int64 { return v.Throttle }),
-	dcgmVital("DCGM_FI_DEV_FAN_SPEED", "gauge", "Fan speed (in %).", 1, func(v *workload.Vitals) int64 { return v.FanPercent }),
-	dcgmVital("DCGM_FI_DEV_ENFORCED_POWER_LIMIT", "gauge", "Power limit in force (in W).", 1000, func(v *workload.Vitals) int64 { return v.LimitMW }),
-	dcgmVital("DCGM_FI_DEV_TOTAL_ENERGY_CONSUMPTION", "counter", "Energy since the driver was loaded (in mJ).", 1, func(v *workload.Vitals) int64 { return v.EnergyMJ }),
-	dcgmVital("DCGM_FI_DEV_ECC_SBE_VOL_TOTAL", "counter", "Corrected memory errors since the driver was loaded.", 1, func(v *workload.Vitals) int64 { return v.Corrected }),
-	dcgmVital("DCGM_FI_DEV_ECC_DBE_VOL_TOTAL", "counter", "Uncorrectable memory errors since the driver was loaded.", 1, func(v *workload.Vitals) int64 { return v.Uncorrected }),
-	dcgmVital("DCGM_FI_DEV_ECC_SBE_AGG_TOTAL", "counter", "Corrected memory errors in the life of the GPU.", 1, func(v *workload.Vitals) int64 { return v.EverCorrected }),
-	dcgmVital("DCGM_FI_DEV_ECC_DBE_AGG_TOTAL", "counter", "Uncorrectable memory errors in the life of the GPU.", 1, func(v *workload.Vitals) int64 { return v.EverUncorrected }),
-	dcgmVital("DCGM_FI_DEV_CORRECTABLE_REMAPPED_ROWS", "counter", "Rows remapped after corrected errors.", 1, func(v *workload.Vitals) int64 { return v.RowsCorrected }),
-	dcgmVital("DCGM_FI_DEV_UNCORRECTABLE_REMAPPED_ROWS", "counter", "Rows remapped after uncorrectable errors.", 1, func(v *workload.Vitals) int64 { return v.RowsUncorrected }),
-	dcgmVital("DCGM_FI_DEV_ROW_REMAP_PENDING", "gauge", "1 while a remapping of rows waits for a reset.", 1, func(v *workload.Vitals) int64 { return v.RowsPending }),
-	dcgmVital("DCGM_FI_DEV_ROW_REMAP_FAILURE", "gauge", "1 if a remapping of rows has failed.", 1, func(v *workload.Vitals) int64 { return v.RowsFailed }),
+	newDCGMSeries("DCGM_FI_DEV_SM_CLOCK", "gauge", "SM clock frequency (in MHz).", 1, func(v *workload.Vitals) int64 { return v.CoreMHz }),
+	newDCGMSeries("DCGM_FI_DEV_MEM_CLOCK", "gauge", "Memory clock frequency (in MHz).", 1, func(v *workload.Vitals) int64 { return v.MemoryMHz }),
+	newDCGMSeries("DCGM_FI_DEV_CLOCKS_EVENT_REASONS", "gauge", "Bits of why clocks are held down: 0x4 power cap, 0x8 hardware slowdown, 0x20 and 0x40 heat, 0x80 power brake.", 1, func(v *workload.Vitals) int64 { return v.Throttle }),
+	newDCGMSeries("DCGM_FI_DEV_FAN_SPEED", "gauge", "Fan speed (in %).", 1, func(v *workload.Vitals) int64 { return v.FanPercent }),
+	newDCGMSeries("DCGM_FI_DEV_ENFORCED_POWER_LIMIT", "gauge", "Power limit in force (in W).", 1000, func(v *workload.Vitals) int64 { return v.LimitMW }),
+	newDCGMSeries("DCGM_FI_DEV_TOTAL_ENERGY_CONSUMPTION", "counter", "Energy since the driver was loaded (in mJ).", 1, func(v *workload.Vitals) int64 { return v.EnergyMJ }),
+	newDCGMSeries("DCGM_FI_DEV_ECC_SBE_VOL_TOTAL", "counter", "Corrected memory errors since the driver was loaded.", 1, func(v *workload.Vitals) int64 { return v.Corrected }),
+	newDCGMSeries("DCGM_FI_DEV_ECC_DBE_VOL_TOTAL", "counter", "Uncorrectable memory errors since the driver was loaded.", 1, func(v *workload.Vitals) int64 { return v.Uncorrected }),
+	newDCGMSeries("DCGM_FI_DEV_ECC_SBE_AGG_TOTAL", "counter", "Corrected memory errors in the life of the GPU.", 1, func(v *workload.Vitals) int64 { return v.EverCorrected }),
+	newDCGMSeries("DCGM_FI_DEV_ECC_DBE_AGG_TOTAL", "counter", "Uncorrectable memory errors in the life of the GPU.", 1, func(v *workload.Vitals) int64 { return v.EverUncorrected }),
+	newDCGMSeries("DCGM_FI_DEV_CORRECTABLE_REMAPPED_ROWS", "counter", "Rows remapped after corrected errors.", 1, func(v *workload.Vitals) int64 { return v.RowsCorrected }),
+	newDCGMSeries("DCGM_FI_DEV_UNCORRECTABLE_REMAPPED_ROWS", "counter", "Rows remapped after uncorrectable errors.", 1, func(v *workload.Vitals) int64 { return v.RowsUncorrected }),
+	newDCGMSeries("DCGM_FI_DEV_ROW_REMAP_PENDING", "gauge", "1 while a remapping of rows waits for a reset.", 1, func(v *workload.Vitals) int64 { return v.RowsPending }),
+	newDCGMSeries("DCGM_FI_DEV_ROW_REMAP_FAILURE", "gauge", "1 if a remapping of rows has failed.", 1, func(v *workload.Vitals) int64 { return v.RowsFailed }),
 	{name: "DCGM_FI_DEV_XID_ERRORS", kind: "gauge", dcgm: true, help: "The last Xid since the agent started; 0 if there was none.", value: lastXid},
-	{name: "sluice_device_xids_total", kind: "counter", help: "Xids since the agent started. An Xid counts twice if both the library and the kernel's log report it.", value: vital(1, func(v *workload.Vitals) int64 { return v.Xids })},
-	{name: "sluice_device_nvlinks_up", kind: "gauge", help: "NVLinks that are up.", value: vital(1, func(v *workload.Vitals) int64 { return v.Links })},
+	{name: "sluice_device_xids_total", kind: "counter", help: "Xids since the agent started. An Xid counts twice if both the library and the kernel's log report it.", value: vitalReader(1, func(v *workload.Vitals) int64 { return v.Xids })},
+	{name: "sluice_device_nvlinks_up", kind: "gauge", help: "NVLinks that are up.", value: vitalReader(1, func(v *workload.Vitals) int64 { return v.Links })},
 	{name: "sluice_device_fault", kind: "gauge", help: "1, with the health and the fault of a device that is not healthy.", labels: func(line []byte, d *sampledDevice) []byte {
 		return appendLabel(appendLabel(line, "health", string(d.Health)), "code", d.Code)
 	}, value: func(d *sampledDevice) (float64, bool) { return 1, d.Health != workload.Healthy }},
 }
 
-// vital returns the reader of one of a GPU's vitals, divided by per.
-func vital(per float64, get func(*workload.Vitals) int64) func(*sampledDevice) (float64, bool) {
+// vitalReader returns a function that reads one of a GPU's health measurements and divides it by divisor.
+func vitalReader(divisor float64, get func(*workload.Vitals) int64) func(*sampledDevice) (float64, bool) {
 	return func(d *sampledDevice) (float64, bool) {
 		if d.sample.Vitals == nil {
 			return 0, false
 		}
-		return scaled(get(d.sample.Vitals), per)
+		return scaleIfKnown(get(d.sample.Vitals), divisor)
 	}
 }
 
-func dcgmVital(name, kind, help string, per float64, get func(*workload.Vitals) int64) deviceSeries {
-	return deviceSeries{name: name, kind: kind, help: help, dcgm: true, value: vital(per, get)}
+func newDCGMSeries(name, kind, help string, divisor float64, get func(*workload.Vitals) int64) deviceSeries {
+	return deviceSeries{name: name, kind: kind, help: help, dcgm: true, value: vitalReader(divisor, get)}
 }
 
-// lastXid returns a GPU's last Xid. For a GPU that no longer answers, it is the Xid of its
-// quarantine.
+// lastXid returns a GPU's last Xid, which is an error code of NVIDIA's driver. For a GPU that no longer
+// answers, it is the Xid for which the GPU was quarantined.
 func lastXid(d *sampledDevice) (float64, bool) {
 	if v := d.sample.Vitals; v != nil && v.Xid > 0 {
 		return float64(v.Xid), true
@@ -135,14 +137,14 @@ func appendLabel(line []byte, name, value string) []byte {
 
 var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// ownLabels appends the labels that identify a device in Sluice's own series.
-func ownLabels(line []byte, d *sampledDevice) []byte {
+// appendDeviceLabels appends the labels that identify a device in Sluice's own series.
+func appendDeviceLabels(line []byte, d *sampledDevice) []byte {
 	return appendLabel(appendLabel(line, "device", string(d.ID)), "node", string(d.Node))
 }
 
-// dcgmLabels appends the labels of NVIDIA's exporter. Prometheus replaces instance with the target's
+// appendDCGMLabels appends the labels of NVIDIA's exporter. Prometheus replaces instance with the target's
 // address unless honor_labels is set.
-func dcgmLabels(line []byte, d *sampledDevice) []byte {
+func appendDCGMLabels(line []byte, d *sampledDevice) []byte {
 	slot := strconv.Itoa(d.ID.Slot())
 	line = appendLabel(appendLabel(line, "gpu", slot), "UUID", d.UUID)
 	line = append(append(append(line, `device="nvidia`...), slot...), `",`...)
@@ -199,9 +201,9 @@ func (m *Metrics) writeDevices(out *bufio.Writer) {
 			}
 			line = append(append(line[:0], s.name...), '{')
 			if s.dcgm {
-				line = dcgmLabels(line, d)
+				line = appendDCGMLabels(line, d)
 			} else {
-				line = ownLabels(line, d)
+				line = appendDeviceLabels(line, d)
 			}
 			if s.labels != nil {
 				line = s.labels(line, d)

@@ -14,20 +14,20 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Only the leader exports these, so that a sum over all servers is right.
+// Only the leader exports these fleet metrics, so that a sum over all servers counts nothing twice.
 var (
-	nodesDesc     = describe("nodes", "Nodes by whether they answer.", "state")
-	waitingDesc   = describe("tenant_queued_jobs", "Jobs of a tenant that wait for devices.", "tenant")
-	longestDesc   = describe("tenant_queue_oldest_seconds", "For how long the longest waiting job of a tenant has waited, by the market clock.", "tenant")
-	drawnDesc     = describe("power_drawn_watts", "Draw at the meter of a site, a hall or a rack.", "site", "hall", "rack")
-	capDesc       = describe("power_cap_watts", "Present power cap of a site, hall or rack, at the meter.", "site", "hall", "rack")
-	ordersDesc    = describe("orders_in_force", "People's orders in force, by action.", "order")
-	incidentsDesc = describe("incidents", "Open incidents, by kind.", "kind", "severity")
-	revenueDesc   = describe("revenue_total", "Money earned, in units of the currency.", "site", "use", "currency")
-	costTotalDesc = describe("energy_cost_total", "Money paid for energy, in units of the currency.", "site", "use", "currency")
-	creditDesc    = describe("energy_credit_total", "Money received for drawing energy at negative prices, in units of the currency.", "site", "use", "currency")
-	joulesDesc    = describe("energy_joules_total", "Energy drawn at the meter.", "site", "use")
-	secondsDesc   = describe("device_seconds_total", "Time of devices, by use.", "site", "use")
+	nodesDesc         = newDesc("nodes", "Nodes by whether they answer.", "state")
+	queuedJobsDesc    = newDesc("tenant_queued_jobs", "Jobs of a tenant that wait for devices.", "tenant")
+	oldestQueuedDesc  = newDesc("tenant_queue_oldest_seconds", "For how long the longest waiting job of a tenant has waited, by the market clock.", "tenant")
+	drawnPowerDesc    = newDesc("power_drawn_watts", "Draw at the meter of a site, a hall or a rack.", "site", "hall", "rack")
+	capDesc           = newDesc("power_cap_watts", "Present power cap of a site, hall or rack, at the meter.", "site", "hall", "rack")
+	ordersDesc        = newDesc("orders_in_force", "People's orders in force, by action.", "order")
+	incidentsDesc     = newDesc("incidents", "Open incidents, by kind.", "kind", "severity")
+	revenueDesc       = newDesc("revenue_total", "Money earned, in units of the currency.", "site", "use", "currency")
+	costTotalDesc     = newDesc("energy_cost_total", "Money paid for energy, in units of the currency.", "site", "use", "currency")
+	creditDesc        = newDesc("energy_credit_total", "Money received for drawing energy at negative prices, in units of the currency.", "site", "use", "currency")
+	joulesDesc        = newDesc("energy_joules_total", "Energy drawn at the meter.", "site", "use")
+	deviceSecondsDesc = newDesc("device_seconds_total", "Time of devices, by use.", "site", "use")
 )
 
 // Every label value gets a series, as an alert on a missing series never fires.
@@ -36,7 +36,7 @@ var (
 	orderLabels = []string{string(config.OverridePark), string(config.OverrideMine), string(config.OverrideTrain), "power", "freeze"}
 )
 
-// gaugeFunc sends the value of a gauge.
+// gaugeFunc adds one value of a gauge, with its label values, to the current scrape.
 type gaugeFunc func(d *prometheus.Desc, v float64, labels ...string)
 
 func (m *Metrics) collectNodes(gauge gaugeFunc, v *state.View) {
@@ -59,7 +59,7 @@ func nodeState(n state.Node) string {
 	return "heard"
 }
 
-// collectQueue sends a series for every tenant, even one without waiting jobs.
+// collectQueue exports each tenant's number of queued jobs and longest wait, even if none of its jobs waits.
 func collectQueue(gauge gaugeFunc, v *state.View, now workload.Instant) {
 	type line struct {
 		jobs   int
@@ -84,22 +84,22 @@ func collectQueue(gauge gaugeFunc, v *state.View, now workload.Instant) {
 		queues[j.Spec.Tenant] = line{q.jobs + 1, min(q.oldest, since)}
 	}
 	for tenant, q := range queues {
-		gauge(waitingDesc, float64(q.jobs), string(tenant))
-		gauge(longestDesc, now.Sub(q.oldest).Seconds(), string(tenant))
+		gauge(queuedJobsDesc, float64(q.jobs), string(tenant))
+		gauge(oldestQueuedDesc, now.Sub(q.oldest).Seconds(), string(tenant))
 	}
 }
 
 func collectCaps(gauge gaugeFunc, sums *metering.Summary, now workload.Instant) {
 	for _, d := range sums.Draws(now) {
 		at := []string{string(d.Site), string(d.Hall), string(d.Rack)}
-		gauge(drawnDesc, float64(d.Watts), at...)
+		gauge(drawnPowerDesc, float64(d.Watts), at...)
 		if d.CapW >= 0 {
 			gauge(capDesc, float64(d.CapW), at...)
 		}
 	}
 }
 
-func collectOrders(gauge gaugeFunc, v *state.View, now workload.Instant) {
+func collectOverrides(gauge gaugeFunc, v *state.View, now workload.Instant) {
 	count := map[string]int{}
 	for d := range v.Policy.OfKind(config.KindOverride) {
 		switch o := d.Override; {
@@ -131,57 +131,56 @@ func (m *Metrics) collectIncidents(ctx context.Context, gauge gaugeFunc) {
 	}
 }
 
-// totals are counters from the ledger. A total can fall, for example when a price turns negative.
-// The counter then stays level until the total catches up, as Prometheus would take a fall for a
-// restart.
-type totals struct {
-	mu   sync.Mutex
-	high map[total]float64
+// ledgerCounters exports the ledger's sums as counters. A sum can fall, for example when a price turns negative. The
+// counter then stays level until the sum catches up, as Prometheus would take a fall for a restart.
+type ledgerCounters struct {
+	mu      sync.Mutex
+	highest map[counterKey]float64
 }
 
-type total struct {
+type counterKey struct {
 	desc *prometheus.Desc
 	site workload.SiteName
 	use  workload.UseKind
 }
 
-func (t *totals) collect(out chan<- prometheus.Metric, source Source, currency string) {
-	now := map[total]float64{}
+func (t *ledgerCounters) collect(out chan<- prometheus.Metric, source Source, currency string) {
+	now := map[counterKey]float64{}
 	source.Book(func(b *ledger.Book) {
 		last := len(b.Hours) - 1
 		if last < 0 {
 			return
 		}
 		for _, h := range b.Hours[:last] {
-			addLines(now, h.Lines)
+			addLedgerLines(now, h.Lines)
 		}
 		for _, h := range b.HoursSince(b.Hours[last].At + workload.HourMillis - 1) { // This includes the open intervals.
-			addLines(now, h.Lines)
+			addLedgerLines(now, h.Lines)
 		}
 	})
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.high == nil {
-		t.high = map[total]float64{}
+	if t.highest == nil {
+		t.highest = map[counterKey]float64{}
 	}
 	for k, v := range now {
-		t.high[k] = max(t.high[k], v)
+		t.highest[k] = max(t.highest[k], v)
 	}
-	for k, v := range t.high {
+	for k, v := range t.highest {
 		labels := []string{string(k.site), string(k.use)}
-		if k.desc != joulesDesc && k.desc != secondsDesc {
+		if k.desc != joulesDesc && k.desc != deviceSecondsDesc {
 			labels = append(labels, currency)
 		}
 		out <- prometheus.MustNewConstMetric(k.desc, prometheus.CounterValue, v, labels...)
 	}
 }
 
-func addLines(sum map[total]float64, lines []ledger.Line) {
+func addLedgerLines(sum map[counterKey]float64, lines []ledger.Line) {
 	for _, l := range lines {
-		sum[total{revenueDesc, l.Site, l.Use}] += fromMicro(int64(l.Revenue))
-		sum[total{costTotalDesc, l.Site, l.Use}] += fromMicro(int64(max(l.Energy, 0)))
-		sum[total{creditDesc, l.Site, l.Use}] += fromMicro(int64(max(-l.Energy, 0)))
-		sum[total{joulesDesc, l.Site, l.Use}] += float64(l.WattMillis) / 1000
-		sum[total{secondsDesc, l.Site, l.Use}] += float64(l.Millis) / 1000
+		sum[counterKey{revenueDesc, l.Site, l.Use}] += fromMicro(int64(l.Revenue))
+		sum[counterKey{costTotalDesc, l.Site, l.Use}] += fromMicro(int64(max(l.Energy, 0)))
+		sum[counterKey{creditDesc, l.Site, l.Use}] += fromMicro(int64(max(-l.Energy, 0)))
+		sum[counterKey{joulesDesc, l.Site, l.Use}] += float64(l.WattMillis) / 1000
+		sum[counterKey{deviceSecondsDesc, l.Site, l.Use}] += float64(l.Millis) / 1000
 	}
 }

@@ -9,19 +9,20 @@ import (
 
 // Every server exports these about itself.
 var (
-	buildDesc         = describe("build_info", "1, with the version of this server.", "version", "goversion", "commands")
-	membersDesc       = describe("raft_members", "Servers of the group as this one sees them.", "state")
-	hasLeaderDesc     = describe("raft_has_leader", "1 while this server leads, or knows a server that does.")
-	diskFreeDesc      = describe("disk_free_bytes", "Room that is left below the data directory.")
-	diskSizeDesc      = describe("disk_size_bytes", "Size of the file system that holds the data directory.")
-	diskLowDesc       = describe("disk_low", "1 while this server takes no commands because its disk is nearly full.")
-	clockDesc         = describe("clock_lead_seconds", "By how much the clock of this server runs ahead; 0 while it can be relied on.")
-	certDesc          = describe("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
-	backupDesc        = describe("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
-	backupFailingDesc = describe("backup_failing", "1 while this server's scheduled backup fails.")
+	buildDesc         = newDesc("build_info", "1, with the version of this server.", "version", "goversion", "commands")
+	membersDesc       = newDesc("raft_members", "Servers of the group as this one sees them.", "state")
+	hasLeaderDesc     = newDesc("raft_has_leader", "1 while this server leads, or knows a server that does.")
+	diskFreeDesc      = newDesc("disk_free_bytes", "Room that is left below the data directory.")
+	diskSizeDesc      = newDesc("disk_size_bytes", "Size of the file system that holds the data directory.")
+	diskLowDesc       = newDesc("disk_low", "1 while this server takes no commands because its disk is nearly full.")
+	clockDesc         = newDesc("clock_lead_seconds", "By how much the clock of this server runs ahead; 0 while it can be relied on.")
+	certDesc          = newDesc("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
+	backupDesc        = newDesc("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
+	backupFailingDesc = newDesc("backup_failing", "1 while this server's scheduled backup fails.")
 )
 
-// collectHost works without a leader, so that it can show why there is none.
+// collectHost exports the health of this server and its machine. It needs no leader, so that it can show why
+// there is none.
 func (m *Metrics) collectHost(gauge gaugeFunc, g part.Group) {
 	gauge(hasLeaderDesc, boolValue(g.Leader != ""))
 	members := map[string]int{}

@@ -21,7 +21,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// collectTimeout bounds the questions that one scrape puts to other servers.
+// collectTimeout limits how long one scrape waits for other servers.
 const collectTimeout = 2 * time.Second
 
 // Source is what the metrics read of their server.
@@ -36,7 +36,7 @@ type Source interface {
 	Round() rounds.Info
 }
 
-// Config names the figures that come from elsewhere than the Source.
+// Config supplies the data that Source does not provide.
 type Config struct {
 	Incidents func(context.Context) []incident.Incident
 	Summary   func(*state.View) *metering.Summary
@@ -47,39 +47,39 @@ type Config struct {
 	Host func() part.Host
 }
 
-// Metrics is a Prometheus collector. It reads the view at each scrape, and counts only decisions and
-// workloads as they happen.
+// Metrics is a Prometheus collector. It computes most metrics from the state at each scrape. Only scheduling
+// decisions and the starts and ends of workloads are counted as they happen.
 type Metrics struct {
 	registry  *prometheus.Registry
 	decisions *prometheus.HistogramVec
 	source    Source
 	conf      Config
 	workloads workloadCounters
-	totals    totals
+	totals    ledgerCounters
 }
 
 var (
 	_ prometheus.Collector = (*Metrics)(nil)
 
-	devicesDesc   = describe("devices", "Devices by use.", "use")
-	jobsDesc      = describe("jobs", "Jobs that have not ended, by phase.", "phase")
-	moneyDesc     = describe("money_rate", "Money per hour at the prices now, in units of the currency.", "kind", "currency")
-	powerDesc     = describe("power_watts", "Draw at the meter.", "site")
-	estimatedDesc = describe("power_estimated_watts", "Part of the draw that is estimated.", "site")
-	energyDesc    = describe("energy_price", "Energy price now, in units of the currency per kWh.", "site", "currency")
-	targetDesc    = describe("target_share", "Share of a target, from 0 to 1: reached, and wanted at least and at most.", "target", "kind")
-	costDesc      = describe("target_cost_rate", "Cost of a target per hour, in units of the currency.", "target", "currency")
-	gapDesc       = describe("plan_gap_ppm", "Proven gap of the standing plan, in millionths of its scale.")
-	planDesc      = describe("plan_log_index", "Log index of the standing plan.")
-	policyDesc    = describe("policy_revision", "Revision of the policy in force.")
-	storeDesc     = describe("policy_store_ok", "1 if the policy store can be written.")
-	feedDesc      = describe("feed_failing", "1 for each feed that cannot be read now.", "feed")
-	feedAgeDesc   = describe("feed_failing_seconds", "For how long a feed has not been read.", "feed")
-	quoteAgeDesc  = describe("quote_age_seconds", "Age of a quote by the market clock.", "feed")
-	appliedDesc   = describe("raft_applied_index", "Newest log index that this server has applied.")
-	termDesc      = describe("raft_term", "Term of this server.")
-	leaderDesc    = describe("raft_leader", "1 if this server leads.")
-	sessionsDesc  = describe("agent_sessions", "Agents connected to this server.")
+	devicesDesc      = newDesc("devices", "Devices by use.", "use")
+	jobsDesc         = newDesc("jobs", "Jobs that have not ended, by phase.", "phase")
+	moneyDesc        = newDesc("money_rate", "Money per hour at the prices now, in units of the currency.", "kind", "currency")
+	powerDesc        = newDesc("power_watts", "Draw at the meter.", "site")
+	estimatedDesc    = newDesc("power_estimated_watts", "Part of the draw that is estimated.", "site")
+	energyDesc       = newDesc("energy_price", "Energy price now, in units of the currency per kWh.", "site", "currency")
+	targetDesc       = newDesc("target_share", "Share of a target, from 0 to 1: reached, and wanted at least and at most.", "target", "kind")
+	targetCostDesc   = newDesc("target_cost_rate", "Cost of a target per hour, in units of the currency.", "target", "currency")
+	planGapDesc      = newDesc("plan_gap_ppm", "Proven gap of the standing plan, in millionths of its scale.")
+	planDesc         = newDesc("plan_log_index", "Log index of the standing plan.")
+	policyDesc       = newDesc("policy_revision", "Revision of the policy in force.")
+	storeDesc        = newDesc("policy_store_ok", "1 if the policy store can be written.")
+	feedDesc         = newDesc("feed_failing", "1 for each feed that cannot be read now.", "feed")
+	feedAgeDesc      = newDesc("feed_failing_seconds", "For how long a feed has not been read.", "feed")
+	quoteAgeDesc     = newDesc("quote_age_seconds", "Age of a quote by the market clock.", "feed")
+	appliedIndexDesc = newDesc("raft_applied_index", "Newest log index that this server has applied.")
+	raftTermDesc     = newDesc("raft_term", "Term of this server.")
+	leaderDesc       = newDesc("raft_leader", "1 if this server leads.")
+	sessionsDesc     = newDesc("agent_sessions", "Agents connected to this server.")
 )
 
 // Info describes a metric for the reference page.
@@ -88,11 +88,11 @@ type Info struct {
 	Labels     []string
 }
 
-// Described lists the gauges and totals. A scrape may lack some, as they depend on sites, feeds and
-// targets.
+// Described lists the gauges and counters for the reference page. A scrape may lack some, as they depend on
+// sites, feeds and targets.
 var Described []Info
 
-func describe(name, help string, labels ...string) *prometheus.Desc {
+func newDesc(name, help string, labels ...string) *prometheus.Desc {
 	Described = append(Described, Info{"sluice_" + name, help, labels})
 	return prometheus.NewDesc("sluice_"+name, help, labels, nil)
 }
@@ -107,7 +107,7 @@ func New(source Source, conf Config) *Metrics {
 	return m
 }
 
-// ObserveDecision counts one decision by the stage it ended in.
+// ObserveDecision records how long a scheduling decision took, labelled by the stage in which it ended.
 func (m *Metrics) ObserveDecision(stage string, took time.Duration) {
 	m.decisions.WithLabelValues(stage).Observe(took.Seconds())
 }
@@ -120,7 +120,7 @@ func (m *Metrics) Handler() http.Handler {
 // Describe sends nothing, as the series depend on sites and feeds.
 func (m *Metrics) Describe(chan<- *prometheus.Desc) {}
 
-// Collect sends the metrics of one view.
+// Collect implements prometheus.Collector. It computes the metrics from one snapshot of the state.
 func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
@@ -142,17 +142,17 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 		collectQueue(gauge, v, now)
 		m.collectServices(gauge, v)
 		collectCaps(gauge, sums, now)
-		collectOrders(gauge, v, now)
+		collectOverrides(gauge, v, now)
 		m.collectIncidents(ctx, gauge)
 		m.totals.collect(out, m.source, v.Policy.Cluster().Currency)
-		gauge(gapDesc, float64(decision.Plan(v).GapPPM))
+		gauge(planGapDesc, float64(decision.Plan(v).GapPPM))
 		gauge(planDesc, float64(v.Plan.ID))
 	}
 	gauge(policyDesc, float64(v.Edition().Number()))
 	store, _, _ := m.source.PolicyState()
-	gauge(storeDesc, boolValue(store.Works())) // An invalid document does not count against it.
-	gauge(appliedDesc, float64(v.Index))
-	gauge(termDesc, float64(g.Term))
+	gauge(storeDesc, boolValue(store.Works())) // An invalid document does not make the store unhealthy.
+	gauge(appliedIndexDesc, float64(v.Index))
+	gauge(raftTermDesc, float64(g.Term))
 	gauge(leaderDesc, boolValue(leads))
 	if m.conf.Sessions != nil {
 		gauge(sessionsDesc, float64(m.conf.Sessions()))
@@ -186,7 +186,7 @@ func collectTargets(gauge gaugeFunc, v *state.View) {
 			}
 		}
 		if !t.Unpriced {
-			gauge(costDesc, fromMicro(int64(t.Cost)), name, v.Policy.Cluster().Currency)
+			gauge(targetCostDesc, fromMicro(int64(t.Cost)), name, v.Policy.Cluster().Currency)
 		}
 	}
 }

@@ -12,10 +12,10 @@ import (
 // workloadCounters count the starts and ends that nodes report. Only the leader counts.
 type workloadCounters struct{ starts, ends *prometheus.CounterVec }
 
-var failingDesc = describe("devices_failing", "Devices whose mining has failed twice in a row or more, or that refuse to be steered.", "reason")
+var failingDesc = newDesc("devices_failing", "Devices whose mining has failed twice in a row or more, or that refuse to be steered.", "reason")
 
-// failingCodes are the reasons of failingDesc. Each always has a series, as an alert on a missing
-// series never fires.
+// failingCodes are the values of the label "reason" of sluice_devices_failing. Each always has a series, as an
+// alert on a missing series never fires.
 var failingCodes = []workload.Code{workload.CodeCrashLoop, workload.CodeStartFailed, workload.CodeLoginRefused, workload.CodeOrderRefused, workload.CodeOOM}
 
 // These labels say how a workload ended.
@@ -26,7 +26,7 @@ const (
 	endedFailed    = "failed" // The workload exited by itself.
 	endedOOM       = "out_of_memory"
 	endedReboot    = "reboot"
-	endedRefused   = "refused" // The device refused its controller.
+	endedRefused   = "refused" // The device refused to be controlled.
 	endedUnstarted = "start_failed"
 )
 
@@ -42,16 +42,16 @@ func (c *workloadCounters) register(r *prometheus.Registry) {
 	r.MustRegister(c.starts, c.ends)
 }
 
-// CountWorkloads counts committed events. It skips those up to the sequence number before, which a
-// node has repeated.
-func (m *Metrics) CountWorkloads(before uint64, events []state.WorkloadEvent) {
+// CountWorkloads counts the starts and ends among a node's committed events. It skips events with sequence
+// numbers up to lastSeq, which the node has sent before.
+func (m *Metrics) CountWorkloads(lastSeq uint64, events []state.WorkloadEvent) {
 	for _, e := range events {
 		use := string(workload.Mining)
 		if e.Job != 0 {
 			use = string(workload.Training)
 		}
 		switch {
-		case e.Seq <= before:
+		case e.Seq <= lastSeq:
 		case e.Kind == state.EventStarted && e.Note != workload.KeptRunning:
 			m.workloads.starts.WithLabelValues(use).Inc()
 		case e.Kind == state.EventStopped || e.Kind == state.EventExited || e.Kind == state.EventStartFailed:

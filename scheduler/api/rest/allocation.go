@@ -53,8 +53,8 @@ type allocationWindow struct {
 	End   string `json:"end"`
 }
 
-// idle is OpenCost's name for the cost of unused devices.
-const idle = "__idle__"
+// idleAllocationName is OpenCost's name for the cost of unused devices.
+const idleAllocationName = "__idle__"
 
 // allocationKeys maps OpenCost's aggregations to the grouping keys of the books.
 var allocationKeys = map[string]string{"cluster": "site", "namespace": "tenant", "controller": "job", "pod": "job", "container": "job", "label:user": "person", "label:model": "model"}
@@ -67,7 +67,7 @@ type allocationQuery struct {
 	accumulate bool
 	idle       bool
 	share      bool // The idle cost is spread over the other entries.
-	daily      bool // The books record jobs by the day.
+	daily      bool // The query groups by job, and the books record jobs only by the day.
 }
 
 func (h *Handler) serveAllocation(w http.ResponseWriter, r *http.Request) {
@@ -89,17 +89,17 @@ func (h *Handler) serveAllocation(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if r.URL.Query().Get(formatParameter) == "csv" {
-		writeCSV(w, "allocation", allocationRows(q.sets(books.GetRows()), books.GetCurrency()))
+		writeCSV(w, "allocation", allocationRows(q.allocationSets(books.GetRows()), books.GetCurrency()))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(struct {
 		Code int                      `json:"code"`
 		Data []map[string]*allocation `json:"data"`
-	}{http.StatusOK, q.sets(books.GetRows())})
+	}{http.StatusOK, q.allocationSets(books.GetRows())})
 }
 
-// timeKey returns the key by which the books group time for this query.
+// timeKey returns "day" or "hour", the unit of time by which this query groups the accounting rows.
 func (q *allocationQuery) timeKey() string {
 	if q.daily {
 		return "day"
@@ -197,8 +197,8 @@ func parseWindow(s string, now time.Time) (from, to time.Time, ok bool) {
 	return both[0], both[1], two
 }
 
-// sets sums the rows of the books into one set of allocations for each step.
-func (q *allocationQuery) sets(rows []*sluicev1.BooksRow) []map[string]*allocation {
+// allocationSets sums the rows of the books into one set of allocations for each step.
+func (q *allocationQuery) allocationSets(rows []*sluicev1.BooksRow) []map[string]*allocation {
 	var sets []map[string]*allocation
 	for at := q.from; at.Before(q.to); at = at.Add(q.step) {
 		sets = append(sets, map[string]*allocation{})
@@ -211,7 +211,7 @@ func (q *allocationQuery) sets(rows []*sluicev1.BooksRow) []map[string]*allocati
 		}
 		n := int(at.Sub(q.from) / q.step)
 		begin := q.from.Add(time.Duration(n) * q.step)
-		name, cost := idle, r.GetEnergy()
+		name, cost := idleAllocationName, r.GetEnergy()
 		properties, labels := map[string]any{}, map[string]string{}
 		switch r.GetKeys()["use"] {
 		case string(workload.Training):
@@ -257,16 +257,16 @@ func (q *allocationQuery) sets(rows []*sluicev1.BooksRow) []map[string]*allocati
 
 // shareIdle spreads the idle cost over the other entries in proportion to their cost.
 func shareIdle(set map[string]*allocation) {
-	unused, sum := set[idle], 0.0
+	unused, sum := set[idleAllocationName], 0.0
 	for name, a := range set { // Map order can change the last digit, which is harmless in a report.
-		if name != idle {
+		if name != idleAllocationName {
 			sum += a.GPUCost
 		}
 	}
 	if unused == nil || sum == 0 {
 		return
 	}
-	delete(set, idle)
+	delete(set, idleAllocationName)
 	for _, a := range set { // Each entry is independent, so the order does not matter.
 		a.GPUCost += unused.TotalCost * a.GPUCost / sum
 		a.TotalCost = a.GPUCost

@@ -47,18 +47,18 @@ func TestAllocationSets(t *testing.T) {
 	}
 	rows := []*sluicev1.BooksRow{row("2026-11-09T14:00:00Z", "training", "lab", 9, 9, 9), row("2026-11-09T15:00:00Z", "training", "lab", 1, 3, 1), row("2026-11-10T14:00:00Z", "training", "lab", 1, 3, 1),
 		row("2026-11-10T15:00:00Z", "training", "ops", 2, 1, 1), row("2026-11-10T15:00:00Z", "training", "lab", 2, 3, 1), row("2026-11-10T15:00:00Z", "parked", "", 5, 0, 4), row("2026-11-10T15:00:00Z", "mining", "", 5, 0, 4)}
-	sets := q.sets(rows)
+	sets := q.allocationSets(rows)
 	if len(sets) != 2 || len(sets[0]) != 1 || len(sets[1]) != 3 {
 		t.Fatalf("%+v", sets)
 	}
 	if a := sets[0]["lab"]; a.GPUHours != 2 || a.TotalCost != 6 || a.Minutes != 1440 || a.Start != "2026-11-09T15:00:00Z" || a.Properties["namespace"] != "lab" {
 		t.Errorf("%+v", a)
 	}
-	if a := sets[1][idle]; a.GPUHours != 5 || a.TotalCost != 4 {
+	if a := sets[1][idleAllocationName]; a.GPUHours != 5 || a.TotalCost != 4 {
 		t.Errorf("%+v", a)
 	}
 	q.share = true
-	if sets = q.sets(rows); len(sets[1]) != 2 || sets[1]["lab"].TotalCost != 6 || sets[1]["ops"].TotalCost != 2 {
+	if sets = q.allocationSets(rows); len(sets[1]) != 2 || sets[1]["lab"].TotalCost != 6 || sets[1]["ops"].TotalCost != 2 {
 		t.Errorf("%+v", sets[1])
 	}
 	if a := sets[1]["lab"]; a.GPUCost != a.TotalCost || a.GPUCount != 2.0/24 {
@@ -81,7 +81,7 @@ func TestAllocationHasLabelsWhereOpenCostHas(t *testing.T) {
 		t.Fatal(err)
 	}
 	keys := map[string]string{"hour": "2026-11-10T15:00:00Z", "use": "training", "tenant": "lab", "person": "ann"}
-	text, err := json.Marshal(q.sets([]*sluicev1.BooksRow{{Keys: keys, DeviceMs: workload.HourMillis}}))
+	text, err := json.Marshal(q.allocationSets([]*sluicev1.BooksRow{{Keys: keys, DeviceMs: workload.HourMillis}}))
 	if want := `"properties":{"labels":{"user":"ann"},"namespace":"lab"`; err != nil || !strings.Contains(string(text), want) {
 		t.Errorf("no %s in %s, %v", want, text, err)
 	}

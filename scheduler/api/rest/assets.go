@@ -88,7 +88,7 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", f.contentType)
 	w.Header().Set("Cache-Control", "no-cache")
 	w.Header().Set("Vary", "Accept-Encoding")
-	if len(f.data) >= gzhttp.DefaultMinSize && accepts(r, "Accept-Encoding", "gzip") {
+	if len(f.data) >= gzhttp.DefaultMinSize && headerAccepts(r, "Accept-Encoding", "gzip") {
 		w.Header().Set("Content-Encoding", "gzip")
 		w.Header().Set("ETag", strings.TrimSuffix(f.etag, `"`)+`-gzip"`)
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(f.gzipped()))

@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// compressed applies the compress middleware to GET requests, and adds the Content-Length of
+// withCompression applies the compress middleware to GET requests, and adds the Content-Length of
 // the result. The dashboard needs that header: it slows its polling as responses grow.
-func compressed(compress func(http.Handler) http.HandlerFunc, next http.Handler) http.HandlerFunc {
+func withCompression(compress func(http.Handler) http.HandlerFunc, next http.Handler) http.HandlerFunc {
 	compressing := compress(next)
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet {

@@ -9,15 +9,15 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// origins are the sites whose pages may call the API from a browser (CORS). Such a page must send its own
+// allowedOrigins are the sites whose pages may call the API from a browser (CORS). Such a page must send its own
 // token, because the dashboard's session cookie is ignored for it.
-type origins []string
+type allowedOrigins []string
 
 const anyOrigin = "*"
 
 // parseOrigins validates origins and normalises them to the form that browsers send.
-func parseOrigins(given []string) (origins, error) {
-	var all origins
+func parseOrigins(given []string) (allowedOrigins, error) {
+	var all allowedOrigins
 	for _, text := range given {
 		text = strings.TrimSpace(text)
 		if text == anyOrigin {
@@ -35,7 +35,7 @@ func parseOrigins(given []string) (origins, error) {
 
 // withCORS answers preflight requests and lets the allowed origins reach the API. All other requests pass
 // the protection against cross-site request forgery.
-func (o origins) withCORS(next http.Handler) http.Handler {
+func (o allowedOrigins) withCORS(next http.Handler) http.Handler {
 	protection := http.NewCrossOriginProtection()
 	protection.SetDenyHandler(http.HandlerFunc(refuseOrigin))
 	protected := protection.Handler(next)

@@ -22,9 +22,9 @@ import (
 const (
 	formatParameter = "format"
 	tableParameter  = "table"
-	// summaryTable is the response itself as one row, without its lists.
+	// summaryTable names the CSV table that has the response's own fields as one row, without its lists.
 	summaryTable = "summary"
-	// powerHistory is the table that shows the parallel time series of a Power message as rows.
+	// powerHistory names the CSV table that shows the parallel time series of a Power message as rows.
 	powerHistory = "history"
 )
 
@@ -35,9 +35,9 @@ var defaultTables = map[protoreflect.Name]string{"Status": summaryTable, "Job": 
 // so is each such list one level further down.
 func tablesOf(d protoreflect.MessageDescriptor) []string {
 	var names []string
-	for _, list := range listsOf(d) {
+	for _, list := range messageListFields(d) {
 		names = append(names, string(list.Name()))
-		for _, inner := range listsOf(list.Message()) {
+		for _, inner := range messageListFields(list.Message()) {
 			names = append(names, string(list.Name())+"."+string(inner.Name()))
 		}
 	}
@@ -51,7 +51,7 @@ func tablesOf(d protoreflect.MessageDescriptor) []string {
 	return names
 }
 
-func listsOf(d protoreflect.MessageDescriptor) (lists []protoreflect.FieldDescriptor) {
+func messageListFields(d protoreflect.MessageDescriptor) (lists []protoreflect.FieldDescriptor) {
 	for i := range d.Fields().Len() {
 		if f := d.Fields().Get(i); f.IsList() && f.Message() != nil {
 			lists = append(lists, f)
@@ -64,7 +64,7 @@ func listsOf(d protoreflect.MessageDescriptor) (lists []protoreflect.FieldDescri
 func (h *Handler) serveCSV(w http.ResponseWriter, r *http.Request, e endpoint, pathParams map[string]string) error {
 	q := r.URL.Query()
 	table := cmp.Or(q.Get(tableParameter), tablesOf(e.method.Output())[0])
-	req, err := e.request(r, pathParams)
+	req, err := e.buildRequest(r, pathParams)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (h *Handler) serveCSV(w http.ResponseWriter, r *http.Request, e endpoint, p
 	}
 	if paged, ok := m.(interface{ GetNext() string }); ok && paged.GetNext() != "" {
 		for _, name := range []string{"after", "page"} {
-			if slices.Contains(e.names(), name) {
+			if slices.Contains(e.queryParameterNames(), name) {
 				q.Set(name, paged.GetNext())
 				w.Header().Set("Link", `<?`+q.Encode()+`>; rel="next"`)
 			}
@@ -112,11 +112,11 @@ func tabulate(response proto.Message, table, currency string) [][]sheet.Cell {
 	} else {
 		for name := range strings.SplitSeq(table, ".") {
 			f := levels[len(levels)-1].Fields().ByName(protoreflect.Name(name))
-			lines, levels, prefixes = expand(lines, f), append(levels, f.Message()), append(prefixes, name+".")
+			lines, levels, prefixes = flattenList(lines, f), append(levels, f.Message()), append(prefixes, name+".")
 		}
 		prefixes[len(prefixes)-1] = ""
 	}
-	l := layout{currency: strings.ToLower(currency)}
+	l := csvLayout{currency: strings.ToLower(currency)}
 	if by, ok := response.(interface{ GetBy() []string }); ok {
 		l.keys = by.GetBy()
 	}
@@ -132,8 +132,9 @@ func tabulate(response proto.Message, table, currency string) [][]sheet.Cell {
 	return rows
 }
 
-// expand replaces each line by one line for every element of the list f in its last message.
-func expand(lines [][]protoreflect.Message, f protoreflect.FieldDescriptor) (expanded [][]protoreflect.Message) {
+// flattenList flattens the list field f. It repeats each line once for every element of that list in the line's
+// last message, and appends the element.
+func flattenList(lines [][]protoreflect.Message, f protoreflect.FieldDescriptor) (expanded [][]protoreflect.Message) {
 	for _, line := range lines {
 		list := line[len(line)-1].Get(f).List()
 		for i := range list.Len() {
@@ -143,16 +144,16 @@ func expand(lines [][]protoreflect.Message, f protoreflect.FieldDescriptor) (exp
 	return expanded
 }
 
-// layout turns fields into columns.
-type layout struct {
+// csvLayout holds the settings for turning the fields of protobuf messages into CSV columns.
+type csvLayout struct {
 	currency string
 	keys     []string                // These are the books' grouping keys, in the requested order.
-	parents  []protoreflect.FullName // These enclosing messages stop recursive types.
+	parents  []protoreflect.FullName // These are the enclosing message types. They prevent endless recursion.
 }
 
 // addColumns appends the fields of messages to rows, whose first row is the header. A nested message gets
 // columns of its own, which stay empty where it is null.
-func (l layout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.MessageDescriptor, messages []protoreflect.Message) {
+func (l csvLayout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.MessageDescriptor, messages []protoreflect.Message) {
 	if slices.Contains(l.parents, d.FullName()) {
 		return
 	}
@@ -179,7 +180,7 @@ func (l layout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.Me
 			for _, key := range keys {
 				column(header+key, func(m protoreflect.Message) sheet.Cell {
 					if v := m.Get(f).Map().Get(protoreflect.ValueOfString(key).MapKey()); v.IsValid() {
-						return u.cell(v)
+						return u.formatValue(v)
 					}
 					return sheet.Cell{}
 				})
@@ -192,13 +193,13 @@ func (l layout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.Me
 			}
 			l.addColumns(rows, prefix+name+".", f.Message(), inner)
 		default:
-			column(prefix+strings.Replace(u.header, "CUR", l.currency, 1), func(m protoreflect.Message) sheet.Cell { return u.field(m, f) })
+			column(prefix+strings.Replace(u.header, "CUR", l.currency, 1), func(m protoreflect.Message) sheet.Cell { return u.formatField(m, f) })
 		}
 	}
 }
 
 // keysOf lists the keys that a map has in any of the messages.
-func (l layout) keysOf(f protoreflect.FieldDescriptor, messages []protoreflect.Message) []string {
+func (l csvLayout) keysOf(f protoreflect.FieldDescriptor, messages []protoreflect.Message) []string {
 	if f.Name() == "keys" && l.keys != nil {
 		return l.keys
 	}
@@ -212,24 +213,24 @@ func (l layout) keysOf(f protoreflect.FieldDescriptor, messages []protoreflect.M
 	return slices.Sorted(maps.Keys(seen))
 }
 
-// field returns the cell for a field. The values of a list share one cell.
-func (u unit) field(m protoreflect.Message, f protoreflect.FieldDescriptor) sheet.Cell {
+// formatField returns the cell for a field. The values of a list share one cell.
+func (u fieldUnit) formatField(m protoreflect.Message, f protoreflect.FieldDescriptor) sheet.Cell {
 	if f.HasPresence() && !m.Has(f) {
 		return sheet.Cell{}
 	}
 	if !f.IsList() {
-		return u.cell(m.Get(f))
+		return u.formatValue(m.Get(f))
 	}
 	list := m.Get(f).List()
 	values := make([]string, list.Len())
 	for i := range values {
-		values[i] = u.cell(list.Get(i)).Text
+		values[i] = u.formatValue(list.Get(i)).Text
 	}
 	return sheet.Cell{Text: strings.Join(values, "; ")}
 }
 
-// cell formats a value. An unknown number becomes an empty cell, which a spreadsheet's sums skip.
-func (u unit) cell(v protoreflect.Value) sheet.Cell {
+// formatValue formats a value. An unknown number becomes an empty cell, which a spreadsheet's sums skip.
+func (u fieldUnit) formatValue(v protoreflect.Value) sheet.Cell {
 	switch x := v.Interface().(type) {
 	case string:
 		return sheet.Cell{Text: x, Number: isDecimal(x)}
@@ -259,7 +260,7 @@ func powerRows(p *sluicev1.Power) [][]sheet.Cell {
 		if i >= len(series) {
 			return sheet.Cell{}
 		}
-		return unit{}.cell(protoreflect.ValueOfInt64(series[i]))
+		return fieldUnit{}.formatValue(protoreflect.ValueOfInt64(series[i]))
 	}
 	for i, at := range p.GetAtMs() {
 		for _, z := range p.GetZones() {

@@ -19,7 +19,7 @@ import (
 var identityFields = []string{"id", "key", "name", "site", "hall", "rack", "node", "model", "use", "coin", "defies", "feed", "target", "date", "at_ms", "from_ms", "step", "number"}
 
 const (
-	maxShift      = 8   // A time series may have shifted by fewer places than this.
+	maxShift      = 8   // seriesDelta looks for fewer than this many values dropped from the front.
 	maxDeltaShare = 0.8 // A delta above this share of the value's size is replaced by the value.
 	minDeltaBytes = 64  // Values of up to this many bytes are sent without a comparison.
 )
@@ -38,11 +38,11 @@ func Delta(from, to json.RawMessage) json.RawMessage {
 			return out
 		}
 	}
-	return replacement(to)
+	return replacementDelta(to)
 }
 
-// replacement returns the delta that replaces any value by v.
-func replacement(v json.RawMessage) json.RawMessage {
+// replacementDelta returns the delta that replaces any value by v.
+func replacementDelta(v json.RawMessage) json.RawMessage {
 	return append(append(json.RawMessage(`{"v":`), v...), '}')
 }
 
@@ -54,7 +54,7 @@ func objectDelta(from, to json.RawMessage) json.RawMessage {
 	changed, deleted := map[string]json.RawMessage{}, []string{}
 	for k, v := range b { // The order does not matter, because json.Marshal sorts the keys.
 		if old, ok := a[k]; !ok {
-			changed[k] = replacement(v)
+			changed[k] = replacementDelta(v)
 		} else if !bytes.Equal(old, v) {
 			changed[k] = Delta(old, v)
 		}
@@ -75,13 +75,13 @@ func objectDelta(from, to json.RawMessage) json.RawMessage {
 	return text
 }
 
-// listBuilder writes the parts of a list's delta. It merges copies of adjacent elements into one part.
-type listBuilder struct {
+// listDeltaBuilder writes the parts of a list's delta. It merges copies of adjacent elements into one part.
+type listDeltaBuilder struct {
 	text    []byte
 	from, n int
 }
 
-func (p *listBuilder) copy(i int) {
+func (p *listDeltaBuilder) copyElement(i int) {
 	if p.n > 0 && p.from+p.n == i {
 		p.n++
 		return
@@ -90,31 +90,31 @@ func (p *listBuilder) copy(i int) {
 	p.from, p.n = i, 1
 }
 
-func (p *listBuilder) flush() {
+func (p *listDeltaBuilder) flush() {
 	if p.n > 0 {
 		p.add(append(strconv.AppendInt(append(strconv.AppendInt([]byte{'['}, int64(p.from), 10), ','), int64(p.n), 10), ']'))
 	}
 	p.n = 0
 }
 
-func (p *listBuilder) add(part []byte) {
+func (p *listDeltaBuilder) add(part []byte) {
 	if len(p.text) > 0 {
 		p.text = append(p.text, ',')
 	}
 	p.text = append(p.text, part...)
 }
 
-func (p *listBuilder) insert(v json.RawMessage) {
+func (p *listDeltaBuilder) insert(v json.RawMessage) {
 	p.flush()
-	p.add(replacement(v))
+	p.add(replacementDelta(v))
 }
 
-func (p *listBuilder) change(i int, c json.RawMessage) {
+func (p *listDeltaBuilder) changeElement(i int, c json.RawMessage) {
 	p.flush()
 	p.add(append(append(append(strconv.AppendInt([]byte{'['}, int64(i), 10), ','), c...), ']'))
 }
 
-func (p *listBuilder) done() json.RawMessage {
+func (p *listDeltaBuilder) finish() json.RawMessage {
 	p.flush()
 	return append(append(json.RawMessage(`{"l":[`), p.text...), "]}"...)
 }
@@ -131,14 +131,14 @@ func listDelta(from, to json.RawMessage) json.RawMessage {
 	for i, v := range a {
 		byContent[string(v)] = i
 	}
-	var p listBuilder
+	var p listDeltaBuilder
 	for i, v := range b {
 		if i < len(a) && bytes.Equal(a[i], v) {
-			p.copy(i)
+			p.copyElement(i)
 			continue
 		}
 		if at, ok := byContent[string(v)]; ok {
-			p.copy(at)
+			p.copyElement(at)
 			continue
 		}
 		if byIdentity == nil {
@@ -148,12 +148,12 @@ func listDelta(from, to json.RawMessage) json.RawMessage {
 			}
 		}
 		if at, ok := byIdentity[identityOf(v)]; ok {
-			p.change(at, Delta(a[at], v))
+			p.changeElement(at, Delta(a[at], v))
 			continue
 		}
 		p.insert(v)
 	}
-	return p.done()
+	return p.finish()
 }
 
 // identityOf returns the identifying fields of an element as one string. Elements without such fields all
@@ -186,15 +186,15 @@ func seriesDelta(a, b []json.RawMessage) json.RawMessage {
 	for end < len(a)-shift-begin && end < len(b)-begin && bytes.Equal(a[len(a)-1-end], b[len(b)-1-end]) {
 		end++
 	}
-	var p listBuilder
+	var p listDeltaBuilder
 	for i := range begin {
-		p.copy(shift + i)
+		p.copyElement(shift + i)
 	}
 	for _, v := range b[begin : len(b)-end] {
 		p.insert(v)
 	}
 	for i := range end {
-		p.copy(len(a) - end + i)
+		p.copyElement(len(a) - end + i)
 	}
-	return p.done()
+	return p.finish()
 }

@@ -75,7 +75,7 @@ func (c *deltaCache) withDeltas(next http.Handler) http.Handler {
 		if r.Method == http.MethodGet {
 			w.Header().Add("Vary", "A-IM")
 		}
-		if r.Method != http.MethodGet || !accepts(r, "A-IM", deltaEncoding) {
+		if r.Method != http.MethodGet || !headerAccepts(r, "A-IM", deltaEncoding) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -114,9 +114,9 @@ func (c *deltaCache) encode(header http.Header, r *http.Request, body []byte) (i
 	return http.StatusIMUsed, Delta(bytes.TrimSpace(base), bytes.TrimSpace(body))
 }
 
-// accepts reports whether a list header, such as Accept-Encoding, contains name and does not refuse it
+// headerAccepts reports whether a list header, such as Accept-Encoding, contains name and does not refuse it
 // with q=0.
-func accepts(r *http.Request, header, name string) bool {
+func headerAccepts(r *http.Request, header, name string) bool {
 	for _, line := range r.Header.Values(header) {
 		for item := range strings.SplitSeq(line, ",") {
 			word, quality, _ := strings.Cut(strings.TrimSpace(item), ";")

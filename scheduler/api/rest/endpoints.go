@@ -61,15 +61,15 @@ func methodOf(operationID string) protoreflect.MethodDescriptor {
 	return method
 }
 
-// wildcards turns the gateway's patterns into OpenAPI paths, for example {id=*} into {id}.
-var wildcards = strings.NewReplacer("=**}", "}", "=*}", "}")
+// wildcardReplacer turns the gateway's patterns into OpenAPI paths, for example {id=*} into {id}.
+var wildcardReplacer = strings.NewReplacer("=**}", "}", "=*}", "}")
 
 // gatewayMiddleware validates a request's parameters. It answers requests for CSV and plain logs itself,
 // and passes the others to the gateway.
 func (h *Handler) gatewayMiddleware(next runtime.HandlerFunc) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, pathParams map[string]string) {
 		pattern, _ := runtime.HTTPPattern(r.Context())
-		e, ok := validateRequest(w, r, r.Method+" "+wildcards.Replace(pattern.String()))
+		e, ok := validateRequest(w, r, r.Method+" "+wildcardReplacer.Replace(pattern.String()))
 		if !ok {
 			return
 		}
@@ -121,8 +121,8 @@ func (e endpoint) hasCSV() bool {
 	return slices.ContainsFunc(e.Parameters, func(p parameter) bool { return p.Name == tableParameter && p.Enum != nil })
 }
 
-// request builds the gRPC request from the URL's path and query, as the gateway does.
-func (e endpoint) request(r *http.Request, pathParams map[string]string) (proto.Message, error) {
+// buildRequest builds the gRPC request from the URL's path and query, as the gateway does.
+func (e endpoint) buildRequest(r *http.Request, pathParams map[string]string) (proto.Message, error) {
 	req, err := newMessage(e.method.Input())
 	if err != nil {
 		return nil, err

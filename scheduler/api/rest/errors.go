@@ -39,8 +39,8 @@ func explainParseError(err error) error {
 	return err
 }
 
-// routingError answers a request that matches no route of the gateway.
-func routingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
+// writeRoutingError answers a request that matches no route of the gateway.
+func writeRoutingError(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, r *http.Request, code int) {
 	switch code {
 	case http.StatusNotFound:
 		writeError(w, code, workload.Errorf(workload.NotFound, "there is nothing at %.200q", r.URL.Path).Hint("GET /api/openapi.json lists every path"))

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	heartbeat    = 15 * time.Second // This is shorter than the idle timeout of common proxies.
-	writeTimeout = 30 * time.Second
+	heartbeatInterval = 15 * time.Second // This is shorter than the idle timeout of common proxies.
+	writeTimeout      = 30 * time.Second
 )
 
 // serveEvents sends the Watch stream as server-sent events. An event's id is its log index. A client that
@@ -66,7 +66,7 @@ func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
 			}
 		}
 	}()
-	beat := time.NewTicker(heartbeat)
+	beat := time.NewTicker(heartbeatInterval)
 	defer beat.Stop()
 	for {
 		select {

@@ -32,7 +32,7 @@ type Core interface {
 	View() *state.View
 	// CaughtUp returns once View holds everything that was committed before the call.
 	CaughtUp(ctx context.Context) error
-	// Group describes the servers.
+	// Group describes the cluster's servers and names their leader.
 	Group(ctx context.Context) part.Group
 	// PolicyState returns the policy store's status, the time since it was last read, and its invalid documents.
 	PolicyState() (store workload.Condition, age time.Duration, invalid []config.Issue)
@@ -53,7 +53,7 @@ type Options struct {
 	Interceptors []grpc.UnaryServerInterceptor
 	// Server holds further options for the in-memory gRPC server, such as tracing.
 	Server []grpc.ServerOption
-	// Core answers health checks and logins.
+	// Core gives direct access to the server, for health checks and logins.
 	Core Core
 	// Stopped returns why this server has left its group, or "" while it takes part. It may be nil.
 	Stopped func() string
@@ -118,7 +118,7 @@ func NewHandler(o Options) (*Handler, error) {
 		runtime.WithErrorHandler(func(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, _ *http.Request, err error) {
 			writeError(w, gateway.HTTPStatus(err), explainParseError(err))
 		}),
-		runtime.WithRoutingErrorHandler(routingError),
+		runtime.WithRoutingErrorHandler(writeRoutingError),
 		runtime.WithDisablePathLengthFallback(),
 		runtime.WithMiddlewares(h.gatewayMiddleware),
 	)
@@ -132,10 +132,10 @@ func NewHandler(o Options) (*Handler, error) {
 	}
 	route("GET /healthz", http.HandlerFunc(h.serveHealth))
 	route("GET /readyz", http.HandlerFunc(h.serveReady))
-	route("/api/", h.requireToken(compressed(compress, h.deltas.withDeltas(gatewayMux))))
+	route("/api/", h.requireToken(withCompression(compress, h.deltas.withDeltas(gatewayMux))))
 	docs := &openAPI{core: o.Core, path: o.Path}
-	route("GET /api/openapi.json", h.limitByAddress(compressed(compress, withValidation(docs.serve(&docs.v3)))))
-	route("GET /api/swagger.json", h.limitByAddress(compressed(compress, withValidation(docs.serve(&docs.v2)))))
+	route("GET /api/openapi.json", h.limitByAddress(withCompression(compress, withValidation(docs.serve(&docs.v3)))))
+	route("GET /api/swagger.json", h.limitByAddress(withCompression(compress, withValidation(docs.serve(&docs.v2)))))
 	route("GET /api/v1/events", h.requireToken(withValidation(h.serveEvents)))
 	route("GET /api/v1/cluster/snapshot", h.requireToken(withValidation(h.serveSnapshot)))
 	route("GET "+traefikPath, h.requireToken(withValidation(h.serveTraefik)))
@@ -151,7 +151,7 @@ func NewHandler(o Options) (*Handler, error) {
 	route("POST /session", h.requireToken(http.HandlerFunc(h.serveSession)))
 	route("POST /logout", h.limitByAddress(h.serveLogout))
 	route("/", h.assets)
-	h.Handler = harden(withPrefix(o.Path, allowed.withCORS(mux)))
+	h.Handler = withHardening(withPrefix(o.Path, allowed.withCORS(mux)))
 	return h, nil
 }
 
@@ -161,9 +161,9 @@ func (h *Handler) Conn() grpc.ClientConnInterface { return h.loopback.conn }
 // Close ends the in-memory connection and every stream on it.
 func (h *Handler) Close() error { return h.loopback.close() }
 
-// harden sets the security headers of every response, and limits the size and read time of every request
+// withHardening sets the security headers of every response, and limits the size and read time of every request
 // body.
-func harden(next http.Handler) http.Handler {
+func withHardening(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
 		header.Set("X-Content-Type-Options", "nosniff")

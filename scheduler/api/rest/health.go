@@ -16,11 +16,11 @@ import (
 // livenessTimeout is how long one reader or command may lock the state before /healthz fails.
 const livenessTimeout = 5 * time.Second
 
-// storeGrace is how long the policy store may fail before /readyz mentions it.
-const storeGrace = 30 * time.Second
+// storeFailureGrace is how long the policy store may fail before /readyz mentions it.
+const storeFailureGrace = 30 * time.Second
 
-// serveHealth checks that the state can be read. It also fails if the server has left its group for good,
-// although such a server usually exits first.
+// serveHealth answers /healthz by checking that the state can be read. It also fails if the server has left
+// its Raft group for good, although such a server usually exits first.
 func (h *Handler) serveHealth(w http.ResponseWriter, r *http.Request) {
 	if h.opts.Stopped != nil {
 		if reason := h.opts.Stopped(); reason != "" {
@@ -72,7 +72,7 @@ func (h *Handler) serveReady(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	text := "ok"
-	if store, age, _ := h.opts.Core.PolicyState(); age > storeGrace && !store.Works() {
+	if store, age, _ := h.opts.Core.PolicyState(); age > storeFailureGrace && !store.Works() {
 		text = fmt.Sprintf("ok, but the policy store was last read %s ago: %s", age.Round(time.Second), store)
 	}
 	_, _ = w.Write([]byte(text + "\n"))

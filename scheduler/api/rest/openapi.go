@@ -30,7 +30,7 @@ func (o *openAPI) serve(document *[]byte) http.HandlerFunc {
 		o.once.Do(func() {
 			o.v2, o.err = buildSwagger(sluicev1.OpenAPI, o.core.Group(r.Context()).Version, o.path)
 			if o.err == nil {
-				o.v3, o.err = openAPI3(o.v2)
+				o.v3, o.err = convertToOpenAPI3(o.v2)
 			}
 		})
 		if o.err != nil {

@@ -11,21 +11,21 @@ import (
 	"github.com/sluice-project/sluice/proto/gateway"
 )
 
-// openAPI3 translates the Swagger 2 document into OpenAPI 3.0, which more generators read than 3.1. It
+// convertToOpenAPI3 translates the Swagger 2 document into OpenAPI 3.0, which more generators read than 3.1. It
 // handles only what buildSwagger writes. A library would add a validator and a YAML parser to every
 // server.
-func openAPI3(swagger []byte) ([]byte, error) {
+func convertToOpenAPI3(swagger []byte) ([]byte, error) {
 	var old object
 	if err := json.Unmarshal(swagger, &old); err != nil {
 		return nil, err
 	}
-	schemas, paths := dig(old, "definitions"), dig(old, "paths")
+	schemas, paths := nestedObject(old, "definitions"), nestedObject(old, "paths")
 	for name := range schemas { // Each entry is translated independently, here and below, so the order does not matter.
-		schemas[name] = convertSchema(dig(schemas, name))
+		schemas[name] = convertSchema(nestedObject(schemas, name))
 	}
 	for path := range paths {
-		for verb := range dig(paths, path) {
-			convertOperation(dig(paths, path, verb))
+		for verb := range nestedObject(paths, path) {
+			convertOperation(nestedObject(paths, path, verb))
 		}
 	}
 	doc := object{"openapi": "3.0.3", "info": old["info"], "tags": old["tags"], "security": old["security"], "paths": paths,
@@ -43,7 +43,7 @@ func convertOperation(op object) {
 	for _, p := range list {
 		p := p.(object)
 		if p["in"] == "body" {
-			op["requestBody"] = object{"description": p["description"], "required": p["required"] == true, "content": object{"application/json": object{"schema": convertSchema(dig(p, "schema"))}}}
+			op["requestBody"] = object{"description": p["description"], "required": p["required"] == true, "content": object{"application/json": object{"schema": convertSchema(nestedObject(p, "schema"))}}}
 			continue
 		}
 		if (p["name"] == formatParameter || p["name"] == tableParameter) && p["enum"] != nil {
@@ -71,12 +71,12 @@ func convertOperation(op object) {
 	}
 	if slices.Contains(produces, any("text/csv")) {
 		produces = produces[:1]
-		op["description"] = strings.TrimSpace(comment(op) + "\n\n" + csvDescription(list))
+		op["description"] = strings.TrimSpace(schemaDescription(op) + "\n\n" + csvDescription(list))
 	}
-	responses := dig(op, "responses")
+	responses := nestedObject(op, "responses")
 	for code := range responses {
-		response := dig(responses, code)
-		schema := dig(response, "schema")
+		response := nestedObject(responses, code)
+		schema := nestedObject(response, "schema")
 		if schema == nil {
 			continue
 		}
@@ -117,7 +117,7 @@ func csvDescription(parameters []any) string {
 // them as type names.
 func convertSchema(old object) object {
 	s := maps.Clone(old)
-	text, nullable := comment(old), old["x-nullable"] == true
+	text, nullable := schemaDescription(old), old["x-nullable"] == true
 	delete(s, "title")
 	delete(s, "x-nullable")
 	if ref, ok := old["$ref"].(string); ok {
@@ -136,14 +136,14 @@ func convertSchema(old object) object {
 		s["type"], s["format"] = "string", "binary"
 	}
 	for _, key := range []string{"items", "additionalProperties"} {
-		if inner := dig(s, key); inner != nil {
+		if inner := nestedObject(s, key); inner != nil {
 			s[key] = convertSchema(inner)
 		}
 	}
-	if old := dig(s, "properties"); old != nil {
+	if old := nestedObject(s, "properties"); old != nil {
 		properties := object{}
 		for name := range old {
-			properties[name] = convertSchema(dig(old, name))
+			properties[name] = convertSchema(nestedObject(old, name))
 		}
 		s["properties"] = properties
 	}

@@ -25,7 +25,7 @@ var formatQuery = object{"name": formatParameter, "in": "query", "type": "string
 func describeResponse(verb string, op, definitions object) {
 	id, _ := op["operationId"].(string)
 	method := methodOf(id)
-	success := dig(op, "responses", "200")
+	success := nestedObject(op, "responses", "200")
 	if method == nil || success == nil {
 		return
 	}
@@ -33,15 +33,15 @@ func describeResponse(verb string, op, definitions object) {
 	for _, p := range list {
 		switch p := p.(object); {
 		case p["name"] == "phases":
-			dig(p, "items")["enum"] = workload.JobPhases
-		case p["in"] == "body" && p["name"] != "body" && dig(p, "schema")["$ref"] != nil:
+			nestedObject(p, "items")["enum"] = workload.JobPhases
+		case p["in"] == "body" && p["name"] != "body" && nestedObject(p, "schema")["$ref"] != nil:
 			p["required"] = false // The body is a nested message of the request, which may be unset.
 		}
 	}
-	schema := dig(success, "schema")
+	schema := nestedObject(success, "schema")
 	switch {
 	case method.IsStreamingServer():
-		result := dig(schema, "properties", "result")
+		result := nestedObject(schema, "properties", "result")
 		markResponseFields(result, method.Output(), definitions)
 		line := strings.TrimPrefix(result["$ref"].(string), definitionsPrefix) + "Line"
 		definitions[line] = object{"type": "object", "description": "One line of the stream. It has a result, or the error that ends the stream.", "properties": schema["properties"]}
@@ -69,7 +69,7 @@ func describeResponse(verb string, op, definitions object) {
 // unset as nullable. It also adds their units.
 func markResponseFields(schema object, d protoreflect.MessageDescriptor, definitions object) {
 	ref, _ := schema["$ref"].(string)
-	definition := dig(definitions, strings.TrimPrefix(ref, definitionsPrefix))
+	definition := nestedObject(definitions, strings.TrimPrefix(ref, definitionsPrefix))
 	if definition == nil || definition["required"] != nil || d.Fields().Len() == 0 {
 		return
 	}
@@ -78,12 +78,12 @@ func markResponseFields(schema object, d protoreflect.MessageDescriptor, definit
 	for i := range names {
 		f := d.Fields().Get(i)
 		names[i] = string(f.Name())
-		property := dig(definition, "properties", names[i])
+		property := nestedObject(definition, "properties", names[i])
 		value, element := property, f
 		if f.IsMap() {
-			value, element = dig(property, "additionalProperties"), f.MapValue()
+			value, element = nestedObject(property, "additionalProperties"), f.MapValue()
 		} else if f.IsList() {
-			value = dig(property, "items")
+			value = nestedObject(property, "items")
 		}
 		if f.HasPresence() || element.Kind() == protoreflect.DoubleKind || element.Kind() == protoreflect.FloatKind { // JSON has no infinity, so a float may be null.
 			value["x-nullable"] = true
@@ -92,7 +92,7 @@ func markResponseFields(schema object, d protoreflect.MessageDescriptor, definit
 			value["enum"] = values
 		}
 		if description := unitOf(f).description(); description != "" {
-			property["description"] = strings.TrimSpace(description + " " + comment(property))
+			property["description"] = strings.TrimSpace(description + " " + schemaDescription(property))
 			delete(property, "title")
 		}
 		if element.Message() != nil {
@@ -105,9 +105,9 @@ func markResponseFields(schema object, d protoreflect.MessageDescriptor, definit
 	}
 }
 
-// comment returns a schema's title and description. The generator turns a comment without a full stop into
+// schemaDescription returns a schema's title and description. The generator turns a comment without a full stop into
 // a title.
-func comment(schema object) string {
+func schemaDescription(schema object) string {
 	title, _ := schema["title"].(string)
 	text, _ := schema["description"].(string)
 	if title != "" && text != "" {
@@ -116,8 +116,8 @@ func comment(schema object) string {
 	return cmp.Or(title, text)
 }
 
-// dig follows a path of names into a document. It returns nil if the path does not exist.
-func dig(o object, names ...string) object {
+// nestedObject returns the nested JSON object at a path of keys, or nil if the path does not exist.
+func nestedObject(o object, names ...string) object {
 	for _, name := range names {
 		o, _ = o[name].(object)
 	}

@@ -16,8 +16,8 @@ const apiOverview = "Every request but those for health, login and this descript
 	"an object's members that changed and that are gone, `{\"l\": [parts]}` a list made of parts of the former one: `[i, n]` are n elements from i on, `[i, change]` " +
 	"is element i with a change, and `{\"v\": value}` a new one."
 
-// summaries replace the comments of these calls in operator.proto.
-var summaries = map[string]string{
+// callSummaries replace the comments of these calls in operator.proto.
+var callSummaries = map[string]string{
 	"GetAuditHead":     "The newest entry of the history, signed, to be kept elsewhere and checked later.",
 	"CloseMonth":       "Closes a month of the books, or agrees to its closing.",
 	"GetCaller":        "Your identity, and the calls that you may make.",
@@ -73,7 +73,7 @@ func describeCall(op object) {
 		first, size := utf8.DecodeRuneInString(rest)
 		text = string(unicode.ToUpper(first)) + rest[size:]
 	}
-	if known := summaries[method]; known != "" {
+	if known := callSummaries[method]; known != "" {
 		text = known
 	}
 	if text != "" {

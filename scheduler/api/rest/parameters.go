@@ -17,9 +17,9 @@ import (
 const cacheBuster = "_"
 
 // foldName maps dry_run, dry-run and dryRun to the same string.
-func foldName(name string) string { return strings.ToLower(separators.Replace(name)) }
+func foldName(name string) string { return strings.ToLower(separatorRemover.Replace(name)) }
 
-var separators = strings.NewReplacer("_", "", "-", "")
+var separatorRemover = strings.NewReplacer("_", "", "-", "")
 
 // normalizeQuery rewrites a request's query to the endpoint's own parameter names, and splits lists into
 // single values. It refuses unknown parameters, which the gateway would ignore.
@@ -42,7 +42,7 @@ func (e endpoint) normalizeQuery(r *http.Request) error {
 			return p.In == "query" && foldName(p.Name) == foldName(strings.TrimSuffix(name, "[]")) // The axios library writes lists as name[].
 		})
 		if at < 0 {
-			return e.unknownParameter(name)
+			return e.unknownParameterError(name)
 		}
 		p := e.Parameters[at]
 		for _, value := range given[name] {
@@ -80,7 +80,7 @@ func (e endpoint) addForm(given url.Values, r *http.Request) error {
 	}
 	form, err := url.ParseQuery(text)
 	if err != nil || text[0] == '{' || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
-		return workload.Errorf(workload.Invalid, "this call takes no body").Hint("put its parameters into the address; %s", workload.UnknownNameHint("", "parameters", e.names()))
+		return workload.Errorf(workload.Invalid, "this call takes no body").Hint("put its parameters into the address; %s", workload.UnknownNameHint("", "parameters", e.queryParameterNames()))
 	}
 	for name, values := range form { // The result is a map, so the order does not matter.
 		given[name] = append(given[name], values...)
@@ -88,7 +88,7 @@ func (e endpoint) addForm(given url.Values, r *http.Request) error {
 	return nil
 }
 
-func (e endpoint) names() (names []string) {
+func (e endpoint) queryParameterNames() (names []string) {
 	for _, p := range e.Parameters {
 		if p.In == "query" {
 			names = append(names, p.Name)
@@ -97,10 +97,10 @@ func (e endpoint) names() (names []string) {
 	return names
 }
 
-// unknownParameter returns the error for a parameter that the endpoint does not have.
-func (e endpoint) unknownParameter(name string) error {
+// unknownParameterError returns the error for a parameter that the endpoint does not have.
+func (e endpoint) unknownParameterError(name string) error {
 	err := workload.Errorf(workload.Invalid, "there is no parameter %.100q", name)
-	known := workload.UnknownNameHint(name, "parameters", e.names())
+	known := workload.UnknownNameHint(name, "parameters", e.queryParameterNames())
 	if e.OperationID == "Operator_ApplyPolicy" && foldName(name) == "dryrun" {
 		return err.Hint("POST /api/v1/policies/plan checks documents and changes nothing; %s", known)
 	}

@@ -43,7 +43,7 @@ func FuzzParameters(f *testing.F) {
 			return
 		}
 		for name := range r.URL.Query() {
-			if !slices.Contains(e.names(), name) {
+			if !slices.Contains(e.queryParameterNames(), name) {
 				t.Fatalf("%q passes", name)
 			}
 		}

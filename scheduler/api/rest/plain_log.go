@@ -19,7 +19,7 @@ const (
 // servePlainLog sends a log as the job wrote it. Plain text has no end marker, so the handler aborts the
 // connection if the log breaks off. Clients such as curl then report an error.
 func (h *Handler) servePlainLog(w http.ResponseWriter, r *http.Request, e endpoint, pathParams map[string]string) error {
-	msg, err := e.request(r, pathParams)
+	msg, err := e.buildRequest(r, pathParams)
 	if err != nil {
 		return err
 	}

@@ -25,10 +25,10 @@ import (
 const (
 	callbackPath = "/login/callback"
 	// Browsers accept a cookie with the prefix __Host- only from this host and over TLS.
-	secureSession = "__Host-sluice"
-	plainSession  = "sluice-session"
-	ticketCookie  = "sluice-login"
-	ticketTTL     = 10 * time.Minute
+	secureSessionCookie = "__Host-sluice"
+	plainSessionCookie  = "sluice-session"
+	loginStateCookie    = "sluice-login"
+	loginStateTTL       = 10 * time.Minute
 )
 
 // useSessionCookie copies the session cookie's token into an empty Authorization header. This is safe
@@ -37,7 +37,7 @@ func useSessionCookie(r *http.Request) {
 	if r.Header.Get("Authorization") != "" {
 		return
 	}
-	for _, name := range []string{sessionName(r, true), sessionName(r, false), secureSession, plainSession} {
+	for _, name := range []string{sessionCookieName(r, true), sessionCookieName(r, false), secureSessionCookie, plainSessionCookie} {
 		if c, err := r.Cookie(name); err == nil && c.Value != "" {
 			r.Header.Set("Authorization", "Bearer "+c.Value)
 			return
@@ -45,12 +45,12 @@ func useSessionCookie(r *http.Request) {
 	}
 }
 
-// sessionName returns the name of the session cookie. It includes the port, because browsers share cookies
+// sessionCookieName returns the name of the session cookie. It includes the port, because browsers share cookies
 // between all ports of a host, and two clusters may run there.
-func sessionName(r *http.Request, secure bool) string {
-	name := plainSession
+func sessionCookieName(r *http.Request, secure bool) string {
+	name := plainSessionCookie
 	if secure {
-		name = secureSession
+		name = secureSessionCookie
 	}
 	if _, port, err := net.SplitHostPort(r.Host); err == nil && port != "" {
 		name += "-" + port
@@ -64,8 +64,8 @@ func (h *Handler) serveProvider(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]bool{"provider": h.opts.Core.Login() != nil}) // A write fails only if the client has disconnected.
 }
 
-// ticket is the state that the browser keeps in a cookie while the person logs in at the provider.
-type ticket struct {
+// loginState is the state that the browser keeps in a cookie while the person logs in at the identity provider.
+type loginState struct {
 	login.Ticket
 	To string // The browser returns to this path of the dashboard.
 }
@@ -85,27 +85,27 @@ func (h *Handler) pageURL(p *login.Provider, r *http.Request) (string, error) {
 func (h *Handler) serveLogin(w http.ResponseWriter, r *http.Request) {
 	p := h.opts.Core.Login()
 	if p == nil {
-		h.loginError(w, workload.Errorf(workload.NotFound, "this cluster has no login provider").Hint("sign in with a token"))
+		h.writeLoginError(w, workload.Errorf(workload.NotFound, "this cluster has no login provider").Hint("sign in with a token"))
 		return
 	}
 	base, err := h.pageURL(p, r)
 	if err != nil {
-		h.loginError(w, err)
+		h.writeLoginError(w, err)
 		return
 	}
-	t := ticket{login.Ticket{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text()}, localPath(r.URL.Query().Get("to"))}
+	t := loginState{login.Ticket{State: rand.Text(), Nonce: rand.Text(), Verifier: rand.Text() + rand.Text()}, localPath(r.URL.Query().Get("to"))}
 	to, err := p.Begin(r.Context(), base+callbackPath, t.Ticket)
 	if err != nil {
-		h.loginError(w, err)
+		h.writeLoginError(w, err)
 		return
 	}
 	text, err := json.Marshal(t)
 	if err != nil {
-		h.loginError(w, err)
+		h.writeLoginError(w, err)
 		return
 	}
 	// SameSite must be Lax, because the provider redirects the browser back from its own site.
-	http.SetCookie(w, &http.Cookie{Name: ticketCookie, Value: base64.RawURLEncoding.EncodeToString(text), Path: "/", MaxAge: int(ticketTTL.Seconds()), HttpOnly: true, Secure: strings.HasPrefix(base, "https:"), SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w, &http.Cookie{Name: loginStateCookie, Value: base64.RawURLEncoding.EncodeToString(text), Path: "/", MaxAge: int(loginStateTTL.Seconds()), HttpOnly: true, Secure: strings.HasPrefix(base, "https:"), SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, to, http.StatusFound)
 }
 
@@ -122,24 +122,24 @@ func localPath(to string) string {
 func (h *Handler) serveCallback(w http.ResponseWriter, r *http.Request) {
 	token, expires, to, err := h.finishLogin(w, r)
 	if err != nil {
-		h.loginError(w, err)
+		h.writeLoginError(w, err)
 		return
 	}
-	setSession(w, r, strings.HasPrefix(to, "https:"), token, expires)
+	setSessionCookie(w, r, strings.HasPrefix(to, "https:"), token, expires)
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
-// finishLogin checks the provider's reply against the ticket. It returns a new token and the URL to
-// continue at.
+// finishLogin checks the provider's reply against the state in the login cookie. It returns a new token and
+// the URL to continue at.
 func (h *Handler) finishLogin(w http.ResponseWriter, r *http.Request) (token string, expires time.Time, to string, err error) {
 	p := h.opts.Core.Login()
-	var t ticket
-	if c, e := r.Cookie(ticketCookie); e == nil {
+	var t loginState
+	if c, e := r.Cookie(loginStateCookie); e == nil {
 		if text, e := base64.RawURLEncoding.DecodeString(c.Value); e == nil {
-			_ = json.Unmarshal(text, &t) // An unreadable ticket has no state, and is refused below.
+			_ = json.Unmarshal(text, &t) // An unreadable cookie leaves State empty, and is refused below.
 		}
 	}
-	http.SetCookie(w, &http.Cookie{Name: ticketCookie, Path: "/", MaxAge: -1, HttpOnly: true})
+	http.SetCookie(w, &http.Cookie{Name: loginStateCookie, Path: "/", MaxAge: -1, HttpOnly: true})
 	q := r.URL.Query()
 	if p == nil || t.State == "" || subtle.ConstantTimeCompare([]byte(t.State), []byte(q.Get("state"))) != 1 {
 		return "", expires, "", workload.Errorf(workload.Denied, "this browser did not begin this login, or too long ago").Hint("log in again")
@@ -160,9 +160,9 @@ func (h *Handler) finishLogin(w http.ResponseWriter, r *http.Request) (token str
 	return token, until.Time(), base + localPath(t.To), err
 }
 
-// setSession sets the session cookie. An empty token deletes it.
-func setSession(w http.ResponseWriter, r *http.Request, secure bool, token string, expires time.Time) {
-	c := &http.Cookie{Name: sessionName(r, secure), Value: token, Path: "/", Expires: expires, HttpOnly: true, Secure: secure, SameSite: http.SameSiteStrictMode}
+// setSessionCookie sets the session cookie. An empty token deletes it.
+func setSessionCookie(w http.ResponseWriter, r *http.Request, secure bool, token string, expires time.Time) {
+	c := &http.Cookie{Name: sessionCookieName(r, secure), Value: token, Path: "/", Expires: expires, HttpOnly: true, Secure: secure, SameSite: http.SameSiteStrictMode}
 	if token == "" {
 		c.MaxAge = -1
 	}
@@ -174,7 +174,7 @@ const sessionTTL = 12 * time.Hour
 
 // serveSession moves the request's token into a cookie, which scripts cannot read and other tabs share.
 func (h *Handler) serveSession(w http.ResponseWriter, r *http.Request) {
-	setSession(w, r, overTLS(r), tokenOf(r), time.Now().Add(sessionTTL))
+	setSessionCookie(w, r, overTLS(r), tokenOf(r), time.Now().Add(sessionTTL))
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -187,8 +187,8 @@ func overTLS(r *http.Request) bool {
 func (h *Handler) serveLogout(w http.ResponseWriter, r *http.Request) {
 	useSessionCookie(r)
 	ctx := metadata.AppendToOutgoingContext(r.Context(), "authorization", r.Header.Get("Authorization"), identity.ClientKey, "page")
-	setSession(w, r, false, "", time.Time{})
-	setSession(w, r, true, "", time.Time{})
+	setSessionCookie(w, r, false, "", time.Time{})
+	setSessionCookie(w, r, true, "", time.Time{})
 	if _, err := h.client.EndLogin(ctx, &sluicev1.EndLoginRequest{}); err != nil {
 		err = wire.FromStatus(err)
 		if kind := workload.KindOf(err); kind != workload.Denied && kind != workload.Invalid { // These two kinds mean that the login had already ended.
@@ -205,7 +205,7 @@ var loginPage = template.Must(template.New("login").Parse(`<!doctype html>
 <body><h1>Not logged in</h1><p>{{.Text}}</p><p>{{.Next}}</p><p><a href="{{.Page}}login">Log in again</a>, or <a href="{{.Page}}">use a token</a>.</p></body></html>
 `))
 
-func (h *Handler) loginError(w http.ResponseWriter, err error) {
+func (h *Handler) writeLoginError(w http.ResponseWriter, err error) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(gateway.HTTPStatus(err))
 	_ = loginPage.Execute(w, struct{ Text, Next, Page string }{err.Error(), workload.NextOf(err), h.opts.Path}) // A write fails only if the client has disconnected.

@@ -21,9 +21,9 @@ type traefikConfig struct {
 	} `json:"http"`
 }
 
-// freshConnections names the transport that opens a connection for each request. Model servers close
+// noKeepAliveTransport names the transport that opens a connection for each request. Model servers close
 // a connection after a stream or a short pause. Traefik fails a POST that it sends at that moment.
-const freshConnections = "sluice"
+const noKeepAliveTransport = "sluice"
 
 type traefikTransport struct {
 	MaxIdle int `json:"maxIdleConnsPerHost"`
@@ -40,14 +40,15 @@ type traefikServer struct {
 	URL string `json:"url"`
 }
 
-// traefikConfigOf names each service TENANT_NAME. No name contains an underscore, so none collide.
+// traefikConfigOf converts the services' endpoints into Traefik's configuration. Each service is called
+// TENANT_NAME. Neither part can contain an underscore, so names cannot collide.
 func traefikConfigOf(list *sluicev1.ListEndpointsResponse) traefikConfig {
 	var config traefikConfig
 	config.HTTP.Services = map[string]traefikService{}
-	config.HTTP.Transports = map[string]traefikTransport{freshConnections: {MaxIdle: -1}}
+	config.HTTP.Transports = map[string]traefikTransport{noKeepAliveTransport: {MaxIdle: -1}}
 	for _, endpoints := range list.GetServices() {
 		var service traefikService
-		service.LoadBalancer.Transport = freshConnections
+		service.LoadBalancer.Transport = noKeepAliveTransport
 		for _, url := range endpoints.GetUrls() {
 			service.LoadBalancer.Servers = append(service.LoadBalancer.Servers, traefikServer{url})
 		}

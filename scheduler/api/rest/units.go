@@ -7,10 +7,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// unit is the unit of a number in a response. It follows from the field's name, so CSV and the OpenAPI
+// fieldUnit is the unit of a number in a response. It follows from the field's name, so CSV and the OpenAPI
 // document cover a new field that is named like the others. A number of unknown unit keeps its name and
 // value.
-type unit struct {
+type fieldUnit struct {
 	kind   unitKind
 	header string // This is the CSV column's header. CUR stands for the currency.
 	per    string // Money may be per "hour", "kwh" or "kw".
@@ -27,7 +27,7 @@ const (
 )
 
 var (
-	// moneySuffixes are the last words of money fields whose names lack "micro".
+	// moneySuffixes are the name endings that mark a field as money although its name lacks "micro".
 	moneySuffixes = []string{"revenue", "energy", "net", "cost", "charges", "amount", "spent", "committed", "gross", "risk", "price", "value", "lost", "bid"}
 	moneyNames    = []string{"all_mining", "all_parked", "vs_now"}
 	// hourlyMessages are the messages whose money fields are rates per hour.
@@ -39,36 +39,36 @@ var (
 )
 
 // unitOf derives a field's unit from its name.
-func unitOf(f protoreflect.FieldDescriptor) unit {
+func unitOf(f protoreflect.FieldDescriptor) fieldUnit {
 	name := string(f.Name())
 	if f.Kind() != protoreflect.Int64Kind {
-		return unit{header: name, signed: true}
+		return fieldUnit{header: name, signed: true}
 	}
 	words := strings.Split(name, "_")
 	last, message := words[len(words)-1], f.ContainingMessage()
 	if at := slices.Index(words, "micro"); at >= 0 {
 		words[at] = "CUR"
 		_, per, _ := strings.Cut(name, "micro_per_")
-		return unit{kind: unitMoney, header: strings.Join(words, "_"), per: per}
+		return fieldUnit{kind: unitMoney, header: strings.Join(words, "_"), per: per}
 	}
 	ownUnit := last == "value" && (message.Fields().ByName("unit") != nil || message.Fields().ByName("scale") != nil)
 	switch {
 	case ownUnit:
-		return unit{header: name, signed: true}
+		return fieldUnit{header: name, signed: true}
 	case slices.Contains(moneySuffixes, last) || slices.Contains(moneyNames, name):
 		if slices.Contains(hourlyMessages, message.Name()) {
-			return unit{kind: unitMoney, header: name + "_CUR_per_hour", per: "hour", signed: last != "bid"}
+			return fieldUnit{kind: unitMoney, header: name + "_CUR_per_hour", per: "hour", signed: last != "bid"}
 		}
-		return unit{kind: unitMoney, header: name + "_CUR", signed: true}
+		return fieldUnit{kind: unitMoney, header: name + "_CUR", signed: true}
 	case last == "ms" && len(words) > 1 && slices.Contains(instantSuffixes, words[len(words)-2]):
-		return unit{kind: unitInstant, header: strings.TrimSuffix(name, "ms") + "utc"}
+		return fieldUnit{kind: unitInstant, header: strings.TrimSuffix(name, "ms") + "utc"}
 	}
-	return unit{header: name + impliedUnits[last]}
+	return fieldUnit{header: name + impliedUnits[last]}
 }
 
 // description returns the unit as a sentence for the OpenAPI document, or "" if the field's name is
 // enough.
-func (u unit) description() string {
+func (u fieldUnit) description() string {
 	switch {
 	case u.kind == unitInstant:
 		return "Milliseconds since 1970."

@@ -18,7 +18,7 @@ type Change struct {
 	kinds []string
 	After *config.Set
 	Diff  []config.Change
-	Notes []string // They tell the author about side effects, and about fields that have none.
+	Notes []string // They tell the author about side effects, and about fields without effect.
 }
 
 // Parse reads documents to put and keys to remove, and validates the resulting policy. It stores
@@ -66,7 +66,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 	c.After = v.Policy.With(c.Edits...)
 	c.Diff = config.Diff(v.Policy, c.After)
 	c.Notes = append(c.Notes, config.Unmatched(c.After, c.Edits)...)
-	if err := c.check(v.Policy, file, document); err != nil {
+	if err := c.validatePolicy(v.Policy, file, document); err != nil {
 		return c, err
 	}
 	if err := c.checkShadow(v, file, document); err != nil {
@@ -76,8 +76,8 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 	return c, c.checkTargets(v, file, document)
 }
 
-// keepRunningTariffs keeps a tariff in force until the first day of its successor with the same
-// name.
+// keepRunningTariffs handles a tariff that is replaced by one with a later start date. It adds an edit that
+// keeps the old tariff in force until then.
 func (c *Change) keepRunningTariffs(v *state.View) {
 	today := config.DateOf(v.At, v.Policy.Zone())
 	for i, e := range c.Edits {
@@ -98,8 +98,8 @@ func (c *Change) keepRunningTariffs(v *state.View) {
 	}
 }
 
-// noteExcessCalls warns if a calendar has more calls in this year or the next than its contract
-// allows.
+// noteExcessCalls adds a warning if a calendar has more curtailment calls in this year or the next than its
+// contract allows.
 func (c *Change) noteExcessCalls(now workload.Instant) {
 	for _, e := range c.Edits {
 		if e.Put == nil || e.Put.Calendar == nil || e.Put.Calendar.Calls == nil {

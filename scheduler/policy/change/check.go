@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// check returns the faults of the edited documents, and the new faults of all others.
-func (c Change) check(before *config.Set, file, document string) error {
+// validatePolicy validates the resulting policy. It reports all errors in edited documents, and only new ones in others.
+func (c Change) validatePolicy(before *config.Set, file, document string) error {
 	touched := map[config.Key]bool{}
 	for _, e := range c.Edits {
 		touched[e.Key()] = true
@@ -40,7 +40,7 @@ func (c Change) check(before *config.Set, file, document string) error {
 	return workload.JoinFaults(workload.Invalid, faults...).Hint("%s", next)
 }
 
-// CheckVersion refuses documents that the log cannot hold before the cluster is raised.
+// CheckVersion returns an error if the new policy needs a newer log format than the cluster has agreed on.
 func (c Change) CheckVersion(v *state.View) error {
 	if needs := (state.Command{Policy: &state.PolicyChanged{Documents: c.After}}).Needs(); needs > v.Agreed() {
 		return part.NotRaisedError(needs, v.Agreed())
@@ -48,8 +48,8 @@ func (c Change) CheckVersion(v *state.View) error {
 	return nil
 }
 
-// checkTargets refuses new targets that conflict without a tier that settles the conflict. Settled
-// and existing conflicts become notes.
+// checkTargets returns an error if the change makes targets conflict and their tiers do not say which one
+// wins. Conflicts that tiers resolve, or that existed before, only add notes.
 func (c *Change) checkTargets(v *state.View, file, document string) error {
 	var about []config.Key
 	for _, e := range c.Edits {

@@ -20,7 +20,7 @@ func (c Change) CheckCurrency(v *state.View, accounts part.Accounts) error {
 		t := b.Totals()
 		counted = t.Revenue != 0 || t.Energy != 0
 	})
-	for _, j := range v.Jobs.All() { // Any bid counts, so the order does not matter.
+	for _, j := range v.Jobs.All() { // One bid is enough, so the order does not matter.
 		counted = counted || j.Spec.Value.Bid != 0
 	}
 	if !counted {

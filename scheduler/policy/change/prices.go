@@ -20,11 +20,12 @@ type FeedReader interface {
 
 // PriceNotes explains the change's effect on exchange rates, price sources and past prices.
 func (c Change) PriceNotes(v *state.View, caller identity.Caller, feeds FeedReader, now workload.Instant) []string {
-	return slices.Concat(c.rateNotes(c.rates(v, caller, feeds, now), now), c.sourceNotes(v), c.pastNotes(v))
+	return slices.Concat(c.exchangeRateNotes(c.exchangeRates(v, caller, feeds, now), now), c.priceSourceNotes(v), c.repriceNotes(v))
 }
 
-// sourceNotes lists what prevents a changed Prices document from pricing its coins.
-func (c *Change) sourceNotes(v *state.View) []string {
+// priceSourceNotes warns if a changed Prices document needs a secret that is not set, or if an explicit document
+// overrides one that it implies.
+func (c *Change) priceSourceNotes(v *state.View) []string {
 	var notes []string
 	for _, edit := range c.Diff {
 		d, _ := c.After.Get(edit.Key)
@@ -46,10 +47,10 @@ func unsetSecretNote(key config.Key, secret string) string {
 	return fmt.Sprintf("%s cannot be read until its secret is set: sluice secret set %s --policy", key, secret)
 }
 
-// rates returns the exchange rates that would be in force after the change.
-func (c Change) rates(v *state.View, caller identity.Caller, feeds FeedReader, now workload.Instant) market.Quotes {
-	quotes, changed, files := market.Quotes{}, c.feeds(), map[string]bool{}
-	for _, leg := range c.conversions() {
+// exchangeRates returns the exchange rates that would be in force after the change.
+func (c Change) exchangeRates(v *state.View, caller identity.Caller, feeds FeedReader, now workload.Instant) market.Quotes {
+	quotes, changed, files := market.Quotes{}, c.changedFeedNames(), map[string]bool{}
+	for _, leg := range c.conversionSteps() {
 		f := c.After.Feed(leg.Feed)
 		if q, seen := v.Quotes[leg.Feed]; seen && !changed[leg.Feed] {
 			quotes[leg.Feed] = q
@@ -73,8 +74,8 @@ func (c Change) rates(v *state.View, caller identity.Caller, feeds FeedReader, n
 	return quotes
 }
 
-// conversions returns each step of the currency conversions that the change affects.
-func (c *Change) conversions() (all []config.Leg) {
+// conversionSteps returns each step of the currency conversions that the change affects.
+func (c *Change) conversionSteps() (all []config.Leg) {
 	for _, d := range c.convertedFeeds() {
 		conversions, _ := c.After.Legs(d.Feed.FX, c.After.Foreign(d.Feed)) // Parse has validated the change.
 		all = append(all, conversions...)
@@ -85,7 +86,7 @@ func (c *Change) conversions() (all []config.Leg) {
 // convertedFeeds returns the feeds in a foreign currency that the change edits, or whose exchange
 // rate it edits.
 func (c *Change) convertedFeeds() (out []config.Document) {
-	changed := c.feeds()
+	changed := c.changedFeedNames()
 	for d := range c.After.OfKind(config.KindFeed) {
 		if rate := c.After.Feed(d.Feed.FX); rate != nil && c.After.Foreign(d.Feed) != "" && (changed[d.Name] || changed[d.Feed.FX] || changed[rate.Via]) {
 			out = append(out, d)
@@ -94,9 +95,9 @@ func (c *Change) convertedFeeds() (out []config.Document) {
 	return out
 }
 
-// rateNotes spells out the exchange rate of each converted feed, so that the author notices an
-// inverted rate before it counts.
-func (c *Change) rateNotes(quotes market.Quotes, now workload.Instant) []string {
+// exchangeRateNotes returns a note with the exchange rate of each converted feed, so that the author notices an
+// inverted rate before it takes effect.
+func (c *Change) exchangeRateNotes(quotes market.Quotes, now workload.Instant) []string {
 	ours := c.After.Cluster().Currency
 	var out []string
 	for _, d := range c.convertedFeeds() {
@@ -118,9 +119,9 @@ func (c *Change) rateNotes(quotes market.Quotes, now workload.Instant) []string 
 	return out
 }
 
-// pastNotes names the command that applies changed prices to the past. Sluice never does so by
+// repriceNotes returns a note with the command that applies changed prices to the past. Sluice never does so by
 // itself, as it cannot tell a new tariff from a corrected one.
-func (c *Change) pastNotes(v *state.View) []string {
+func (c *Change) repriceNotes(v *state.View) []string {
 	if v.Agreed() < state.Version11 || !slices.ContainsFunc(c.Diff, func(d config.Change) bool {
 		return (d.Key.Kind == config.KindTariff || d.Key.Kind == config.KindFeed) && d.Op != config.Added && d.Op != config.Removed
 	}) {
@@ -140,8 +141,8 @@ func (c *Change) pastNotes(v *state.View) []string {
 	return []string{"the new prices apply from now on; if they fix a mistake, correct the past with: sluice report reprice --from DAY " + strings.Join(flags, " ")}
 }
 
-// feeds returns the names of the feeds that the change adds or edits.
-func (c *Change) feeds() map[string]bool {
+// changedFeedNames returns the names of the feeds that the change adds or edits.
+func (c *Change) changedFeedNames() map[string]bool {
 	out := map[string]bool{}
 	for _, d := range c.Diff {
 		if d.Key.Kind == config.KindFeed && d.Op != config.Removed {
@@ -180,7 +181,7 @@ func (c Change) ReadableFeeds(v *state.View, caller identity.Caller) (readable *
 	return readable, files, notes
 }
 
-// UnreadableNote says why a feed cannot be read, and what to write instead.
+// UnreadableNote returns a note for the user that says why a feed cannot be read, and how to fix that.
 func UnreadableNote(name string, err error) string {
 	return fmt.Sprintf("Feed/%s cannot be read: %s", name, workload.Failure(err))
 }

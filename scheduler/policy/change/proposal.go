@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// NeedsApproval reports whether a change must wait for a second person. That holds for the kinds in
-// secondApprover, for that field itself, and for the payout settings.
+// NeedsApproval reports whether a second person must approve the change. That is so if the Cluster lists kinds
+// of document in secondApprover, and the change edits such a document, that list or the payout settings.
 func (c Change) NeedsApproval(before *config.Set) bool {
 	was, now := before.Cluster(), c.After.Cluster()
 	if len(was.SecondApprover) == 0 {
@@ -25,7 +25,7 @@ func (c Change) NeedsApproval(before *config.Set) bool {
 	}
 	guards := func(kind config.Kind) bool { return slices.Contains(was.SecondApprover, string(kind)) }
 	return slices.ContainsFunc(c.Diff, func(d config.Change) bool {
-		if d.Key.Kind == config.KindPrices { // It implies documents of both kinds.
+		if d.Key.Kind == config.KindPrices { // A Prices document implies Coin and Feed documents.
 			return guards(config.KindCoin) || guards(config.KindFeed)
 		}
 		return guards(d.Key.Kind)

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Prune returns remove, plus the key of every document in force that the file lacks. Overrides stay,
-// as a pipeline must not lift a curtailment that somebody ordered a minute ago.
+// Prune returns the keys in remove, plus the key of every document in force that the file lacks. It spares
+// Overrides, as an automated deployment must not lift a curtailment that somebody has just ordered.
 func Prune(v *state.View, file, document string, remove []string) ([]string, error) {
 	docs, err := config.Parse(cmp.Or(file, "policy"), []byte(document))
 	if err != nil {

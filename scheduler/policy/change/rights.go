@@ -51,10 +51,10 @@ func siteOf(v *state.View, d config.Document) workload.SiteName {
 	}
 }
 
-// AuthorizeApproval returns an error unless the caller may approve the change that by proposed.
-func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, by string) error {
-	if caller.Actor() == by {
-		return workload.Errorf(workload.Denied, "%s has proposed it, and it takes a second person", by).Hint("somebody else approves it; sluice policy reject takes it back")
+// AuthorizeApproval returns an error unless the caller may approve the change. Its proposer may not.
+func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, proposer string) error {
+	if caller.Actor() == proposer {
+		return workload.Errorf(workload.Denied, "%s has proposed it, and it takes a second person", proposer).Hint("somebody else approves it; sluice policy reject takes it back")
 	}
 	if c.ChangesRights(v) {
 		return identity.MayBind(caller, v.Ruling(c.After))

@@ -41,10 +41,10 @@ func (c Change) RightsNotes(v *state.View, caller identity.Caller) (notes []stri
 			had = append(had, identity.RightsOf(token, before).Describe(tenants)...)
 			has = append(has, identity.RightsOf(token, after).Describe(tenants)...)
 		}
-		if gained := added(had, has); len(gained) > 0 {
+		if gained := sortedDifference(had, has); len(gained) > 0 {
 			notes = append(notes, name+" gains "+joinRights(gained))
 		}
-		if lost := added(has, had); len(lost) > 0 {
+		if lost := sortedDifference(has, had); len(lost) > 0 {
 			notes = append(notes, name+" loses "+joinRights(lost))
 		}
 	}
@@ -54,7 +54,7 @@ func (c Change) RightsNotes(v *state.View, caller identity.Caller) (notes []stri
 	return notes
 }
 
-// joinRights names a right once for all its tenants.
+// joinRights formats a sorted list of rights. It names each right once, followed by all its tenants.
 func joinRights(sorted []string) (text string) {
 	last := ""
 	for _, word := range sorted {
@@ -69,8 +69,8 @@ func joinRights(sorted []string) (text string) {
 	return strings.TrimPrefix(text, "; ")
 }
 
-// callersByPerson returns the valid tokens of each person. A binding's subject without a token gets
-// the caller that a login would produce.
+// callersByPerson returns a Caller for each valid token, grouped by person. A person who is named in a
+// RoleBinding but has no token gets the Caller that a login would produce.
 func callersByPerson(v *state.View, policies ...*config.Set) map[string][]identity.Caller {
 	people := map[string][]identity.Caller{}
 	for _, b := range v.Bearers { // The caller sorts the result.
@@ -94,9 +94,9 @@ func callersByPerson(v *state.View, policies ...*config.Set) map[string][]identi
 	return people
 }
 
-// added returns the entries of more that list lacks, sorted and without duplicates.
-func added(list, more []string) []string {
-	more = slices.DeleteFunc(slices.Clone(more), func(word string) bool { return slices.Contains(list, word) })
-	slices.SortFunc(more, cmp.Compare)
-	return slices.Compact(more)
+// sortedDifference returns the entries of list that base lacks, sorted and without duplicates.
+func sortedDifference(base, list []string) []string {
+	list = slices.DeleteFunc(slices.Clone(list), func(word string) bool { return slices.Contains(base, word) })
+	slices.SortFunc(list, cmp.Compare)
+	return slices.Compact(list)
 }

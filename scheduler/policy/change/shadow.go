@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// shadowKinds are the documents that a second policy may hold. They name no file, address or secret.
+// shadowKinds are the kinds of document allowed in a shadow policy. They name no file, address or secret.
 var shadowKinds = []config.Kind{config.KindCluster, config.KindSite, config.KindTariff, config.KindCalendar, config.KindTarget,
 	config.KindCoin, config.KindDeviceProfile, config.KindTenant}
 
@@ -33,7 +33,7 @@ func ShadowPolicy(v *state.View, d config.Document) (*config.Set, error) {
 	return c.After, err
 }
 
-// checkShadow refuses an invalid Shadow, and a second one.
+// checkShadow returns an error if the change adds an invalid Shadow document, or a second Shadow document.
 func (c Change) checkShadow(v *state.View, file, document string) error {
 	for _, e := range c.Edits {
 		if e.Put == nil || e.Put.Shadow == nil {

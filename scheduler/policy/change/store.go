@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxEnactAttempts limits the retries of an approved change that other changes overtake.
+// maxEnactAttempts limits the attempts to store an approved change while concurrent changes conflict with it.
 const maxEnactAttempts = 3
 
 // Cluster is what a Store needs of its server.
@@ -29,15 +29,15 @@ type Store struct {
 	Logger  *slog.Logger
 }
 
-// Apply puts a batch in force and returns the new revision. A batch of only Overrides goes straight
-// into the log, and any other batch goes through etcd. If checked is set, Apply fails if the policy
-// has changed since v.
-func (s Store) Apply(ctx context.Context, v *state.View, b config.Batch, checked bool) (int64, error) {
+// Apply puts a batch of edits in force and returns the new revision. A batch of only Overrides goes straight
+// into the log, and any other batch goes through etcd. If failIfChanged is set, Apply fails if the policy has
+// changed since v.
+func (s Store) Apply(ctx context.Context, v *state.View, b config.Batch, failIfChanged bool) (int64, error) {
 	if v.AtVersion4() || slices.ContainsFunc(b.Edits, func(e config.Edit) bool { return e.Key().Kind != config.KindOverride }) {
-		return s.write(ctx, v, b, checked)
+		return s.writeToEtcd(ctx, v, b, failIfChanged)
 	}
-	given := ordersOf(b)
-	if checked {
+	given := batchToOrders(b)
+	if failIfChanged {
 		edition := v.Edition()
 		given.Check = edition.Revision
 		if v.HoldsOrders() {
@@ -48,7 +48,7 @@ func (s Store) Apply(ctx context.Context, v *state.View, b config.Batch, checked
 	return state.Edition{Revision: s.Cluster.View().Revision, Order: index}.Number(), err
 }
 
-func ordersOf(b config.Batch) *state.OrdersGiven {
+func batchToOrders(b config.Batch) *state.OrdersGiven {
 	given := &state.OrdersGiven{Comment: b.Comment}
 	for _, e := range b.Edits {
 		g := state.GivenOrder{Name: e.Key().Name}
@@ -60,10 +60,10 @@ func ordersOf(b config.Batch) *state.OrdersGiven {
 	return given
 }
 
-// write stores a batch in etcd and waits until it is in force.
-func (s Store) write(ctx context.Context, v *state.View, b config.Batch, checked bool) (int64, error) {
+// writeToEtcd stores a batch in etcd and waits until it is in force.
+func (s Store) writeToEtcd(ctx context.Context, v *state.View, b config.Batch, failIfChanged bool) (int64, error) {
 	check := config.AnyRevision
-	if checked {
+	if failIfChanged {
 		check = v.Revision
 	}
 	_, b.At = part.Now(s.Cluster, v)
@@ -75,8 +75,8 @@ func (s Store) write(ctx context.Context, v *state.View, b config.Batch, checked
 	if err != nil {
 		return 0, err
 	}
-	// Before the raise, an order in the log hides the document in etcd. Such an order is
-	// therefore also written to the log.
+	// Until the cluster is raised to version 11, an Override in the log hides the one of the same name in etcd. An
+	// edit of such an Override is therefore also written to the log.
 	var plain []config.Edit
 	logged := config.Batch{Comment: b.Comment}
 	for _, e := range b.Edits {
@@ -87,7 +87,7 @@ func (s Store) write(ctx context.Context, v *state.View, b config.Batch, checked
 		}
 	}
 	if err = s.waitInForce(ctx, revision, plain); err == nil && len(logged.Edits) > 0 {
-		_, _, err = part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "order"), Orders: ordersOf(logged)})
+		_, _, err = part.Commit(ctx, s.Cluster, state.Command{Request: part.RequestID(ctx, "", "order"), Orders: batchToOrders(logged)})
 	}
 	return state.Edition{Revision: revision, Order: s.Cluster.View().Edition().Order}.Number(), err
 }
@@ -105,7 +105,7 @@ func (s Store) Enact(ctx context.Context, p state.Proposal, approver string) (re
 		if err != nil {
 			return 0, err
 		}
-		revision, err := s.write(ctx, v, config.Batch{Edits: c.Edits, Actor: p.By, Comment: why, Foreseen: p.Foreseen}, true)
+		revision, err := s.writeToEtcd(ctx, v, config.Batch{Edits: c.Edits, Actor: p.By, Comment: why, Foreseen: p.Foreseen}, true)
 		if workload.KindOf(err) == workload.Conflict && tries < maxEnactAttempts {
 			continue
 		}

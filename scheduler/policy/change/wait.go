@@ -30,7 +30,7 @@ func (s Store) waitInForce(ctx context.Context, revision int64, edits []config.E
 	defer timeout.Stop()
 	for {
 		changed := s.Cluster.Changed()
-		if inForce(s.Cluster.View(), revision, edits) {
+		if editsInForce(s.Cluster.View(), revision, edits) {
 			return nil
 		}
 		select {
@@ -43,13 +43,13 @@ func (s Store) waitInForce(ctx context.Context, revision int64, edits []config.E
 	}
 }
 
-// inForce reports whether the log has the revision, and agrees with every edit.
-func inForce(v *state.View, revision int64, edits []config.Edit) bool {
-	return v.InForce(revision) && !slices.ContainsFunc(edits, func(e config.Edit) bool { return differs(v, e) })
+// editsInForce reports whether the revision has been applied and the policy in force contains every edit.
+func editsInForce(v *state.View, revision int64, edits []config.Edit) bool {
+	return v.InForce(revision) && !slices.ContainsFunc(edits, func(e config.Edit) bool { return differsFromPolicy(v, e) })
 }
 
-// differs reports whether the document in force differs from an edit.
-func differs(v *state.View, e config.Edit) bool {
+// differsFromPolicy reports whether the document in force differs from an edit.
+func differsFromPolicy(v *state.View, e config.Edit) bool {
 	d, exists := v.Policy.Get(e.Key())
 	if e.Put == nil {
 		return exists
@@ -60,7 +60,7 @@ func differs(v *state.View, e config.Edit) bool {
 func (s Store) notInForceError(ctx context.Context, revision int64, edits []config.Edit) error {
 	why, next := "no server leads", "it comes into force by itself once a server leads and reads etcd; sluice doctor shows the obstacle"
 	v := s.Cluster.View()
-	if i := slices.IndexFunc(edits, func(e config.Edit) bool { return differs(v, e) }); i >= 0 && v.InForce(revision) {
+	if i := slices.IndexFunc(edits, func(e config.Edit) bool { return differsFromPolicy(v, e) }); i >= 0 && v.InForce(revision) {
 		why = "another word on " + edits[i].Key().String() + " is"
 		next = "somebody else changed it, or etcd was restored; sluice policy get shows the policy in force: apply again if you want another"
 	} else if leader := s.Cluster.Group(ctx).Leader; leader != "" {
