@@ -8,11 +8,11 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// cellFormat tells what the number in a workbook's cell stands for. Workbooks store dates, times and money as
+// cellFormat says whether the number in a workbook's cell is a date, a time or money. Workbooks store all three as
 // plain numbers.
 type cellFormat struct {
 	isDate, isTime bool
-	currency       string // This sign is shown beside the number.
+	currency       string // This is the currency sign that the cell shows beside its number, or "".
 }
 
 var (

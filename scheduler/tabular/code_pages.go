@@ -34,8 +34,8 @@ var codePages = []codePage{
 	{"euc-kr", []string{"cp949", "uhc"}, korean.EUCKR, looksEUCKR, []string{"날짜", "일시", "시간", "금액", "수량", "수익", "코인", "상태", "주소", "거래", "비고", "지급"}},
 }
 
-// title returns the name in its usual capitalisation.
-func (p *codePage) title() string {
+// displayName returns the code page's name in its usual capitalisation, such as Windows-1252.
+func (p *codePage) displayName() string {
 	return strings.NewReplacer("windows", "Windows", "gb1", "GB1", "big", "Big", "shift-jis", "Shift-JIS", "euc-kr", "EUC-KR").Replace(p.name)
 }
 
@@ -61,27 +61,27 @@ func codePageNames() []string {
 
 // repairStrayBytes reads the invalid bytes of a UTF-8 text as Windows-1252. It reports whether the text was
 // mostly valid UTF-8.
-func repairStrayBytes(data []byte) ([]byte, bool) {
+func repairStrayBytes(data []byte) (repaired []byte, mostlyUTF8 bool) {
 	var out []byte
-	long, stray := 0, 0
+	multiByte, stray := 0, 0
 	for rest := data; len(rest) > 0; {
 		r, size := utf8.DecodeRune(rest)
 		if r == utf8.RuneError && size == 1 {
 			r = charmap.Windows1252.DecodeByte(rest[0])
 			stray++
 		} else if size > 1 {
-			long++
+			multiByte++
 		}
 		out, rest = utf8.AppendRune(out, r), rest[size:]
 	}
-	return bytes.TrimPrefix(out, []byte("\xef\xbb\xbf")), long >= 3*stray
+	return bytes.TrimPrefix(out, []byte("\xef\xbb\xbf")), multiByte >= 3*stray
 }
 
-// detectCodePage finds the code page of a text that is not UTF-8. If several fit and no header word decides,
-// candidates names them all.
+// detectCodePage finds the code page of a text that is not UTF-8. If several fit and the known column names in the
+// text favour none of them, it returns the first, and candidates names them all.
 func detectCodePage(data []byte) (p *codePage, candidates string) {
 	var fit []*codePage
-	best, highest, again := (*codePage)(nil), 0, false
+	best, highest, tied := (*codePage)(nil), 0, false
 	for i := range codePages {
 		p := &codePages[i]
 		if !p.plausible(data) {
@@ -92,23 +92,23 @@ func detectCodePage(data []byte) (p *codePage, candidates string) {
 			continue
 		}
 		fit = append(fit, p)
-		known, lower := 0, strings.ToLower(string(text))
+		wordCount, lower := 0, strings.ToLower(string(text))
 		for _, w := range p.headerWords {
 			if strings.Contains(lower, w) {
-				known++
+				wordCount++
 			}
 		}
 		switch {
-		case known > highest:
-			best, highest, again = p, known, false
-		case known == highest:
-			again = true
+		case wordCount > highest:
+			best, highest, tied = p, wordCount, false
+		case wordCount == highest:
+			tied = true
 		}
 	}
 	switch {
 	case len(fit) == 1:
 		return fit[0], ""
-	case best != nil && !again:
+	case best != nil && !tied:
 		return best, ""
 	case len(fit) == 0:
 		return &codePages[0], ""
@@ -160,8 +160,8 @@ func looksCyrillic(data []byte) bool {
 	return highest >= 4 && other*20 <= small+capital && (small >= capital || small == 0)
 }
 
-// mostPairsCommon reports whether at least four in five two-byte characters pass the test common.
-func mostPairsCommon(data []byte, common func(lead, trail byte) bool) bool {
+// mostDoubleByteCharsMatch reports whether isCommon accepts at least four in five of the two-byte characters in data.
+func mostDoubleByteCharsMatch(data []byte, isCommon func(lead, trail byte) bool) bool {
 	usual, all := 0, 0
 	for i := 0; i < len(data); i++ {
 		if data[i] < 0x80 {
@@ -171,7 +171,7 @@ func mostPairsCommon(data []byte, common func(lead, trail byte) bool) bool {
 			return false
 		}
 		all++
-		if common(data[i], data[i+1]) {
+		if isCommon(data[i], data[i+1]) {
 			usual++
 		}
 		i++
@@ -180,23 +180,23 @@ func mostPairsCommon(data []byte, common func(lead, trail byte) bool) bool {
 }
 
 func looksGB18030(data []byte) bool {
-	return mostPairsCommon(data, func(lead, trail byte) bool {
+	return mostDoubleByteCharsMatch(data, func(lead, trail byte) bool {
 		return trail >= 0xa1 && ((lead >= 0xb0 && lead <= 0xd7) || (lead <= 0xa3 && lead >= 0xa1))
 	})
 }
 
 func looksBig5(data []byte) bool {
-	return mostPairsCommon(data, func(lead, trail byte) bool {
+	return mostDoubleByteCharsMatch(data, func(lead, trail byte) bool {
 		return (trail >= 0xa1 || (trail >= 0x40 && trail <= 0x7e)) && lead >= 0xa1 && lead <= 0xc6
 	})
 }
 
 func looksShiftJIS(data []byte) bool {
-	return mostPairsCommon(data, func(lead, trail byte) bool {
+	return mostDoubleByteCharsMatch(data, func(lead, trail byte) bool {
 		return trail >= 0x40 && ((lead >= 0x81 && lead <= 0x83) || (lead >= 0x88 && lead <= 0x97))
 	})
 }
 
 func looksEUCKR(data []byte) bool {
-	return mostPairsCommon(data, func(lead, trail byte) bool { return trail >= 0xa1 && lead >= 0xb0 && lead <= 0xc8 })
+	return mostDoubleByteCharsMatch(data, func(lead, trail byte) bool { return trail >= 0xa1 && lead >= 0xb0 && lead <= 0xc8 })
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Roles holds the index of the column that has each role in a table. An index of -1 means that no column has
-// it.
+// Roles records which columns of a table contain the time, the parts of the time and the value. Each field is a
+// column index, or -1 if the table has no such column.
 type Roles struct {
-	Time     int // This column has the times or the dates.
-	hour     int // This column has the time of day or the hour's number, beside a date.
-	quarter  int // This column numbers the parts of an hour.
-	zone     int // This column has the zone of each row.
-	repeated int // This column marks the hour that repeats when the clocks go back.
-	Value    int // This column has the values.
+	Time         int // This column has the times or the dates.
+	hour         int // This column has the time of day or the hour's number, if the Time column has only dates.
+	hourPart     int // This column numbers the parts of an hour.
+	zone         int // This column has the zone of each row.
+	repeatedHour int // This column marks the hour that repeats when the clocks go back.
+	Value        int // This column has the values.
 }
 
 var (
@@ -26,16 +26,16 @@ var (
 	endName  = pattern.New(`(?i)\b(end|ending|ends|to|until|bis|ende|fin|slut)\b|(^|_)(end|to)(_|$)|(?-i:[a-z](End|Ending|To)$)|valid_to|interval ?end`)
 	// hourEndingName matches HE, which is short for "hour ending".
 	hourEndingName = pattern.New(`(?i)\bhe\b`)
-	// publishedName matches a column that tells when a row was written, and not when it applies.
-	publishedName = pattern.New(`(?i)updat|creat|publish|modif|fetched|version|deadline|revis`)
-	hourName      = pattern.New(`(?i)hour|\bhe\b|_hr\b|stunde|uhrzeit|\bvon\b|anfang|\bstart|begin|heure|hora|\bora\b|godz|hodin|\buur\b|\btime\b|timme|\btime|saat|час|interval|p[eé]riod|quarter|viertel|block|\bmtu\b|\bisp\b`)
+	// publicationTimeName matches the name of a column that gives the time at which a row was written, such as "updated".
+	publicationTimeName = pattern.New(`(?i)updat|creat|publish|modif|fetched|version|deadline|revis`)
+	hourName            = pattern.New(`(?i)hour|\bhe\b|_hr\b|stunde|uhrzeit|\bvon\b|anfang|\bstart|begin|heure|hora|\bora\b|godz|hodin|\buur\b|\btime\b|timme|\btime|saat|час|interval|p[eé]riod|quarter|viertel|block|\bmtu\b|\bisp\b`)
 	// explicitHourName matches the headers that always denote a column of hours.
 	explicitHourName = pattern.New(`(?i)\bhours?\b|hour ?(ending|beginning)|delivery ?hour|(^|_)(hour|hr)(_|$)|\bhe\b|stunde|uhrzeit|heure|\bhora\b|godz|hodin|\buur\b|timme|\bsaat\b|\bчас\b|^час$`)
 	exactHourName    = pattern.New(`(?i)^(hour|hour ?(ending|beginning)|delivery ?hour|he|stunde|heure|hora|ora|час)$`)
 	hourPartName     = pattern.New(`(?i)interval|quarter|viertel`)
 	repeatedHourName = pattern.New(`(?i)dst|repeated|sommerzeit`)
 	idName           = pattern.New(`(?i)(^|_)(id|nr|#|position|sequence|height)$|^ptid$|^#$|_id(_|$)|^(esi ?id|mpan|mprn|nmi|ean|meter[ _]?(id|no\.?|number))$`)
-	sumName          = pattern.New(`(?i)aggregat|average|summary|statistic`)
+	summaryName      = pattern.New(`(?i)aggregat|average|summary|statistic`)
 )
 
 // Sample yields about 40 cells from all over a column. It skips those without a value.
@@ -61,8 +61,8 @@ func (t *Table) MostCells(column int, test func(string) bool) bool {
 	return yes*2 > all
 }
 
-// TimeColumns returns the columns that hold times. Numeric times count only in the first column, and under a
-// name that suggests a time.
+// TimeColumns returns the indexes of the columns that contain times. Numbers such as Unix times are accepted only
+// in the first column, or in a column whose name suggests a time.
 func (t *Table) TimeColumns() []int {
 	var out []int
 	for i, name := range t.Columns {
@@ -83,22 +83,22 @@ func (t *Table) DataColumns(r Roles) []int {
 	var out []int
 	times := t.TimeColumns()
 	for i, name := range t.Columns {
-		if i != r.hour && i != r.quarter && i != r.zone && i != r.repeated && !slices.Contains(times, i) && metadataKind(name) == "" {
+		if i != r.hour && i != r.hourPart && i != r.zone && i != r.repeatedHour && !slices.Contains(times, i) && metadataKind(name) == "" {
 			out = append(out, i)
 		}
 	}
 	return out
 }
 
-// TimeRoles finds the columns that tell when a row applies. ends is true if the times are the ends of
-// intervals.
-func (t *Table) TimeRoles() (r Roles, ends bool) {
+// TimeRoles finds the columns that give each row's date, hour and zone. timesAreEnds is true if the times mark the
+// ends of intervals instead of their starts.
+func (t *Table) TimeRoles() (r Roles, timesAreEnds bool) {
 	r = Roles{-1, -1, -1, -1, -1, -1}
 	best := -1
 	for _, c := range t.TimeColumns() {
 		name, score := t.Columns[c], 8
 		switch {
-		case publishedName.MatchString(name):
+		case publicationTimeName.MatchString(name):
 			score = 0
 		case endName.MatchString(name):
 			score = 4
@@ -113,31 +113,31 @@ func (t *Table) TimeRoles() (r Roles, ends bool) {
 	if r.Time < 0 {
 		return r, false
 	}
-	ends = (best >= 4 && best < 8) || hourEndingName.MatchString(t.Columns[r.Time])
-	if c := t.endColumn(r.Time); c >= 0 && !ends {
-		r.Time, ends = c, true
+	timesAreEnds = (best >= 4 && best < 8) || hourEndingName.MatchString(t.Columns[r.Time])
+	if c := t.findPreferredEndColumn(r.Time); c >= 0 && !timesAreEnds {
+		r.Time, timesAreEnds = c, true
 	}
 	for i, name := range t.Columns {
 		switch {
 		case metadataKind(name) == "zone":
 			r.zone = i
 		case repeatedHourName.MatchString(name):
-			r.repeated = i
+			r.repeatedHour = i
 		}
 	}
-	days, again := t.holdsDates(r.Time)
-	if !days {
-		return r, ends
+	onlyDates, dateRepeats := t.inspectDates(r.Time)
+	if !onlyDates {
+		return r, timesAreEnds
 	}
 	best = -1
 	for i, name := range t.Columns {
 		score := 0
 		switch {
-		case i == r.Time || i == r.repeated || (endName.MatchString(name) && !strings.Contains(strings.ToLower(name), "hour")):
+		case i == r.Time || i == r.repeatedHour || (endName.MatchString(name) && !strings.Contains(strings.ToLower(name), "hour")):
 			continue
 		case t.MostCells(i, func(c string) bool { _, ok := parseTimeOfDay(c); return ok }):
 			score = 3
-		case !again && !explicitHourName.MatchString(name):
+		case !dateRepeats && !explicitHourName.MatchString(name):
 			continue
 		case hourName.MatchString(name) && t.MostCells(i, func(c string) bool { _, _, ok := parseHourNumber(c); return ok }):
 			score = 2
@@ -154,27 +154,27 @@ func (t *Table) TimeRoles() (r Roles, ends bool) {
 	}
 	for i, name := range t.Columns {
 		if r.hour >= 0 && i != r.hour && hourPartName.MatchString(name) && t.MostCells(i, func(c string) bool { _, ok := parseHourPart(c); return ok }) {
-			r.quarter = i
+			r.hourPart = i
 		}
 	}
-	return r, ends && r.hour < 0
+	return r, timesAreEnds && r.hour < 0
 }
 
 var startName = pattern.New(`(?i)start|begin|from|\bvon\b|anfang|d[e\x{e9}]but|inici|inizio|\bfra\b|\bvan\b`)
 
-// endColumn returns a column of interval ends that is more reliable than column at, or -1. That is so if at is
-// not named as a start, and the ends have the only zone or repeat its times.
-func (t *Table) endColumn(at int) int {
-	if days, _ := t.holdsDates(at); startName.MatchString(t.Columns[at]) || (days && len(t.Rows) < 3) {
+// findPreferredEndColumn returns a column of interval ends to use instead of timeColumn, or -1. It prefers the ends if
+// timeColumn is not named as a start, and the ends either equal its times or state a zone that it lacks.
+func (t *Table) findPreferredEndColumn(timeColumn int) int {
+	if days, _ := t.inspectDates(timeColumn); startName.MatchString(t.Columns[timeColumn]) || (days && len(t.Rows) < 3) {
 		return -1
 	}
 	for _, c := range t.TimeColumns() {
-		if c == at || !endName.MatchString(t.Columns[c]) || publishedName.MatchString(t.Columns[c]) {
+		if c == timeColumn || !endName.MatchString(t.Columns[c]) || publicationTimeName.MatchString(t.Columns[c]) {
 			continue
 		}
 		end, _ := t.parseTime(Cell(t.Rows[0], c))
-		other, _ := t.parseTime(Cell(t.Rows[0], at))
-		if end.hasClock && ((t.hasZone(c) && !t.hasZone(at)) || end == other) {
+		other, _ := t.parseTime(Cell(t.Rows[0], timeColumn))
+		if end.hasClock && ((t.hasZone(c) && !t.hasZone(timeColumn)) || end == other) {
 			return c
 		}
 	}
@@ -187,8 +187,9 @@ func (t *Table) hasZone(column int) bool {
 	return zone != nil || t.MostCells(column, func(c string) bool { m, _ := t.parseTime(c); return m.zone != "" })
 }
 
-// holdsDates reports whether all times of a column are dates or midnights, and whether any date repeats.
-func (t *Table) holdsDates(column int) (days, again bool) {
+// inspectDates reports whether all times in a column's first 200 rows are dates or midnights, and whether any of
+// those dates repeats.
+func (t *Table) inspectDates(column int) (onlyDates, dateRepeats bool) {
 	seen := map[int32]bool{}
 	rows := 0
 	for _, row := range t.Rows[:min(len(t.Rows), 200)] {
@@ -210,7 +211,8 @@ func (t *Table) matchingColumns(word string, among []int) []int {
 	return found
 }
 
-// matchColumns is like matchingColumns, and also returns the rank of the match. A lower level is closer.
+// matchColumns is like matchingColumns, and also returns how close the match is. Level 0 is the exact name, and 9
+// means that no column matches.
 func (t *Table) matchColumns(word string, among []int) (level int, found []int) {
 	want := foldName(word)
 	for level, fits := range []func(name string) bool{
@@ -275,7 +277,8 @@ func (t *Table) Filter(where map[string]string) error {
 	return nil
 }
 
-// filterByLabel keeps the rows that have a label, in the first column that has it anywhere.
+// filterByLabel finds the first column in which some cell equals label, and keeps only the rows with that label
+// there.
 func (t *Table) filterByLabel(label string) error {
 	for c, name := range t.Columns {
 		if slices.ContainsFunc(t.Rows, func(row []string) bool { return strings.EqualFold(trimCell(Cell(row, c)), label) }) {
@@ -313,8 +316,8 @@ func ChooseList(lists []*Table, column string) (*Table, error) {
 	for _, t := range lists {
 		r, _ := t.TimeRoles()
 		level, found := t.matchColumns(column, t.NumberColumns(r))
-		if sumName.MatchString(t.path) || slices.ContainsFunc(found, func(c int) bool { return sumName.MatchString(t.Columns[c]) }) {
-			level = max(level, 5) // A summary ranks below the series itself.
+		if summaryName.MatchString(t.path) || slices.ContainsFunc(found, func(c int) bool { return summaryName.MatchString(t.Columns[c]) }) {
+			level = max(level, 5) // A list of averages or totals is a worse match than the series itself.
 		}
 		if len(found) == 0 || level > best {
 			continue
@@ -324,8 +327,9 @@ func ChooseList(lists []*Table, column string) (*Table, error) {
 		}
 		fit = append(fit, t)
 	}
-	// Without a match, the first list explains the error. A summary never replaces a series.
-	if len(fit) == 0 || (best >= 5 && column == "" && !sumName.MatchString(lists[0].path)) {
+	// If no list matches, return the first, whose columns the later error names. Unless a column was requested,
+	// the first list is also preferred to a list of averages or totals.
+	if len(fit) == 0 || (best >= 5 && column == "" && !summaryName.MatchString(lists[0].path)) {
 		return lists[0], nil
 	}
 	if len(fit) == 1 {
@@ -353,9 +357,9 @@ func ChooseList(lists []*Table, column string) (*Table, error) {
 	return &joined, nil
 }
 
-// ambiguousColumnError asks which of several columns holds the value.
+// ambiguousColumnError returns an error that asks the user which of the named columns contains the values.
 func (t *Table) ambiguousColumnError(names []string) error {
-	q := withChoiceHint(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)), "column", names[0], "; columns: "+JoinNames(names))
+	q := withValueHint(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)), "column", names[0], "; columns: "+JoinNames(names))
 	q.choices = names
 	return q
 }
@@ -370,7 +374,7 @@ func (t *Table) chooseValueColumn(r *Roles, opts Options, want Unit) error {
 	if len(found) == 0 || (len(numbers) > 0 && !slices.Contains(numbers, found[0]) && opts.Column == "") {
 		return workload.Errorf(workload.Invalid, "%s: there is no column %q ", t.HeaderLocation(), opts.Column).Hint("columns: %s", JoinNames(t.Columns))
 	}
-	for _, c := range t.DataColumns(*r) { // An unreadable price must not lose to another column of numbers.
+	for _, c := range t.DataColumns(*r) { // Include mostly unreadable price columns, so that other numbers are not read instead.
 		u, _ := ParseUnit(t.Columns[c]+" "+publisherOf(t.Columns).namedUnit(t.Columns[c]), want.currency)
 		if opts.Column == "" && u.quantity != "" && !slices.Contains(found, c) && !slices.Contains(numbers, c) && slices.ContainsFunc(t.Rows, func(row []string) bool { return isAmount(Cell(row, c)) }) {
 			found = append(found, c)
@@ -407,8 +411,8 @@ func (t *Table) hasValues(column int) bool {
 	return slices.ContainsFunc(t.Rows, func(row []string) bool { return !IsMissing(Cell(row, column)) })
 }
 
-// MayBeStart reports whether a time column may hold the start of each row, to judge by its name. Other names
-// stand for the row's end, or for the time at which it was written.
+// MayBeStart reports whether a time column with this name may contain the start of each row's interval. It is false
+// for names such as "end" or "updated".
 func MayBeStart(name string) bool {
-	return !publishedName.MatchString(name) && !endName.MatchString(name)
+	return !publicationTimeName.MatchString(name) && !endName.MatchString(name)
 }

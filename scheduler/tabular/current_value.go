@@ -9,7 +9,7 @@ import (
 )
 
 // A list of current values has a row for each coin or algorithm, and no times. The source's filter picks one
-// row, which takes the time of the response or the file.
+// row, whose value is dated with the time of the response or the file.
 
 // hasColumns reports whether a table has rows, and a column for each key of a filter.
 func (t *Table) hasColumns(where map[string]string) bool {
@@ -33,8 +33,9 @@ func (t *Table) allColumns() []int {
 	return all
 }
 
-// currentValue reads the single row that a filter left of a table without times.
-func (t *Table) currentValue(r Roles, opts Options, want Unit) (Series, error) {
+// readCurrentValue returns a series of one value from a table without times. The filter in opts.Where must have left
+// exactly one row.
+func (t *Table) readCurrentValue(r Roles, opts Options, want Unit) (Series, error) {
 	if len(t.Rows) > 1 {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: where leaves %d rows, and they have no times", t.HeaderLocation(), len(t.Rows)).
 			Hint("add a column to where that tells them apart; columns: %s", JoinNames(t.Columns))
@@ -53,7 +54,8 @@ func (t *Table) currentValue(r Roles, opts Options, want Unit) (Series, error) {
 	return s, nil
 }
 
-// WrittenAt dates a timeless value by the last change of its file. It leaves any other series as it is.
+// WrittenAt returns the series with at, the modification time of its file, as the time of its single value. A
+// series that already has times is returned unchanged.
 func (s Series) WrittenAt(at workload.Instant) Series {
 	if s.Timeless {
 		s.Points, s.Timeless = []Point{{At: at, Value: s.Points[0].Value}}, false
@@ -65,9 +67,9 @@ func (s Series) WrittenAt(at workload.Instant) Series {
 // exchange_rate_curr does for exchange_rate.
 var companionSuffixes = map[string][]string{"currency": {"curr", "currency", "ccy"}, "unit": {"unit", "units", "uom"}}
 
-// companion returns what another column states about one column: its "currency" or its "unit".
-// The statement also covers a column with a number at its end, such as exchange_rate24.
-func (t *Table) companion(column int, kind string) string {
+// companionColumnValue returns a column's currency or unit, as kind says, from a column such as exchange_rate_curr for
+// exchange_rate. It ignores trailing digits, as in exchange_rate24. Unless all rows agree, it returns "".
+func (t *Table) companionColumnValue(column int, kind string) string {
 	stem := strings.TrimRight(foldName(t.Columns[column]), "0123456789")
 	for c, name := range t.Columns {
 		ending, found := strings.CutPrefix(foldName(name), stem)
@@ -81,9 +83,10 @@ func (t *Table) companion(column int, kind string) string {
 	return ""
 }
 
-// statedCurrency returns the currency that a companion column gives for a column, or "".
+// statedCurrency returns the currency of a column as another column states it, such as price_currency for price. It
+// returns "" if there is none.
 func (t *Table) statedCurrency(column int) string {
-	code := strings.ToUpper(t.companion(column, "currency"))
+	code := strings.ToUpper(t.companionColumnValue(column, "currency"))
 	if !workload.ValidCurrency(code) {
 		return ""
 	}
@@ -97,10 +100,10 @@ func (t *Table) statedCurrency(column int) string {
 // valueAtPath reads the single value to which a source's path leads, in the unit and currency that the
 // response states beside it.
 func valueAtPath(name, text, value string, opts Options) (Series, error) {
-	parent, key := parentOf(text, opts.Path)
+	parent, key := findJSONParent(text, opts.Path)
 	_, _, pair := config.Pair(opts.Unit)
 	// The currency beside an exchange rate may be either half of its pair.
-	if !parent.is('{') || pair || len(opts.Converts) > 0 || !IsDecimal(value) || opts.Unit == config.UnitDifficulty || opts.Unit == config.UnitCoins {
+	if !parent.startsWith('{') || pair || len(opts.Converts) > 0 || !IsDecimal(value) || opts.Unit == config.UnitDifficulty || opts.Unit == config.UnitCoins {
 		return SingleValue(Point{Value: value}, opts)
 	}
 	t := &Table{Name: name, machineWritten: true}
@@ -113,7 +116,7 @@ func valueAtPath(name, text, value string, opts Options) (Series, error) {
 	if want.currency == "" {
 		want.currency = opts.Currency
 	}
-	// Only a plain statement counts here. "currency": "BTC" usually names the coin that has the price.
+	// Use only a currency that is stated for this very member. "currency": "BTC" usually names the coin that is priced.
 	stated, err := t.columnUnit(column, want.currency)
 	ofAnotherNumber := stated.quantity != "" && want.quantity == ""
 	if err != nil || stated.currency == "" || ofAnotherNumber {
@@ -128,9 +131,9 @@ func valueAtPath(name, text, value string, opts Options) (Series, error) {
 	return Series{Points: []Point{{Value: stated.converterTo(want)(value)}}, Unit: opts.Unit, Currency: opts.Currency, Timeless: true}, nil
 }
 
-// parentOf returns the value that holds the end of a path, and the name of that end. The path is
-// known to lead somewhere in the text.
-func parentOf(text, path string) (parent jsonValue, name string) {
+// findJSONParent returns the JSON object or array that contains the value at path, and the value's key in it. The path
+// must exist in the text.
+func findJSONParent(text, path string) (parent jsonValue, name string) {
 	n := jsonValue(strings.TrimSpace(text))
 	for rest := strings.TrimPrefix(path, "$"); rest != ""; {
 		var key any

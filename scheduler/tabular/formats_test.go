@@ -156,7 +156,7 @@ func FuzzOtherForms(f *testing.F) {
 		if err != nil {
 			return
 		}
-		meters, _ := table.meters(opts)
+		meters, _ := table.splitByMeter(opts)
 		for _, m := range meters {
 			for i, p := range m.Points {
 				if i > 0 && p.At <= m.Points[i-1].At {

@@ -8,46 +8,48 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// question is an error that a flag can answer. Its cause has the hint for a Feed's document.
-type question struct {
+// needsOptionError is an error about an ambiguous file, which the user can resolve by setting an option. The wrapped
+// error's hint names the option as a key of a Feed, and flagHint names it as a flag.
+type needsOptionError struct {
 	error
 	flagHint string // This is the hint for a command that reads a file without a Feed.
-	key      string // This flag answers the question. It has no dashes.
+	key      string // This is the name of the flag to set, without its dashes.
 	choices  []string
 }
 
-// Question returns the option that an error asks for, such as "dates", and the columns among which it
-// chooses. The key is empty for any other error.
+// Question returns the option that would resolve an error, such as "dates". If that option selects a column,
+// choices are the candidates. The key is empty if the error asks for no option.
 func Question(err error) (key string, choices []string) {
-	q, _ := errors.AsType[question](err)
+	q, _ := errors.AsType[needsOptionError](err)
 	return q.key, q.choices
 }
 
-func (q question) Unwrap() error { return q.error }
+func (q needsOptionError) Unwrap() error { return q.error }
 
-// withHints tells how to answer an error's question, both in a Feed and with a flag. Both hints end in more.
-func withHints(err *workload.Error, inFeed, flag, more string) question {
+// withOptionHints returns err with hints that say which option resolves it, both in a Feed document and as a flag. suffix
+// is appended to both hints.
+func withOptionHints(err *workload.Error, feedHint, flag, suffix string) needsOptionError {
 	key, _, _ := strings.Cut(strings.TrimPrefix(flag, "--"), " ")
-	return question{error: err.Hint("%s (sluice feed check: %s)%s", inFeed, flag, more), flagHint: "give " + flag + more, key: key}
+	return needsOptionError{error: err.Hint("%s (sluice feed check: %s)%s", feedHint, flag, suffix), flagHint: "give " + flag + suffix, key: key}
 }
 
-// withChoiceHint suggests a value for a key of the source, or for the flag of the same name.
-func withChoiceHint(err *workload.Error, key, value, more string) question {
-	return withHints(err, fmt.Sprintf("write %s: %s in the source", key, value), "--"+key+" "+ShellQuote(value), more)
+// withValueHint returns err with a hint to set key to value, in the Feed's source or with the flag of that name.
+func withValueHint(err *workload.Error, key, value, suffix string) needsOptionError {
+	return withOptionHints(err, fmt.Sprintf("write %s: %s in the source", key, value), "--"+key+" "+ShellQuote(value), suffix)
 }
 
-// withEitherHint adds a hint that offers two values for a setting, as a key of the Feed or as a flag.
-// afterFirst explains the first value.
-func withEitherHint(err *workload.Error, key, first, afterFirst, second string) error {
-	hinted := withChoiceHint(err, key, first, fmt.Sprintf("%s, or %s: %s", afterFirst, key, second))
-	hinted.flagHint = fmt.Sprintf("give --%[1]s %[2]s%[3]s, or --%[1]s %[4]s", key, first, afterFirst, second)
+// withTwoValueHint adds a hint that offers two values for a setting, as a key of the Feed or as a flag.
+// firstNote explains the first value.
+func withTwoValueHint(err *workload.Error, key, first, firstNote, second string) error {
+	hinted := withValueHint(err, key, first, fmt.Sprintf("%s, or %s: %s", firstNote, key, second))
+	hinted.flagHint = fmt.Sprintf("give --%[1]s %[2]s%[3]s, or --%[1]s %[4]s", key, first, firstNote, second)
 	return hinted
 }
 
 // WithFlagHint replaces a hint about a Feed's keys with one that names only flags. Commands that read a file
 // without a Feed use it.
 func WithFlagHint(err error) error {
-	if q, ok := errors.AsType[question](err); ok {
+	if q, ok := errors.AsType[needsOptionError](err); ok {
 		return workload.Errorf(workload.KindOf(err), "%w", err).Hint("%s", q.flagHint)
 	}
 	return err

@@ -13,21 +13,21 @@ import (
 
 // parseHourNumber reads the number of an hour or of a shorter period, such as 7 or "HE 05". When the clocks go
 // back, 3A is the first hour 3, and 3B is the second.
-func parseHourNumber(s string) (n int, second, ok bool) {
+func parseHourNumber(s string) (n int, repeatedHour, ok bool) {
 	s = strings.ToUpper(strings.TrimSpace(s))
 	s = strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(strings.TrimPrefix(s, "HOUR"), "HE"), "H"))
 	if rest := strings.TrimRight(s, "B*"); rest != s {
-		s, second = rest, true
+		s, repeatedHour = rest, true
 	} else {
 		s = strings.TrimSuffix(s, "A")
 	}
 	n, err := strconv.Atoi(strings.TrimSuffix(s, ".0"))
-	return n, second, err == nil && n >= 0 && n <= 100
+	return n, repeatedHour, err == nil && n >= 0 && n <= 100
 }
 
 // resolveHours finds the instants of rows that have a date and an hour in separate columns.
 func (c *timeResolver) resolveHours() error {
-	written := true // The hours are written as times of day, such as 10:00.
+	clockTimes := true // The hours are written as times of day, such as 10:00.
 	for i := range c.rows {
 		r := &c.rows[i]
 		cells := c.Table.Rows[r.index]
@@ -35,21 +35,21 @@ func (c *timeResolver) resolveHours() error {
 		secs, clock := parseTimeOfDay(text)
 		n, second, ok := parseHourNumber(text)
 		switch {
-		case clock && (written || i == 0):
+		case clock && (clockTimes || i == 0):
 			r.secs = secs
-		case ok && !clock && (!written || i == 0):
-			r.number, r.secondPass, written = n, r.secondPass || second, false
+		case ok && !clock && (!clockTimes || i == 0):
+			r.number, r.inRepeatedHour, clockTimes = n, r.inRepeatedHour || second, false
 		default:
 			return c.RowError(r.index, fmt.Errorf("%q is no hour of a day", text))
 		}
-		if c.quarter >= 0 {
-			r.part, ok = parseHourPart(Cell(cells, c.quarter))
+		if c.hourPart >= 0 {
+			r.part, ok = parseHourPart(Cell(cells, c.hourPart))
 			if !ok {
-				return c.RowError(r.index, fmt.Errorf("%q is no part of an hour", Cell(cells, c.quarter)))
+				return c.RowError(r.index, fmt.Errorf("%q is no part of an hour", Cell(cells, c.hourPart)))
 			}
 		}
 	}
-	if written {
+	if clockTimes {
 		return c.resolveTimesOfDay()
 	}
 	return c.resolveNumberedHours()
@@ -65,24 +65,24 @@ func parseHourPart(text string) (int, bool) {
 func (c *timeResolver) resolveTimesOfDay() error {
 	name := c.Columns[c.hour]
 	c.ends = endName.MatchString(name) || slices.ContainsFunc(c.rows, func(r parsedRow) bool { return r.secs == 86400 })
-	c.oldestFirst(func(r parsedRow) int64 { return r.wall(c.order) })
-	if err := c.setEnds(); err != nil {
+	c.sortOldestFirst(func(r parsedRow) int64 { return r.wallSeconds(c.dateOrder) })
+	if err := c.detectStepAndEnds(); err != nil {
 		if !c.ends || !strings.Contains(strings.ToLower(name), "hour") {
 			return err
 		}
 		c.step = 3600
 	}
-	if c.ends && c.quarter < 0 && strings.Contains(strings.ToLower(name), "hour") {
-		c.step = 3600 // This holds even if some hours are missing.
+	if c.ends && c.hourPart < 0 && strings.Contains(strings.ToLower(name), "hour") {
+		c.step = 3600 // Each interval lasts an hour, even if some rows are missing.
 	}
-	return c.setInstants(func(r *parsedRow) int64 { return r.wall(c.order) })
+	return c.setInstants(func(r *parsedRow) int64 { return r.wallSeconds(c.dateOrder) })
 }
 
 // resolveNumberedHours finds the instants of rows with a date and a numbered hour or period. When the clocks
-// change, the numbers either follow the wall clock or run through to 23 or 25. If the table does not show
-// which, it asks.
+// change, the numbers either follow the wall clock or run through to 23 or 25. If the table does not show which, it
+// returns an error that asks the user.
 func (c *timeResolver) resolveNumberedHours() error {
-	first, err := c.firstHour()
+	first, err := c.firstHourNumber()
 	if err != nil {
 		return err
 	}
@@ -90,13 +90,13 @@ func (c *timeResolver) resolveNumberedHours() error {
 	if err != nil {
 		return err
 	}
-	part := c.partSeconds()
-	since := func(r parsedRow) int64 { return int64(r.number-first)*length + int64(max(r.part-1, 0))*part }
-	c.oldestFirst(func(r parsedRow) int64 { return int64(r.day[c.order])*86400 + since(r) })
-	c.ends = false // The offset by first has already turned ends into starts.
+	part := c.hourPartSeconds()
+	sinceMidnight := func(r parsedRow) int64 { return int64(r.number-first)*length + int64(max(r.part-1, 0))*part }
+	c.sortOldestFirst(func(r parsedRow) int64 { return int64(r.day[c.dateOrder])*86400 + sinceMidnight(r) })
+	c.ends = false // Subtracting the first hour's number has already turned interval ends into starts.
 
-	shown, errShown := c.wallClockInstants(since)
-	counted, errCounted := c.countedInstants(since)
+	shown, errShown := c.wallClockInstants(sinceMidnight)
+	counted, errCounted := c.elapsedHourInstants(sinceMidnight)
 	differ := -1 // This is the first row on which the two readings disagree.
 	if errShown == nil && errCounted == nil {
 		for i := range shown {
@@ -108,21 +108,21 @@ func (c *timeResolver) resolveNumberedHours() error {
 			}
 		}
 	}
-	take := shown
+	instants := shown
 	switch {
 	case c.opts.Hours == "clock" || (c.opts.Hours == "" && errCounted != nil):
 		err = errShown
 	case c.opts.Hours == "counted" || errShown != nil:
-		take, err = counted, errCounted
+		instants, err = counted, errCounted
 	case differ >= 0:
-		return withEitherHint(workload.Errorf(workload.Invalid, "%s: the clocks change on this day, and no row shows how its hours are numbered", c.RowLocation(c.rows[differ].index)),
+		return withTwoValueHint(workload.Errorf(workload.Invalid, "%s: the clocks change on this day, and no row shows how its hours are numbered", c.RowLocation(c.rows[differ].index)),
 			"hours", "counted", " where they are counted through, to 23 or 25", "clock where they are numbered as the clocks show them")
 	}
 	if err != nil {
 		return err
 	}
 	for i := range c.rows {
-		c.rows[i].at = take[i]
+		c.rows[i].at = instants[i]
 	}
 	return nil
 }
@@ -130,16 +130,16 @@ func (c *timeResolver) resolveNumberedHours() error {
 var errRepeatedHour = errors.New("an hour is there twice")
 
 // wallClockInstants returns the rows' instants if their hours follow the wall clock.
-func (c *timeResolver) wallClockInstants(since func(parsedRow) int64) ([]int64, error) {
+func (c *timeResolver) wallClockInstants(sinceMidnight func(parsedRow) int64) ([]int64, error) {
 	rows := slices.Clone(c.rows)
 	for i := range rows {
-		if since(rows[i]) >= 86400 {
+		if sinceMidnight(rows[i]) >= 86400 {
 			return nil, c.invalidHourError(rows[i])
 		}
 	}
 	other := *c
 	other.rows = rows
-	if err := other.setInstants(func(r *parsedRow) int64 { return int64(r.day[c.order])*86400 + since(*r) }); err != nil {
+	if err := other.setInstants(func(r *parsedRow) int64 { return int64(r.day[c.dateOrder])*86400 + sinceMidnight(*r) }); err != nil {
 		return nil, err
 	}
 	out := make([]int64, len(rows))
@@ -149,14 +149,14 @@ func (c *timeResolver) wallClockInstants(since func(parsedRow) int64) ([]int64, 
 	return out, nil
 }
 
-// countedInstants returns the rows' instants if their hours are counted from midnight.
-func (c *timeResolver) countedInstants(since func(parsedRow) int64) ([]int64, error) {
+// elapsedHourInstants returns the rows' Unix times if their hour numbers count the hours elapsed since midnight.
+func (c *timeResolver) elapsedHourInstants(sinceMidnight func(parsedRow) int64) ([]int64, error) {
 	out := make([]int64, len(c.rows))
 	for i, r := range c.rows {
-		midnight, _ := c.zoneOffsets.instants(int64(r.day[c.order]) * 86400)
-		next, _ := c.zoneOffsets.instants(int64(r.day[c.order]+1) * 86400)
-		out[i] = midnight[0] + since(r)
-		if out[i] >= next[0] || r.secondPass {
+		midnight, _ := c.zoneOffsets.instantsForWallTime(int64(r.day[c.dateOrder]) * 86400)
+		next, _ := c.zoneOffsets.instantsForWallTime(int64(r.day[c.dateOrder]+1) * 86400)
+		out[i] = midnight[0] + sinceMidnight(r)
+		if out[i] >= next[0] || r.inRepeatedHour {
 			return nil, c.invalidHourError(r)
 		}
 	}
@@ -168,11 +168,11 @@ func (c *timeResolver) invalidHourError(r parsedRow) error {
 	return c.RowError(r.index, fmt.Errorf("%q is no hour of %s", Cell(cells, c.hour), strings.TrimSpace(Cell(cells, c.Roles.Time))))
 }
 
-// firstHour returns the number of the hour that begins at midnight. That is 0, or 1 if hours are named by
+// firstHourNumber returns the number of the hour that begins at midnight. That is 0, or 1 if hours are named by
 // their end.
-func (c *timeResolver) firstHour() (int, error) {
+func (c *timeResolver) firstHourNumber() (int, error) {
 	lowest, highest := 100, 0
-	for _, cells := range c.Table.Rows { // Rows without a value count too.
+	for _, cells := range c.Table.Rows { // This includes the rows without a value, which c.rows lacks.
 		if n, _, ok := parseHourNumber(Cell(cells, c.hour)); ok {
 			lowest, highest = min(lowest, n), max(highest, n)
 		}
@@ -185,7 +185,7 @@ func (c *timeResolver) firstHour() (int, error) {
 	case c.opts.Times == "end", highest >= 24, endName.MatchString(c.Columns[c.hour]), c.publisher != nil && c.publisher.times == "end":
 		return 1, nil
 	}
-	return 0, withEitherHint(workload.Errorf(workload.Invalid, "%s: hour %d may begin at %d:00 or end then: no row has hour 0 or 24", c.RowLocation(c.rows[0].index), highest, highest),
+	return 0, withTwoValueHint(workload.Errorf(workload.Invalid, "%s: hour %d may begin at %d:00 or end then: no row has hour 0 or 24", c.RowLocation(c.rows[0].index), highest, highest),
 		"times", "start", "", "end")
 }
 
@@ -210,8 +210,8 @@ func (c *timeResolver) periodSeconds() (int64, error) {
 	return 3600, nil
 }
 
-// partSeconds returns the length of the parts into which another column divides an hour.
-func (c *timeResolver) partSeconds() int64 {
+// hourPartSeconds returns the length of the parts into which another column divides an hour.
+func (c *timeResolver) hourPartSeconds() int64 {
 	highest := 1
 	for _, r := range c.rows {
 		highest = max(highest, r.part)

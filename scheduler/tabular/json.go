@@ -15,7 +15,7 @@ import (
 // unwanted values cost little.
 type jsonValue string
 
-func (n jsonValue) is(kind byte) bool { return n != "" && n[0] == kind }
+func (n jsonValue) startsWith(firstByte byte) bool { return n != "" && n[0] == firstByte }
 
 // text returns the content of a scalar. It returns "" for null, objects and arrays.
 func (n jsonValue) text() string {
@@ -32,10 +32,10 @@ func (n jsonValue) text() string {
 	return s
 }
 
-// each calls f with the members of an object, or the elements of an array, until it
+// forEachChild calls f with the members of an object, or the elements of an array, until it
 // returns false.
-func (n jsonValue) each(f func(key string, v jsonValue) bool) {
-	if !n.is('{') && !n.is('[') {
+func (n jsonValue) forEachChild(f func(key string, v jsonValue) bool) {
+	if !n.startsWith('{') && !n.startsWith('[') {
 		return
 	}
 	for i := skipSpace(n, 1); n[i] != '}' && n[i] != ']'; {
@@ -93,8 +93,8 @@ func valueEnd(n jsonValue, i int) int {
 	return i
 }
 
-// ReadJSON returns the lists with times and values in a JSON document. If it has none, it returns the lists
-// that have the columns of the filter where, or else a single object with a time.
+// ReadJSON returns a table for each list of times and values in a JSON document. If there is none, it returns the
+// lists that have a column for each key of where, or else a single object with a time.
 func ReadJSON(name, text string, where map[string]string) ([]*Table, error) {
 	if !json.Valid([]byte(text)) {
 		err := json.Unmarshal([]byte(text), new(json.RawMessage))
@@ -138,40 +138,40 @@ func (f *listFinder) walk(n jsonValue, path string, metadata map[string]string, 
 	if depth > maxDepth {
 		return
 	}
-	if n.is('[') {
+	if n.startsWith('[') {
 		before := len(f.found)
-		n.each(func(_ string, v jsonValue) bool {
-			if v.is('{') && strings.Contains(string(v), "[") { // The lists may lie inside the elements.
+		n.forEachChild(func(_ string, v jsonValue) bool {
+			if v.startsWith('{') && strings.Contains(string(v), "[") { // The lists may lie inside the elements.
 				f.walk(v, path, metadata, depth+1)
 				return true
 			}
 			return false
 		})
-		if t := tableOfRows(n, path); len(f.found) == before && f.wanted(t) {
+		if t := parseRowArray(n, path); len(f.found) == before && f.wanted(t) {
 			f.add(t, path, metadata)
 		}
 		return
 	}
-	if !n.is('{') {
+	if !n.startsWith('{') {
 		return
 	}
-	metadata = metadataIn(n, metadata)
-	if t := tableOfColumns(n); f.wanted(t) {
+	metadata = mergeMetadata(n, metadata)
+	if t := parseColumnArrays(n); f.wanted(t) {
 		f.add(t, path, metadata)
 		return
 	}
-	if t := tableOfMembers(n); f.wanted(t) {
+	if t := parseKeyedRows(n); f.wanted(t) {
 		f.add(t, path, metadata)
 		return
 	}
 	var names []string // These name the columns of an array of arrays.
-	n.each(func(_ string, v jsonValue) bool {
+	n.forEachChild(func(_ string, v jsonValue) bool {
 		if list := columnNamesIn(v); list != nil {
 			names = list
 		}
 		return true
 	})
-	n.each(func(key string, v jsonValue) bool {
+	n.forEachChild(func(key string, v jsonValue) bool {
 		before := len(f.found)
 		f.walk(v, strings.TrimPrefix(path+"."+key, "."), metadata, depth+1)
 		if len(f.found) == before+1 && len(f.found[before].Columns) == len(names) && f.found[before].Columns[0] == "0" {
@@ -191,10 +191,10 @@ func (t *Table) hasTimes() bool {
 	return t != nil && len(t.Rows) > 0 && len(t.Columns) > 1 && len(t.TimeColumns()) > 0
 }
 
-// metadataIn returns the given metadata, overridden by what an object states for the lists below it.
-func metadataIn(n jsonValue, metadata map[string]string) map[string]string {
+// mergeMetadata returns metadata, overridden by the unit, currency and zone among the members of the JSON object n.
+func mergeMetadata(n jsonValue, metadata map[string]string) map[string]string {
 	own := map[string]string{}
-	n.each(func(key string, v jsonValue) bool {
+	n.forEachChild(func(key string, v jsonValue) bool {
 		if fact := metadataKind(key); fact != "" && v.text() != "" {
 			own[fact] = v.text()
 		}
@@ -225,16 +225,16 @@ func metadataKind(name string) string {
 	return ""
 }
 
-// tableOfRows reads an array of objects or of arrays.
-func tableOfRows(n jsonValue, path string) *Table {
+// parseRowArray reads an array of objects or of arrays.
+func parseRowArray(n jsonValue, path string) *Table {
 	t := &Table{}
-	n.each(func(_ string, v jsonValue) bool {
+	n.forEachChild(func(_ string, v jsonValue) bool {
 		switch {
-		case v.is('{'):
+		case v.startsWith('{'):
 			t.Rows = append(t.Rows, t.appendObject(v, "", nil, 0))
-		case v.is('['):
+		case v.startsWith('['):
 			row := make([]string, 0, len(t.Columns))
-			v.each(func(_ string, c jsonValue) bool {
+			v.forEachChild(func(_ string, c jsonValue) bool {
 				row = append(row, c.text())
 				return true
 			})
@@ -260,15 +260,15 @@ func (t *Table) appendObject(n jsonValue, path string, row []string, depth int) 
 	if row == nil {
 		row = make([]string, 0, len(t.Columns)+1)
 	}
-	n.each(func(key string, v jsonValue) bool {
+	n.forEachChild(func(key string, v jsonValue) bool {
 		if path != "" {
 			key = path + "." + key
 		}
-		if v.is('{') && depth < 3 {
+		if v.startsWith('{') && depth < 3 {
 			row = t.appendObject(v, key, row, depth+1)
 			return true
 		}
-		if v.is('[') || v.is('{') {
+		if v.startsWith('[') || v.startsWith('{') {
 			return true
 		}
 		at := len(row)
@@ -291,7 +291,7 @@ func (t *Table) appendObject(n jsonValue, path string, row []string, depth int) 
 	return row
 }
 
-// maxColumns bounds the width of a table. An object with more members uses its keys as data.
+// maxColumns bounds the width of a table. A JSON object with more members has data as its keys, not column names.
 const maxColumns = 1000
 
 // nameArrayColumns names the columns of an array of arrays. It uses the first row if that is a header, and it
@@ -314,8 +314,8 @@ func (t *Table) nameArrayColumns(path string) {
 	}
 }
 
-// candleColumns returns the names of the prices in an exchange's candles, or nil. Exchanges use several
-// orders, so it takes the only one in which low and high enclose the other prices.
+// candleColumns returns the names of the open, high, low and close columns in an exchange's candlestick rows.
+// Exchanges order them differently, so it returns the only order in which low and high enclose the others, or nil.
 func candleColumns(rows [][]string) []string {
 	var fit [][]string
 	for _, names := range [][]string{{"open", "high", "low", "close"}, {"low", "high", "open", "close"}, {"open", "close", "high", "low"}} {
@@ -351,13 +351,13 @@ func isCandle(row, names []string) bool {
 // any other value.
 func columnNamesIn(n jsonValue) []string {
 	var names []string
-	if !n.is('[') {
+	if !n.startsWith('[') {
 		return nil
 	}
-	n.each(func(_ string, v jsonValue) bool {
+	n.forEachChild(func(_ string, v jsonValue) bool {
 		name := v.text()
-		if v.is('{') {
-			v.each(func(key string, m jsonValue) bool {
+		if v.startsWith('{') {
+			v.forEachChild(func(key string, m jsonValue) bool {
 				if key == "name" {
 					name = m.text()
 				}
@@ -374,16 +374,16 @@ func columnNamesIn(n jsonValue) []string {
 	return names
 }
 
-// tableOfColumns reads an object with an array for each column. It ignores arrays that are shorter than the
+// parseColumnArrays reads an object with an array for each column. It ignores arrays that are shorter than the
 // longest.
-func tableOfColumns(n jsonValue) *Table {
+func parseColumnArrays(n jsonValue) *Table {
 	t := &Table{}
 	var all [][]string
-	n.each(func(key string, v jsonValue) bool {
+	n.forEachChild(func(key string, v jsonValue) bool {
 		var column []string
-		flat := v.is('[')
-		v.each(func(_ string, c jsonValue) bool {
-			flat = flat && !c.is('{') && !c.is('[')
+		flat := v.startsWith('[')
+		v.forEachChild(func(_ string, c jsonValue) bool {
+			flat = flat && !c.startsWith('{') && !c.startsWith('[')
 			column = append(column, c.text())
 			return flat
 		})
@@ -409,20 +409,20 @@ func tableOfColumns(n jsonValue) *Table {
 	return t
 }
 
-// tableOfMembers reads an object whose members are the rows. Their keys are either times or names, such as
+// parseKeyedRows reads an object whose members are the rows. Their keys are either times or names, such as
 // those of coins.
-func tableOfMembers(n jsonValue) *Table {
+func parseKeyedRows(n jsonValue) *Table {
 	t := &Table{Columns: []string{"time"}, Unordered: true}
 	times, objects := true, true
-	n.each(func(key string, v jsonValue) bool {
-		times = times && (IsTime(key) || isNumericTime(key)) && !v.is('[')
-		objects = objects && v.is('{')
+	n.forEachChild(func(key string, v jsonValue) bool {
+		times = times && (IsTime(key) || isNumericTime(key)) && !v.startsWith('[')
+		objects = objects && v.startsWith('{')
 		if !times && !objects {
 			t.Rows = nil
 			return false
 		}
 		row := []string{key}
-		if v.is('{') {
+		if v.startsWith('{') {
 			row = t.appendObject(v, "", row, 3)
 		} else {
 			row = append(row, v.text())
@@ -443,13 +443,13 @@ func tableOfMembers(n jsonValue) *Table {
 
 // findSingleRow looks for one object with a time and values, in a document without any list.
 func (f *listFinder) findSingleRow(n jsonValue, metadata map[string]string, depth int) {
-	if !n.is('{') || depth > maxDepth {
+	if !n.startsWith('{') || depth > maxDepth {
 		return
 	}
-	metadata = metadataIn(n, metadata)
+	metadata = mergeMetadata(n, metadata)
 	t := &Table{}
-	n.each(func(key string, v jsonValue) bool {
-		if !v.is('{') && !v.is('[') && len(t.Columns) < maxColumns {
+	n.forEachChild(func(key string, v jsonValue) bool {
+		if !v.startsWith('{') && !v.startsWith('[') && len(t.Columns) < maxColumns {
 			t.Columns = append(t.Columns, key)
 			t.Rows = [][]string{append(slices.Concat(t.Rows...), v.text())}
 		}
@@ -459,7 +459,7 @@ func (f *listFinder) findSingleRow(n jsonValue, metadata map[string]string, dept
 		f.add(t, "", metadata)
 		return
 	}
-	n.each(func(_ string, v jsonValue) bool {
+	n.forEachChild(func(_ string, v jsonValue) bool {
 		f.findSingleRow(v, metadata, depth+1)
 		return len(f.found) == 0
 	})

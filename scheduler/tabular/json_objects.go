@@ -10,7 +10,7 @@ import (
 
 // Object is a JSON object, reduced to its scalar members.
 type Object struct {
-	Key    string            // The parent holds the object under this key.
+	Key    string            // This is the object's key in its parent object, or "".
 	Fields map[string]string // It holds the text of each scalar member.
 }
 
@@ -24,11 +24,11 @@ func JSONObjects(text string) []Object {
 	var walk func(name string, n jsonValue, depth int)
 	walk = func(name string, n jsonValue, depth int) {
 		own := Object{Key: name, Fields: map[string]string{}}
-		n.each(func(key string, v jsonValue) bool {
-			nested := v.is('{') || v.is('[')
+		n.forEachChild(func(key string, v jsonValue) bool {
+			nested := v.startsWith('{') || v.startsWith('[')
 			if nested && depth < maxDepth {
 				walk(key, v, depth+1)
-			} else if !nested && n.is('{') {
+			} else if !nested && n.startsWith('{') {
 				own.Fields[key] = strings.TrimSpace(v.text())
 			}
 			return true
@@ -44,7 +44,8 @@ func JSONObjects(text string) []Object {
 // FieldIs reports whether a field has the given value, ignoring case.
 func (o Object) FieldIs(field, value string) bool { return strings.EqualFold(o.Fields[field], value) }
 
-// Positive reads a field that must be above 0. Sources write 0, -1 or null for a figure that they lack.
+// Positive parses a field as a decimal number, and fails unless it is above 0. Data sources write 0, -1 or null for
+// a figure that they lack.
 func (o Object) Positive(field string) (*big.Rat, error) {
 	text := o.Fields[field]
 	if text == "" {

@@ -57,19 +57,19 @@ func nextPathStep(path string) (key any, rest string, ok bool) {
 
 // member returns a member by its name, or an element by its index. The index -1 is the last element.
 func (n jsonValue) member(key any) (found jsonValue, has bool) {
-	at, placed := key.(int)
-	if placed != n.is('[') {
+	index, isIndex := key.(int)
+	if isIndex != n.startsWith('[') {
 		return "", false
 	}
-	if placed && at < 0 {
-		n.each(func(string, jsonValue) bool { at++; return true })
-		if at < 0 {
+	if isIndex && index < 0 {
+		n.forEachChild(func(string, jsonValue) bool { index++; return true })
+		if index < 0 {
 			return "", false
 		}
 	}
 	i := 0
-	n.each(func(name string, v jsonValue) bool {
-		if (placed && i == at) || (!placed && name == key) {
+	n.forEachChild(func(name string, v jsonValue) bool {
+		if (isIndex && i == index) || (!isIndex && name == key) {
 			found, has = v, true
 			return false
 		}

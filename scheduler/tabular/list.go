@@ -34,7 +34,7 @@ func ReadList(name string, in Text, sheet string, score func(row []string) int) 
 	if in.Note != "" {
 		t.AddNote("%s", in.Note)
 	}
-	at, _ := bestHeader(t.Rows, score)
+	at, _ := findBestHeader(t.Rows, score)
 	header := t.Rows[at]
 	for _, cell := range header {
 		t.Columns = append(t.Columns, strings.Join(strings.Fields(cell), " "))
@@ -54,23 +54,23 @@ func ReadList(name string, in Text, sheet string, score func(row []string) int) 
 	return t, nil
 }
 
-// bestHeader returns the first row with the highest score.
-func bestHeader(rows [][]string, score func([]string) int) (at, best int) {
+// findBestHeader returns the index and the score of the row that is most likely the header. The first row wins a tie.
+func findBestHeader(rows [][]string, score func([]string) int) (index, bestScore int) {
 	for i, row := range rows[:min(len(rows), maxTitleRows)] {
-		if n := score(row); n > best {
-			at, best = i, n
+		if n := score(row); n > bestScore {
+			index, bestScore = i, n
 		}
 	}
-	return at, best
+	return index, bestScore
 }
 
 // readListSheet returns the named sheet, or else the only visible sheet that has a header.
-func readListSheet(name, text, want string, score func([]string) int) (*Table, error) {
+func readListSheet(name, text, sheetName string, score func([]string) int) (*Table, error) {
 	b, err := openWorkbook(name, text)
 	if err != nil {
 		return nil, err
 	}
-	sheets, err := b.sheets()
+	sheets, err := b.listSheets()
 	if err == nil {
 		err = b.readSharedParts()
 	}
@@ -81,7 +81,7 @@ func readListSheet(name, text, want string, score func([]string) int) (*Table, e
 	var read, lists []*Table
 	for _, s := range sheets {
 		names = append(names, s.name)
-		if (s.hidden && want == "") || (want != "" && !strings.EqualFold(strings.TrimSpace(s.name), want)) {
+		if (s.hidden && sheetName == "") || (sheetName != "" && !strings.EqualFold(strings.TrimSpace(s.name), sheetName)) {
 			continue
 		}
 		t, err := b.readSheet(s)
@@ -89,13 +89,13 @@ func readListSheet(name, text, want string, score func([]string) int) (*Table, e
 			return nil, err
 		}
 		read = append(read, t)
-		if _, n := bestHeader(t.Rows, score); n > 0 {
+		if _, n := findBestHeader(t.Rows, score); n > 0 {
 			lists, listNames = append(lists, t), append(listNames, s.name)
 		}
 	}
 	switch {
 	case len(read) == 0:
-		return nil, workload.Errorf(workload.Invalid, "%s: there is no sheet %q", name, want).Hint("sheets: %s", JoinNames(names))
+		return nil, workload.Errorf(workload.Invalid, "%s: there is no sheet %q", name, sheetName).Hint("sheets: %s", JoinNames(names))
 	case len(lists) == 0:
 		return read[0], nil
 	case len(lists) > 1:
@@ -105,20 +105,20 @@ func readListSheet(name, text, want string, score func([]string) int) (*Table, e
 	return lists[0], nil
 }
 
-// ruler matches the line of dashes below the header of aligned columns.
-var ruler = pattern.New(`(?m)^ *-{2,}( +-{2,})+ *\r?$`)
+// headerUnderline matches the line of dashes below the header of aligned columns.
+var headerUnderline = pattern.New(`(?m)^ *-{2,}( +-{2,})+ *\r?$`)
 
-// readListText splits text at the separator that gives the best header. The rows cannot decide, because
-// cells such as cpu=8,mem=64G are full of other separators.
+// readListText splits text at the separator that gives the header with the highest score. Counting separators in
+// the data rows would mislead, because cells such as cpu=8,mem=64G are full of other separators.
 func readListText(name, text string, score func([]string) int) (*Table, error) {
 	start := text[:min(len(text), 64<<10)]
-	if line := ruler.FindString(start); line != "" {
+	if line := headerUnderline.FindString(start); line != "" {
 		return splitAligned(name, text, strings.TrimRight(line, "\r")), nil
 	}
 	sep, best := detectSeparator(text), 0
 	for _, mark := range string(sep) + ";\t|," {
-		t, _ := splitFields(name, start, mark) // An error in the chosen reading is returned below.
-		if _, n := bestHeader(t.Rows, score); n > best {
+		t, _ := splitFields(name, start, mark) // The call below returns the error for the chosen separator.
+		if _, n := findBestHeader(t.Rows, score); n > best {
 			sep, best = mark, n
 		}
 	}
@@ -151,20 +151,22 @@ func splitFields(name, text string, sep rune) (*Table, error) {
 	}
 }
 
-// isComment reports whether a row is commented out. The cells "#" and "#12" number the rows of a list.
+// isComment reports whether a row is commented out with #. A first cell "#" is instead the header of a column of
+// row numbers, and "#12" below that header is such a number.
 func isComment(row []string, above [][]string) bool {
 	rest, marked := strings.CutPrefix(row[0], "#")
 	if !marked {
 		return false
 	}
 	numbering := strings.Trim(rest, "0123456789 ") == "" && len(row) > 1
-	if numbering && len(above) > 0 && rest != "" { // A commented row of a trace begins with a number too.
+	if numbering && len(above) > 0 && rest != "" { // A job trace's row that is commented out also looks like "#12".
 		return !slices.ContainsFunc(above[:min(len(above), maxTitleRows)], func(r []string) bool { return r[0] == "#" })
 	}
 	return !numbering
 }
 
-// splitAligned cuts each line where the dashes of a ruler end.
+// splitAligned reads text in aligned columns. rule is the line of dashes below the header, and each column ends
+// where a run of its dashes ends.
 func splitAligned(name, text, rule string) *Table {
 	var ends []int
 	for i := range len(rule) {
@@ -189,8 +191,8 @@ func splitAligned(name, text, rule string) *Table {
 	return t
 }
 
-// NumberFormatOf finds the separators of a column, as for the values of a series. decimal is "comma",
-// "point", or empty to let the table decide.
+// NumberFormatOf finds the decimal and group separators of a column. decimal is "comma", "point", or empty to
+// detect them from the cells.
 func (t *Table) NumberFormatOf(column int, decimal string) (NumberFormat, error) {
 	rows := make([]parsedRow, len(t.Rows))
 	for i := range rows {
@@ -198,5 +200,5 @@ func (t *Table) NumberFormatOf(column int, decimal string) (NumberFormat, error)
 	}
 	var opts Options
 	opts.Decimal = decimal
-	return t.numberFormat(rows, Roles{-1, -1, -1, -1, -1, column}, opts)
+	return t.detectValueFormat(rows, Roles{-1, -1, -1, -1, -1, column}, opts)
 }

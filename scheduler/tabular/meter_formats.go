@@ -10,68 +10,69 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// readingColumns are the columns of the table that a national meter format becomes.
-var readingColumns = []string{"time", "meter", "flow", "kWh"}
+// meterReadingColumns are the columns of the table into which NEM12 and Green Button meter files are converted.
+var meterReadingColumns = []string{"time", "meter", "flow", "kWh"}
 
 var nem12Start = pattern.New(`^(sep=.\s+)?"?(100[",;|\t ]+NEM12|200[",;|\t ]+[0-9A-Z]{10,11}[",;|\t ]+[A-Z][0-9A-Z])`)
 
-// marketTime is the clock of Australia's market, which has no summer time.
-var marketTime = time.FixedZone("", 10*3600)
+// australianMarketZone is the clock of Australia's market, which has no summer time.
+var australianMarketZone = time.FixedZone("", 10*3600)
 
-// readNEM12 reads AEMO's interval data. A record 200 names a channel, whose suffix begins with E
-// for energy drawn and with B for energy fed in. Each 300 below it has the intervals of a day.
+// readNEM12 reads an Australian meter file in AEMO's NEM12 format. A record of type 200 names a channel, whose
+// suffix begins with E for consumption and with B for export. Each record of type 300 below it has a day's
+// readings.
 func readNEM12(name, text string) (*Table, error) {
 	all, lines, err := ReadRows(name, []byte(text))
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Name: name, Columns: slices.Clone(readingColumns), machineWritten: true, Unordered: true}
+	t := &Table{Name: name, Columns: slices.Clone(meterReadingColumns), machineWritten: true, Unordered: true}
 	var meter, flow string
-	var minutes, zeros int
+	var minutes, exponent int
 	days := map[[2]string]int{} // It maps a meter and a day to the index of their first row.
 	for i, row := range all {
-		wrong := func(format string, args ...any) error {
+		lineError := func(format string, args ...any) error {
 			return workload.Errorf(workload.Invalid, "%s:%d: %w", name, lines[i], workload.Errorf(workload.Invalid, format, args...)).Hint("take the NEM12 file as the provider sent it")
 		}
 		switch strings.TrimSpace(row[0]) {
 		default:
-			return nil, wrong("expected a record 100 to 900, and found %.40q", row[0])
+			return nil, lineError("expected a record 100 to 900, and found %.40q", row[0])
 		case "200":
 			suffix := strings.ToUpper(strings.TrimSpace(Cell(row, 4)))
 			meter, flow = strings.TrimSpace(Cell(row, 1))+" "+suffix, map[string]string{"E": "consumption", "B": "export"}[suffix[:min(len(suffix), 1)]]
 			power, known := powersOfTen[strings.ToLower(strings.TrimSpace(Cell(row, 7)))]
 			minutes, _ = strconv.Atoi(strings.TrimSpace(Cell(row, 8)))
-			zeros = power - 3
+			exponent = power - 3
 			if minutes < 1 || 1440%minutes != 0 || (flow != "" && !known) {
-				return nil, wrong("expected a unit such as kWh and the minutes of an interval, and found %q and %q", Cell(row, 7), Cell(row, 8))
+				return nil, lineError("expected a unit such as kWh and the minutes of an interval, and found %q and %q", Cell(row, 7), Cell(row, 8))
 			}
 		case "100", "400", "500", "900":
 		case "300":
-			day, err := time.ParseInLocation("20060102", strings.TrimSpace(Cell(row, 1)), marketTime)
+			day, err := time.ParseInLocation("20060102", strings.TrimSpace(Cell(row, 1)), australianMarketZone)
 			if err != nil || minutes == 0 {
-				return nil, wrong("expected a day such as 20261120 below a record 200, and found %q", Cell(row, 1))
+				return nil, lineError("expected a day such as 20261120 below a record 200, and found %q", Cell(row, 1))
 			}
 			values := row[2:]
 			if end := slices.IndexFunc(values, func(c string) bool { return !IsDecimal(strings.TrimSpace(c)) }); end >= 0 {
 				values = values[:end]
 			}
 			if len(values) != 1440/minutes {
-				return nil, wrong("expected %d values for intervals of %d minutes, and found %d", 1440/minutes, minutes, len(values))
+				return nil, lineError("expected %d values for intervals of %d minutes, and found %d", 1440/minutes, minutes, len(values))
 			}
 			// The record has reactive energy or no data.
 			if flow == "" || strings.HasPrefix(strings.TrimSpace(Cell(row, 2+len(values))), "N") {
 				continue
 			}
-			at, again := days[[2]string{meter, Cell(row, 1)}]
-			if again && (at+len(values) > len(t.Rows) || t.Lines[at] != t.Lines[at+len(values)-1]) {
-				return nil, wrong("the day %s appears a second time, with other intervals", Cell(row, 1))
+			at, seen := days[[2]string{meter, Cell(row, 1)}]
+			if seen && (at+len(values) > len(t.Rows) || t.Lines[at] != t.Lines[at+len(values)-1]) {
+				return nil, lineError("the day %s appears a second time, with other intervals", Cell(row, 1))
 			}
-			if !again { // A later version of a day overwrites the earlier one.
+			if !seen { // A later version of a day overwrites the earlier one.
 				at, t.Rows, t.Lines = len(t.Rows), append(t.Rows, make([][]string, len(values))...), append(t.Lines, make([]int, len(values))...)
 				days[[2]string{meter, Cell(row, 1)}] = at
 			}
 			for n, v := range values {
-				t.Rows[at+n], t.Lines[at+n] = []string{day.Add(time.Duration(n*minutes) * time.Minute).Format(time.RFC3339), meter, flow, shiftDecimal(strings.TrimSpace(v), zeros)}, lines[i]
+				t.Rows[at+n], t.Lines[at+n] = []string{day.Add(time.Duration(n*minutes) * time.Minute).Format(time.RFC3339), meter, flow, shiftDecimal(strings.TrimSpace(v), exponent)}, lines[i]
 			}
 		}
 	}
@@ -85,18 +86,18 @@ const (
 	espiDelta     = "4"
 )
 
-// readGreenButton reads the watt-hours of an ESPI feed. If a usage point has intervals of several lengths,
-// such as days and quarter hours, only the shortest count.
-func readGreenButton(name string, root *element) (*Table, error) {
+// readGreenButton reads the energy readings of a Green Button (ESPI) meter file. If a usage point has intervals of
+// several lengths, such as days and quarter hours, it keeps only the shortest.
+func readGreenButton(name string, root *xmlElement) (*Table, error) {
 	entries := root.findAll("entry")
 	if len(entries) == 0 {
-		entries = []*element{root}
+		entries = []*xmlElement{root}
 	}
 	types, others := readingTypes(entries), []string{}
 	type channel struct{ point, flow string }
 	type block struct {
 		channel
-		kind    *element
+		kind    *xmlElement
 		seconds int
 		rows    [][]string
 	}
@@ -107,43 +108,43 @@ func readGreenButton(name string, root *element) (*Table, error) {
 		if len(readings) == 0 {
 			continue
 		}
-		place := slices.Concat(links(e, "up"), links(e, "self"), []string{""})[0]
-		of, _, _ := strings.Cut(place, "/IntervalBlock")
-		kind := types[of]
+		blockURL := slices.Concat(linkTargets(e, "up"), linkTargets(e, "self"), []string{""})[0]
+		readingURL, _, _ := strings.Cut(blockURL, "/IntervalBlock")
+		kind := types[readingURL]
 		if kind == nil {
 			kind = types[""]
 			if kind == nil {
-				return nil, workload.Errorf(workload.Invalid, "%s: expected a ReadingType that gives the unit of %q, and found none", name, place).Hint("download the whole Green Button file")
+				return nil, workload.Errorf(workload.Invalid, "%s: expected a ReadingType that gives the unit of %q, and found none", name, blockURL).Hint("download the whole Green Button file")
 			}
 		}
-		if how := kind.value("accumulationBehaviour"); kind.value("uom") != espiWattHours || (how != "" && how != espiDelta) {
-			others = append(others, "uom "+kind.value("uom"))
+		if how := kind.descendantText("accumulationBehaviour"); kind.descendantText("uom") != espiWattHours || (how != "" && how != espiDelta) {
+			others = append(others, "uom "+kind.descendantText("uom"))
 			continue
 		}
-		zeros, err := strconv.Atoi(kind.value("powerOfTenMultiplier"))
-		if (err != nil && kind.value("powerOfTenMultiplier") != "") || zeros < -12 || zeros > 12 {
-			return nil, workload.Errorf(workload.Invalid, "%s: expected a power of ten, and found %q", name, kind.value("powerOfTenMultiplier"))
+		exponent, err := strconv.Atoi(kind.descendantText("powerOfTenMultiplier"))
+		if (err != nil && kind.descendantText("powerOfTenMultiplier") != "") || exponent < -12 || exponent > 12 {
+			return nil, workload.Errorf(workload.Invalid, "%s: expected a power of ten, and found %q", name, kind.descendantText("powerOfTenMultiplier"))
 		}
 		b := block{channel: channel{flow: "consumption"}, kind: kind}
-		b.point, _, _ = strings.Cut(of, "/MeterReading")
+		b.point, _, _ = strings.Cut(readingURL, "/MeterReading")
 		b.point = b.point[strings.LastIndexByte(b.point, '/')+1:]
-		if kind.value("flowDirection") == espiReverse {
+		if kind.descendantText("flowDirection") == espiReverse {
 			b.flow = "export"
 		}
-		b.seconds, _ = strconv.Atoi(readings[0].value("duration"))
+		b.seconds, _ = strconv.Atoi(readings[0].descendantText("duration"))
 		for _, r := range readings {
-			v := r.value("value")
+			v := r.descendantText("value")
 			if IsDecimal(v) {
-				v = shiftDecimal(v, zeros-3)
+				v = shiftDecimal(v, exponent-3)
 			}
-			b.rows = append(b.rows, []string{r.value("start"), "point " + b.point, b.flow, v})
+			b.rows = append(b.rows, []string{r.descendantText("start"), "point " + b.point, b.flow, v})
 		}
 		if lowest, seen := finest[b.channel]; !seen || b.seconds < lowest.seconds {
 			finest[b.channel] = b
 		}
 		blocks = append(blocks, b)
 	}
-	t := &Table{Name: name, Columns: slices.Clone(readingColumns), machineWritten: true, Unordered: true}
+	t := &Table{Name: name, Columns: slices.Clone(meterReadingColumns), machineWritten: true, Unordered: true}
 	for _, b := range blocks {
 		if b.kind == finest[b.channel].kind {
 			t.Rows = append(t.Rows, b.rows...)
@@ -155,15 +156,15 @@ func readGreenButton(name string, root *element) (*Table, error) {
 	return t, nil
 }
 
-// readingTypes maps the address of each MeterReading to its type. If the file has only one type, the key ""
-// holds it too.
-func readingTypes(entries []*element) map[string]*element {
-	bySelf, types := map[string]*element{}, map[string]*element{}
-	var all []*element
+// readingTypes maps the URL of each MeterReading in a Green Button file to its ReadingType element. If the file has
+// only one ReadingType, that is also stored under the key "".
+func readingTypes(entries []*xmlElement) map[string]*xmlElement {
+	bySelf, types := map[string]*xmlElement{}, map[string]*xmlElement{}
+	var all []*xmlElement
 	for _, e := range entries {
 		if kind := e.findFirst("ReadingType"); kind != nil {
 			all = append(all, kind)
-			for _, self := range links(e, "self") {
+			for _, self := range linkTargets(e, "self") {
 				bySelf[self] = kind
 			}
 		}
@@ -175,9 +176,9 @@ func readingTypes(entries []*element) map[string]*element {
 		if e.findFirst("MeterReading") == nil {
 			continue
 		}
-		related := links(e, "related")
+		related := linkTargets(e, "related")
 		if i := slices.IndexFunc(related, func(to string) bool { return bySelf[to] != nil }); i >= 0 {
-			for _, self := range links(e, "self") {
+			for _, self := range linkTargets(e, "self") {
 				types[self] = bySelf[related[i]]
 			}
 		}
@@ -185,11 +186,11 @@ func readingTypes(entries []*element) map[string]*element {
 	return types
 }
 
-func links(entry *element, rel string) (to []string) {
+func linkTargets(entry *xmlElement, rel string) (hrefs []string) {
 	for _, l := range entry.children {
-		if l.name == "link" && l.value("rel") == rel {
-			to = append(to, strings.TrimSuffix(l.value("href"), "/"))
+		if l.name == "link" && l.descendantText("rel") == rel {
+			hrefs = append(hrefs, strings.TrimSuffix(l.descendantText("href"), "/"))
 		}
 	}
-	return to
+	return hrefs
 }

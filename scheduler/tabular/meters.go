@@ -39,7 +39,7 @@ func ReadMeters(path string, columns []string, opts Options) (meters []Meter, no
 		if err != nil {
 			return nil, nil, WithFlagHint(err)
 		}
-		some, err := t.meters(opts)
+		some, err := t.splitByMeter(opts)
 		if err != nil {
 			return nil, nil, WithFlagHint(err)
 		}
@@ -52,39 +52,39 @@ func ReadMeters(path string, columns []string, opts Options) (meters []Meter, no
 	return meters, slices.Compact(notes), nil
 }
 
-func (t *Table) meters(opts Options) ([]Meter, error) {
+func (t *Table) splitByMeter(opts Options) ([]Meter, error) {
 	if err := t.Filter(opts.Where); err != nil {
 		return nil, err
 	}
-	var ids []int
+	var idColumns []int
 	for c, name := range t.Columns {
 		if meterName.MatchString(NormalizeWords(name)) {
-			ids = append(ids, c)
+			idColumns = append(idColumns, c)
 		} else if _, picked := opts.Where[name]; !picked && (flowName.MatchString(NormalizeWords(name)) || metadataKind(name) == "unit") {
 			t.keepConsumption(c)
 		}
 	}
 	opts.Where = nil
-	of := map[string]*Table{}
+	tableByMeter := map[string]*Table{}
 	var names []string
 	for i, row := range t.Rows {
 		var words []string
-		for _, c := range ids {
+		for _, c := range idColumns {
 			words = append(words, trimCell(Cell(row, c)))
 		}
 		name := strings.Join(words, " ")
 		// A row without a time is a total.
-		if i > 0 && len(ids) > 0 && !slices.ContainsFunc(row, func(c string) bool { return IsTime(c) || isNumericTime(c) }) {
+		if i > 0 && len(idColumns) > 0 && !slices.ContainsFunc(row, func(c string) bool { return IsTime(c) || isNumericTime(c) }) {
 			continue
 		}
-		if of[name] == nil {
+		if tableByMeter[name] == nil {
 			own := *t
 			own.Rows, own.Lines, own.Notes = nil, nil, nil
-			of[name], names = &own, append(names, name)
+			tableByMeter[name], names = &own, append(names, name)
 		}
-		of[name].Rows = append(of[name].Rows, row)
+		tableByMeter[name].Rows = append(tableByMeter[name].Rows, row)
 		if t.Lines != nil {
-			of[name].Lines = append(of[name].Lines, t.Lines[i])
+			tableByMeter[name].Lines = append(tableByMeter[name].Lines, t.Lines[i])
 		}
 	}
 	if len(names) == 0 {
@@ -92,11 +92,11 @@ func (t *Table) meters(opts Options) ([]Meter, error) {
 	}
 	var out []Meter
 	for _, name := range names {
-		own := of[name]
-		for _, c := range ids {
+		own := tableByMeter[name]
+		for _, c := range idColumns {
 			own.clearColumn(c)
 		}
-		s, err := own.series(opts)
+		s, err := own.toSeries(opts)
 		if err == nil {
 			err = s.checkNotCumulative(t.Name)
 		}

@@ -52,7 +52,7 @@ var digitCleaner = strings.NewReplacer(" ", "", "\u00a0", "", "\u202f", "", "'",
 
 // SplitAmount splits a cell into its number and the text around it, such as a currency sign. It reads both
 // (12.50) and 12.50- as -12.50.
-func SplitAmount(cell string) (digits, sign string) {
+func SplitAmount(cell string) (digits, symbol string) {
 	if IsDecimal(cell) {
 		return cell, ""
 	}
@@ -102,9 +102,9 @@ var (
 	digitGroups  = pattern.New(`^-?[0-9]{1,3}([.,][0-9]{3})+([.,][0-9]*)?$`)
 )
 
-// DetectNumberFormat finds the separators of a column. One cell may not show them: 1.234 is above a thousand
-// if another cell is 47,50. If no cell decides, the second result is a cell that can be read both ways.
-func DetectNumberFormat(cells iter.Seq[string]) (m NumberFormat, open string) {
+// DetectNumberFormat finds the decimal and group separators of a column. One cell may not show them: 1.234 is above
+// a thousand if another cell is 47,50. If no cell shows them, ambiguousCell is one that can be read both ways.
+func DetectNumberFormat(cells iter.Seq[string]) (m NumberFormat, ambiguousCell string) {
 	for cell := range cells {
 		if !strings.ContainsAny(cell, ".,") {
 			continue
@@ -120,14 +120,14 @@ func DetectNumberFormat(cells iter.Seq[string]) (m NumberFormat, open string) {
 			}
 			return decimalPoint, ""
 		case points+commas == 1 && HasDigitGroups(v) && v[0] != '0':
-			open = cell
+			ambiguousCell = cell
 		case commas == 1, points > 1:
 			return decimalComma, ""
 		default:
 			return decimalPoint, ""
 		}
 	}
-	return decimalPoint, open
+	return decimalPoint, ambiguousCell
 }
 
 // Normalize rewrites a number with a decimal point and without group separators.

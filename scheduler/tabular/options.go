@@ -2,8 +2,8 @@ package tabular
 
 import "github.com/sluice-project/sluice/scheduler/config"
 
-// Options hold what a Feed or a person says about a series, beyond what its file states. If neither settles a
-// question, the reader returns an error that asks it.
+// Options are the settings with which a Feed or a user describes a series, beyond what its file states. If the file
+// is still ambiguous, the reader returns an error that names the option to set.
 type Options struct {
 	config.FeedSource // Only the keys that describe a series are used.
 	// Unit and Currency are those in which the values are returned. If both are empty, the file's own apply.
@@ -16,6 +16,6 @@ type Options struct {
 	Bounded bool
 	// AnyCurrency accepts prices in another currency, without converting them.
 	AnyCurrency bool
-	// Converts lists the pairs of currencies for which the values serve as the exchange rate.
+	// Converts lists the pairs of currencies between which the caller will convert, with the values as exchange rates.
 	Converts [][2]string
 }

@@ -19,7 +19,7 @@ type Publisher struct {
 	times     string            // It is "end" if times end intervals, and "short end" if only those below an hour do.
 	dates     string            // It is "day-first" or "month-first".
 	units     map[string]string // Keys are column names in lower case without blanks, or * for all others.
-	base      string            // A central bank's columns give the price of one unit of this currency.
+	base      string            // For a central bank, this is the base currency of its exchange rates.
 }
 
 var publishers = []Publisher{
@@ -63,8 +63,8 @@ func publisherOf(columns []string) *Publisher {
 	return &publishers[i]
 }
 
-// unit returns the documented unit of a column. A unit that begins with a slash lacks its currency, which the
-// file then states.
+// unit returns the unit that the publisher documents for a column, or "". A unit such as "/MWh" lacks its currency,
+// which the file then states.
 func (p *Publisher) unit(column string) string {
 	if p == nil {
 		return ""

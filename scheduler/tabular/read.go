@@ -41,7 +41,7 @@ func DecodeFile(path string) (Text, error) {
 var yamlStart = pattern.New(`^(---\s|- |[A-Za-z_][\w-]*:(\s|$))`)
 
 // ParseSeries reads a series from decoded CSV, a workbook, JSON, YAML or XML. Errors begin with name and the
-// line. If neither the data nor opts settles a question, the error's hint says how to answer it. Rows without
+// line. If the data is ambiguous despite opts, the error's hint names the option to set. Rows without
 // a value are left out, so the value before them stays in force.
 func ParseSeries(name string, in Text, opts Options) (Series, error) {
 	if opts.Unit != "" {
@@ -53,7 +53,7 @@ func ParseSeries(name string, in Text, opts Options) (Series, error) {
 	if err != nil {
 		return Series{}, err
 	}
-	return t.series(opts)
+	return t.toSeries(opts)
 }
 
 // parseTable detects the format of a file and reads it as a table.
@@ -92,8 +92,8 @@ func parseTable(name string, in Text, opts *Options) (t *Table, err error) {
 	return t, err
 }
 
-// series converts the rows and the column that opts selects into a series.
-func (t *Table) series(opts Options) (Series, error) {
+// toSeries converts the rows and the column that opts selects into a series.
+func (t *Table) toSeries(opts Options) (Series, error) {
 	if len(t.Rows) == 0 {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: the series is empty: there is no row below the header", t.HeaderLocation())
 	}
@@ -107,24 +107,24 @@ func (t *Table) series(opts Options) (Series, error) {
 		}
 	}
 	r, ends := t.TimeRoles()
-	present := r.Time < 0 && len(opts.Where) > 0
-	if r.Time < 0 && !present {
+	isCurrentValue := r.Time < 0 && len(opts.Where) > 0
+	if r.Time < 0 && !isCurrentValue {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: %q is not a time: use 2026-11-20, 2026-11-20T15 or RFC 3339", t.RowLocation(0), Cell(t.Rows[0], 0)).
 			Hint("one column has to give the time; these were found: %s", JoinNames(t.Columns))
 	}
-	if !present && t.hasZone(r.Time) && slices.ContainsFunc(t.TimeColumns(), func(c int) bool { return !t.hasZone(c) && !publishedName.MatchString(t.Columns[c]) }) {
-		opts.Zone = "" // The given zone describes the other column of times.
+	if !isCurrentValue && t.hasZone(r.Time) && slices.ContainsFunc(t.TimeColumns(), func(c int) bool { return !t.hasZone(c) && !publicationTimeName.MatchString(t.Columns[c]) }) {
+		opts.Zone = "" // The zone option is meant for the time column that states no zone, which is not read.
 	}
 	if opts.Currency == "" && strings.HasPrefix(opts.Unit, "ct/") { // Without a currency, cents of any currency are accepted.
 		opts.AnyCurrency = true
 	}
 	want, _ := ParseUnit(opts.Unit, "")
-	// The order of a pair does not tell its currency.
+	// In a unit such as EUR/USD either half may be the currency, so prefer the one in the options.
 	if _, _, pair := config.Pair(opts.Unit); want.currency == "" || (pair && opts.Currency != "") {
 		want.currency = opts.Currency
 	}
-	if present {
-		return t.currentValue(r, opts, want)
+	if isCurrentValue {
+		return t.readCurrentValue(r, opts, want)
 	}
 	if err := t.chooseValueColumn(&r, opts, want); err != nil {
 		return Series{}, err
@@ -183,12 +183,13 @@ func (t *Table) DropFooter(r Roles) {
 	t.Rows = t.Rows[:n]
 }
 
-// checkOneSeries refuses a table that mixes several series. In such a table a time repeats with another label.
+// checkOneSeries refuses a table that mixes several series, such as the prices of several areas. It recognises one
+// by two rows that have the same time and differ in a text column.
 func (t *Table) checkOneSeries(r Roles, rows []parsedRow) error {
 	var labels []int
 	numbers := append(t.TimeColumns(), t.NumberColumns(r)...)
 	for c, name := range t.Columns {
-		if c == r.hour || c == r.quarter || c == r.zone || c == r.repeated || metadataKind(name) != "" || slices.Contains(numbers, c) {
+		if c == r.hour || c == r.hourPart || c == r.zone || c == r.repeatedHour || metadataKind(name) != "" || slices.Contains(numbers, c) {
 			continue
 		}
 		first := Cell(t.Rows[rows[0].index], c)
@@ -206,7 +207,7 @@ func (t *Table) checkOneSeries(r Roles, rows []parsedRow) error {
 	seen := make(map[when]int, len(rows))
 	for _, row := range rows {
 		cells := t.Rows[row.index]
-		key := when{hour: Cell(cells, r.hour), quarter: Cell(cells, r.quarter), again: Cell(cells, r.repeated)}
+		key := when{hour: Cell(cells, r.hour), quarter: Cell(cells, r.hourPart), again: Cell(cells, r.repeatedHour)}
 		key.at, _ = t.parseTime(Cell(cells, r.Time)) // Parsing drops the end of an interval.
 		other, again := seen[key]
 		if !again {
@@ -222,9 +223,9 @@ func (t *Table) checkOneSeries(r Roles, rows []parsedRow) error {
 	return nil
 }
 
-// ambiguousRowsError asks which of several series in a table is meant.
+// ambiguousRowsError returns an error that asks the user to select one of a table's series with a filter on column.
 func (t *Table) ambiguousRowsError(row int, r Roles, column int) error {
 	name, values := t.Columns[column], t.distinctValues(column)
-	return withHints(workload.Errorf(workload.Invalid, "%s: there are several rows for %s, which differ in %q", t.RowLocation(row), strings.TrimSpace(Cell(t.Rows[row], r.Time)), name),
+	return withOptionHints(workload.Errorf(workload.Invalid, "%s: there are several rows for %s, which differ in %q", t.RowLocation(row), strings.TrimSpace(Cell(t.Rows[row], r.Time)), name),
 		fmt.Sprintf("write where: {%s: %s} in the source", name, values[0]), "--where "+ShellQuote(name+"="+values[0]), "; there are "+JoinNames(values))
 }

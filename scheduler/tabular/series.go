@@ -19,13 +19,13 @@ type Point struct {
 	Value string
 }
 
-// Series is a list of points in ascending order of time. A value holds until the next one.
+// Series is a list of points in ascending order of time. Each value applies until the next point.
 type Series struct {
 	Points []Point
 	Column string // The values come from this column.
 	// Unit and Currency describe the values, and both may be empty. Zone was used for times that state none.
 	Unit, Currency, Zone string
-	// UnitKnown is set if the file or the source gives the unit. Otherwise Unit is only the one that was asked for.
+	// UnitKnown is set if the file or the source's configuration states the unit. Otherwise Unit is the requested one.
 	UnitKnown bool
 	// Notes tell what the reader assumed or left out.
 	Notes    []string
@@ -38,7 +38,7 @@ type Gap struct{ From, To workload.Instant }
 // Gaps returns the periods in which points lie further apart than the series' usual step.
 func (s Series) Gaps() []Gap {
 	var out []Gap
-	step := commonStep(s.Points, func(p Point) int64 { return int64(p.At) })
+	step := mostFrequentStep(s.Points, func(p Point) int64 { return int64(p.At) })
 	for i := 1; i < len(s.Points); i++ {
 		if from, to := s.Points[i-1].At+workload.Instant(step), s.Points[i].At; from < to {
 			out = append(out, Gap{from, to})
@@ -83,8 +83,8 @@ func (s Series) At(now workload.Instant, replay bool) (Point, bool) {
 	return p, true
 }
 
-// Span returns the length of the series with its last step, rounded up to whole days. The series must not be
-// empty.
+// Span returns the time from the first point to the end of the last interval, rounded up to whole days. The series
+// must not be empty.
 func (s Series) Span() workload.Instant {
 	first, last := s.Points[0].At, s.Points[len(s.Points)-1].At
 	step := workload.Instant(workload.HourMillis)
@@ -95,7 +95,8 @@ func (s Series) Span() workload.Instant {
 	return max(days, 1) * day
 }
 
-// Until returns the end of the last value's step, or 0 for an empty series.
+// Until returns the instant at which the series ends, or 0 if it is empty. The last value lasts as long as the one
+// before it, and a single value lasts an hour.
 func (s Series) Until() workload.Instant {
 	n := len(s.Points)
 	if n == 0 {

@@ -16,9 +16,9 @@ type Table struct {
 	Name       string     // Messages call the file by this name.
 	path       string     // This is the path of the list in a document, or the name of the sheet.
 	Columns    []string   // These are the names of the columns.
-	Rows       [][]string // A short row lacks its last cells.
+	Rows       [][]string // A row may be shorter than Columns, and then lacks its last cells.
 	Lines      []int      // It has the line number of each row, or is nil for a format without lines.
-	headerLine int        // It is 0 if no line holds a header.
+	headerLine int        // This is the line number of the header, or 0 if there is none.
 	// machineWritten is set if a program wrote the cells for other programs, so that 1.234 has a decimal
 	// point.
 	machineWritten bool
@@ -126,7 +126,7 @@ func detectSeparator(text string) rune {
 		return rune(mark[0])
 	}
 	const marks = ";\t|,"
-	var alike [len(marks)]map[int]int // For each separator, it counts the lines by how often they contain it.
+	var lineCounts [len(marks)]map[int]int // For each separator, it counts the lines by how often they contain it.
 	lines := 0
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, "#") {
@@ -146,16 +146,16 @@ func detectSeparator(text string) rune {
 			}
 		}
 		for m := range n {
-			if alike[m] == nil {
-				alike[m] = map[int]int{}
+			if lineCounts[m] == nil {
+				lineCounts[m] = map[int]int{}
 			}
 			if n[m] > 0 {
-				alike[m][n[m]]++
+				lineCounts[m][n[m]]++
 			}
 		}
 	}
 	best, highest := rune(','), 0
-	for m, counts := range alike {
+	for m, counts := range lineCounts {
 		for _, lines := range counts { // The maximum does not depend on the map's order.
 			if lines > highest {
 				best, highest = rune(marks[m]), lines
@@ -181,14 +181,14 @@ func (t *Table) splitHeader() error {
 		return err
 	}
 	first := firstDataRow(all)
-	if first < len(all) { // Earlier rows with a flaw belong to the data too.
+	if first < len(all) { // Rows just above it are data too, even if a value is unreadable or a time is pending.
 		at := slices.IndexFunc(all[first], IsTime)
 		for first > 1 && len(all[first-1]) == len(all[first]) && ((IsTime(Cell(all[first-1], at)) && !isTitle(all[first-1])) || IsUnconfirmed(Cell(all[first-1], at))) {
 			first--
 		}
 	}
 	if first == 0 || (first < len(all) && isTitle(all[first-1]) && !isTitle(all[first])) {
-		t.nameColumns(first)
+		t.nameHeaderlessColumns(first)
 		return nil
 	}
 	header := slices.Clone(all[first-1])
@@ -237,20 +237,20 @@ func extendsHeader(above, below []string) bool {
 
 // firstDataRow returns the index of the first row with a time and a value. It prefers a row whose successor
 // has the same shape, because a title may also have a date and a number.
-func firstDataRow(all [][]string) int {
-	for _, timed := range []func(string) bool{IsTime, isNumericTime} {
-		alone := -1
-		for i, row := range all {
-			at := timeColumnIn(row, timed)
-			if at >= 0 && (i+1 == len(all) || timeColumnIn(all[i+1], timed) == at) {
+func firstDataRow(rows [][]string) int {
+	for _, isTime := range []func(string) bool{IsTime, isNumericTime} {
+		firstMatch := -1
+		for i, row := range rows {
+			at := timeColumnIn(row, isTime)
+			if at >= 0 && (i+1 == len(rows) || timeColumnIn(rows[i+1], isTime) == at) {
 				return i
 			}
-			if at >= 0 && alone < 0 {
-				alone = i
+			if at >= 0 && firstMatch < 0 {
+				firstMatch = i
 			}
 		}
-		if alone >= 0 {
-			return alone
+		if firstMatch >= 0 {
+			return firstMatch
 		}
 	}
 	return 1 // The table has a header, and no rows or no times.
@@ -258,8 +258,8 @@ func firstDataRow(all [][]string) int {
 
 // timeColumnIn returns the column of a row's time, if another column has a value or a placeholder. Otherwise
 // it returns -1.
-func timeColumnIn(row []string, timed func(string) bool) int {
-	at := slices.IndexFunc(row, timed)
+func timeColumnIn(row []string, isTime func(string) bool) int {
+	at := slices.IndexFunc(row, isTime)
 	for i, c := range row {
 		if at >= 0 && i != at && (IsMissing(c) || isAmount(c)) {
 			return at

@@ -19,7 +19,7 @@ import (
 // MaxFileBytes bounds the size of a file, both packed and unpacked.
 const MaxFileBytes = 64 << 20
 
-// ErrTooLong reports input beyond a limit. Its text follows a file's name in messages.
+// ErrTooLong reports input that exceeds a size limit. Its text is worded to follow a file's name in a message.
 var ErrTooLong = fmt.Errorf("is longer than %d MiB: take a shorter span, or fewer columns", MaxFileBytes>>20)
 
 // ReadLimited reads r to its end. It returns ErrTooLong if there are more than limit bytes.
@@ -31,7 +31,7 @@ func ReadLimited(r io.Reader, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// Text is the content of a file, unpacked and in UTF-8. A workbook stays as it is.
+// Text is the content of a file, unpacked and converted to UTF-8. For an Excel workbook it is the unchanged bytes.
 type Text struct {
 	Body              string // This is the content.
 	Note              string // It tells which encoding was assumed, if any.
@@ -40,7 +40,7 @@ type Text struct {
 }
 
 // IsWorkbook reports whether the text is an Excel file.
-func (t Text) IsWorkbook() bool { return strings.HasPrefix(t.Body, zipStart) }
+func (t Text) IsWorkbook() bool { return strings.HasPrefix(t.Body, zipMagic) }
 
 // Decode unpacks a file and converts it to UTF-8 from the encoding that it detects.
 func Decode(name string, data []byte) (Text, error) { return DecodeAs(name, data, "") }
@@ -79,7 +79,7 @@ func unpack(data []byte) ([]byte, error) {
 			return nil, fmt.Errorf("is a broken gzip file: %w", err)
 		}
 		return ReadLimited(r, MaxFileBytes)
-	case bytes.HasPrefix(data, []byte(zipStart)):
+	case bytes.HasPrefix(data, []byte(zipMagic)):
 		if isWorkbook(data) {
 			return data, nil
 		}
@@ -131,7 +131,7 @@ func toUTF8(data []byte, page *codePage) (out []byte, note, candidates string, e
 			}
 			page, candidates = detectCodePage(data)
 		}
-		from, note = page.encoding, "letters are read as "+page.title()
+		from, note = page.encoding, "letters are read as "+page.displayName()
 	}
 	out, err = from.NewDecoder().Bytes(data)
 	return bytes.TrimPrefix(out, []byte("\xef\xbb\xbf")), note, candidates, err

@@ -28,10 +28,10 @@ func (t *Table) parseTime(text string) (timestamp, bool) {
 type parsedRow struct {
 	index int // This is the row's index in the table.
 	timestamp
-	number     int  // This is the number of the hour or period.
-	part       int  // This is the number of the part of that hour.
-	secondPass bool // The row is in the repeated hour after the clocks went back.
-	at         int64
+	number         int   // This is the number of the hour or period.
+	part           int   // This is the number of the part of that hour.
+	inRepeatedHour bool  // The row is in the repeated hour after the clocks went back.
+	at             int64 // This is the resolved Unix time in seconds.
 }
 
 // timeResolver turns the times of a table into instants.
@@ -42,12 +42,12 @@ type timeResolver struct {
 	opts      Options
 	publisher *Publisher
 	ends      bool // The times are the ends of intervals.
-	order     int  // It is dayFirst or monthFirst.
+	dateOrder int  // It is dayFirst or monthFirst.
 	zoneOffsets
 	step int64 // Most rows are this many seconds apart.
 }
 
-// resolve gives every row its instant.
+// resolve computes the Unix time of every row from its date, time of day and zone.
 func (c *timeResolver) resolve() error {
 	if err := c.parseCells(); err != nil {
 		return err
@@ -61,11 +61,11 @@ func (c *timeResolver) resolve() error {
 	if c.hour >= 0 {
 		return c.resolveHours()
 	}
-	c.oldestFirst(func(r parsedRow) int64 { return r.wall(c.order) })
-	if err := c.setEnds(); err != nil {
+	c.sortOldestFirst(func(r parsedRow) int64 { return r.wallSeconds(c.dateOrder) })
+	if err := c.detectStepAndEnds(); err != nil {
 		return err
 	}
-	return c.setInstants(func(r *parsedRow) int64 { return r.wall(c.order) })
+	return c.setInstants(func(r *parsedRow) int64 { return r.wallSeconds(c.dateOrder) })
 }
 
 // parseCells reads the time and the zone of each row.
@@ -83,7 +83,7 @@ func (c *timeResolver) parseCells() error {
 			m.zone = strings.TrimSpace(Cell(cells, c.zone))
 		}
 		r.timestamp = m
-		r.secondPass = m.repeated || (c.repeated >= 0 && strings.Contains(" y yes true 1 ", " "+strings.ToLower(strings.TrimSpace(Cell(cells, c.repeated)))+" "))
+		r.inRepeatedHour = m.repeated || (c.repeatedHour >= 0 && strings.Contains(" y yes true 1 ", " "+strings.ToLower(strings.TrimSpace(Cell(cells, c.repeatedHour)))+" "))
 		if len(zones) < 4 {
 			zones[m.zone] = true
 		}
@@ -98,11 +98,11 @@ func (c *timeResolver) parseCells() error {
 	return nil
 }
 
-// setDateOrder decides whether 01/02/2026 has the day or the month first. A single row may decide, and so may
-// hours that continue from one day to the next.
+// setDateOrder determines whether dates such as 01/02/2026 have the day or the month first. It uses the options,
+// dates that are valid in only one order, the publisher, or hours that continue from one day to the next.
 func (c *timeResolver) setDateOrder() error {
 	possible := [2]bool{true, true}
-	open := -1
+	firstAmbiguous := -1
 	for i, r := range c.rows {
 		for order := range possible {
 			possible[order] = possible[order] && r.day[order] != noDay
@@ -110,43 +110,44 @@ func (c *timeResolver) setDateOrder() error {
 		if !possible[0] && !possible[1] {
 			return c.RowError(r.index, fmt.Errorf("%q has the month where others have the day", Cell(c.Table.Rows[r.index], c.Roles.Time)))
 		}
-		if open < 0 && r.ambiguous() {
-			open = i
+		if firstAmbiguous < 0 && r.hasAmbiguousDate() {
+			firstAmbiguous = i
 		}
 	}
 	switch {
 	case c.opts.Dates == "month-first":
-		c.order = monthFirst
+		c.dateOrder = monthFirst
 	case c.opts.Dates == "" && !possible[dayFirst]:
-		c.order = monthFirst
-	case c.opts.Dates != "" || open < 0 || !possible[monthFirst]:
+		c.dateOrder = monthFirst
+	case c.opts.Dates != "" || firstAmbiguous < 0 || !possible[monthFirst]:
 	case c.publisher != nil && c.publisher.dates != "":
 		if c.publisher.dates == "month-first" {
-			c.order = monthFirst
+			c.dateOrder = monthFirst
 		}
 	default:
-		days, months := c.widestStep(dayFirst), c.widestStep(monthFirst)
+		days, months := c.largestRowGap(dayFirst), c.largestRowGap(monthFirst)
 		if min(days, months) > 7200 || days == months {
-			return withEitherHint(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[open].index), Cell(c.Table.Rows[c.rows[open].index], c.Roles.Time)),
+			return withTwoValueHint(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[firstAmbiguous].index), Cell(c.Table.Rows[c.rows[firstAmbiguous].index], c.Roles.Time)),
 				"dates", "day-first", "", "month-first")
 		}
 		if months < days {
-			c.order = monthFirst
+			c.dateOrder = monthFirst
 		}
 	}
-	if !possible[c.order] {
-		i := slices.IndexFunc(c.rows, func(r parsedRow) bool { return r.day[c.order] == noDay })
+	if !possible[c.dateOrder] {
+		i := slices.IndexFunc(c.rows, func(r parsedRow) bool { return r.day[c.dateOrder] == noDay })
 		return c.RowError(c.rows[i].index, fmt.Errorf("%q does not have the %s", Cell(c.Table.Rows[c.rows[i].index], c.Roles.Time), strings.Replace(c.opts.Dates, "-", " ", 1)))
 	}
 	return nil
 }
 
-// widestStep returns the largest step between rows, in seconds, under one order of day and month.
-func (c *timeResolver) widestStep(order int) int64 {
+// largestRowGap returns the largest gap between consecutive rows in seconds, with dates read as dayFirst or
+// monthFirst.
+func (c *timeResolver) largestRowGap(dateOrder int) int64 {
 	var widest int64
 	for i := 1; i < len(c.rows); i++ {
-		step := c.rows[i].wall(order) - c.rows[i-1].wall(order)
-		if c.hour >= 0 { // The column has only dates, so a day counts as an hour.
+		step := c.rows[i].wallSeconds(dateOrder) - c.rows[i-1].wallSeconds(dateOrder)
+		if c.hour >= 0 { // The hours are in another column, so scale a step of one day down to one hour.
 			step = max(step, -step) / 24
 		}
 		widest = max(widest, step, -step)
@@ -157,27 +158,27 @@ func (c *timeResolver) widestStep(order int) int64 {
 // setZone finds the zone of times that do not name their own.
 func (c *timeResolver) setZone() error {
 	name := c.Columns[c.Roles.Time]
-	column, err := zoneInName(name)
-	if column == nil && err == nil && c.metadata["zone"] != "" {
-		if column, err = LoadZone(c.metadata["zone"]); err != nil {
-			column, err = zoneInName(c.metadata["zone"])
+	columnZone, err := zoneInName(name)
+	if columnZone == nil && err == nil && c.metadata["zone"] != "" {
+		if columnZone, err = LoadZone(c.metadata["zone"]); err != nil {
+			columnZone, err = zoneInName(c.metadata["zone"])
 		}
 	}
-	open := slices.IndexFunc(c.rows, func(r parsedRow) bool { return r.timestamp.zone == "" })
+	firstWithoutZone := slices.IndexFunc(c.rows, func(r parsedRow) bool { return r.timestamp.zone == "" })
 	switch {
 	case c.opts.Zone != "":
 		if c.loc, err = LoadZone(c.opts.Zone); err != nil {
 			return err
 		}
-		if column != nil && open >= 0 && !c.sameOffsets(column) {
-			return withChoiceHint(workload.Errorf(workload.Invalid, "%s: column %q is in %s, not in %s", c.HeaderLocation(), name, column, c.opts.Zone), "zone", column.String(), ", or none")
+		if columnZone != nil && firstWithoutZone >= 0 && !c.sameOffsets(columnZone) {
+			return withValueHint(workload.Errorf(workload.Invalid, "%s: column %q is in %s, not in %s", c.HeaderLocation(), name, columnZone, c.opts.Zone), "zone", columnZone.String(), ", or none")
 		}
-	case open < 0 && column == nil:
+	case firstWithoutZone < 0 && columnZone == nil:
 		c.loc = time.UTC
 	case err != nil:
-		return withChoiceHint(workload.Errorf(workload.Invalid, "%s: column %q: %w", c.HeaderLocation(), name, err), "zone", "Europe/Berlin", ", or the zone that is meant")
-	case column != nil:
-		c.loc = column
+		return withValueHint(workload.Errorf(workload.Invalid, "%s: column %q: %w", c.HeaderLocation(), name, err), "zone", "Europe/Berlin", ", or the zone that is meant")
+	case columnZone != nil:
+		c.loc = columnZone
 	case c.publisher != nil && c.publisher.Zone != "":
 		c.AddNote("times are those of %s, as %s writes them", c.publisher.Zone, c.publisher.Name)
 		c.loc, err = LoadZone(c.publisher.Zone)
@@ -187,17 +188,17 @@ func (c *timeResolver) setZone() error {
 		c.loc, err = LoadZone(c.opts.SiteZone)
 		return err
 	default:
-		return withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q names no zone", c.RowLocation(c.rows[open].index), Cell(c.Table.Rows[c.rows[open].index], c.Roles.Time)), "zone", "Europe/Berlin", ", or the zone that is meant")
+		return withValueHint(workload.Errorf(workload.Invalid, "%s: %q names no zone", c.RowLocation(c.rows[firstWithoutZone].index), Cell(c.Table.Rows[c.rows[firstWithoutZone].index], c.Roles.Time)), "zone", "Europe/Berlin", ", or the zone that is meant")
 	}
 	return nil
 }
 
 // sameOffsets reports whether the chosen zone and the column's zone agree on the first and the last row.
-func (c *timeResolver) sameOffsets(column *time.Location) bool {
-	other := zoneOffsets{loc: column}
+func (c *timeResolver) sameOffsets(columnZone *time.Location) bool {
+	other := zoneOffsets{loc: columnZone}
 	for _, r := range []parsedRow{c.rows[0], c.rows[len(c.rows)-1]} {
-		a, _ := c.zoneOffsets.instants(r.wall(c.order))
-		b, _ := other.instants(r.wall(c.order))
+		a, _ := c.zoneOffsets.instantsForWallTime(r.wallSeconds(c.dateOrder))
+		b, _ := other.instantsForWallTime(r.wallSeconds(c.dateOrder))
 		if a != b {
 			return false
 		}
@@ -210,8 +211,8 @@ func (t *Table) AddNote(format string, args ...any) {
 	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
 }
 
-// oldestFirst reverses rows that begin with the newest, and sorts those of an unordered table.
-func (c *timeResolver) oldestFirst(wall func(parsedRow) int64) {
+// sortOldestFirst reverses rows that begin with the newest, and sorts those of an unordered table.
+func (c *timeResolver) sortOldestFirst(wall func(parsedRow) int64) {
 	n := len(c.rows)
 	if n > 1 && wall(c.rows[0]) > wall(c.rows[n-1]) {
 		slices.Reverse(c.rows)
@@ -224,9 +225,10 @@ func (c *timeResolver) oldestFirst(wall func(parsedRow) int64) {
 	}
 }
 
-// setEnds finds the length of an interval, and decides whether the times are the ends of intervals.
-func (c *timeResolver) setEnds() error {
-	c.step = commonStep(c.rows, func(r parsedRow) int64 { return r.wall(c.order) })
+// detectStepAndEnds sets c.step to the usual interval between rows, and c.ends to whether the times mark the ends of
+// intervals.
+func (c *timeResolver) detectStepAndEnds() error {
+	c.step = mostFrequentStep(c.rows, func(r parsedRow) int64 { return r.wallSeconds(c.dateOrder) })
 	switch {
 	case c.opts.Times != "":
 		c.ends = c.opts.Times == "end"
@@ -241,8 +243,8 @@ func (c *timeResolver) setEnds() error {
 	return nil
 }
 
-// commonStep returns the most frequent step between rows. The shortest step wins a tie.
-func commonStep[T any](rows []T, at func(T) int64) int64 {
+// mostFrequentStep returns the most frequent step between rows. The shortest step wins a tie.
+func mostFrequentStep[T any](rows []T, at func(T) int64) int64 {
 	count := map[int64]int{}
 	for i := 1; i < len(rows); i++ {
 		if step := at(rows[i]) - at(rows[i-1]); step > 0 {
@@ -258,8 +260,8 @@ func commonStep[T any](rows []T, at func(T) int64) int64 {
 	return best
 }
 
-// setInstants converts each row's wall-clock time to an instant. If the clocks show a time twice, it takes the
-// first that lies after the row before.
+// setInstants converts each row's wall-clock time to a Unix time. If a time occurs twice because the clocks go
+// back, it uses the first occurrence that is later than the previous row.
 func (c *timeResolver) setInstants(wall func(*parsedRow) int64) error {
 	last := int64(-1 << 62)
 	for i := range c.rows {
@@ -276,29 +278,29 @@ func (c *timeResolver) setInstants(wall func(*parsedRow) int64) error {
 				r.at -= c.step
 			}
 		case c.ends:
-			found, n := c.zoneOffsets.instants(w - c.step)
+			found, n := c.zoneOffsets.instantsForWallTime(w - c.step)
 			if n == 0 { // The clocks skipped the start of this interval.
-				found, n = c.zoneOffsets.instants(w)
+				found, n = c.zoneOffsets.instantsForWallTime(w)
 				found[0] -= c.step
 			}
-			r.at = pickInstant(found, n, last, r.secondPass)
+			r.at = pickInstant(found, n, last, r.inRepeatedHour)
 		default:
-			found, n := c.zoneOffsets.instants(w)
+			found, n := c.zoneOffsets.instantsForWallTime(w)
 			if n == 0 {
 				return c.RowError(r.index, errors.New(time.Unix(w, 0).UTC().Format("2006-01-02 15:04")+" is left out by the clocks of "+c.loc.String()))
 			}
-			r.at = pickInstant(found, n, last, r.secondPass)
+			r.at = pickInstant(found, n, last, r.inRepeatedHour)
 		}
 		last = r.at
 	}
 	return nil
 }
 
-func pickInstant(found [2]int64, n int, last int64, second bool) int64 {
-	if n == 2 && (second || found[0] <= last) {
-		return found[1]
+func pickInstant(candidates [2]int64, count int, previous int64, repeatedHour bool) int64 {
+	if count == 2 && (repeatedHour || candidates[0] <= previous) {
+		return candidates[1]
 	}
-	return found[0]
+	return candidates[0]
 }
 
 // zonedInstant returns the instant of a time that has its own offset or zone name.
@@ -326,13 +328,13 @@ func (c *timeResolver) zonedInstant(r *parsedRow, wall int64) (int64, error) {
 		if err != nil {
 			return 0, c.RowError(r.index, err)
 		}
-		found, _ := (&zoneOffsets{loc: zone}).instants(wall)
+		found, _ := (&zoneOffsets{loc: zone}).instantsForWallTime(wall)
 		return found[0], nil
 	}
-	if at, known := c.abbreviated(wall, name); known {
+	if at, known := c.instantForAbbreviation(wall, name); known {
 		return at, nil
 	}
-	return 0, withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q may be more than one zone", c.RowLocation(r.index), name), "zone", "America/New_York", ", or the zone that is meant")
+	return 0, withValueHint(workload.Errorf(workload.Invalid, "%s: %q may be more than one zone", c.RowLocation(r.index), name), "zone", "America/New_York", ", or the zone that is meant")
 }
 
 // sortByInstant sorts the rows of an unordered table. In any other table, a row out of order is an error.
@@ -351,22 +353,22 @@ func (c *timeResolver) sortByInstant() error {
 	return nil
 }
 
-// JoinTimeOfDay appends a separate column's times of day to the dates in column at.
-func (t *Table) JoinTimeOfDay(at int) {
-	if !t.MostCells(at, func(c string) bool { m, ok := t.parseTime(c); return ok && !m.hasClock }) {
+// JoinTimeOfDay appends the times of day from a separate column to the dates in dateColumn.
+func (t *Table) JoinTimeOfDay(dateColumn int) {
+	if !t.MostCells(dateColumn, func(c string) bool { m, ok := t.parseTime(c); return ok && !m.hasClock }) {
 		return
 	}
 	for clock := range t.Columns {
-		if clock == at || !t.MostCells(clock, func(c string) bool { return strings.Contains(c, ":") && IsTime("2026-01-01 "+c) }) {
+		if clock == dateColumn || !t.MostCells(clock, func(c string) bool { return strings.Contains(c, ":") && IsTime("2026-01-01 "+c) }) {
 			continue
 		}
 		for i, row := range t.Rows {
-			if timeOfDay := Cell(row, clock); timeOfDay != "" && at < len(row) {
+			if timeOfDay := Cell(row, clock); timeOfDay != "" && dateColumn < len(row) {
 				t.Rows[i] = slices.Clone(row)
-				if m, ok := t.parseTime(row[at]); ok && !IsTime(row[at]) { // The date is a spreadsheet's serial number.
-					t.Rows[i][at] = time.Unix(m.wall(dayFirst), 0).UTC().Format(time.DateOnly)
+				if m, ok := t.parseTime(row[dateColumn]); ok && !IsTime(row[dateColumn]) { // The date is a spreadsheet's serial number.
+					t.Rows[i][dateColumn] = time.Unix(m.wallSeconds(dayFirst), 0).UTC().Format(time.DateOnly)
 				}
-				t.Rows[i][at] += " " + timeOfDay
+				t.Rows[i][dateColumn] += " " + timeOfDay
 			}
 		}
 		return

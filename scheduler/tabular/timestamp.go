@@ -13,11 +13,11 @@ type timestamp struct {
 	// day counts the days since 1970 under both readings of 01/02/2026, dayFirst and monthFirst. Both are
 	// equal if the form allows only one reading. A reading that gives no valid date is noDay.
 	day      [2]int32
-	secs     int32 // It counts from midnight, and 86400 is the end of the day.
+	secs     int32 // These are the seconds since midnight, and 86400 is the end of the day.
 	hasClock bool  // A time of day was written.
 	// zone is the name or the offset after the time, such as "CEST" or "+02:00".
 	zone string
-	// repeated is set if the time is marked as the second of its name, after the clocks went back.
+	// repeated is set if the time is marked as lying in the hour that repeats when the clocks go back.
 	repeated bool
 }
 
@@ -29,11 +29,13 @@ const (
 	monthFirst
 )
 
-// wall returns the wall-clock time in seconds since 1970, ignoring the zone.
-func (m timestamp) wall(order int) int64 { return int64(m.day[order])*86400 + int64(m.secs) }
+// wallSeconds returns the wall-clock time in seconds since 1970, ignoring the zone.
+func (m timestamp) wallSeconds(dateOrder int) int64 {
+	return int64(m.day[dateOrder])*86400 + int64(m.secs)
+}
 
-// ambiguous reports whether the order of day and month changes the date.
-func (m timestamp) ambiguous() bool { return m.day[0] != m.day[1] }
+// hasAmbiguousDate reports whether the order of day and month changes the date.
+func (m timestamp) hasAmbiguousDate() bool { return m.day[0] != m.day[1] }
 
 // IsTime reports whether s is a date, with or without a time of day. A plain number does not count.
 func IsTime(s string) bool {
@@ -46,22 +48,22 @@ func IsTime(s string) bool {
 func parseTimestamp(s string) (m timestamp, ok bool) {
 	r := timeScanner{rest: strings.Trim(s, " \t\u00a0\u202f'\"")}
 	r.rest, m.repeated = strings.CutSuffix(r.rest, "*")
-	if len(r.rest) > 80 || !r.date(&m) {
+	if len(r.rest) > 80 || !r.scanDate(&m) {
 		return m, false
 	}
-	if !r.timeOfDay(&m) {
+	if !r.scanTimeOfDay(&m) {
 		return m, false
 	}
-	return m, r.suffix(&m)
+	return m, r.scanZoneSuffix(&m)
 }
 
 // timeScanner consumes the text of a time from left to right.
 type timeScanner struct{ rest string }
 
-func (r *timeScanner) skip(marks string) { r.rest = strings.TrimLeft(r.rest, marks) }
+func (r *timeScanner) skip(chars string) { r.rest = strings.TrimLeft(r.rest, chars) }
 
-// number consumes up to nine digits, and returns their value and their count.
-func (r *timeScanner) number() (n, width int) {
+// scanNumber consumes up to nine digits, and returns their value and their count.
+func (r *timeScanner) scanNumber() (n, width int) {
 	for width < len(r.rest) && r.rest[width] >= '0' && r.rest[width] <= '9' && width < 9 {
 		n = n*10 + int(r.rest[width]-'0')
 		width++
@@ -70,15 +72,16 @@ func (r *timeScanner) number() (n, width int) {
 	return n, width
 }
 
-func (r *timeScanner) accept(marks string) (c byte) {
-	if r.rest != "" && strings.IndexByte(marks, r.rest[0]) >= 0 {
+// accept consumes and returns the next byte if it is one of chars. Otherwise it returns 0.
+func (r *timeScanner) accept(chars string) (c byte) {
+	if r.rest != "" && strings.IndexByte(chars, r.rest[0]) >= 0 {
 		c, r.rest = r.rest[0], r.rest[1:]
 	}
 	return c
 }
 
-// word consumes letters and returns them.
-func (r *timeScanner) word() string {
+// scanWord consumes letters and returns them.
+func (r *timeScanner) scanWord() string {
 	n := strings.IndexFunc(r.rest, func(c rune) bool { return c < 'A' || (c > 'Z' && c < 'a') || (c > 'z' && c < 0xc0) })
 	if n < 0 {
 		n = len(r.rest)
@@ -91,83 +94,85 @@ func (r *timeScanner) word() string {
 // months maps the first three letters of English and German month names to their numbers.
 var months = map[string]int{"jan": 1, "feb": 2, "mar": 3, "m\u00e4r": 3, "mrz": 3, "apr": 4, "may": 5, "mai": 5, "jun": 6, "jul": 7, "aug": 8, "sep": 9, "oct": 10, "okt": 10, "nov": 11, "dec": 12, "dez": 12}
 
-func monthOf(word string) int {
+func parseMonthName(word string) int {
 	runes := []rune(strings.ToLower(word))
 	return months[string(runes[:min(3, len(runes))])]
 }
 
-func (r *timeScanner) date(m *timestamp) bool {
-	if w := r.word(); w != "" {
-		month := monthOf(w)
+// scanDate consumes a date and stores it in m. It reports whether the date is valid.
+func (r *timeScanner) scanDate(m *timestamp) bool {
+	if w := r.scanWord(); w != "" {
+		month := parseMonthName(w)
 		if month == 0 { // The word is a weekday, as in Tue, 3 Nov 2026 or Tue Nov 03 2026.
-			parted := r.accept(".,") != 0
+			hasPunctuation := r.accept(".,") != 0
 			r.skip(" ")
 			if len(w) > 3 || r.rest == "" {
 				return false
 			}
 			if r.rest[0] >= '0' && r.rest[0] <= '9' {
-				return parted && r.date(m)
+				return hasPunctuation && r.scanDate(m)
 			}
-			month = monthOf(r.word())
+			month = parseMonthName(r.scanWord())
 			if month == 0 {
 				return false
 			}
 		}
 		r.skip(". ")
-		day, _ := r.number()
+		day, _ := r.scanNumber()
 		r.skip(", ")
-		year, width := r.number()
-		return width == 4 && m.set(year, month, day, false)
+		year, width := r.scanNumber()
+		return width == 4 && m.setDate(year, month, day, false)
 	}
-	first, width := r.number()
+	first, width := r.scanNumber()
 	if width == 8 && r.rest != "" && strings.IndexByte("T ", r.rest[0]) >= 0 { // The form is 20260715T00.
-		return m.set(first/10000, first/100%100, first%100, false)
+		return m.setDate(first/10000, first/100%100, first%100, false)
 	}
-	between := r.accept("-./ ")
-	if width == 0 || width > 4 || between == 0 {
+	separator := r.accept("-./ ")
+	if width == 0 || width > 4 || separator == 0 {
 		return false
 	}
 	r.skip(" ")
-	if month := monthOf(r.word()); month > 0 {
+	if month := parseMonthName(r.scanWord()); month > 0 {
 		r.skip("-./, ")
-		year, wide := r.number()
-		return m.set(fullYear(year, wide), month, first, false)
+		year, wide := r.scanNumber()
+		return m.setDate(fullYear(year, wide), month, first, false)
 	}
-	second, wide := r.number()
-	if wide == 0 || wide > 2 || between == ' ' || r.accept(string(between)) == 0 {
+	second, wide := r.scanNumber()
+	if wide == 0 || wide > 2 || separator == ' ' || r.accept(string(separator)) == 0 {
 		return false
 	}
 	if width == 4 {
-		day, wide := r.number()
-		return wide > 0 && wide <= 2 && m.set(first, second, day, false)
+		day, wide := r.scanNumber()
+		return wide > 0 && wide <= 2 && m.setDate(first, second, day, false)
 	}
-	if between == '.' {
+	if separator == '.' {
 		r.skip(" ")
 	}
-	year, wide := r.number()
-	return m.set(fullYear(year, wide), second, first, between != '.')
+	year, wide := r.scanNumber()
+	return m.setDate(fullYear(year, wide), second, first, separator != '.')
 }
 
 // fullYear expands a year of two digits, so that 26 is 2026.
-func fullYear(year, width int) int {
-	if width == 2 {
+func fullYear(year, digits int) int {
+	if digits == 2 {
 		return 2000 + year
 	}
 	return year
 }
 
-// set stores the date and reports whether it is valid. If either is true, day and month may also be swapped.
-func (m *timestamp) set(year, month, day int, either bool) bool {
-	m.day = [2]int32{dayOf(year, month, day), noDay}
-	if either {
-		m.day[monthFirst] = dayOf(year, day, month)
+// setDate stores the date and reports whether it is valid. If maySwap is true, it also stores the date with day and
+// month swapped, and one valid date is enough.
+func (m *timestamp) setDate(year, month, day int, maySwap bool) (valid bool) {
+	m.day = [2]int32{daysSinceEpoch(year, month, day), noDay}
+	if maySwap {
+		m.day[monthFirst] = daysSinceEpoch(year, day, month)
 	} else {
 		m.day[monthFirst] = m.day[dayFirst]
 	}
 	return m.day[0] != noDay || m.day[1] != noDay
 }
 
-func dayOf(year, month, day int) int32 {
+func daysSinceEpoch(year, month, day int) int32 {
 	if year < 1990 || year >= 2100 || month < 1 || month > 12 || day < 1 || day > 31 {
 		return noDay
 	}
@@ -178,12 +183,12 @@ func dayOf(year, month, day int) int32 {
 	return int32(t.Unix() / 86400)
 }
 
-// timeOfDay consumes 00:30, 00:30:15.250, 12:30 AM, 24:00 or an hour alone. It also succeeds if there is no
+// scanTimeOfDay consumes 00:30, 00:30:15.250, 12:30 AM, 24:00 or an hour alone. It also succeeds if there is no
 // time.
-func (r *timeScanner) timeOfDay(m *timestamp) bool {
+func (r *timeScanner) scanTimeOfDay(m *timestamp) bool {
 	r.skip("T, ")
 	before := r.rest
-	hour, width := r.number()
+	hour, width := r.scanNumber()
 	if width == 0 {
 		return true
 	}
@@ -192,11 +197,11 @@ func (r *timeScanner) timeOfDay(m *timestamp) bool {
 	}
 	minute, second := 0, 0
 	if r.accept(":h") != 0 {
-		minute, _ = r.number()
+		minute, _ = r.scanNumber()
 		if r.accept(":") != 0 {
-			second, _ = r.number()
+			second, _ = r.scanNumber()
 			if r.accept(".,") != 0 {
-				r.number()
+				r.scanNumber()
 			}
 		}
 	}
@@ -215,8 +220,8 @@ func (r *timeScanner) timeOfDay(m *timestamp) bool {
 	return width <= 2 && minute < 60 && second < 60 && m.secs <= 86400
 }
 
-// suffix reads the zone after a time, and ignores the end of an interval.
-func (r *timeScanner) suffix(m *timestamp) bool {
+// scanZoneSuffix reads the zone after a time, and ignores the end of an interval.
+func (r *timeScanner) scanZoneSuffix(m *timestamp) bool {
 	rest := strings.TrimSpace(r.rest)
 	if len(rest) <= 1 { // Only Z or nothing can be this short.
 		m.zone = rest
@@ -251,21 +256,21 @@ func (r *timeScanner) suffix(m *timestamp) bool {
 // parseTimeOfDay reads a time without a date, such as "13:00", or the start of "13:00-14:00" or "13 - 14".
 func parseTimeOfDay(s string) (secs int32, ok bool) {
 	s = strings.TrimSpace(s)
-	parted := false
+	isRange := false
 	for _, mark := range []string{"-", "\u2013"} {
 		if before, after, found := strings.Cut(s, mark); found {
 			if _, ok := parseTimeOfDay(after); !ok && !isWholeHour(after) {
 				return 0, false
 			}
-			s, parted = strings.TrimSpace(before), true
+			s, isRange = strings.TrimSpace(before), true
 		}
 	}
-	if !strings.Contains(s, ":") && (!parted || !isWholeHour(s)) {
+	if !strings.Contains(s, ":") && (!isRange || !isWholeHour(s)) {
 		return 0, false
 	}
 	var m timestamp
 	r := timeScanner{rest: s}
-	if s == "" || !r.timeOfDay(&m) || !m.hasClock || r.rest != "" {
+	if s == "" || !r.scanTimeOfDay(&m) || !m.hasClock || r.rest != "" {
 		return 0, false
 	}
 	return m.secs, true
@@ -309,12 +314,12 @@ func parseNumericTime(s string) (m timestamp, ok bool) {
 	return unixTimestamp(n, true, "Z"), true
 }
 
-func unixTimestamp(secs int64, clock bool, zone string) timestamp {
-	day := int32(secs / 86400)
-	return timestamp{day: [2]int32{day, day}, secs: int32(secs % 86400), hasClock: clock, zone: zone}
+func unixTimestamp(unixSeconds int64, withClock bool, zone string) timestamp {
+	day := int32(unixSeconds / 86400)
+	return timestamp{day: [2]int32{day, day}, secs: int32(unixSeconds % 86400), hasClock: withClock, zone: zone}
 }
 
 var unconfirmed = pattern.New(`(?i)^\s*(unconfirmed|pending)\s*$`)
 
-// IsUnconfirmed reports whether a cell has the word that wallets write in place of a time.
+// IsUnconfirmed reports whether a cell says "unconfirmed" or "pending", which wallets write in place of a time.
 func IsUnconfirmed(cell string) bool { return unconfirmed.MatchString(cell) }

@@ -16,13 +16,13 @@ import (
 // isTitle reports whether all fields of a line but the first are blank.
 func isTitle(row []string) bool { return len(row) > 0 && allBlank(row[1:]) }
 
-// nameColumns names the columns of a table without a header, whose rows begin at first.
-func (t *Table) nameColumns(first int) {
+// nameHeaderlessColumns makes up column names for a table without a header, and drops the rows above firstRow.
+func (t *Table) nameHeaderlessColumns(firstRow int) {
 	title := ""
-	if first > 0 {
-		title = strings.ToUpper(strings.TrimSpace(t.Rows[first-1][0]))
+	if firstRow > 0 {
+		title = strings.ToUpper(strings.TrimSpace(t.Rows[firstRow-1][0]))
 	}
-	t.Rows, t.Lines, t.Headerless = t.Rows[first:], t.Lines[first:], true
+	t.Rows, t.Lines, t.Headerless = t.Rows[firstRow:], t.Lines[firstRow:], true
 	width := 0
 	for _, row := range t.Rows {
 		width = min(max(width, len(row)), maxColumns)
@@ -40,8 +40,8 @@ func (t *Table) nameColumns(first int) {
 		return
 	}
 	t.Columns[at] = "time"
-	days, again := t.holdsDates(at)
-	for c := at + 1; c < width && days && again; c++ {
+	onlyDates, dateRepeats := t.inspectDates(at)
+	for c := at + 1; c < width && onlyDates && dateRepeats; c++ {
 		if t.hasValues(c) {
 			if t.MostCells(c, func(c string) bool { _, _, ok := parseHourNumber(c); return ok }) {
 				t.Columns[c] = "Period"
@@ -76,7 +76,7 @@ func joinDateColumns(all [][]string) {
 		for i, c := range at {
 			n[i], _ = strconv.Atoi(strings.TrimSpace(Cell(row, c)))
 		}
-		if len(row) < 4 || dayOf(n[0], n[1], n[2]) == noDay {
+		if len(row) < 4 || daysSinceEpoch(n[0], n[1], n[2]) == noDay {
 			return "", false
 		}
 		return fmt.Sprintf("%04d-%02d-%02d", n[0], n[1], n[2]), true
@@ -98,7 +98,7 @@ func joinDateColumns(all [][]string) {
 func (t *Table) readTitleUnit() {
 	for _, row := range t.Rows[:min(len(t.Rows), 10)] {
 		text := strings.Join(row, " ")
-		if len(text) > 400 || (!isTitle(row) && (len(daysIn(row)) == 0 || slices.ContainsFunc(row, isAmount))) {
+		if len(text) > 400 || (!isTitle(row) && (len(findTitleDates(row)) == 0 || slices.ContainsFunc(row, isAmount))) {
 			continue
 		}
 		if u, err := ParseUnit(text, "EUR"); err == nil && u.quantity == "energy" && strings.Count(normalizeUnit(text), "wh") == 1 {
@@ -109,22 +109,22 @@ func (t *Table) readTitleUnit() {
 }
 
 var (
-	dayText = pattern.New(`\b(\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.]\d{4}|\d\d?\.?[ -]\p{L}{3,9}\.?[ -]\d{4}|\p{L}{3,9}\.? \d\d?,? \d{4})\b`)
-	// issueWords precede the date on which a file was written.
-	issueWords = pattern.New(`(?i)updat|creat|publi|generat|issu|export|download|print|as of|emisi|erstellt|\bstand\b`)
-	dayName    = pattern.New(`(?i)date|datum|fecha|\bdata\b|\bday$|\btag\b|дата`)
+	dateInText = pattern.New(`\b(\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.]\d\d?[-/.]\d{4}|\d\d?\.?[ -]\p{L}{3,9}\.?[ -]\d{4}|\p{L}{3,9}\.? \d\d?,? \d{4})\b`)
+	// publicationWords matches words such as "updated" or "exported", which precede the date on which a file was written.
+	publicationWords = pattern.New(`(?i)updat|creat|publi|generat|issu|export|download|print|as of|emisi|erstellt|\bstand\b`)
+	dayName          = pattern.New(`(?i)date|datum|fecha|\bdata\b|\bday$|\btag\b|дата`)
 )
 
-// daysIn returns the dates in a title, except for the date of issue.
-func daysIn(row []string) (days []string) {
+// findTitleDates returns the dates in a title row, except for the date on which the file was written.
+func findTitleDates(row []string) (days []string) {
 	for i, c := range row {
 		end := 0
-		for _, at := range dayText.Get().FindAllStringIndex(c, -1) {
+		for _, at := range dateInText.Get().FindAllStringIndex(c, -1) {
 			before := c[end:at[0]]
 			if at[0] == 0 && !strings.ContainsAny(Cell(row, i-1), "0123456789") {
 				before = Cell(row, i-1)
 			}
-			if day := c[at[0]:at[1]]; IsTime(day) && !issueWords.MatchString(before) && !slices.Contains(days, day) {
+			if day := c[at[0]:at[1]]; IsTime(day) && !publicationWords.MatchString(before) && !slices.Contains(days, day) {
 				days = append(days, day)
 			}
 			end = at[1]
@@ -180,7 +180,7 @@ func (t *Table) applyTitleDate() (dated bool, err error) {
 	width, below := len(t.Columns), false
 	t.Columns = append(t.Columns, "Date")
 	for i, row := range all {
-		named := daysIn(row)
+		named := findTitleDates(row)
 		switch {
 		case i == header || slices.EqualFunc(row, all[header], func(a, b string) bool { return strings.EqualFold(strings.TrimSpace(a), strings.TrimSpace(b)) }):
 		case i < header || len(named) > 0:

@@ -13,7 +13,7 @@ import (
 type Unit struct {
 	currency string   // This is the currency's code.
 	quantity string   // It is "energy", "hashes", or empty if the text does not say.
-	Size     *big.Rat // It converts a price in this unit to one for a Wh, or for an hour of 1 H/s.
+	Size     *big.Rat // A price in this unit times Size is the price of 1 Wh, or of 1 H/s for an hour.
 	name     string   // This is the unit as a Feed writes it, never in cents.
 	// assumedSign is a sign such as $ that was read as the most usual of its currencies.
 	assumedSign string
@@ -24,13 +24,13 @@ func (u Unit) Currency() string { return u.currency }
 
 // currencyWord lists the currencies that a symbol or a name can denote. A subunit, such as cents, has decimals above 0.
 type currencyWord struct {
-	codes      []string // If there are several, the Feed decides.
+	codes      []string // If there are several, the Feed's currency selects one.
 	decimals   int
 	hasDefault bool // The first code applies unless the Feed names another.
 }
 
-// commonCurrencies are recognised anywhere in a name. Other words of three letters are not, as they may be max
-// or avg.
+// commonCurrencies lists the currency codes that are recognised anywhere in a column's name. Other words of three
+// letters are not, as they may be max or avg.
 const commonCurrencies = " aud bgn brl btc cad chf cny czk dkk eur gbp huf inr jpy krw kzt mxn nok nzd pln ron rub sek sgd try uah usd "
 
 // otherCurrencies are recognised only before a unit of energy, as in THB/MWh.
@@ -97,63 +97,63 @@ func normalizeUnit(text string) string {
 }
 
 // ParseUnit finds the unit of a price in a text such as "Day-ahead Price [EUR/MWh]", usd_per_ph_day or
-// "$/TH/s/Day". money decides between currencies that share a sign. A text without a unit gives the zero Unit,
-// and an unknown currency gives an error.
-func ParseUnit(text, money string) (Unit, error) {
+// "$/TH/s/Day". preferredCurrency is chosen if a sign such as $ can mean several currencies. A text without a unit
+// gives the zero Unit, and an unknown currency gives an error.
+func ParseUnit(text, preferredCurrency string) (Unit, error) {
 	text = normalizeUnit(text)
-	var w []string
+	var words []string
 	for _, x := range unitWords.FindAllString(text, -1) {
 		if x != "per" && x != "s" && x != "je" && x != "pro" {
-			w = append(w, x)
+			words = append(words, x)
 		}
 	}
-	for i, x := range w[:max(len(w)-1, 0)] {
+	for i, x := range words[:max(len(words)-1, 0)] {
 		m, known := lookupCurrency(x)
-		zeros, per := powersOfTen[w[i+1]]
-		energy := strings.HasSuffix(w[i+1], "wh")
+		exponent, hasQuantity := powersOfTen[words[i+1]]
+		energy := strings.HasSuffix(words[i+1], "wh")
 		if !known && energy && strings.Contains(otherCurrencies, " "+x+" ") {
-			known = true // The lookup has already made the word m's code.
+			known = true // lookupCurrency has already put the word into m.codes.
 		}
-		if !known || !per {
+		if !known || !hasQuantity {
 			continue
 		}
-		if i > 0 && m.decimals == 2 && strings.Contains(commonCurrencies, " "+w[i-1]+" ") {
-			m.codes = []string{strings.ToUpper(w[i-1])} // A currency precedes the subunit, as in "EUR cent".
+		if i > 0 && m.decimals == 2 && strings.Contains(commonCurrencies, " "+words[i-1]+" ") {
+			m.codes = []string{strings.ToUpper(words[i-1])} // A currency precedes the subunit, as in "EUR cent".
 		}
-		code, err := m.code(x, money, energyNames[w[i+1]])
+		code, err := m.resolveCode(x, preferredCurrency, energyNames[words[i+1]])
 		if err != nil {
 			return Unit{}, err
 		}
-		u := Unit{currency: code, Size: new(big.Rat).SetFrac(big.NewInt(1), tenTo(zeros+m.decimals))}
-		if m.hasDefault && money == "" {
+		u := Unit{currency: code, Size: new(big.Rat).SetFrac(big.NewInt(1), pow10(exponent+m.decimals))}
+		if m.hasDefault && preferredCurrency == "" {
 			u.assumedSign = x
 		}
 		if energy {
-			u.quantity, u.name = "energy", code+"/"+energyNames[w[i+1]]
+			u.quantity, u.name = "energy", code+"/"+energyNames[words[i+1]]
 			return u, nil
 		}
-		if i+2 < len(w) && hoursPerPeriod[w[i+2]] > 0 {
-			u.quantity, u.name = "hashes", code+"/"+hashNames[w[i+1]]+"/day"
-			u.Size.Quo(u.Size, big.NewRat(hoursPerPeriod[w[i+2]], 1))
+		if i+2 < len(words) && hoursPerPeriod[words[i+2]] > 0 {
+			u.quantity, u.name = "hashes", code+"/"+hashNames[words[i+1]]+"/day"
+			u.Size.Quo(u.Size, big.NewRat(hoursPerPeriod[words[i+2]], 1))
 			return u, nil
 		}
 	}
 	if m := pricePerEnergy.FindString(text); m != "" {
-		return Unit{}, withHints(workload.Errorf(workload.Invalid, "%q is no price that is known", m),
+		return Unit{}, withOptionHints(workload.Errorf(workload.Invalid, "%q is no price that is known", m),
 			"write the unit in the Feed, such as unit: EUR/MWh", "--unit EUR/MWh", ", and name the column")
 	}
-	for _, x := range w {
-		if m, known := lookupCurrency(x); known && m.decimals == 0 && standsAlone(text, x) {
-			code, err := m.code(x, money, "")
+	for _, x := range words {
+		if m, known := lookupCurrency(x); known && m.decimals == 0 && isBareCurrency(text, x) {
+			code, err := m.resolveCode(x, preferredCurrency, "")
 			return Unit{currency: code, name: code}, err
 		}
 	}
 	return Unit{}, nil
 }
 
-// standsAlone reports whether a word names a currency without a unit such as /MWh, as in SpotPriceEUR or
+// isBareCurrency reports whether a word names a currency without a unit such as /MWh, as in SpotPriceEUR or
 // "price (zł)". The word btc alone names the coin that is priced.
-func standsAlone(text, word string) bool {
+func isBareCurrency(text, word string) bool {
 	if strings.Contains(commonCurrencies, " "+word+" ") {
 		return word != "try" && word != "btc"
 	}
@@ -165,23 +165,24 @@ var (
 	hashNames   = map[string]string{"h": "H", "kh": "kH", "mh": "MH", "gh": "GH", "th": "TH", "ph": "PH", "eh": "EH"}
 )
 
-// code returns the currency that a word stands for. It prefers want, which is the feed's currency.
-func (m currencyWord) code(word, want, per string) (string, error) {
+// resolveCode returns the code of the currency that word stands for. If there are several, it chooses preferred or the
+// default, or else fails. energyUnit only completes the error's hint.
+func (m currencyWord) resolveCode(word, preferred, energyUnit string) (string, error) {
 	switch {
-	case slices.Contains(m.codes, want):
-		return want, nil
+	case slices.Contains(m.codes, preferred):
+		return preferred, nil
 	case len(m.codes) == 1 || m.hasDefault:
 		return m.codes[0], nil
 	}
 	name := m.codes[0]
-	if per != "" {
-		name += "/" + per
+	if energyUnit != "" {
+		name += "/" + energyUnit
 	}
-	return "", withHints(workload.Errorf(workload.Invalid, "%q may be %s", word, strings.Join(m.codes, ", ")),
+	return "", withOptionHints(workload.Errorf(workload.Invalid, "%q may be %s", word, strings.Join(m.codes, ", ")),
 		"write unit: "+name+", or which it is, in the Feed", "--unit "+name, "")
 }
 
-func tenTo(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+func pow10(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
 
 // converterTo returns a function that converts numbers from u to another unit of the same quantity.
 func (u Unit) converterTo(to Unit) func(string) string {
@@ -189,7 +190,7 @@ func (u Unit) converterTo(to Unit) func(string) string {
 		return func(number string) string { return number }
 	}
 	factor := new(big.Rat).Quo(u.Size, to.Size)
-	if n, power := log10(factor); power {
+	if n, power := exactLog10(factor); power {
 		return func(number string) string { return shiftDecimal(number, n) }
 	}
 	return func(number string) string {
@@ -201,8 +202,8 @@ func (u Unit) converterTo(to Unit) func(string) string {
 	}
 }
 
-// log10 returns n if r is exactly 10^n.
-func log10(r *big.Rat) (n int, power bool) {
+// exactLog10 returns n if r is exactly 10^n.
+func exactLog10(r *big.Rat) (n int, exact bool) {
 	text := r.Num().String()
 	if r.Num().Cmp(big.NewInt(1)) == 0 {
 		text = r.Denom().String()

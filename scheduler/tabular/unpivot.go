@@ -26,7 +26,7 @@ func (t *Table) unpivotHours() {
 		text   string
 	}
 	hours := map[string][]hour{} // The key is the name of the series.
-	var order []string
+	var seriesNames []string
 	name := "Hour"
 	for c, column := range t.Columns {
 		m := hourColumn.FindStringSubmatch(column)
@@ -38,16 +38,18 @@ func (t *Table) unpivotHours() {
 		}
 		series := strings.TrimRight(m[1], " _-:([")
 		if hours[series] == nil {
-			order = append(order, series)
+			seriesNames = append(seriesNames, series)
 		}
 		hours[series] = append(hours[series], hour{c, strings.NewReplacer(" bis ", "-", " to ", "-").Replace(m[3])})
 	}
-	order = slices.DeleteFunc(order, func(series string) bool { return len(hours[series]) < 23 || len(hours[series]) != len(hours[order[0]]) })
-	if len(order) == 0 {
+	seriesNames = slices.DeleteFunc(seriesNames, func(series string) bool {
+		return len(hours[series]) < 23 || len(hours[series]) != len(hours[seriesNames[0]])
+	})
+	if len(seriesNames) == 0 {
 		return
 	}
 	folded := map[int]bool{}
-	for _, series := range order {
+	for _, series := range seriesNames {
 		for _, h := range hours[series] {
 			folded[h.column] = true
 		}
@@ -60,20 +62,20 @@ func (t *Table) unpivotHours() {
 	}
 	out := *t
 	out.Columns, out.Rows, out.Lines = append(t.ColumnNames(kept), name), nil, nil
-	for _, series := range order {
+	for _, series := range seriesNames {
 		if series == "" {
 			series = "value"
 		}
 		out.Columns = append(out.Columns, series)
 	}
 	for i, row := range t.Rows {
-		for n, h := range hours[order[0]] {
+		for n, h := range hours[seriesNames[0]] {
 			cells := make([]string, 0, len(out.Columns))
 			for _, c := range kept {
 				cells = append(cells, Cell(row, c))
 			}
 			cells = append(cells, h.text)
-			for _, series := range order {
+			for _, series := range seriesNames {
 				cells = append(cells, Cell(row, hours[series][n].column))
 			}
 			out.Rows = append(out.Rows, cells)
@@ -84,7 +86,7 @@ func (t *Table) unpivotHours() {
 	}
 	if t.realNumbers != nil {
 		out.textNumbers, out.realNumbers = map[int]string{}, map[int]bool{}
-		for i, series := range order {
+		for i, series := range seriesNames {
 			at := len(kept) + 1 + i
 			for _, h := range hours[series] {
 				if out.textNumbers[at] == "" && t.textNumbers[h.column] != "" {

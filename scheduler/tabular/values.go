@@ -11,8 +11,8 @@ import (
 
 // columnUnit finds the unit of a column in its name, in another column, in the metadata or in the publisher's
 // documentation.
-func (t *Table) columnUnit(column int, money string) (Unit, error) {
-	u, err := ParseUnit(t.Columns[column], money)
+func (t *Table) columnUnit(column int, preferredCurrency string) (Unit, error) {
+	u, err := ParseUnit(t.Columns[column], preferredCurrency)
 	if err != nil || u.quantity != "" {
 		return u, err
 	}
@@ -20,20 +20,20 @@ func (t *Table) columnUnit(column int, money string) (Unit, error) {
 	if code := t.statedCurrency(column); code != "" {
 		u, currency = Unit{currency: code, name: code}, code
 	}
-	for _, text := range []string{t.companion(column, "unit"), t.metadataValue("unit"), publisherOf(t.Columns).unit(t.Columns[column])} {
+	for _, text := range []string{t.companionColumnValue(column, "unit"), t.metadataValue("unit"), publisherOf(t.Columns).unit(t.Columns[column])} {
 		if strings.HasPrefix(text, "/") {
 			if u.currency != "" {
 				currency = u.currency
 			}
 			text = currency + text
 		}
-		if stated, err := ParseUnit(text, money); err != nil || stated.quantity != "" {
+		if stated, err := ParseUnit(text, preferredCurrency); err != nil || stated.quantity != "" {
 			return stated, err
 		}
 	}
 	if u.currency == "" && currency != "" {
-		if u, err = ParseUnit(currency, money); err == nil && u.currency == "" && money != "" && !strings.EqualFold(currency, money) {
-			err = workload.Errorf(workload.Invalid, "its currency %.20q is not known", currency).Hint("correct it in the file to a code such as %s", money)
+		if u, err = ParseUnit(currency, preferredCurrency); err == nil && u.currency == "" && preferredCurrency != "" && !strings.EqualFold(currency, preferredCurrency) {
+			err = workload.Errorf(workload.Invalid, "its currency %.20q is not known", currency).Hint("correct it in the file to a code such as %s", preferredCurrency)
 		}
 		return u, err
 	}
@@ -82,25 +82,25 @@ func (t *Table) fillPoints(s *Series, rows []parsedRow, r Roles, opts Options, w
 	if s.Unit == "" && strings.Contains(strings.ToLower(s.Column), "difficulty") {
 		s.Unit = "difficulty"
 	}
-	marks, err := t.numberFormat(rows, r, opts)
+	format, err := t.detectValueFormat(rows, r, opts)
 	if err != nil {
 		return err
 	}
-	into := stated.converterTo(target)
+	convert := stated.converterTo(target)
 	s.Points = make([]Point, 0, len(rows))
 	for _, row := range rows {
 		text := Cell(t.Rows[row.index], r.Value)
 		digits, _ := SplitAmount(text)
-		value, err := marks.Normalize(digits)
+		value, err := format.Normalize(digits)
 		if err != nil || (len(digits) < len(text) && !isAmount(text)) {
 			return t.RowError(row.index, fmt.Errorf("%q is not a number: leave the field empty where there is none", text))
 		}
-		p := Point{At: workload.Instant(row.at * 1000), Value: into(value)}
+		p := Point{At: workload.Instant(row.at * 1000), Value: convert(value)}
 		if n := len(s.Points); n > 0 && s.Points[n-1].At == p.At {
 			if s.Points[n-1].Value != p.Value {
 				err := workload.Errorf(workload.Invalid, "%s: times do not ascend at %s: it has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time))).
 					Hint("one row for each time; which rows count is for where to say, and zone for local times: zone: Europe/Berlin")
-				return question{error: err, flagHint: "keep one row for each time, or give --zone for local times, such as --zone Europe/Berlin"}
+				return needsOptionError{error: err, flagHint: "keep one row for each time, or give --zone for local times, such as --zone Europe/Berlin"}
 			}
 			continue // The row repeats the one before.
 		}
@@ -109,8 +109,8 @@ func (t *Table) fillPoints(s *Series, rows []parsedRow, r Roles, opts Options, w
 	return nil
 }
 
-// applySourceUnit returns the unit that the source's configuration gives its numbers. It refuses one that
-// contradicts the table or the Feed.
+// applySourceUnit returns the unit that is configured for the source's numbers in opts.Counts, or stated if none
+// is. It refuses a unit that contradicts stated, the table's unit, or want, the Feed's unit.
 func applySourceUnit(stated Unit, opts Options, want Unit) (Unit, error) {
 	if opts.Counts == "" {
 		return stated, nil
@@ -127,7 +127,7 @@ func applySourceUnit(stated Unit, opts Options, want Unit) (Unit, error) {
 	case u.quantity == "" || u.quantity != want.quantity || u.currency != want.currency:
 		return u, workload.Errorf(workload.Invalid, "the source's unit %q is no part or multiple of the Feed's unit %q", opts.Counts, opts.Unit).Hint("such as cent/kWh for USD/kWh")
 	case stated.quantity != "" && stated.Size.Cmp(u.Size) != 0:
-		return u, question{error: workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts).Hint("leave unit out of the source"), flagHint: "leave --unit out", key: "unit"}
+		return u, needsOptionError{error: workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts).Hint("leave unit out of the source"), flagHint: "leave --unit out", key: "unit"}
 	case stated.currency != "":
 		u.currency = stated.currency // The caller compares it with the feed's currency.
 	}
@@ -150,22 +150,22 @@ func SingleValue(p Point, opts Options) (Series, error) {
 }
 
 // applyCurrencySigns takes the currency from signs in the cells, and refuses signs that contradict the column.
-func (t *Table) applyCurrencySigns(u Unit, rows []parsedRow, r Roles, money string) (Unit, error) {
+func (t *Table) applyCurrencySigns(u Unit, rows []parsedRow, r Roles, preferredCurrency string) (Unit, error) {
 	for _, row := range rows {
 		text := Cell(t.Rows[row.index], r.Value)
 		_, sign := SplitAmount(text)
 		if sign == "" || !isAmount(text) { // A cell that is no number is refused later.
 			continue
 		}
-		of, err := ParseUnit("("+sign+")", money)
+		cellUnit, err := ParseUnit("("+sign+")", preferredCurrency)
 		switch {
 		case err != nil:
 			return u, t.RowError(row.index, err)
-		case of.currency == "" && money == "":
-			return u, withChoiceHint(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.RowLocation(row.index), text), "unit", "EUR/MWh", ", or the right unit")
+		case cellUnit.currency == "" && preferredCurrency == "":
+			return u, withValueHint(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.RowLocation(row.index), text), "unit", "EUR/MWh", ", or the right unit")
 		case u.currency == "":
-			u = of
-		case of.currency != "" && of.currency != u.currency:
+			u = cellUnit
+		case cellUnit.currency != "" && cellUnit.currency != u.currency:
 			return u, t.RowError(row.index, fmt.Errorf("%q is not in %s, as the column says", text, u.currency))
 		}
 	}
@@ -188,14 +188,15 @@ func (t *Table) checkUnit(column string, stated Unit, opts Options, want Unit) e
 	return nil
 }
 
-// numberFormat finds the separators of the value column. If its cells are ambiguous, the other columns decide.
-func (t *Table) numberFormat(rows []parsedRow, r Roles, opts Options) (NumberFormat, error) {
-	typed := t.machineWritten
+// detectValueFormat finds the decimal and group separators of the value column. If its cells are ambiguous, it uses
+// those of another column of numbers.
+func (t *Table) detectValueFormat(rows []parsedRow, r Roles, opts Options) (NumberFormat, error) {
+	fromProgram := t.machineWritten
 	if text := t.textNumbers[r.Value]; text != "" {
 		if t.realNumbers[r.Value] {
 			return decimalPoint, workload.Errorf(workload.Invalid, "%s: %q is text among numbers", t.HeaderLocation(), text).Hint("let the spreadsheet make numbers of the whole column")
 		}
-		typed = false
+		fromProgram = false
 	} else if t.realNumbers != nil {
 		return decimalPoint, nil
 	}
@@ -214,8 +215,8 @@ func (t *Table) numberFormat(rows []parsedRow, r Roles, opts Options) (NumberFor
 			}
 		}
 	}
-	m, open := DetectNumberFormat(cells(r.Value))
-	if open == "" || (typed && t.HasDecimalPoint(open)) {
+	m, ambiguousCell := DetectNumberFormat(cells(r.Value))
+	if ambiguousCell == "" || (fromProgram && t.HasDecimalPoint(ambiguousCell)) {
 		return m, nil
 	}
 	for _, c := range t.NumberColumns(r) {
@@ -223,14 +224,14 @@ func (t *Table) numberFormat(rows []parsedRow, r Roles, opts Options) (NumberFor
 			return other, nil
 		}
 	}
-	return m, withEitherHint(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), open), "decimal", "comma", "", "point")
+	return m, withTwoValueHint(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), ambiguousCell), "decimal", "comma", "", "point")
 }
 
 // HasDecimalPoint reports whether an ambiguous number such as 1.234 surely has a decimal point, because a
 // program wrote the file. A quoted "1,234" stays ambiguous, as many spreadsheets write a decimal comma that
 // way.
-func (t *Table) HasDecimalPoint(open string) bool {
-	return t.machineWritten && !strings.Contains(open, ",")
+func (t *Table) HasDecimalPoint(number string) bool {
+	return t.machineWritten && !strings.Contains(number, ",")
 }
 
 // hasSeparators reports whether any cell has a point or a comma.

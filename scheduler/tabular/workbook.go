@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// sheetFile is the part of a workbook that lists its sheets.
-const sheetFile = "xl/workbook.xml"
+// sheetListPath is the path of the file in a workbook's zip archive that lists the sheets.
+const sheetListPath = "xl/workbook.xml"
 
 // These constants bound a sheet's columns and a workbook's cells, since a few bytes can name a cell far away.
 const (
@@ -36,16 +36,16 @@ type workbook struct {
 	epoch1904     bool // The workbook counts days from 1904.
 }
 
-// zipStart is the magic number of a zip archive.
-const zipStart = "PK\x03\x04"
+// zipMagic is the magic number of a zip archive.
+const zipMagic = "PK\x03\x04"
 
 // isWorkbook reports whether data is a zip archive that holds an Excel workbook.
 func isWorkbook(data []byte) bool {
-	if !bytes.HasPrefix(data, []byte(zipStart)) {
+	if !bytes.HasPrefix(data, []byte(zipMagic)) {
 		return false
 	}
 	r, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
-	return err == nil && slices.ContainsFunc(r.File, func(f *zip.File) bool { return f.Name == sheetFile })
+	return err == nil && slices.ContainsFunc(r.File, func(f *zip.File) bool { return f.Name == sheetListPath })
 }
 
 // ReadWorkbook reads the sheet that opts.Where names, or the only sheet with a series. It removes the key
@@ -60,7 +60,7 @@ func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
 		opts.Where = maps.Clone(opts.Where)
 		delete(opts.Where, "sheet")
 	}
-	found, err := b.tables(want)
+	found, err := b.readSeriesSheets(want)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
 	case len(fit) == 1:
 		return fit[0], nil
 	}
-	return nil, withHints(workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)),
+	return nil, withOptionHints(workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)),
 		fmt.Sprintf("write where: {sheet: %s} in the source", fit[0].path), "--where "+ShellQuote("sheet="+fit[0].path), "; there are "+JoinNames(names))
 }
 
@@ -96,8 +96,8 @@ func (b *workbook) wrapError(err error) error {
 	return workload.Errorf(workload.Invalid, "%s %w", b.name, err)
 }
 
-// eachElement calls f with the XML elements of a part. It checks the declared size first, so that a zip bomb
-// costs nothing.
+// eachElement calls f with each XML element of the named file in the workbook's archive. It checks the declared
+// size first, so that a zip bomb is refused before it is unpacked.
 func (b *workbook) eachElement(part string, f func(*xml.Decoder, xml.StartElement) error) error {
 	file := b.parts[part]
 	if file == nil {
@@ -137,16 +137,16 @@ func attr(e xml.StartElement, name string) string {
 	return ""
 }
 
-// sheet is an entry in a workbook's list of sheets. Its id is the path of its part.
+// sheet is an entry in a workbook's list of sheets. Its path locates the sheet's XML file in the zip archive.
 type sheet struct {
-	name, id string
-	hidden   bool
+	name, path string
+	hidden     bool
 }
 
-// tables reads the sheets that hold a series. It reads the sheet named want, or all visible sheets if want is
-// empty.
-func (b *workbook) tables(want string) ([]*Table, error) {
-	sheets, err := b.sheets()
+// readSeriesSheets returns the sheets that contain times and values. It reads only the sheet named sheetName, or all visible
+// sheets if that is empty.
+func (b *workbook) readSeriesSheets(sheetName string) ([]*Table, error) {
+	sheets, err := b.listSheets()
 	if err != nil {
 		return nil, b.wrapError(err)
 	}
@@ -155,9 +155,9 @@ func (b *workbook) tables(want string) ([]*Table, error) {
 	}
 	var found []*Table
 	var names []string
-	var first error
+	var firstErr error
 	for _, s := range sheets {
-		if (s.hidden && want == "") || (want != "" && !strings.EqualFold(strings.TrimSpace(s.name), want)) {
+		if (s.hidden && sheetName == "") || (sheetName != "" && !strings.EqualFold(strings.TrimSpace(s.name), sheetName)) {
 			names = append(names, s.name)
 			continue
 		}
@@ -167,27 +167,27 @@ func (b *workbook) tables(want string) ([]*Table, error) {
 		}
 		if err == nil && len(t.Rows) > 0 && t.hasTimes() {
 			found = append(found, t)
-		} else if err != nil && (first == nil || errors.Is(err, ErrTooLong)) {
-			first = err
+		} else if err != nil && (firstErr == nil || errors.Is(err, ErrTooLong)) {
+			firstErr = err
 		}
 		if errors.Is(err, ErrTooLong) {
-			return nil, first
+			return nil, firstErr
 		}
 		names = append(names, s.name)
 	}
 	switch {
 	case len(found) > 0:
 		return found, nil
-	case first != nil:
-		return nil, first
-	case want != "":
-		return nil, workload.Errorf(workload.Invalid, "%s: there is no sheet %q with times and values", b.name, want).Hint("sheets: %s", JoinNames(names))
+	case firstErr != nil:
+		return nil, firstErr
+	case sheetName != "":
+		return nil, workload.Errorf(workload.Invalid, "%s: there is no sheet %q with times and values", b.name, sheetName).Hint("sheets: %s", JoinNames(names))
 	}
 	return nil, workload.Errorf(workload.Invalid, "%s: no sheet has times and values", b.name).Hint("write one column of times and one of values, under their names; sheets: %s", JoinNames(names))
 }
 
-// sheets lists the sheets in their order.
-func (b *workbook) sheets() ([]sheet, error) {
+// listSheets lists the sheets in their order.
+func (b *workbook) listSheets() ([]sheet, error) {
 	parts := map[string]string{} // The key is the id by which the list of sheets refers to a part.
 	err := b.eachElement("xl/_rels/workbook.xml.rels", func(_ *xml.Decoder, e xml.StartElement) error {
 		if e.Name.Local == "Relationship" {
@@ -203,7 +203,7 @@ func (b *workbook) sheets() ([]sheet, error) {
 		return nil, err
 	}
 	var out []sheet
-	return out, b.eachElement(sheetFile, func(_ *xml.Decoder, e xml.StartElement) error {
+	return out, b.eachElement(sheetListPath, func(_ *xml.Decoder, e xml.StartElement) error {
 		switch e.Name.Local {
 		case "workbookPr":
 			b.epoch1904 = isTrue(attr(e, "date1904"))
@@ -225,7 +225,7 @@ func (b *workbook) readSharedParts() error {
 			if e.Name.Local != "si" {
 				return nil
 			}
-			word, err := textIn(d)
+			word, err := readTextRuns(d)
 			b.sharedStrings = append(b.sharedStrings, word)
 			return err
 		})
@@ -254,8 +254,8 @@ func (b *workbook) readSharedParts() error {
 	})
 }
 
-// textIn joins the text runs of an element, without their phonetic guides.
-func textIn(d *xml.Decoder) (string, error) {
+// readTextRuns joins the text runs of an element, without their phonetic guides.
+func readTextRuns(d *xml.Decoder) (string, error) {
 	var b strings.Builder
 	for depth, within := 1, false; depth > 0; {
 		t, err := d.Token()
@@ -289,7 +289,7 @@ func (b *workbook) readSheet(s sheet) (*Table, error) {
 	t := &Table{Name: b.name, path: s.name, machineWritten: true, epoch1904: b.epoch1904, textNumbers: map[int]string{}, realNumbers: map[int]bool{}}
 	at := 0 // This is the number of the current line.
 	var merged [][4]int
-	err := b.eachElement(s.id, func(d *xml.Decoder, e xml.StartElement) error {
+	err := b.eachElement(s.path, func(d *xml.Decoder, e xml.StartElement) error {
 		switch e.Name.Local {
 		case "row":
 			at++
@@ -330,25 +330,25 @@ func (b *workbook) readSheet(s sheet) (*Table, error) {
 	if err != nil {
 		return nil, b.wrapError(err)
 	}
-	t.unmerge(merged)
-	t.dropEmpty()
+	t.fillMergedCells(merged)
+	t.dropBlankRowsAndPad()
 	return t, nil
 }
 
 // recordNumberStyle records whether a column stores its decimals as numbers or as text. Only text can have
 // another decimal separator.
-func (t *Table) recordNumberStyle(column int, text string, number bool) {
+func (t *Table) recordNumberStyle(column int, text string, storedAsNumber bool) {
 	switch {
 	case !strings.ContainsAny(text, ".,"):
-	case number:
+	case storedAsNumber:
 		t.realNumbers[column] = true
 	case t.textNumbers[column] == "" && isAmount(text) && !IsTime(text):
 		t.textNumbers[column] = text
 	}
 }
 
-// unmerge copies the value of a merged cell to each of its rows, such as a date beside its hours.
-func (t *Table) unmerge(merged [][4]int) {
+// fillMergedCells copies the value of a merged cell to each of its rows, such as a date beside its hours.
+func (t *Table) fillMergedCells(merged [][4]int) {
 	index := map[int]int{}
 	for i, line := range t.Lines {
 		index[line] = i
@@ -367,8 +367,8 @@ func (t *Table) unmerge(merged [][4]int) {
 	}
 }
 
-// dropEmpty removes blank rows, and pads the first 100 rows to the same length.
-func (t *Table) dropEmpty() {
+// dropBlankRowsAndPad removes blank rows, and pads the first 100 rows to the same length.
+func (t *Table) dropBlankRowsAndPad() {
 	n, widest := 0, 0
 	for i, row := range t.Rows {
 		if !allBlank(row) {
@@ -403,7 +403,7 @@ func parseCellRef(ref string) (column, line int) {
 }
 
 // readCell returns a cell's text, and whether the workbook stores it as a number.
-func (b *workbook) readCell(d *xml.Decoder, e xml.StartElement) (text string, number bool, err error) {
+func (b *workbook) readCell(d *xml.Decoder, e xml.StartElement) (text string, storedAsNumber bool, err error) {
 	kind, style := attr(e, "t"), cellFormat{}
 	if i, err := strconv.Atoi(attr(e, "s")); err == nil && i >= 0 && i < len(b.styles) {
 		style = b.styles[i]
@@ -434,7 +434,7 @@ func (b *workbook) readCell(d *xml.Decoder, e xml.StartElement) (text string, nu
 		case xml.StartElement:
 			switch t.Name.Local {
 			case "v", "is":
-				if value, err = textOfElement(d, t); err != nil {
+				if value, err = readCellValue(d, t); err != nil {
 					return "", false, fmt.Errorf("is a broken workbook: %w", err)
 				}
 			case "f":
@@ -444,9 +444,9 @@ func (b *workbook) readCell(d *xml.Decoder, e xml.StartElement) (text string, nu
 	}
 }
 
-func textOfElement(d *xml.Decoder, e xml.StartElement) (string, error) {
+func readCellValue(d *xml.Decoder, e xml.StartElement) (string, error) {
 	if e.Name.Local == "is" {
-		return textIn(d)
+		return readTextRuns(d)
 	}
 	var s string
 	err := d.DecodeElement(&s, &e)

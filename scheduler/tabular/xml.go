@@ -36,7 +36,7 @@ type marketDocument struct {
 	} `xml:"Reason"`
 }
 
-// maxPoints bounds the points that the periods of one document may span.
+// maxPoints bounds the number of prices that one ENTSO-E document may expand to.
 const maxPoints = 4_000_000
 
 // readXML reads a document as a table. ENTSO-E and Green Button have their own rules. In any other document,
@@ -55,8 +55,8 @@ func readXML(name, text, column string) (*Table, error) {
 	return readXMLRecords(name, root, column)
 }
 
-// readMarketDocument reads a Publication_MarketDocument. Under curve type A03 a position that is
-// not there repeats the price before it.
+// readMarketDocument reads the prices in ENTSO-E's Publication_MarketDocument. With curve type A03, an interval
+// that the document omits has the same price as the one before it.
 func readMarketDocument(name, text string) (*Table, error) {
 	var doc marketDocument
 	if err := newXMLDecoder(text).Decode(&doc); err != nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// element is an XML element without its namespace. Its attributes are among its children.
-type element struct {
+// xmlElement is an XML element without its namespace. Its attributes are among its children.
+type xmlElement struct {
 	name, text string
-	children   []*element
+	children   []*xmlElement
 }
 
 // These constants bound the size of an XML document.
@@ -29,8 +29,8 @@ func newXMLDecoder(text string) *xml.Decoder {
 	return d
 }
 
-func parseXML(text string) (*element, error) {
-	d, open := newXMLDecoder(text), []*element{{}}
+func parseXML(text string) (*xmlElement, error) {
+	d, open := newXMLDecoder(text), []*xmlElement{{}}
 	for n := 0; n < maxXMLElements && len(open) <= maxXMLDepth; {
 		token, err := d.Token()
 		if err != nil {
@@ -39,10 +39,10 @@ func parseXML(text string) (*element, error) {
 		in := open[len(open)-1]
 		switch t := token.(type) {
 		case xml.StartElement:
-			e := &element{name: t.Name.Local}
+			e := &xmlElement{name: t.Name.Local}
 			for _, a := range t.Attr {
 				if a.Name.Space == "" && a.Name.Local != "xmlns" {
-					e.children = append(e.children, &element{name: a.Name.Local, text: a.Value})
+					e.children = append(e.children, &xmlElement{name: a.Name.Local, text: a.Value})
 				}
 			}
 			in.children, open, n = append(in.children, e), append(open, e), n+1+len(e.children)
@@ -61,7 +61,7 @@ func parseXML(text string) (*element, error) {
 }
 
 // findAll returns the descendants with a name. It does not search inside a match.
-func (e *element) findAll(name string) (found []*element) {
+func (e *xmlElement) findAll(name string) (found []*xmlElement) {
 	for _, b := range e.children {
 		if b.name == name {
 			found = append(found, b)
@@ -72,7 +72,7 @@ func (e *element) findAll(name string) (found []*element) {
 	return found
 }
 
-func (e *element) findFirst(name string) *element {
+func (e *xmlElement) findFirst(name string) *xmlElement {
 	for _, b := range e.children {
 		if b.name == name {
 			return b
@@ -84,8 +84,8 @@ func (e *element) findFirst(name string) *element {
 	return nil
 }
 
-// value returns the text of the first descendant with a name, or "".
-func (e *element) value(name string) string {
+// descendantText returns the text of the first descendant with a name, or "".
+func (e *xmlElement) descendantText(name string) string {
 	if found := e.findFirst(name); found != nil {
 		return found.text
 	}
@@ -95,14 +95,14 @@ func (e *element) value(name string) string {
 // xmlFlattener makes a table of each kind of element that a document repeats. A row also gets the values of
 // its ancestors, such as the date of a bank's rates.
 type xmlFlattener struct {
-	repeated map[string]bool // It holds the paths of repeated elements and of their ancestors.
-	tables   map[string]*Table
-	order    []*Table
-	cells    int
+	repeated      map[string]bool // It holds the paths of repeated elements and of their ancestors.
+	tables        map[string]*Table
+	orderedTables []*Table
+	cells         int
 }
 
 // markRepeated records the repeated paths below an element, and reports whether there are any.
-func (r *xmlFlattener) markRepeated(e *element, path string) bool {
+func (r *xmlFlattener) markRepeated(e *xmlElement, path string) bool {
 	seen, some := map[string]bool{}, false
 	for _, b := range e.children {
 		if b.name == "schema" { // A schema only describes the rows.
@@ -117,12 +117,13 @@ func (r *xmlFlattener) markRepeated(e *element, path string) bool {
 	return some
 }
 
-// fields appends an element's own values to row, and returns the children that hold rows.
-func (r *xmlFlattener) fields(e *element, path string, row [][2]string) ([][2]string, []*element) {
+// collectFields appends the names and values of an element's fields to row. It returns that row, and the children that are
+// repeated or contain repeated elements.
+func (r *xmlFlattener) collectFields(e *xmlElement, path string, row [][2]string) ([][2]string, []*xmlElement) {
 	if e.text != "" {
 		row = append(row, [2]string{e.name, e.text})
 	}
-	var lists []*element
+	var lists []*xmlElement
 	for _, b := range e.children {
 		switch {
 		case b.name == "schema" || len(row) > maxColumns:
@@ -131,14 +132,14 @@ func (r *xmlFlattener) fields(e *element, path string, row [][2]string) ([][2]st
 		case r.repeated[path+"/"+b.name]:
 			lists = append(lists, b)
 		default:
-			row, _ = r.fields(b, path+"/"+b.name, row)
+			row, _ = r.collectFields(b, path+"/"+b.name, row)
 		}
 	}
 	return row, lists
 }
 
-func (r *xmlFlattener) walk(e *element, path string, above [][2]string) {
-	row, lists := r.fields(e, path, slices.Clip(above))
+func (r *xmlFlattener) walk(e *xmlElement, path string, ancestorFields [][2]string) {
+	row, lists := r.collectFields(e, path, slices.Clip(ancestorFields))
 	for _, b := range lists {
 		r.walk(b, path+"/"+b.name, row)
 	}
@@ -149,7 +150,7 @@ func (r *xmlFlattener) walk(e *element, path string, above [][2]string) {
 	t := r.tables[path]
 	if t == nil {
 		t = &Table{path: e.name, Unordered: true}
-		r.tables[path], r.order = t, append(r.order, t)
+		r.tables[path], r.orderedTables = t, append(r.orderedTables, t)
 	}
 	cells := make([]string, len(t.Columns))
 	for _, f := range row {
@@ -164,7 +165,7 @@ func (r *xmlFlattener) walk(e *element, path string, above [][2]string) {
 	t.Rows = append(t.Rows, cells)
 }
 
-func readXMLRecords(name string, root *element, column string) (*Table, error) {
+func readXMLRecords(name string, root *xmlElement, column string) (*Table, error) {
 	r := xmlFlattener{repeated: map[string]bool{}, tables: map[string]*Table{}}
 	r.markRepeated(root, "")
 	r.walk(root, "", nil)
@@ -173,7 +174,7 @@ func readXMLRecords(name string, root *element, column string) (*Table, error) {
 	}
 	var lists []*Table
 	var names []string
-	for _, t := range r.order {
+	for _, t := range r.orderedTables {
 		t.Name, names = name, append(names, t.path)
 		t.machineWritten = !slices.ContainsFunc(t.Rows[0], func(c string) bool { return strings.Contains(c, ",") })
 		t.pivotCurrencies()
@@ -206,8 +207,8 @@ func (t *Table) clearColumn(column int) {
 	}
 }
 
-// pivotCurrencies gives each of the ECB's rates a column, as in its CSV. In other tables with several
-// currencies it renames that column, because it labels the rows and is not the unit of their numbers.
+// pivotCurrencies turns the ECB's XML rates into one column for each currency, as in the ECB's CSV. In other tables
+// with several currencies it renames the currency column, which then labels the rows and is not their unit.
 func (t *Table) pivotCurrencies() {
 	code := slices.IndexFunc(t.Columns, func(c string) bool { return metadataKind(c) == "currency" })
 	at, rate := slices.Index(t.Columns, "time"), slices.Index(t.Columns, "rate")

@@ -11,11 +11,11 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// abbreviations lists the zone abbreviations that have one meaning. EST, CST, IST and BST have several, so the
-// reader asks about them.
-var abbreviations = map[string]struct {
-	zone   string // A column with this abbreviation is in this zone, summer time included.
-	offset int    // A single time with it is this many hours ahead of UTC.
+// zoneAbbreviations lists the zone abbreviations that have one meaning. EST, CST, IST and BST have several, so the user
+// has to name the zone for them.
+var zoneAbbreviations = map[string]struct {
+	zone   string // In a column's name, the abbreviation means this zone, summer time included.
+	offset int    // After a time in a cell, it means this many hours ahead of UTC.
 }{
 	"cet": {"Europe/Brussels", 1}, "cest": {"Europe/Brussels", 2}, "mez": {"Europe/Berlin", 1}, "mesz": {"Europe/Berlin", 2},
 	"wet": {"Europe/Lisbon", 0}, "west": {"Europe/Lisbon", 1}, "eet": {"Europe/Helsinki", 2}, "eest": {"Europe/Helsinki", 3}, "msk": {"Europe/Moscow", 3},
@@ -33,8 +33,8 @@ var (
 	zoneWords  = pattern.New(`[\p{L}]+`)
 	gmtPrefix  = pattern.New(`(?i)\b(gmt|utc)(interval|time|date|start|end|hour)`) // It matches names such as GMTIntervalEnd.
 	// bracketedText matches the part of a column's name that holds its zone, or often its date format.
-	bracketedText = pattern.New(`[(\[]([^()\[\]]+)[)\]]`)
-	dateForm      = pattern.New(`(?i)^[ymdhst0-9 .:/_-]*$`)
+	bracketedText  = pattern.New(`[(\[]([^()\[\]]+)[)\]]`)
+	dateFormatText = pattern.New(`(?i)^[ymdhst0-9 .:/_-]*$`)
 )
 
 // zoneInName reads the zone in a name such as "MTU (CET/CEST)", hour_utc, "time (Europe/Berlin)" or "Date
@@ -49,7 +49,7 @@ func zoneInName(text string) (*time.Location, error) {
 		}
 	}
 	for _, word := range zoneWords.FindAllString(SplitWords(gmtPrefix.ReplaceAllString(text, "$1 $2")), -1) {
-		switch w, a := strings.ToLower(word), abbreviations[strings.ToLower(word)]; {
+		switch w, a := strings.ToLower(word), zoneAbbreviations[strings.ToLower(word)]; {
 		case w == "utc" || w == "gmt" || w == "zulu":
 			return time.UTC, nil
 		case a.zone != "":
@@ -62,7 +62,7 @@ func zoneInName(text string) (*time.Location, error) {
 	}
 	for _, m := range bracketedText.FindAllStringSubmatch(text, -1) {
 		word := strings.TrimSpace(m[1])
-		if !dateForm.MatchString(word) && !hourEndingName.MatchString(word) && (strings.Contains(word, "/") || (word == strings.ToUpper(word) && len(word) <= 5)) {
+		if !dateFormatText.MatchString(word) && !hourEndingName.MatchString(word) && (strings.Contains(word, "/") || (word == strings.ToUpper(word) && len(word) <= 5)) {
 			return nil, fmt.Errorf("%q is no zone that is known", word)
 		}
 	}
@@ -122,17 +122,17 @@ type zoneOffsets struct {
 	known         bool
 }
 
-func (o *zoneOffsets) at(instant int64) int64 {
+func (o *zoneOffsets) offsetAt(instant int64) int64 {
 	_, off := time.Unix(instant, 0).In(o.loc).Zone()
 	return int64(off)
 }
 
-// instants returns the n instants at which the zone's clocks show a time. There are two when the clocks go
-// back, and none when they skip it.
-func (o *zoneOffsets) instants(wall int64) (found [2]int64, n int) {
+// instantsForWallTime returns the n Unix times at which the zone's clocks show the time wall. There are two when the clocks go
+// back, and none when they skip that time.
+func (o *zoneOffsets) instantsForWallTime(wall int64) (found [2]int64, n int) {
 	if day := wall / 86400; !o.known || day != o.day {
 		o.day, o.known = day, true
-		o.before, o.after = o.at((day-1)*86400), o.at((day+2)*86400)
+		o.before, o.after = o.offsetAt((day-1)*86400), o.offsetAt((day+2)*86400)
 	}
 	if o.before == o.after {
 		found[0] = wall - o.before
@@ -140,7 +140,7 @@ func (o *zoneOffsets) instants(wall int64) (found [2]int64, n int) {
 	}
 	// The larger offset gives the earlier instant.
 	for _, off := range [2]int64{max(o.before, o.after), min(o.before, o.after)} {
-		if at := wall - off; o.at(at) == off {
+		if at := wall - off; o.offsetAt(at) == off {
 			found[n] = at
 			n++
 		}
@@ -148,16 +148,17 @@ func (o *zoneOffsets) instants(wall int64) (found [2]int64, n int) {
 	return found, n
 }
 
-// abbreviated returns the instant of a time with an abbreviation such as CET, and whether that is known.
-func (o *zoneOffsets) abbreviated(wall int64, name string) (int64, bool) {
+// instantForAbbreviation returns the Unix time of a wall-clock time that is followed by a zone abbreviation such as CET. It
+// also reports whether the abbreviation is known.
+func (o *zoneOffsets) instantForAbbreviation(wall int64, abbreviation string) (int64, bool) {
 	if o.loc != nil {
-		found, n := o.instants(wall)
+		found, n := o.instantsForWallTime(wall)
 		for _, at := range found[:n] {
-			if short, _ := time.Unix(at, 0).In(o.loc).Zone(); strings.EqualFold(short, name) {
+			if short, _ := time.Unix(at, 0).In(o.loc).Zone(); strings.EqualFold(short, abbreviation) {
 				return at, true
 			}
 		}
 	}
-	a, known := abbreviations[strings.ToLower(name)]
+	a, known := zoneAbbreviations[strings.ToLower(abbreviation)]
 	return wall - int64(a.offset)*3600, known
 }

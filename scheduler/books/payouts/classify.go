@@ -15,18 +15,19 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// Only mined coins are income. Exports label their rows with words, in any column. An unknown word leads to a
-// question.
+// Only mined coins are income. Exports label their rows with words, in any column. An unknown word causes an
+// error that asks the user whether the row is income.
 
 // These patterns match column names after tabular.NormalizeWords.
 var (
 	statusName = pattern.New(`\b(status|state)$|^(confirmed|success|статус|状态|狀態|状態|상태|支付状态|支付狀態)$`)
-	// flagName matches a column in which a yes means that the row is no income.
-	flagName          = pattern.New(`^(is )?(cancell?ed|pending|error|failed|internal( transfer)?|rejected|self)$`)
+	// exclusionFlagName matches the name of a yes-or-no column such as "cancelled", in which yes means that the row is not
+	// income.
+	exclusionFlagName = pattern.New(`^(is )?(cancell?ed|pending|error|failed|internal( transfer)?|rejected|self)$`)
 	kindName          = pattern.New(`\b(sub ?type|type|operation|kind|category|action|direction|side|purpose|event|activity|typ|art|action desc)$|^(类型|類型|種別|유형|тип|операция)$`)
 	unrelatedKindName = pattern.New(`\b(account|coin|asset|currency|wallet|address|chain|network|source|order|product|user|script|fee|pool|token|hashrate|mining)\b|\bat\b|\bdate\b`)
-	// textName matches descriptions that programs write, and noteName matches notes that people write.
-	textName          = pattern.New(`\b(comment|description|details?|title)$`)
+	// descriptionName matches descriptions that programs write, and noteName matches notes that people write.
+	descriptionName   = pattern.New(`\b(comment|description|details?|title)$`)
 	noteName          = pattern.New(`^(label|notes?|remarks?|memo|tag|personal ?note)$`)
 	spentName         = pattern.New(`^(out|debit|(sent|out|outgoing|sell) ?(amount|quantity))$`)
 	confirmationsName = pattern.New(`^confirmations$`)
@@ -61,22 +62,22 @@ var (
 	stablecoinCodes   = pattern.New(`^(USD[A-Z0-9]|[A-Z]{1,2}USD|DAI|EUR[A-Z])$`)
 )
 
-// rowKind tells whether a row is income, and what else it is.
+// rowKind classifies a row of a payout file as income, a pool's fee, an outgoing transfer or something else.
 type rowKind int
 
 const (
 	rowIncome   rowKind = iota
-	rowPoolFee          // The pool kept this amount of the row before.
+	rowPoolFee          // The row is a fee that the pool deducted from the income in the row before.
 	rowOutgoing         // The coins left for another wallet.
 	rowOther
 )
 
-// classifier holds the indexes of the columns whose words tell the kind of a row.
+// classifier holds the indexes of the columns, such as status or type, that show whether a row is income.
 type classifier struct {
 	statuses, flags, kinds, remarks, spent []int
 	confirmations, offChain                int
-	labelsIncoming                         bool // Some row is labelled as incoming.
-	labelsMining                           bool // Some row is labelled as mined, so only such rows are income.
+	hasIncomingLabels                      bool // Some row is labelled as incoming.
+	hasMiningLabels                        bool // Some row is labelled as mined, so only such rows are income.
 }
 
 func (p *fileReader) findLabelColumns() {
@@ -85,18 +86,18 @@ func (p *fileReader) findLabelColumns() {
 	for c, column := range p.Columns {
 		name := tabular.NormalizeWords(column)
 		if slices.ContainsFunc(slices.Collect(maps.Keys(p.opts.Where)), func(key string) bool { return strings.EqualFold(key, column) }) {
-			p.labelsIncoming = p.labelsIncoming || kindName.MatchString(name)
-			continue // The person's filter has already chosen by this column.
+			p.hasIncomingLabels = p.hasIncomingLabels || kindName.MatchString(name)
+			continue // The user's filter has already selected rows by this column.
 		}
 		switch {
 		case c == p.coinColumn || c == p.timeColumn:
 		case statusName.MatchString(name):
 			p.statuses = append(p.statuses, c)
-		case flagName.MatchString(name):
+		case exclusionFlagName.MatchString(name):
 			p.flags = append(p.flags, c)
 		case kindName.MatchString(name) && !unrelatedKindName.MatchString(name):
 			p.kinds = append(p.kinds, c)
-		case textName.MatchString(name):
+		case descriptionName.MatchString(name):
 			texts = append(texts, c)
 		case noteName.MatchString(name):
 			p.remarks = append(p.remarks, c)
@@ -104,37 +105,37 @@ func (p *fileReader) findLabelColumns() {
 			p.spent = append(p.spent, c)
 		}
 	}
-	says := func(c int, matches func(string) bool) bool {
+	anyCellMatches := func(c int, matches func(string) bool) bool {
 		return slices.ContainsFunc(p.Rows, func(row []string) bool { return matches(tabular.NormalizeWords(tabular.Cell(row, c))) })
 	}
 	mined := func(word string) bool {
 		return miningWords.MatchString(word) && !feeWords.MatchString(word) && !ownFundsWords.MatchString(word) && !sentWords.MatchString(word)
 	}
-	for _, c := range texts { // A description stands in for a missing column of kinds if it uses the same words.
-		if len(p.kinds) == 0 && (says(c, incomingWords.MatchString) || says(c, mined)) {
+	for _, c := range texts { // Without a type column, a description with words such as "deposit" serves as one.
+		if len(p.kinds) == 0 && (anyCellMatches(c, incomingWords.MatchString) || anyCellMatches(c, mined)) {
 			p.kinds = append(p.kinds, c)
 		} else {
 			p.remarks = append(p.remarks, c)
 		}
 	}
 	for _, c := range p.kinds {
-		p.labelsMining = p.labelsMining || says(c, mined)
-		p.labelsIncoming = p.labelsIncoming || p.labelsMining || says(c, incomingWords.MatchString)
+		p.hasMiningLabels = p.hasMiningLabels || anyCellMatches(c, mined)
+		p.hasIncomingLabels = p.hasIncomingLabels || p.hasMiningLabels || anyCellMatches(c, incomingWords.MatchString)
 	}
 }
 
-func containsWord(words []string, text string) bool {
+func containsFold(words []string, text string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.EqualFold(strings.TrimSpace(w), strings.TrimSpace(text)) })
 }
 
-// checkDirection asks about a file that looks like an exchange's list of withdrawals, whose rows have neither
-// a label nor a minus sign.
-func (p *fileReader) checkDirection() error {
+// checkNotWithdrawals returns an error that asks for confirmation if the file looks like an exchange's list of
+// withdrawals. Such rows have neither a label nor a minus sign, so they would be read as income.
+func (p *fileReader) checkNotWithdrawals() error {
 	negative := func(row []string) bool {
 		digits, _ := tabular.SplitAmount(tabular.Cell(row, p.amountColumn))
 		return strings.HasPrefix(digits, "-")
 	}
-	if p.labelsIncoming || p.payer.source.Name != "" || containsWord(p.opts.Income, "all") || len(p.spent) > 0 || slices.ContainsFunc(p.Rows, negative) {
+	if p.hasIncomingLabels || p.payer.source.Name != "" || containsFold(p.opts.Income, "all") || len(p.spent) > 0 || slices.ContainsFunc(p.Rows, negative) {
 		return nil
 	}
 	hint := ""
@@ -154,37 +155,37 @@ func (p *fileReader) checkDirection() error {
 		Hint("an exchange's withdrawals are no income: import its deposits; if they are a pool's payouts, give --income all")
 }
 
-// classify returns the kind of row i, with a reason if it is no income. v is the row's amount, or nil if that
-// is unreadable.
-func (p *fileReader) classify(i int, v *big.Rat) (kind rowKind, reason string, err error) {
+// classify returns the kind of row i, with a reason if it is not income. amount is nil if it is unreadable. An
+// unknown status or label gives an error that asks the user about it.
+func (p *fileReader) classify(i int, amount *big.Rat) (kind rowKind, reason string, err error) {
 	row := p.Rows[i]
-	if slices.ContainsFunc(row, func(c string) bool { return containsWord(p.opts.NoIncome, c) }) {
+	if slices.ContainsFunc(row, func(c string) bool { return containsFold(p.opts.NoIncome, c) }) {
 		return rowOther, "as you said", nil
 	}
 	reason, unknownStatus := p.unpaidReason(i)
 	if reason != "" {
 		return rowOther, reason, nil
 	}
-	kind, reason, unknown := p.kindOf(i)
-	switch coin := strings.ToUpper(p.writtenCoin(i)); {
+	kind, reason, unknownLabel := p.classifyByLabels(i)
+	switch coin := strings.ToUpper(p.rawCoinName(i)); {
 	case kind != rowIncome:
 		return kind, reason, nil
 	case slices.ContainsFunc(p.spent, func(c int) bool { return strings.ContainsAny(tabular.Cell(row, c), "123456789") }):
 		return rowOther, "coins spent", nil
-	case v != nil && v.Sign() < 0:
+	case amount != nil && amount.Sign() < 0:
 		return rowOutgoing, "negative amount", nil
-	case v != nil && v.Sign() == 0:
+	case amount != nil && amount.Sign() == 0:
 		return rowOther, "no amount", nil
 	case fiatCodes.MatchString(coin) || exchangeFiatCodes.MatchString(coin):
 		return rowOther, "bank money", nil
-	case stablecoinCodes.MatchString(coin) && !p.labelsMining && !strings.EqualFold(coin, p.opts.Coin):
+	case stablecoinCodes.MatchString(coin) && !p.hasMiningLabels && !strings.EqualFold(coin, p.opts.Coin):
 		return rowOther, coin + ", which nobody mines", nil
 	case unknownStatus >= 0:
 		return rowOther, "", workload.Errorf(workload.Invalid, "%s: %s is %q: did it arrive?", p.RowLocation(i), p.Columns[unknownStatus], strings.TrimSpace(row[unknownStatus])).
 			Hint("pick the rows that did: --where %s", tabular.ShellQuote(p.Columns[unknownStatus]+"=VALUE"))
-	case unknown >= 0:
-		word := strings.TrimSpace(row[unknown])
-		return rowOther, "", workload.Errorf(workload.Invalid, "%s: %s is %q: are these mined coins?", p.RowLocation(i), p.Columns[unknown], word).
+	case unknownLabel >= 0:
+		word := strings.TrimSpace(row[unknownLabel])
+		return rowOther, "", workload.Errorf(workload.Invalid, "%s: %s is %q: are these mined coins?", p.RowLocation(i), p.Columns[unknownLabel], word).
 			Hint("give --income %[1]s or --no-income %[1]s", tabular.ShellQuote(word))
 	}
 	return rowIncome, "", nil
@@ -207,7 +208,7 @@ func (p *fileReader) unpaidReason(i int) (reason string, unknownStatus int) {
 	for _, c := range p.statuses {
 		text := strings.TrimSuffix(strings.TrimSpace(tabular.Cell(row, c)), ".0") // Some programs write 2 as 2.0.
 		switch word := tabular.NormalizeWords(text); {
-		case word == "" || text == p.payer.paidStatus || containsWord(p.opts.Income, text):
+		case word == "" || text == p.payer.paidStatus || containsFold(p.opts.Income, text):
 		case p.payer.paidStatus != "" || unpaidWords.MatchString(word):
 			return text, -1
 		case !paidWords.MatchString(word):
@@ -217,16 +218,16 @@ func (p *fileReader) unpaidReason(i int) (reason string, unknownStatus int) {
 	return "", unknownStatus
 }
 
-// kindOf returns the kind that the labels of row i give it. unknown is a column whose word leaves the kind
-// open, or -1.
-func (p *fileReader) kindOf(i int) (kind rowKind, reason string, unknown int) {
+// classifyByLabels classifies row i by its labels, such as "deposit" or "trade". unclearColumn is the index of a column whose
+// text does not show whether the row is income, or -1.
+func (p *fileReader) classifyByLabels(i int) (kind rowKind, reason string, unclearColumn int) {
 	row := p.Rows[i]
 	if slices.ContainsFunc(row, func(c string) bool {
-		return !strings.EqualFold(c, "all") && containsWord(p.opts.Income, c) && !slices.ContainsFunc(p.statuses, func(s int) bool { return tabular.Cell(row, s) == c })
+		return !strings.EqualFold(c, "all") && containsFold(p.opts.Income, c) && !slices.ContainsFunc(p.statuses, func(s int) bool { return tabular.Cell(row, s) == c })
 	}) {
 		return rowIncome, "", -1
 	}
-	mined, in, unknown := false, false, -1
+	mined, incoming, unclearColumn := false, false, -1
 	for _, c := range p.kinds {
 		text := strings.TrimSpace(tabular.Cell(row, c))
 		switch word := tabular.NormalizeWords(text); {
@@ -237,7 +238,7 @@ func (p *fileReader) kindOf(i int) (kind rowKind, reason string, unknown int) {
 			return rowOther, text, -1
 		case feeWords.MatchString(word) && !incomingWords.MatchString(word):
 			return rowOther, text, -1
-		case sentWords.MatchString(word) && !containsWord(p.opts.Income, "all"):
+		case sentWords.MatchString(word) && !containsFold(p.opts.Income, "all"):
 			kind, reason = rowOutgoing, text
 		case miningWords.MatchString(word):
 			mined = true
@@ -245,11 +246,11 @@ func (p *fileReader) kindOf(i int) (kind rowKind, reason string, unknown int) {
 			if word != "transfer" { // Some wallets call every payment a transfer.
 				return rowOther, text, -1
 			}
-			unknown = c
+			unclearColumn = c
 		case incomingWords.MatchString(word) || sentWords.MatchString(word):
-			in, reason = true, cmp.Or(reason, text)
+			incoming, reason = true, cmp.Or(reason, text)
 		default:
-			unknown = c
+			unclearColumn = c
 		}
 	}
 	switch {
@@ -257,17 +258,17 @@ func (p *fileReader) kindOf(i int) (kind rowKind, reason string, unknown int) {
 		return kind, reason, -1
 	case mined:
 		return rowIncome, "", -1
-	case p.labelsMining && in:
+	case p.hasMiningLabels && incoming:
 		return rowOther, reason + ", beside rows that say mining", -1
-	case in:
-		unknown = -1
+	case incoming:
+		unclearColumn = -1
 	}
 	for _, c := range p.remarks {
 		if word := tabular.NormalizeWords(tabular.Cell(row, c)); ownFundsWords.MatchString(word) && !miningWords.MatchString(word) {
-			unknown = c
+			unclearColumn = c
 		}
 	}
-	return rowIncome, "", unknown
+	return rowIncome, "", unclearColumn
 }
 
 // formatCounts lists each reason with its count, such as "2 x unconfirmed".

@@ -23,8 +23,8 @@ var (
 	workerName    = pattern.New(`^(worker|worker name|rig|sub ?account|sub ?account name|user ?name|account|account name|miner|子账户|子帳戶|矿工|礦工|ワーカー|워커)$`)
 )
 
-func (p *fileReader) columnMatching(form *pattern.Pattern) int {
-	return slices.IndexFunc(p.Columns, func(c string) bool { return form.MatchString(tabular.NormalizeWords(c)) })
+func (p *fileReader) columnMatching(namePattern *pattern.Pattern) int {
+	return slices.IndexFunc(p.Columns, func(c string) bool { return namePattern.MatchString(tabular.NormalizeWords(c)) })
 }
 
 // isFiatColumn reports whether a column is in a national currency, as "Amount (USD)" is.
@@ -38,7 +38,7 @@ var fiatCodes = pattern.New(`^(AED|AUD|BRL|CAD|CHF|CNY|CZK|DKK|EUR|GBP|HKD|INR|J
 // findColumns finds the columns of time, coin, worker, address, transaction, labels and amount.
 func (p *fileReader) findColumns() error {
 	r, _ := p.TimeRoles()
-	p.payer = payerOf(p.Columns)
+	p.payer = detectPayer(p.Columns)
 	for _, c := range p.TimeColumns() { // The column with the fewest missing times wins.
 		if r.Time >= 0 && tabular.MayBeStart(p.Columns[c]) && p.countMissing(c) < p.countMissing(r.Time) {
 			r.Time = c
@@ -56,14 +56,14 @@ func (p *fileReader) findColumns() error {
 		return err
 	}
 	p.coinColumn, p.workerColumn, p.addressColumn = p.findCoinColumn(), p.columnMatching(workerName), p.columnMatching(addressName)
-	p.findTransactions()
+	p.findTransactionColumns()
 	p.findLabelColumns()
-	return p.findAmount(r)
+	return p.findAmountColumn(r)
 }
 
-// findTransactions finds the columns that identify a transaction. A blockchain's hash comes before an
-// exchange's own id, because the pool's file has the same hash.
-func (p *fileReader) findTransactions() {
+// findTransactionColumns finds the columns that identify a transaction. It prefers a blockchain hash to an exchange's own
+// id, because the pool's file has the same hash.
+func (p *fileReader) findTransactionColumns() {
 	var hashes, named []int
 	for c, column := range p.Columns {
 		switch name := tabular.NormalizeWords(column); {
@@ -75,13 +75,13 @@ func (p *fileReader) findTransactions() {
 		}
 	}
 	p.txColumns = append(hashes, named...)
-	// A numeric id only counts the rows.
+	// A column "id" with plain numbers only numbers the rows, and identifies no transaction.
 	if id := p.columnMatching(idName); len(p.txColumns) == 0 && id >= 0 && !p.MostCells(id, tabular.IsDecimal) {
 		p.txColumns = []int{id}
 	}
 }
 
-func (p *fileReader) txOf(cells []string) string {
+func (p *fileReader) transactionID(cells []string) string {
 	for _, c := range p.txColumns {
 		if tx := cleanCell(cells, c); tx != "" {
 			return tx
@@ -90,26 +90,26 @@ func (p *fileReader) txOf(cells []string) string {
 	return ""
 }
 
-var shortDay = pattern.New(`^\s*(\d\d)[-/](\d\d)[-/](\d\d)(\s|$)`)
+var twoDigitDate = pattern.New(`^\s*(\d\d)[-/](\d\d)[-/](\d\d)(\s|$)`)
 
-// resolveYearFirst handles dates such as 26-12-02, in which some exchanges put the year first. It expands the
-// year if the options say so, and asks if they say nothing.
+// resolveYearFirst handles dates such as 26-12-02, in which some exchanges put the year first. It expands the year
+// if the Dates option is "year-first". If that option is empty and the dates are ambiguous, it fails.
 func (p *fileReader) resolveYearFirst() error {
-	const firstCoins = "09"
+	const firstBitcoinYear = "09"
 	for i, row := range p.Rows {
-		m := shortDay.FindStringSubmatch(tabular.Cell(row, p.timeColumn))
+		m := twoDigitDate.FindStringSubmatch(tabular.Cell(row, p.timeColumn))
 		switch {
 		case m == nil:
 		case p.opts.Dates == "year-first":
 			p.Rows[i] = slices.Clone(row)
 			p.Rows[i][p.timeColumn] = "20" + strings.TrimSpace(row[p.timeColumn])
-		case p.opts.Dates != "" || m[1] < firstCoins || !tabular.IsTime("20"+m[1]+"-"+m[2]+"-"+m[3]):
+		case p.opts.Dates != "" || m[1] < firstBitcoinYear || !tabular.IsTime("20"+m[1]+"-"+m[2]+"-"+m[3]):
 			return nil
 		}
 	}
 	if p.opts.Dates == "year-first" {
 		p.opts.Dates = ""
-	} else if text := tabular.Cell(p.Rows[0], p.timeColumn); shortDay.MatchString(text) && p.opts.Dates == "" {
+	} else if text := tabular.Cell(p.Rows[0], p.timeColumn); twoDigitDate.MatchString(text) && p.opts.Dates == "" {
 		return workload.Errorf(workload.Invalid, "%s: %q may begin with its year", p.RowLocation(0), text).Hint("--dates year-first, day-first or month-first")
 	}
 	return nil
@@ -125,13 +125,13 @@ func (p *fileReader) countMissing(column int) (n int) {
 	return n
 }
 
-func (p *fileReader) findAmount(r tabular.Roles) error {
+func (p *fileReader) findAmountColumn(r tabular.Roles) error {
 	var found, totals []int
 	named, unit := p.opts.Amount, ""
 	if p.columnNamed(named) < 0 {
 		named, unit = splitColumnUnit(named)
 	}
-	if p.opts.Amount == "" && p.columnNamed(first(p.payer.amounts)) >= 0 {
+	if p.opts.Amount == "" && p.columnNamed(firstOrEmpty(p.payer.amounts)) >= 0 {
 		for _, name := range p.payer.amounts {
 			if c := p.columnNamed(name); c >= 0 {
 				found = append(found, c)
@@ -178,7 +178,7 @@ func (p *fileReader) columnNamed(name string) int {
 	return slices.IndexFunc(p.Columns, func(c string) bool { return name != "" && strings.EqualFold(c, name) })
 }
 
-func first(names []string) string {
+func firstOrEmpty(names []string) string {
 	if len(names) == 0 {
 		return ""
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// AlikeSame and AlikeSeparate answer the question about a payment that resembles a booked one. The first keeps
-// only the booked payment, and the second books both.
+// AlikeSame and AlikeSeparate say what to do with an imported payment that resembles a booked one. AlikeSame keeps
+// only the booked payment, and AlikeSeparate books both.
 const (
 	AlikeSame     = "same"
 	AlikeSeparate = "separate"
@@ -21,14 +21,14 @@ const (
 var maxMinedPerDay = map[workload.CoinName]int64{"BTC": 1000, "BCH": 1000, "BSV": 1000, "XMR": 1000, "ZEC": 10_000, "DASH": 10_000, "LTC": 10_000,
 	"ETC": 100_000, "ERG": 100_000, "RVN": 10_000_000, "KAS": 20_000_000, "DOGE": 20_000_000}
 
-// checkPlausible refuses an amount that is probably in another unit. Such an amount exceeds what all
+// checkPlausibleAmount refuses an amount that is probably in another unit. Such an amount exceeds what all
 // miners find in a day, or is a million times the largest payment in the books.
-func (in *importer) checkPlausible(p ledger.Payment, largest int64) error {
-	const coin, times = 1_000_000_000, 1_000_000
+func (in *importer) checkPlausibleAmount(p ledger.Payment, largestBooked int64) error {
+	const nanoPerCoin, maxRatio = 1_000_000_000, 1_000_000
 	reason := ""
-	if limit, known := maxMinedPerDay[p.Coin]; known && p.Nano > limit*coin {
+	if limit, known := maxMinedPerDay[p.Coin]; known && p.Nano > limit*nanoPerCoin {
 		reason = "more than all miners together find in a day"
-	} else if largest > 0 && p.Nano/times >= largest {
+	} else if largestBooked > 0 && p.Nano/maxRatio >= largestBooked {
 		reason = "a million times the largest payment in the books"
 	}
 	if reason == "" || in.AllowLarge {
@@ -42,9 +42,10 @@ func describePayment(p ledger.Payment) string {
 	return fmt.Sprintf("%s %s of %s UTC", FormatCoins(p.Nano), p.Coin, p.At.Time().UTC().Format("2006-01-02 15:04"))
 }
 
-// compare matches a file's payments with the books, and records the findings in plan. It returns the payments
-// for the log, and whether they change the books. It fails with a question if a payment may be a duplicate.
-func (in *importer) compare(ctx context.Context, b *books.Books, payments []ledger.Payment, plan *ImportPlan) (toLog []ledger.Payment, changed bool, err error) {
+// compareWithBooks matches a file's payments with the booked ones, and adds the income and notes to plan. It returns the
+// payments to write to the log, and whether they change the books. It fails if a payment may be a duplicate and the
+// request does not say what to do with it.
+func (in *importer) compareWithBooks(ctx context.Context, b *books.Books, payments []ledger.Payment, plan *ImportPlan) (toLog []ledger.Payment, changed bool, err error) {
 	c, err := b.Match(ctx, payments, in.Replace)
 	if err != nil {
 		return nil, false, err
@@ -56,12 +57,12 @@ func (in *importer) compare(ctx context.Context, b *books.Books, payments []ledg
 			toLog, changed = append(toLog, p), changed || found.Likeness == books.New
 			continue
 		}
-		if err := in.checkPlausible(p, c.Largest[p.Coin]); err != nil {
+		if err := in.checkPlausibleAmount(p, c.Largest[p.Coin]); err != nil {
 			return nil, false, err
 		}
 		switch lot := found.Lot; {
 		case found.Likeness == books.Moved:
-			toLog, moved = append(toLog, p), moved+1 // It counts if the other import is undone.
+			toLog, moved = append(toLog, p), moved+1 // This transfer becomes income if the sending wallet's import is undone.
 			continue
 		case found.Likeness == books.New || (found.Likeness != books.Known && in.Alike == AlikeSeparate):
 			p.Nth, changed = found.Nth, true
@@ -91,7 +92,7 @@ func (in *importer) compare(ctx context.Context, b *books.Books, payments []ledg
 	return toLog, changed, nil
 }
 
-// duplicateError asks about a payment that resembles a booked one.
+// duplicateError returns an error that asks the user whether p is the same as the booked payment that it resembles.
 func (in *importer) duplicateError(p ledger.Payment, found books.Match) error {
 	lot := found.Lot
 	text := fmt.Sprintf("%s: %s may be booked already: import %s (%s) has %s", in.File, describePayment(p), lot.Import, lot.File, describePayment(lot.Payment))

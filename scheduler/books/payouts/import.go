@@ -18,7 +18,7 @@ import (
 // MaxPayments bounds the payments of one import, and those of one listing.
 const MaxPayments = 50_000
 
-// ImportRequest is a payout file with what a person says about it.
+// ImportRequest is a payout file to import, with the user's options for reading and booking it.
 type ImportRequest struct {
 	// RequestID makes a repeated request harmless. The import's id derives from it.
 	RequestID string
@@ -27,12 +27,12 @@ type ImportRequest struct {
 	Data []byte
 	// Options tell how to read the file.
 	Options ReadOptions
-	// Pool, Wallet and Entity tell whose coins they are. The policy fills in what is empty.
+	// Pool paid the coins, Wallet received them, and the legal Entity owns them. Empty fields come from the policy.
 	Pool           workload.PoolName
 	Wallet, Entity string
 	// Replace is the id of an import to undo in the same step.
 	Replace string
-	// Alike settles payments that resemble booked ones. It is AlikeSame, AlikeSeparate or empty.
+	// Alike says what to do with payments that resemble booked ones. It is AlikeSame, AlikeSeparate or empty.
 	Alike string
 	// AllowLarge accepts amounts that look as if they were in another unit.
 	AllowLarge bool
@@ -57,7 +57,7 @@ type ImportPlan struct {
 // it. version is the schema version on which the cluster has agreed.
 func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version int, req ImportRequest) (ImportPlan, error) {
 	in := importer{ImportRequest: req, policy: policy, unknownAddresses: map[string]bool{}}
-	payments, notes, err := in.read()
+	payments, notes, err := in.readPayments()
 	if err != nil {
 		return ImportPlan{}, err
 	}
@@ -70,7 +70,7 @@ func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version
 		undo = &state.ImportUndone{ID: old.ID, File: old.File, Because: "replaced by " + books.ImportID(req.RequestID)}
 	}
 	plan := ImportPlan{Notes: notes}
-	payments, changed, err := in.compare(ctx, b, payments, &plan)
+	payments, changed, err := in.compareWithBooks(ctx, b, payments, &plan)
 	if err != nil || req.DryRun || (!changed && undo == nil) {
 		return plan, err
 	}
@@ -98,7 +98,7 @@ func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version
 	return plan, nil
 }
 
-// StillBooked counts the payments of an undone import that other imports keep in the books.
+// StillBooked counts the payments of an undone import that remain booked because another import has them too.
 func StillBooked(ctx context.Context, b *books.Books, undone books.Import) (n int64, err error) {
 	var payments []ledger.Payment
 	for _, l := range undone.Lots {
@@ -121,8 +121,8 @@ type importer struct {
 	unknownAddresses map[string]bool
 }
 
-// read returns the file's payments with their pool, wallet and entity, and the notes about them.
-func (in *importer) read() ([]ledger.Payment, []string, error) {
+// readPayments returns the file's payments with their pool, wallet and entity, and the notes about them.
+func (in *importer) readPayments() ([]ledger.Payment, []string, error) {
 	if in.Pool != "" {
 		pool := in.policy.Pool(in.Pool)
 		if pool == nil {
@@ -154,7 +154,8 @@ func (in *importer) read() ([]ledger.Payment, []string, error) {
 	return payments, notes, nil
 }
 
-// legalEntity returns the owner of the coins. Unless the request names one, all sites must share it.
+// legalEntity returns the legal entity that owns the coins. If the request names none, it returns the entity of the
+// policy's sites, and fails if they have several.
 func (in *importer) legalEntity() (string, error) {
 	if in.Entity != "" {
 		return in.Entity, nil

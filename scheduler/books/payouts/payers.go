@@ -11,8 +11,8 @@ import (
 // its documentation, or from other importers.
 type knownPayer struct {
 	source tabular.Publisher
-	// amounts name the columns that add up to the earnings. time names the column of times that counts, and
-	// fee that of the pool's fee.
+	// amounts names the columns that add up to the earnings. time names the column that dates a payment, and
+	// fee names the column with the pool's fee.
 	amounts               []string
 	time, paidStatus, fee string // paidStatus is the numeric status of a paid row.
 }
@@ -28,8 +28,8 @@ var knownPayers = []knownPayer{
 	{source: tabular.Publisher{Name: "Ocean", Signature: []string{"|share log %|", "|earnings (btc)|", "|pool fees (btc)|"}}, amounts: []string{"Earnings (BTC)"}},
 }
 
-// payerOf recognises an export by its columns. It returns an empty knownPayer if it knows none.
-func payerOf(columns []string) *knownPayer {
+// detectPayer returns the pool or wallet whose exports have these columns, or an empty knownPayer if none matches.
+func detectPayer(columns []string) *knownPayer {
 	joined := strings.ToLower("|" + strings.Join(columns, "|") + "|")
 	i := slices.IndexFunc(knownPayers, func(p knownPayer) bool {
 		return !slices.ContainsFunc(p.source.Signature, func(part string) bool { return !strings.Contains(joined, part) })
@@ -48,27 +48,27 @@ func (p *knownPayer) publisher() *tabular.Publisher {
 	return &p.source
 }
 
-// joinLists joins the lists of one known payer, such as its on-chain and Lightning payouts. It returns nil for
+// joinPayerTables joins the lists of one known payer, such as its on-chain and Lightning payouts. It returns nil for
 // any other lists.
-func joinLists(lists []*tabular.Table) *tabular.Table {
-	payer := payerOf(lists[0].Columns)
-	if len(lists) < 2 || payer.source.Name == "" || slices.ContainsFunc(lists, func(t *tabular.Table) bool { return payerOf(t.Columns) != payer }) {
+func joinPayerTables(lists []*tabular.Table) *tabular.Table {
+	payer := detectPayer(lists[0].Columns)
+	if len(lists) < 2 || payer.source.Name == "" || slices.ContainsFunc(lists, func(t *tabular.Table) bool { return detectPayer(t.Columns) != payer }) {
 		return nil
 	}
 	all := *lists[0]
 	all.Columns, all.Rows, all.Unordered = slices.Clone(all.Columns), nil, true
 	for _, t := range lists {
-		places := make([]int, len(t.Columns))
+		joinedIndex := make([]int, len(t.Columns))
 		for i, name := range t.Columns {
-			places[i] = slices.Index(all.Columns, name)
-			if places[i] < 0 {
-				places[i], all.Columns = len(all.Columns), append(all.Columns, name)
+			joinedIndex[i] = slices.Index(all.Columns, name)
+			if joinedIndex[i] < 0 {
+				joinedIndex[i], all.Columns = len(all.Columns), append(all.Columns, name)
 			}
 		}
 		for _, cells := range t.Rows {
 			row := make([]string, len(all.Columns))
-			for i, c := range cells[:min(len(cells), len(places))] {
-				row[places[i]] = c
+			for i, c := range cells[:min(len(cells), len(joinedIndex))] {
+				row[joinedIndex[i]] = c
 			}
 			all.Rows = append(all.Rows, row)
 		}

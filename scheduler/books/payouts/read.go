@@ -13,14 +13,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ReadOptions hold what a person says about a payout file, beyond what the file states. If neither settles a
-// question, Read returns an error that asks it.
+// ReadOptions are the settings with which a user describes a payout file, beyond what the file states. If the file
+// is still ambiguous, Read returns an error that names the option to set.
 type ReadOptions struct {
 	// Coin is the coin of all rows, and Zone is the zone of times that state none. Dates is
 	// "day-first", "month-first" or "year-first".
 	Coin, Zone, Dates string
 	Amount            string            // It names the column of the amounts, perhaps with a unit: "Value (sats)".
-	Where             map[string]string // Only rows with these values in these columns count.
+	Where             map[string]string // Only rows with these values in these columns are read.
 	Encoding          string            // It names the file's code page.
 	// Income and NoIncome are the file's labels for rows of mined coins and for other rows. The word "all" in
 	// Income says that a file which looks like a list of withdrawals holds payouts.
@@ -32,10 +32,10 @@ type fileReader struct {
 	*tabular.Table
 	opts                                                              ReadOptions
 	timeColumn, amountColumn, coinColumn, addressColumn, workerColumn int   // A missing column is -1.
-	txColumns                                                         []int // These may name the transaction, the best first.
+	txColumns                                                         []int // These columns may contain the transaction's id, in order of preference.
 	extraAmounts                                                      []int // These columns are added to the amount.
 	headerCoin                                                        string
-	scale                                                             int64 // This many of the file's units make one coin.
+	unitsPerCoin                                                      int64 // This many of the file's units make one coin.
 	payer                                                             *knownPayer
 	classifier
 }
@@ -56,7 +56,7 @@ func Read(name string, data []byte, opts ReadOptions) (list []ledger.Payment, no
 	if err := p.findColumns(); err != nil {
 		return nil, nil, tabular.WithFlagHint(err)
 	}
-	list, err = p.read()
+	list, err = p.readPayments()
 	return list, t.Notes, tabular.WithFlagHint(err)
 }
 
@@ -76,7 +76,7 @@ func readTable(name string, data []byte, encoding string) (*tabular.Table, error
 	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["):
 		var lists []*tabular.Table
 		if lists, err = tabular.ReadJSON(name, in.Body, nil); err == nil {
-			t = joinLists(lists)
+			t = joinPayerTables(lists)
 			if t == nil {
 				t, err = tabular.ChooseList(lists, "")
 			}
@@ -105,14 +105,14 @@ func endsInTime(column string) bool {
 	return len(words) > 0 && tabular.IsTime(words[len(words)-1])
 }
 
-// read returns the income with the oldest payment first, followed by the outgoing transactions.
-func (p *fileReader) read() ([]ledger.Payment, error) {
+// readPayments returns the income with the oldest payment first, followed by the outgoing transactions.
+func (p *fileReader) readPayments() ([]ledger.Payment, error) {
 	format, ambiguous := tabular.DetectNumberFormat(p.Sample(p.amountColumn))
 	if ambiguous != "" && !p.HasDecimalPoint(ambiguous) {
 		return nil, workload.Errorf(workload.Invalid, "%s: %q can be read in two ways", p.HeaderLocation(), ambiguous).Hint("write the numbers with a decimal point, and without marks of thousands")
 	}
 	p.DropFooter(tabular.Roles{Time: p.timeColumn, Value: p.amountColumn})
-	if err := p.checkDirection(); err != nil {
+	if err := p.checkNotWithdrawals(); err != nil {
 		return nil, err
 	}
 	var rows, sent []int
@@ -130,9 +130,9 @@ func (p *fileReader) read() ([]ledger.Payment, error) {
 		switch n := len(rows); {
 		case kind == rowPoolFee && n > 0 && strings.TrimSpace(tabular.Cell(p.Rows[i], p.timeColumn)) == strings.TrimSpace(tabular.Cell(p.Rows[rows[n-1]], p.timeColumn)):
 			// The pool lists its fee in a row of its own, with the same time.
-			of := rows[n-1]
-			amounts[of].Sub(amounts[of], v.Abs(v))
-			fees[of] = v
+			incomeRow := rows[n-1]
+			amounts[incomeRow].Sub(amounts[incomeRow], v.Abs(v))
+			fees[incomeRow] = v
 		case kind == rowIncome:
 			rows, amounts[i] = append(rows, i), v
 			if fee, ok := new(big.Rat).SetString(tabular.Cell(p.Rows[i], p.columnNamed(p.payer.fee))); ok && fee.Sign() > 0 {
@@ -140,18 +140,18 @@ func (p *fileReader) read() ([]ledger.Payment, error) {
 			}
 		default:
 			skipped[reason]++
-			if kind == rowOutgoing && v != nil && v.Sign() != 0 && p.txOf(p.Rows[i]) != "" {
+			if kind == rowOutgoing && v != nil && v.Sign() != 0 && p.transactionID(p.Rows[i]) != "" {
 				sent, amounts[i] = append(sent, i), v.Abs(v)
 			}
 		}
 	}
 	sentTxs := map[string]bool{}
 	for _, r := range sent {
-		sentTxs[p.txOf(p.Rows[r])] = true
+		sentTxs[p.transactionID(p.Rows[r])] = true
 	}
 	// A transaction that goes both out and in moved coins within the wallet.
 	rows = slices.DeleteFunc(rows, func(r int) bool {
-		moved := !p.labelsMining && sentTxs[p.txOf(p.Rows[r])]
+		moved := !p.hasMiningLabels && sentTxs[p.transactionID(p.Rows[r])]
 		if moved {
 			skipped["transfer within the wallet"]++
 		}
@@ -168,24 +168,24 @@ func (p *fileReader) read() ([]ledger.Payment, error) {
 		}
 		p.AddNote("%d of %d rows are left out: %s", n, len(p.Rows), formatCounts(skipped))
 	}
-	lots, err := p.incomePayments(rows, amounts, fees)
+	lots, err := p.buildIncomePayments(rows, amounts, fees)
 	if err != nil {
 		return nil, err
 	}
-	return append(lots, p.sentPayments(lots, sent, amounts)...), nil
+	return append(lots, p.buildSentPayments(lots, sent, amounts)...), nil
 }
 
-// sentPayments returns the transactions by which paid coins left a wallet. It skips coins that were only
-// credited, because a pool's payout of those is the payment itself.
-func (p *fileReader) sentPayments(lots []ledger.Payment, rows []int, amounts map[int]*big.Rat) (out []ledger.Payment) {
+// buildSentPayments returns a payment of kind Sent for each outgoing transaction in rows. It skips coins that income
+// shows only as credited to a pool account, because withdrawing those is the pool's payout itself.
+func (p *fileReader) buildSentPayments(income []ledger.Payment, rows []int, amounts map[int]*big.Rat) (out []ledger.Payment) {
 	paid, seen := map[workload.CoinName]bool{}, map[string]bool{}
-	for _, l := range lots {
+	for _, l := range income {
 		paid[l.Coin], seen[l.Tx] = paid[l.Coin] || l.Kind == ledger.Paid, true
 	}
 	for _, r := range rows {
 		coin, _ := p.coinOf(r)
-		if tx, nano := p.txOf(p.Rows[r]), p.toNano(amounts[r]); paid[coin] && !seen[tx] && nano.IsInt64() && nano.Sign() > 0 {
-			seen[tx], out = true, append(out, ledger.Payment{At: lots[0].At, Coin: coin, Nano: nano.Int64(), Kind: ledger.Sent, Tx: tx})
+		if tx, nano := p.transactionID(p.Rows[r]), p.toNano(amounts[r]); paid[coin] && !seen[tx] && nano.IsInt64() && nano.Sign() > 0 {
+			seen[tx], out = true, append(out, ledger.Payment{At: income[0].At, Coin: coin, Nano: nano.Int64(), Kind: ledger.Sent, Tx: tx})
 		}
 	}
 	return out
@@ -226,49 +226,49 @@ func (p *fileReader) addExtraAmounts(v *big.Rat, i int, format tabular.NumberFor
 	return nil
 }
 
-func (p *fileReader) incomePayments(rows []int, amounts, fees map[int]*big.Rat) ([]ledger.Payment, error) {
+func (p *fileReader) buildIncomePayments(rows []int, amounts, fees map[int]*big.Rat) ([]ledger.Payment, error) {
 	timed, err := p.SortByTime(p.timeColumn, rows, tabular.Options{FeedSource: config.FeedSource{Zone: p.opts.Zone, Dates: p.opts.Dates, Times: "begin"}}, p.payer.publisher())
 	if err != nil {
 		return nil, err
 	}
 	kind := ledger.Credited
-	if len(p.txColumns) > 0 || p.labelsIncoming {
+	if len(p.txColumns) > 0 || p.hasIncomingLabels {
 		kind = ledger.Paid
 	}
 	var out []ledger.Payment
-	times := map[ledger.Payment]int{}
+	occurrences := map[ledger.Payment]int{}
 	for _, r := range timed {
 		coin, err := p.coinOf(r.Index)
 		if err != nil {
 			return nil, err
 		}
 		cells := p.Rows[r.Index]
-		whole := p.toNano(amounts[r.Index])
-		if whole.Sign() <= 0 || !whole.IsInt64() {
+		nano := p.toNano(amounts[r.Index])
+		if nano.Sign() <= 0 || !nano.IsInt64() {
 			return nil, p.RowError(r.Index, fmt.Errorf("%q is no amount of coins that can be booked", tabular.Cell(cells, p.amountColumn)))
 		}
-		one := ledger.Payment{At: r.At, Coin: coin, Nano: whole.Int64(), Kind: kind,
-			Worker: cleanCell(cells, p.workerColumn), Tx: p.txOf(cells), Address: cleanCell(cells, p.addressColumn)}
+		payment := ledger.Payment{At: r.At, Coin: coin, Nano: nano.Int64(), Kind: kind,
+			Worker: cleanCell(cells, p.workerColumn), Tx: p.transactionID(cells), Address: cleanCell(cells, p.addressColumn)}
 		if fee := fees[r.Index]; fee != nil {
-			one.Fee = p.toNano(fee).Int64()
+			payment.Fee = p.toNano(fee).Int64()
 		}
-		if len(p.txColumns) > 0 && one.Tx == "" { // The coins are still on the pool's account.
-			one.Kind = ledger.Credited
+		if len(p.txColumns) > 0 && payment.Tx == "" { // The coins are still on the pool's account.
+			payment.Kind = ledger.Credited
 		}
-		same := one
-		if one.Tx != "" {
-			same = ledger.Payment{Coin: coin, Tx: one.Tx}
+		key := payment
+		if payment.Tx != "" {
+			key = ledger.Payment{Coin: coin, Tx: payment.Tx}
 		}
-		one.Nth = times[same]
-		times[same]++
-		out = append(out, one)
+		payment.Nth = occurrences[key]
+		occurrences[key]++
+		out = append(out, payment)
 	}
 	return out, nil
 }
 
 // toNano converts an amount to billionths of a coin, rounded down.
 func (p *fileReader) toNano(v *big.Rat) *big.Int {
-	v = new(big.Rat).Mul(v, big.NewRat(1_000_000_000, p.scale))
+	v = new(big.Rat).Mul(v, big.NewRat(1_000_000_000, p.unitsPerCoin))
 	return new(big.Int).Quo(v.Num(), v.Denom())
 }
 

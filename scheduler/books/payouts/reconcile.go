@@ -37,38 +37,38 @@ const (
 type Reconciliation struct {
 	// Coin names the coin, and Pool one of its pools in the policy.
 	Coin, Pool string
-	// Expected is what was mined by the books, after the pool's fee. Measured is the part of it for
+	// Expected is the amount mined according to the books, after the pool's fee. Measured is the part of it for
 	// which the miners' shares were counted.
 	Expected, Measured int64
 	// PolicyFee is the pool's fee by the policy, and PoolFee is the fee that its files report.
 	PolicyFee, PoolFee int64
 	// Credited is what the pool put on its account, and Paid is what arrived in a wallet.
 	Credited, Paid int64
-	// Causes add up to what came in, less what was expected. Summary tells them in one line.
+	// Causes add up to the received amount minus Expected. Summary describes them in one line.
 	Causes  []Cause
 	Summary string
-	// Workers are those that deliver clearly less than the books count, the worst first.
+	// Workers lists the mining workers that delivered clearly less than expected, with the largest loss first.
 	Workers []ledger.DeliveredWork
 }
 
 // Cause is a part of the difference between mined and paid coins.
 type Cause struct {
 	Name string // It is a phrase such as "refused shares".
-	Nano int64  // It is negative where less came in.
+	Nano int64  // This is the amount in billionths of a coin. It is negative for a shortfall.
 }
 
-// Reconcile compares the lots of a period with what the books say was mined in it, for each coin.
-// from and to are days such as 20261120. If coin is not empty, only the mining of that coin counts.
+// Reconcile compares the payments received in a period (lots) with what the books say was mined in it, for each
+// coin. from and to are days such as 20261120. If coin is not empty, the mining of other coins is left out.
 func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to int, coin string, lots []books.Lot) ([]Reconciliation, error) {
 	byCoin := map[string]*Reconciliation{}
-	of := func(coin string) *Reconciliation {
+	entryFor := func(coin string) *Reconciliation {
 		if byCoin[coin] == nil {
 			byCoin[coin] = &Reconciliation{Coin: coin}
 		}
 		return byCoin[coin]
 	}
 	for _, l := range lots {
-		r := of(string(l.Coin))
+		r := entryFor(string(l.Coin))
 		r.PoolFee = workload.AddClamped(r.PoolFee, l.Fee)
 		if l.Kind == ledger.Credited {
 			r.Credited = workload.AddClamped(r.Credited, l.Nano)
@@ -82,7 +82,7 @@ func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to
 	}
 	for _, row := range mined {
 		if coin == "" || row.Keys[0] == coin {
-			of(row.Keys[0]).Expected = row.Coins
+			entryFor(row.Keys[0]).Expected = row.Coins
 		}
 	}
 	pools, workers, err := b.DeliveredWork(ctx, from, to)
@@ -114,16 +114,16 @@ func explainDifference(policy *config.Set, s *Reconciliation, pools, workers []l
 		}
 	}
 	s.Measured, s.Workers = min(all.Expected, s.Expected), worstWorkers(s.Coin, workers)
-	got := cmp.Or(s.Credited, s.Paid)
+	received := cmp.Or(s.Credited, s.Paid)
 	switch {
 	case s.Expected == 0:
 		s.Summary = "how many were mined is not known: the Coin names no difficulty and block, or only simulated devices mined it"
 		return
-	case got == 0:
+	case received == 0:
 		s.Summary = "no payment is in the books"
 		return
 	}
-	rest := got - s.Expected
+	rest := received - s.Expected
 	addCause := func(what string, nano int64) {
 		if nano != 0 {
 			s.Causes = append(s.Causes, Cause{Name: what, Nano: nano})
@@ -144,12 +144,12 @@ func explainDifference(policy *config.Set, s *Reconciliation, pools, workers []l
 	} else {
 		addCause(causeUnknown, rest)
 	}
-	s.Summary = summarize(s, got, scheme)
+	s.Summary = summarizeDifference(s, received, scheme)
 }
 
-// summarize describes the difference and its causes in one line.
-func summarize(s *Reconciliation, got int64, scheme config.Scheme) string {
-	diff := got - s.Expected
+// summarizeDifference describes the difference and its causes in one line.
+func summarizeDifference(s *Reconciliation, received int64, scheme config.Scheme) string {
+	diff := received - s.Expected
 	share := workload.PPM(workload.MulDiv(max(diff, -diff), int64(workload.One), s.Expected, workload.Down))
 	text := "as mined"
 	if share >= negligibleShare {
@@ -165,31 +165,31 @@ func summarize(s *Reconciliation, got int64, scheme config.Scheme) string {
 		}
 		line := formatSigned(p.Nano) + " " + p.Name
 		if p.Name == causeUnknown {
-			line += " (" + likelyCauses(p.Nano, scheme, s.Measured < s.Expected/2) + ")"
+			line += " (" + describeLikelyCauses(p.Nano, scheme, s.Measured < s.Expected/2) + ")"
 		}
 		parts = append(parts, line)
 	}
 	if len(parts) > 0 {
 		text += ": " + strings.Join(parts, ", ")
 	}
-	if open := s.Credited - s.Paid; s.Credited > 0 && open > 0 {
-		text += "; the pool holds " + FormatCoins(open) + " of what it credited"
+	if unpaid := s.Credited - s.Paid; s.Credited > 0 && unpaid > 0 {
+		text += "; the pool holds " + FormatCoins(unpaid) + " of what it credited"
 	}
 	return text
 }
 
-// likelyCauses names the usual reasons for a difference that nobody measured.
-func likelyCauses(nano int64, scheme config.Scheme, unmeasured bool) string {
+// describeLikelyCauses returns a phrase with the usual reasons for an unexplained difference between mined and paid coins.
+func describeLikelyCauses(difference int64, scheme config.Scheme, mostlyUnmeasured bool) string {
 	var out []string
 	if scheme == config.SchemePPLNS {
 		out = append(out, "the luck of the pool")
 	}
-	if nano > 0 {
+	if difference > 0 {
 		out = append(out, "payments of days before", "fees of transactions that the pool shares")
 	} else {
 		out = append(out, "its unpaid balance")
 	}
-	if unmeasured {
+	if mostlyUnmeasured {
 		out = append(out, "shares that nobody counted")
 	}
 	return "it may be " + strings.Join(out, ", ")
@@ -202,8 +202,8 @@ func formatSigned(nano int64) string {
 	return "+" + FormatCoins(nano)
 }
 
-// worstWorkers returns the workers of a coin that deliver clearly less than the books count, with the largest
-// loss first.
+// worstWorkers returns the mining workers of a coin that lost at least minWorkerLoss of their expected work to
+// refused shares and low hashrate. The largest loss comes first.
 func worstWorkers(coin string, workers []ledger.DeliveredWork) []ledger.DeliveredWork {
 	var out []ledger.DeliveredWork
 	for _, h := range workers {

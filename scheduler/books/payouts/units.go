@@ -11,7 +11,8 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// subunits lists the fractions of a coin in which files state amounts. Some patterns also capture the coin.
+// subunits lists fractions of a coin, such as satoshis, with how many of them make one coin. Some patterns also
+// capture the coin's symbol, as in mBTC.
 var subunits = []struct {
 	name  *pattern.Pattern
 	scale int64
@@ -50,21 +51,21 @@ func splitColumnUnit(text string) (column, unit string) {
 	return text, ""
 }
 
-// setAmountColumn chooses the column of the amounts, in the given unit or else in that of its name. It asks if
-// large whole numbers have no unit.
+// setAmountColumn records the column of the amounts and its unit, which is unit or else the one in the column's
+// name. It fails if the column has only large whole numbers and no unit, as they may be satoshis.
 func (p *fileReader) setAmountColumn(column int, unit string) error {
 	p.amountColumn = column
-	p.headerCoin, p.scale = parseCoinUnit(p.Columns[column] + " " + unit)
+	p.headerCoin, p.unitsPerCoin = parseCoinUnit(p.Columns[column] + " " + unit)
 	if unit != "" {
 		if part, ok := new(big.Rat).SetString(strings.Trim(unit, "() ")); ok { // The unit is a fraction, such as 0.00000001.
 			if part.Sign() <= 0 || !part.Num().IsInt64() || part.Num().Int64() != 1 || !part.Denom().IsInt64() {
 				return workload.Errorf(workload.Invalid, "%s is no part of a coin", unit).Hint("write 0.00000001 where a coin has 100 million of them")
 			}
-			p.scale = part.Denom().Int64()
+			p.unitsPerCoin = part.Denom().Int64()
 		}
 		return nil
 	}
-	if p.headerCoin == "" && p.scale == 1 && p.payer.source.Name == "" && p.onlyLargeIntegers(column) {
+	if p.headerCoin == "" && p.unitsPerCoin == 1 && p.payer.source.Name == "" && p.looksLikeSubunits(column) {
 		name := p.Columns[column]
 		return workload.Errorf(workload.Invalid, "%s: %q has whole numbers alone: are they coins, or parts of them?", p.HeaderLocation(), name).
 			Hint("--amount %s for satoshis, %s for other parts, or %s", tabular.ShellQuote(name+" (sats)"), tabular.ShellQuote(name+" (0.000000001)"), tabular.ShellQuote(name+" (coins)"))
@@ -72,9 +73,9 @@ func (p *fileReader) setAmountColumn(column int, unit string) error {
 	return nil
 }
 
-// onlyLargeIntegers reports whether a column has no fractions and some large numbers, as columns of satoshis
+// looksLikeSubunits reports whether a column has no fractions and some large numbers, as columns of satoshis
 // do.
-func (p *fileReader) onlyLargeIntegers(column int) bool {
+func (p *fileReader) looksLikeSubunits(column int) bool {
 	large := false
 	for _, cells := range p.Rows {
 		digits, sign := tabular.SplitAmount(tabular.Cell(cells, column))
@@ -111,8 +112,9 @@ func (p *fileReader) findCoinColumn() int {
 var coinAliases = map[string]string{"XBT": "BTC", "XXBT": "BTC", "BITCOIN": "BTC", "XLTC": "LTC", "LITECOIN": "LTC", "XDG": "DOGE", "XXDG": "DOGE", "DOGECOIN": "DOGE",
 	"XETC": "ETC", "ETHEREUM CLASSIC": "ETC", "XXMR": "XMR", "MONERO": "XMR", "XZEC": "ZEC", "ZCASH": "ZEC", "KASPA": "KAS", "RAVENCOIN": "RVN", "BITCOIN CASH": "BCH", "BCHABC": "BCH"}
 
-// writtenCoin returns the coin as row i or the amount's header spells it.
-func (p *fileReader) writtenCoin(i int) string {
+// rawCoinName returns the coin of row i as the file spells it: in the coin column, beside the amount, or in the
+// name of the amount column.
+func (p *fileReader) rawCoinName(i int) string {
 	_, sign := tabular.SplitAmount(tabular.Cell(p.Rows[i], p.amountColumn))
 	beside, scale := parseCoinUnit(sign)
 	if scale == 1 {
@@ -123,14 +125,14 @@ func (p *fileReader) writtenCoin(i int) string {
 
 // coinOf returns the coin of row i. It refuses one that contradicts the header or the options.
 func (p *fileReader) coinOf(i int) (workload.CoinName, error) {
-	coin := p.writtenCoin(i)
+	coin := p.rawCoinName(i)
 	if name := coinAliases[strings.ToUpper(coin)]; name != "" && !strings.EqualFold(coin, p.opts.Coin) {
 		coin = name
 	}
 	if coin != "" && !ticker.MatchString(strings.ToUpper(coin)) && !strings.EqualFold(coin, p.opts.Coin) {
 		return "", workload.Errorf(workload.Invalid, "%s: expected the short name of a coin, such as BTC, and found %q", p.RowLocation(i), coin).Hint("correct the line, or pick rows with --where")
 	}
-	if written := p.writtenCoin(i); p.headerCoin != "" && tabular.Cell(p.Rows[i], p.coinColumn) == "" && !strings.EqualFold(written, p.headerCoin) {
+	if written := p.rawCoinName(i); p.headerCoin != "" && tabular.Cell(p.Rows[i], p.coinColumn) == "" && !strings.EqualFold(written, p.headerCoin) {
 		return "", workload.Errorf(workload.Invalid, "%s: %q is not in %s, as its column says", p.RowLocation(i), tabular.Cell(p.Rows[i], p.amountColumn), p.headerCoin).Hint("correct the line")
 	}
 	if p.opts.Coin != "" && coin != "" && !strings.EqualFold(coin, p.opts.Coin) {
