@@ -20,7 +20,7 @@ type (
 	}
 )
 
-// Reboot restarts a device. It comes back with the settings that it holds.
+// Reboot restarts the miner, which keeps its settings.
 func (m *Miner) Reboot(ctx context.Context) error {
 	l, err := m.controller()
 	if err != nil {

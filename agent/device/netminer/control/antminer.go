@@ -12,11 +12,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// antminer controls stock Antminers. It writes the whole configuration, and preserves all keys that it
+// antminerController controls stock Antminers. It writes the whole configuration, and preserves all keys that it
 // does not change.
-type antminer struct{ m *Miner }
+type antminerController struct{ m *Miner }
 
-func (a antminer) settings(ctx context.Context) (Settings, error) {
+func (a antminerController) settings(ctx context.Context) (Settings, error) {
 	body, err := a.m.web.get(ctx, "/cgi-bin/get_miner_conf.cgi")
 	if err != nil {
 		return Settings{}, err
@@ -43,7 +43,7 @@ func (a antminer) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-func (a antminer) write(ctx context.Context, from, to Settings) error {
+func (a antminerController) write(ctx context.Context, from, to Settings) error {
 	out := map[string]any{}
 	for k, v := range from.raw {
 		switch k { // These keys are read under one name and written under another.
@@ -56,7 +56,7 @@ func (a antminer) write(ctx context.Context, from, to Settings) error {
 	}
 	mode := fmt.Sprint(out["miner-mode"]) // The mode may be a string or a number.
 	if IsAwakeMode(mode) {
-		a.m.Remember(ModeFact, mode) // Sleep is a mode too, so it overwrites this one.
+		a.m.Remember(ModeFact, mode) // The current mode is saved for waking, because sleep replaces it on the miner.
 	} else {
 		mode, _ = a.m.wakeMode()
 	}
@@ -83,12 +83,12 @@ func (a antminer) write(ctx context.Context, from, to Settings) error {
 	return err
 }
 
-func (a antminer) reboot(ctx context.Context) error {
+func (a antminerController) reboot(ctx context.Context) error {
 	_, err := a.m.web.request(ctx, http.MethodPost, "/cgi-bin/reboot.cgi", nil)
 	return ignoreNoAnswer(err)
 }
 
-func (a antminer) locate(ctx context.Context, on bool) error {
+func (a antminerController) locate(ctx context.Context, on bool) error {
 	_, err := a.m.web.request(ctx, http.MethodPost, "/cgi-bin/blink.cgi", []byte(map[bool]string{true: `{"blink":"true"}`, false: `{"blink":"false"}`}[on]))
 	return err
 }

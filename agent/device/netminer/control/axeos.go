@@ -13,9 +13,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-type axe struct{ m *Miner }
+// axeOSController is the controller for Bitaxe miners, which it configures through the HTTP API of AxeOS.
+type axeOSController struct{ m *Miner }
 
-func (a axe) info(ctx context.Context) (lenient.Value, error) {
+func (a axeOSController) fetchSystemInfo(ctx context.Context) (lenient.Value, error) {
 	body, err := a.m.web.get(ctx, "/api/system/info")
 	if err != nil {
 		return lenient.Value{}, err
@@ -24,15 +25,17 @@ func (a axe) info(ctx context.Context) (lenient.Value, error) {
 	return r.Value, err
 }
 
-func (a axe) settings(ctx context.Context) (Settings, error) { return a.m.readSettings(ctx) }
+func (a axeOSController) settings(ctx context.Context) (Settings, error) {
+	return a.m.readSettings(ctx)
+}
 
-func (a axe) write(ctx context.Context, from, to Settings) error {
+func (a axeOSController) write(ctx context.Context, from, to Settings) error {
 	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
 		if err := a.setPools(ctx, to.Pools); err != nil {
 			return err
 		}
 	}
-	if differs(from.Asleep, to.Asleep) {
+	if needsChange(from.Asleep, to.Asleep) {
 		_, err := a.m.web.request(ctx, http.MethodPost, "/api/system/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
 		if workload.KindOf(err) == workload.NotFound {
 			return workload.Errorf(workload.Denied, "%s cannot pause: AxeOS can from 2.14 on", a.m.Host).Hint("update its firmware, or take it out of --miners")
@@ -45,8 +48,8 @@ func (a axe) write(ctx context.Context, from, to Settings) error {
 // setPools writes the pools in the format of the miner's release: a list of slots since 2.15, and a
 // primary and a fallback pool before. It overwrites every pool setting that the release knows, so that
 // none of a former owner remains.
-func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
-	info, err := a.info(ctx)
+func (a axeOSController) setPools(ctx context.Context, pools []PoolSetting) error {
+	info, err := a.fetchSystemInfo(ctx)
 	if err != nil {
 		return err
 	}
@@ -100,13 +103,13 @@ func (a axe) setPools(ctx context.Context, pools []PoolSetting) error {
 	return err
 }
 
-func (a axe) reboot(ctx context.Context) error {
+func (a axeOSController) reboot(ctx context.Context) error {
 	_, err := a.m.web.request(ctx, http.MethodPost, "/api/system/restart", nil)
 	return ignoreNoAnswer(err)
 }
 
 // locate makes the miner identify itself for 30 s. It sends nothing to switch that off.
-func (a axe) locate(ctx context.Context, on bool) error {
+func (a axeOSController) locate(ctx context.Context, on bool) error {
 	if !on {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// braiinsLogin fetches a token unless the current one is valid. A token lasts an hour.
+// braiinsLogin logs in to Braiins OS unless the current token is still valid. A token lasts an hour.
 func (m *Miner) braiinsLogin(ctx context.Context) error {
 	if m.web.token != "" {
 		if a, err := m.web.do(ctx, http.MethodGet, "/api/v1/miner/details", nil); err == nil && a.status != http.StatusUnauthorized && a.status != http.StatusForbidden {
@@ -36,9 +36,10 @@ func (m *Miner) braiinsLogin(ctx context.Context) error {
 	return nil
 }
 
-type braiins struct{ m *Miner }
+// braiinsController is the controller for miners with Braiins OS, which it configures through the REST API.
+type braiinsController struct{ m *Miner }
 
-func (b braiins) settings(ctx context.Context) (Settings, error) {
+func (b braiinsController) settings(ctx context.Context) (Settings, error) {
 	s, err := b.m.readSettings(ctx)
 	if err != nil {
 		return s, err
@@ -64,7 +65,7 @@ func (b braiins) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-func (b braiins) write(ctx context.Context, from, to Settings) error {
+func (b braiinsController) write(ctx context.Context, from, to Settings) error {
 	if err := b.m.braiinsLogin(ctx); err != nil {
 		return err
 	}
@@ -81,19 +82,19 @@ func (b braiins) write(ctx context.Context, from, to Settings) error {
 			return err
 		}
 	}
-	if differs(from.Power, to.Power) {
+	if needsChange(from.Power, to.Power) {
 		if _, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/performance/power-target", []byte(`{"watt":`+strconv.FormatInt(*to.Power, 10)+`}`)); err != nil {
 			return err
 		}
 	}
-	if differs(from.Asleep, to.Asleep) {
+	if needsChange(from.Asleep, to.Asleep) {
 		_, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/actions/"+map[bool]string{true: "pause", false: "resume"}[*to.Asleep], nil)
 		return err
 	}
 	return nil
 }
 
-func (b braiins) reboot(ctx context.Context) error {
+func (b braiinsController) reboot(ctx context.Context) error {
 	if err := b.m.braiinsLogin(ctx); err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func (b braiins) reboot(ctx context.Context) error {
 	return ignoreNoAnswer(err)
 }
 
-func (b braiins) locate(ctx context.Context, on bool) error {
+func (b braiinsController) locate(ctx context.Context, on bool) error {
 	if err := b.m.braiinsLogin(ctx); err != nil {
 		return err
 	}

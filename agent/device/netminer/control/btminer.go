@@ -81,8 +81,8 @@ func MD5Crypt(password, salt string) string {
 	return out.String()
 }
 
-// ecb encrypts or decrypts whole blocks with AES-256 in ECB mode.
-func ecb(key, data []byte, encrypt bool) ([]byte, error) {
+// cryptECB encrypts or decrypts whole blocks with AES-256 in ECB mode.
+func cryptECB(key, data []byte, encrypt bool) ([]byte, error) {
 	block, err := aes.NewCipher(key)
 	if err != nil {
 		return nil, workload.Errorf(workload.Internal, "cipher: %w", err)
@@ -101,35 +101,36 @@ func ecb(key, data []byte, encrypt bool) ([]byte, error) {
 	return out, nil
 }
 
-// V2Keys derives the encryption key and the signature of API 2 from a password and a token's fields.
+// V2Keys derives the encryption key and the signature for Whatsminer API 2 from the password and the time and
+// salts in the miner's get_token reply.
 func V2Keys(password, clock, salt, newsalt string) (key [32]byte, sign string) {
 	secret := MD5Crypt(password, salt)
 	return sha256.Sum256([]byte(secret)), MD5Crypt(secret+clock, newsalt)
 }
 
-// V2Seal pads a command of API 2 with zeros and encrypts it.
+// V2Seal pads a command of Whatsminer API 2 with zeros, encrypts it and returns it in base64.
 func V2Seal(key [32]byte, plain []byte) (string, error) {
 	for len(plain)%aes.BlockSize != 0 {
 		plain = append(plain, 0)
 	}
-	sealed, err := ecb(key[:], plain, true)
+	sealed, err := cryptECB(key[:], plain, true)
 	return base64.StdEncoding.EncodeToString(sealed), err
 }
 
-// V2Open decrypts the output of V2Seal.
+// V2Open decodes and decrypts a base64 message of Whatsminer API 2. It reverses V2Seal.
 func V2Open(key [32]byte, text string) ([]byte, error) {
 	data, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(text), ""))
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "enciphered reply: %w", err)
 	}
-	plain, err := ecb(key[:], data, false)
+	plain, err := cryptECB(key[:], data, false)
 	return []byte(strings.TrimRight(string(plain), "\x00")), err
 }
 
-// v2Order sends a command that needs a token. It returns Denied if the password is wrong or the
-// miner's write API is off.
-func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) error {
-	body, err := exchange(ctx, m.Host, m.Ports.RPC, []byte(`{"cmd":"get_token"}`))
+// sendV2Command sends an encrypted write command through Whatsminer API 2. It returns Denied if the password is
+// wrong or the miner's write API is off.
+func (m *Miner) sendV2Command(ctx context.Context, cmd string, params map[string]any) error {
+	body, err := cgminerRoundTrip(ctx, m.Host, m.Ports.RPC, []byte(`{"cmd":"get_token"}`))
 	if err != nil {
 		return err
 	}
@@ -152,7 +153,7 @@ func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) 
 	if err != nil {
 		return err
 	}
-	reply, err := exchange(ctx, m.Host, m.Ports.RPC, []byte(`{"enc":1,"data":"`+sealed+`"}`))
+	reply, err := cgminerRoundTrip(ctx, m.Host, m.Ports.RPC, []byte(`{"enc":1,"data":"`+sealed+`"}`))
 	if err != nil {
 		return err
 	}
@@ -174,7 +175,7 @@ func (m *Miner) v2Order(ctx context.Context, cmd string, params map[string]any) 
 	return nil
 }
 
-// v3Query sends a command of API 3 that needs no token.
+// v3Query sends a read-only command through Whatsminer API 3, without a login, and returns the reply.
 func (m *Miner) v3Query(ctx context.Context, cmd, param string) ([]byte, error) {
 	request := map[string]string{"cmd": cmd}
 	if param != "" {
@@ -189,17 +190,17 @@ func (m *Miner) v3Query(ctx context.Context, cmd, param string) ([]byte, error) 
 		return nil, err
 	}
 	defer conn.Close()
-	return exchangeFrame(ctx, conn, text)
+	return v3RoundTrip(ctx, conn, text)
 }
 
-// V3Token returns the token for a command of API 3, and the key that encrypts its parameter.
+// V3Token returns the token for a command of Whatsminer API 3, and the key that encrypts its parameter.
 func V3Token(cmd, password, salt, clock string) (string, [32]byte) {
 	digest := sha256.Sum256([]byte(cmd + password + salt + clock))
 	return base64.StdEncoding.EncodeToString(digest[:])[:8], digest
 }
 
-// v3Order sends a command of API 3 with a token. If hide is set, it encrypts the parameter.
-func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) error {
+// sendV3Command sends an authenticated write command through Whatsminer API 3.
+func (m *Miner) sendV3Command(ctx context.Context, cmd string, param any, encryptParam bool) error {
 	body, err := m.v3Query(ctx, "get.device.info", "salt")
 	if err != nil {
 		return err
@@ -211,7 +212,7 @@ func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) e
 	salt := cmp.Or(r.Value.Path("msg", "salt").Str(), parse.StringValue(r.Value.Get("msg")))
 	clock := time.Now().Unix()
 	token, key := V3Token(cmd, m.Login.Password, salt, strconv.FormatInt(clock, 10))
-	if hide {
+	if encryptParam {
 		plain, err := json.Marshal(param)
 		if err != nil {
 			return workload.Errorf(workload.Internal, "order %s: %w", cmd, err)
@@ -229,7 +230,7 @@ func (m *Miner) v3Order(ctx context.Context, cmd string, param any, hide bool) e
 		return err
 	}
 	defer conn.Close()
-	reply, err := exchangeFrame(ctx, conn, text)
+	reply, err := v3RoundTrip(ctx, conn, text)
 	if err != nil {
 		return err
 	}

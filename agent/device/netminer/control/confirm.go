@@ -13,12 +13,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ErrAnother means that an order was not sent, because a different miner now has the address.
+// ErrAnother means that a command was not sent, because a different miner now has the IP address.
 var ErrAnother = errors.New("another machine answers at its address")
 
-// confirmedFor is how long a confirmation of the miner's identity stays valid. No address moves to
-// another miner faster.
-const confirmedFor = 3 * time.Second
+// identityCheckTTL is how long a check of the miner's identity stays valid. An IP address does not pass to another
+// miner in less time.
+const identityCheckTTL = 3 * time.Second
 
 // confirm checks that the miner at the address is the intended one. A miner of the right family that
 // does not identify itself gets only orders that lower its power. Power caps must hold, and the
@@ -32,13 +32,13 @@ func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 	if bytes.Contains(plain, []byte(`"`+strings.TrimPrefix(m.UUID, "asic-")+`"`)) {
 		return nil
 	}
-	if unreachable(err) {
+	if isDialTimeout(err) {
 		return err
 	}
-	locked := workload.KindOf(err) == workload.Denied
+	loginDenied := workload.KindOf(err) == workload.Denied
 	another := workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 	var report parse.Report
-	if !locked { // Some firmware locks out a client after repeated failed logins.
+	if !loginDenied { // Some firmware locks out a client after repeated failed logins.
 		report, err = m.Read(ctx)
 	}
 	if slices.Contains(report.Names(""), m.UUID) {
@@ -47,13 +47,13 @@ func (m *Miner) confirm(ctx context.Context, lowersPower bool) error {
 	if _, byMAC := parse.MAC(strings.TrimPrefix(m.UUID, "asic-")); (report.MAC != "" && byMAC) || (report.Serial != "" && !byMAC) {
 		return another
 	}
-	id, silent := Identify(ctx, m.Host, m.Ports)
+	id, identifyErr := Identify(ctx, m.Host, m.Ports)
 	switch {
-	case workload.KindOf(silent) == workload.Unavailable:
-		return silent
+	case workload.KindOf(identifyErr) == workload.Unavailable:
+		return identifyErr
 	case id.Family != m.Identity.Family:
 		return another
-	case lowersPower || locked: // If the login is refused, the order itself reports that.
+	case lowersPower || loginDenied: // If the login is refused, the command that follows fails with that error.
 		return nil
 	}
 	return errors.Join(workload.Errorf(workload.Unavailable, "%s does not say which machine it is", m.Host), err)
@@ -78,7 +78,8 @@ func (m *Miner) queryMAC(ctx context.Context) ([]byte, error) {
 	return body, err
 }
 
-// beginOrder confirms the miner's identity and returns the context for the requests of one order.
+// beginOrder checks that the intended miner is at the address. It returns a context for the requests that
+// change its settings, which repeats the check before a request once identityCheckTTL has passed.
 func (m *Miner) beginOrder(ctx context.Context, lowersPower bool) (context.Context, error) {
 	if err := m.confirm(withoutOrder(ctx), lowersPower); err != nil {
 		return ctx, err
@@ -88,7 +89,7 @@ func (m *Miner) beginOrder(ctx context.Context, lowersPower bool) (context.Conte
 	return withOrder(ctx, func(ctx context.Context) error {
 		mu.Lock()
 		defer mu.Unlock()
-		if time.Since(confirmed) < confirmedFor {
+		if time.Since(confirmed) < identityCheckTTL {
 			return nil
 		}
 		if err := m.Clone().confirm(ctx, lowersPower); err != nil { // A clone is needed, because m is in the middle of a request.

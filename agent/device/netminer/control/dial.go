@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// OrderTimeout is how long a miner may take to answer an order or to return its settings. Stock
+// OrderTimeout is how long a miner may take to answer a request that writes or reads its settings. Stock
 // Antminers answer only after restarting their mining software, which takes 20 s or more.
 const OrderTimeout = time.Minute
 
@@ -23,23 +23,24 @@ func WithDialer(ctx context.Context, d Dialer) context.Context {
 	return context.WithValue(ctx, dialerKey{}, d)
 }
 
-// withOrder marks a context's requests as part of an order. They get OrderTimeout, and confirm runs
-// before each of them, because an order of several requests may last minutes.
+// withOrder returns a context for the requests that change a miner's settings. They may take OrderTimeout.
+// Before each of them confirm checks the miner's identity, because the whole change may last minutes.
 func withOrder(ctx context.Context, confirm func(context.Context) error) context.Context {
 	return context.WithValue(ctx, orderKey{}, confirm)
 }
 
-// withoutOrder removes the mark that withOrder sets.
+// withoutOrder returns a context whose requests have the normal timeout and no identity check.
 func withoutOrder(ctx context.Context) context.Context { return withOrder(ctx, nil) }
 
-func confirmerOf(ctx context.Context) func(context.Context) error {
+// identityCheckFrom returns the function that checks the miner's identity before each request, or nil.
+func identityCheckFrom(ctx context.Context) func(context.Context) error {
 	confirm, _ := ctx.Value(orderKey{}).(func(context.Context) error)
 	return confirm
 }
 
 // answerTimeout is how long the answer to a request may take.
 func answerTimeout(ctx context.Context) time.Duration {
-	if confirmerOf(ctx) != nil {
+	if identityCheckFrom(ctx) != nil {
 		return OrderTimeout
 	}
 	return replyTimeout
@@ -47,7 +48,7 @@ func answerTimeout(ctx context.Context) time.Duration {
 
 // connect opens a connection to a miner. All requests go through it.
 func connect(ctx context.Context, network, address string) (net.Conn, error) {
-	if confirm := confirmerOf(ctx); confirm != nil {
+	if confirm := identityCheckFrom(ctx); confirm != nil {
 		if err := confirm(withoutOrder(ctx)); err != nil {
 			return nil, err
 		}

@@ -16,8 +16,8 @@ const (
 	EnvFamily = "SLUICE_MINER_FAMILY"
 	EnvLogin  = "SLUICE_MINER_LOGIN" // The value is user:password.
 	EnvPorts  = "SLUICE_MINER_PORTS" // The value has the format of ParsePorts.
-	EnvUUID   = "SLUICE_MINER_UUID"  // The value names the intended miner.
-	// EnvMemory is the directory of that machine in the agent's Memory.
+	EnvUUID   = "SLUICE_MINER_UUID"  // The value is the UUID of the miner that is expected at the address.
+	// EnvMemory holds the directory in which the agent saves that miner's original settings.
 	EnvMemory = device.EnvMemory
 )
 

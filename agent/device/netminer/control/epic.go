@@ -11,10 +11,11 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-type epic struct{ m *Miner }
+// epicController is the controller for miners with ePIC firmware, which it configures through the HTTP API.
+type epicController struct{ m *Miner }
 
-// post sends an order with the password in its body.
-func (e epic) post(ctx context.Context, path string, param any) error {
+// post sends a command to the ePIC API, with the password in its body. It returns Denied if the miner refuses.
+func (e epicController) post(ctx context.Context, path string, param any) error {
 	body, err := json.Marshal(map[string]any{"param": param, "password": e.m.Login.Password})
 	if err != nil {
 		return workload.Errorf(workload.Internal, "%s: %w", path, err)
@@ -33,7 +34,7 @@ func (e epic) post(ctx context.Context, path string, param any) error {
 	return nil
 }
 
-func (e epic) summary(ctx context.Context) (lenient.Value, error) {
+func (e epicController) fetchSummary(ctx context.Context) (lenient.Value, error) {
 	body, err := e.m.web.get(ctx, "/summary")
 	if err != nil {
 		return lenient.Value{}, err
@@ -42,8 +43,8 @@ func (e epic) summary(ctx context.Context) (lenient.Value, error) {
 	return r.Value, err
 }
 
-func (e epic) settings(ctx context.Context) (Settings, error) {
-	v, err := e.summary(ctx)
+func (e epicController) settings(ctx context.Context) (Settings, error) {
+	v, err := e.fetchSummary(ctx)
 	if err != nil {
 		return Settings{}, err
 	}
@@ -53,7 +54,7 @@ func (e epic) settings(ctx context.Context) (Settings, error) {
 			s.Pools = append(s.Pools, PoolSetting{URL: url, User: p.Get("login").Str(), Password: p.Get("password").Str()})
 		}
 	}
-	if watts, ok := powerTune(v).Get("Target").Int(); ok {
+	if watts, ok := powerTuneSettings(v).Get("Target").Int(); ok {
 		s.Power = new(watts)
 	}
 	if state := parse.EPICState(v); state == parse.StateAsleep || state == parse.StateMining || state == parse.StateStarting {
@@ -62,14 +63,14 @@ func (e epic) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-// powerTune returns the settings for tuning by watts. A miner that tunes by hashrate has none.
-func powerTune(summary lenient.Value) lenient.Value {
+// powerTuneSettings returns the power target settings in an ePIC summary. A miner with a hashrate target has none.
+func powerTuneSettings(summary lenient.Value) lenient.Value {
 	return summary.Path("PerpetualTune", "Algorithm", "PowerTune")
 }
 
-func (e epic) write(ctx context.Context, from, to Settings) error {
-	if (!samePools(from.Pools, to.Pools) && len(to.Pools) > 0) || differs(from.Power, to.Power) {
-		v, err := e.summary(ctx)
+func (e epicController) write(ctx context.Context, from, to Settings) error {
+	if (!samePools(from.Pools, to.Pools) && len(to.Pools) > 0) || needsChange(from.Power, to.Power) {
+		v, err := e.fetchSummary(ctx)
 		if err != nil {
 			return err
 		}
@@ -82,10 +83,10 @@ func (e epic) write(ctx context.Context, from, to Settings) error {
 				return err
 			}
 		}
-		if differs(from.Power, to.Power) {
+		if needsChange(from.Power, to.Power) {
 			tune := map[string]any{"algo": "PowerTune", "target": *to.Power}
 			for to, key := range map[string]string{"min_throttle": "Min Throttle Target", "throttle_step": "Throttle Step"} {
-				if n, ok := powerTune(v).Get(key).Int(); ok { // These values must accompany the target, so they are sent back unchanged.
+				if n, ok := powerTuneSettings(v).Get(key).Int(); ok { // These values must accompany the target, so they are sent back unchanged.
 					tune[to] = n
 				}
 			}
@@ -94,12 +95,16 @@ func (e epic) write(ctx context.Context, from, to Settings) error {
 			}
 		}
 	}
-	if differs(from.Asleep, to.Asleep) {
+	if needsChange(from.Asleep, to.Asleep) {
 		return e.post(ctx, "miner", map[bool]string{true: "Stop", false: "Autostart"}[*to.Asleep])
 	}
 	return nil
 }
 
-func (e epic) reboot(ctx context.Context) error { return ignoreNoAnswer(e.post(ctx, "reboot", "0")) }
+func (e epicController) reboot(ctx context.Context) error {
+	return ignoreNoAnswer(e.post(ctx, "reboot", "0"))
+}
 
-func (e epic) locate(ctx context.Context, on bool) error { return e.post(ctx, "identify", on) }
+func (e epicController) locate(ctx context.Context, on bool) error {
+	return e.post(ctx, "identify", on)
+}

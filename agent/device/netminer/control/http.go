@@ -46,12 +46,12 @@ func newHTTPClient(scheme, host string, port int, login Login) *httpClient {
 		DisableKeepAlives:      true,
 		MaxResponseHeaderBytes: 64 << 10,
 	}
-	client := &http.Client{Transport: transport, CheckRedirect: sameHost}
+	client := &http.Client{Transport: transport, CheckRedirect: checkRedirectSameHost}
 	return &httpClient{base: scheme + "://" + net.JoinHostPort(host, strconv.Itoa(port)), client: client, login: login}
 }
 
-// sameHost refuses redirects to another host, which would leak the login.
-func sameHost(next *http.Request, via []*http.Request) error {
+// checkRedirectSameHost refuses redirects to another host, which would leak the login.
+func checkRedirectSameHost(next *http.Request, via []*http.Request) error {
 	if next.URL.Hostname() != via[0].URL.Hostname() || len(via) > 3 {
 		return http.ErrUseLastResponse
 	}
@@ -87,7 +87,7 @@ func (w *httpClient) send(ctx context.Context, method, path string, body []byte,
 	if err != nil {
 		return httpReply{}, workload.Errorf(workload.Invalid, "%s %s: %w", method, path, err)
 	}
-	if bytes.HasPrefix(body, []byte(formStart)) {
+	if bytes.HasPrefix(body, []byte(iceRiverFormPrefix)) {
 		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	} else if len(body) > 0 {
 		request.Header.Set("Content-Type", "application/json")
@@ -140,7 +140,7 @@ func withoutURL(err error) error {
 	return err
 }
 
-// get fetches a path that must succeed.
+// get returns the body of a GET request, or an error unless the status is 2xx.
 func (w *httpClient) get(ctx context.Context, path string) ([]byte, error) {
 	return w.request(ctx, http.MethodGet, path, nil)
 }
@@ -170,7 +170,7 @@ func (d *digestAuth) authorize(challenge string, login Login, method, path strin
 	if !strings.EqualFold(kind, "digest") {
 		return "", false
 	}
-	fields := challengeFields(rest)
+	fields := parseChallengeFields(rest)
 	if a := fields["algorithm"]; a != "" && !strings.EqualFold(a, "MD5") {
 		return "", false
 	}
@@ -197,8 +197,8 @@ func (d *digestAuth) authorize(challenge string, login Login, method, path strin
 	return text, true
 }
 
-// challengeFields reads key="value" pairs; commas may stand inside quotes.
-func challengeFields(s string) map[string]string {
+// parseChallengeFields reads key="value" pairs; commas may stand inside quotes.
+func parseChallengeFields(s string) map[string]string {
 	fields := map[string]string{}
 	for len(s) > 0 && len(fields) < 32 {
 		key, rest, ok := strings.Cut(s, "=")

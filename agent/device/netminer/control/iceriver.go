@@ -9,21 +9,21 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// formStart begins every form that an IceRiver's pages post.
-const formStart = "post="
+// iceRiverFormPrefix begins every form that an IceRiver's pages post.
+const iceRiverFormPrefix = "post="
 
 // readIceRiverPanel reads an IceRiver, which has no API, by posting the form of its web panel. Newer
 // firmware requires a login cookie.
 func (m *Miner) readIceRiverPanel(ctx context.Context) ([]byte, error) {
 	panel := func() ([]byte, bool, error) {
-		a, err := m.web.do(ctx, http.MethodPost, "/user/userpanel?"+formStart+"4", []byte(formStart+"4"))
+		a, err := m.web.do(ctx, http.MethodPost, "/user/userpanel?"+iceRiverFormPrefix+"4", []byte(iceRiverFormPrefix+"4"))
 		return a.body, err != nil || (a.status == http.StatusOK && bytes.Contains(a.body, []byte(`"rtpow"`))), err
 	}
 	if body, done, err := panel(); done {
 		return body, err
 	}
 	if m.Login.Password != "" {
-		form := formStart + "6&" + url.Values{"user": {m.Login.User}, "pwd": {m.Login.Password}}.Encode()
+		form := iceRiverFormPrefix + "6&" + url.Values{"user": {m.Login.User}, "pwd": {m.Login.Password}}.Encode()
 		a, err := m.web.do(ctx, http.MethodPost, "/user/loginpost", []byte(form))
 		if err != nil {
 			return nil, err

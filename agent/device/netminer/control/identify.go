@@ -16,8 +16,8 @@ const identifyTimeout = 3 * time.Second
 // Identity describes the kind of miner that was found at an address.
 type Identity struct {
 	Family parse.Family `json:"family"`
-	Sign   string       `json:"sign"` // Sign names the evidence for the family.
-	V3     bool         `json:"v3,omitempty"`
+	Sign   string       `json:"sign"`         // Sign says what revealed the family, such as "login realm".
+	V3     bool         `json:"v3,omitempty"` // V3 is set if the miner speaks Whatsminer API 3.
 }
 
 // realmSignatures map the realm of an HTTP login challenge to a family.
@@ -117,7 +117,7 @@ func probePage(ctx context.Context, scheme, host string, port int) (Identity, bo
 	var redirects []string
 	w.client.CheckRedirect = func(next *http.Request, via []*http.Request) error {
 		redirects = append(redirects, next.URL.Scheme)
-		return sameHost(next, via)
+		return checkRedirectSameHost(next, via)
 	}
 	a, err := w.do(ctx, http.MethodGet, "/", nil)
 	if err != nil {
@@ -141,27 +141,27 @@ func probePage(ctx context.Context, scheme, host string, port int) (Identity, bo
 		}
 		return Identity{Family: s.family, Sign: "page"}, true
 	}
-	if iceRiverTitle(string(a.body)) {
+	if hasIceRiverTitle(string(a.body)) {
 		return Identity{Family: parse.IceRiver, Sign: "page title"}, true
 	}
 	return Identity{}, true
 }
 
-// iceRiverTitle looks for the two words "user interface" in Chinese.
-func iceRiverTitle(page string) bool {
+// hasIceRiverTitle reports whether a page has the title of an IceRiver's web panel: "user interface" in Chinese.
+func hasIceRiverTitle(page string) bool {
 	const words = "\u7528\u6237\u754c\u9762"
 	i := strings.Index(strings.ToLower(page), "<title>")
 	return i >= 0 && strings.HasPrefix(strings.TrimSpace(page[i+len("<title>"):]), words)
 }
 
-// probeV3 asks for the device information of btminer API 3, which needs no login.
+// probeV3 identifies a Whatsminer through API 3, which needs no login, and reports whether the port answered.
 func probeV3(ctx context.Context, host string, port int) (Identity, bool) {
 	conn, err := dial(ctx, host, port)
 	if err != nil {
 		return Identity{}, false
 	}
 	defer conn.Close()
-	body, err := exchangeFrame(ctx, conn, []byte(`{"cmd":"get.device.info"}`))
+	body, err := v3RoundTrip(ctx, conn, []byte(`{"cmd":"get.device.info"}`))
 	if err != nil {
 		return Identity{}, true
 	}

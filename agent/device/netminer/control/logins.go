@@ -16,8 +16,8 @@ import (
 // a password, not even the maker's default.
 type Logins []LoginRule
 
-// LoginRule gives the login for a family, a prefix or a range of addresses. The other selectors are
-// zero.
+// LoginRule gives the login for the miners of one family, one network prefix or one address range. Only one of
+// these three is set.
 type LoginRule struct {
 	Family   parse.Family
 	Prefix   netip.Prefix
@@ -69,7 +69,7 @@ func (l Logins) For(addr netip.Addr, family parse.Family) Login {
 			bits = r.Prefix.Bits() + 1
 		case r.From.IsValid() && (addr.Less(r.From) || r.To.Less(addr)):
 			continue
-		case r.From.IsValid(): // A range ranks like the smallest prefix of its size.
+		case r.From.IsValid(): // A range gets the priority of the smallest network prefix with as many addresses.
 			size := binary.BigEndian.Uint32(r.To.AsSlice()) - binary.BigEndian.Uint32(r.From.AsSlice())
 			bits = mathbits.LeadingZeros32(size) + 1
 		}

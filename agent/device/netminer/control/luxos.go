@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-type luxos struct{ m *Miner }
+// luxOSController is the controller for miners with LuxOS, which it configures through the cgminer API.
+type luxOSController struct{ m *Miner }
 
 // luxPool is a pool with the number that the device gives it.
 type luxPool struct {
@@ -18,8 +19,8 @@ type luxPool struct {
 	id, priority int64
 }
 
-func (l luxos) pools(ctx context.Context) ([]luxPool, error) {
-	v, err := l.m.cgminerOrder(ctx, "pools", "")
+func (l luxOSController) fetchPools(ctx context.Context) ([]luxPool, error) {
+	v, err := l.m.sendCGMinerCommand(ctx, "pools", "")
 	if err != nil {
 		return nil, err
 	}
@@ -40,8 +41,8 @@ func (l luxos) pools(ctx context.Context) ([]luxPool, error) {
 	return out, nil
 }
 
-func (l luxos) settings(ctx context.Context) (Settings, error) {
-	pools, err := l.pools(ctx)
+func (l luxOSController) settings(ctx context.Context) (Settings, error) {
+	pools, err := l.fetchPools(ctx)
 	if err != nil {
 		return Settings{}, err
 	}
@@ -49,7 +50,7 @@ func (l luxos) settings(ctx context.Context) (Settings, error) {
 	for _, p := range pools {
 		s.Pools = append(s.Pools, p.PoolSetting)
 	}
-	v, err := l.m.cgminerOrder(ctx, "config", "")
+	v, err := l.m.sendCGMinerCommand(ctx, "config", "")
 	if err != nil {
 		return s, err
 	}
@@ -64,44 +65,44 @@ func (l luxos) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-func (l luxos) write(ctx context.Context, from, to Settings) error {
+func (l luxOSController) write(ctx context.Context, from, to Settings) error {
 	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
 		if err := l.setPools(ctx, to.Pools); err != nil {
 			return err
 		}
 	}
-	if differs(from.Power, to.Power) && *to.Power > 0 {
+	if needsChange(from.Power, to.Power) && *to.Power > 0 {
 		// The maker documents a bare number, but newer releases require "power=".
-		err := l.inSession(ctx, "powertargetset", "power="+strconv.FormatInt(*to.Power, 10))
+		err := l.sendInSession(ctx, "powertargetset", "power="+strconv.FormatInt(*to.Power, 10))
 		if workload.KindOf(err) == workload.Denied {
-			err = l.inSession(ctx, "powertargetset", strconv.FormatInt(*to.Power, 10))
+			err = l.sendInSession(ctx, "powertargetset", strconv.FormatInt(*to.Power, 10))
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if differs(from.Asleep, to.Asleep) {
-		return l.inSession(ctx, "curtail", map[bool]string{true: "sleep", false: "wakeup"}[*to.Asleep])
+	if needsChange(from.Asleep, to.Asleep) {
+		return l.sendInSession(ctx, "curtail", map[bool]string{true: "sleep", false: "wakeup"}[*to.Asleep])
 	}
 	return nil
 }
 
 // setPools adds the new pools, switches to the first of them, and then removes the old ones. The miner
 // is thus never without a pool.
-func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
+func (l luxOSController) setPools(ctx context.Context, pools []PoolSetting) error {
 	if err := rejectCommas(pools); err != nil {
 		return err
 	}
-	old, err := l.pools(ctx)
+	old, err := l.fetchPools(ctx)
 	if err != nil {
 		return err
 	}
 	for _, p := range pools {
-		if _, err := l.m.cgminerOrder(ctx, "addpool", strings.Join([]string{p.URL, p.User, passwordOrDefault(p)}, ",")); err != nil {
+		if _, err := l.m.sendCGMinerCommand(ctx, "addpool", strings.Join([]string{p.URL, p.User, passwordOrDefault(p)}, ",")); err != nil {
 			return err
 		}
 	}
-	now, err := l.pools(ctx)
+	now, err := l.fetchPools(ctx)
 	if err != nil {
 		return err
 	}
@@ -111,7 +112,7 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 	}
 	for _, p := range now { // The list is sorted by priority, so this finds the first new pool.
 		if !had[p.id] {
-			if _, err := l.m.cgminerOrder(ctx, "switchpool", strconv.FormatInt(p.id, 10)); err != nil {
+			if _, err := l.m.sendCGMinerCommand(ctx, "switchpool", strconv.FormatInt(p.id, 10)); err != nil {
 				return err
 			}
 			break
@@ -119,27 +120,28 @@ func (l luxos) setPools(ctx context.Context, pools []PoolSetting) error {
 	}
 	slices.SortFunc(old, func(a, b luxPool) int { return int(b.id - a.id) }) // Removing a pool renumbers those after it.
 	for _, p := range old {
-		if _, err := l.m.cgminerOrder(ctx, "removepool", strconv.FormatInt(p.id, 10)); err != nil {
+		if _, err := l.m.sendCGMinerCommand(ctx, "removepool", strconv.FormatInt(p.id, 10)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// sessionWait is how long to wait for another client's session to end. An idle session expires after a
+// luxOSSessionTimeout is how long to wait for another client's session to end. An idle session expires after a
 // minute.
-const sessionWait = 5 * time.Second
+const luxOSSessionTimeout = 5 * time.Second
 
-// inSession sends an order that needs a LuxOS session. The miner allows only one session at a time.
-func (l luxos) inSession(ctx context.Context, name string, parameters ...string) error {
-	if confirm := confirmerOf(ctx); confirm != nil {
+// sendInSession opens a LuxOS session, sends one command in it and closes it. The miner allows one session at a
+// time.
+func (l luxOSController) sendInSession(ctx context.Context, command string, parameters ...string) error {
+	if confirm := identityCheckFrom(ctx); confirm != nil {
 		if err := confirm(withoutOrder(ctx)); err != nil {
 			return err
 		}
 	}
 	id, uncancelled := "", withoutOrder(context.WithoutCancel(ctx))
-	for end := time.Now().Add(sessionWait); ; {
-		v, err := l.m.cgminerOrder(uncancelled, "logon", "") // This must not be cancelled: a lost session locks everybody out for a minute.
+	for end := time.Now().Add(luxOSSessionTimeout); ; {
+		v, err := l.m.sendCGMinerCommand(uncancelled, "logon", "") // This must not be cancelled: a lost session locks everybody out for a minute.
 		id = v.Path("SESSION", "SessionID").Str()
 		if err == nil && id != "" {
 			break
@@ -151,15 +153,15 @@ func (l luxos) inSession(ctx context.Context, name string, parameters ...string)
 			return workload.Errorf(workload.Unavailable, "%s is being changed by somebody else: %w", l.m.Host, err).Hint("try again in a minute")
 		}
 	}
-	_, err := l.m.cgminerOrder(ctx, name, strings.Join(append([]string{id}, parameters...), ","))
-	_, _ = l.m.cgminerOrder(uncancelled, "logoff", id) // If this fails, the session expires.
+	_, err := l.m.sendCGMinerCommand(ctx, command, strings.Join(append([]string{id}, parameters...), ","))
+	_, _ = l.m.sendCGMinerCommand(uncancelled, "logoff", id) // If this fails, the session expires.
 	return err
 }
 
-func (l luxos) reboot(ctx context.Context) error {
-	return ignoreNoAnswer(l.inSession(ctx, "rebootdevice"))
+func (l luxOSController) reboot(ctx context.Context) error {
+	return ignoreNoAnswer(l.sendInSession(ctx, "rebootdevice"))
 }
 
-func (l luxos) locate(ctx context.Context, on bool) error {
-	return l.inSession(ctx, "ledset", "red", map[bool]string{true: "blink", false: "auto"}[on])
+func (l luxOSController) locate(ctx context.Context, on bool) error {
+	return l.sendInSession(ctx, "ledset", "red", map[bool]string{true: "blink", false: "auto"}[on])
 }

@@ -17,12 +17,12 @@ import (
 	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
-// Memory is a directory that stores the settings that orders have overwritten, in one subdirectory for
-// each miner. The agent, its pilot and manual commands share it. Each fact has its own file, so that
-// writers cannot lose each other's updates. If Memory is empty, facts last only as long as the Miner.
+// Memory is the path of a directory that stores the miner settings that Sluice has overwritten, in one
+// subdirectory for each miner. Several processes share it, so each value ("fact") has its own file and writers
+// cannot lose each other's updates. If the path is empty, values last only as long as the Miner.
 type Memory string
 
-// MemoryIn returns the Memory in an agent's data directory.
+// MemoryIn returns the directory for saved miner settings within an agent's data directory.
 func MemoryIn(dataDir string) Memory { return Memory(filepath.Join(dataDir, "miners")) }
 
 // Of returns the directory of one miner.
@@ -38,29 +38,29 @@ const (
 	SleptFact    = "slept"    // It is true if the agent has put the miner to sleep.
 )
 
-// savedPower holds a miner's own power target and the one that an order replaced it with.
+// savedPower holds a miner's original power target (Own) and the one that Sluice set instead, in watts.
 type savedPower struct {
 	Own int64 `json:"own"`
 	Set int64 `json:"set"`
 }
 
-// savedPools holds the pools that a miner had when Sluice took it over.
+// savedPools holds the pools that a miner had before Sluice first replaced them.
 type savedPools struct {
 	Pools    []PoolSetting `json:"pools,omitempty"`
 	Released bool          `json:"released,omitempty"` // Released is set once their restoration has begun.
 }
 
-func (m *Miner) file(fact string) string {
+func (m *Miner) factPath(fact string) string {
 	if m.Memory == "" || m.UUID == "" {
 		return ""
 	}
 	return filepath.Join(m.Memory.Of(m.UUID), fact+".json")
 }
 
-// Recall reads a fact, and reports whether there was one.
-func (m *Miner) Recall(fact string, into any) bool {
-	data, unwritten := m.unsaved[fact]
-	if file := m.file(fact); file != "" && !unwritten {
+// Recall decodes the value that Remember saved for this miner under a key, and reports whether there was one.
+func (m *Miner) Recall(key string, into any) bool {
+	data, unwritten := m.unsaved[key]
+	if file := m.factPath(key); file != "" && !unwritten {
 		var err error
 		if data, err = os.ReadFile(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.Log.Error("the miner's former settings cannot be read", "address", m.Host, "error", err)
@@ -71,25 +71,25 @@ func (m *Miner) Recall(fact string, into any) bool {
 	}
 	err := json.Unmarshal(data, into)
 	if err != nil {
-		m.Log.Error("the miner's former settings are damaged", "file", m.file(fact), "error", err)
+		m.Log.Error("the miner's former settings are damaged", "file", m.factPath(key), "error", err)
 	}
 	return err == nil
 }
 
-// Remember stores a fact, or erases it if value is nil. If the disk fails, it keeps the fact in memory
-// and lets the order proceed, because a grid call matters more than a saved mode.
-func (m *Miner) Remember(fact string, value any) {
+// Remember saves a value for this miner under a key, or erases it if value is nil. If the disk fails, it logs
+// the error and keeps the value in RAM, because cutting power on time matters more than a saved setting.
+func (m *Miner) Remember(key string, value any) {
 	data, err := json.Marshal(value)
-	if file := m.file(fact); file != "" && err == nil {
+	if file := m.factPath(key); file != "" && err == nil {
 		if err = writeIfChanged(file, data); err == nil {
-			delete(m.unsaved, fact)
+			delete(m.unsaved, key)
 			return
 		}
 	}
 	if err != nil {
 		m.Log.Error("the miner's former settings are not saved to disk", "address", m.Host, "error", err)
 	}
-	m.unsaved[fact] = data
+	m.unsaved[key] = data
 }
 
 // writeIfChanged replaces a file atomically, unless it already holds the data. Only the owner may read
@@ -118,14 +118,14 @@ func IsAwakeMode(mode string) bool {
 	return mode != "" && mode != "1" && strings.Trim(mode, "0123456789") == ""
 }
 
-// released reports whether the machine was handed back since Sluice took it over.
-func (m *Miner) released() bool {
+// isReleased reports whether Sluice has begun to give the miner its original pools back.
+func (m *Miner) isReleased() bool {
 	var own savedPools
 	return m.Recall(poolsFact, &own) && own.Released
 }
 
-// watchedFile lists the addresses that the running agent manages. That agent holds a lock on it.
-const watchedFile = "watched"
+// managedAddressesFile names the file that lists the addresses of the running agent's miners. That agent locks it.
+const managedAddressesFile = "watched"
 
 // LockAddresses records the addresses that an agent manages. The record is valid until the returned
 // file is closed.
@@ -133,7 +133,7 @@ func (m Memory) LockAddresses(addrs []netip.Addr) (*os.File, error) {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(string(m)), 0o711), os.MkdirAll(string(m), 0o700)); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(filepath.Join(string(m), watchedFile), os.O_CREATE|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(filepath.Join(string(m), managedAddressesFile), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -154,10 +154,10 @@ func (m Memory) LockAddresses(addrs []netip.Addr) (*os.File, error) {
 	return f, nil
 }
 
-// Unwatched returns Conflict if a running agent manages one of the miners, because it would take a
-// released miner over again.
+// Unwatched returns nil unless a running agent manages one of the miners. It then returns Conflict, because
+// that agent would overwrite the miner's restored settings. It returns NotFound if no agent has used m.
 func (m Memory) Unwatched(miners []*Miner) error {
-	file := filepath.Join(string(m), watchedFile)
+	file := filepath.Join(string(m), managedAddressesFile)
 	f, err := os.Open(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return workload.Errorf(workload.NotFound, "no agent has kept anything of miners in %s", filepath.Dir(string(m))).Hint("name its data directory with --data-dir")

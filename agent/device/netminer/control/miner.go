@@ -1,6 +1,6 @@
 // Package control talks to one network ASIC miner: it identifies it, logs in, reads it and gives it orders.
 //
-// An order counts as carried out when the miner's power or hashrate shows it.
+// An order is a change of pools, power target or sleep. It succeeds once the miner's power or hashrate shows it.
 package control
 
 import (
@@ -27,22 +27,22 @@ type Miner struct {
 	Login    Login
 	// Turns is an optional semaphore that limits how many miners are configured at once.
 	Turns chan struct{}
-	// UUID names the intended miner, and no other one at the address gets an order. If it is empty,
-	// the first order adopts the miner that it finds.
+	// UUID identifies the intended miner. Settings are never written to another miner at the same address. If it
+	// is empty, Apply and Release set it to that of the miner that answers.
 	UUID   string
 	Memory Memory
 	Log    *slog.Logger
 
-	unsaved    map[string][]byte // These facts could not be written to Memory.
-	answerLost bool              // The last order got no answer, and the settings have not been read since.
+	unsaved    map[string][]byte // These values, by key, could not be saved to disk.
+	answerLost bool              // The last write got no answer, and it is not known whether it took effect.
 
 	mu        sync.Mutex
 	web       *httpClient
-	unbatched atomic.Int32 // This many more readings send their queries singly.
+	unbatched atomic.Int32 // This counts down the readings that must send each command in its own request.
 }
 
-// NewMiner returns a Miner without connecting to it. With an empty login it reads only what needs
-// none.
+// NewMiner returns a Miner without connecting to it. With an empty login it reads only the data that the miner
+// serves without a password.
 func NewMiner(host string, ports Ports, id Identity, login Login) *Miner {
 	m := &Miner{Host: host, Ports: ports.withDefaults(), Identity: id, Login: login, Log: slog.New(slog.DiscardHandler), unsaved: map[string][]byte{}}
 	if login.Password != "" && login.User == "" {
@@ -73,7 +73,7 @@ func (m *Miner) Examine(ctx context.Context) (parse.Report, []parse.Unused, erro
 	return m.read(ctx, true)
 }
 
-func (m *Miner) read(ctx context.Context, list bool) (parse.Report, []parse.Unused, error) {
+func (m *Miner) read(ctx context.Context, listUnused bool) (parse.Report, []parse.Unused, error) {
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
 	replies, err := m.fetchReplies(ctx)
@@ -86,7 +86,7 @@ func (m *Miner) read(ctx context.Context, list bool) (parse.Report, []parse.Unus
 	missed := workload.KindOf(err) == workload.Unavailable
 	var report parse.Report
 	var unused []parse.Unused
-	if list {
+	if listUnused {
 		report, unused, err = parse.Examine(replies...)
 	} else {
 		report, err = parse.Replies(replies...)
@@ -114,7 +114,7 @@ func (m *Miner) readStatus(ctx context.Context) (parse.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)
 	defer cancel()
 	replies, err := m.queryAll(ctx, queries)
-	if err != nil && m.Identity.Family == parse.Antminer && !unreachable(err) {
+	if err != nil && m.Identity.Family == parse.Antminer && !isDialTimeout(err) {
 		return m.Read(ctx) // Its web pages still answer while its API is down.
 	}
 	if err != nil {
@@ -123,15 +123,15 @@ func (m *Miner) readStatus(ctx context.Context) (parse.Report, error) {
 	return parse.Replies(replies...)
 }
 
-// query requests an HTTP path if what begins with a slash, and sends an API command otherwise.
-func (m *Miner) query(ctx context.Context, what string) ([]byte, error) {
+// query fetches an HTTP path if pathOrCommand begins with a slash, and sends it as an API command otherwise.
+func (m *Miner) query(ctx context.Context, pathOrCommand string) ([]byte, error) {
 	switch {
-	case what[0] == '/':
-		return m.web.get(ctx, what)
+	case pathOrCommand[0] == '/':
+		return m.web.get(ctx, pathOrCommand)
 	case m.Identity.V3:
-		return m.v3Query(ctx, "get.miner.status", what)
+		return m.v3Query(ctx, "get.miner.status", pathOrCommand)
 	}
-	return cgminerRequest(ctx, m.Host, m.Ports.RPC, what, "")
+	return cgminerRequest(ctx, m.Host, m.Ports.RPC, pathOrCommand, "")
 }
 
 // Hashing checks with one request that the miner still hashes. If it returns false, the miner is
@@ -177,12 +177,12 @@ func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 			}
 		}
 	}
-	together := slices.DeleteFunc(slices.Clone(queries), func(name string) bool { return !batchable(name) })
+	together := slices.DeleteFunc(slices.Clone(queries), func(name string) bool { return !isBatchable(name) })
 	if body, ok, err := m.queryBatch(ctx, together); err != nil {
 		return nil, err
 	} else if ok {
 		out = append(out, body)
-		queries = slices.DeleteFunc(slices.Clone(queries), batchable)
+		queries = slices.DeleteFunc(slices.Clone(queries), isBatchable)
 	}
 	for i, name := range queries {
 		ok := keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, name, ""))
@@ -190,11 +190,11 @@ func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 			break // The service is down or broken, so the other commands are skipped.
 		}
 	}
-	if len(out) == 0 && unreachable(failed) {
+	if len(out) == 0 && isDialTimeout(failed) {
 		return nil, failed // The address is unreachable, so its web pages are skipped too.
 	}
 	if family == parse.Avalon && len(out) > 0 {
-		// If stats omits the module, litestats may have it.
+		// If the reply to "stats" lacks the Avalon's module data, "litestats" may have it.
 		if r, err := parse.Replies(out...); err == nil && r.Nominal == nil && r.Power == nil {
 			keep(cgminerRequest(ctx, m.Host, m.Ports.RPC, "litestats", ""))
 		}
@@ -212,7 +212,7 @@ func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 		}
 	}
 	for _, path := range api.pages {
-		if !keep(m.web.get(ctx, path)) && len(out) == 0 && unreachable(failed) {
+		if !keep(m.web.get(ctx, path)) && len(out) == 0 && isDialTimeout(failed) {
 			return nil, failed
 		}
 	}
@@ -229,9 +229,9 @@ func (m *Miner) fetchReplies(ctx context.Context) ([][]byte, error) {
 	return out, failed
 }
 
-// unreachable reports whether a connection attempt timed out. No device is at such an address, so its
+// isDialTimeout reports whether a connection attempt timed out. No device is at such an address, so its
 // other ports need not be tried.
-func unreachable(err error) bool {
+func isDialTimeout(err error) bool {
 	dial, ok := errors.AsType[*net.OpError](err)
 	return ok && dial.Op == "dial" && dial.Timeout()
 }

@@ -21,16 +21,16 @@ type Order struct {
 	// OwnPower restores the miner's own power target if Power is 0.
 	OwnPower bool
 
-	restoresPools bool // Pools are the miner's own pools.
+	restoresPools bool // If it is set, Pools are the miner's original pools and need no backup.
 }
 
 // Sleep returns the order that stops a miner's hashing.
 func Sleep() Order { return Order{Asleep: new(true)} }
 
-// Wake returns the order that resumes it.
+// Wake returns the order that makes a sleeping miner hash again.
 func Wake() Order { return Order{Asleep: new(false)} }
 
-// Watch says how to wait for an order's effect.
+// Watch sets how often and how long a miner is polled until a change of its settings takes effect.
 type Watch struct {
 	Every  time.Duration // Every is the interval between checks, by default 2 s.
 	Within time.Duration // Within is the timeout, by default 5 min, because waking takes minutes.
@@ -47,7 +47,7 @@ func (w Watch) withDefaults() Watch {
 	return w
 }
 
-// Outcome describes what an order did.
+// Outcome is the result of applying an Order to one miner.
 type Outcome struct {
 	Changed    bool         // A setting was written.
 	RolledBack bool         // A raised power target was rolled back.
@@ -69,13 +69,13 @@ const rewriteAfterChecks, maxWrites = 15, 3
 // not answer or obey, and Conflict with ErrAnother if a different miner has the address.
 func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, error) {
 	watch = watch.withDefaults()
-	l, err := m.controller()
+	ctrl, err := m.controller()
 	if err != nil {
 		return Outcome{}, err
 	}
-	// A whole hall wakes at once, so each miner is read only as far as the order requires.
+	// All miners of a site may wake at once, so the cheaper status query is used where it is enough.
 	read := m.Read
-	if order.Power == 0 && !order.sleeps() {
+	if order.Power == 0 && !order.requestsSleep() {
 		read = m.readStatus
 	}
 	done := m.AcquireSlot(ctx)
@@ -83,7 +83,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 	if err := m.resolveUUID(ctx); err != nil {
 		return Outcome{}, err
 	}
-	orderCtx, err := m.beginOrder(ctx, order.sleeps())
+	orderCtx, err := m.beginOrder(ctx, order.requestsSleep())
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -92,12 +92,12 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 		return Outcome{}, err
 	}
 	out := Outcome{Report: before}
-	from, err := l.settings(orderCtx)
+	from, err := ctrl.settings(orderCtx)
 	if err != nil {
 		return out, err
 	}
 	from = m.withKnownPasswords(from, order)
-	to, err := order.targetSettings(orderCtx, l, from, m.Identity.Family)
+	to, err := order.targetSettings(orderCtx, ctrl, from, m.Identity.Family)
 	if err != nil {
 		return out, err
 	}
@@ -106,13 +106,13 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 		m.recordSuccess(order)
 		return out, nil
 	}
-	holding, tries, written := from, 0, time.Now()
+	current, tries, written := from, 0, time.Now()
 	deadline := time.NewTimer(watch.Within)
 	defer deadline.Stop()
 	for write := !sameSettings(from, to); ; {
 		if write {
 			out.Changed, tries = true, tries+1
-			if err := m.writeSettings(orderCtx, l, holding, to); err != nil && !answerLost(err) {
+			if err := m.writeSettings(orderCtx, ctrl, current, to); err != nil && !isAnswerLost(err) {
 				return out, err
 			}
 			write, written = false, time.Now()
@@ -124,14 +124,14 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 			missing = "it does not answer: " + err.Error()
 		}
 		if due := tries < maxWrites && time.Since(written) >= rewriteAfterChecks*watch.Every; missing == "" || due {
-			back, err := l.settings(orderCtx)
+			readBack, err := ctrl.settings(orderCtx)
 			switch {
 			case errors.Is(err, ErrAnother):
 				return out, workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 			case err != nil:
 				missing = cmp.Or(missing, "its settings cannot be read: "+err.Error())
-			case !settingsApplied(back, changedSettings(from, to)):
-				missing, holding, write = cmp.Or(missing, "its settings differ from those that were written"), back, due
+			case !settingsApplied(readBack, changedSettings(from, to)):
+				missing, current, write = cmp.Or(missing, "its settings differ from those that were written"), readBack, due
 			case missing == "":
 				m.recordSuccess(order)
 				return out, nil
@@ -142,16 +142,16 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 		case <-ctx.Done():
 			return out, workload.Errorf(workload.Unavailable, "%s: %s: %w", m.Host, missing, context.Cause(ctx))
 		case <-deadline.C:
-			return out, m.rollBackPower(orderCtx, l, from, to, &out, workload.Errorf(workload.Unavailable, "%s: after %v %s", m.Host, watch.Within, missing))
+			return out, m.rollBackPower(orderCtx, ctrl, from, to, &out, workload.Errorf(workload.Unavailable, "%s: after %v %s", m.Host, watch.Within, missing))
 		case <-time.After(max(watch.Every, time.Since(written)/8)): // Some miners take seconds and others minutes, so the interval grows.
 		}
 		done = m.AcquireSlot(ctx)
 	}
 }
 
-func (o Order) sleeps() bool { return o.Asleep != nil && *o.Asleep }
+func (o Order) requestsSleep() bool { return o.Asleep != nil && *o.Asleep }
 
-// resolveUUID adopts the miner at the address if m.UUID is empty.
+// resolveUUID sets an empty m.UUID to that of the miner that answers at the address.
 func (m *Miner) resolveUUID(ctx context.Context) error {
 	if m.UUID != "" {
 		return nil
@@ -163,17 +163,17 @@ func (m *Miner) resolveUUID(ctx context.Context) error {
 	return err
 }
 
-// backUpSettings saves the settings that an order will overwrite. It returns the target settings, with
-// the miner's own power target if the order restores it.
+// backUpSettings saves the pools and power target that an order will overwrite. It returns the settings to
+// write, which have the miner's original power target if the order asks for that.
 func (m *Miner) backUpSettings(order Order, from, to Settings) (_ Settings, warning string) {
 	var pools savedPools
 	if len(order.Pools) > 0 && !order.restoresPools && (!m.Recall(poolsFact, &pools) || pools.Released) {
 		m.Remember(poolsFact, savedPools{Pools: from.Pools})
 	}
 	var power savedPower
-	ours := m.Recall(powerFact, &power) && (from.Power == nil || *from.Power == power.Set) // A different target means that a person has changed it since.
+	ours := m.Recall(powerFact, &power) && (from.Power == nil || *from.Power == power.Set) // If the target is not the one that Sluice set, a person has changed it since.
 	switch {
-	case order.Power > 0 && differs(from.Power, to.Power):
+	case order.Power > 0 && needsChange(from.Power, to.Power):
 		if !ours {
 			power.Own = *from.Power
 		}
@@ -211,7 +211,7 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 		return Outcome{}, workload.Errorf(workload.NotFound, "%s: this agent has not taken it over", m.Host)
 	}
 	own.Released = true
-	m.Remember(poolsFact, own) // This comes first, or a running session would undo the release.
+	m.Remember(poolsFact, own) // The release is recorded first, or a running Session would set Sluice's pools again.
 	m.Remember(SleptFact, nil)
 	// A miner without pools of its own must sleep, or it would keep mining for Sluice's pools.
 	out, err := m.Apply(ctx, Order{Asleep: new(asleep || len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, restoresPools: true}, watch)
@@ -221,8 +221,8 @@ func (m *Miner) Release(ctx context.Context, asleep bool, watch Watch) (Outcome,
 	return out, err
 }
 
-// maxSlotTime is how long one miner may hold a slot. A slower miner continues without one, since
-// waiting for it costs nothing.
+// maxSlotTime is how long one miner may hold a slot of the semaphore Turns. The work on a slower miner
+// continues without a slot, since waiting for its answer costs nothing.
 const maxSlotTime = 2 * time.Second
 
 // AcquireSlot waits for a slot of the semaphore Turns, if there is one. The returned function releases
@@ -244,20 +244,20 @@ func (m *Miner) AcquireSlot(ctx context.Context) (done func()) {
 // Send writes an order's settings without waiting for their effect, which the caller sees in its next
 // readings. Its errors are those of Apply.
 func (m *Miner) Send(ctx context.Context, order Order) error {
-	l, err := m.controller()
+	ctrl, err := m.controller()
 	if err != nil {
 		return err
 	}
-	if ctx, err = m.beginOrder(ctx, order.sleeps()); err != nil {
+	if ctx, err = m.beginOrder(ctx, order.requestsSleep()); err != nil {
 		return err
 	}
 	var from Settings
-	if _, full := l.(antminer); full || m.answerLost || len(order.Pools) > 0 || order.Power > 0 {
-		if from, err = l.settings(ctx); err != nil {
+	if _, writesWholeConfig := ctrl.(antminerController); writesWholeConfig || m.answerLost || len(order.Pools) > 0 || order.Power > 0 {
+		if from, err = ctrl.settings(ctx); err != nil {
 			return err
 		}
 	}
-	to, err := order.targetSettings(ctx, l, from, m.Identity.Family)
+	to, err := order.targetSettings(ctx, ctrl, from, m.Identity.Family)
 	if err != nil {
 		return err
 	}
@@ -265,35 +265,35 @@ func (m *Miner) Send(ctx context.Context, order Order) error {
 	if sameSettings(from, to) {
 		return nil
 	}
-	return m.writeSettings(ctx, l, from, to)
+	return m.writeSettings(ctx, ctrl, from, to)
 }
 
 // writeSettings writes settings. If the answer is lost, it reads them back to see whether they
 // arrived.
-func (m *Miner) writeSettings(ctx context.Context, l controller, from, to Settings) error {
-	err := l.write(ctx, from, to)
+func (m *Miner) writeSettings(ctx context.Context, ctrl controller, from, to Settings) error {
+	err := ctrl.write(ctx, from, to)
 	if errors.Is(err, ErrAnother) {
 		return workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 	}
-	m.answerLost = answerLost(err)
+	m.answerLost = isAnswerLost(err)
 	if !m.answerLost {
 		return err
 	}
-	if now, unread := l.settings(ctx); unread == nil && settingsApplied(now, changedSettings(from, to)) && !differs(now.Asleep, to.Asleep) {
+	if now, readErr := ctrl.settings(ctx); readErr == nil && settingsApplied(now, changedSettings(from, to)) && !needsChange(now.Asleep, to.Asleep) {
 		m.answerLost = false
 		return nil
 	}
 	return err
 }
 
-// answerLost reports whether an order may have been carried out though it ended in an error.
-func answerLost(err error) bool {
+// isAnswerLost reports whether an order may have been carried out though it ended in an error.
+func isAnswerLost(err error) bool {
 	return err != nil && workload.KindOf(err) == workload.Unavailable && !errors.Is(err, ErrAnother)
 }
 
 // sameSettings reports whether nothing has to be written.
 func sameSettings(from, to Settings) bool {
-	return samePools(from.Pools, to.Pools) && !differs(from.Power, to.Power) && !differs(from.Asleep, to.Asleep)
+	return samePools(from.Pools, to.Pools) && !needsChange(from.Power, to.Power) && !needsChange(from.Asleep, to.Asleep)
 }
 
 // changedSettings returns the settings that must be verified after a write. A sleeping miner may not
@@ -302,7 +302,7 @@ func changedSettings(from, to Settings) Settings {
 	if samePools(from.Pools, to.Pools) {
 		to.Pools = nil
 	}
-	if !differs(from.Power, to.Power) {
+	if !needsChange(from.Power, to.Power) {
 		to.Power = nil
 	}
 	return to
@@ -310,18 +310,18 @@ func changedSettings(from, to Settings) Settings {
 
 // rollBackPower restores the former power target after a failed order has raised it. It adds the
 // result to the error.
-func (m *Miner) rollBackPower(ctx context.Context, l controller, from, to Settings, out *Outcome, cause error) error {
+func (m *Miner) rollBackPower(ctx context.Context, ctrl controller, from, to Settings, out *Outcome, cause error) error {
 	if !out.Changed || from.Power == nil || to.Power == nil || *from.Power == 0 || *to.Power <= *from.Power {
 		return cause
 	}
-	now, err := l.settings(ctx)
-	if err == nil && !differs(now.Power, from.Power) {
+	now, err := ctrl.settings(ctx)
+	if err == nil && !needsChange(now.Power, from.Power) {
 		return cause // The miner never accepted the higher target.
 	}
 	if err == nil {
 		lower := now
 		lower.Power = from.Power
-		err = m.writeSettings(ctx, l, now, lower)
+		err = m.writeSettings(ctx, ctrl, now, lower)
 	}
 	if err != nil {
 		return workload.Errorf(workload.KindOf(cause), "%w; its power target could not be set back", cause)
@@ -336,7 +336,7 @@ func (m *Miner) rollBackPower(ctx context.Context, l controller, from, to Settin
 
 // targetSettings returns the settings that result from an order. It returns Invalid if the family does
 // not support them.
-func (o Order) targetSettings(ctx context.Context, l controller, from Settings, family parse.Family) (Settings, error) {
+func (o Order) targetSettings(ctx context.Context, ctrl controller, from Settings, family parse.Family) (Settings, error) {
 	to := from
 	if o.Asleep != nil {
 		to.Asleep = o.Asleep
@@ -346,7 +346,7 @@ func (o Order) targetSettings(ctx context.Context, l controller, from Settings, 
 		if slots := protocols[family].poolSlots; len(to.Pools) > slots {
 			to.Pools = to.Pools[:slots]
 		}
-		if holdsExactly(from.Pools, to.Pools) {
+		if hasExactlyPools(from.Pools, to.Pools) {
 			to.Pools = from.Pools // Writing equal pools would restart some miners.
 		}
 	}
@@ -355,7 +355,7 @@ func (o Order) targetSettings(ctx context.Context, l controller, from Settings, 
 			return to, workload.Errorf(workload.Invalid, "%s has no power target in watts", family)
 		}
 		to.Power = new(o.Power)
-		if s, ok := l.(presetChooser); ok {
+		if s, ok := ctrl.(presetChooser); ok {
 			watts, err := s.presetWithin(ctx, o.Power)
 			if err != nil {
 				return to, err
@@ -369,18 +369,18 @@ func (o Order) targetSettings(ctx context.Context, l controller, from Settings, 
 // settingsApplied reports whether the miner has the wanted settings. It ignores spare pool slots, and
 // a sleep state that the miner does not report.
 func settingsApplied(have, want Settings) bool {
-	if (have.Asleep != nil && differs(have.Asleep, want.Asleep)) || differs(have.Power, want.Power) {
+	if (have.Asleep != nil && needsChange(have.Asleep, want.Asleep)) || needsChange(have.Power, want.Power) {
 		return false
 	}
 	n := min(len(have.Pools), len(want.Pools))
 	return n == len(want.Pools) && samePools(have.Pools[:n], want.Pools)
 }
 
-// wrongPool is the discrepancy of a miner that hashes for a pool that was not ordered.
-const wrongPool = "it works for another pool"
+// wrongPoolText is the text that discrepancy returns if a miner hashes for a pool that the Order does not list.
+const wrongPoolText = "it works for another pool"
 
-// discrepancy describes how a report differs from the order. It returns "" if the order has taken
-// effect.
+// discrepancy says why the report now does not show the order's effect yet, such as "it still hashes". It
+// returns "" if the order has taken effect.
 func (o Order) discrepancy(before, now parse.Report) string {
 	asleep := o.Asleep != nil && *o.Asleep
 	switch {
@@ -405,7 +405,7 @@ func (o Order) discrepancy(before, now parse.Report) string {
 			p = now.Pools[0] // A miner that hashes without naming its pool uses the first.
 		}
 		if !slices.ContainsFunc(o.Pools, func(w PoolSetting) bool { return SameEndpoint(w.URL, p.URL) && strings.EqualFold(w.User, p.User) }) {
-			return wrongPool
+			return wrongPoolText
 		}
 	}
 	return ""
@@ -418,25 +418,25 @@ type Result struct {
 	Err error
 }
 
-// Curtail applies one order to many miners, at most parallel at once. It returns when all are done or
-// the context ends. The results have the order of miners. A miner that hangs blocks only its own slot.
+// Curtail applies one order to many miners, at most parallel at once. It returns when all are done or the
+// context ends, with the result for miners[i] at index i. A miner that hangs blocks only its own slot.
 func Curtail(ctx context.Context, miners []*Miner, order Order, watch Watch, parallel int) []Result {
 	return forEachMiner(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Apply(ctx, order, watch) })
 }
 
-// Release calls Miner.Release for many miners, in the manner of Curtail.
+// Release restores the original settings of many miners, at most parallel at once. See Miner.Release.
 func Release(ctx context.Context, miners []*Miner, asleep bool, watch Watch, parallel int) []Result {
 	return forEachMiner(ctx, miners, watch.Apart, parallel, func(m *Miner) (Outcome, error) { return m.Release(ctx, asleep, watch) })
 }
 
-func forEachMiner(ctx context.Context, miners []*Miner, apart time.Duration, parallel int, do func(*Miner) (Outcome, error)) []Result {
+func forEachMiner(ctx context.Context, miners []*Miner, startInterval time.Duration, parallel int, do func(*Miner) (Outcome, error)) []Result {
 	results := make([]Result, len(miners))
 	limit := make(chan struct{}, max(parallel, 1))
 	var wg sync.WaitGroup
 	for i, m := range miners {
 		results[i].Miner = m
-		if i > 0 && apart > 0 {
-			_ = sleepFor(ctx, apart) // The select below reports a cancellation.
+		if i > 0 && startInterval > 0 {
+			_ = sleepFor(ctx, startInterval) // The select below reports a cancellation.
 		}
 		select {
 		case limit <- struct{}{}:

@@ -2,37 +2,37 @@ package control
 
 import "slices"
 
-// writtenFact holds the pools that Sluice last wrote, if one had a password of its own.
-const writtenFact = "written"
+// writtenPoolsFact is the Memory key for the pools that Sluice last wrote, if one had a non-default password.
+const writtenPoolsFact = "written"
 
 // withKnownPasswords fills in hidden pool passwords with those that Sluice last wrote. Otherwise an
 // order that changes only a password would seem to be done already.
-func (m *Miner) withKnownPasswords(held Settings, order Order) Settings {
+func (m *Miner) withKnownPasswords(current Settings, order Order) Settings {
 	var written []PoolSetting
-	if !m.Recall(writtenFact, &written) && !slices.ContainsFunc(order.Pools, hasPassword) {
-		return held
+	if !m.Recall(writtenPoolsFact, &written) && !slices.ContainsFunc(order.Pools, hasPassword) {
+		return current
 	}
-	held.Pools = slices.Clone(held.Pools)
-	for i, p := range held.Pools {
+	current.Pools = slices.Clone(current.Pools)
+	for i, p := range current.Pools {
 		same := func(other PoolSetting) bool { return SameEndpoint(p.URL, other.URL) && p.User == other.User }
 		if !isMasked(p.Password) || !slices.ContainsFunc(order.Pools, same) {
 			continue
 		}
-		held.Pools[i].Password = passwordOrDefault(PoolSetting{})
+		current.Pools[i].Password = passwordOrDefault(PoolSetting{})
 		if at := slices.IndexFunc(written, same); at >= 0 {
-			held.Pools[i].Password = passwordOrDefault(written[at])
+			current.Pools[i].Password = passwordOrDefault(written[at])
 		}
 	}
-	return held
+	return current
 }
 
-// rememberPasswords notes the passwords of an order that the device has taken.
+// rememberPasswords saves the pool passwords of a successful order, because most miners do not show them.
 func (m *Miner) rememberPasswords(order Order) {
 	switch {
 	case slices.ContainsFunc(order.Pools, hasPassword):
-		m.Remember(writtenFact, order.Pools)
-	case len(order.Pools) > 0 && m.Recall(writtenFact, new([]PoolSetting)):
-		m.Remember(writtenFact, nil)
+		m.Remember(writtenPoolsFact, order.Pools)
+	case len(order.Pools) > 0 && m.Recall(writtenPoolsFact, new([]PoolSetting)):
+		m.Remember(writtenPoolsFact, nil)
 	}
 }
 

@@ -23,7 +23,7 @@ type protocol struct {
 	poolSlots int
 	// powerTarget is set if the miner accepts a target in watts.
 	powerTarget bool
-	// controller returns the code that changes the miner's settings. It is nil if the family is read-only.
+	// controller creates the object that reads and writes the miner's settings. It is nil for a read-only family.
 	controller func(*Miner) controller
 }
 
@@ -39,7 +39,7 @@ var protocols = map[parse.Family]protocol{
 		refreshQueries: []string{"stats"},
 		macQuery:       "/cgi-bin/get_system_info.cgi",
 		poolSlots:      3,
-		controller:     func(m *Miner) controller { return antminer{m} },
+		controller:     func(m *Miner) controller { return antminerController{m} },
 	},
 	parse.Whatsminer: {
 		commands:       []string{"summary", "devs", "pools", "get_version", "get_error_code", "devdetails", "status"},
@@ -50,9 +50,9 @@ var protocols = map[parse.Family]protocol{
 		powerTarget:    true,
 		controller: func(m *Miner) controller {
 			if m.Identity.V3 {
-				return whatsminer3{m}
+				return whatsminerV3Controller{m}
 			}
-			return whatsminer2{m}
+			return whatsminerV2Controller{m}
 		},
 	},
 	parse.Braiins: {
@@ -63,7 +63,7 @@ var protocols = map[parse.Family]protocol{
 		macQuery:       "/api/v1/miner/details",
 		poolSlots:      8,
 		powerTarget:    true,
-		controller:     func(m *Miner) controller { return braiins{m} },
+		controller:     func(m *Miner) controller { return braiinsController{m} },
 	},
 	parse.LuxOS: {
 		commands:       []string{"stats", "summary", "power", "pools", "version", "config", "temps", "events"},
@@ -72,7 +72,7 @@ var protocols = map[parse.Family]protocol{
 		macQuery:       "config",
 		poolSlots:      8,
 		powerTarget:    true,
-		controller:     func(m *Miner) controller { return luxos{m} },
+		controller:     func(m *Miner) controller { return luxOSController{m} },
 	},
 	parse.Avalon: {
 		commands:       []string{"version", "stats", "summary", "pools"},
@@ -80,7 +80,7 @@ var protocols = map[parse.Family]protocol{
 		refreshQueries: []string{"stats"},
 		macQuery:       "version",
 		poolSlots:      3,
-		controller:     func(m *Miner) controller { return avalon{m} },
+		controller:     func(m *Miner) controller { return avalonController{m} },
 	},
 	parse.Vnish: {
 		commands:       []string{"stats", "summary", "pools", "version"},
@@ -90,14 +90,14 @@ var protocols = map[parse.Family]protocol{
 		macQuery:       "/api/v1/info",
 		poolSlots:      3,
 		powerTarget:    true,
-		controller:     func(m *Miner) controller { return vnish{m} },
+		controller:     func(m *Miner) controller { return vnishController{m} },
 	},
 	parse.AxeOS: {
 		httpOnly:   true,
 		pages:      []string{"/api/system/info"},
 		macQuery:   "/api/system/info",
 		poolSlots:  2,
-		controller: func(m *Miner) controller { return axe{m} },
+		controller: func(m *Miner) controller { return axeOSController{m} },
 	},
 	parse.EPIC: {
 		httpOnly:       true,
@@ -107,7 +107,7 @@ var protocols = map[parse.Family]protocol{
 		macQuery:       "/network",
 		poolSlots:      3,
 		powerTarget:    true,
-		controller:     func(m *Miner) controller { return epic{m} },
+		controller:     func(m *Miner) controller { return epicController{m} },
 	},
 	parse.IceRiver:   {httpOnly: true},
 	parse.LuckyMiner: {httpOnly: true, pages: []string{"/api/system/info"}},

@@ -7,15 +7,15 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
-// Refresh updates an earlier report with a few cheap queries, and also reads the pools if pools is
-// set. It returns false if due is not set, or if the miner has changed or does not answer. The caller
-// must then take a full reading.
-func (m *Miner) Refresh(ctx context.Context, before *parse.Report, due, pools bool) (parse.Report, bool) {
+// Refresh updates an earlier report with a few cheap queries, which include the pools if withPools is set. It
+// returns false if allowed is false, or if the miner has changed or does not answer. The caller must then take
+// a full reading.
+func (m *Miner) Refresh(ctx context.Context, before *parse.Report, allowed, withPools bool) (parse.Report, bool) {
 	queries := protocols[m.Identity.Family].refreshQueries
-	if !due || len(queries) == 0 {
+	if !allowed || len(queries) == 0 {
 		return parse.Report{}, false
 	}
-	if pools && queries[0][0] != '/' { // HTTP pages include the pools anyway.
+	if withPools && queries[0][0] != '/' { // HTTP pages include the pools anyway.
 		queries = append(slices.Clip(queries), "pools")
 	}
 	ctx, cancel := context.WithTimeout(ctx, ReadTimeout)

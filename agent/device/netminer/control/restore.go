@@ -2,24 +2,24 @@ package control
 
 import "context"
 
-// takenOver returns the machine's own pools, and reports whether ours have replaced them.
-func (m *Miner) takenOver() (own savedPools, taken bool) {
+// replacedPools returns the miner's saved original pools, and reports whether Sluice's pools still replace them.
+func (m *Miner) replacedPools() (own savedPools, taken bool) {
 	known := m.Recall(poolsFact, &own)
 	return own, known && !own.Released
 }
 
-// ChangedBySluice reports whether Sluice has put the machine to sleep or has taken it over. The end of
-// each grant puts a machine to sleep, so a takeover needs no second record.
+// ChangedBySluice reports whether Sluice has put the miner to sleep or has replaced its pools. Every Session
+// ends with a sleep, which therefore needs no record besides the replaced pools.
 func (m *Miner) ChangedBySluice() bool {
-	_, taken := m.takenOver()
+	_, taken := m.replacedPools()
 	return taken || m.Recall(SleptFact, new(bool))
 }
 
-// Restore wakes the machine, with its own pools and power target if Sluice has replaced them.
-// A machine without pools of its own stays asleep, because it would work for ours.
+// Restore wakes the miner, with its original pools and power target if Sluice has replaced them. A miner that
+// had no pools stays asleep, because it would otherwise mine for Sluice's pools.
 func (m *Miner) Restore(ctx context.Context, watch Watch) error {
 	order := Wake()
-	own, taken := m.takenOver()
+	own, taken := m.replacedPools()
 	if taken {
 		order = Order{Asleep: new(len(own.Pools) == 0), Pools: own.Pools, OwnPower: true, restoresPools: true}
 	}

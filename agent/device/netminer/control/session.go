@@ -12,10 +12,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Session is the workload that runs while a miner is granted to mining. It sets pools and power, wakes
-// the miner, keeps it on those pools, and puts it to sleep at the end. If a different miner appears at
-// the address, it ends without an error. It runs in the agent's pilot or under its own shim, which
-// enforce the lease even if the agent is dead.
+// Session controls one miner for as long as the scheduler assigns it to mining. It sets pools and power, wakes
+// the miner, keeps it on those pools, and puts it to sleep at the end. If a different miner appears at the
+// address, it ends without an error. It runs outside the agent, in the pilot or a shim process, which ends it
+// when its lease expires even if the agent is dead.
 type Session struct {
 	Miner *Miner
 	Pools []PoolSetting
@@ -25,8 +25,8 @@ type Session struct {
 	API, Token string
 	Every      time.Duration // Every is the interval between checks, by default 15 s. It grows while all is well.
 	Watch      Watch
-	// Grace is how long the final order to sleep may take to arrive. The agent's own readings show
-	// whether the miner obeys.
+	// Grace limits the time for sending the final sleep command. The agent's own readings show whether the miner
+	// then sleeps.
 	Grace time.Duration // The default is 8 s, which fits in a mining workload's grace period.
 	// Relieved is optional. It reports whether another process takes the miner over, in which case the
 	// session ends without an order to sleep.
@@ -47,8 +47,8 @@ const steadyChecks, steadySlowdown = 4, 4
 // miner did not obey. It is ordered to sleep then too, unless it refuses the login.
 func (s *Session) Run(ctx context.Context) error { return s.Within(context.WithoutCancel(ctx), ctx) }
 
-// Within is like Run, for a process that controls several miners. It sends no more requests once
-// lifetime has ended.
+// Within is like Run, for a process that controls several miners. The end of ctx puts the miner to sleep, and
+// the end of lifetime stops all requests, including that last one.
 func (s *Session) Within(lifetime, ctx context.Context) error {
 	if s.Every <= 0 {
 		s.Every = 15 * time.Second
@@ -80,7 +80,7 @@ func (s *Session) Within(lifetime, ctx context.Context) error {
 	case s.Relieved != nil && s.Relieved():
 		s.Log.Info("relieved")
 		return nil
-	case s.Miner.released():
+	case s.Miner.isReleased():
 		s.Log.Info("the machine was released")
 		return nil
 	case IsLoginError(err):
@@ -90,7 +90,7 @@ func (s *Session) Within(lifetime, ctx context.Context) error {
 	end, cancel := context.WithTimeout(lifetime, s.Grace)
 	defer cancel()
 	sleepErr := s.Miner.Send(end, Sleep())
-	for answerLost(sleepErr) && sleepFor(end, time.Second) == nil {
+	for isAnswerLost(sleepErr) && sleepFor(end, time.Second) == nil {
 		sleepErr = s.Miner.Send(end, Sleep()) // A busy miner sometimes drops a request.
 	}
 	switch {
@@ -108,8 +108,9 @@ func (s *Session) Within(lifetime, ctx context.Context) error {
 	return errors.Join(err, sleepErr)
 }
 
-// apply gives the session's order. If the miner is silent before anything was written, apply retries
-// until the order's timeout, because the miner may be restarting or changing its address.
+// apply sets the session's pools and power and wakes the miner. If the miner does not answer before anything
+// was written, apply retries until Watch.Within has passed, because it may be restarting or changing its
+// address.
 func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 	order := Order{Asleep: new(false), Pools: s.Pools, Power: s.Power, OwnPower: true}
 	for end := time.Now().Add(s.Watch.withDefaults().Within); ; {
@@ -124,7 +125,7 @@ func (s *Session) apply(ctx context.Context, stats *statsCache) error {
 			s.Log.Info("steered", "changed", out.Changed)
 			stats.store(out.Report)
 			return nil
-		case !answerLost(err) || out.Changed || time.Now().After(end):
+		case !isAnswerLost(err) || out.Changed || time.Now().After(end):
 			return err
 		}
 		if sleepFor(ctx, s.Every) != nil {
@@ -150,7 +151,7 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 		if err != nil {
 			steady = 0
 			stats.clear()
-			continue // An unreachable miner has not necessarily failed, and the lease limits the wait.
+			continue // An unreachable miner may not have failed. The session ends anyway when its lease expires.
 		}
 		stats.store(now)
 		missing := (Order{Pools: s.Pools}).discrepancy(now, now)
@@ -159,14 +160,14 @@ func (s *Session) supervise(ctx context.Context, stats *statsCache) error {
 			continue
 		}
 		steady = 0
-		if s.Miner.released() {
+		if s.Miner.isReleased() {
 			return nil
 		}
 		if err := s.Miner.confirm(ctx, false); errors.Is(err, ErrAnother) {
 			return err
 		}
-		if missing != wrongPool {
-			continue // The agent wakes a sleeping miner according to the site's ramp.
+		if missing != wrongPoolText {
+			continue // Waking is left to the agent, which limits how fast the site's power rises.
 		}
 		if time.Since(lastReset) > poolResetWindow {
 			resets = 0

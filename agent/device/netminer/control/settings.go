@@ -17,7 +17,7 @@ type PoolSetting struct {
 	Password string `json:"password,omitempty"`
 }
 
-// Settings are the settings that a miner holds. A nil field is unknown.
+// Settings are a miner's sleep state, pools and power target. A nil field is unknown.
 type Settings struct {
 	Asleep *bool
 	Pools  []PoolSetting
@@ -35,9 +35,9 @@ func samePools(a, b []PoolSetting) bool {
 	})
 }
 
-// holdsExactly reports whether a miner has the wanted pools and no others, which it would fall back
+// hasExactlyPools reports whether a miner has the wanted pools and no others, which it would fall back
 // to. Spare slots may repeat the first pool.
-func holdsExactly(have, want []PoolSetting) bool {
+func hasExactlyPools(have, want []PoolSetting) bool {
 	if len(have) < len(want) || !samePools(have[:len(want)], want) {
 		return false
 	}
@@ -98,10 +98,10 @@ func (m *Miner) readSettings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-// differs reports whether an order changes a value that may be unknown.
-func differs[T comparable](from, to *T) bool { return to != nil && (from == nil || *from != *to) }
+// needsChange reports whether a value must be written: to is set, and from is nil or has another value.
+func needsChange[T comparable](from, to *T) bool { return to != nil && (from == nil || *from != *to) }
 
-// rejectCommas returns Invalid if a pool contains a comma, which comma-separated orders cannot carry.
+// rejectCommas returns Invalid if a pool contains a comma, which separates the parameters of cgminer commands.
 func rejectCommas(pools []PoolSetting) error {
 	for _, p := range pools {
 		if strings.Contains(p.URL+p.User+p.Password, ",") {

@@ -11,11 +11,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-type vnish struct{ m *Miner }
+// vnishController is the controller for miners with Vnish firmware, which it configures through the HTTP API.
+type vnishController struct{ m *Miner }
 
 // login exchanges the password for a token. The miner answers 403 to a wrong password, and 429 after
 // too many.
-func (v vnish) login(ctx context.Context) error {
+func (v vnishController) login(ctx context.Context) error {
 	body, err := json.Marshal(map[string]string{"pw": v.m.Login.Password})
 	if err != nil {
 		return workload.Errorf(workload.Internal, "login: %w", err)
@@ -38,7 +39,7 @@ func (v vnish) login(ctx context.Context) error {
 }
 
 // request sends a request with a token. It logs in first if the token is missing or has expired.
-func (v vnish) request(ctx context.Context, method, path string, body any) (lenient.Value, error) {
+func (v vnishController) request(ctx context.Context, method, path string, body any) (lenient.Value, error) {
 	var text []byte
 	if body != nil {
 		var err error
@@ -71,7 +72,7 @@ func (v vnish) request(ctx context.Context, method, path string, body any) (leni
 	return r.Value, nil
 }
 
-func (v vnish) settings(ctx context.Context) (Settings, error) {
+func (v vnishController) settings(ctx context.Context) (Settings, error) {
 	conf, err := v.request(ctx, http.MethodGet, "settings", nil)
 	if err != nil {
 		return Settings{}, err
@@ -97,8 +98,8 @@ func (v vnish) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
-// presetWithin returns the highest preset that does not exceed the target.
-func (v vnish) presetWithin(ctx context.Context, watts int64) (int64, error) {
+// presetWithin returns the watts of the miner's highest power preset that does not exceed the given watts.
+func (v vnishController) presetWithin(ctx context.Context, watts int64) (int64, error) {
 	list, err := v.request(ctx, http.MethodGet, "autotune/presets", nil)
 	if err != nil {
 		return 0, err
@@ -122,7 +123,7 @@ func (v vnish) presetWithin(ctx context.Context, watts int64) (int64, error) {
 	return best, nil
 }
 
-func (v vnish) write(ctx context.Context, from, to Settings) error {
+func (v vnishController) write(ctx context.Context, from, to Settings) error {
 	miner := map[string]any{}
 	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
 		pools := make([]map[string]string, 3) // Vnish requires all three slots.
@@ -134,7 +135,7 @@ func (v vnish) write(ctx context.Context, from, to Settings) error {
 		}
 		miner["pools"] = pools
 	}
-	if differs(from.Power, to.Power) {
+	if needsChange(from.Power, to.Power) {
 		preset := "disabled"
 		if *to.Power > 0 {
 			preset = strconv.FormatInt(*to.Power, 10)
@@ -150,7 +151,7 @@ func (v vnish) write(ctx context.Context, from, to Settings) error {
 		restart = saved.Get("restart_required").True()
 	}
 	switch {
-	case differs(from.Asleep, to.Asleep):
+	case needsChange(from.Asleep, to.Asleep):
 		_, err := v.request(ctx, http.MethodPost, map[bool]string{true: "mining/stop", false: "mining/start"}[*to.Asleep], nil)
 		return err
 	case restart:
@@ -160,13 +161,13 @@ func (v vnish) write(ctx context.Context, from, to Settings) error {
 	return nil
 }
 
-func (v vnish) reboot(ctx context.Context) error {
+func (v vnishController) reboot(ctx context.Context) error {
 	_, err := v.request(ctx, http.MethodPost, "system/reboot", nil)
 	return ignoreNoAnswer(err)
 }
 
 // locate toggles the light if it is in the wrong state, because the API can only toggle it.
-func (v vnish) locate(ctx context.Context, on bool) error {
+func (v vnishController) locate(ctx context.Context, on bool) error {
 	status, err := v.request(ctx, http.MethodGet, "status", nil)
 	if err != nil || status.Get("find_miner").True() == on {
 		return err

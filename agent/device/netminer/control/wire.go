@@ -45,9 +45,9 @@ const (
 	terminatorWait = 120 * time.Millisecond // A complete reply waits this long for its NUL or the close.
 )
 
-// exchange sends one request of the cgminer API on a new connection, and returns the reply. It returns
+// cgminerRoundTrip sends one request of the cgminer API on a new connection, and returns the reply. It returns
 // Unavailable if it cannot connect or receives nothing.
-func exchange(ctx context.Context, host string, port int, request []byte) ([]byte, error) {
+func cgminerRoundTrip(ctx context.Context, host string, port int, request []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout(ctx)+dialTimeout)
 	defer cancel()
 	conn, err := dial(ctx, host, port)
@@ -79,8 +79,8 @@ func dial(ctx context.Context, host string, port int) (net.Conn, error) {
 	return conn, nil
 }
 
-// readReply reads until NUL, close, a whole object followed by silence, three
-// idle seconds, too many bytes, or the deadline; what came before is returned.
+// readReply reads one cgminer reply and returns what has arrived. It stops at a NUL byte, a closed connection,
+// silence after a complete object, three idle seconds, the size limit or the context's deadline.
 func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 	var body []byte
 	var scan replyScanner
@@ -99,7 +99,7 @@ func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 		conn.SetReadDeadline(deadline)
 		n, err := conn.Read(buf)
 		body = append(body, buf[:n]...)
-		scan.add(buf[:n])
+		scan.scan(buf[:n])
 		switch {
 		case scan.ended, len(body) > lenient.MaxBytes:
 			return body, nil
@@ -117,8 +117,8 @@ func readReply(ctx context.Context, conn net.Conn) ([]byte, error) {
 	return body, os.ErrDeadlineExceeded
 }
 
-// replyScanner follows the brackets of a reply as it arrives, so that a peer that
-// neither ends with NUL nor closes is not waited for.
+// replyScanner tracks the JSON brackets of a reply as it arrives. It finds the reply's end even if the miner
+// neither sends a NUL byte nor closes the connection.
 type replyScanner struct {
 	depth             int
 	inString, escaped bool // These track the position in a JSON string.
@@ -127,7 +127,7 @@ type replyScanner struct {
 	ended             bool // A NUL has followed the content.
 }
 
-func (s *replyScanner) add(data []byte) {
+func (s *replyScanner) scan(data []byte) {
 	for _, c := range data {
 		switch {
 		case s.ended:
@@ -158,9 +158,9 @@ func (s *replyScanner) add(data []byte) {
 	}
 }
 
-// retryBelow is the size below which an incomplete reply is requested again. A larger one was not cut
-// by bad timing.
-const retryBelow = 256 << 10
+// maxRetriedReplyBytes is the size in bytes below which an incomplete reply is requested again. A larger reply was not
+// cut off by bad timing, so a retry would not help.
+const maxRetriedReplyBytes = 256 << 10
 
 // cgminerRequest sends a JSON command with an optional parameter. It retries once if the reply is
 // incomplete, as btminer's is when it has many errors.
@@ -173,9 +173,9 @@ func cgminerRequest(ctx context.Context, host string, port int, name, parameter 
 	if err != nil {
 		return nil, workload.Errorf(workload.Internal, "request %s: %w", name, err)
 	}
-	body, err := exchange(ctx, host, port, text)
-	if err == nil && len(body) < retryBelow && !isComplete(body) && ctx.Err() == nil && parameter == "" { // An order is never repeated.
-		if again, err := exchange(ctx, host, port, text); err == nil {
+	body, err := cgminerRoundTrip(ctx, host, port, text)
+	if err == nil && len(body) < maxRetriedReplyBytes && !isComplete(body) && ctx.Err() == nil && parameter == "" { // A command with a parameter may change the miner, so it is never repeated.
+		if again, err := cgminerRoundTrip(ctx, host, port, text); err == nil {
 			return again, nil
 		}
 	}
@@ -191,8 +191,8 @@ func isComplete(body []byte) bool {
 	return err == nil && !r.Truncated
 }
 
-// exchangeFrame exchanges one length-prefixed message of btminer API 3.
-func exchangeFrame(ctx context.Context, conn net.Conn, request []byte) ([]byte, error) {
+// v3RoundTrip exchanges one length-prefixed message of btminer API 3.
+func v3RoundTrip(ctx context.Context, conn net.Conn, request []byte) ([]byte, error) {
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	conn.SetDeadline(time.Now().Add(answerTimeout(ctx)))
@@ -215,9 +215,9 @@ func exchangeFrame(ctx context.Context, conn net.Conn, request []byte) ([]byte, 
 	return body, nil
 }
 
-// cgminerOrder sends a cgminer command with a parameter and returns the reply. It returns Denied if
+// sendCGMinerCommand sends a cgminer command with a parameter and returns the reply. It returns Denied if
 // the miner refuses, and Unavailable if there is no answer, which is normal for some orders.
-func (m *Miner) cgminerOrder(ctx context.Context, name, parameter string) (lenient.Value, error) {
+func (m *Miner) sendCGMinerCommand(ctx context.Context, name, parameter string) (lenient.Value, error) {
 	body, err := cgminerRequest(ctx, m.Host, m.Ports.RPC, name, parameter)
 	if err != nil {
 		return lenient.Value{}, err

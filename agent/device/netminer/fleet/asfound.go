@@ -8,9 +8,10 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 )
 
-// WorkAsFound implements device.Rester.
+// WorkAsFound implements device.Rester. If allowed is set, the fleet undoes Sluice's changes to the miner, so
+// that it mines for its original pools again.
 func (d *Driver) WorkAsFound(uuid string, allowed bool) {
-	d.fleet.each(uuid, func(k *entry, _ time.Time) {
+	d.fleet.forEachEntry(uuid, func(k *minerEntry, _ time.Time) {
 		r := &k.sleep
 		switch {
 		case allowed == r.asFound:
@@ -25,8 +26,8 @@ func (d *Driver) WorkAsFound(uuid string, allowed bool) {
 	})
 }
 
-// restoreDue reports whether the fleet should now undo what Sluice did to a machine.
-func (k *entry) restoreDue(now time.Time) bool {
+// restoreDue reports whether the fleet should now wake a miner and give it its original settings back.
+func (k *minerEntry) restoreDue(now time.Time) bool {
 	r, pause := k.sleep, retryInterval
 	if r.loginDenied {
 		pause = loginRetryInterval
@@ -35,8 +36,9 @@ func (k *entry) restoreDue(now time.Time) bool {
 	return wanted && !r.sending && now.Sub(r.restoreTried) > pause && k.err == nil && k.miner.Controllable()
 }
 
-// restore returns one machine to the state in which it was found, in the background. The caller holds f.mu.
-func (f *Fleet) restore(ctx context.Context, k *entry, now time.Time) {
+// startRestore undoes Sluice's changes to one miner's sleep state, pools and power target, in the background. The
+// caller holds f.mu.
+func (f *Fleet) startRestore(ctx context.Context, k *minerEntry, now time.Time) {
 	ctx, stop := context.WithCancel(ctx)
 	k.sleep.sending, k.sleep.restoring, k.sleep.stop, k.sleep.restoreTried = true, true, stop, now
 	miner := f.minerFor(k)
@@ -52,7 +54,7 @@ func (f *Fleet) restore(ctx context.Context, k *entry, now time.Time) {
 		}
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if k.name() != miner.UUID {
+		if k.listedUUID() != miner.UUID {
 			return // Another machine has taken the address.
 		}
 		k.sleep.sending, k.sleep.restoring = false, false
@@ -68,15 +70,15 @@ func (f *Fleet) restore(ctx context.Context, k *entry, now time.Time) {
 	})
 }
 
-// markWaking notes that a machine may hash from now on, whatever its last report says.
-func (f *Fleet) markWaking(k *entry) {
+// markWaking records that a miner is being woken now, so that older reports no longer prove that it sleeps.
+func (f *Fleet) markWaking(k *minerEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	k.sleep.woken = f.config.Now()
 }
 
-// WorkingWatts implements device.Rester.
+// WorkingWatts implements device.Rester. It returns what the miner drew when it last hashed, or 0.
 func (d *Driver) WorkingWatts(uuid string) (watts int64) {
-	d.fleet.each(uuid, func(k *entry, _ time.Time) { watts = k.sleep.watts })
+	d.fleet.forEachEntry(uuid, func(k *minerEntry, _ time.Time) { watts = k.sleep.watts })
 	return watts
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Settled implements device.Herald.
+// Settled implements device.Herald. The channel signals that a miner has started or stopped hashing.
 func (d *Driver) Settled() <-chan struct{} { return d.fleet.settled }
 
-// Joined implements device.Herald.
+// Joined implements device.Herald. The channel signals that a new miner was found.
 func (d *Driver) Joined() <-chan struct{} { return d.fleet.joined }
 
-// Drivers returns one driver for the miners that Sluice controls and one for those that it only
-// observes. They are separate so that a Miner document can name the first alone.
+// Drivers returns one driver for the miners that Sluice controls and one for those that it only reads. They
+// are separate so that a Miner configuration can select only the controllable ones.
 func (f *Fleet) Drivers() []device.Driver {
 	return []device.Driver{&Driver{fleet: f, controlled: true}, &Driver{fleet: f}}
 }
@@ -56,7 +56,7 @@ func (d *Driver) Name() string {
 }
 
 // owns reports whether a miner belongs to this driver.
-func (d *Driver) owns(k entry) bool {
+func (d *Driver) owns(k minerEntry) bool {
 	return d.controlled == k.miner.Controllable()
 }
 
@@ -85,20 +85,20 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	}
 	var out []workload.Device
 	seen := map[string]bool{}
-	for _, k := range d.fleet.list() {
-		name := k.name()
+	for _, k := range d.fleet.listEntries() {
+		name := k.listedUUID()
 		if name == "" || seen[name] || !d.owns(k) {
 			continue
 		}
 		seen[name] = true
-		dev := d.fleet.describe(&k)
+		dev := d.fleet.deviceFor(&k)
 		dev.UUID = name
 		if k.duplicateOf != "" {
 			dev.Note = "answers with the same MAC as " + k.duplicateOf + "; it is known by its address"
 		}
 		dev.Driver, dev.Seat = d.Name(), d.fleet.config.Places.For(k.addr, k.report.MAC)
 		if k.err != nil && k.displacedAt.IsZero() && d.fleet.config.Now().Sub(k.readAt) > failingAfter {
-			// A shorter silence may be a restart, so until then only its samples are unknown.
+			// The miner fails only after failingAfter without an answer, because it may just be restarting.
 			dev.Health, dev.Note = workload.Failing, k.err.Error()
 		}
 		out = append(out, dev)
@@ -109,16 +109,17 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	return out, nil
 }
 
-func observedNote(k entry) string {
+func readOnlyReason(k minerEntry) string {
 	if !k.miner.Identity.Family.Controllable() {
 		return "mines by itself; Sluice only reads " + cmp.Or(k.report.Firmware, string(k.report.Family))
 	}
 	return "mines by itself; no login to steer it was given"
 }
 
-// Former implements device.Renamer. A miner's UUID changes if it reports its MAC late.
+// Former implements device.Renamer. It returns the other UUIDs under which a miner may have been listed before
+// it reported its MAC.
 func (d *Driver) Former(uuid string) []string {
-	k, ok := d.fleet.find(uuid)
+	k, ok := d.fleet.findEntry(uuid)
 	if !ok {
 		return nil
 	}
@@ -129,7 +130,7 @@ func (d *Driver) Former(uuid string) []string {
 func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error) {
 	now := d.fleet.config.Now()
 	unknown := workload.UnknownSample("", workload.Instant(now.UnixMilli()))
-	k, ok := d.fleet.find(uuid)
+	k, ok := d.fleet.findEntry(uuid)
 	switch {
 	case !ok || !d.owns(k):
 		return unknown, workload.Errorf(workload.NotFound, "no miner %q", uuid)
@@ -146,48 +147,48 @@ func (d *Driver) Sample(_ context.Context, uuid string) (workload.Sample, error)
 
 // Equip implements device.Equipper. It returns the environment of the process that controls the miner.
 func (d *Driver) Equip(uuid string) ([]string, error) {
-	k, ok := d.fleet.find(uuid)
+	k, ok := d.fleet.findEntry(uuid)
 	if !ok || !d.owns(k) {
 		return nil, workload.Errorf(workload.NotFound, "no miner %q", uuid)
 	}
 	if !d.controlled {
-		return nil, workload.Errorf(workload.Denied, "%s: %s", k.addr, observedNote(k))
+		return nil, workload.Errorf(workload.Denied, "%s: %s", k.addr, readOnlyReason(k))
 	}
 	return d.fleet.minerFor(&k).Environment(), nil
 }
 
-// Observed implements device.Observer.
+// Observed implements device.Observer. It says why Sluice cannot control a miner, or returns "".
 func (d *Driver) Observed(uuid string) string {
-	if k, ok := d.fleet.find(uuid); ok && !d.controlled && d.owns(k) {
-		return observedNote(k)
+	if k, ok := d.fleet.findEntry(uuid); ok && !d.controlled && d.owns(k) {
+		return readOnlyReason(k)
 	}
 	return ""
 }
 
-// Close implements device.Driver.
+// Close implements device.Driver. It stops the whole fleet, which both drivers share.
 func (d *Driver) Close() error {
 	d.fleet.Close()
 	return nil
 }
 
-// Identify implements device.Identifier.
+// Identify implements device.Identifier. It switches the miner's locator light on or off.
 func (d *Driver) Identify(ctx context.Context, uuid string, on bool) error {
 	return d.withMiner(uuid, func(m *control.Miner) error { return m.Locate(ctx, on) })
 }
 
-// Restart implements device.Restarter.
+// Restart implements device.Restarter. It reboots the miner.
 func (d *Driver) Restart(ctx context.Context, uuid string) error {
 	return d.withMiner(uuid, func(m *control.Miner) error { return m.Reboot(ctx) })
 }
 
 // withMiner runs a manual action on a controlled miner, independently of polling and sessions.
 func (d *Driver) withMiner(uuid string, do func(*control.Miner) error) error {
-	k, ok := d.fleet.find(uuid)
+	k, ok := d.fleet.findEntry(uuid)
 	switch {
 	case !ok || !d.owns(k):
 		return workload.Errorf(workload.NotFound, "no miner %q", uuid)
 	case !d.controlled:
-		return workload.Errorf(workload.Denied, "%s: %s", k.addr, observedNote(k))
+		return workload.Errorf(workload.Denied, "%s: %s", k.addr, readOnlyReason(k))
 	}
 	return do(d.fleet.minerFor(&k))
 }

@@ -8,12 +8,14 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
-func byAddress(addr netip.Addr) string { return control.AddressPrefix + parse.SafeName(addr.String()) }
+func uuidFromAddress(addr netip.Addr) string {
+	return control.AddressPrefix + parse.SafeName(addr.String())
+}
 
 // detectDuplicates checks whether another address answers with the MAC of k, as cloned control boards
 // do. The miner at the higher address is then named by that address. A miner that has merely moved no
 // longer answers at its old address. The caller holds f.mu.
-func (f *Fleet) detectDuplicates(k *entry) {
+func (f *Fleet) detectDuplicates(k *minerEntry) {
 	for _, other := range f.byUUID[k.uuid] {
 		if other == k || k.uuid == "" || other.err != nil || other.macSeenAt.Before(k.namedAt) || k.macSeenAt.Before(other.namedAt) {
 			continue
@@ -30,13 +32,13 @@ func (f *Fleet) detectDuplicates(k *entry) {
 	}
 }
 
-// lookup returns the entries of a UUID, including the old address of a miner that has moved. The
+// entriesFor returns the entries of a UUID, including the old address of a miner that has moved. The
 // caller holds f.mu.
-func (f *Fleet) lookup(uuid string) []*entry {
+func (f *Fleet) entriesFor(uuid string) []*minerEntry {
 	if uuid == "" {
 		return nil
 	}
-	var out []*entry
+	var out []*minerEntry
 	for _, k := range f.byUUID[uuid] {
 		if k.duplicateOf == "" {
 			out = append(out, k)
@@ -45,7 +47,7 @@ func (f *Fleet) lookup(uuid string) []*entry {
 	if text, is := strings.CutPrefix(uuid, control.AddressPrefix); is && len(out) == 0 {
 		if addr, err := netip.ParseAddr(text); err == nil {
 			if k := f.entries[addr]; k != nil && k.duplicateOf != "" {
-				return []*entry{k}
+				return []*minerEntry{k}
 			}
 		}
 	}

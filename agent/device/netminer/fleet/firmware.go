@@ -7,24 +7,24 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 )
 
-// firmware is the version and the algorithm under which a machine is listed.
+// firmware holds the firmware version and the mining algorithm that the agent reports for a miner.
 type firmware struct {
 	Version   string `json:"version,omitempty"`
 	Algorithm string `json:"algorithm,omitempty"`
 }
 
-// update takes the values of a new report. Several replies name a version, each in its own
-// spelling, and a machine that sleeps or is busy leaves some out. Such a report only fills gaps.
-func (w firmware) update(r *parse.Report) firmware {
+// mergeReport returns w with the version and algorithm of a new report. A sleeping or busy miner omits some
+// replies, and each reply spells the version differently, so its report only fills empty fields.
+func (w firmware) mergeReport(r *parse.Report) firmware {
 	if r.Missed || r.Partial || !r.MayHash() {
 		return firmware{cmp.Or(w.Version, r.Version), cmp.Or(w.Algorithm, r.Algorithm)}
 	}
 	return firmware{cmp.Or(r.Version, w.Version), cmp.Or(r.Algorithm, w.Algorithm)}
 }
 
-// saveFirmware updates the firmware of a machine after a full reading. The memory holds it too,
-// because the next agent may find the machine asleep.
-func (f *Fleet) saveFirmware(k *entry, report *parse.Report) {
+// saveFirmware updates a miner's firmware version and algorithm after a full reading. It also saves them to
+// disk, because a restarted agent may find the miner asleep, when it may not report them.
+func (f *Fleet) saveFirmware(k *minerEntry, report *parse.Report) {
 	f.mu.Lock()
 	m, before, named := f.minerFor(k), k.firmware, k.uuid != ""
 	f.mu.Unlock()
@@ -34,7 +34,7 @@ func (f *Fleet) saveFirmware(k *entry, report *parse.Report) {
 	if before == (firmware{}) {
 		m.Recall(control.FirmwareFact, &before)
 	}
-	now := before.update(report)
+	now := before.mergeReport(report)
 	if now != before {
 		m.Remember(control.FirmwareFact, now)
 	}

@@ -23,7 +23,7 @@ func TestFirmwareChangesOnlyWithAFullReading(t *testing.T) {
 		"nothing named":     {old, parse.Report{Hashrate: hashing}, old},
 		"upgraded":          {old, parse.Report{Version: "2.0", Hashrate: hashing}, firmware{"2.0", "sha256d"}},
 	} {
-		if got := c.before.update(&c.report); got != c.want {
+		if got := c.before.mergeReport(&c.report); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
@@ -33,7 +33,7 @@ func TestFirmwareOutlivesTheAgent(t *testing.T) {
 	f := &Fleet{config: Config{Memory: control.Memory(t.TempDir()), Log: slog.New(slog.DiscardHandler)}}
 	want := firmware{"1.0", "scrypt"}
 	for _, report := range []parse.Report{{Version: "1.0", Algorithm: "scrypt", State: parse.StateMining}, {State: parse.StateAsleep}} {
-		k := &entry{uuid: "asic-1", miner: control.NewMiner("127.0.0.1", control.Ports{}, control.Identity{Family: parse.Antminer}, control.Login{})}
+		k := &minerEntry{uuid: "asic-1", miner: control.NewMiner("127.0.0.1", control.Ports{}, control.Identity{Family: parse.Antminer}, control.Login{})}
 		f.saveFirmware(k, &report)
 		if k.firmware != want {
 			t.Errorf("%s: got %+v, want %+v", report.State, k.firmware, want)

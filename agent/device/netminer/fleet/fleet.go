@@ -18,7 +18,7 @@ import (
 // Config configures a Fleet.
 type Config struct {
 	Targets []netip.Addr
-	// Expected lists the targets that were named individually. It is a fault if one of them is silent.
+	// Expected lists the targets that were named individually. One that does not answer is reported as a fault.
 	Expected []netip.Addr
 	Memory   control.Memory
 	Dial     control.Dialer // If it is nil, plain TCP is used.
@@ -40,21 +40,21 @@ type Fleet struct {
 	cancel          context.CancelFunc
 	done            sync.WaitGroup
 	ready           chan struct{} // It is closed after the first scan and readings.
-	slots           slots
+	slots           requestSemaphores
 	wakeup          chan struct{} // It wakes the loop when a miner is due early.
-	settled, joined chan struct{} // These implement device.Herald.
+	settled, joined chan struct{} // They signal that a miner has started or stopped hashing, and that a new one was found.
 
 	mu            sync.Mutex
 	closed        bool
-	entries       map[netip.Addr]*entry
-	byUUID        map[string][]*entry
-	displaced     map[string]*entry     // These miners, by UUID, have lost their address to another.
-	unusableAddrs map[netip.Addr]string // These addresses have no usable miner, for the given reason.
+	entries       map[netip.Addr]*minerEntry
+	byUUID        map[string][]*minerEntry
+	displaced     map[string]*minerEntry // This holds, by UUID, the miners whose IP address another miner has taken.
+	unusableAddrs map[netip.Addr]string  // These addresses have no usable miner, for the given reason.
 	expected      map[netip.Addr]bool
 }
 
-// entry is the state of the miner at one address.
-type entry struct {
+// minerEntry is the state of the miner at one address.
+type minerEntry struct {
 	addr   netip.Addr
 	miner  *control.Miner
 	uuid   string // The first report sets it, and it changes if another miner takes the address.
@@ -69,15 +69,15 @@ type entry struct {
 	reading         bool
 	refreshes       int // This counts the readings since the last full one.
 	polls           int
-	noMACSince      time.Time // Incomplete readings have lacked the MAC since this time.
+	noMACSince      time.Time // This is when an incomplete reading first lacked the miner's MAC.
 	namedAt         time.Time // The UUID was assigned at this time.
 	duplicateOf     string    // This other address answers with the same MAC.
-	boardFaultSince time.Time // Its boards have been faulty since this time.
+	boardFaultSince time.Time // This is when the current fault of a hash board was first seen.
 
-	arrived       time.Time // It got its UUID or returned from a silence at this time.
+	arrived       time.Time // This is when the miner got its UUID, or answered again after a long outage.
 	macSeenAt     time.Time // The latest reading that included the MAC began at this time.
 	needsIdentity bool      // The next reading must be a full one, to identify the miner.
-	familyChanged bool      // The address has changed its family since the last report.
+	familyChanged bool      // A different firmware family has answered at the address since the last report.
 	displacedAt   time.Time // Another miner took the address at this time.
 }
 
@@ -85,8 +85,8 @@ type entry struct {
 // health. The boards of a waking miner start one after another.
 const boardFaultPolls = 12
 
-// describe returns the device that represents an entry. The caller need not hold f.mu.
-func (f *Fleet) describe(k *entry) workload.Device {
+// deviceFor returns the device that represents an entry. The caller need not hold f.mu.
+func (f *Fleet) deviceFor(k *minerEntry) workload.Device {
 	report := k.report
 	if f.config.Now().Sub(k.boardFaultSince) < boardFaultPolls*f.config.PollEvery {
 		report.Errors = slices.DeleteFunc(slices.Clone(report.Errors), parse.IsBoardFault)
@@ -109,8 +109,8 @@ func Start(config Config) *Fleet {
 	}
 	ctx, cancel := context.WithCancel(control.WithDialer(context.Background(), config.Dial))
 	f := &Fleet{config: config, cancel: cancel, ready: make(chan struct{}), slots: newSlots(), wakeup: make(chan struct{}, 1),
-		settled: make(chan struct{}, 1), joined: make(chan struct{}, 1), unusableAddrs: map[netip.Addr]string{}, entries: map[netip.Addr]*entry{}, byUUID: map[string][]*entry{},
-		displaced: map[string]*entry{}, expected: map[netip.Addr]bool{}}
+		settled: make(chan struct{}, 1), joined: make(chan struct{}, 1), unusableAddrs: map[netip.Addr]string{}, entries: map[netip.Addr]*minerEntry{}, byUUID: map[string][]*minerEntry{},
+		displaced: map[string]*minerEntry{}, expected: map[netip.Addr]bool{}}
 	for _, addr := range config.Expected {
 		f.expected[addr] = true
 	}
@@ -147,8 +147,8 @@ func (f *Fleet) run(ctx context.Context) {
 	}
 	for {
 		f.sendDueOrders(ctx)
-		f.poll(ctx)
-		if !ready && f.allRead() {
+		f.startDuePolls(ctx)
+		if !ready && f.allMinersPolled() {
 			becomeReady()
 		}
 		select {
@@ -169,7 +169,7 @@ func (f *Fleet) run(ctx context.Context) {
 	}
 }
 
-// The scan interval is a compromise. A miner that connects while mining is banned must be found soon, but each scan
+// These bound the interval between scans. A miner that connects while mining is banned must be found soon, but each scan
 // costs packets for every empty address.
 const (
 	minScanInterval     = 30 * time.Second
@@ -198,8 +198,8 @@ func (f *Fleet) addrsToScan() []netip.Addr {
 	return open
 }
 
-// macTimeout is how long to wait for a miner's MAC before naming it by its address. Naming it early
-// could list one miner twice, but a miner that joins during a ban must sleep within a minute.
+// macTimeout is how long to wait for a miner's MAC before its UUID is derived from its address. A shorter wait
+// could list one miner twice, but a miner that appears while mining is banned must sleep within a minute.
 const macTimeout = 30 * time.Second
 
 // notify signals a channel without blocking. One pending signal is enough.
@@ -210,8 +210,8 @@ func notify(to chan struct{}) {
 	}
 }
 
-// allRead reports whether every miner that was found has been read, or tried, once.
-func (f *Fleet) allRead() bool {
+// allMinersPolled reports whether every miner that was found has been read, or tried, once.
+func (f *Fleet) allMinersPolled() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, k := range f.entries {
@@ -232,12 +232,12 @@ func (f *Fleet) scan(ctx context.Context) {
 		k := f.entries[found.Addr]
 		if found.Err != nil {
 			if k == nil {
-				f.markUnusable(found.Addr, noMiner, nil)
+				f.markUnusable(found.Addr, reasonUnknownDevice, nil)
 			}
 			return
 		}
 		if k == nil {
-			k = &entry{addr: found.Addr}
+			k = &minerEntry{addr: found.Addr}
 			f.entries[found.Addr] = k
 		}
 		if f.updateIdentity(k, found.Identity) {
@@ -254,10 +254,10 @@ func (f *Fleet) scan(ctx context.Context) {
 	defer f.mu.Unlock()
 	for _, addr := range open {
 		switch k := f.entries[addr]; {
-		case answered[addr], k != nil && k.uuid != "": // A listed miner shows its silence through its samples.
+		case answered[addr], k != nil && k.uuid != "": // A known miner keeps its entry, and Sample reports that it does not answer.
 		case f.expected[addr]:
 			delete(f.entries, addr)
-			f.markUnusable(addr, nothingAnswers, nil)
+			f.markUnusable(addr, reasonNoAnswer, nil)
 		default:
 			delete(f.entries, addr)
 			delete(f.unusableAddrs, addr)
@@ -265,32 +265,32 @@ func (f *Fleet) scan(ctx context.Context) {
 	}
 }
 
-// list returns a copy of each miner's entry, sorted by address.
-func (f *Fleet) list() []entry {
+// listEntries returns a copy of each miner's entry, sorted by address.
+func (f *Fleet) listEntries() []minerEntry {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.expireDisplaced()
-	var out []entry
+	var out []minerEntry
 	for _, list := range f.byUUID { // The result is sorted below.
 		for i, k := range list {
-			if k.duplicateOf != "" || !slices.ContainsFunc(list[i+1:], func(newer *entry) bool { return newer.duplicateOf == "" }) {
+			if k.duplicateOf != "" || !slices.ContainsFunc(list[i+1:], func(newer *minerEntry) bool { return newer.duplicateOf == "" }) {
 				out = append(out, *k)
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b entry) int { return cmp.Or(a.addr.Compare(b.addr), cmp.Compare(a.uuid, b.uuid)) })
+	slices.SortFunc(out, func(a, b minerEntry) int { return cmp.Or(a.addr.Compare(b.addr), cmp.Compare(a.uuid, b.uuid)) })
 	return out
 }
 
-// recordReading stores the result of a reading. For a full reading, which asks for the MAC, began is
-// its start time.
-func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began time.Time) {
+// recordReading stores the report or the error of one poll in the miner's entry. fullReadStart is when a full
+// reading began, which asks for the MAC. It is zero for a partial reading.
+func (f *Fleet) recordReading(k *minerEntry, report parse.Report, err error, fullReadStart time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.entries[k.addr] != k {
 		return // The miner has been found at another address meanwhile.
 	}
-	silent := k.err != nil
+	wasFailing := k.err != nil
 	k.err = err
 	if err != nil {
 		f.forgetIfMoved(k)
@@ -301,17 +301,17 @@ func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began ti
 	}
 	delete(f.unusableAddrs, k.addr)
 	if k.uuid != "" && k.isOtherMiner(&report) {
-		f.displace(k)
+		f.markDisplaced(k)
 	}
 	k.familyChanged = false
-	if report.MAC != "" && !began.IsZero() {
-		k.macSeenAt = began
+	if report.MAC != "" && !fullReadStart.IsZero() {
+		k.macSeenAt = fullReadStart
 	}
-	worked, slept := k.report.MayHash(), k.report.State == parse.StateAsleep
+	wasHashing, wasAsleep := k.report.MayHash(), k.report.State == parse.StateAsleep
 	if report.MAC == "" && k.uuid != "" {
 		report.FillIdentity(&k.report)
 	}
-	if now := f.config.Now(); silent && now.Sub(k.readAt) > rejoinAfter {
+	if now := f.config.Now(); wasFailing && now.Sub(k.readAt) > rejoinAfter {
 		k.arrived = now
 	}
 	k.report, k.readAt = report, f.config.Now()
@@ -320,7 +320,7 @@ func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began ti
 	} else if k.boardFaultSince.IsZero() {
 		k.boardFaultSince = k.readAt
 	}
-	// The reply that is missing may be the one with the MAC.
+	// An unanswered query may be the one that returns the MAC, so the UUID is not assigned until macTimeout.
 	if report.MAC == "" && report.Missed && k.uuid == "" {
 		if k.noMACSince.IsZero() {
 			k.noMACSince = k.readAt
@@ -334,17 +334,17 @@ func (f *Fleet) recordReading(k *entry, report parse.Report, err error, began ti
 		f.assignUUID(k, uuid)
 	}
 	f.detectDuplicates(k)
-	k.sleep.observe(&report, k.readAt)
-	if worked != report.MayHash() || slept != (report.State == parse.StateAsleep) {
+	k.sleep.recordReport(&report, k.readAt)
+	if wasHashing != report.MayHash() || wasAsleep != (report.State == parse.StateAsleep) {
 		notify(f.settled)
 	}
 }
 
-// failingAfter is how long a device may be silent before it counts as failing:
-// waking and restarting take minutes.
+// failingAfter is how long a miner may fail to answer before its health becomes Failing. Waking and restarting
+// take minutes.
 const failingAfter = 5 * time.Minute
 
-// Close ends all reading; it waits for what is under way.
+// Close stops all scans, polls and commands, and waits for those in progress to return.
 func (f *Fleet) Close() {
 	f.mu.Lock()
 	f.closed = true
@@ -353,12 +353,12 @@ func (f *Fleet) Close() {
 	f.done.Wait()
 }
 
-// find returns a copy of the entry for a UUID.
-func (f *Fleet) find(uuid string) (entry, bool) {
+// findEntry returns a copy of the entry for a UUID.
+func (f *Fleet) findEntry(uuid string) (minerEntry, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if list := f.lookup(uuid); len(list) > 0 {
+	if list := f.entriesFor(uuid); len(list) > 0 {
 		return *list[len(list)-1], true // The last entry has its newest address.
 	}
-	return entry{}, false
+	return minerEntry{}, false
 }

@@ -16,19 +16,20 @@ import (
 // UUID from the old entry to the new one.
 
 const (
-	// displacedPolls is how many poll intervals a miner stays listed after another has taken its
-	// address. Two miners that swap addresses are not read at the same moment.
+	// displacedPolls is how many poll intervals a miner stays listed after another has taken its address. This
+	// leaves time to find it again, because two miners that swap addresses are not read at the same moment.
 	displacedPolls = 9
-	// rejoinAfter is the length of silence after which a miner counts as newly arrived. A shorter
-	// silence is a restart of its mining software.
+	// rejoinAfter is how long a miner must have been unreachable to be treated as newly arrived. A shorter outage
+	// is taken for a restart of its mining software.
 	rejoinAfter = 20 * time.Second
 )
 
 var _ device.Roamer = (*Driver)(nil)
 
-// Whereabouts implements device.Roamer.
+// Whereabouts implements device.Roamer. It returns the miner's IP address, or "" if another miner has taken
+// it.
 func (d *Driver) Whereabouts(uuid string) (address string, asleep bool) {
-	d.fleet.each(uuid, func(k *entry, _ time.Time) {
+	d.fleet.forEachEntry(uuid, func(k *minerEntry, _ time.Time) {
 		address, asleep = "", false
 		if k.displacedAt.IsZero() {
 			address, asleep = k.miner.Host, k.err == nil && k.report.State == parse.StateAsleep && !k.report.MayHash()
@@ -38,22 +39,22 @@ func (d *Driver) Whereabouts(uuid string) (address string, asleep bool) {
 }
 
 // minerFor returns a separate Miner for an entry, which the caller may use while the entry is polled.
-func (f *Fleet) minerFor(k *entry) *control.Miner {
+func (f *Fleet) minerFor(k *minerEntry) *control.Miner {
 	m := k.miner.Clone()
-	m.UUID, m.Memory, m.Log = k.name(), f.config.Memory, f.config.Log
+	m.UUID, m.Memory, m.Log = k.listedUUID(), f.config.Memory, f.config.Log
 	return m
 }
 
-// name returns the UUID under which the miner is listed.
-func (k *entry) name() string {
+// listedUUID returns the UUID under which the miner is listed.
+func (k *minerEntry) listedUUID() string {
 	if k.duplicateOf != "" {
-		return byAddress(k.addr)
+		return uuidFromAddress(k.addr)
 	}
 	return k.uuid
 }
 
 // isOtherMiner reports whether a report comes from a different miner than the entry's.
-func (k *entry) isOtherMiner(r *parse.Report) bool {
+func (k *minerEntry) isOtherMiner(r *parse.Report) bool {
 	if r.MAC != "" && k.report.MAC != "" {
 		return r.MAC != k.report.MAC
 	}
@@ -61,24 +62,24 @@ func (k *entry) isOtherMiner(r *parse.Report) bool {
 }
 
 // unindex removes an entry from the index by UUID. The caller holds f.mu.
-func (f *Fleet) unindex(k *entry) {
-	f.byUUID[k.uuid] = slices.DeleteFunc(f.byUUID[k.uuid], func(other *entry) bool { return other == k })
+func (f *Fleet) unindex(k *minerEntry) {
+	f.byUUID[k.uuid] = slices.DeleteFunc(f.byUUID[k.uuid], func(other *minerEntry) bool { return other == k })
 	if len(f.byUUID[k.uuid]) == 0 {
 		delete(f.byUUID, k.uuid)
 	}
 }
 
-// displace records that another miner has taken an entry's address. The caller holds f.mu.
-func (f *Fleet) displace(k *entry) {
+// markDisplaced records that another miner has taken an entry's address. The caller holds f.mu.
+func (f *Fleet) markDisplaced(k *minerEntry) {
 	f.config.Log.Info("another machine answers at an address", "address", k.addr, "was", k.uuid)
 	f.unindex(k)
 	if k.sleep.sending {
 		k.sleep.stop()
 	}
 	if len(f.byUUID[k.uuid]) == 0 && k.duplicateOf == "" {
-		away := &entry{addr: k.addr, miner: k.miner, uuid: k.uuid, report: k.report, readAt: k.readAt, sleep: k.sleep, firmware: k.firmware, displacedAt: f.config.Now(),
+		away := &minerEntry{addr: k.addr, miner: k.miner, uuid: k.uuid, report: k.report, readAt: k.readAt, sleep: k.sleep, firmware: k.firmware, displacedAt: f.config.Now(),
 			err: workload.Errorf(workload.Unavailable, "%s: %w", k.addr, control.ErrAnother)}
-		f.byUUID[k.uuid], f.displaced[k.uuid] = []*entry{away}, away
+		f.byUUID[k.uuid], f.displaced[k.uuid] = []*minerEntry{away}, away
 	}
 	k.uuid, k.duplicateOf, k.report, k.sleep, k.boardFaultSince, k.noMACSince = "", "", parse.Report{}, sleepState{}, time.Time{}, time.Time{}
 	k.firmware = firmware{}
@@ -86,14 +87,14 @@ func (f *Fleet) displace(k *entry) {
 }
 
 // assignUUID gives an entry the UUID of the miner that answers at its address. The caller holds f.mu.
-func (f *Fleet) assignUUID(k *entry, uuid string) {
+func (f *Fleet) assignUUID(k *minerEntry, uuid string) {
 	f.unindex(k)
 	k.uuid, k.namedAt, k.arrived, k.duplicateOf = uuid, k.readAt, k.readAt, ""
-	for _, other := range slices.Clone(f.lookup(uuid)) {
+	for _, other := range slices.Clone(f.entriesFor(uuid)) {
 		k.sleep, k.firmware = other.sleep, other.firmware
 		k.sleep.sending, k.sleep.restoring = false, false
 		if other.err != nil {
-			f.forget(other, k)
+			f.dropMovedEntry(other, k)
 			continue
 		}
 		// The miner has either moved or has a duplicate. Full readings of both addresses will show
@@ -105,10 +106,10 @@ func (f *Fleet) assignUUID(k *entry, uuid string) {
 	notify(f.settled)
 }
 
-// forget drops the old entry of a miner that has moved. The caller holds f.mu.
-func (f *Fleet) forget(old, now *entry) {
-	if old.addr != now.addr {
-		f.config.Log.Info("a miner has moved", "uuid", old.uuid, "from", old.addr, "to", now.addr)
+// dropMovedEntry drops the old entry of a miner that has moved. The caller holds f.mu.
+func (f *Fleet) dropMovedEntry(old, current *minerEntry) {
+	if old.addr != current.addr {
+		f.config.Log.Info("a miner has moved", "uuid", old.uuid, "from", old.addr, "to", current.addr)
 	}
 	f.unindex(old)
 	delete(f.displaced, old.uuid)
@@ -119,9 +120,9 @@ func (f *Fleet) forget(old, now *entry) {
 
 // forgetIfMoved drops a silent entry if its miner has since answered at another address. The caller
 // holds f.mu.
-func (f *Fleet) forgetIfMoved(k *entry) {
-	if list := f.lookup(k.uuid); k.duplicateOf == "" && len(list) > 1 && list[len(list)-1] != k {
-		f.forget(k, list[len(list)-1])
+func (f *Fleet) forgetIfMoved(k *minerEntry) {
+	if list := f.entriesFor(k.uuid); k.duplicateOf == "" && len(list) > 1 && list[len(list)-1] != k {
+		f.dropMovedEntry(k, list[len(list)-1])
 	}
 }
 
@@ -135,9 +136,9 @@ func (f *Fleet) expireDisplaced() {
 	}
 }
 
-// readFully takes a full reading. If the MAC or family has changed, it identifies the address again,
-// because one family answers many of another's queries.
-func (f *Fleet) readFully(ctx context.Context, k *entry, miner *control.Miner, before *parse.Report) (parse.Report, error) {
+// readFully takes a full reading. If the MAC or firmware family has changed, it probes the address again to
+// select the right protocol, because miners of one family answer many queries of another.
+func (f *Fleet) readFully(ctx context.Context, k *minerEntry, miner *control.Miner, before *parse.Report) (parse.Report, error) {
 	report, err := miner.Read(ctx)
 	if err != nil || before.Family == "" || (report.MAC == before.MAC && report.Family == before.Family) {
 		return report, err
@@ -158,7 +159,7 @@ func (f *Fleet) readFully(ctx context.Context, k *entry, miner *control.Miner, b
 
 // updateIdentity stores the identity of an address, and reports whether it has changed. The caller
 // holds f.mu.
-func (f *Fleet) updateIdentity(k *entry, id control.Identity) bool {
+func (f *Fleet) updateIdentity(k *minerEntry, id control.Identity) bool {
 	if k.miner != nil && k.miner.Identity.Family == id.Family && k.miner.Identity.V3 == id.V3 {
 		return false
 	}
@@ -167,8 +168,8 @@ func (f *Fleet) updateIdentity(k *entry, id control.Identity) bool {
 	return true
 }
 
-// saveMode saves the mode of a stock Antminer that is awake, because anybody may put it to sleep and
-// so overwrite it.
+// saveMode saves the work mode of a stock Antminer that is awake, so that it can be woken in that mode.
+// Anybody may put the miner to sleep, which overwrites the mode.
 func (f *Fleet) saveMode(addr netip.Addr, report *parse.Report) {
 	f.mu.Lock()
 	k := f.entries[addr]

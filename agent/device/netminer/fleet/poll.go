@@ -19,16 +19,17 @@ const (
 	// request, but one in fullPollEvery is a full reading.
 	fastPollInterval = time.Second
 	fullPollEvery    = 5
-	// A steady miner is only refreshed. One reading in poolsEvery includes its pools, and one in
+	// Most readings of an unchanged miner are partial. One in poolsEvery includes its pools, and one in
 	// fullReadEvery is a full reading. Both counts shrink as the interval grows.
 	poolsEvery, fullReadEvery = 6, 30
-	// intervalPerMiner limits the cost of a large, steady hall. Above 333 miners the interval grows,
+	// intervalPerMiner makes the poll interval grow with the fleet, to limit the load. It grows above 333 miners,
 	// up to maxSlowdown times PollEvery.
 	intervalPerMiner, maxSlowdown = 30 * time.Millisecond, 3
-	wakeIntervalPerMiner          = 3 * time.Millisecond // This does the same for waking miners.
+	wakeIntervalPerMiner          = 3 * time.Millisecond // Each miner in the fleet adds this to the poll interval of waking miners.
 )
 
-// steadyInterval returns the interval between readings of a steady miner. The caller holds f.mu.
+// steadyInterval returns the poll interval of a miner that is neither waking nor falling asleep. The caller
+// holds f.mu.
 func (f *Fleet) steadyInterval() time.Duration {
 	return min(max(time.Duration(len(f.entries))*intervalPerMiner, f.config.PollEvery), maxSlowdown*f.config.PollEvery)
 }
@@ -41,7 +42,7 @@ func (f *Fleet) maxReadingAge() time.Duration {
 }
 
 // nextReadTime returns when a miner is due to be read again. The caller holds f.mu.
-func (f *Fleet) nextReadTime(k *entry, now time.Time) time.Time {
+func (f *Fleet) nextReadTime(k *minerEntry, now time.Time) time.Time {
 	switch {
 	case k.awaitingSleep(), k.needsIdentity && k.err == nil, k.uuid == "" && k.err == nil:
 		return now.Add(min(fastPollInterval, f.config.PollEvery))
@@ -60,46 +61,46 @@ func (f *Fleet) wakeInterval() time.Duration {
 }
 
 // isWaking reports whether a miner was woken recently and has no hashrate yet.
-func (k *entry) isWaking(now time.Time) bool {
+func (k *minerEntry) isWaking(now time.Time) bool {
 	rate := k.report.Hashrate
 	return !k.sleep.mining.IsZero() && now.Sub(k.sleep.woken) < wakeTimeout && (rate == nil || rate.Milli == 0)
 }
 
-// nextReadScope reports whether a steady miner's next reading includes its pools, and whether it is a
-// full one. A miner that was just granted keeps hashing, so only its pools show the change. The caller
-// holds f.mu.
-func (f *Fleet) nextReadScope(k *entry) (pools, full bool) {
+// nextReadScope reports whether a miner's next reading includes its pools, and whether it is a full one. The
+// pools are always read shortly after a workload starts, because a miner that was already hashing shows no
+// other change. The caller holds f.mu.
+func (f *Fleet) nextReadScope(k *minerEntry) (withPools, full bool) {
 	slowdown := int(f.steadyInterval() / f.config.PollEvery)
 	justAssigned := !k.sleep.mining.IsZero() && f.config.Now().Sub(k.sleep.woken) < poolsEvery*f.config.PollEvery
 	return justAssigned || k.refreshes%(poolsEvery/slowdown) == 0, k.refreshes >= fullReadEvery/slowdown
 }
 
-// staggerOffset spreads full readings over time. Without it, miners that were found together would
-// always have theirs together.
+// staggerOffset returns a small number, derived from the address, by which a miner's next full reading comes
+// earlier. It keeps miners that were found together from being read fully at the same time.
 func staggerOffset(addr netip.Addr) int {
 	bytes := addr.As16()
 	return int(bytes[15]) % (fullReadEvery / 2 / maxSlowdown)
 }
 
-// slots are the semaphores that limit concurrent requests to miners.
-type slots struct{ poll, silent, order chan struct{} }
+// requestSemaphores are the semaphores that limit concurrent requests to miners.
+type requestSemaphores struct{ poll, silent, order chan struct{} }
 
-func newSlots() slots {
-	return slots{make(chan struct{}, pollParallel), make(chan struct{}, silentParallel), make(chan struct{}, pollParallel)}
+func newSlots() requestSemaphores {
+	return requestSemaphores{make(chan struct{}, pollParallel), make(chan struct{}, silentParallel), make(chan struct{}, pollParallel)}
 }
 
-// due lists the addresses that are due for a reading, the most overdue first.
-func (f *Fleet) due() []netip.Addr {
+// addrsDueForReading lists the addresses that are due for a reading, the most overdue first.
+func (f *Fleet) addrsDueForReading() []netip.Addr {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := f.config.Now()
-	var list []*entry
+	var list []*minerEntry
 	for _, k := range f.entries {
 		if !k.reading && !now.Before(k.nextRead) {
 			list = append(list, k)
 		}
 	}
-	slices.SortFunc(list, func(a, b *entry) int {
+	slices.SortFunc(list, func(a, b *minerEntry) int {
 		if c := a.nextRead.Compare(b.nextRead); c != 0 {
 			return c
 		}
@@ -112,10 +113,10 @@ func (f *Fleet) due() []netip.Addr {
 	return out
 }
 
-// poll starts a reading for each due miner while slots are free. The others stay due. It never blocks
+// startDuePolls starts a reading for each due miner while slots are free. The others stay due. It never blocks
 // on a miner.
-func (f *Fleet) poll(ctx context.Context) {
-	for _, addr := range f.due() {
+func (f *Fleet) startDuePolls(ctx context.Context) {
+	for _, addr := range f.addrsDueForReading() {
 		f.mu.Lock()
 		k := f.entries[addr]
 		if k == nil { // The miner has just been found at another address.
@@ -131,7 +132,7 @@ func (f *Fleet) poll(ctx context.Context) {
 			k.reading = true
 			f.done.Go(func() {
 				defer func() { <-slot }()
-				f.read(ctx, k)
+				f.pollMiner(ctx, k)
 			})
 		default:
 		}
@@ -139,8 +140,8 @@ func (f *Fleet) poll(ctx context.Context) {
 	}
 }
 
-// read reads one device.
-func (f *Fleet) read(ctx context.Context, k *entry) {
+// pollMiner polls one miner with the cheapest request that its state allows, and schedules its next poll.
+func (f *Fleet) pollMiner(ctx context.Context, k *minerEntry) {
 	f.mu.Lock()
 	miner, before, began := k.miner, k.report, f.config.Now()
 	quickCheck := k.awaitingSleep() && k.err == nil && !k.needsIdentity && k.polls%fullPollEvery != 0
@@ -151,7 +152,7 @@ func (f *Fleet) read(ctx context.Context, k *entry) {
 	if quickCheck && miner.Hashing(ctx) {
 		f.mu.Lock()
 		k.readAt = f.config.Now() // The previous report is still valid.
-		k.sleep.observe(&k.report, k.readAt)
+		k.sleep.recordReport(&k.report, k.readAt)
 	} else if report, same := miner.Refresh(ctx, &before, steady, pools); same {
 		f.recordReading(k, report, nil, time.Time{})
 		f.mu.Lock()
@@ -170,9 +171,9 @@ func (f *Fleet) read(ctx context.Context, k *entry) {
 	f.mu.Unlock()
 }
 
-// awaitingSleep reports whether a miner has an order to rest and has neither obeyed nor refused yet.
-// Such a miner is polled faster.
-func (k *entry) awaitingSleep() bool {
+// awaitingSleep reports whether a miner should be asleep according to the plan, but may still be hashing and
+// has not refused yet. Such a miner is polled faster.
+func (k *minerEntry) awaitingSleep() bool {
 	r := k.sleep
 	return !r.ordered.IsZero() && !r.refused && !r.loginDenied && k.miner.Controllable() && k.mayHash()
 }

@@ -13,15 +13,15 @@ import (
 func TestAHallAtRestIsReadSeldom(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]time.Duration{1: 10 * time.Second, 300: 10 * time.Second, 600: 18 * time.Second, 1000: 30 * time.Second, 5000: 30 * time.Second} {
-		f := &Fleet{config: Config{PollEvery: 10 * time.Second}, entries: map[netip.Addr]*entry{}}
+		f := &Fleet{config: Config{PollEvery: 10 * time.Second}, entries: map[netip.Addr]*minerEntry{}}
 		addr := netip.MustParseAddr("10.0.0.1")
 		for range n {
-			f.entries[addr], addr = &entry{}, addr.Next()
+			f.entries[addr], addr = &minerEntry{}, addr.Next()
 		}
 		if got := f.steadyInterval(); got != want {
 			t.Errorf("each of %d miners is read every %v, want %v", n, got, want)
 		}
-		for k := (&entry{refreshes: 1}); ; k.refreshes++ {
+		for k := (&minerEntry{refreshes: 1}); ; k.refreshes++ {
 			if _, whole := f.nextReadScope(k); !whole {
 				continue
 			}
@@ -37,10 +37,10 @@ func TestAHallAtRestIsReadSeldom(t *testing.T) {
 // seldom, as some take minutes.
 func TestWhoWakesIsReadSoon(t *testing.T) {
 	t.Parallel()
-	f := &Fleet{config: Config{PollEvery: 10 * time.Second}, entries: map[netip.Addr]*entry{}}
+	f := &Fleet{config: Config{PollEvery: 10 * time.Second}, entries: map[netip.Addr]*minerEntry{}}
 	woken := time.Unix(1_000_000, 0)
 	for after, want := range map[time.Duration]time.Duration{time.Second: time.Second, 12 * time.Second: 3 * time.Second, 4 * time.Minute: 10 * time.Second} {
-		k := &entry{uuid: "a", sleep: sleepState{mining: woken, woken: woken}}
+		k := &minerEntry{uuid: "a", sleep: sleepState{mining: woken, woken: woken}}
 		now := woken.Add(after)
 		for _, k.report = range []parse.Report{{Hashrate: &parse.Rate{}, State: parse.StateAsleep}, {State: parse.StateStarting}, {Hashrate: &parse.Rate{}, State: parse.StateMining}} {
 			if got := f.nextReadTime(k, now).Sub(now); got != want {
@@ -53,11 +53,11 @@ func TestWhoWakesIsReadSoon(t *testing.T) {
 		}
 	}
 	// A whole hall that wakes is asked less often each, or it would wake later.
-	f.entries = map[netip.Addr]*entry{}
+	f.entries = map[netip.Addr]*minerEntry{}
 	for addr := netip.MustParseAddr("10.0.0.1"); len(f.entries) < 1000; addr = addr.Next() {
-		f.entries[addr] = &entry{}
+		f.entries[addr] = &minerEntry{}
 	}
-	k := &entry{uuid: "a", sleep: sleepState{mining: woken, woken: woken}}
+	k := &minerEntry{uuid: "a", sleep: sleepState{mining: woken, woken: woken}}
 	if got := f.nextReadTime(k, woken.Add(time.Second)).Sub(woken); got != 4*time.Second {
 		t.Errorf("one of a thousand that wake is read again %v after it was woken", got)
 	}
@@ -68,9 +68,9 @@ func TestWhoWakesIsReadSoon(t *testing.T) {
 func TestWhoWasJustGivenIsAskedForItsPools(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1_000_000, 0)
-	f := &Fleet{config: Config{PollEvery: 10 * time.Second, Now: func() time.Time { return now }}, entries: map[netip.Addr]*entry{}}
+	f := &Fleet{config: Config{PollEvery: 10 * time.Second, Now: func() time.Time { return now }}, entries: map[netip.Addr]*minerEntry{}}
 	for since, want := range map[time.Duration]bool{10 * time.Second: true, time.Hour: false} {
-		k := &entry{refreshes: 1, sleep: sleepState{mining: now.Add(-since), woken: now.Add(-since)}}
+		k := &minerEntry{refreshes: 1, sleep: sleepState{mining: now.Add(-since), woken: now.Add(-since)}}
 		if pools, _ := f.nextReadScope(k); pools != want {
 			t.Errorf("%v after it was given to ours it is asked for its pools: %t", since, pools)
 		}

@@ -19,41 +19,41 @@ var _ device.Rester = (*Driver)(nil)
 type sleepState struct {
 	// wasControlled is set once a Sluice workload has controlled the miner.
 	wasControlled bool
-	mining        time.Time // A workload has controlled it since this time.
-	woken         time.Time // A workload last started at this time.
-	parked        time.Time // No workload has controlled it since this time.
-	ordered       time.Time // A plan has ordered it to rest since this time.
-	firstSent     time.Time // The first order to sleep that it has not yet obeyed was sent at this time.
-	lastSent      time.Time // The latest order to sleep was sent at this time.
-	loginDenied   bool      // It refuses the login.
-	// sessionSends is set if the miner's session ends by the same plan and sends the order to sleep
-	// itself. A second order would double the time for a hall.
+	mining        time.Time // This is when the current workload began to control the miner.
+	woken         time.Time // This is when a workload or a restore last woke the miner.
+	parked        time.Time // This is when the miner was last left without a workload.
+	ordered       time.Time // This is when the plan began to require that the miner sleeps.
+	firstSent     time.Time // This is when the first sleep command was sent that the miner has not obeyed yet.
+	lastSent      time.Time // This is when the latest sleep command was sent.
+	loginDenied   bool      // The miner has refused the login.
+	// sessionSends is set if the miner's control.Session is ending and will send the sleep command itself. A
+	// second command from the fleet would double the time to stop a whole site.
 	sessionSends bool
 	// refused is set if the miner ignored its last order to sleep. It is expected to ignore the next
 	// one too, until it is seen asleep.
 	refused bool
 	sending bool
-	stop    context.CancelFunc // This cancels the order that is being sent.
+	stop    context.CancelFunc // This cancels the sleep or restore command that is being sent.
 
-	asFound      bool      // The plan lets the machine work as it was found.
+	asFound      bool      // The plan lets the miner run with the settings that it had before Sluice.
 	slept        bool      // The fleet has put it to sleep. control.SleptFact records that for the next agent.
-	restoring    bool      // The order under way is the one that restores it.
-	restored     bool      // It has been restored, or needed nothing, since asFound was set.
-	restoreTried time.Time // The fleet last tried to restore it then.
-	watts        int64     // It drew this much when it last hashed.
+	restoring    bool      // The command in progress restores the miner's original settings.
+	restored     bool      // The miner has its original settings back since asFound was set, or never lost them.
+	restoreTried time.Time // This is when the fleet last tried to restore the original settings.
+	watts        int64     // This is the miner's power draw when it last hashed.
 }
 
 const (
-	// parkedGrace is how long a parked miner may keep hashing without an order to rest, for example
-	// after its session was killed.
+	// parkedGrace is how long a miner may keep hashing after its workload has ended, for example because that was
+	// killed, before the fleet puts it to sleep unasked.
 	parkedGrace = time.Minute
-	// settleTime is how long an obedient miner may take to stop. After that, power caps count its draw
-	// until it is seen asleep.
-	settleTime = 5 * time.Second
+	// stopHashingTimeout is how long a miner may take to stop hashing after a sleep command. After that, its draw is
+	// charged against power caps until it is seen asleep.
+	stopHashingTimeout = 5 * time.Second
 	// sessionGrace is how long a session may take to put its miner to sleep. It equals a mining
 	// workload's grace period.
 	sessionGrace = 10 * time.Second
-	// sleepTimeout is how long a miner may hash after an order to sleep before it counts as refusing.
+	// sleepTimeout is how long a miner may keep hashing after a sleep command before it is marked as refusing.
 	sleepTimeout = 20 * time.Second
 	// wakeTimeout is how long a device may take to hash, once it was woken.
 	wakeTimeout = 5 * time.Minute
@@ -61,15 +61,15 @@ const (
 	// applies, because some firmware locks out repeated failures.
 	retryInterval      = time.Minute
 	loginRetryInterval = 10 * time.Minute
-	// silenceTimeout is how long a miner may be silent before it counts as still hashing, since a
-	// change of settings restarts it. Under an order to rest the shorter orderedSilenceTimeout
-	// applies.
+	// silenceTimeout is how long a hashing miner may fail to answer before it is reported as possibly still
+	// hashing. A change of settings restarts it, which takes a while. If the miner should be asleep, the shorter
+	// orderedSilenceTimeout applies.
 	silenceTimeout, orderedSilenceTimeout = time.Minute, 20 * time.Second
 )
 
-// mayHash reports whether a miner may be hashing. A report from before it was woken is no proof of
-// sleep. Neither is one from while it was waking, if it has been silent since.
-func (k *entry) mayHash() bool {
+// mayHash reports whether a miner may be hashing. That is also true if its last report is older than its last
+// wake-up, or if it stopped answering while it was waking.
+func (k *minerEntry) mayHash() bool {
 	r := k.sleep
 	waking := k.err != nil && k.readAt.Before(r.woken.Add(wakeTimeout)) && (!r.mining.IsZero() || k.readAt.Before(r.parked))
 	return k.readAt.Before(r.woken) || waking || k.report.MayHash()
@@ -80,17 +80,17 @@ func (r *sleepState) shouldSleep(now time.Time) bool {
 	return !r.ordered.IsZero() || (r.wasControlled && !r.parked.IsZero() && now.Sub(r.parked) > parkedGrace)
 }
 
-// overdue reports whether a miner with an order to rest should have obeyed by the given time.
-func (r *sleepState) overdue(at time.Time) bool {
+// sleepOverdue reports whether a miner that must sleep has exceeded stopHashingTimeout at the given time.
+func (r *sleepState) sleepOverdue(at time.Time) bool {
 	since := r.ordered
 	if r.firstSent.After(since) {
 		since = r.firstSent
 	}
-	return !r.ordered.IsZero() && at.Sub(since) > settleTime
+	return !r.ordered.IsZero() && at.Sub(since) > stopHashingTimeout
 }
 
 // sleepDue reports whether the fleet should send an order to sleep now.
-func (k *entry) sleepDue(now time.Time) bool {
+func (k *minerEntry) sleepDue(now time.Time) bool {
 	r, pause := k.sleep, retryInterval
 	switch {
 	case r.loginDenied:
@@ -98,13 +98,13 @@ func (k *entry) sleepDue(now time.Time) bool {
 	case r.sessionSends && !r.mining.IsZero():
 		pause = sessionGrace // The session is about to send the order.
 	case r.sessionSends:
-		pause = settleTime
+		pause = stopHashingTimeout
 	}
 	return r.shouldSleep(now) && !r.sending && now.Sub(r.lastSent) > pause && k.err == nil && k.miner.Controllable() && k.mayHash() && k.report.State != parse.StateUnknown
 }
 
-// sendDueOrders puts to sleep all miners that hash but should rest, and restores those that may work
-// as found. The next readings show whether they obey.
+// sendDueOrders sends a sleep command to each miner that hashes but should not, and restores the original
+// settings of those that may run on their own again. The next readings show whether they obey.
 func (f *Fleet) sendDueOrders(ctx context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -113,13 +113,13 @@ func (f *Fleet) sendDueOrders(ctx context.Context) {
 		if k.sleepDue(now) {
 			f.sendSleep(ctx, addr, k, now)
 		} else if k.restoreDue(now) {
-			f.restore(ctx, k, now)
+			f.startRestore(ctx, k, now)
 		}
 	}
 }
 
 // sendSleep orders one miner to sleep, in the background. The caller holds f.mu.
-func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *entry, now time.Time) {
+func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *minerEntry, now time.Time) {
 	ctx, stop := context.WithTimeout(ctx, control.ReadTimeout+control.OrderTimeout)
 	k.sleep.sending, k.sleep.stop, k.sleep.lastSent, k.sleep.sessionSends = true, stop, now, false
 	if k.sleep.firstSent.IsZero() {
@@ -139,12 +139,12 @@ func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *entry, now ti
 		done()
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if k.name() != miner.UUID {
+		if k.listedUUID() != miner.UUID {
 			return // Another miner has taken the address.
 		}
 		k.sleep.sending = false
 		if errors.Is(err, control.ErrAnother) {
-			k.needsIdentity, k.nextRead, k.sleep.lastSent, k.sleep.firstSent = true, f.config.Now(), f.config.Now().Add(settleTime-retryInterval), time.Time{}
+			k.needsIdentity, k.nextRead, k.sleep.lastSent, k.sleep.firstSent = true, f.config.Now(), f.config.Now().Add(stopHashingTimeout-retryInterval), time.Time{}
 			return
 		}
 		if err == nil || context.Cause(ctx) == context.Canceled { // A cancellation means that a workload has taken the miner, or that the fleet is closing.
@@ -158,8 +158,8 @@ func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *entry, now ti
 	})
 }
 
-// observe updates the state from a reading.
-func (r *sleepState) observe(report *parse.Report, now time.Time) {
+// recordReport records the power draw in a report, and whether the miner has obeyed or ignored a sleep command.
+func (r *sleepState) recordReport(report *parse.Report, now time.Time) {
 	if report.MayHash() && report.Power != nil {
 		r.watts = report.Power.Watts
 	}
@@ -171,10 +171,10 @@ func (r *sleepState) observe(report *parse.Report, now time.Time) {
 	}
 }
 
-// SetUse implements device.UseSetter. A miner that Sluice has controlled sleeps while it is parked,
-// even if its session died.
+// SetUse implements device.UseSetter. It records whether a mining workload controls the miner. After the
+// workload has ended, the fleet keeps the miner asleep, even if the workload died without stopping it.
 func (d *Driver) SetUse(uuid string, a device.Activity) {
-	d.fleet.each(uuid, func(k *entry, now time.Time) {
+	d.fleet.forEachEntry(uuid, func(k *minerEntry, now time.Time) {
 		if a.Use != workload.Mining {
 			if k.sleep.sessionSends && !k.sleep.mining.IsZero() && !k.sleep.firstSent.IsZero() { // The session sent its order just now, as it ended.
 				k.sleep.firstSent, k.sleep.lastSent = now, now
@@ -194,9 +194,9 @@ func (d *Driver) SetUse(uuid string, a device.Activity) {
 	})
 }
 
-// Rest implements device.Rester.
+// Rest implements device.Rester. It records whether the plan requires the miner to sleep.
 func (d *Driver) Rest(uuid string, ordered bool) {
-	d.fleet.each(uuid, func(k *entry, now time.Time) {
+	d.fleet.forEachEntry(uuid, func(k *minerEntry, now time.Time) {
 		switch {
 		case !ordered:
 			k.sleep.ordered = time.Time{}
@@ -213,24 +213,24 @@ func (d *Driver) Rest(uuid string, ordered bool) {
 	})
 }
 
-// Defies implements device.Rester.
+// Defies implements device.Rester. It returns why the miner may hash against the plan, or "" if it obeys.
 func (d *Driver) Defies(uuid string) (cause workload.DefianceCause) {
-	d.fleet.each(uuid, func(k *entry, now time.Time) {
+	d.fleet.forEachEntry(uuid, func(k *minerEntry, now time.Time) {
 		if d.owns(*k) {
-			cause = k.defies(now)
+			cause = k.defianceCause(now)
 		}
 	})
 	return cause
 }
 
-func (k *entry) defies(now time.Time) workload.DefianceCause {
+func (k *minerEntry) defianceCause(now time.Time) workload.DefianceCause {
 	r := k.sleep
 	ours := r.ordered.IsZero() && !r.mining.IsZero() && now.Sub(r.mining) > parkedGrace
 	switch {
 	case !k.mayHash():
 		return ""
 	case k.err != nil:
-		if silence := now.Sub(k.readAt); r.overdue(now) || silence > silenceTimeout || (!r.ordered.IsZero() && silence > orderedSilenceTimeout) {
+		if silence := now.Sub(k.readAt); r.sleepOverdue(now) || silence > silenceTimeout || (!r.ordered.IsZero() && silence > orderedSilenceTimeout) {
 			return workload.NoAnswer
 		}
 		return ""
@@ -244,18 +244,18 @@ func (k *entry) defies(now time.Time) workload.DefianceCause {
 		return "" // A Sluice workload has run on it for some time.
 	case r.loginDenied:
 		return workload.WrongLogin
-	case r.overdue(k.readAt), !r.wasControlled && !r.ordered.IsZero(): // The time of the reading counts, not the present time.
+	case r.sleepOverdue(k.readAt), !r.wasControlled && !r.ordered.IsZero(): // The deadline is compared with the time of the last reading, not with now.
 		return workload.StillAwake
 	}
 	return ""
 }
 
-// each calls do for every entry of a UUID, while holding f.mu.
-func (f *Fleet) each(uuid string, do func(k *entry, now time.Time)) {
+// forEachEntry calls do for every entry of a UUID, while holding f.mu.
+func (f *Fleet) forEachEntry(uuid string, do func(k *minerEntry, now time.Time)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := f.config.Now()
-	for _, k := range f.lookup(uuid) {
+	for _, k := range f.entriesFor(uuid) {
 		do(k, now)
 	}
 }

@@ -26,20 +26,20 @@ const (
 // addresses. It returns Invalid for any other word, or for more than 65,536 addresses.
 func Targets(list ...string) ([]netip.Addr, error) {
 	var out []netip.Addr
-	for _, word := range targetWords(list) {
+	for _, word := range splitTargets(list) {
 		addrs, err := expandRange(word)
 		if err != nil {
 			return nil, err
 		}
 		out = append(out, addrs...)
 		if len(out) > 2*maxAddrs {
-			out = sorted(out)
+			out = sortUniqueAddrs(out)
 			if len(out) > maxAddrs {
 				break
 			}
 		}
 	}
-	out = sorted(out)
+	out = sortUniqueAddrs(out)
 	if len(out) > maxAddrs {
 		return nil, workload.Errorf(workload.Invalid, "%d addresses are more than %d", len(out), maxAddrs)
 	}
@@ -49,23 +49,23 @@ func Targets(list ...string) ([]netip.Addr, error) {
 // Expected returns the addresses that are named individually, not through a range.
 func Expected(list ...string) []netip.Addr {
 	var out []netip.Addr
-	for _, word := range targetWords(list) {
+	for _, word := range splitTargets(list) {
 		if addr, err := netip.ParseAddr(word); err == nil {
 			out = append(out, addr.Unmap())
 		}
 	}
-	return sorted(out)
+	return sortUniqueAddrs(out)
 }
 
-func sorted(addrs []netip.Addr) []netip.Addr {
+func sortUniqueAddrs(addrs []netip.Addr) []netip.Addr {
 	slices.SortFunc(addrs, netip.Addr.Compare)
 	return slices.Compact(addrs)
 }
 
-var dash = pattern.New(`\s*[-\x{2013}]\s*`)
+var rangeDashPattern = pattern.New(`\s*[-\x{2013}]\s*`)
 
-func targetWords(list []string) []string {
-	return strings.FieldsFunc(dash.Get().ReplaceAllString(strings.Join(list, ","), "-"), func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
+func splitTargets(list []string) []string {
+	return strings.FieldsFunc(rangeDashPattern.Get().ReplaceAllString(strings.Join(list, ","), "-"), func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
 }
 
 // expandRange returns the addresses of one address, prefix or range.
@@ -113,7 +113,7 @@ func hostsOf(p netip.Prefix) []netip.Addr {
 	return out
 }
 
-// Found is one address at which something answers.
+// Found is the result of a scan for one address that answered: the kind of miner there, or an error.
 type Found struct {
 	Addr netip.Addr `json:"addr"`
 	control.Identity

@@ -12,8 +12,8 @@ import (
 
 // These are the reasons why an address is unusable.
 const (
-	nothingAnswers = "nothing answers"
-	noMiner        = "no miner that Sluice knows"
+	reasonNoAnswer      = "nothing answers"
+	reasonUnknownDevice = "no miner that Sluice knows"
 )
 
 // markUnusable records an address without a usable miner, and logs it once. The caller holds f.mu.
@@ -29,12 +29,13 @@ func (f *Fleet) markUnusable(addr netip.Addr, why string, detail error) {
 	f.config.Log.Warn("an address of --miners is not used", args...)
 }
 
-// maxUnusableText limits the length of the list, which is sent in the driver's status.
+// maxUnusableText limits the length in bytes of the list of unusable addresses in the driver's status.
 const maxUnusableText = 400
 
 var _ device.UnusableReporter = (*Driver)(nil)
 
-// Unusable implements device.Complainer. Routers and empty addresses within a range are no fault.
+// Unusable implements device.UnusableReporter. It lists the addresses without a usable miner, by reason. fault
+// is set if one needs attention, which routers and empty addresses within a range do not.
 func (d *Driver) Unusable() (text string, fault bool) {
 	if !d.controlled {
 		return "", false
@@ -45,7 +46,7 @@ func (d *Driver) Unusable() (text string, fault bool) {
 	by := map[string][]netip.Addr{}
 	for addr, why := range f.unusableAddrs { // The result is sorted below.
 		by[why] = append(by[why], addr)
-		fault = fault || why != noMiner || f.expected[addr]
+		fault = fault || why != reasonUnknownDevice || f.expected[addr]
 	}
 	var parts []string
 	room, more := maxUnusableText, 0

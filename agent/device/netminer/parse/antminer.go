@@ -12,7 +12,7 @@ import (
 
 // readStats reads the STATS section. bmminer sends a header with model and firmware, and then numbered
 // values for all chains. Avalon sends bracket strings, and other firmware sends a subset or nothing.
-func (b *builder) readStats(items []lenient.Value) {
+func (b *reportBuilder) readStats(items []lenient.Value) {
 	for _, v := range items {
 		if v.Has("CompileTime") || v.Has("BMMiner") || v.Has("Type") {
 			b.readStatsHead(v)
@@ -27,8 +27,8 @@ func (b *builder) readStats(items []lenient.Value) {
 			b.readInnosilicon(v)
 		case hasKeyPrefix(v, "chain_") || hasKeyPrefix(v, "GHS ") || v.Has("miner_count"):
 			b.readChains(v)
-		case isFlatItem(v):
-			b.readFlat(v)
+		case hasNumberedKeys(v):
+			b.readNumberedStats(v)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func hasKeyPrefix(v lenient.Value, prefix string) bool {
 	return false
 }
 
-func (b *builder) readStatsHead(v lenient.Value) {
+func (b *reportBuilder) readStatsHead(v lenient.Value) {
 	// The texts are joined, so that the most specific signature in any of them wins.
 	sign := v.Get("Miner").Str() + " " + v.Get("Type").Str()
 	if version := v.Get("BMMiner").Str(); version != "" {
@@ -54,9 +54,9 @@ func (b *builder) readStatsHead(v lenient.Value) {
 	setIfEmpty(&b.Built, v.Get("CompileTime").Str())
 }
 
-// readChains reads the numbered values of bmminer and its clones. Slots that a model lacks hold zeros
-// and empty strings.
-func (b *builder) readChains(v lenient.Value) {
+// readChains reads hashrates, power, boards and fans from a STATS item of bmminer or a clone. Its keys are
+// numbered by chain (hash board), and the slots that a model lacks hold zeros and empty strings.
+func (b *reportBuilder) readChains(v lenient.Value) {
 	b.readRatesAndUptime(0, v)
 	setIfEmpty(&b.unit, v.Get("rate_unit").Str())
 	setIfEmpty(&b.Mode, v.Get("Mode").Str())
@@ -70,7 +70,7 @@ func (b *builder) readChains(v lenient.Value) {
 	b.setCounter(&b.HardwareErrors, "no_matching_work", v.Get("no_matching_work"))
 	b.addPower("total_power", v.Get("total_power"), true)
 	b.readChainPower(v)
-	if s := v.Get("psu_status").Str(); !soundsHealthy(s) {
+	if s := v.Get("psu_status").Str(); !isHealthyStatusText(s) {
 		b.addFault("", s, "psu_status")
 	}
 	for i := 1; i <= 16; i++ { // Higher numbers mean something else: temp31 is the first board's third sensor.
@@ -80,14 +80,14 @@ func (b *builder) readChains(v lenient.Value) {
 	b.readNamedTemperatures(v)
 }
 
-// chainTempKey matches the temperature keys that readChain handles.
+// chainTempKey matches the numbered temperature keys of bmminer, such as "temp2_1" and "temp_chip1".
 var chainTempKey = pattern.New(`^temp(_(pcb|chip|pic)\d+|\d+|[23]_\d+|_max|_num)$`)
 
 // boardNumberInKey finds a board's number in a key, even if more words follow.
 var boardNumberInKey = pattern.New(`_?(\d+)(_|$)`)
 
 // readNamedTemperatures reads the temperature keys of newer firmware, such as "temp_in_pcb_1".
-func (b *builder) readNamedTemperatures(v lenient.Value) {
+func (b *reportBuilder) readNamedTemperatures(v lenient.Value) {
 	for _, m := range v.Members {
 		key := normalizeKey(m.Key)
 		if chainTempKey.MatchString(strings.ToLower(m.Key)) || !temperatureKey.MatchString(key) || targetKey.MatchString(key) || m.Value.Kind >= lenient.Array {
@@ -105,7 +105,7 @@ func (b *builder) readNamedTemperatures(v lenient.Value) {
 
 // readChainPower reads the boards' power as aftermarket firmware estimates it. There is either a total
 // such as "1451.1 (AVG 1440)", or one value for each board.
-func (b *builder) readChainPower(v lenient.Value) {
+func (b *reportBuilder) readChainPower(v lenient.Value) {
 	if all, _, _ := strings.Cut(v.Get("chain_power").Str(), " "); all != "" {
 		b.addPower("chain_power", textValue(all), true)
 		return
@@ -114,7 +114,7 @@ func (b *builder) readChainPower(v lenient.Value) {
 	for i := 1; i <= 16; i++ {
 		n, ok := v.Get("chain_power" + strconv.Itoa(i)).Milli()
 		if chips, _ := v.Get("chain_acn" + strconv.Itoa(i)).Int(); chips > 0 && (!ok || n <= 0 || n > maxMilliW) {
-			return // A partial sum would be too low.
+			return // A board with chips reports no valid power, so the sum would be too low.
 		} else if chips > 0 {
 			total, reported = total+n, true
 		}
@@ -124,12 +124,13 @@ func (b *builder) readChainPower(v lenient.Value) {
 	}
 }
 
-func (b *builder) readChain(v lenient.Value, i int) {
-	n := strconv.Itoa(i)
+// readChain reads the chip count, hashrate and temperatures of one hash board from a bmminer STATS item.
+func (b *reportBuilder) readChain(v lenient.Value, chain int) {
+	n := strconv.Itoa(chain)
 	chips, _ := v.Get("chain_acn" + n).Int()
 	rateText := v.Get("chain_rate" + n).Str()
 	if chips > 0 && chips < 10_000 {
-		board := b.board(chainOffset + i)
+		board := b.findOrAddBoard(chainOffset + chain)
 		board.Chips = chips
 		board.Bad = 0
 		marks := v.Get("chain_acs" + n).Str()
@@ -141,26 +142,26 @@ func (b *builder) readChain(v lenient.Value, i int) {
 			board.Rate = milli / 1000
 		}
 	} else if chips == 0 && !b.truncated && v.Has("chain_acn"+n) && anyChainHasChips(v) && chainHasBoard(v, n) {
-		board := b.board(chainOffset + i)
+		board := b.findOrAddBoard(chainOffset + chain)
 		board.Chips, board.Rate = 0, 0
 	}
 	for _, t := range []struct{ place, list, single string }{{"board", "temp_pcb" + n, "temp" + n}, {"chip", "temp_chip" + n, "temp2_" + n}, {"controller", "temp_pic" + n, ""}} {
-		if b.addTemperature(t.place, new(chainOffset+i), t.list, splitDashes(v.Get(t.list).Str())...) {
+		if b.addTemperature(t.place, new(chainOffset+chain), t.list, splitDashes(v.Get(t.list).Str())...) {
 			continue
 		}
-		// Each repetition of a key is a separate sensor.
+		// The reply may repeat this key, and each occurrence is a different sensor.
 		if t.single != "" {
-			b.addTemperature(t.place, new(chainOffset+i), t.single, v.All(t.single)...)
+			b.addTemperature(t.place, new(chainOffset+chain), t.single, v.All(t.single)...)
 		}
 	}
 	if v.Get("temp_chip"+n).Str() == "" {
-		b.addTemperature("chip", new(chainOffset+i), "temp3_"+n, v.Get("temp3_"+n))
+		b.addTemperature("chip", new(chainOffset+chain), "temp3_"+n, v.Get("temp3_"+n))
 	}
 }
 
 // rateUnit returns the unit of rates whose key names none.
-func (b *builder) rateUnit() string {
-	if unit, _ := unitOf(modelName(b.Model), b.unit); unit != "" {
+func (b *reportBuilder) rateUnit() string {
+	if unit, _ := unitAndAlgorithmOf(normalizeModelName(b.Model), b.unit); unit != "" {
 		return unit
 	}
 	return "GH"
@@ -183,7 +184,7 @@ func splitDashes(s string) []lenient.Value {
 }
 
 // readNumberedFans reads fan1 to fan16, and the expected count in fan_num. Empty slots hold zeros.
-func (b *builder) readNumberedFans(v lenient.Value) {
+func (b *reportBuilder) readNumberedFans(v lenient.Value) {
 	if n, ok := v.Get("fan_num").Int(); ok && n >= 0 && n <= 16 {
 		b.expectedFans = n
 	}
@@ -209,13 +210,13 @@ func liquidCooledModel(model string) bool {
 // cgiUnit returns the unit of the rates in newer Antminer CGI pages.
 func cgiUnit(v lenient.Value) string {
 	if reported := v.Get("rate_unit").Str(); reported != "" {
-		return unitName(reported) + "/s"
+		return normalizeUnit(reported) + "/s"
 	}
 	return "GH"
 }
 
 // readCGIRates reads the rates and faults in newer Antminer CGI pages.
-func (b *builder) readCGIRates(v lenient.Value) {
+func (b *reportBuilder) readCGIRates(v lenient.Value) {
 	if !v.Has("rate_5s") {
 		return
 	}
@@ -234,14 +235,14 @@ func (b *builder) readCGIRates(v lenient.Value) {
 	b.setCounter(&b.HardwareErrors, "hw_all", v.Get("hw_all"))
 	for _, s := range v.Get("status").List() {
 		if s.Get("status").Str() == "s" || s.Kind != lenient.Object || (s.Get("code").Str() == "0" && s.Get("msg").Str() == "") {
-			continue // This part is healthy or has not been checked yet.
+			continue // The miner reports this component as healthy, or has not checked it yet.
 		}
 		b.addFault(s.Get("code").Str(), cmp.Or(s.Get("msg").Str(), s.Get("type").Str()), "status")
 	}
 }
 
 // readCGIStats reads stats.cgi of newer firmware, which has one object for each chain.
-func (b *builder) readCGIStats(v lenient.Value) {
+func (b *reportBuilder) readCGIStats(v lenient.Value) {
 	b.readCGIRates(v)
 	b.setWorkMode(cmp.Or(v.Get("miner-mode").Str(), v.Get("bitmain-work-mode").Str()))
 	b.addPower("watt", v.Get("watt"), false)
@@ -251,8 +252,8 @@ func (b *builder) readCGIStats(v lenient.Value) {
 		if c.Kind != lenient.Object || i >= maxListItems {
 			break
 		}
-		board := b.board(index)
-		if n, ok := chipCount(c.Get("asic_num")); ok {
+		board := b.findOrAddBoard(index)
+		if n, ok := parseChipCount(c.Get("asic_num")); ok {
 			board.Chips, board.Bad = n, int64(strings.Count(strings.ToLower(c.Get("asic").Str()), "x"))
 		}
 		if milli, ok := parseRate(c.Get("rate_real").Str(), unit); ok && milli >= 0 && milli <= maxRate {
@@ -271,9 +272,9 @@ func (b *builder) readCGIStats(v lenient.Value) {
 	}
 }
 
-// setWorkMode interprets the mode of stock firmware: 0 is normal, 1 sleep, 2 high efficiency and 3 low
-// power.
-func (b *builder) setWorkMode(text string) {
+// setWorkMode stores a stock Antminer's work mode and its name: 0 is normal, 1 sleep, 2 high efficiency and 3
+// low power.
+func (b *reportBuilder) setWorkMode(text string) {
 	b.WorkMode = cmp.Or(Sanitize(text, 8), b.WorkMode)
 	switch text {
 	case "2":
@@ -295,7 +296,7 @@ func isAntminerPage(v lenient.Value) bool {
 
 // readAntminerStatus reads get_miner_status of firmware before 2020, whose numbers have thousands
 // separators.
-func (b *builder) readAntminerStatus(v lenient.Value) {
+func (b *reportBuilder) readAntminerStatus(v lenient.Value) {
 	b.suggestFamily(Antminer)
 	plain := func(v lenient.Value) lenient.Value { return textValue(strings.ReplaceAll(v.Str(), ",", "")) }
 	s := v.Get("summary")
@@ -308,8 +309,8 @@ func (b *builder) readAntminerStatus(v lenient.Value) {
 	b.readPools(v.Get("pools").List())
 	for i, d := range v.Get("devs").List() {
 		index := boardIndex(d.Get("index"), 100, i)
-		board := b.board(index)
-		if n, ok := chipCount(d.Get("chain_acn")); ok {
+		board := b.findOrAddBoard(index)
+		if n, ok := parseChipCount(d.Get("chain_acn")); ok {
 			board.Chips, board.Bad = n, int64(strings.Count(strings.ToLower(d.Get("chain_acs").Str()), "x"))
 		}
 		if milli, ok := parseRate(plain(d.Get("chain_rate")).Str(), "GH"); ok && milli >= 0 && milli <= maxRate {
@@ -322,11 +323,11 @@ func (b *builder) readAntminerStatus(v lenient.Value) {
 }
 
 // readAntminerCGI reads a page of Antminer CGI.
-func (b *builder) readAntminerCGI(v lenient.Value) {
+func (b *reportBuilder) readAntminerCGI(v lenient.Value) {
 	b.suggestFamily(Antminer)
 	b.recognized = true
 	b.setModel(cmp.Or(v.Get("minertype").Str(), v.Get("miner_type").Str()))
-	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("Algorithm").Str()))
+	b.Algorithm = cmp.Or(b.Algorithm, normalizeAlgorithm(v.Get("Algorithm").Str()))
 	setIfEmpty(&b.Hostname, cmp.Or(v.Get("hostname").Str(), v.Get("conf_hostname").Str()))
 	b.setSerial(v.Get("serinum").Str())
 	version := cmp.Or(v.Get("system_filesystem_version").Str(), v.Get("fw_version").Str())

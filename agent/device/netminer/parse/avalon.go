@@ -11,17 +11,17 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// bracket is one Key[value] of an Avalon string.
-type bracket struct{ key, value string }
+// avalonField is one Key[value] field of the status text that an Avalon miner sends, such as "Fan1[3000]".
+type avalonField struct{ key, value string }
 
-// scanBrackets splits "Key[value] Key[value]" into pairs. Keys may contain a space, values may contain
+// parseAvalonFields splits "Key[value] Key[value]" into pairs. Keys may contain a space, values may contain
 // spaces, colons and commas, and 'STATS':{ may surround the list. The scan ends at a bracket that is
 // not closed.
-func scanBrackets(s string) (out []bracket, full bool) {
-	for len(out) < 4096 {
+func parseAvalonFields(s string) (fields []avalonField, complete bool) {
+	for len(fields) < 4096 {
 		open := strings.IndexByte(s, '[')
 		if open < 0 {
-			return out, true
+			return fields, true
 		}
 		key := s[:open]
 		if i := strings.LastIndexAny(key, "{}:'\""); i >= 0 {
@@ -30,17 +30,17 @@ func scanBrackets(s string) (out []bracket, full bool) {
 		rest := s[open+1:]
 		end := strings.IndexByte(rest, ']')
 		if end < 0 {
-			return out, false
+			return fields, false
 		}
 		if key = strings.TrimSpace(key); key != "" {
-			out = append(out, bracket{key, strings.TrimSpace(rest[:end])})
+			fields = append(fields, avalonField{key, strings.TrimSpace(rest[:end])})
 		}
 		s = rest[end+1:]
 	}
-	return out, false
+	return fields, false
 }
 
-func bracketValue(list []bracket, key string) string {
+func avalonFieldValue(list []avalonField, key string) string {
 	for _, b := range slices.Backward(list) {
 		if strings.EqualFold(b.key, key) {
 			return b.value
@@ -54,15 +54,15 @@ func isAvalonItem(v lenient.Value) bool {
 	return hasKeyPrefix(v, "MM ID") || strings.HasPrefix(strings.ToUpper(v.Get("ID").Str()), "AVALON")
 }
 
-func (b *builder) readAvalon(v lenient.Value) {
+func (b *reportBuilder) readAvalon(v lenient.Value) {
 	b.suggestFamily(Avalon)
-	var modules [][]bracket
+	var modules [][]avalonField
 	for _, m := range v.Members {
 		key := strings.ToUpper(m.Key)
 		if !strings.HasPrefix(key, "MM ID") || m.Value.Kind != lenient.String {
 			continue
 		}
-		list, full := scanBrackets(m.Value.Str())
+		list, full := parseAvalonFields(m.Value.Str())
 		if !full {
 			b.warn(m.Key, "", "a bracket is not closed; only the text before it is used")
 			b.Partial = true
@@ -78,18 +78,18 @@ func (b *builder) readAvalon(v lenient.Value) {
 	}
 	b.setElapsed("Elapsed", v.Get("Elapsed"))
 	if info := v.Get("HBinfo"); info.Kind == lenient.String {
-		list, _ := scanBrackets(info.Str())
+		list, _ := parseAvalonFields(info.Str())
 		b.readAvalonChips(list)
 	}
 }
 
-// readAvalonModules adds up the modules of an old controller, which together form one miner.
-func (b *builder) readAvalonModules(modules [][]bracket) {
+// readAvalonModules combines the hashing modules of an old Avalon controller into one miner's report.
+func (b *reportBuilder) readAvalonModules(modules [][]avalonField) {
 	sums, reported := map[string]rateCandidate{}, map[string]int{}
 	nominal, watts := int64(0), int64(0)
 	for i, list := range modules {
 		name := "module " + strconv.Itoa(i+1)
-		one := &builder{}
+		one := &reportBuilder{}
 		one.readAvalonModule(list)
 		setIfEmpty(&b.Model, one.Model)
 		setIfEmpty(&b.Version, one.Version)
@@ -109,7 +109,7 @@ func (b *builder) readAvalonModules(modules [][]bracket) {
 				reported[c.source]++
 			}
 		}
-		one.scaleNominal("")
+		one.parseNominalRate("")
 		if one.Nominal != nil {
 			nominal += one.Nominal.PerSecond
 		}
@@ -159,38 +159,38 @@ func (b *builder) readAvalonModules(modules [][]bracket) {
 	}
 }
 
-// readAvalonPower reads the power from the list PS. Its position differs between releases, so it is
-// found by checking it against voltage and current. If the list ends with the wall power, which is
-// about 5 % higher, that is preferred.
-func (b *builder) readAvalonPower(ps []string) {
-	at := 4
+// readAvalonPower reads the watts from ps, the power supply values in an Avalon's field PS. Their position
+// differs between releases, so it looks for the value that equals voltage times current. If the list ends with
+// the wall power, which is about 5 % higher, that is preferred.
+func (b *reportBuilder) readAvalonPower(ps []string) {
+	wattsIndex := 4
 	switch {
-	case powerMatches(ps, 2, 3, 4):
+	case wattsMatchVoltsAndAmperes(ps, 2, 3, 4):
 		if len(ps) == 7 {
-			drawn, ok := lenient.Fixed(ps[6], 0)
-			if justAssigned, _ := lenient.Fixed(ps[4], 0); ok && drawn >= justAssigned && drawn*4 <= justAssigned*5 {
-				at = 6
+			wall, ok := lenient.Fixed(ps[6], 0)
+			if output, _ := lenient.Fixed(ps[4], 0); ok && wall >= output && wall*4 <= output*5 {
+				wattsIndex = 6
 			}
 		}
-	case powerMatches(ps, 2, 3, 6): // An external supply reports millivolts.
-		at = 6
-	case powerMatches(ps, 4, 3, 5):
-		at = 5
+	case wattsMatchVoltsAndAmperes(ps, 2, 3, 6): // An external supply reports millivolts.
+		wattsIndex = 6
+	case wattsMatchVoltsAndAmperes(ps, 4, 3, 5):
+		wattsIndex = 5
 	case ps[3] == "0" && ps[4] != "0": // No current flows, so the value is a voltage or a target.
 		return
 	}
-	b.addPower("PS["+strconv.Itoa(at)+"]", textValue(ps[at]), false)
+	b.addPower("PS["+strconv.Itoa(wattsIndex)+"]", textValue(ps[wattsIndex]), false)
 }
 
-// powerMatches reports whether the watts equal volts times amperes within about 25 %. The arguments
-// are indexes into ps.
-func powerMatches(ps []string, volts, amperes, watts int) bool {
-	if watts >= len(ps) {
+// wattsMatchVoltsAndAmperes reports whether an Avalon's power supply values agree: ps[wattsIndex] must equal voltage times
+// current within about 25 %.
+func wattsMatchVoltsAndAmperes(ps []string, voltsIndex, amperesIndex, wattsIndex int) bool {
+	if wattsIndex >= len(ps) {
 		return false
 	}
-	v, okV := lenient.Fixed(ps[volts], 0)
-	a, okA := lenient.Fixed(ps[amperes], 0)
-	w, okW := lenient.Fixed(ps[watts], 0)
+	v, okV := lenient.Fixed(ps[voltsIndex], 0)
+	a, okA := lenient.Fixed(ps[amperesIndex], 0)
+	w, okW := lenient.Fixed(ps[wattsIndex], 0)
 	if !okV || !okA || !okW || v <= 0 || a <= 0 || v > 100_000 || a > 10_000 {
 		return false
 	}
@@ -201,35 +201,35 @@ func powerMatches(ps []string, volts, amperes, watts int) bool {
 	return w*4 > product*3 && w*3 < product*4
 }
 
-// avalonRelease matches the date and suffix in a version such as "N-90-21071301_4ec6bb0", which begins
+// avalonReleasePattern matches the date and suffix in a version such as "N-90-21071301_4ec6bb0", which begins
 // with the board's variant.
-var avalonRelease = pattern.New(`\b\d{8}(_.*)?$`)
+var avalonReleasePattern = pattern.New(`\b\d{8}(_.*)?$`)
 
-// readAvalonModule reads one module. Current miners have one, and old ones had several.
-func (b *builder) readAvalonModule(list []bracket) {
-	get := func(key string) lenient.Value { return textValue(bracketValue(list, key)) }
+// readAvalonModule reads the status fields of one Avalon hashing module. Only old miners have several.
+func (b *reportBuilder) readAvalonModule(list []avalonField) {
+	get := func(key string) lenient.Value { return textValue(avalonFieldValue(list, key)) }
 	b.recognized = true
 	b.avalonFields = append(b.avalonFields, list...)
-	if ver := bracketValue(list, "Ver"); ver != "" {
+	if ver := avalonFieldValue(list, "Ver"); ver != "" {
 		model, version, _ := strings.Cut(ver, "-")
 		setIfEmpty(&b.Model, avalonModel(model))
-		setIfEmpty(&b.Version, cmp.Or(avalonRelease.FindString(version), version, ver))
+		setIfEmpty(&b.Version, cmp.Or(avalonReleasePattern.FindString(version), version, ver))
 	}
-	b.setSerial(bracketValue(list, "DNA"))
+	b.setSerial(avalonFieldValue(list, "DNA"))
 	b.setElapsed("Elapsed", get("Elapsed"))
-	setIfEmpty(&b.Mode, avalonWorkModes[bracketValue(list, "WORKMODE")])
+	setIfEmpty(&b.Mode, avalonWorkModes[avalonFieldValue(list, "WORKMODE")])
 	b.addRate(0, windowNow, "GH", "GHSspd", get("GHSspd"))
 	b.addRate(0, windowSinceStart, "GH", "GHSavg", get("GHSavg"))
-	if bracketValue(list, "GHSspd") == "" && bracketValue(list, "GHSavg") == "" { // Old firmware reports only shares of difficulty 1 a minute.
+	if avalonFieldValue(list, "GHSspd") == "" && avalonFieldValue(list, "GHSavg") == "" { // Old firmware has no hashrate field, only WU: difficulty-1 shares per minute.
 		b.addWorkUtility("WU", get("WU"))
 	}
-	if text := bracketValue(list, "GHSmm"); text != "" && b.Nominal == nil {
+	if text := avalonFieldValue(list, "GHSmm"); text != "" && b.Nominal == nil {
 		b.Nominal = &Rate{Source: "GHSmm", Text: text, Unit: "GH"}
 	}
 	b.setCounter(&b.HardwareErrors, "HW", get("HW"))
 	b.setPowerLimit("MPO", get("MPO"))
 	b.addPower("WALLPOWER", get("WALLPOWER"), false)
-	if ps := strings.Fields(bracketValue(list, "PS")); len(ps) >= 5 {
+	if ps := strings.Fields(avalonFieldValue(list, "PS")); len(ps) >= 5 {
 		b.readAvalonPower(ps)
 		if ps[0] != "0" {
 			b.addFault(ps[0], "power supply error", "PS[0]")
@@ -239,16 +239,16 @@ func (b *builder) readAvalonModule(list []bracket) {
 		b.addRequiredTemperature(t.place, t.key, get(t.key))
 	}
 	b.addRequiredTemperature("chip", "TMax", get("TMax"))
-	for i, text := range strings.Fields(bracketValue(list, "MTmax")) {
+	for i, text := range strings.Fields(avalonFieldValue(list, "MTmax")) {
 		b.addTemperature("chip", new(i), "MTmax", textValue(text))
 	}
 	b.readAvalonState(list)
 	resting := b.State == StateAsleep || b.State == StateIdle
 	total := int64(0)
-	for i, text := range strings.Fields(bracketValue(list, "MGHS")) {
+	for i, text := range strings.Fields(avalonFieldValue(list, "MGHS")) {
 		// These are averages since the start, so they do not apply to a resting board.
 		if milli, ok := parseRate(text, "GH"); ok && milli >= 0 && milli <= maxRate && !resting {
-			b.board(i).Rate = milli / 1000
+			b.findOrAddBoard(i).Rate = milli / 1000
 			total += milli / 1000
 		}
 	}
@@ -258,7 +258,7 @@ func (b *builder) readAvalonModule(list []bracket) {
 	b.readAvalonChips(list)
 	for i := range 9 {
 		key := strings.TrimSuffix("Fan"+strconv.Itoa(i), "0") // The single fan of old models has no number.
-		if v := bracketValue(list, key); v != "" {
+		if v := avalonFieldValue(list, key); v != "" {
 			b.addFan(strconv.Itoa(max(i, 1)), key, textValue(v), get("FanR"))
 		}
 	}
@@ -267,7 +267,7 @@ func (b *builder) readAvalonModule(list []bracket) {
 
 var avalonWorkModes = map[string]string{"0": "normal", "1": "high performance", "2": "super"}
 
-// avalonModel returns the model's name, given PROD or the part of Ver before the dash.
+// avalonModel returns a name such as "Avalon 841", given the field PROD or the field Ver up to its dash.
 func avalonModel(s string) string {
 	s = strings.TrimSpace(s)
 	low := strings.ToLower(s)
@@ -287,8 +287,9 @@ func avalonModel(s string) string {
 	return "Avalon " + s
 }
 
-// readAvalonChips reads the chip temperatures and counts the chips by them. PVT_T0 belongs to board 0.
-func (b *builder) readAvalonChips(list []bracket) {
+// readAvalonChips reads each board's chip temperatures from the fields PVT_T0, PVT_T1 and so on. The number of
+// temperatures is the board's chip count.
+func (b *reportBuilder) readAvalonChips(list []avalonField) {
 	for _, item := range list {
 		index, ok := strings.CutPrefix(strings.ToUpper(item.key), "PVT_T")
 		n, err := strconv.Atoi(index)
@@ -299,7 +300,7 @@ func (b *builder) readAvalonChips(list []bracket) {
 		for _, text := range strings.Fields(item.value) {
 			readings = append(readings, textValue(text))
 		}
-		board := b.board(n)
+		board := b.findOrAddBoard(n)
 		if len(readings) < 10_000 {
 			board.Chips = int64(len(readings))
 		}
@@ -311,9 +312,9 @@ func (b *builder) readAvalonChips(list []bracket) {
 }
 
 // readAvalonFaults adds a fault for each nonzero error code.
-func (b *builder) readAvalonFaults(list []bracket) {
+func (b *reportBuilder) readAvalonFaults(list []avalonField) {
 	for _, key := range []string{"ECHU", "ECMM", "FanErr", "PCOMM_E"} {
-		for i, code := range strings.Fields(bracketValue(list, key)) {
+		for i, code := range strings.Fields(avalonFieldValue(list, key)) {
 			if code == "0" || (code == "1" && strings.HasPrefix(key, "EC")) { // Code 0 means no error, and code 1 means idle.
 				continue
 			}
@@ -337,10 +338,10 @@ func (b *builder) readAvalonFaults(list []bracket) {
 var avalonErrorBits = [...]string{"", "checksum error", "no fan", "locked", "queue overflow", "buffer overflow", "too hot", "was too hot", "chips do not load", "core test failed",
 	"wrong controller", "power not good", "temperature sensor error", "voltage error", "core voltage error", "power controller error", "wrong clock"}
 
-// readAvalonState reads "SYSTEMSTATU[Work: In Idle, Hash Board: 1]". A soft-off is an ordered sleep,
-// during which the sensors are off and HBinfo is stale.
-func (b *builder) readAvalonState(list []bracket) {
-	status := strings.ToLower(bracketValue(list, "SYSTEMSTATU"))
+// readAvalonState sets the miner's state from a field such as "SYSTEMSTATU[Work: In Idle, Hash Board: 1]". An
+// idle miner with SoftOFF set was told to sleep; its sensors are then off and its HBinfo is stale.
+func (b *reportBuilder) readAvalonState(list []avalonField) {
+	status := strings.ToLower(avalonFieldValue(list, "SYSTEMSTATU"))
 	_, work, _ := strings.Cut(status, "work:")
 	work, _, _ = strings.Cut(work, ",")
 	switch {
@@ -348,7 +349,7 @@ func (b *builder) readAvalonState(list []bracket) {
 		b.State = StateMining
 	case strings.Contains(work, "idle"):
 		b.State = StateIdle
-		if off := bracketValue(list, "SoftOFF"); off != "" && off != "0" {
+		if off := avalonFieldValue(list, "SoftOFF"); off != "" && off != "0" {
 			b.State = StateAsleep
 		}
 	case strings.Contains(work, "in init"), strings.Contains(work, "start"):

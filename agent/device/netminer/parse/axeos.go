@@ -8,18 +8,18 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// bitaxes maps the first digits of a board version to a Bitaxe model.
-var bitaxes = []struct{ board, name string }{
+// bitaxeModelsByBoard maps the first digits of a board version to a Bitaxe model.
+var bitaxeModelsByBoard = []struct{ board, name string }{
 	{"102", "Max"}, {"2.2", "Max"}, {"20", "Ultra"}, {"302", "Hex"}, {"303", "Hex"}, {"40", "Supra"}, {"60", "Gamma"}, {"650", "GammaDuo"},
 	{"701", "SupraHex"}, {"702", "SupraHex"}, {"801", "GammaTurbo"},
 }
 
-// bitaxeChips maps a chip to a Bitaxe model, for boards that predate those versions.
-var bitaxeChips = map[string]string{"BM1397": "Max", "BM1366": "Ultra", "BM1368": "Supra", "BM1370": "Gamma"}
+// bitaxeModelsByChip maps a chip type to a Bitaxe model name. It is used if the board version is not recognised.
+var bitaxeModelsByChip = map[string]string{"BM1397": "Max", "BM1366": "Ultra", "BM1368": "Supra", "BM1370": "Gamma"}
 
 // readAxeOS reads /api/system/info. Every field is optional: names and types have
 // changed between releases.
-func (b *builder) readAxeOS(v lenient.Value) {
+func (b *reportBuilder) readAxeOS(v lenient.Value) {
 	b.suggestFamily(AxeOS)
 	b.recognized = true
 	setIfEmpty(&b.Version, cmp.Or(v.Get("axeOSVersion").Str(), v.Get("version").Str()))
@@ -42,15 +42,15 @@ func (b *builder) readAxeOS(v lenient.Value) {
 		}
 	}
 	if counted {
-		b.board(0).Chips = chips
+		b.findOrAddBoard(0).Chips = chips
 	}
-	b.readAxeMonitor(v.Path("hashrateMonitor", "asics"))
+	b.readAxeChipStats(v.Path("hashrateMonitor", "asics"))
 	b.addPower("power", v.Get("power"), false)
 	b.setPowerLimit("maxPower", v.Get("maxPower"))
-	b.addRequiredTemperature("chip", "temp", axeTemp(v.Get("temp")))
-	b.addTemperature("chip", nil, "temp2", axeTemp(v.Get("temp2")))
+	b.addRequiredTemperature("chip", "temp", axeOSTemperature(v.Get("temp")))
+	b.addTemperature("chip", nil, "temp2", axeOSTemperature(v.Get("temp2")))
 	b.addTemperature("chip", nil, "asicTemps", v.Get("asicTemps").List()...)
-	b.addTemperature("regulator", nil, "vrTemp", axeTemp(v.Get("vrTemp")))
+	b.addTemperature("regulator", nil, "vrTemp", axeOSTemperature(v.Get("vrTemp")))
 	b.addFan("1", "fanrpm", v.Get("fanrpm"), v.Get("fanspeed"))
 	if n, ok := v.Get("fan2rpm").Int(); ok && n != 0 { // A board with one fan reports 0.
 		b.addFan("2", "fan2rpm", v.Get("fan2rpm"), lenient.Value{})
@@ -61,8 +61,8 @@ func (b *builder) readAxeOS(v lenient.Value) {
 	b.readAxeState(v)
 }
 
-// axeTemp returns a temperature, or no value for -1, which marks a missing sensor.
-func axeTemp(v lenient.Value) lenient.Value {
+// axeOSTemperature returns a temperature, or no value for -1, which marks a missing sensor.
+func axeOSTemperature(v lenient.Value) lenient.Value {
 	if n, ok := v.Milli(); ok && n == -1000 {
 		return lenient.Value{}
 	}
@@ -71,8 +71,8 @@ func axeTemp(v lenient.Value) lenient.Value {
 
 // setAxeModel sets the model from its reported name or its board version. Other makers also use AxeOS,
 // and name themselves.
-func (b *builder) setAxeModel(model, board, chip string) {
-	for _, x := range bitaxes {
+func (b *reportBuilder) setAxeModel(model, board, chip string) {
+	for _, x := range bitaxeModelsByBoard {
 		if (model == "" && strings.HasPrefix(board, x.board)) || strings.EqualFold(model, x.name) {
 			setIfEmpty(&b.Model, strings.TrimSpace("Bitaxe "+x.name+" "+board))
 			return
@@ -82,7 +82,7 @@ func (b *builder) setAxeModel(model, board, chip string) {
 	low := strings.ToLower(name + " " + board)
 	switch {
 	case low[0] >= '0' && low[0] <= '9':
-		name = "Bitaxe " + cmp.Or(bitaxeChips[chip], "board") + " " + name
+		name = "Bitaxe " + cmp.Or(bitaxeModelsByChip[chip], "board") + " " + name
 	case low[0] < 'a' || low[0] > 'z':
 		return // The text is not a name.
 	case strings.HasPrefix(low, "nerd"):
@@ -96,7 +96,7 @@ func (b *builder) setAxeModel(model, board, chip string) {
 }
 
 // readAxeHistory reads the newest row of /api/system/statistics.
-func (b *builder) readAxeHistory(labels, rows lenient.Value) {
+func (b *reportBuilder) readAxeHistory(labels, rows lenient.Value) {
 	b.suggestFamily(AxeOS)
 	if len(rows.Items) == 0 {
 		b.recognized = true
@@ -113,20 +113,20 @@ func (b *builder) readAxeHistory(labels, rows lenient.Value) {
 	}
 	b.addRate(0, windowNow, "GH", "hashrate", get("hashrate"))
 	b.addPower("power", get("power"), false)
-	b.addTemperature("chip", nil, "asicTemp", axeTemp(get("asicTemp")))
-	b.addTemperature("regulator", nil, "vrTemp", axeTemp(get("vrTemp")))
+	b.addTemperature("chip", nil, "asicTemp", axeOSTemperature(get("asicTemp")))
+	b.addTemperature("regulator", nil, "vrTemp", axeOSTemperature(get("vrTemp")))
 	b.addFan("1", "fanRpm", get("fanRpm"), get("fanSpeed"))
 }
 
-// readAxeMonitor reads each chip's hashrate and error count.
-func (b *builder) readAxeMonitor(list lenient.Value) {
+// readAxeChipStats reads each chip's hashrate and error count.
+func (b *reportBuilder) readAxeChipStats(list lenient.Value) {
 	errors, known := int64(0), false
 	for i, chip := range list.Items {
 		if i >= maxListItems || chip.Kind != lenient.Object {
 			break
 		}
 		if milli, ok := parseRate(chip.Get("total").Str(), "GH"); ok && milli >= 0 && milli <= maxRate {
-			b.board(i).Rate = milli / 1000
+			b.findOrAddBoard(i).Rate = milli / 1000
 		}
 		if n, ok := chip.Get("errorCount").Int(); ok && n >= 0 && n < 1e12 {
 			errors, known = errors+n, true
@@ -138,11 +138,11 @@ func (b *builder) readAxeMonitor(list lenient.Value) {
 }
 
 // readAxePools reads the pools. The fallback is active only while the primary pool is down.
-func (b *builder) readAxePools(v lenient.Value) {
+func (b *reportBuilder) readAxePools(v lenient.Value) {
 	if list := v.Path("stratum", "pools").List(); len(list) > 0 { // Some forks mine for several pools at once.
 		for i, p := range list[:min(len(list), maxListItems)] {
 			b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("host").Str()+":"+p.Get("port").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connected").True(), Priority: int64(i),
-				Accepted: shareCount(p.Get("accepted")), Rejected: shareCount(p.Get("rejected"))})
+				Accepted: parseShareCount(p.Get("accepted")), Rejected: parseShareCount(p.Get("rejected"))})
 		}
 		return
 	}
@@ -162,7 +162,7 @@ func (b *builder) readAxePools(v lenient.Value) {
 	}
 }
 
-func (b *builder) readAxeState(v lenient.Value) {
+func (b *reportBuilder) readAxeState(v lenient.Value) {
 	if v.Get("miningPaused").True() {
 		b.State = StateAsleep
 	}
@@ -173,7 +173,7 @@ func (b *builder) readAxeState(v lenient.Value) {
 		}
 		b.State = StateFailed
 		if len(s) < 3 || s == "true" {
-			s = f.text // The value is only a flag. Newer releases give a description.
+			s = f.text // The miner sent only a flag, so the default text is used. Newer releases send a description.
 		}
 		b.addFault(f.key, s, f.key)
 	}

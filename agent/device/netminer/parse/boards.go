@@ -9,14 +9,14 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// boardFaultSource marks the faults that this package infers. The miner itself may not report them.
+// boardFaultSource is the Source of a Fault that this package inferred and the miner may not report.
 const boardFaultSource = "boards"
 
 // IsBoardFault reports whether a fault was inferred from the boards or the power, and not reported by the miner.
 func IsBoardFault(f Fault) bool { return f.Source == boardFaultSource }
 
-// boardStartSeconds is how long after a start all boards should hash. They are switched on one after
-// another.
+// boardStartSeconds is the uptime by which all hash boards should be running. A miner switches them on one
+// after another.
 const boardStartSeconds = 300
 
 // modelSpec holds a model's number of boards and its rated hashrate.
@@ -42,14 +42,14 @@ var antminerSpecs = map[string]modelSpec{
 }
 
 var (
-	modelKey = strings.NewReplacer(" ", "", ".", "", "-", "", "hydro", "hyd")
+	modelKeyNormalizer = strings.NewReplacer(" ", "", ".", "", "-", "", "hydro", "hyd")
 	// threeBoardModels matches the series whose models all have at least three boards.
 	threeBoardModels = pattern.New(`^(Antminer [ST](17|19|2\d)|Whatsminer M[2-7]\d|Avalon 1[0-5]\d\d\b)`)
 )
 
 // modelSpec returns the specification of the miner's model, or else of its series.
-func (b *builder) modelSpec() modelSpec {
-	if d, ok := antminerSpecs[modelKey.Replace(strings.ToLower(strings.TrimPrefix(b.Model, "Antminer ")))]; ok && strings.HasPrefix(b.Model, "Antminer ") {
+func (b *reportBuilder) modelSpec() modelSpec {
+	if d, ok := antminerSpecs[modelKeyNormalizer.Replace(strings.ToLower(strings.TrimPrefix(b.Model, "Antminer ")))]; ok && strings.HasPrefix(b.Model, "Antminer ") {
 		return d
 	}
 	if b.expectedBoards > 0 {
@@ -61,10 +61,10 @@ func (b *builder) modelSpec() modelSpec {
 	return modelSpec{}
 }
 
-// validateBoards finds dead, missing and weak boards in a miner that hashes. An unset field, an empty
-// slot or a starting board looks similar, so a fault needs two signs. A sleeping miner does not count
-// its chips, so its count of zero means unknown.
-func (b *builder) validateBoards() {
+// validateBoards adds faults for the dead, missing and weak hash boards of a running miner. Each fault needs
+// two pieces of evidence, because an unset field, an empty slot or a starting board looks similar. A sleeping
+// miner reports zero chips, which is changed to unknown.
+func (b *reportBuilder) validateBoards() {
 	if b.State == StateAsleep {
 		for i := range b.Boards {
 			if b.Boards[i].Chips == 0 {
@@ -98,11 +98,11 @@ func (b *builder) validateBoards() {
 	b.findWeakBoards(w)
 }
 
-// boardTotals compares a miner's total hashrate with its specification.
+// boardTotals holds a miner's actual and expected hashrate and board count, for finding board faults.
 type boardTotals struct {
 	modelSpec
-	hashing       int64 // This many boards hash.
-	rate, nominal int64 // Both are in hashes/s.
+	hashing       int64 // This is the number of boards with a positive hashrate.
+	rate, nominal int64 // These are the actual and the expected total, in hashes/s.
 }
 
 // atRatedSpeed reports whether the miner reaches 95 % of its model's rated hashrate.
@@ -110,20 +110,20 @@ func (w boardTotals) atRatedSpeed() bool {
 	return w.modelSpec.rate > 0 && w.rate/19 >= w.modelSpec.rate/20
 }
 
-// belowNominal reports whether the hashrate is at most the share of the nominal rate that the hashing
-// boards would deliver out of the given number. It allows a margin of a third of a board.
-func (w boardTotals) belowNominal(boards int) bool {
-	return w.nominal > 0 && w.rate/(3*w.hashing+1) <= w.nominal/(3*int64(boards))
+// rateSuggestsBoardCount reports whether the hashrate is low enough to suggest that the miner should have totalBoards
+// boards. The limit is the hashing boards' share of the nominal rate, plus a third of a board.
+func (w boardTotals) rateSuggestsBoardCount(totalBoards int) bool {
+	return w.nominal > 0 && w.rate/(3*w.hashing+1) <= w.nominal/(3*int64(totalBoards))
 }
 
-// lacksBoards reports whether it is a fault to have only the given number of boards. The miner must be
-// below its rated speed, and either its exact model or its hashrate must imply more boards.
-func (w boardTotals) lacksBoards(boards int) bool {
-	return w.boards > boards && !w.atRatedSpeed() && (w.exactModel || w.belowNominal(w.boards))
+// lacksBoards reports whether a miner with only present boards is missing some. It must be below its rated
+// speed, and either its exact model or its low hashrate must imply more boards.
+func (w boardTotals) lacksBoards(present int) bool {
+	return w.boards > present && !w.atRatedSpeed() && (w.exactModel || w.rateSuggestsBoardCount(w.boards))
 }
 
 // dropEmptySlots leaves out slots that never held a board.
-func (b *builder) dropEmptySlots(w boardTotals) {
+func (b *reportBuilder) dropEmptySlots(w boardTotals) {
 	held := 0
 	for _, o := range b.Boards {
 		if !o.vacant {
@@ -138,7 +138,7 @@ func (b *builder) dropEmptySlots(w boardTotals) {
 			held++
 			return false
 		}
-		if w.boards == 0 && w.belowNominal(held+1) {
+		if w.boards == 0 && w.rateSuggestsBoardCount(held+1) {
 			b.warn(boardFaultSource, strconv.Itoa(o.Index), "a slot without chips: empty, or its board is dead")
 		}
 		return true
@@ -146,16 +146,16 @@ func (b *builder) dropEmptySlots(w boardTotals) {
 }
 
 var (
-	// harmlessStatus matches the status of a stopped board that is healthy, because it is switched off
+	// harmlessBoardStatus matches the status of a stopped board that is healthy, because it is switched off
 	// or still starting.
-	harmlessStatus = pattern.New(`disabled|\boff\b|init|start|tun|warm`)
-	failedStatus   = pattern.New(`fail|dead|sick|err`)
+	harmlessBoardStatus = pattern.New(`disabled|\boff\b|init|start|tun|warm`)
+	failedBoardStatus   = pattern.New(`fail|dead|sick|err`)
 )
 
-func (b *builder) findDeadBoards(w boardTotals) {
+func (b *reportBuilder) findDeadBoards(w boardTotals) {
 	for _, o := range b.Boards {
-		blank := o.Rate < 0 && o.Chips >= 0 && !b.Partial && w.belowNominal(len(b.Boards)) // The board reports no rate of its own.
-		if o.Rate > 0 || (o.Rate < 0 && !blank) || harmlessStatus.MatchString(o.Status) {
+		blank := o.Rate < 0 && o.Chips >= 0 && !b.Partial && w.rateSuggestsBoardCount(len(b.Boards)) // The board reports no rate of its own.
+		if o.Rate > 0 || (o.Rate < 0 && !blank) || harmlessBoardStatus.MatchString(o.Status) {
 			continue
 		}
 		if w.atRatedSpeed() {
@@ -163,15 +163,15 @@ func (b *builder) findDeadBoards(w boardTotals) {
 			continue
 		}
 		name := "board " + strconv.Itoa(o.Index)
-		if !failedStatus.MatchString(o.Status) || !slices.ContainsFunc(b.Errors, func(f Fault) bool { return strings.HasPrefix(f.Text, name) }) { // Otherwise the miner already reports the fault.
+		if !failedBoardStatus.MatchString(o.Status) || !slices.ContainsFunc(b.Errors, func(f Fault) bool { return strings.HasPrefix(f.Text, name) }) { // Otherwise the miner already reports the fault.
 			b.addFault("", name+" does not hash", boardFaultSource)
 		}
 	}
 }
 
-// findMissingBoards finds boards that the miner does not list. It skips the check if a listed board is
-// stopped, because that explains the low rate and already calls for a technician.
-func (b *builder) findMissingBoards(w boardTotals) {
+// findMissingBoards adds a fault if the miner lists fewer hash boards than it should have. It skips the check
+// if a listed board is stopped, because that explains the low rate and already needs a technician.
+func (b *reportBuilder) findMissingBoards(w boardTotals) {
 	reported := len(b.Boards)
 	if slices.ContainsFunc(b.Boards, func(o Board) bool { return o.Rate <= 0 }) {
 		return
@@ -183,7 +183,7 @@ func (b *builder) findMissingBoards(w boardTotals) {
 		}
 	}
 	missing := w.boards - reported
-	if w.boards == 0 && b.Family != CGMiner && len(gaps) > 0 && w.belowNominal(reported+len(gaps)) {
+	if w.boards == 0 && b.Family != CGMiner && len(gaps) > 0 && w.rateSuggestsBoardCount(reported+len(gaps)) {
 		missing = len(gaps)
 	} else if !w.lacksBoards(reported) {
 		return
@@ -199,7 +199,7 @@ func (b *builder) findMissingBoards(w boardTotals) {
 
 // findWeakBoards finds boards that are much slower than the others. Such a board either lacks chips,
 // or runs at about half speed while the total is low too.
-func (b *builder) findWeakBoards(w boardTotals) {
+func (b *reportBuilder) findWeakBoards(w boardTotals) {
 	if len(b.Boards) < 2 || b.Family == CGMiner || b.Family == Other { // The boards of unknown families may differ by design.
 		return
 	}
@@ -242,9 +242,9 @@ func chainHasBoard(v lenient.Value, n string) bool {
 	return slices.ContainsFunc(boardEvidenceKeys, func(key string) bool { return strings.ContainsAny(v.Get(key+n).Str(), "123456789") })
 }
 
-// isVacantChain reports whether a chain in a newer CGI page is an empty slot.
+// isVacantChain reports whether a board entry in an Antminer's stats.cgi describes an empty slot.
 func isVacantChain(c lenient.Value) bool {
-	chips, counted := chipCount(c.Get("asic_num"))
+	chips, counted := parseChipCount(c.Get("asic_num"))
 	return counted && chips == 0 && !slices.ContainsFunc([]string{"rate_ideal", "rate_real", "freq_avg", "sn"}, func(key string) bool {
 		return strings.Trim(c.Get(key).Str(), "0. ") != ""
 	})

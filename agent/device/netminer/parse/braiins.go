@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// braiinsUnits are the keys that carry a rate's unit.
+// braiinsUnits maps the keys of a hashrate object in the Braiins OS API to their units.
 var braiinsUnits = []struct{ key, unit string }{
 	{"hash_per_second", "H"}, {"kilohash_per_second", "KH"}, {"megahash_per_second", "MH"}, {"gigahash_per_second", "GH"}, {"terahash_per_second", "TH"}, {"petahash_per_second", "PH"},
 }
@@ -29,10 +29,9 @@ var braiinsWindows = []struct {
 	span int64
 }{{"last_5s", windowNow}, {"last_15s", 15}, {"last_30s", 30}, {"last_1m", windowMinute}, {"last_5m", 300}, {"last_15m", 900}, {"last_30m", 1800}, {"last_1h", 3600}, {"last_24h", 86400}, {"since_restart", windowSinceStart}}
 
-// readBraiinsREST reads miner/stats, miner/details, miner/hw/hashboards,
-// cooling/state, performance/tuner-state and miner/errors; it reports false
-// where a reply is none of them.
-func (b *builder) readBraiinsREST(v lenient.Value) bool {
+// readBraiinsREST reads a reply of the Braiins OS REST API, such as miner/stats, miner/details or
+// cooling/state. It returns false if v is no such reply.
+func (b *reportBuilder) readBraiinsREST(v lenient.Value) bool {
 	if isEnvelope(v) {
 		return false
 	}
@@ -40,23 +39,23 @@ func (b *builder) readBraiinsREST(v lenient.Value) bool {
 	if groups := v.Get("pool_groups"); groups.Kind == lenient.Array {
 		return b.readBraiinsPools(groups)
 	}
-	ours := false
+	isBraiins := false
 	for _, key := range []string{"miner_stats", "power_stats", "pool_stats", "bos_version", "miner_identity", "sticker_hashrate", "mode_state", "overall_tuner_state", "highest_temperature", "tunermode", "tuner_constraints"} {
-		ours = ours || v.Has(key)
+		isBraiins = isBraiins || v.Has(key)
 	}
-	ours = ours || v.Path("hashboards", "id").Str() != "" // Other firmware numbers its boards with "index".
+	isBraiins = isBraiins || v.Path("hashboards", "id").Str() != "" // Other firmware numbers its boards with "index".
 	phase := v.Path("status", "status")
-	ours = ours || phase.Kind == lenient.Object || (v.Has("mac_address") && v.Has("default_gateway")) // The last condition matches the network page.
+	isBraiins = isBraiins || phase.Kind == lenient.Object || (v.Has("mac_address") && v.Has("default_gateway")) // The last condition matches the network page.
 	list := v.Get("errors")
-	if !ours && (list.Kind != lenient.Array || v.Has("STATUS")) {
+	if !isBraiins && (list.Kind != lenient.Array || v.Has("STATUS")) {
 		return false
 	}
 	b.suggestFamily(Braiins)
 	b.recognized = true
 	b.readBraiinsStats(v)
 	b.readBraiinsDetails(v)
-	b.readBraiinsPhase(phase)
-	b.readBraiinsPhase(v.Path("detailed_status", "status")) // Newer releases include this in miner/details.
+	b.readBraiinsState(phase)
+	b.readBraiinsState(v.Path("detailed_status", "status")) // Newer releases include this in miner/details.
 	b.readBraiinsBoards(v.Get("hashboards").List())
 	for i, f := range v.Get("fans").List() {
 		percent := lenient.Value{}
@@ -115,8 +114,9 @@ func snakeKey(key string) string {
 // braiinsPauseStates maps the harmless reasons for a stop to states. Any other reason is a fault.
 var braiinsPauseStates = map[string]State{"user_pause": StateAsleep, "dps_cooldown": StateAsleep, "unspecified": StateIdle}
 
-// readBraiinsPhase reads miner/status/detailed: {"stopped": {"reason": {"user_pause": {}}}}.
-func (b *builder) readBraiinsPhase(phase lenient.Value) {
+// readBraiinsState sets the miner's state from a Braiins OS status object, such as {"stopped": {"reason":
+// {"user_pause": {}}}}. A stop for an unexpected reason becomes a fault.
+func (b *reportBuilder) readBraiinsState(phase lenient.Value) {
 	for _, m := range phase.Members {
 		switch m.Key {
 		case "running":
@@ -148,7 +148,7 @@ func firstNonEmpty(a, b lenient.Value) lenient.Value {
 	return b
 }
 
-func (b *builder) readBraiinsStats(v lenient.Value) {
+func (b *reportBuilder) readBraiinsStats(v lenient.Value) {
 	stats := v.Get("miner_stats")
 	for _, s := range braiinsWindows {
 		if f, unit := braiinsRate(stats.Get("real_hashrate").Get(s.key)); unit != "" {
@@ -170,8 +170,8 @@ var braiinsStates = map[string]State{
 	"miner_status_not_started": StateIdle, "miner_status_normal": StateMining, "miner_status_paused": StateAsleep, "miner_status_suspended": StateAsleep, "miner_status_restricted": StateStarting,
 }
 
-func (b *builder) readBraiinsDetails(v lenient.Value) {
-	// The release's name replaces the API's version number.
+func (b *reportBuilder) readBraiinsDetails(v lenient.Value) {
+	// The name of the Braiins OS release overwrites any version that the cgminer API reported.
 	if text := Sanitize(cmp.Or(v.Path("bos_version", "current").Str(), StringValue(v.Get("bos_version"))), MaxTextBytes); text != "" {
 		b.Version = text
 	}
@@ -180,7 +180,7 @@ func (b *builder) readBraiinsDetails(v lenient.Value) {
 	b.setSerial(v.Get("serial_number").Str())
 	b.setMAC("mac_address", v.Get("mac_address").Str())
 	setIfEmpty(&b.Hostname, v.Get("hostname").Str())
-	if age := v.Get("bosminer_uptime_s"); age.Str() != "0" { // Zero means that it is not running.
+	if age := v.Get("bosminer_uptime_s"); age.Str() != "0" { // An uptime of zero means that the mining software is not running.
 		b.setElapsed("bosminer_uptime_s", age)
 	}
 	if f, unit := braiinsRate(v.Get("sticker_hashrate")); unit != "" && b.Nominal == nil {
@@ -195,7 +195,7 @@ func (b *builder) readBraiinsDetails(v lenient.Value) {
 }
 
 // readBraiinsBoards reads the boards, whose rates add up to the device's.
-func (b *builder) readBraiinsBoards(boards []lenient.Value) {
+func (b *reportBuilder) readBraiinsBoards(boards []lenient.Value) {
 	total, reported := int64(0), 0
 	for i, h := range boards[:min(len(boards), maxListItems)] {
 		if board := b.readBraiinsBoard(i, h); board.Rate >= 0 || board.Status == "disabled" {
@@ -207,10 +207,10 @@ func (b *builder) readBraiinsBoards(boards []lenient.Value) {
 	}
 }
 
-func (b *builder) readBraiinsBoard(i int, h lenient.Value) Board {
+func (b *reportBuilder) readBraiinsBoard(i int, h lenient.Value) Board {
 	index := boardIndex(h.Get("id"), 100, i)
-	board := b.board(index)
-	if n, ok := chipCount(h.Get("chips_count")); ok {
+	board := b.findOrAddBoard(index)
+	if n, ok := parseChipCount(h.Get("chips_count")); ok {
 		board.Chips = n
 	}
 	for _, window := range []string{"last_5s", "last_1m", "last_15m"} {
@@ -234,8 +234,8 @@ func (b *builder) readBraiinsBoard(i int, h lenient.Value) Board {
 	return *board
 }
 
-// readBraiinsPools reads the list of pool groups.
-func (b *builder) readBraiinsPools(v lenient.Value) bool {
+// readBraiinsPools reads the pools from a Braiins OS list of pool groups, and reports whether v has a group.
+func (b *reportBuilder) readBraiinsPools(v lenient.Value) bool {
 	found := false
 	for _, group := range v.Items {
 		pools := group.Get("pools")
@@ -257,17 +257,17 @@ func (b *builder) readBraiinsPools(v lenient.Value) bool {
 				status = map[bool]string{true: "alive", false: "dead"}[p.Get("alive").True()]
 			}
 			b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("url").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Status: status, Active: p.Get("active").True(),
-				Priority: int64(len(b.Pools)), Accepted: shareCount(p.Path("stats", "accepted_shares")), Rejected: shareCount(p.Path("stats", "rejected_shares"))})
+				Priority: int64(len(b.Pools)), Accepted: parseShareCount(p.Path("stats", "accepted_shares")), Rejected: parseShareCount(p.Path("stats", "rejected_shares"))})
 		}
 	}
 	return found
 }
 
-// readBraiinsChild reads one board of a GraphQL answer.
-func (b *builder) readBraiinsChild(i int, c lenient.Value) {
+// readBraiinsGraphQLBoard reads one board of a GraphQL answer.
+func (b *reportBuilder) readBraiinsGraphQLBoard(i int, c lenient.Value) {
 	i = boardIndex(c.Get("name"), 100, i)
-	board := b.board(i)
-	if n, ok := chipCount(c.Path("hwDetails", "chips")); ok {
+	board := b.findOrAddBoard(i)
+	if n, ok := parseChipCount(c.Path("hwDetails", "chips")); ok {
 		board.Chips = n
 	}
 	if milli, ok := parseRate(cmp.Or(c.Path("realHashrate", "mhs5S").Str(), c.Path("realHashrate", "mhs1M").Str()), "MH"); ok && milli >= 0 && milli <= maxRate {
@@ -282,9 +282,8 @@ func (b *builder) readBraiinsChild(i int, c lenient.Value) {
 	}
 }
 
-// readBraiinsGraph reads the GraphQL answers of releases before 25, however much
-// of the tree was asked for.
-func (b *builder) readBraiinsGraph(v lenient.Value) {
+// readBraiinsGraphQL reads a GraphQL reply of Braiins OS before release 25. Any field may be absent.
+func (b *reportBuilder) readBraiinsGraphQL(v lenient.Value) {
 	b.suggestFamily(Braiins)
 	b.recognized = true
 	bos, info := v.Get("bos"), v.Path("bosminer", "info")
@@ -308,7 +307,7 @@ func (b *builder) readBraiinsGraph(v lenient.Value) {
 	}
 	for i, c := range solver.Get("childSolvers").List() {
 		if i < maxListItems {
-			b.readBraiinsChild(i, c)
+			b.readBraiinsGraphQLBoard(i, c)
 		}
 	}
 	b.readBraiinsPools(v.Path("bosminer", "config", "groups"))

@@ -15,42 +15,42 @@ import (
 // These are the plausible ranges and other limits. A value outside its range is a firmware error and
 // is dropped.
 const (
-	minMilliC        = -40_000          // A miner may stand in a container in winter.
-	maxMilliC        = 150_000          // No chip survives more, and 255 °C is a bus error.
-	maxRPM           = 30_000           // The small fans of power supplies reach 25,000.
-	maxMilliW        = 30_000_000       // The largest hydro units draw 12 kW.
-	maxRate          = 2e15 * 1000      // The unit is millihashes/s. The largest hydro units reach 1.2 PH/s.
-	maxElapsed       = 20 * 365 * 86400 // The unit is seconds.
-	maxShares        = 100              // This is per second, and pools aim at one share in several seconds.
-	windowNow        = 5                // The shortest average covers this many seconds.
-	windowRealTime   = 6                // This stands for the rate that firmware calls real time.
-	windowMinute     = 60               // This is the longest average that still shows the present.
-	windowSinceStart = int64(1) << 40   // This stands for the average since the start.
-	settleSeconds    = 60               // Rates are unreliable for this long after a start.
-	MaxTextBytes     = 128              // MaxTextBytes limits every text that comes from a miner.
-	maxListItems     = 64               // This limits the numbers of boards, fans, pools and errors.
-	chainOffset      = 1000             // This is added to chain numbers until mergeBoards runs.
+	minMilliC          = -40_000          // A miner may stand in a container in winter.
+	maxMilliC          = 150_000          // No chip survives more, and 255 °C is a bus error.
+	maxRPM             = 30_000           // The small fans of power supplies reach 25,000.
+	maxMilliW          = 30_000_000       // The largest hydro units draw 12 kW.
+	maxRate            = 2e15 * 1000      // The unit is millihashes/s. The largest hydro units reach 1.2 PH/s.
+	maxUptimeSeconds   = 20 * 365 * 86400 // The unit is seconds.
+	maxSharesPerSecond = 100              // The unit is shares/s. Pools aim at one share in several seconds.
+	windowNow          = 5                // The shortest average covers this many seconds.
+	windowRealTime     = 6                // This nominal length in seconds marks the average that firmware calls real time.
+	windowMinute       = 60               // An average over at most this many seconds is treated as the current rate.
+	windowSinceStart   = int64(1) << 40   // This length, above all others, marks the average since the miner started.
+	settleSeconds      = 60               // Rates are unreliable for this long after a start.
+	MaxTextBytes       = 128              // MaxTextBytes limits every text that comes from a miner.
+	maxListItems       = 64               // This limits the numbers of boards, fans, pools and errors.
+	chainOffset        = 1000             // This is added to bmminer's board numbers to keep them apart from others until mergeBoards runs.
 )
 
-// builder collects the values of all replies. Its finish method validates them and returns the Report.
-type builder struct {
+// reportBuilder collects the values of all replies. Its finish method validates them and returns the Report.
+type reportBuilder struct {
 	Report
 	rates            []rateCandidate
 	unit             string // This is the miner's rate_unit, if it has one.
-	fallbackModel    string // This applies if no better source names the model.
+	fallbackModel    string // This model name is used if no reply states the model.
 	sharesCounted    bool   // A share counter is above zero.
 	refusals         []string
 	recognized       bool     // Some part of a reply was recognised.
-	statusText       string   // This is the message of a reply that was no error.
-	unknownKeys      []string // These keys are quoted if no reply is recognised.
+	statusText       string   // This is the status message of a successful reply.
+	unknownKeys      []string // The error lists these keys if no reply is recognised.
 	unrecognized     []lenient.Value
 	replies          []lenient.Value
-	avalonFields     []bracket // These are the fields of an Avalon's bracket strings.
-	bmminerLabels    bool      // The summary uses bmminer's labels.
-	blankRate        bool      // A rate's field is present but empty.
-	truncated        bool      // The current reply is cut off, so sums of its parts are invalid.
-	supplyConsistent bool      // A supply's volts, amperes and watts agree.
-	liquidCooled     bool      // The miner says that it has no fans.
+	avalonFields     []avalonField // These are the fields of an Avalon's bracket strings.
+	bmminerLabels    bool          // The summary has the keys "GHS 5s" and "GHS av", as bmminer's does.
+	blankRate        bool          // A rate's field is present but empty.
+	truncated        bool          // The current reply is cut off, so sums of its parts are invalid.
+	supplyConsistent bool          // A supply's volts, amperes and watts agree.
+	liquidCooled     bool          // The miner says that it has no fans.
 	expectedFans     int64
 	expectedBoards   int // The miner reports this number of boards.
 	powers           []Power
@@ -65,12 +65,12 @@ type rateCandidate struct {
 	window       int64 // The average covers this many seconds.
 	text         string
 	unit         string // The unit is H, KH, MH, GH, TH, PH or kSol.
-	explicitUnit bool   // The miner stated the unit, so it is more reliable than a key's label.
+	explicitUnit bool   // The miner stated the unit. Otherwise it comes from the key's name and may be wrong.
 	source       string
 	milli        int64
 }
 
-func (b *builder) warn(field, value, reason string, args ...any) {
+func (b *reportBuilder) warn(field, value, reason string, args ...any) {
 	w := Warning{Field: field, Value: Sanitize(value, 64), Reason: fmt.Sprintf(reason, args...)}
 	if len(b.Warnings) < maxListItems && !slices.Contains(b.Warnings, w) {
 		b.Warnings = append(b.Warnings, w)
@@ -101,21 +101,21 @@ func setIfEmpty(to *string, v string) {
 
 // setSerial sets the serial number. It ignores placeholders such as "no miner id now" and "0000",
 // which would give many miners the same UUID.
-func (b *builder) setSerial(text string) {
+func (b *reportBuilder) setSerial(text string) {
 	text = Sanitize(text, MaxTextBytes)
 	if text != "" && strings.ContainsAny(text, "0123456789") && strings.Trim(text, text[:1]) != "" {
 		setIfEmpty(&b.Serial, text)
 	}
 }
 
-// chipCount reads a number of chips, which must be below 10,000.
-func chipCount(v lenient.Value) (int64, bool) {
+// parseChipCount reads a number of chips, which must be below 10,000.
+func parseChipCount(v lenient.Value) (int64, bool) {
 	n, ok := v.Int()
 	return n, ok && n >= 0 && n < 10_000
 }
 
-// number reads a value in thousandths. It warns if the value is present but not a number.
-func (b *builder) number(field string, v lenient.Value) (int64, bool) {
+// parseMilli parses a field's value and returns it in thousandths. It warns if the value is not a number.
+func (b *reportBuilder) parseMilli(field string, v lenient.Value) (int64, bool) {
 	text := v.Str()
 	if text == "" || text == "-" || strings.EqualFold(text, "n/a") {
 		return 0, false
@@ -148,7 +148,7 @@ func stripThousands(text string) string {
 	return text
 }
 
-// parseWithUnit reads "3250 W" and "3,250.5" in thousandths.
+// parseWithUnit parses a number such as "3250 W" or "3,250.5" and returns it in thousandths.
 func parseWithUnit(text string) (int64, bool) {
 	figure, unit := splitUnit(text)
 	figure = stripThousands(figure)
@@ -168,10 +168,10 @@ func splitUnit(text string) (figure, unit string) {
 
 // addTemperature adds the sensor values of one field, and reports whether any was valid. Zero means an
 // empty slot or a silent sensor. Some firmware reports thousandths of a degree.
-func (b *builder) addTemperature(location string, board *int, source string, readings ...lenient.Value) bool {
+func (b *reportBuilder) addTemperature(location string, board *int, source string, readings ...lenient.Value) bool {
 	t := Temperature{Location: location, Board: board, Source: source}
 	for _, v := range readings {
-		n, ok := b.number(source, v)
+		n, ok := b.parseMilli(source, v)
 		if thousandths := n / 1000; thousandths >= 10_000 && thousandths <= maxMilliC && thousandths != 1<<15-1 && thousandths != 1<<16-1 {
 			n = thousandths
 		}
@@ -204,7 +204,7 @@ func (b *builder) addTemperature(location string, board *int, source string, rea
 }
 
 // addRequiredTemperature is like addTemperature, but warns about a zero.
-func (b *builder) addRequiredTemperature(location, source string, v lenient.Value) {
+func (b *reportBuilder) addRequiredTemperature(location, source string, v lenient.Value) {
 	if n, ok := v.Milli(); ok && n == 0 {
 		b.warn(source, v.Str(), "the sensor gives no reading")
 		return
@@ -212,16 +212,16 @@ func (b *builder) addRequiredTemperature(location, source string, v lenient.Valu
 	b.addTemperature(location, nil, source, v)
 }
 
-func (b *builder) addFan(name, source string, rpm, percent lenient.Value) {
+func (b *reportBuilder) addFan(name, source string, rpm, percent lenient.Value) {
 	f := Fan{Name: name, RPM: -1, Percent: -1}
-	if n, ok := b.number(source, rpm); ok {
+	if n, ok := b.parseMilli(source, rpm); ok {
 		if n < 0 || n/1000 > maxRPM {
 			b.warn(source, rpm.Str(), "outside 0 to %d revolutions per minute", maxRPM)
 		} else {
 			f.RPM = n / 1000
 		}
 	}
-	switch n, ok := b.number(source, percent); {
+	switch n, ok := b.parseMilli(source, percent); {
 	case !ok || n < 0 || n/1000 > maxRPM:
 	case n <= 100_000:
 		f.Percent = n / 1000
@@ -247,15 +247,15 @@ func (b *builder) addFan(name, source string, rpm, percent lenient.Value) {
 }
 
 // addPower adds a power value that is given in watts.
-func (b *builder) addPower(source string, v lenient.Value, estimated bool) {
-	n, ok := b.number(source, v)
+func (b *reportBuilder) addPower(source string, v lenient.Value, estimated bool) {
+	n, ok := b.parseMilli(source, v)
 	if !ok {
 		return
 	}
 	b.addMilliwatts(source, v.Str(), n, estimated)
 }
 
-func (b *builder) addMilliwatts(source, text string, n int64, estimated bool) {
+func (b *reportBuilder) addMilliwatts(source, text string, n int64, estimated bool) {
 	if n < 0 || n > maxMilliW {
 		b.warn(source, text, "outside 0 to %d W: not measured", maxMilliW/1000)
 		return
@@ -269,8 +269,8 @@ func (b *builder) addMilliwatts(source, text string, n int64, estimated bool) {
 	b.powers = append(b.powers, p)
 }
 
-func (b *builder) setPowerLimit(source string, v lenient.Value) {
-	n, ok := b.number(source, v)
+func (b *reportBuilder) setPowerLimit(source string, v lenient.Value) {
+	n, ok := b.parseMilli(source, v)
 	if !ok || b.PowerLimit != nil {
 		return
 	}
@@ -282,21 +282,21 @@ func (b *builder) setPowerLimit(source string, v lenient.Value) {
 }
 
 // setElapsed sets the uptime. The last value wins, because it belongs to the latest rates.
-func (b *builder) setElapsed(source string, v lenient.Value) {
-	n, ok := b.number(source, v)
+func (b *reportBuilder) setElapsed(source string, v lenient.Value) {
+	n, ok := b.parseMilli(source, v)
 	switch {
 	case !ok:
-	case n < 0 || n/1000 > maxElapsed:
+	case n < 0 || n/1000 > maxUptimeSeconds:
 		b.warn(source, v.Str(), "outside 0 to 20 years")
-	case n == 0 && b.Elapsed != nil: // This section leaves the field unset.
+	case n == 0 && b.Elapsed != nil: // A zero does not overwrite the uptime from another section of the reply.
 	default:
 		b.Elapsed = new(n / 1000)
 		b.recognized = true
 	}
 }
 
-// setCounter sets a counter. validateShares checks it later, when the uptime is known.
-func (b *builder) setCounter(to **int64, source string, v lenient.Value) {
+// setCounter stores a share or error count in *to. validateShares checks it later, when the uptime is known.
+func (b *reportBuilder) setCounter(to **int64, source string, v lenient.Value) {
 	if v.Str() == "" {
 		return
 	}
@@ -318,8 +318,8 @@ func (b *builder) setCounter(to **int64, source string, v lenient.Value) {
 // prefixExponents maps the prefix of a rate's unit to a power of ten.
 var prefixExponents = map[string]int{"": 0, "K": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
 
-// unitName normalises units such as "GH/s", "GHS" and "ksol" to GH or kSol.
-func unitName(unit string) string {
+// normalizeUnit normalises units such as "GH/s", "GHS" and "ksol" to GH or kSol.
+func normalizeUnit(unit string) string {
 	unit = strings.TrimSuffix(strings.TrimSuffix(strings.ToUpper(strings.TrimSpace(unit)), "/S"), "S")
 	if prefix, ok := strings.CutSuffix(strings.TrimSuffix(unit, "OL"), "S"); ok {
 		return strings.Replace(prefix, "K", "k", 1) + "Sol"
@@ -329,7 +329,7 @@ func unitName(unit string) string {
 
 // parseRate reads a rate in milli-hashes/s.
 func parseRate(text, unit string) (int64, bool) {
-	prefix := strings.TrimSuffix(strings.TrimSuffix(unitName(unit), "Sol"), "H")
+	prefix := strings.TrimSuffix(strings.TrimSuffix(normalizeUnit(unit), "Sol"), "H")
 	e, ok := prefixExponents[strings.ToUpper(prefix)]
 	if !ok {
 		return 0, false
@@ -337,23 +337,24 @@ func parseRate(text, unit string) (int64, bool) {
 	return lenient.Fixed(text, e+3)
 }
 
-// addRate adds a candidate for the hashrate. A unit with "/s" was stated by the miner. A unit without
-// it comes from a label, which may be wrong. If a field repeats, its last value wins.
-func (b *builder) addRate(group int, window int64, unit, source string, v lenient.Value) {
+// addRate records a reported hashrate, averaged over window seconds, as a candidate for the report. Group 0 is
+// the miner's total and group 1 a sum of its boards. A unit with "/s" was stated by the miner; any other comes
+// from a key's name and may be wrong. If a field repeats, its last value wins.
+func (b *reportBuilder) addRate(group int, window int64, unit, source string, v lenient.Value) {
 	if group == 1 && b.truncated {
 		return
 	}
 	text := stripThousands(v.Str())
 	if figure, own := splitUnit(text); own != "" {
 		if _, ok := parseRate(figure, own); ok { // The value includes its unit, as in "95.5 TH/s".
-			text, unit = figure, unitName(own)+"/s"
+			text, unit = figure, normalizeUnit(own)+"/s"
 		}
 	}
-	if _, ok := b.number(source, textValue(text)); !ok {
+	if _, ok := b.parseMilli(source, textValue(text)); !ok {
 		return
 	}
 	b.recognized = true
-	c := rateCandidate{group: group, window: window, text: text, unit: unitName(unit), explicitUnit: strings.HasSuffix(unit, "/s"), source: source}
+	c := rateCandidate{group: group, window: window, text: text, unit: normalizeUnit(unit), explicitUnit: strings.HasSuffix(unit, "/s"), source: source}
 	for i := range b.rates {
 		if b.rates[i].source == source && b.rates[i].group == group {
 			b.rates[i] = c
@@ -363,9 +364,9 @@ func (b *builder) addRate(group int, window int64, unit, source string, v lenien
 	b.rates = append(b.rates, c)
 }
 
-// addWorkUtility adds the hashrate implied by the number of difficulty-1 shares a minute.
-func (b *builder) addWorkUtility(source string, v lenient.Value) {
-	n, ok := b.number(source, v)
+// addWorkUtility derives a hashrate from cgminer's work utility, the difficulty-1 shares per minute.
+func (b *reportBuilder) addWorkUtility(source string, v lenient.Value) {
+	n, ok := b.parseMilli(source, v)
 	if !ok || n <= 0 {
 		return
 	}
@@ -385,8 +386,8 @@ func boardIndex(v lenient.Value, limit int64, fallback int) int {
 	return fallback
 }
 
-// board finds or adds a board.
-func (b *builder) board(index int) *Board {
+// findOrAddBoard returns the report's hash board with the given index, and adds it if it is new.
+func (b *reportBuilder) findOrAddBoard(index int) *Board {
 	for i := range b.Boards {
 		if b.Boards[i].Index == index {
 			return &b.Boards[i]
@@ -400,10 +401,10 @@ func (b *builder) board(index int) *Board {
 	return &b.Boards[len(b.Boards)-1]
 }
 
-func (b *builder) addFault(code, text, source string) { b.addDatedFault(code, text, source, "") }
+func (b *reportBuilder) addFault(code, text, source string) { b.addDatedFault(code, text, source, "") }
 
 // addDatedFault adds a fault with the miner's timestamp, which is a date or a Unix time.
-func (b *builder) addDatedFault(code, text, source, at string) {
+func (b *reportBuilder) addDatedFault(code, text, source, at string) {
 	if seconds, err := strconv.ParseInt(at, 10, 64); err == nil && seconds > 1e9 && seconds < 1e10 {
 		at = time.Unix(seconds, 0).UTC().Format(time.RFC3339)
 	} else if !strings.ContainsAny(at, "-:/") {
@@ -417,7 +418,7 @@ func (b *builder) addDatedFault(code, text, source, at string) {
 }
 
 // setMAC sets the MAC address if it is valid and none is known yet.
-func (b *builder) setMAC(source, text string) {
+func (b *reportBuilder) setMAC(source, text string) {
 	if text == "" || b.MAC != "" {
 		return
 	}
@@ -452,8 +453,8 @@ func StringValue(v lenient.Value) string {
 	return ""
 }
 
-// shareCount returns a number of shares, or -1 if it is unknown.
-func shareCount(v lenient.Value) int64 {
+// parseShareCount returns a number of shares, or -1 if it is unknown.
+func parseShareCount(v lenient.Value) int64 {
 	if n, ok := v.Int(); ok && n >= 0 && n < 1e12 {
 		return n
 	}

@@ -5,17 +5,18 @@ import (
 	"slices"
 )
 
-// Continues reports whether the miner is in the same state as in an earlier report. A rate that has
-// doubled or halved counts as a change, since only a full reading can rule out a different unit.
+// Continues reports whether r appears to describe the same miner in the same state as an earlier report. A
+// hashrate that has more than doubled or halved is a change, because the unit may differ and only a full
+// reading can rule that out.
 func (r *Report) Continues(before *Report) bool {
 	if r.MAC != "" && before.MAC != "" && r.MAC != before.MAC {
 		return false // Another miner has the address.
 	}
 	if r.Elapsed != nil && before.Elapsed != nil && *r.Elapsed < *before.Elapsed {
-		return false // It has restarted or is another miner.
+		return false // The uptime has fallen, so the miner has restarted or is a different one.
 	}
 	if len(r.Pools) > 0 && len(before.Pools) > 0 && !slices.ContainsFunc(before.Pools, func(p Pool) bool { return p.User == r.Pools[0].User }) {
-		return false // Only the MAC can show whether the worker or the miner has changed.
+		return false // The pool user has changed. Only a reading with the MAC can show whether this is the same miner.
 	}
 	if r.Hashrate == nil || before.Hashrate == nil || r.MayHash() != before.MayHash() || r.State != before.State {
 		return false
@@ -53,7 +54,7 @@ func (r *Report) FillFrom(before *Report) {
 	if len(r.Pools) == 0 {
 		r.Pools = before.Pools
 	}
-	for _, e := range before.Errors { // A fault stays until a full reading lacks it.
+	for _, e := range before.Errors { // Earlier faults are kept until a full reading no longer reports them.
 		if !slices.Contains(r.Errors, e) && (e.Source != boardFaultSource || len(now.Boards) == 0) {
 			r.Errors = append(slices.Clip(r.Errors), e)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // readDevs reads the DEVS section, which lists boards with their own rates.
-func (b *builder) readDevs(items []lenient.Value) {
+func (b *reportBuilder) readDevs(items []lenient.Value) {
 	type sum struct {
 		milli int64
 		count int
@@ -28,10 +28,10 @@ func (b *builder) readDevs(items []lenient.Value) {
 			}
 		}
 		b.readDeviceName(v.Get("Name").Str())
-		if isPlaceholder(v) {
+		if isPlaceholderBoard(v) {
 			continue
 		}
-		board := b.board(index)
+		board := b.findOrAddBoard(index)
 		boards++
 		switch s := v.Get("Status").Str(); {
 		case v.Get("Enabled").Str() == "N":
@@ -47,20 +47,20 @@ func (b *builder) readDevs(items []lenient.Value) {
 		if v.Has("Fan Speed") || v.Has("Fan Percent") || v.Has("fanspeed") { // GPUs and Goldshell miners have these keys.
 			b.addFan(strconv.Itoa(index), "Fan Speed", firstNonEmpty(v.Get("Fan Speed"), v.Get("fanspeed")), v.Get("Fan Percent"))
 		}
-		switch { // These families reveal themselves only by their keys.
+		switch { // Whatsminer and Innosilicon can be recognised here only by their special keys.
 		case v.Has("Effective Chips") && v.Has("Chip Temp Max"):
 			b.suggestFamily(Whatsminer)
 		case v.Has("VidOptimal"):
 			b.suggestFamily(Innosilicon)
 		}
-		if n, ok := chipCount(v.Get("Effective Chips")); ok {
+		if n, ok := parseChipCount(v.Get("Effective Chips")); ok {
 			board.Chips = n
 		}
-		rates := map[int64]int64{} // These are the board's rates by window.
+		rates := map[int64]int64{} // This maps an averaging period in seconds to the board's hashrate.
 		for _, m := range v.Members {
-			unit, window, ok := rateKey(m.Key)
+			unit, window, ok := parseRateKey(m.Key)
 			if !ok {
-				if n, ok := rateWithUnit(m, v.Get("Unit").Str()); ok {
+				if n, ok := parseRateMember(m, v.Get("Unit").Str()); ok {
 					withUnit = sum{withUnit.milli + n, withUnit.count + 1}
 				}
 				continue
@@ -78,13 +78,13 @@ func (b *builder) readDevs(items []lenient.Value) {
 		for _, window := range slices.Sorted(maps.Keys(rates)) {
 			board.longAverage = rates[window]
 		}
-		// A rate of zero over seconds is ignored if the minute's average is positive.
+		// The board gets its shortest average. If that is zero, a longer one of up to a minute replaces it.
 		for i, window := range slices.Sorted(maps.Keys(rates)) {
 			if i == 0 || (board.Rate == 0 && window <= windowMinute) {
 				board.Rate = rates[window]
 			}
 		}
-		if age := v.Get("Device Elapsed"); b.Elapsed == nil && age.Str() != "0" { // Zero means that it is not running.
+		if age := v.Get("Device Elapsed"); b.Elapsed == nil && age.Str() != "0" { // An uptime of zero means that the board is not running.
 			b.setElapsed("Device Elapsed", age)
 		}
 	}
@@ -99,14 +99,14 @@ func (b *builder) readDevs(items []lenient.Value) {
 	slices.SortStableFunc(b.rates, func(x, y rateCandidate) int { return strings.Compare(x.source, y.source) })
 }
 
-// isPlaceholder reports whether a DEVS item stands for all boards and has no rates, like "BTM_SOC" of
+// isPlaceholderBoard reports whether a DEVS item stands for all boards and has no rates, like "BTM_SOC" of
 // newer Antminers.
-func isPlaceholder(v lenient.Value) bool {
+func isPlaceholderBoard(v lenient.Value) bool {
 	if !strings.HasPrefix(v.Get("Name").Str(), "BTM_SOC") {
 		return false
 	}
 	for _, m := range v.Members {
-		if _, _, ok := rateKey(m.Key); !ok {
+		if _, _, ok := parseRateKey(m.Key); !ok {
 			continue
 		}
 		if n, ok := m.Value.Milli(); ok && n != 0 {
@@ -116,8 +116,8 @@ func isPlaceholder(v lenient.Value) bool {
 	return true
 }
 
-// rateWithUnit reads "Hash Rate" with its "Unit" beside it.
-func rateWithUnit(m lenient.Member, unit string) (milli int64, ok bool) {
+// parseRateMember parses a "Hash Rate" member in the given unit. It returns false for any other member.
+func parseRateMember(m lenient.Member, unit string) (milli int64, ok bool) {
 	if normalizeKey(m.Key) != "hashrate" || unit == "" {
 		return 0, false
 	}
@@ -127,7 +127,7 @@ func rateWithUnit(m lenient.Member, unit string) (milli int64, ok bool) {
 
 func windowName(window int64) string {
 	best := ""
-	for name, s := range windows {
+	for name, s := range windowSecondsByName {
 		if s == window && (best == "" || name < best) {
 			best = name
 		}
@@ -135,14 +135,14 @@ func windowName(window int64) string {
 	return best
 }
 
-func (b *builder) readDevDetails(items []lenient.Value) {
+func (b *reportBuilder) readDevDetails(items []lenient.Value) {
 	for i, v := range items {
 		b.setModel(v.Get("Model").Str())
 		b.suggestFamily(DetectFamily(v.Get("Driver").Str()))
 		b.readDeviceName(v.Get("Name").Str())
 		index := boardIndex(v.Get("ID"), 1000, i)
-		if n, ok := chipCount(v.Get("Chips")); ok {
-			b.board(index).Chips = n
+		if n, ok := parseChipCount(v.Get("Chips")); ok {
+			b.findOrAddBoard(index).Chips = n
 		}
 	}
 }
@@ -157,8 +157,8 @@ var deviceNames = []struct {
 	{"BSD", CGMiner, "GekkoScience 2Pac"}, {"GSH", CGMiner, "GekkoScience NewPac"}, {"GSI", CGMiner, "GekkoScience R606"}, {"GSF", CGMiner, "GekkoScience CompacF"},
 }
 
-// readDeviceName reads the name of a device in DEVS and DEVDETAILS.
-func (b *builder) readDeviceName(name string) {
+// readDeviceName infers the firmware family and a fallback model from a cgminer device name such as "BTM".
+func (b *reportBuilder) readDeviceName(name string) {
 	b.suggestFamily(DetectFamily(name))
 	for _, n := range deviceNames {
 		if strings.HasPrefix(name, n.prefix) {

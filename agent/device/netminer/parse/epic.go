@@ -22,19 +22,19 @@ var epicStates = []struct {
 
 // EPICState returns the state that an ePIC summary names.
 func EPICState(summary lenient.Value) State {
-	b := &builder{}
+	b := &reportBuilder{}
 	b.readEPIC(summary)
 	return b.State
 }
 
-func (b *builder) readEPIC(v lenient.Value) {
+func (b *reportBuilder) readEPIC(v lenient.Value) {
 	b.suggestFamily(EPIC)
 	b.recognized = true
 	b.setModel(v.Get("Model").Str())
 	setIfEmpty(&b.Hostname, v.Get("Hostname").Str())
 	setIfEmpty(&b.Version, strings.TrimPrefix(v.Get("Software").Str(), "PowerPlay-BM "))
 	b.setMAC("mac_address", cmp.Or(v.Path("dhcp", "mac_address").Str(), v.Path("static", "mac_address").Str()))
-	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Path("Mining", "Algorithm").Str()))
+	b.Algorithm = cmp.Or(b.Algorithm, normalizeAlgorithm(v.Path("Mining", "Algorithm").Str()))
 	status := strings.ToLower(v.Path("Status", "Operating State").Str())
 	for _, s := range epicStates {
 		if strings.Contains(status, s.word) {
@@ -67,10 +67,10 @@ func (b *builder) readEPIC(v lenient.Value) {
 }
 
 // readEPICBoards reads the boards. A board's rate is the first item of its list Hashrate.
-func (b *builder) readEPICBoards(boards []lenient.Value) {
+func (b *reportBuilder) readEPICBoards(boards []lenient.Value) {
 	total, reported := int64(0), 0
 	for i, h := range boards[:min(len(boards), maxListItems)] {
-		board := b.board(boardIndex(h.Get("Index"), 100, i))
+		board := b.findOrAddBoard(boardIndex(h.Get("Index"), 100, i))
 		b.addTemperature("board", new(board.Index), "Temperature", h.Get("Temperature"))
 		rates := h.Get("Hashrate").List()
 		if len(rates) == 0 {
@@ -88,12 +88,12 @@ func (b *builder) readEPICBoards(boards []lenient.Value) {
 
 // readEPICDisabledBoards reads the boards that are installed but disabled. A person may have done
 // that, or the firmware after a failure.
-func (b *builder) readEPICDisabledBoards(v lenient.Value) {
+func (b *reportBuilder) readEPICDisabledBoards(v lenient.Value) {
 	for i, h := range v.Get("HBStatus").List() {
 		if i >= maxListItems || !h.Get("Detected").True() || !h.Has("Enabled") || h.Get("Enabled").True() {
 			continue
 		}
-		board := b.board(boardIndex(h.Get("Index"), 100, i))
+		board := b.findOrAddBoard(boardIndex(h.Get("Index"), 100, i))
 		board.Rate, board.Status = 0, "disabled"
 		if v.Get("Disable Board On Failure").True() && b.State == StateMining {
 			b.addFault("", "board "+strconv.Itoa(board.Index)+" is switched off, which is usual after a failure", "HBStatus")
@@ -101,7 +101,7 @@ func (b *builder) readEPICDisabledBoards(v lenient.Value) {
 	}
 }
 
-func (b *builder) readEPICPools(v lenient.Value) {
+func (b *reportBuilder) readEPICPools(v lenient.Value) {
 	current := v.Path("Stratum", "Current Pool").Str()
 	for i, p := range v.Get("StratumConfigs").List() {
 		if url := Sanitize(p.Get("pool").Str(), 256); url != "" && i < maxListItems {
@@ -113,15 +113,16 @@ func (b *builder) readEPICPools(v lenient.Value) {
 	}
 }
 
-// readEPICChips counts the chips in ePIC's lists of values for each chip.
-func (b *builder) readEPICChips(v lenient.Value) bool {
+// readEPICChips sets each board's chip count from an ePIC reply that lists one value for each chip. It reports
+// whether v is such a reply.
+func (b *reportBuilder) readEPICChips(v lenient.Value) bool {
 	for i, item := range v.Items[:min(len(v.Items), maxListItems)] {
 		chips := item.Get("Data")
 		if !item.Has("Index") || chips.Kind != lenient.Array {
 			return false
 		}
 		b.suggestFamily(EPIC)
-		b.board(boardIndex(item.Get("Index"), 100, i)).Chips = int64(min(len(chips.Items), 9999))
+		b.findOrAddBoard(boardIndex(item.Get("Index"), 100, i)).Chips = int64(min(len(chips.Items), 9999))
 	}
 	return len(v.Items) > 0
 }

@@ -39,7 +39,7 @@ const (
 	SealMiner   Family = "sealminer"
 )
 
-// Ability is one row of the capability matrix.
+// Ability describes how Sluice reads and controls the miners of one firmware family.
 type Ability struct {
 	Family   Family `json:"family"`
 	Make     string `json:"make"`
@@ -52,7 +52,7 @@ type Ability struct {
 	Login    string `json:"login"`   // Login names the credentials that control needs.
 }
 
-// Controllable reports whether any control is offered.
+// Controllable reports whether Sluice can change the settings of these miners, and not only read them.
 func (a Ability) Controllable() bool { return a.Sleep != "" }
 
 // Abilities returns the capability matrix that `sluice agent probe --models` prints. An empty field is
@@ -79,7 +79,7 @@ func (f Family) Controllable() bool { return controllable[f] }
 // NeedsLogin reports whether Sluice can control the family, but only with a login.
 func (f Family) NeedsLogin() bool { return f.Controllable() && f != AxeOS }
 
-// controllable is precomputed, because it is consulted for every miner several times a second.
+// controllable caches Family.Controllable, which is called for every miner several times a second.
 var controllable = func() map[Family]bool {
 	out := map[Family]bool{}
 	for _, a := range Abilities() {
@@ -88,9 +88,9 @@ var controllable = func() map[Family]bool {
 	return out
 }()
 
-// signatures map words in a miner's replies to a family. The more specific ones come first, because
+// familySignatures map words in a miner's replies to a family. The more specific ones come first, because
 // aftermarket firmware often keeps the maker's names.
-var signatures = []struct {
+var familySignatures = []struct {
 	text   string
 	family Family
 }{
@@ -104,17 +104,17 @@ var signatures = []struct {
 // DetectFamily returns the family of the first signature that occurs in a text, or "".
 func DetectFamily(text string) Family {
 	up := strings.ToUpper(text)
-	for _, s := range signatures {
-		if startsWord(up, s.text) {
+	for _, s := range familySignatures {
+		if hasWordWithPrefix(up, s.text) {
 			return s.family
 		}
 	}
 	return ""
 }
 
-// startsWord reports whether a word of the text begins with name. Thus "FLUXOS" does not match
+// hasWordWithPrefix reports whether a word of the text begins with name. Thus "FLUXOS" does not match
 // "LUXOS".
-func startsWord(text, name string) bool {
+func hasWordWithPrefix(text, name string) bool {
 	for at := 0; ; at++ {
 		i := strings.Index(text[at:], name)
 		if i < 0 {
@@ -144,7 +144,7 @@ func (f Family) Rank() int {
 }
 
 // suggestFamily sets the family if f is more specific than the current one.
-func (b *builder) suggestFamily(f Family) {
+func (b *reportBuilder) suggestFamily(f Family) {
 	if f != "" && f.Rank() < b.Family.Rank() {
 		b.Family = f
 	}
@@ -154,11 +154,11 @@ func (b *builder) suggestFamily(f Family) {
 type familyTraits struct {
 	maker     string // The family runs on this maker's hardware only.
 	firmware  string // This name is empty for a maker's stock firmware.
-	algorithm string // This algorithm applies if the model implies no other.
+	algorithm string // This mining algorithm is assumed unless the model implies another.
 	maxRate   int64  // No miner of the family reaches this many hashes/s with any algorithm.
 }
 
-var traits = map[Family]familyTraits{
+var traitsByFamily = map[Family]familyTraits{
 	Antminer:    {maker: "Antminer"},
 	Whatsminer:  {maker: "Whatsminer", algorithm: "sha256d"},
 	Braiins:     {firmware: "Braiins OS", algorithm: "sha256d"},
@@ -181,10 +181,10 @@ var traits = map[Family]familyTraits{
 }
 
 // Maker returns the maker of the hardware that the family runs on, or "" if there are several.
-func (f Family) Maker() string { return traits[f].maker }
+func (f Family) Maker() string { return traitsByFamily[f].maker }
 
 // resolveNames sets the final family, maker, model and firmware.
-func (b *builder) resolveNames() {
+func (b *reportBuilder) resolveNames() {
 	switch {
 	case b.Family != "":
 	case b.bmminerLabels:
@@ -194,7 +194,7 @@ func (b *builder) resolveNames() {
 	default:
 		b.Family = CGMiner
 	}
-	b.Model = modelName(cmp.Or(b.Model, b.fallbackModel))
+	b.Model = normalizeModelName(cmp.Or(b.Model, b.fallbackModel))
 	for _, f := range []Family{Whatsminer, SealMiner} { // These families omit the maker from the model.
 		if b.Family == f && b.Model != "" && !strings.HasPrefix(b.Model, f.Maker()+" ") {
 			b.Model = f.Maker() + " " + b.Model
@@ -207,7 +207,7 @@ func (b *builder) resolveNames() {
 	default:
 		b.Make = cmp.Or(b.Family.Maker(), makerOf(b.Model))
 	}
-	switch name := traits[b.Family].firmware; {
+	switch name := traitsByFamily[b.Family].firmware; {
 	case b.Firmware != "":
 	case name != "":
 		b.Firmware = name
@@ -225,8 +225,8 @@ func makerOf(model string) string {
 	return name
 }
 
-// modelName normalises a model's name.
-func modelName(s string) string {
+// normalizeModelName normalises a model's name.
+func normalizeModelName(s string) string {
 	s = strings.Join(strings.Fields(strings.NewReplacer("_", " ", "\t", " ").Replace(s)), " ")
 	// In "Antminer S19 (Vnish 1.2.0)" the part in brackets names the firmware.
 	if i := strings.IndexByte(s, '('); i > 0 {
@@ -250,7 +250,7 @@ func modelName(s string) string {
 }
 
 // readDescription reads the name and version of the API.
-func (b *builder) readDescription(v lenient.Value) {
+func (b *reportBuilder) readDescription(v lenient.Value) {
 	text := Sanitize(v.Str(), MaxTextBytes)
 	if text == "" {
 		return

@@ -11,7 +11,7 @@ import (
 
 // finish validates the collected values and returns the report. It chooses the hashrate and the power,
 // checks the counters, and infers the state.
-func (b *builder) finish() Report {
+func (b *reportBuilder) finish() Report {
 	b.mergeBoards()
 	b.resolveNames()
 	b.validateShares()
@@ -29,7 +29,7 @@ func (b *builder) finish() Report {
 }
 
 // validateShares drops counters that are too high for the uptime.
-func (b *builder) validateShares() {
+func (b *reportBuilder) validateShares() {
 	for _, c := range []struct {
 		name string
 		at   **int64
@@ -41,10 +41,10 @@ func (b *builder) validateShares() {
 		limit := int64(1e12)
 		if b.Elapsed != nil && c.name != "Hardware Errors" {
 			// Some firmware resets its uptime but not its counters.
-			limit = (*b.Elapsed + 86400) * maxShares
+			limit = (*b.Elapsed + 86400) * maxSharesPerSecond
 		}
 		if *n > limit {
-			b.warn(c.name, fmt.Sprint(*n), "more than %d a second: the counter is garbage", maxShares)
+			b.warn(c.name, fmt.Sprint(*n), "more than %d a second: the counter is garbage", maxSharesPerSecond)
 			*c.at = nil
 		}
 	}
@@ -53,9 +53,9 @@ func (b *builder) validateShares() {
 // hashesPerDifficulty is the number of SHA-256d hashes that a share of difficulty 1 represents.
 const hashesPerDifficulty = 1 << 32
 
-// computeWork converts accepted difficulty to hashes. It does so only for SHA-256d, because other
-// algorithms scale difficulty differently.
-func (b *builder) computeWork() {
+// computeWork sets Work to the hashes that the accepted shares represent. It does so only for SHA-256d,
+// because other algorithms scale difficulty differently.
+func (b *reportBuilder) computeWork() {
 	milli, ok := b.difficulty.Milli()
 	if !ok || milli <= 0 || b.Accepted == nil || b.Algorithm != "sha256d" {
 		return
@@ -65,7 +65,7 @@ func (b *builder) computeWork() {
 		return
 	}
 	work, _ := bits.Div64(hi, lo, 1_000_000)
-	// A counter that would need more than maxRate is broken.
+	// The counter is broken if no miner could have done that much work in the uptime.
 	if b.Elapsed != nil && work/(maxRate/1e6) > uint64(*b.Elapsed+86400) {
 		b.warn("Difficulty Accepted", b.difficulty.Str(), "more work than any device does: the counter is garbage")
 		return
@@ -73,11 +73,11 @@ func (b *builder) computeWork() {
 	b.Work = new(int64(work))
 }
 
-// chooseRate picks the shortest plausible average. A stopped miner gets a rate of zero, never its
-// long-term average.
-func (b *builder) chooseRate() {
-	unit, algorithm := unitOf(b.Model, b.unit)
-	b.Algorithm = cmp.Or(algorithm, b.Algorithm, traits[b.Family].algorithm)
+// chooseRate sets the report's hashrate to the plausible average with the shortest period. A stopped miner
+// gets a rate of zero, never its long-term average.
+func (b *reportBuilder) chooseRate() {
+	unit, algorithm := unitAndAlgorithmOf(b.Model, b.unit)
+	b.Algorithm = cmp.Or(algorithm, b.Algorithm, traitsByFamily[b.Family].algorithm)
 	switch b.Family { // The algorithm of these families depends on the model.
 	case Innosilicon:
 		b.Algorithm = cmp.Or(b.Algorithm, innosiliconAlgorithm(b.Model))
@@ -87,19 +87,19 @@ func (b *builder) chooseRate() {
 		}
 	}
 	if b.Algorithm == "" && b.bmminerLabels {
-		unit, b.Algorithm = b.unitFromWork()
+		unit, b.Algorithm = b.inferUnitFromDifficulty()
 	}
 	unit = b.plausibleUnit(unit)
 	note := ""
-	if unit != "" && unitName(unit) != "GH" {
-		note = "labelled GHS, but it counts in " + unitName(unit) + "/s"
+	if unit != "" && normalizeUnit(unit) != "GH" {
+		note = "labelled GHS, but it counts in " + normalizeUnit(unit) + "/s"
 	}
-	b.scaleNominal(unit)
+	b.parseNominalRate(unit)
 	var list []rateCandidate
 	for _, c := range b.rates {
 		label := c.unit
 		if unit != "" && c.unit == "GH" && !c.explicitUnit {
-			c.unit = unitName(unit)
+			c.unit = normalizeUnit(unit)
 		}
 		n, ok := parseRate(c.text, c.unit)
 		switch {
@@ -126,14 +126,14 @@ func (b *builder) chooseRate() {
 	if b.isSpike(list) {
 		list = list[1:]
 	}
-	if best, ok := b.pickRate(list); ok {
+	if best, ok := b.bestRateCandidate(list); ok {
 		b.Hashrate = &Rate{PerSecond: best.milli / 1000, Milli: best.milli, Source: best.source, Text: best.text, Unit: best.unit + "/s"}
 	}
 }
 
-// dropAboveNominal drops rates above twice the nominal rate. If there are several and no lower one, it
-// drops the nominal rate instead, which may be that of one board.
-func (b *builder) dropAboveNominal(list []rateCandidate) []rateCandidate {
+// dropAboveNominal drops hashrates above twice the nominal rate. If several are that high and no positive one
+// is lower, it drops the nominal rate instead, which may be that of a single board.
+func (b *reportBuilder) dropAboveNominal(list []rateCandidate) []rateCandidate {
 	if b.Nominal == nil {
 		return list
 	}
@@ -159,7 +159,9 @@ func (b *builder) dropAboveNominal(list []rateCandidate) []rateCandidate {
 	})
 }
 
-func (b *builder) pickRate(list []rateCandidate) (rateCandidate, bool) {
+// bestRateCandidate returns the best of the candidates, which are sorted by group and period, or false if none is
+// usable.
+func (b *reportBuilder) bestRateCandidate(list []rateCandidate) (rateCandidate, bool) {
 	if len(list) == 0 {
 		return rateCandidate{}, false
 	}
@@ -194,25 +196,26 @@ func (b *builder) pickRate(list []rateCandidate) (rateCandidate, bool) {
 	return shortest, true
 }
 
-func (b *builder) scaleNominal(unit string) {
+// parseNominalRate parses the nominal hashrate's text, in trueUnit if it is labelled GH. It drops an invalid rate.
+func (b *reportBuilder) parseNominalRate(trueUnit string) {
 	if b.Nominal == nil {
 		return
 	}
 	u := b.Nominal.Unit
-	if unit != "" && u == "GH" {
-		u = unit
+	if trueUnit != "" && u == "GH" {
+		u = trueUnit
 	}
 	n, ok := parseRate(b.Nominal.Text, u)
 	if !ok || n <= 0 || n > maxRate {
 		b.Nominal = nil
 		return
 	}
-	b.Nominal.Milli, b.Nominal.PerSecond, b.Nominal.Unit = n, n/1000, unitName(u)+"/s"
+	b.Nominal.Milli, b.Nominal.PerSecond, b.Nominal.Unit = n, n/1000, normalizeUnit(u)+"/s"
 }
 
-// choosePower prefers a measured value to an estimate. Zero watts from a hashing miner means that the
-// field is unset.
-func (b *builder) choosePower() {
+// choosePower sets the report's power draw, preferring a measured value to an estimate. It ignores zero watts
+// from a hashing miner, which only means that the field is unset.
+func (b *reportBuilder) choosePower() {
 	slices.SortStableFunc(b.powers, func(x, y Power) int {
 		switch {
 		case x.Estimated == y.Estimated:
@@ -239,10 +242,10 @@ func (b *builder) choosePower() {
 // minJoulesPerTerahash is below the efficiency of any SHA-256d miner. The best need about 10 J/TH.
 const minJoulesPerTerahash = 5
 
-// validateRateByPower drops a hashrate that is impossible at the reported power, because firmware may
-// repeat the last rate after its boards have stopped. Averages also lag when a miner falls asleep, so
-// this is a board fault, which counts only if it lasts.
-func (b *builder) validateRateByPower() {
+// validateRateByPower drops a hashrate that is impossible at the reported power, because firmware may repeat
+// the last rate after its boards have stopped. Averages also lag when a miner falls asleep, so it records this
+// as a board fault, which affects the miner's health only if it persists.
+func (b *reportBuilder) validateRateByPower() {
 	if b.Algorithm != "sha256d" || !b.Settled || b.Hashrate == nil || b.Power == nil || b.Power.Milliwatt >= b.Hashrate.PerSecond/1e9*minJoulesPerTerahash {
 		return
 	}
@@ -253,7 +256,7 @@ func (b *builder) validateRateByPower() {
 	}
 }
 
-func (b *builder) markSettled() {
+func (b *reportBuilder) markSettled() {
 	b.Settled = b.Elapsed != nil && *b.Elapsed >= settleSeconds
 	if b.Elapsed != nil && !b.Settled && b.Hashrate != nil {
 		b.warn("Elapsed", fmt.Sprint(*b.Elapsed), "rates of the first %d s are not reliable", settleSeconds)
@@ -262,7 +265,7 @@ func (b *builder) markSettled() {
 
 // validateFans distinguishes stopped fans from absent ones. A miner that hashes with no fan turning is
 // liquid-cooled or does not measure its fans.
-func (b *builder) validateFans() {
+func (b *reportBuilder) validateFans() {
 	turning := int64(0)
 	for _, f := range b.Fans {
 		if f.RPM != 0 {
@@ -280,7 +283,7 @@ func (b *builder) validateFans() {
 	case turning == 0 && !driven && b.State == StateMining && b.Settled && (len(b.Fans) > 0 || b.expectedFans > 0):
 		b.warn("fans", "0", "none turns though it hashes: cooled by liquid, or not measured")
 	default:
-		// A stopped fan looks like an empty slot, so it has no number.
+		// A stopped fan looks like an empty slot, so its position is unknown and it is named "stopped N".
 		for i := turning; i < b.expectedFans; i++ {
 			b.Fans = append(b.Fans, Fan{Name: "stopped " + strconv.FormatInt(i-turning+1, 10), RPM: 0, Percent: -1})
 		}
@@ -292,7 +295,7 @@ func (b *builder) validateFans() {
 	b.Fans = slices.DeleteFunc(b.Fans, func(f Fan) bool { return f.RPM == 0 })
 }
 
-func (b *builder) inferState() {
+func (b *reportBuilder) inferState() {
 	if b.State != StateUnknown {
 		return
 	}

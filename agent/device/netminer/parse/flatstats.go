@@ -11,8 +11,8 @@ import (
 // numberedKey matches a key that begins with a part's number, such as "0 Chip Count".
 var numberedKey = pattern.New(`^(\d{1,2}) (\S.*)$`)
 
-// isFlatItem reports whether a STATS item lists its boards and fans under numbered keys.
-func isFlatItem(v lenient.Value) bool {
+// hasNumberedKeys reports whether a STATS item lists its boards and fans under numbered keys.
+func hasNumberedKeys(v lenient.Value) bool {
 	for _, m := range v.Members {
 		if numberedKey.MatchString(m.Key) {
 			return true
@@ -21,14 +21,14 @@ func isFlatItem(v lenient.Value) bool {
 	return false
 }
 
-// readFlat reads a STATS item with numbered keys, as SealMiners send it.
-func (b *builder) readFlat(v lenient.Value) {
+// readNumberedStats reads a STATS item with numbered keys, as SealMiners send it.
+func (b *reportBuilder) readNumberedStats(v lenient.Value) {
 	b.recognized = true
 	b.readRatesAndUptime(0, v)
 	for _, m := range v.Members {
 		if found := numberedKey.FindStringSubmatch(m.Key); found != nil {
 			n, _ := strconv.Atoi(found[1])
-			b.readFlatPart(n, found[2], m.Value)
+			b.readNumberedValue(n, found[2], m.Value)
 			continue
 		}
 		switch key := normalizeKey(m.Key); {
@@ -47,24 +47,25 @@ func (b *builder) readFlat(v lenient.Value) {
 		case key == "mining_mode":
 			setIfEmpty(&b.Mode, m.Value.Str())
 		case strings.HasSuffix(key, "error_code"), strings.HasSuffix(key, "psu_error"):
-			if text := m.Value.Str(); text != "" && !soundsHealthy(text) {
+			if text := m.Value.Str(); text != "" && !isHealthyStatusText(text) {
 				b.addFault(text, "", m.Key)
 			}
 		case temperatureKey.MatchString(key) && !targetKey.MatchString(key) && !strings.Contains(key, "boot"):
 			b.addTemperature(sensorLocation(key), nil, m.Key, m.Value)
 		default:
-			b.genericText(key, m.Value)
+			b.readGenericText(key, m.Value)
 		}
 	}
 }
 
-func (b *builder) readFlatPart(n int, key string, v lenient.Value) {
+// readNumberedValue reads one value of board or fan number n, such as its "Chip Count" or "Speed".
+func (b *reportBuilder) readNumberedValue(n int, key string, v lenient.Value) {
 	low := strings.ToLower(key)
-	switch count, counted := chipCount(v); {
+	switch count, counted := parseChipCount(v); {
 	case low == "chip count" && counted:
-		b.board(n).Chips = count
+		b.findOrAddBoard(n).Chips = count
 	case low == "bad chip count" && counted:
-		b.board(n).Bad = count
+		b.findOrAddBoard(n).Bad = count
 		if count > 0 {
 			b.addFault("", "board "+strconv.Itoa(n)+": "+v.Str()+" chips do not work", key)
 		}
@@ -73,9 +74,9 @@ func (b *builder) readFlatPart(n int, key string, v lenient.Value) {
 	case temperatureKey.MatchString(normalizeKey(key)) && !targetKey.MatchString(normalizeKey(key)):
 		b.addTemperature(sensorLocation(low), new(n), key, v)
 	default:
-		if unit, window, ok := rateKey(key); ok && window < windowMinute {
+		if unit, window, ok := parseRateKey(key); ok && window < windowMinute {
 			if milli, ok := parseRate(v.Str(), unit); ok && milli >= 0 && milli <= maxRate {
-				b.board(n).Rate = milli / 1000
+				b.findOrAddBoard(n).Rate = milli / 1000
 			}
 		}
 	}

@@ -10,12 +10,12 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// readGeneric reads a reply of an unknown kind. It uses only values whose key ("hashrate_ghs") or text
-// ("521 MH/s") gives their meaning and unit. Alone, such a reply counts as a miner's if it names a
-// hashrate, a pool or a known maker. With known replies, it only fills their gaps.
-func (b *builder) readGeneric(v lenient.Value) {
-	part := &builder{}
-	part.genericObject("", v, 0)
+// readGeneric reads a reply of an unknown format. It uses only values whose key ("hashrate_ghs") or text ("521
+// MH/s") gives their meaning and unit. If no other reply was recognised, this one must name a hashrate, a pool
+// or a known maker. Otherwise it only supplies the values that are still missing.
+func (b *reportBuilder) readGeneric(v lenient.Value) {
+	part := &reportBuilder{}
+	part.readGenericObject("", v, 0)
 	identifying := len(part.rates) > 0 || len(part.Pools) > 0 || part.Family != "" || part.supplyConsistent
 	if !b.recognized && !identifying {
 		return
@@ -28,11 +28,11 @@ func (b *builder) readGeneric(v lenient.Value) {
 		b.suggestFamily(Other)
 	}
 	b.recognized = true
-	b.merge(part)
+	b.fillMissingFrom(part)
 }
 
-// merge copies from part the values that b does not have yet.
-func (b *builder) merge(part *builder) {
+// fillMissingFrom copies from part the values that b does not have yet.
+func (b *reportBuilder) fillMissingFrom(part *reportBuilder) {
 	if len(b.rates) == 0 {
 		b.rates = part.rates
 	}
@@ -95,30 +95,31 @@ func normalizeKey(key string) string {
 	return strings.ReplaceAll(snakeKey(keyNormalizer.Replace(key)), "hash_rate", "hashrate")
 }
 
-func (b *builder) genericObject(at string, v lenient.Value, depth int) {
+// readGenericObject reads an object of an unknown format recursively, guessing each value's meaning from its key.
+func (b *reportBuilder) readGenericObject(parentKey string, v lenient.Value, depth int) {
 	if depth > 6 {
 		return
 	}
-	b.genericSupply(v)
+	b.readGenericSupply(v)
 	for _, m := range v.Members {
 		switch key := normalizeKey(m.Key); m.Value.Kind {
 		case lenient.Object:
 			if figure := m.Value.Get("value"); figure.Str() != "" && m.Value.Has("unit") {
-				b.genericValue(at+"_"+key, key, m.Value.Get("unit").Str(), figure)
+				b.readGenericValue(parentKey+"_"+key, key, m.Value.Get("unit").Str(), figure)
 				continue
 			}
-			b.genericObject(key, m.Value, depth+1)
+			b.readGenericObject(key, m.Value, depth+1)
 		case lenient.Array:
-			b.genericList(key, m.Value.Items[:min(len(m.Value.Items), maxListItems)], depth+1)
+			b.readGenericList(key, m.Value.Items[:min(len(m.Value.Items), maxListItems)], depth+1)
 		default:
-			b.genericValue(at+"_"+key, key, v.Get("unit").Str(), m.Value)
+			b.readGenericValue(parentKey+"_"+key, key, v.Get("unit").Str(), m.Value)
 		}
 	}
 }
 
-// genericSupply reads the power of a supply whose values have no units, if its volts, amperes and
+// readGenericSupply reads the power of a supply whose values have no units, if its volts, amperes and
 // watts agree.
-func (b *builder) genericSupply(v lenient.Value) {
+func (b *reportBuilder) readGenericSupply(v lenient.Value) {
 	volts, okV := v.Get("Voltage").Milli()
 	amperes, okA := v.Get("Current").Milli()
 	watts, okW := v.Get("Power").Milli()
@@ -132,8 +133,8 @@ func (b *builder) genericSupply(v lenient.Value) {
 }
 
 var (
-	// keyUnit is the unit of a rate at the end of its key.
-	keyUnit = pattern.New(`_([kmgtp]?h)(s|_s|_per_second)?$`)
+	// rateUnitInKey is the unit of a rate at the end of its key.
+	rateUnitInKey = pattern.New(`_([kmgtp]?h)(s|_s|_per_second)?$`)
 	// targetKey matches the keys of targets and limits.
 	targetKey = pattern.New(`(^|_)(ideal|nominal|expected|stock|rated|factory|target|limit|max|min|critical|threshold|shutdown)(_|$)`)
 	// ratioKey matches the keys of ratios and of other values that are no measurements of the miner.
@@ -143,44 +144,45 @@ var (
 	indexKey       = pattern.New(`(^|_)(id|index|slot|no|count|num)$`)
 )
 
-// genericValue reads one number or text. words joins its key with that of the enclosing object.
-func (b *builder) genericValue(words, key, unit string, v lenient.Value) {
-	figure, own := splitUnit(v.Peek())
+// readGenericValue reads one value of an unknown reply as a hashrate, power, fan speed, temperature, uptime or
+// text, as its key and unit suggest. keyPath is the key with that of the enclosing object before it.
+func (b *reportBuilder) readGenericValue(keyPath, key, unit string, v lenient.Value) {
+	figure, valueUnit := splitUnit(v.Peek())
 	_, numeric := lenient.Milli(figure)
-	if own == "" && !strings.HasSuffix(strings.ToUpper(unit), "H/S") { // A rate's key may name its own unit.
-		own = unit
+	if valueUnit == "" && !strings.HasSuffix(strings.ToUpper(unit), "H/S") { // A rate's key may name its own unit.
+		valueUnit = unit
 	}
 	switch {
 	case !numeric:
-		b.genericText(key, v)
+		b.readGenericText(key, v)
 	case indexKey.MatchString(key):
-	case ratioKey.MatchString(words) || own == "%":
-	case strings.HasSuffix(strings.ToUpper(own), "H/S") || strings.Contains(words, "hashrate"):
-		if found := keyUnit.FindStringSubmatch(key); found != nil {
+	case ratioKey.MatchString(keyPath) || valueUnit == "%":
+	case strings.HasSuffix(strings.ToUpper(valueUnit), "H/S") || strings.Contains(keyPath, "hashrate"):
+		if found := rateUnitInKey.FindStringSubmatch(key); found != nil {
 			unit = found[1]
 		}
-		unit = cmp.Or(own, unit)
+		unit = cmp.Or(valueUnit, unit)
 		if _, ok := parseRate(figure, unit); !ok || unit == "" {
 			return
 		}
 		v.Take()
-		if targetKey.MatchString(words) {
-			b.Nominal = &Rate{Source: key, Text: figure, Unit: unitName(unit)}
+		if targetKey.MatchString(keyPath) {
+			b.Nominal = &Rate{Source: key, Text: figure, Unit: normalizeUnit(unit)}
 			return
 		}
 		window := int64(windowNow)
-		if averageKey.MatchString(words) {
+		if averageKey.MatchString(keyPath) {
 			window = windowSinceStart
 		}
-		b.addRate(0, window, unitName(unit)+"/s", key, textValue(figure))
-	case strings.Contains(words, "watt") || strings.EqualFold(own, "W") || strings.EqualFold(own, "kW"):
-		if !targetKey.MatchString(words) {
+		b.addRate(0, window, normalizeUnit(unit)+"/s", key, textValue(figure))
+	case strings.Contains(keyPath, "watt") || strings.EqualFold(valueUnit, "W") || strings.EqualFold(valueUnit, "kW"):
+		if !targetKey.MatchString(keyPath) {
 			b.addPower(key, v, true)
 		}
-	case strings.Contains(words, "rpm") || strings.EqualFold(own, "rpm"):
-		b.addFan(words, key, v, lenient.Value{})
-	case temperatureKey.MatchString(words) && !targetKey.MatchString(words):
-		b.addTemperature(sensorLocation(words), nil, key, v)
+	case strings.Contains(keyPath, "rpm") || strings.EqualFold(valueUnit, "rpm"):
+		b.addFan(keyPath, key, v, lenient.Value{})
+	case temperatureKey.MatchString(keyPath) && !targetKey.MatchString(keyPath):
+		b.addTemperature(sensorLocation(keyPath), nil, key, v)
 	case strings.Contains(key, "uptime") || key == "elapsed":
 		// The lowest uptime is that of the mining software.
 		if n, ok := v.Int(); ok && (b.Elapsed == nil || n < *b.Elapsed) {
@@ -190,16 +192,16 @@ func (b *builder) genericValue(words, key, unit string, v lenient.Value) {
 }
 
 // sensorLocation infers a temperature sensor's location from its key.
-func sensorLocation(words string) string {
+func sensorLocation(key string) string {
 	for _, p := range []struct{ word, place string }{{"asic", "chip"}, {"chip", "chip"}, {"inlet", "inlet"}, {"outlet", "outlet"}, {"ambient", "ambient"}, {"env", "ambient"}, {"psu", "supply"}, {"supply", "supply"}} {
-		if strings.Contains(words, p.word) {
+		if strings.Contains(key, p.word) {
 			return p.place
 		}
 	}
 	return "board"
 }
 
-func (b *builder) genericText(key string, v lenient.Value) {
+func (b *reportBuilder) readGenericText(key string, v lenient.Value) {
 	text := v.Peek()
 	switch key {
 	case "brand", "maker", "manufacturer":
@@ -234,11 +236,11 @@ func (b *builder) genericText(key string, v lenient.Value) {
 	v.Take()
 }
 
-// genericList reads a list of a miner's parts, and sums their rates if each has one. A list with one
-// item describes the whole miner.
-func (b *builder) genericList(key string, items []lenient.Value, depth int) {
+// readGenericList reads a list of pools, boards or fans in an unknown reply, and sums the hashrates if each item
+// has one. A list with one item describes the whole miner.
+func (b *reportBuilder) readGenericList(key string, items []lenient.Value, depth int) {
 	if len(items) == 1 {
-		b.genericObject(key, items[0], depth)
+		b.readGenericObject(key, items[0], depth)
 		return
 	}
 	if key == "pools" || slices.ContainsFunc(items, func(v lenient.Value) bool { return v.Has("url") }) {
@@ -259,8 +261,8 @@ func (b *builder) genericList(key string, items []lenient.Value, depth int) {
 				break
 			}
 		}
-		part := &builder{}
-		part.genericObject(key, item, depth)
+		part := &reportBuilder{}
+		part.readGenericObject(key, item, depth)
 		for _, t := range part.Temperatures {
 			t.Board = new(i)
 			b.Temperatures = append(b.Temperatures, t)
@@ -270,7 +272,7 @@ func (b *builder) genericList(key string, items []lenient.Value, depth int) {
 		}
 		if len(part.rates) > 0 {
 			if milli, ok := parseRate(part.rates[0].text, part.rates[0].unit); ok && milli >= 0 && milli <= maxRate {
-				b.board(i).Rate = milli / 1000
+				b.findOrAddBoard(i).Rate = milli / 1000
 				total, reported = total+milli/1000, reported+1
 			}
 		}

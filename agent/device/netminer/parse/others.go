@@ -9,15 +9,15 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// iceModel finds the model in the names of an IceRiver's software.
-var iceModel = pattern.New(`(?i)(?:^|_)((?:KS|AL|AE|RX)\d+[A-Z]*?)(?:_?miner)?(?:_|$)`)
+// iceRiverModelPattern finds the model in the names of an IceRiver's software.
+var iceRiverModelPattern = pattern.New(`(?i)(?:^|_)((?:KS|AL|AE|RX)\d+[A-Z]*?)(?:_?miner)?(?:_|$)`)
 
 // readIceRiver reads /user/userpanel, whose rates are written "12.10T".
-func (b *builder) readIceRiver(d lenient.Value) {
+func (b *reportBuilder) readIceRiver(d lenient.Value) {
 	b.suggestFamily(IceRiver)
 	b.recognized = true
 	for _, key := range []string{"model", "firmver1", "firmver2", "softver1", "softver2"} {
-		if found := iceModel.FindStringSubmatch(d.Get(key).Str()); found != nil {
+		if found := iceRiverModelPattern.FindStringSubmatch(d.Get(key).Str()); found != nil {
 			setIfEmpty(&b.Model, "IceRiver "+strings.ToUpper(found[1]))
 		}
 	}
@@ -25,9 +25,9 @@ func (b *builder) readIceRiver(d lenient.Value) {
 	setIfEmpty(&b.Version, cmp.Or(d.Get("firmver2").Str(), d.Get("firmver1").Str()))
 	setIfEmpty(&b.Hostname, d.Get("host").Str())
 	b.setMAC("mac", d.Get("mac").Str())
-	b.readIceRuntime(d.Get("runtime").Str())
-	b.addRate(0, windowNow, "GH/s", "rtpow", iceRate(d, "rtpow"))
-	b.addRate(0, windowSinceStart, "GH/s", "avgpow", iceRate(d, "avgpow"))
+	b.readIceRiverUptime(d.Get("runtime").Str())
+	b.addRate(0, windowNow, "GH/s", "rtpow", iceRiverRate(d, "rtpow"))
+	b.addRate(0, windowSinceStart, "GH/s", "avgpow", iceRiverRate(d, "avgpow"))
 	for i, f := range d.Get("fans").List() {
 		b.addFan(strconv.Itoa(i+1), "fans", f, lenient.Value{})
 	}
@@ -36,8 +36,8 @@ func (b *builder) readIceRiver(d lenient.Value) {
 			break
 		}
 		i = boardIndex(c.Get("no"), 100, i)
-		board := b.board(i)
-		if chips, ok := chipCount(c.Get("chipnum")); ok {
+		board := b.findOrAddBoard(i)
+		if chips, ok := parseChipCount(c.Get("chipnum")); ok {
 			board.Chips = chips
 			if good, ok := c.Get("chipsuc").Int(); ok && good >= 0 && good <= chips {
 				board.Bad = chips - good
@@ -59,13 +59,13 @@ func (b *builder) readIceRiver(d lenient.Value) {
 	}
 	for i, p := range d.Get("pools").List() {
 		if url := Sanitize(p.Get("addr").Str(), 256); url != "" && i < maxListItems {
-			b.Pools = append(b.Pools, Pool{URL: url, User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connect").True(), Priority: int64(i), Accepted: shareCount(p.Get("accepted")), Rejected: shareCount(p.Get("rejected"))})
+			b.Pools = append(b.Pools, Pool{URL: url, User: Sanitize(p.Get("user").Str(), 256), Active: p.Get("connect").True(), Priority: int64(i), Accepted: parseShareCount(p.Get("accepted")), Rejected: parseShareCount(p.Get("rejected"))})
 		}
 	}
 }
 
-// iceRate returns a rate with its full unit.
-func iceRate(d lenient.Value, key string) lenient.Value {
+// iceRiverRate returns an IceRiver's hashrate with its unit spelled out: "12.10T" becomes "12.10 TH/s".
+func iceRiverRate(d lenient.Value, key string) lenient.Value {
 	figure, unit := splitUnit(d.Get(key).Str())
 	if figure == "" {
 		return lenient.Value{}
@@ -73,8 +73,8 @@ func iceRate(d lenient.Value, key string) lenient.Value {
 	return textValue(figure + " " + cmp.Or(unit, d.Get("unit").Str(), "G") + "H/s")
 }
 
-// readIceRuntime reads an uptime in the form days:hours:minutes:seconds.
-func (b *builder) readIceRuntime(text string) {
+// readIceRiverUptime reads an uptime in the form days:hours:minutes:seconds.
+func (b *reportBuilder) readIceRiverUptime(text string) {
 	seconds := int64(0)
 	parts := strings.Split(text, ":")
 	if len(parts) != 4 {
@@ -90,16 +90,16 @@ func (b *builder) readIceRuntime(text string) {
 	b.setElapsed("runtime", textValue(strconv.FormatInt(seconds, 10)))
 }
 
-// readInnosilicon reads the item that each board has in STATS.
-func (b *builder) readInnosilicon(v lenient.Value) {
+// readInnosilicon reads one board's chip count and temperatures from an Innosilicon's STATS item.
+func (b *reportBuilder) readInnosilicon(v lenient.Value) {
 	b.suggestFamily(Innosilicon)
 	b.setElapsed("Elapsed", v.Get("Elapsed"))
 	index, ok := firstNonEmpty(v.Get("ASC"), v.Get("STATS")).Int()
 	if !ok || index < 0 || index >= maxListItems {
 		return
 	}
-	board := b.board(int(index))
-	if n, ok := chipCount(v.Get("Num active chips")); ok {
+	board := b.findOrAddBoard(int(index))
+	if n, ok := parseChipCount(v.Get("Num active chips")); ok {
 		board.Chips = n
 	}
 	b.addTemperature("chip", new(int(index)), "Temp max", v.Get("Temp min"), v.Get("Temp max"))
@@ -107,7 +107,7 @@ func (b *builder) readInnosilicon(v lenient.Value) {
 
 // readMarathon reads /kaonsu/v1/brief, which has the watts that its cgminer API
 // leaves out.
-func (b *builder) readMarathon(v lenient.Value) {
+func (b *reportBuilder) readMarathon(v lenient.Value) {
 	b.suggestFamily(Marathon)
 	b.setElapsed("elapsed", v.Get("elapsed"))
 	b.addRate(0, windowNow, b.vnishUnit(v, "hashrate_realtime", v.Get("hashrate_realtime")), "hashrate_realtime", v.Get("hashrate_realtime"))

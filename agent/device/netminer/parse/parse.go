@@ -22,11 +22,11 @@ func Replies(replies ...[]byte) (Report, error) {
 	return r, err
 }
 
-// Examine is like Replies, but also lists the unknown keys.
+// Examine parses a miner's replies as Replies does, and also lists the keys that it does not know.
 func Examine(replies ...[]byte) (Report, []Unused, error) { return parseReplies(true, replies) }
 
-func parseReplies(list bool, replies [][]byte) (r Report, unused []Unused, err error) {
-	b := &builder{}
+func parseReplies(listUnused bool, replies [][]byte) (r Report, unused []Unused, err error) {
+	b := &reportBuilder{}
 	var failed error
 	for _, body := range replies {
 		if err := b.readReply(body); err != nil {
@@ -54,13 +54,13 @@ func parseReplies(list bool, replies [][]byte) (r Report, unused []Unused, err e
 		b.warn("reply", "", "the miner refuses: %s", text)
 	}
 	b.readRenamedKeys()
-	if list {
+	if listUnused {
 		unused = b.unusedKeys()
 	}
 	return b.finish(), unused, nil
 }
 
-func (b *builder) readReply(body []byte) error {
+func (b *reportBuilder) readReply(body []byte) error {
 	// Newer Antminers answer /miner_power in plain text.
 	head := strings.TrimSpace(string(lenient.UTF8(body[:min(len(body), 64)])))
 	if text, ok := strings.CutPrefix(head, "miner power:"); ok {
@@ -95,7 +95,7 @@ func (b *builder) readReply(body []byte) error {
 }
 
 // readValue recognises a reply by its keys and calls the matching reader.
-func (b *builder) readValue(v lenient.Value, depth int) {
+func (b *reportBuilder) readValue(v lenient.Value, depth int) {
 	if depth > 2 {
 		return
 	}
@@ -131,10 +131,10 @@ func (b *builder) readValue(v lenient.Value, depth int) {
 	case isVnishMiner(v.Get("miner")) || v.Has("fw_name") || (v.Has("full_name") && v.Has("algorithm")) || v.Has("miner_state") || v.Get("current_preset").Kind == lenient.Object:
 		b.readVnish(v)
 	case v.Path("data", "bos").Kind == lenient.Object || v.Path("data", "bosminer").Kind == lenient.Object:
-		b.readBraiinsGraph(v.Get("data"))
+		b.readBraiinsGraphQL(v.Get("data"))
 	case b.readErrorReply(v):
 	case b.readBraiinsREST(v):
-	case depth == 0 && hasUnitObjects(v, 0): // readGeneric handles it later.
+	case depth == 0 && hasUnitObjects(v, 0): // This reply has an unknown format, and readGeneric reads it after all others.
 	default:
 		b.readEnvelope(v, depth)
 	}
@@ -142,12 +142,12 @@ func (b *builder) readValue(v lenient.Value, depth int) {
 
 // readEnvelope reads a reply of the cgminer API, which has STATUS and a list for each section. The
 // reply to a batch nests one such reply under each command's name.
-func (b *builder) readEnvelope(v lenient.Value, depth int) {
+func (b *reportBuilder) readEnvelope(v lenient.Value, depth int) {
 	b.readStatus(v.Get("STATUS"))
 	if s := v.Get("STATUS"); depth == 0 && s.Kind == lenient.String && len(s.Text) > 1 && len(v.Members) <= 2 { // The reply may be just {"STATUS":"RESTART"}.
 		b.statusText = Sanitize(s.Str(), MaxTextBytes)
 	}
-	b.readSensors(v.Get("METADATA"))
+	b.readSensorLocations(v.Get("METADATA"))
 	b.readDescription(v.Get("Description"))
 	if info := v.Get("INFO"); info.Kind == lenient.Object { // Newer Antminer CGI pages have this header.
 		b.suggestFamily(Antminer)
@@ -165,7 +165,7 @@ func (b *builder) readEnvelope(v lenient.Value, depth int) {
 		switch {
 		case section == "STATUS" || section == "ID" || section == "WHEN" || section == "INFO" || section == "CODE" || section == "DESCRIPTION":
 		case section == "MSG":
-			b.readMessage(v, m.Value)
+			b.readBtminerMessage(v, m.Value)
 		case containsEnvelope(m.Value):
 			for _, inner := range m.Value.List() {
 				b.readValue(inner, depth+1)
@@ -181,7 +181,7 @@ func (b *builder) readEnvelope(v lenient.Value, depth int) {
 	}
 }
 
-// containsEnvelope reports whether a member of a batch's reply is a complete reply.
+// containsEnvelope reports whether v is or lists a complete cgminer reply, as the members of a batch reply do.
 func containsEnvelope(v lenient.Value) bool {
 	return slices.ContainsFunc(v.List(), isEnvelope)
 }
@@ -194,31 +194,33 @@ func isEnvelope(v lenient.Value) bool {
 
 // sectionReaders maps each section of the cgminer API to the reader of its items. It is set in init to
 // avoid an initialisation cycle.
-var sectionReaders map[string]func(*builder, []lenient.Value)
+var sectionReaders map[string]func(*reportBuilder, []lenient.Value)
 
 func init() {
-	sectionReaders = map[string]func(*builder, []lenient.Value){
-		"STATS": (*builder).readStats, "SUMMARY": (*builder).readSummary, "DEVS": (*builder).readDevs, "EDEVS": (*builder).readDevs, "POOLS": (*builder).readPools,
-		"VERSION": (*builder).readVersion, "DEVDETAILS": (*builder).readDevDetails, "TEMPS": (*builder).readTemps, "FANS": (*builder).readFans,
-		"POWER": (*builder).readLuxPower, "TUNERSTATUS": (*builder).readTuner, "NOTIFY": (*builder).readNotify, "CONFIG": (*builder).readConfig,
-		"EVENTS": (*builder).readEvents, "PSUMONITORING": (*builder).readSupply, "PSU": (*builder).readSupply, "FAN": (*builder).readFans, "PSUFLAGS": (*builder).readSupplyFlags,
-		"ASC": (*builder).readDevs, "PGA": (*builder).readDevs, "GPU": (*builder).readDevs, "LCD": (*builder).readLCD, "COIN": (*builder).readCoin, "PROFILE": func(*builder, []lenient.Value) {},
-		"IPREPORT": genericSection("report"), "TEMPERATURE": genericSection("temperature"), "MODE": genericSection("mode"), // Auradine has these sections.
+	sectionReaders = map[string]func(*reportBuilder, []lenient.Value){
+		"STATS": (*reportBuilder).readStats, "SUMMARY": (*reportBuilder).readSummary, "DEVS": (*reportBuilder).readDevs, "EDEVS": (*reportBuilder).readDevs, "POOLS": (*reportBuilder).readPools,
+		"VERSION": (*reportBuilder).readVersion, "DEVDETAILS": (*reportBuilder).readDevDetails, "TEMPS": (*reportBuilder).readTemps, "FANS": (*reportBuilder).readFans,
+		"POWER": (*reportBuilder).readLuxPower, "TUNERSTATUS": (*reportBuilder).readTuner, "NOTIFY": (*reportBuilder).readNotify, "CONFIG": (*reportBuilder).readConfig,
+		"EVENTS": (*reportBuilder).readEvents, "PSUMONITORING": (*reportBuilder).readSupplyPower, "PSU": (*reportBuilder).readSupplyPower, "FAN": (*reportBuilder).readFans, "PSUFLAGS": (*reportBuilder).readSupplyFlags,
+		"ASC": (*reportBuilder).readDevs, "PGA": (*reportBuilder).readDevs, "GPU": (*reportBuilder).readDevs, "LCD": (*reportBuilder).readLCD, "COIN": (*reportBuilder).readCoinAlgorithm, "PROFILE": func(*reportBuilder, []lenient.Value) {},
+		"IPREPORT": genericSectionReader("report"), "TEMPERATURE": genericSectionReader("temperature"), "MODE": genericSectionReader("mode"), // Auradine has these sections.
 	}
 }
 
-// genericSection returns a reader for a section with self-explanatory keys.
-func genericSection(name string) func(*builder, []lenient.Value) {
-	return func(b *builder, items []lenient.Value) { b.genericList(name, items[:min(len(items), maxListItems)], 0) }
+// genericSectionReader returns a reader for a section with self-explanatory keys.
+func genericSectionReader(name string) func(*reportBuilder, []lenient.Value) {
+	return func(b *reportBuilder, items []lenient.Value) {
+		b.readGenericList(name, items[:min(len(items), maxListItems)], 0)
+	}
 }
 
 // readStatus reads a reply's STATUS, which names the firmware and says whether the command was
 // refused.
-func (b *builder) readStatus(v lenient.Value) {
+func (b *reportBuilder) readStatus(v lenient.Value) {
 	for _, s := range v.List() {
 		b.readDescription(s.Get("Description"))
 		if s.Get("STATUS").Str() == "S" && DetectFamily(s.Get("Description").Str()) != "" {
-			b.recognized = true // The firmware's name is useful even if the rest is not.
+			b.recognized = true // The reply identifies the firmware, so it is kept even if it has no other data.
 		}
 		b.suggestFamily(DetectFamily(s.Get("Msg").Str()))
 		switch code := s.Get("STATUS").Str(); code {
@@ -231,7 +233,7 @@ func (b *builder) readStatus(v lenient.Value) {
 }
 
 // readErrorReply reads a reply that is only an error, such as a refused login or a missing page.
-func (b *builder) readErrorReply(v lenient.Value) bool {
+func (b *reportBuilder) readErrorReply(v lenient.Value) bool {
 	if v.Has("enc") && len(v.Members) <= 3 {
 		b.refusals = append(b.refusals, "its reply is encrypted for the original caller")
 		return true
@@ -258,18 +260,18 @@ func (b *builder) readErrorReply(v lenient.Value) bool {
 }
 
 var (
-	// bareAntminer matches a model without its maker, such as "S7" in old firmware.
-	bareAntminer = pattern.New(`^[DLSTZ]\d`)
+	// bareAntminerModel matches a model without its maker, such as "S7" in old firmware.
+	bareAntminerModel = pattern.New(`^[DLSTZ]\d`)
 	// elphapexModel matches the models of Elphapex, whose pages copy those of Antminers.
 	elphapexModel = pattern.New(`(?i)^DG[ \d-]`)
 )
 
-// setModel notes a model and the firmware that its text names.
-func (b *builder) setModel(text string) {
+// setModel stores the model name if none is known yet, and infers the firmware family from it.
+func (b *reportBuilder) setModel(text string) {
 	switch {
 	case text == "":
 		return
-	case bareAntminer.MatchString(text):
+	case bareAntminerModel.MatchString(text):
 		text = "Antminer " + text
 	case elphapexModel.MatchString(text):
 		b.suggestFamily(Elphapex)

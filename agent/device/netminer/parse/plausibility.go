@@ -11,7 +11,7 @@ import (
 
 // mergeBoards merges the data of each board from several replies. STATS numbers its chains from 1,
 // while other replies of the same miner may start at 0.
-func (b *builder) mergeBoards() {
+func (b *reportBuilder) mergeBoards() {
 	shift, chained := 0, false
 	for _, o := range b.Boards {
 		chained = chained || o.Index >= chainOffset
@@ -32,7 +32,7 @@ func (b *builder) mergeBoards() {
 	b.Boards = nil
 	for _, o := range boards {
 		o.Index = number(o.Index)
-		to := b.board(o.Index)
+		to := b.findOrAddBoard(o.Index)
 		to.Chips, to.Bad, to.Rate = max(to.Chips, o.Chips), max(to.Bad, o.Bad), max(to.Rate, o.Rate)
 		to.Status = cmp.Or(to.Status, o.Status)
 		to.longAverage, to.vacant = max(to.longAverage, o.longAverage), o.vacant && (to.vacant || (to.Chips <= 0 && to.Rate <= 0))
@@ -44,9 +44,9 @@ func (b *builder) mergeBoards() {
 	}
 }
 
-// fixContradictedUnits corrects a labelled rate that is too high by a power of 1,000 compared with a
-// rate that has an explicit unit.
-func (b *builder) fixContradictedUnits(list []rateCandidate) []rateCandidate {
+// fixContradictedUnits corrects hashrates whose unit was taken from a key's name, if they are about a power of
+// 1,000 higher than a rate whose unit the miner stated.
+func (b *reportBuilder) fixContradictedUnits(list []rateCandidate) []rateCandidate {
 	reference := slices.IndexFunc(list, func(c rateCandidate) bool { return c.explicitUnit && c.milli > 0 })
 	if reference < 0 {
 		return list
@@ -68,7 +68,7 @@ func (b *builder) fixContradictedUnits(list []rateCandidate) []rateCandidate {
 
 // fixUnitsByChipCount corrects AxeOS rates that are off by a factor of 1,000 from what the chips'
 // number and clock allow.
-func (b *builder) fixUnitsByChipCount(list []rateCandidate) []rateCandidate {
+func (b *reportBuilder) fixUnitsByChipCount(list []rateCandidate) []rateCandidate {
 	if b.Family != AxeOS || b.Nominal == nil || b.Nominal.Milli < 1000 || b.Elapsed == nil || *b.Elapsed < 10*settleSeconds {
 		return list
 	}
@@ -89,7 +89,7 @@ func (b *builder) fixUnitsByChipCount(list []rateCandidate) []rateCandidate {
 
 // fixPowerUnits corrects power that is reported in kilowatts or milliwatts without a unit. No desktop
 // miner draws a kilowatt, and no miner needs less than a joule for a terahash.
-func (b *builder) fixPowerUnits() {
+func (b *reportBuilder) fixPowerUnits() {
 	for i := range b.powers {
 		p := &b.powers[i]
 		milli, unit := p.Milliwatt, ""
@@ -112,10 +112,10 @@ func (b *builder) fixPowerUnits() {
 // sha256Antminers matches the SHA-256d Antminers since the S9. The slowest reaches 13 TH/s.
 var sha256Antminers = pattern.New(`^Antminer [ST](9|\d\d)`)
 
-// fixTinyRates handles rates below a tenth of the slowest Antminer board, since newer firmware may
-// report TH/s under the label GHS. If the nominal rate is equally small, it scales all rates up.
-// Otherwise it drops them.
-func (b *builder) fixTinyRates(list []rateCandidate) []rateCandidate {
+// fixTinyRates handles Antminer hashrates below a tenth of what the slowest board delivers, since newer
+// firmware may report TH/s under the key GHS. If the nominal rate is equally small, it multiplies all rates by
+// 1,000. Otherwise it drops them.
+func (b *reportBuilder) fixTinyRates(list []rateCandidate) []rateCandidate {
 	const lowest = 300e9 * 1000
 	hashes := false
 	for _, c := range list {
@@ -144,9 +144,9 @@ func (b *builder) fixTinyRates(list []rateCandidate) []rateCandidate {
 	return list
 }
 
-// divideRate divides a rate whose label was too high. If it is a sum of boards, their rates are
-// divided too.
-func (b *builder) divideRate(c *rateCandidate, factor int64) {
+// divideRate divides a hashrate by factor, to correct a unit that was too large. If the rate is a sum of
+// boards, their rates are divided too.
+func (b *reportBuilder) divideRate(c *rateCandidate, factor int64) {
 	full := c.milli / 1000
 	c.milli /= factor
 	c.text, c.unit = strconv.FormatInt(c.milli/1000, 10), "H"
@@ -168,14 +168,14 @@ func (b *builder) divideRate(c *rateCandidate, factor int64) {
 
 // dropImpossibleRates drops rates that no miner of this algorithm or maker reaches. If the algorithm
 // is known, it instead corrects a label that is too high by a power of 1,000.
-func (b *builder) dropImpossibleRates(list []rateCandidate) []rateCandidate {
+func (b *reportBuilder) dropImpossibleRates(list []rateCandidate) []rateCandidate {
 	limit, known := maxRateByAlgorithm[b.Algorithm]
 	if !known {
-		if limit = traits[b.Family].maxRate; limit == 0 {
+		if limit = traitsByFamily[b.Family].maxRate; limit == 0 {
 			return list
 		}
 	}
-	longest := int64(0) // This becomes the longest average with a labelled unit.
+	longest := int64(0) // This will be the rate with the longest period among those without a stated unit.
 	window := int64(-1)
 	for _, c := range list {
 		if !c.explicitUnit && c.milli > 0 && c.window > window {
@@ -205,7 +205,7 @@ func (b *builder) dropImpossibleRates(list []rateCandidate) []rateCandidate {
 
 // isSpike reports whether the shortest average is far above all longer ones while those agree. A few
 // lucky shares cause that.
-func (b *builder) isSpike(list []rateCandidate) bool {
+func (b *reportBuilder) isSpike(list []rateCandidate) bool {
 	if len(list) == 0 || list[0].window > windowRealTime {
 		return false
 	}

@@ -17,15 +17,15 @@ var (
 	powerKey = pattern.New(`(^|_)(watts?|wattage)(_|$)|^((input|total|real|current|actual|miner|wall|ac|system)_)?power(_(consumption|input|usage|draw|in|total|now|rt|realtime))?$|^consumption$`)
 )
 
-// describesOperation reports whether an object describes a running miner. Presets and settings have
+// describesRunningMiner reports whether an object describes a running miner. Presets and settings have
 // rates and watts too, but are no measurements.
-func describesOperation(v lenient.Value) bool {
+func describesRunningMiner(v lenient.Value) bool {
 	return slices.ContainsFunc([]string{"Elapsed", "uptimeSeconds", "Uptime", "miner_status", "Accepted"}, v.Has)
 }
 
 // readRenamedKeys looks for temperatures, rates and power under unknown keys, since new releases
 // rename them. It uses such a value only if no known key provides it, and adds a warning.
-func (b *builder) readRenamedKeys() {
+func (b *reportBuilder) readRenamedKeys() {
 	locations := map[string]bool{}
 	for _, t := range b.Temperatures {
 		locations[t.Location] = true
@@ -33,8 +33,8 @@ func (b *builder) readRenamedKeys() {
 	type sensor struct{ place, name string }
 	readings := map[sensor][]lenient.Value{}
 	var order []sensor
-	rates, watts := len(b.rates) > 0, len(b.powers) > 0
-	take := func(key string, v lenient.Value) {
+	hasRates, hasPower := len(b.rates) > 0, len(b.powers) > 0
+	warnGuessed := func(key string, v lenient.Value) {
 		b.warn(key, v.Str(), "under an unknown name: interpreted by the words of that name")
 	}
 	for _, reply := range b.replies {
@@ -58,19 +58,19 @@ func (b *builder) readRenamedKeys() {
 					order = append(order, at)
 				}
 				readings[at] = append(readings[at], v)
-			case settingKey.MatchString(key) || !describesOperation(in):
-			case !rates && looksLikeRate(key, figure, unit):
+			case settingKey.MatchString(key) || !describesRunningMiner(in):
+			case !hasRates && looksLikeRate(key, figure, unit):
 				b.addRate(0, windowRealTime, cmp.Or(unit, unitInKey(key)), name, textValue(figure))
-				take(name, v)
-			case !watts && n >= 1000 && n <= maxMilliW && ((powerKey.MatchString(key) && unit == "") || strings.EqualFold(unit, "W") || strings.EqualFold(unit, "kW")):
+				warnGuessed(name, v)
+			case !hasPower && n >= 1000 && n <= maxMilliW && ((powerKey.MatchString(key) && unit == "") || strings.EqualFold(unit, "W") || strings.EqualFold(unit, "kW")):
 				b.addPower(name, v, true)
-				take(name, v)
+				warnGuessed(name, v)
 			}
 		})
 	}
 	for _, at := range order {
 		if b.addTemperature(at.place, nil, at.name, readings[at]...) {
-			take(at.name, readings[at][0])
+			warnGuessed(at.name, readings[at][0])
 		}
 	}
 }

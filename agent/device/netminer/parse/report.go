@@ -16,9 +16,9 @@ type State string
 const (
 	StateUnknown  State = ""
 	StateMining   State = "mining"
-	StateAsleep   State = "asleep" // It sleeps by order, and its API still answers.
+	StateAsleep   State = "asleep" // The miner was told to stop hashing, and its API still answers.
 	StateStarting State = "starting"
-	StateIdle     State = "idle" // It is on but does not hash, and no order to sleep is visible.
+	StateIdle     State = "idle" // The miner is on but does not hash, and does not report being put to sleep.
 	StateFailed   State = "failed"
 )
 
@@ -54,16 +54,16 @@ type Report struct {
 
 	Accepted       *int64 `json:"accepted,omitempty"` // Accepted counts shares.
 	Rejected       *int64 `json:"rejected,omitempty"` // Rejected counts shares.
-	Work           *int64 `json:"work,omitempty"`     // Work is the accepted shares' worth in thousands of hashes.
+	Work           *int64 `json:"work,omitempty"`     // Work is the number of hashes, in thousands, that the accepted shares represent.
 	HardwareErrors *int64 `json:"hardware_errors,omitempty"`
 
 	// Warnings say what was rejected or looks wrong, and why.
 	Warnings []Warning `json:"warnings,omitempty"`
 	// Partial means that a reply was cut off and only its beginning is here.
 	Partial bool `json:"partial,omitempty"`
-	// Missed means that some query got no answer.
+	// Missed is set if at least one request of this reading got no answer, so fields may be missing.
 	Missed bool `json:"-"`
-	// WorkMode is a stock Antminer's number for its Mode.
+	// WorkMode is the number by which stock Antminer firmware reports Mode, such as "1" for sleep.
 	WorkMode string `json:"-"`
 }
 
@@ -100,7 +100,7 @@ type Temperature struct {
 type Fan struct {
 	Name    string `json:"name"`
 	RPM     int64  `json:"rpm"`
-	Percent int64  `json:"percent"` // This is the share of full drive.
+	Percent int64  `json:"percent"` // This is the commanded speed, as a percentage of the maximum.
 }
 
 // Board is one hash board. A negative value is unknown.
@@ -204,8 +204,8 @@ func (r *Report) Sample(at workload.Instant) workload.Sample {
 	return s
 }
 
-// Setting returns a sample's name for the power mode and target, and the rated hashrate in that mode.
-// The rate is -1 if the miner is throttled.
+// Setting returns a name for the miner's power mode and power limit, and the hashrate in millihashes/s that is
+// expected with them. That rate is -1 if the miner is throttled, and 0 if it is asleep or unknown.
 func (r *Report) Setting() (name string, rated int64) {
 	mode := strings.ToLower(r.Mode)
 	if r.State == StateAsleep {
@@ -266,7 +266,7 @@ func SafeName(s string) string {
 	}, s)
 }
 
-// Device describes the miner to the agent.
+// Device converts the report of the miner at an address to the agent's device record, including its health.
 func (r *Report) Device(address string) workload.Device {
 	d := workload.Device{UUID: r.UUID(address), Kind: workload.ASIC, Model: workload.ModelName(r.Model), Health: workload.Healthy}
 	if d.Model == "" {
@@ -280,9 +280,9 @@ func (r *Report) Device(address string) workload.Device {
 func (r *Report) health() (workload.Health, string) {
 	switch {
 	case r.State == StateFailed:
-		return workload.Failing, cmp.Or(faultText(r.Errors), "the miner says that it has failed")
+		return workload.Failing, cmp.Or(summarizeFaults(r.Errors), "the miner says that it has failed")
 	case len(r.Errors) > 0:
-		return workload.Degraded, faultText(r.Errors)
+		return workload.Degraded, summarizeFaults(r.Errors)
 	}
 	if i := slices.IndexFunc(r.Fans, func(f Fan) bool { return f.RPM == 0 && f.Percent > 0 }); i >= 0 && r.State == StateMining {
 		return workload.Degraded, "fan " + r.Fans[i].Name + " stands still though it is driven"
@@ -290,7 +290,7 @@ func (r *Report) health() (workload.Health, string) {
 	return workload.Healthy, ""
 }
 
-func faultText(faults []Fault) string {
+func summarizeFaults(faults []Fault) string {
 	var parts []string
 	for _, f := range faults[:min(len(faults), 4)] {
 		text := strings.TrimSpace(f.Code + " " + f.Text)

@@ -9,29 +9,29 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// windows maps the names of averages to their lengths in seconds.
-var windows = map[string]int64{"5s": windowNow, "rt": windowRealTime, "realtime": windowRealTime, "10s": 10, "15s": 15, "30s": 30, "1m": windowMinute, "5m": 300, "15m": 900, "30m": 1800, "1h": 3600, "24h": 86400,
+// windowSecondsByName maps the names of averages to their lengths in seconds.
+var windowSecondsByName = map[string]int64{"5s": windowNow, "rt": windowRealTime, "realtime": windowRealTime, "10s": 10, "15s": 15, "30s": 30, "1m": windowMinute, "5m": 300, "15m": 900, "30m": 1800, "1h": 3600, "24h": 86400,
 	"av": windowSinceStart, "avg": windowSinceStart, "20s": 20, "rolling": 60, "60s": 60, "60m": 3600, "sample": 10, "2m": 120, "2h": 7200}
 
 // rateKeyNormalizer rewrites "MHS(30s)" and "mhs_30s" in the form "MHS 30s".
 var rateKeyNormalizer = strings.NewReplacer("(", " ", ")", "", "_", " ")
 
-// rateKey splits a key such as "GHS 5s" into its unit and window.
-func rateKey(key string) (unit string, span int64, ok bool) {
+// parseRateKey splits a key such as "GHS 5s" into its unit and window.
+func parseRateKey(key string) (unit string, seconds int64, ok bool) {
 	label, window, found := strings.Cut(rateKeyNormalizer.Replace(strings.ToLower(key)), " ")
-	span, known := windows[window]
+	seconds, known := windowSecondsByName[window]
 	if !found || !known || !strings.HasSuffix(label, "hs") {
 		return "", 0, false
 	}
 	unit = strings.ToUpper(strings.TrimSuffix(label, "s"))
 	_, scale := prefixExponents[strings.TrimSuffix(unit, "H")]
-	return unit, span, scale
+	return unit, seconds, scale
 }
 
-// readRatesAndUptime reads the keys that SUMMARY and STATS share.
-func (b *builder) readRatesAndUptime(group int, v lenient.Value) {
+// readRatesAndUptime reads the uptime and all hashrate keys, such as "GHS 5s", of a SUMMARY or STATS item.
+func (b *reportBuilder) readRatesAndUptime(group int, v lenient.Value) {
 	for _, m := range v.Members {
-		if unit, window, ok := rateKey(m.Key); ok {
+		if unit, window, ok := parseRateKey(m.Key); ok {
 			// btminer labels its real-time rate in hashes and counts in
 			// mega-hashes like its other averages.
 			if unit == "H" && window == windowRealTime {
@@ -43,7 +43,7 @@ func (b *builder) readRatesAndUptime(group int, v lenient.Value) {
 	b.setElapsed("Elapsed", v.Get("Elapsed"))
 }
 
-func (b *builder) readSummary(items []lenient.Value) {
+func (b *reportBuilder) readSummary(items []lenient.Value) {
 	for _, v := range items {
 		b.suggestFamily(DetectFamily(v.Get("Type").Str()))
 		b.readRatesAndUptime(0, v)
@@ -64,7 +64,7 @@ func (b *builder) readSummary(items []lenient.Value) {
 }
 
 // readNumberedFields reads numbered summary fields such as temper1 and inputVolt1.
-func (b *builder) readNumberedFields(v lenient.Value) {
+func (b *reportBuilder) readNumberedFields(v lenient.Value) {
 	var milliwatts int64
 	inputs := 0
 	for i := 1; i <= 16; i++ {
@@ -85,7 +85,7 @@ func (b *builder) readNumberedFields(v lenient.Value) {
 	}
 }
 
-func (b *builder) readPools(items []lenient.Value) {
+func (b *reportBuilder) readPools(items []lenient.Value) {
 	defer b.markActivePool(items)
 	for i, v := range items {
 		if len(b.Pools) >= maxListItems || v.Kind != lenient.Object {
@@ -116,7 +116,7 @@ func (b *builder) readPools(items []lenient.Value) {
 
 // markActivePool infers the active pool if the miner does not mark one. cgminer uses the first live
 // pool by priority.
-func (b *builder) markActivePool(items []lenient.Value) {
+func (b *reportBuilder) markActivePool(items []lenient.Value) {
 	best := -1
 	for i, p := range b.Pools {
 		if p.Active {
@@ -135,7 +135,7 @@ func (b *builder) markActivePool(items []lenient.Value) {
 }
 
 // readLCD reads the LCD section, a summary for small displays.
-func (b *builder) readLCD(items []lenient.Value) {
+func (b *reportBuilder) readLCD(items []lenient.Value) {
 	for _, v := range items {
 		b.readRatesAndUptime(0, v)
 		b.addTemperature("board", nil, "Temperature", v.Get("Temperature"))
@@ -145,13 +145,13 @@ func (b *builder) readLCD(items []lenient.Value) {
 	}
 }
 
-func (b *builder) readCoin(items []lenient.Value) {
+func (b *reportBuilder) readCoinAlgorithm(items []lenient.Value) {
 	for _, v := range items {
-		b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("Hash Method").Str()))
+		b.Algorithm = cmp.Or(b.Algorithm, normalizeAlgorithm(v.Get("Hash Method").Str()))
 	}
 }
 
-func (b *builder) readVersion(items []lenient.Value) {
+func (b *reportBuilder) readVersion(items []lenient.Value) {
 	for _, v := range items {
 		b.setModel(v.Get("Type").Str())
 		for _, m := range v.Members {
@@ -177,7 +177,7 @@ func (b *builder) readVersion(items []lenient.Value) {
 }
 
 // readTemps reads the TEMPS section of bosminer and LuxOS, which has one item for each board.
-func (b *builder) readTemps(items []lenient.Value) {
+func (b *reportBuilder) readTemps(items []lenient.Value) {
 	for i, v := range items {
 		index := boardIndex(v.Get("ID"), 1000, i)
 		b.addTemperature("board", new(index), "Board", v.Get("Board"))
@@ -193,8 +193,8 @@ func (b *builder) readTemps(items []lenient.Value) {
 	}
 }
 
-// readSensors records which LuxOS sensors are at a water-cooled board's inlet and outlet.
-func (b *builder) readSensors(metadata lenient.Value) {
+// readSensorLocations records which LuxOS sensors are at a water-cooled board's inlet and outlet.
+func (b *reportBuilder) readSensorLocations(metadata lenient.Value) {
 	for _, v := range metadata.List() {
 		for _, m := range v.Members {
 			for _, location := range []string{"inlet", "outlet"} {
@@ -210,7 +210,7 @@ func (b *builder) readSensors(metadata lenient.Value) {
 }
 
 // readEvents reads the current faults and the sleep state from the EVENTS section of LuxOS.
-func (b *builder) readEvents(items []lenient.Value) {
+func (b *reportBuilder) readEvents(items []lenient.Value) {
 	for _, v := range items {
 		code := v.Get("Code").Str()
 		switch code {
@@ -226,15 +226,15 @@ func (b *builder) readEvents(items []lenient.Value) {
 	}
 }
 
-// readSupply reads what the power supply measures.
-func (b *builder) readSupply(items []lenient.Value) {
+// readSupplyPower reads the input power in watts that the miner's power supply measures.
+func (b *reportBuilder) readSupplyPower(items []lenient.Value) {
 	for _, v := range items {
 		b.addPower("InputPower", v.Get("InputPower"), false)
 		b.addPower("PowerIn", v.Get("PowerIn"), false) // Auradine has this key.
 	}
 }
 
-func (b *builder) readSupplyFlags(items []lenient.Value) {
+func (b *reportBuilder) readSupplyFlags(items []lenient.Value) {
 	for _, v := range items {
 		for _, m := range v.Members {
 			if strings.HasSuffix(m.Key, "Fault") && m.Value.True() {
@@ -244,7 +244,7 @@ func (b *builder) readSupplyFlags(items []lenient.Value) {
 	}
 }
 
-func (b *builder) readFans(items []lenient.Value) {
+func (b *reportBuilder) readFans(items []lenient.Value) {
 	for i, v := range items {
 		name := cmp.Or(v.Get("ID").Str(), v.Get("FAN").Str(), strconv.Itoa(i))
 		b.addFan(name, "RPM", v.Get("RPM"), v.Get("Speed"))
@@ -258,7 +258,7 @@ func (b *builder) readFans(items []lenient.Value) {
 
 // readConfig reads the CONFIG section. LuxOS reports its identity and sleep state there, and other
 // firmware its drivers.
-func (b *builder) readConfig(items []lenient.Value) {
+func (b *reportBuilder) readConfig(items []lenient.Value) {
 	for _, v := range items {
 		b.setModel(v.Get("Model").Str())
 		b.readDeviceName(v.Get("Device Code").Str())
@@ -275,14 +275,14 @@ func (b *builder) readConfig(items []lenient.Value) {
 	}
 }
 
-func (b *builder) readLuxPower(items []lenient.Value) {
+func (b *reportBuilder) readLuxPower(items []lenient.Value) {
 	for _, v := range items {
 		// The firmware estimates the power if it cannot query the supply.
 		b.addPower("Watts", v.Get("Watts"), !v.Get("PSU").True())
 	}
 }
 
-func (b *builder) readTuner(items []lenient.Value) {
+func (b *reportBuilder) readTuner(items []lenient.Value) {
 	for _, v := range items {
 		b.addPower("ApproximateMinerPowerConsumption", v.Get("ApproximateMinerPowerConsumption"), true)
 		b.setPowerLimit("PowerLimit", v.Get("PowerLimit"))
@@ -290,9 +290,9 @@ func (b *builder) readTuner(items []lenient.Value) {
 }
 
 // readNotify reads the reason for each board's latest failure.
-func (b *builder) readNotify(items []lenient.Value) {
+func (b *reportBuilder) readNotify(items []lenient.Value) {
 	for _, v := range items {
-		if why := v.Get("Reason Not Well").Str(); why != "" && !soundsHealthy(why) {
+		if why := v.Get("Reason Not Well").Str(); why != "" && !isHealthyStatusText(why) {
 			b.addFault("", cmp.Or(v.Get("Name").Str(), "board")+" "+v.Get("ID").Str()+": "+why, "NOTIFY")
 		}
 	}

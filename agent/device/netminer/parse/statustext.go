@@ -10,9 +10,9 @@ var (
 		"protect", "disconnect", "unplug", "offline", "absent", "exceed", "invalid", "unable", "cannot", "timeout", "damage", "defect", "unhealthy", "unstable", "stuck", "blocked", "trip"}
 )
 
-// soundsHealthy reports whether a status text names no fault, like "PSU OK", "no error" or "0x0000". A
+// isHealthyStatusText reports whether a status text names no fault, like "PSU OK", "no error" or "0x0000". A
 // neutral text, such as a date or a name, is healthy too.
-func soundsHealthy(text string) bool {
+func isHealthyStatusText(text string) bool {
 	low := strings.ToLower(strings.TrimSpace(text))
 	if strings.Trim(strings.TrimPrefix(low, "0x"), "0 ") == "" { // The text is an error code of zero.
 		return true

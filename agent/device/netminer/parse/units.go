@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// unitOf returns the true unit of rates labelled "GHS", from the reported unit or the model, and the
-// model's algorithm. The unit is "" if the label is right.
-func unitOf(model, reported string) (unit, algorithm string) {
+// unitAndAlgorithmOf returns the real unit of the hashrates that a miner reports under "GHS" keys, and its model's
+// algorithm. A unit that the miner reports overrides the model's. An empty unit means GH/s.
+func unitAndAlgorithmOf(model, reportedUnit string) (unit, algorithm string) {
 	name, antminer := strings.CutPrefix(model, "Antminer ")
 	if antminer {
 		for _, m := range antminerUnits {
@@ -22,8 +22,8 @@ func unitOf(model, reported string) (unit, algorithm string) {
 			}
 		}
 	}
-	if _, ok := parseRate("1", reported); ok && reported != "" {
-		unit = reported // Newer firmware reports its unit.
+	if _, ok := parseRate("1", reportedUnit); ok && reportedUnit != "" {
+		unit = reportedUnit // Newer firmware reports its unit.
 	}
 	return unit, algorithm
 }
@@ -51,8 +51,8 @@ var antminerUnits = []struct{ prefix, algorithm, unit string }{
 	{"B", "tensority", "H"},
 }
 
-// algorithmName converts a miner's name for its algorithm to Sluice's.
-func algorithmName(s string) string {
+// normalizeAlgorithm converts a miner's name for its algorithm to Sluice's.
+func normalizeAlgorithm(s string) string {
 	switch s = strings.ToLower(Sanitize(s, 32)); s {
 	case "sha256", "sha-256", "sha256d", "sha-256d", "btc", "bitcoin":
 		return "sha256d"
@@ -62,10 +62,10 @@ func algorithmName(s string) string {
 	return s
 }
 
-// unitFromWork infers unit and algorithm from the accepted difficulty, because a summary names no
+// inferUnitFromDifficulty infers unit and algorithm from the accepted difficulty, because a summary names no
 // model. A share of difficulty 1 represents 2^32 hashes of SHA-256d or 2^16 of scrypt. Scrypt miners
 // report MH/s under the label GHS.
-func (b *builder) unitFromWork() (unit, algorithm string) {
+func (b *reportBuilder) inferUnitFromDifficulty() (unit, algorithm string) {
 	difficulty, ok := b.difficulty.Milli()
 	average := b.typicalRate()
 	if !ok || difficulty <= 0 || difficulty > 1<<43*1000 || average <= 0 || b.Elapsed == nil || *b.Elapsed < 3600 {
@@ -81,9 +81,9 @@ func (b *builder) unitFromWork() (unit, algorithm string) {
 	return "", ""
 }
 
-// typicalRate returns the nominal rate, or else the longest average, in thousandths of the unit that
-// is labelled GHS.
-func (b *builder) typicalRate() int64 {
+// typicalRate returns the nominal hashrate, or else the average with the longest period. It uses only values
+// that are labelled GH/s, and returns the reported number times 1,000.
+func (b *reportBuilder) typicalRate() int64 {
 	if b.Nominal != nil && b.Nominal.Unit == "GH" {
 		if n, ok := lenient.Milli(b.Nominal.Text); ok && n > 0 {
 			return n
@@ -105,11 +105,11 @@ var maxRateByAlgorithm = map[string]int64{
 	"blake256r14": 500e12, "blake3": 500e12, "handshake": 200e12, "cryptonight": 2e6, "randomx": 10e6, "tensority": 150e3,
 }
 
-// plausibleUnit returns the largest unit, up to the given one, at which the rate is possible for the
-// algorithm. It scales the boards' rates to match.
-func (b *builder) plausibleUnit(unit string) string {
+// plausibleUnit lowers a hashrate unit in steps of 1,000 until the miner's rate is possible for its algorithm,
+// and returns that unit. It scales the boards' rates to match.
+func (b *reportBuilder) plausibleUnit(unit string) string {
 	ladder := []string{"TH", "GH", "MH", "KH", "H"}
-	at := slices.Index(ladder, unitName(cmp.Or(unit, "GH")))
+	at := slices.Index(ladder, normalizeUnit(cmp.Or(unit, "GH")))
 	limit, known := maxRateByAlgorithm[b.Algorithm]
 	if at < 0 || !known {
 		return unit
@@ -135,11 +135,11 @@ func (b *builder) plausibleUnit(unit string) string {
 // innosiliconAlgorithms maps Innosilicon's A series to algorithms. The T series hashes SHA-256d.
 var innosiliconAlgorithms = map[string]string{"A4": "scrypt", "A6": "scrypt", "A5": "x11", "A8": "cryptonight", "A9": "equihash", "A10": "ethash", "A11": "ethash"}
 
-// innoModel finds the series in a model such as "A11MX", "A10X" or "T3H".
-var innoModel = pattern.New(`(?i)\b([AT]\d{1,2})`)
+// innosiliconSeriesPattern finds the series in a model such as "A11MX", "A10X" or "T3H".
+var innosiliconSeriesPattern = pattern.New(`(?i)\b([AT]\d{1,2})`)
 
 func innosiliconAlgorithm(model string) string {
-	found := innoModel.FindStringSubmatch(model)
+	found := innosiliconSeriesPattern.FindStringSubmatch(model)
 	if found == nil {
 		return ""
 	}

@@ -25,12 +25,12 @@ const (
 // have their own file.
 var (
 	//go:embed names.txt
-	namesText string
+	knownKeysText string
 	//go:embed names_avalon.txt
-	avalonText string
+	knownAvalonKeysText string
 
-	knownKeys       = sync.OnceValue(func() map[string]bool { return wordSet(namesText) })
-	knownAvalonKeys = sync.OnceValue(func() map[string]bool { return wordSet(avalonText) })
+	knownKeys       = sync.OnceValue(func() map[string]bool { return wordSet(knownKeysText) })
+	knownAvalonKeys = sync.OnceValue(func() map[string]bool { return wordSet(knownAvalonKeysText) })
 )
 
 func wordSet(text string) map[string]bool {
@@ -41,17 +41,17 @@ func wordSet(text string) map[string]bool {
 	return out
 }
 
-// secretKey matches keys whose values must not be listed, because people share the list.
+// secretKey matches keys that may hold secrets. The list of unused keys omits them, because users share it.
 var secretKey = pattern.New(`pass|pwd|psk|secret|token|salt|api_?key|ssid`)
 
-var digits = pattern.New(`\d+`)
+var digitsPattern = pattern.New(`\d+`)
 
-// unusedKeys lists the keys that no reader used, once for each pattern. It omits empty values, secrets
-// and known keys.
-func (b *builder) unusedKeys() (out []Unused) {
+// unusedKeys lists the reply keys that the parser did not use. Keys that differ only in their digits share one
+// entry. It omits empty values, secrets and known keys.
+func (b *reportBuilder) unusedKeys() (out []Unused) {
 	at := map[string]int{}
 	add := func(key, value string) {
-		kind := digits.ReplaceAllString(strings.ToLower(key), "#")
+		kind := digitsPattern.ReplaceAllString(strings.ToLower(key), "#")
 		if i, known := at[kind]; known {
 			out[i].More++
 			return
@@ -70,23 +70,25 @@ func (b *builder) unusedKeys() (out []Unused) {
 			if name := keyWithoutDigits(keys[len(keys)-1]); knownKeys()[name] || secretKey.MatchString(name) {
 				return
 			}
-			add(Sanitize(strings.Join(keys, "."), MaxTextBytes), shorten(text))
+			add(Sanitize(strings.Join(keys, "."), MaxTextBytes), truncateValue(text))
 		})
 	}
 	for _, x := range b.avalonFields {
 		if strings.Trim(x.value, "0. -") != "" && !knownAvalonKeys()[keyWithoutDigits(x.key)] {
-			add(Sanitize(x.key, MaxTextBytes), shorten(Sanitize(x.value, 1<<10)))
+			add(Sanitize(x.key, MaxTextBytes), truncateValue(Sanitize(x.value, 1<<10)))
 		}
 	}
 	return out
 }
 
-// shorten cuts a long value for display.
-func shorten(text string) string {
+// truncateValue cuts a long value for display.
+func truncateValue(text string) string {
 	if len(text) <= maxUnusedValueBytes {
 		return text
 	}
 	return strings.ToValidUTF8(text[:maxUnusedValueBytes], "") + "..."
 }
 
-func keyWithoutDigits(key string) string { return digits.ReplaceAllString(normalizeKey(key), "") }
+func keyWithoutDigits(key string) string {
+	return digitsPattern.ReplaceAllString(normalizeKey(key), "")
+}

@@ -9,13 +9,13 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// isVnishMiner reports whether a value is the miner of a summary.
+// isVnishMiner reports whether v is the "miner" object in a summary of Vnish firmware.
 func isVnishMiner(v lenient.Value) bool {
 	return slices.ContainsFunc([]string{"miner_type", "miner_status", "hr_realtime", "instant_hashrate", "chains", "cooling"}, v.Has)
 }
 
 // readVnish reads /api/v1/summary, /info and /status.
-func (b *builder) readVnish(v lenient.Value) {
+func (b *reportBuilder) readVnish(v lenient.Value) {
 	b.suggestFamily(Vnish)
 	b.recognized = true
 	b.setModel(cmp.Or(StringValue(v.Get("miner")), v.Get("full_name").Str(), v.Get("model").Str()))
@@ -24,7 +24,7 @@ func (b *builder) readVnish(v lenient.Value) {
 	net := v.Path("system", "network_status")
 	b.setMAC("mac", net.Get("mac").Str())
 	setIfEmpty(&b.Hostname, net.Get("hostname").Str())
-	b.Algorithm = cmp.Or(b.Algorithm, algorithmName(v.Get("algorithm").Str()))
+	b.Algorithm = cmp.Or(b.Algorithm, normalizeAlgorithm(v.Get("algorithm").Str()))
 	setIfEmpty(&b.Mode, v.Path("current_preset", "pretty").Str())
 	m := v.Get("miner")
 	if m.Kind != lenient.Object {
@@ -48,7 +48,7 @@ func (b *builder) readVnish(v lenient.Value) {
 	b.addTemperature("chip", nil, "chip_temp", m.Path("chip_temp", "min"), m.Path("chip_temp", "max"))
 	for i, f := range m.Path("cooling", "fans").List() {
 		b.addFan(cmp.Or(f.Get("id").Str(), strconv.Itoa(i)), "rpm", f.Get("rpm"), lenient.Value{})
-		if s := f.Get("status").Str(); !soundsHealthy(s) {
+		if s := f.Get("status").Str(); !isHealthyStatusText(s) {
 			b.addFault("", "fan "+f.Get("id").Str()+" "+s, "cooling")
 		}
 	}
@@ -59,7 +59,7 @@ func (b *builder) readVnish(v lenient.Value) {
 		status := strings.ToLower(p.Get("status").Str())
 		active := (status == "active" || status == "working") && !strings.EqualFold(p.Get("pool_type").Str(), "DevFee")
 		b.Pools = append(b.Pools, Pool{URL: Sanitize(p.Get("url").Str(), 256), User: Sanitize(p.Get("user").Str(), 256), Status: Sanitize(status, 32), Active: active, Priority: int64(i),
-			Accepted: shareCount(p.Get("accepted")), Rejected: shareCount(p.Get("rejected"))})
+			Accepted: parseShareCount(p.Get("accepted")), Rejected: parseShareCount(p.Get("rejected"))})
 		if i >= maxListItems {
 			break
 		}
@@ -69,7 +69,7 @@ func (b *builder) readVnish(v lenient.Value) {
 
 // readVnishPower reads the firmware's estimate of the power. power_usage used to be watts. Since 1.2.6
 // it is joules per terahash, and power_consumption has the watts.
-func (b *builder) readVnishPower(m lenient.Value) {
+func (b *reportBuilder) readVnishPower(m lenient.Value) {
 	usage := m.Get("power_usage")
 	switch n, ok := usage.Milli(); {
 	case m.Has("power_consumption"):
@@ -87,11 +87,11 @@ const minVnishMilliwatts = 250_000
 // vnishUnit returns the unit of a rate, which is GH/s in older firmware and TH/s in newer. If neither
 // the reply nor the model gives the unit, the value's size decides: every SHA-256d miner with this
 // firmware hashes between 2 TH/s and 2 PH/s.
-func (b *builder) vnishUnit(m lenient.Value, key string, v lenient.Value) string {
+func (b *reportBuilder) vnishUnit(m lenient.Value, key string, v lenient.Value) string {
 	if u := cmp.Or(m.Get("hashrate_unit").Str(), m.Get("hr_unit").Str(), m.Get("hr_measure").Str()); u != "" {
-		return unitName(u) + "/s"
+		return normalizeUnit(u) + "/s"
 	}
-	if unit, _ := unitOf(modelName(b.Model), ""); unit != "" {
+	if unit, _ := unitAndAlgorithmOf(normalizeModelName(b.Model), ""); unit != "" {
 		return unit
 	}
 	n, ok := v.Milli()
@@ -101,18 +101,18 @@ func (b *builder) vnishUnit(m lenient.Value, key string, v lenient.Value) string
 	return "GH"
 }
 
-func (b *builder) readVnishChain(i int, c lenient.Value) {
+func (b *reportBuilder) readVnishChain(i int, c lenient.Value) {
 	if i >= maxListItems || c.Kind != lenient.Object {
 		return
 	}
 	index := boardIndex(c.Get("id"), 100, i)
-	board := b.board(index)
+	board := b.findOrAddBoard(index)
 	state := c.Path("status", "state").Str()
 	board.Status = Sanitize(state, 32)
 	if n, ok := parseRate(c.Get("hashrate_rt").Str(), b.vnishUnit(c, "hashrate_rt", c.Get("hashrate_rt"))); ok && n >= 0 && n <= maxRate {
 		board.Rate = n / 1000
 	}
-	if red, ok := chipCount(c.Path("chip_statuses", "red")); ok {
+	if red, ok := parseChipCount(c.Path("chip_statuses", "red")); ok {
 		board.Bad = red
 	}
 	b.addTemperature("chip", new(index), "chip_temp", c.Path("chip_temp", "min"), c.Path("chip_temp", "max"))
@@ -124,8 +124,8 @@ func (b *builder) readVnishChain(i int, c lenient.Value) {
 	}
 }
 
-// readVnishChips reads Vnish's list of chips for each board.
-func (b *builder) readVnishChips(v lenient.Value) bool {
+// readVnishChips reads Vnish's list of chips for each board, and reports whether v is such a list.
+func (b *reportBuilder) readVnishChips(v lenient.Value) bool {
 	for i, c := range v.Items[:min(len(v.Items), maxListItems)] {
 		chips := c.Get("chips")
 		if chips.Kind != lenient.Array || isEnvelope(c) {
@@ -133,7 +133,7 @@ func (b *builder) readVnishChips(v lenient.Value) bool {
 		}
 		b.suggestFamily(Vnish)
 		b.readVnishChain(i, c)
-		board := b.board(boardIndex(c.Get("id"), 100, i))
+		board := b.findOrAddBoard(boardIndex(c.Get("id"), 100, i))
 		board.Chips = int64(min(len(chips.Items), 9999))
 		var readings []lenient.Value
 		for _, chip := range chips.Items {
@@ -146,12 +146,12 @@ func (b *builder) readVnishChips(v lenient.Value) bool {
 
 // VnishState returns the state that Vnish's field miner_state names.
 func VnishState(text string) State {
-	b := &builder{}
+	b := &reportBuilder{}
 	b.readVnishState(text)
 	return b.State
 }
 
-func (b *builder) readVnishState(text string) {
+func (b *reportBuilder) readVnishState(text string) {
 	switch strings.ToLower(text) {
 	case "mining", "auto-tuning":
 		b.State = StateMining

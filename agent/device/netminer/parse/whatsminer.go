@@ -8,9 +8,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
-// readBtminerSummary reads what Whatsminers add to SUMMARY, or send as the object
-// Msg.
-func (b *builder) readBtminerSummary(v lenient.Value) {
+// readBtminerSummary reads the summary fields that only Whatsminers have, such as power, fans and error codes.
+func (b *reportBuilder) readBtminerSummary(v lenient.Value) {
 	b.suggestFamily(Whatsminer)
 	setIfEmpty(&b.Version, v.Get("Firmware Version").Str())
 	setIfEmpty(&b.Mode, v.Get("Power Mode").Str())
@@ -32,7 +31,7 @@ func (b *builder) readBtminerSummary(v lenient.Value) {
 }
 
 // readErrorCodes reads a summary's numbered error codes and checks their count.
-func (b *builder) readErrorCodes(v lenient.Value) {
+func (b *reportBuilder) readErrorCodes(v lenient.Value) {
 	found := int64(0)
 	for i := range maxListItems {
 		code := v.Get("Error Code " + strconv.Itoa(i)).Str()
@@ -49,8 +48,8 @@ func (b *builder) readErrorCodes(v lenient.Value) {
 	}
 }
 
-// btminerTexts describes the most common error codes. The maker's manual has the rest.
-var btminerTexts = map[string]string{
+// btminerErrorTexts describes the most common error codes. The maker's manual has the rest.
+var btminerErrorTexts = map[string]string{
 	"110": "intake fan speed error", "111": "exhaust fan speed error", "120": "intake fan speed differs too much", "121": "exhaust fan speed differs too much",
 	"130": "intake fan speed differs far too much", "131": "exhaust fan speed differs far too much", "140": "fans turn too fast",
 	"200": "power supply not found", "201": "power supply and configuration do not match", "202": "power supply output voltage error", "203": "power supply protects itself", "205": "power supply current error",
@@ -59,34 +58,36 @@ var btminerTexts = map[string]string{
 	"2022": "pool 2 connection failed", "2030": "high rejection rate", "2310": "hashrate is too low", "2320": "hashrate is too low", "2340": "hashrate loss is too high",
 }
 
-// btminerBoardTexts describes board errors by their first two digits. The last digit is the board's
+// btminerBoardErrorTexts describes board errors by their first two digits. The last digit is the board's
 // number.
-var btminerBoardTexts = map[string]string{
+var btminerBoardErrorTexts = map[string]string{
 	"30": "temperature sensor error", "32": "temperature reading error", "35": "too hot", "36": "overheats", "41": "EEPROM not found", "42": "EEPROM cannot be read", "43": "chip bin error",
 	"51": "of a wrong type", "53": "not found", "54": "chip ids cannot be read", "55": "bad chips", "56": "out of balance",
 }
 
-func btminerText(code string) string {
-	if text, ok := btminerTexts[code]; ok || len(code) != 3 || code[2] > '3' {
+func describeBtminerError(code string) string {
+	if text, ok := btminerErrorTexts[code]; ok || len(code) != 3 || code[2] > '3' {
 		return text
 	}
-	if text := btminerBoardTexts[code[:2]]; text != "" {
+	if text := btminerBoardErrorTexts[code[:2]]; text != "" {
 		return "board " + code[2:] + " " + text
 	}
 	return ""
 }
 
-func (b *builder) addBtminerFault(code, source string) { b.addFault(code, btminerText(code), source) }
+func (b *reportBuilder) addBtminerFault(code, source string) {
+	b.addFault(code, describeBtminerError(code), source)
+}
 
 // readErrorList reads error codes, which may be strings, numbers, or keys with a timestamp as their
 // value.
-func (b *builder) readErrorList(v lenient.Value, source string) {
+func (b *reportBuilder) readErrorList(v lenient.Value, source string) {
 	for _, item := range v.List() {
 		switch item.Kind {
 		case lenient.Object:
 			for _, m := range item.Members {
 				if m.Key != "reason" && m.Key != "time" {
-					b.addDatedFault(m.Key, cmp.Or(btminerText(m.Key), item.Get("reason").Str()), source, cmp.Or(item.Get("time").Str(), m.Value.Str()))
+					b.addDatedFault(m.Key, cmp.Or(describeBtminerError(m.Key), item.Get("reason").Str()), source, cmp.Or(item.Get("time").Str(), m.Value.Str()))
 				}
 			}
 		case lenient.String, lenient.Number:
@@ -97,9 +98,9 @@ func (b *builder) readErrorList(v lenient.Value, source string) {
 	}
 }
 
-// readMessage reads the object Msg of btminer's other commands: get_psu,
-// get_version, get_miner_info, status, get_error_code, and SUMMARY of API 2.
-func (b *builder) readMessage(envelope, v lenient.Value) {
+// readBtminerMessage reads the field Msg of a Whatsminer's reply. That is a status text, or an object with the result
+// of a command such as get_psu, get_version, get_miner_info, status, get_error_code or summary.
+func (b *reportBuilder) readBtminerMessage(envelope, v lenient.Value) {
 	if v.Kind != lenient.Object {
 		switch envelope.Get("STATUS").Str() {
 		case "S":
@@ -144,7 +145,7 @@ func (b *builder) readMessage(envelope, v lenient.Value) {
 }
 
 // readWhatsminerV3 reads the replies of API 3; its rates are in TH/s.
-func (b *builder) readWhatsminerV3(v lenient.Value) {
+func (b *reportBuilder) readWhatsminerV3(v lenient.Value) {
 	b.suggestFamily(Whatsminer)
 	if code, ok := v.Get("code").Int(); ok && code != 0 {
 		b.refusals = append(b.refusals, Sanitize(cmp.Or(v.Get("msg").Str(), v.Get("desc").Str(), "code "+v.Get("code").Str()), MaxTextBytes))
@@ -186,13 +187,13 @@ func (b *builder) readWhatsminerV3(v lenient.Value) {
 	b.readErrorList(m.Get("error-code"), "error-code")
 }
 
-// readV3Boards reads the boards, whose rates add up to the device's.
-func (b *builder) readV3Boards(boards []lenient.Value) {
+// readV3Boards reads the hash boards in a reply of Whatsminer API 3, and sums their hashrates.
+func (b *reportBuilder) readV3Boards(boards []lenient.Value) {
 	total, reported := int64(0), 0
 	for i, d := range boards {
 		index := boardIndex(d.Get("slot"), 100, i)
-		board := b.board(index)
-		if n, ok := chipCount(d.Get("effective-chips")); ok {
+		board := b.findOrAddBoard(index)
+		if n, ok := parseChipCount(d.Get("effective-chips")); ok {
 			board.Chips = n
 		}
 		if milli, ok := parseRate(d.Get("hash-average").Str(), "TH"); ok && milli >= 0 && milli <= maxRate {
@@ -211,7 +212,7 @@ func (b *builder) readV3Boards(boards []lenient.Value) {
 	}
 }
 
-func (b *builder) readV3Summary(s lenient.Value) {
+func (b *reportBuilder) readV3Summary(s lenient.Value) {
 	if s.Kind != lenient.Object {
 		return
 	}
