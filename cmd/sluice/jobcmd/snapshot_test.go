@@ -68,7 +68,7 @@ func TestALargeFolderIsRefusedWithItsLargestPart(t *testing.T) {
 func TestEveryFolderGivesAJobName(t *testing.T) {
 	for folder, want := range map[string]string{"My_Project v2": "my-project-v2", "2026": "run-2026", "模型": "run", "/": "run"} {
 		if got := jobNameFromFolder(folder); got != want {
-			t.Errorf("jobName(%q) = %q, want %q", folder, got, want)
+			t.Errorf("jobNameFromFolder(%q) = %q, want %q", folder, got, want)
 		}
 	}
 }
