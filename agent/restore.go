@@ -30,10 +30,10 @@ import (
 // before it frees its devices for the attempt.
 
 const (
-	// restorePatience is how long a copy that keeps failing is tried again. A node may be rebooting, or
+	// restoreTimeout is how long a copy that keeps failing is tried again. A node may be rebooting, or
 	// the leader changing.
-	restorePatience = time.Minute
-	restorePause    = time.Second
+	restoreTimeout = time.Minute
+	restorePause   = time.Second
 	// restoreSilence is how long a holder may send nothing.
 	restoreSilence = 2 * time.Minute
 	// checkpointChunk is the size of one message of a copy.
@@ -54,7 +54,7 @@ func (a *Agent) prepare(e reconcile.Fetch) {
 		return
 	}
 	a.wg.Go(func() {
-		err := a.restorePatiently(e)
+		err := a.restoreWithRetries(e)
 		a.call(a.ctx, func() {
 			switch {
 			case errors.As(err, new(checkpointMissing)):
@@ -68,8 +68,8 @@ func (a *Agent) prepare(e reconcile.Fetch) {
 	})
 }
 
-// restorePatiently restores a checkpoint, and tries again while a node or the leader is out of reach.
-func (a *Agent) restorePatiently(e reconcile.Fetch) error {
+// restoreWithRetries restores a checkpoint, and tries again while a node or the leader is out of reach.
+func (a *Agent) restoreWithRetries(e reconcile.Fetch) error {
 	var failing time.Time
 	for {
 		began := time.Now()
@@ -83,7 +83,7 @@ func (a *Agent) restorePatiently(e reconcile.Fetch) error {
 		if failing.IsZero() {
 			failing = time.Now()
 		}
-		if began.Sub(failing) > restorePatience {
+		if began.Sub(failing) > restoreTimeout {
 			return err
 		}
 		select {

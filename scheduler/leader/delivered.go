@@ -33,8 +33,8 @@ type workTally struct {
 // maxRowsPerHour is the number of devices per hour up to which reports are hourly.
 const maxRowsPerHour = 10_000
 
-// Look takes the newest samples, and returns the commands that are due.
-func (h *DeliveredWork) Look(v *state.View, now workload.Instant, sample func(workload.DeviceID) (workload.Sample, bool)) []state.Command {
+// Observe takes the newest samples, and returns the commands that are due.
+func (h *DeliveredWork) Observe(v *state.View, now workload.Instant, sample func(workload.DeviceID) (workload.Sample, bool)) []state.Command {
 	if h.seen == nil {
 		h.seen = map[workload.DeviceID]workTally{}
 	}

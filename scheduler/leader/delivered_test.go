@@ -30,7 +30,7 @@ func TestHandedWorkIsToldByTheHour(t *testing.T) {
 	var told []state.MinerWork
 	for minute, counts := range [][2]int64{{100, 5}, {110, 5}, {120, 7}, {3, 0}, {9, 1}, {9, 1}} { // the fourth is of a new process
 		now := begin + workload.Instant(minute)*15*60_000
-		for _, cmd := range handed.Look(v, now, func(workload.DeviceID) (workload.Sample, bool) {
+		for _, cmd := range handed.Observe(v, now, func(workload.DeviceID) (workload.Sample, bool) {
 			return workload.Sample{Accepted: counts[0], Rejected: counts[1], ProcessHashrate: 900_000}, true
 		}) {
 			told = append(told, cmd.Handed.Miners...)

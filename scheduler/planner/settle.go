@@ -46,7 +46,8 @@ func (s Submission) Settle() Outcome {
 	}
 	slices.Sort(out.Stops)
 	out.Stops, out.Job = slices.Compact(out.Stops), v.Jobs.At(s.Job.ID)
-	if a, _ := out.Job.Current(); out.Job.Phase == workload.Active {
+	if out.Job.Phase == workload.Active {
+		a, _ := out.Job.Current()
 		out.Devices = a.Devices
 	}
 	return out

@@ -24,7 +24,7 @@ type Step struct {
 }
 
 // Steps leads from WithoutSluice to Sluice, one source at a time, so that their gains add up to the whole gain
-// exactly. What two sources bring only together counts for the later one.
+// exactly. A gain that needs two sources counts for the later one.
 func (s Scene) Steps() []Step {
 	var quota, peaks, offers bool
 	for d := range s.Policy.All() {

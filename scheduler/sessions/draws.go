@@ -27,7 +27,7 @@ func (s *Service) recordDraws(ctx context.Context) error {
 			continue
 		}
 		now := s.Clock.Read(v)
-		commands := slices.Concat(draws.Observe(v, now.Market, s.hub.sample), readings.Observe(v, now, s.hub.sample), handed.Look(v, now.Market, s.hub.sample))
+		commands := slices.Concat(draws.Observe(v, now.Market, s.hub.sample), readings.Observe(v, now, s.hub.sample), handed.Observe(v, now.Market, s.hub.sample))
 		for _, c := range commands {
 			if _, _, err := s.group.Propose(ctx, c); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("the devices' measurements were not recorded", "err", err)

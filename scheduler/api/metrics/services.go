@@ -9,7 +9,7 @@ var (
 	serviceWantedDesc = newDesc("service_wanted_replicas", "Replicas that a service wants.", "tenant", "service")
 	serviceReadyDesc  = newDesc("service_ready_replicas", "Replicas of a service that take work.", "tenant", "service")
 	serviceLoadDesc   = newDesc("service_load", "Running and waiting requests of a service, or the GPUs that its guest asks for. Absent while unknown.", "tenant", "service")
-	serviceEarnsDesc  = newDesc("service_revenue_rate", "What the replicas of a service pay per hour, in units of the currency.", "tenant", "service", "currency")
+	serviceEarnsDesc  = newDesc("service_revenue_rate", "The hourly pay of a service's replicas, in units of the currency.", "tenant", "service", "currency")
 )
 
 func (m *Metrics) collectServices(gauge gaugeFunc, v *state.View) {

@@ -108,7 +108,8 @@ func (l *loader) readPrice(f priceFlag, text, column, unit, currency string) (se
 	if err != nil {
 		return s, withOwnFlags(err, f.name, text, currency+f.per)
 	}
-	if given, _, _ := strings.Cut(opts.Unit, "/"); unit != "" && !s.assumed {
+	if unit != "" && !s.assumed {
+		given, _, _ := strings.Cut(opts.Unit, "/")
 		if s.Currency != "" && s.Currency != given {
 			return s, workload.Errorf(workload.Invalid, "%s: column %q is in %s, not in %s", text, s.Column, s.Currency, given).Hint("leave %s-unit out", f.name)
 		}
