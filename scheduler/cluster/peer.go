@@ -114,6 +114,8 @@ func (s *Service) describeTimed(ctx context.Context, m replica.Server) (d *sluic
 	}
 	ctx, cancel := context.WithTimeout(ctx, describeWait)
 	defer cancel()
+	// A call fails at once while a broken connection waits for its next try, even if the server is back.
+	connected(ctx, conn)
 	began, wall := time.Now(), part.Wall()
 	if d, err = sluicev1.NewPeerClient(conn).Describe(ctx, &sluicev1.DescribeRequest{}); err != nil {
 		return nil, 0, 0

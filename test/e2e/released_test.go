@@ -272,7 +272,10 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	order(admin, "order-before-the-raise")
 	back := others[0]
 	replace(back, old) // nothing was written that it cannot read
-	admin.must("", "cluster", "transfer", back.id)
+	poll(t, time.Minute, "the released server leads", func() (bool, string) {
+		a := admin.run("", "cluster", "transfer", back.id)
+		return a.code == 0, a.err
+	})
 	poll(t, time.Minute, "today's agent works for a released server", func() (bool, string) {
 		a := admin.run("", "job", "wait", newest.Load().(string), "--for", "20s")
 		return a.code == 0, a.err
