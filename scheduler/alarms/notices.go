@@ -147,6 +147,9 @@ func orderNotice(d config.Document, now workload.Instant) (notify.Notice, bool) 
 		if o.Scope.Hall != "" {
 			where += ", " + string(o.Scope.Hall)
 		}
+		if o.Scope.Rack != "" {
+			where += ", " + string(o.Scope.Rack)
+		}
 	}
 	title := "decisions are frozen for " + where
 	if o.Power != nil {

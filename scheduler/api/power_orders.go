@@ -96,10 +96,8 @@ func scopeText(s *config.Scope) string {
 		return ""
 	}
 	var parts []string
-	for _, p := range []string{string(s.Site), string(s.Hall), string(s.Node), string(s.Device), string(s.Model)} {
-		if p != "" {
-			parts = append(parts, p)
-		}
+	for _, name := range s.Parts() {
+		parts = append(parts, name)
 	}
 	return strings.Join(parts, " / ")
 }

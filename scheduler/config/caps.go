@@ -57,10 +57,35 @@ func (s *Set) HallCap(site workload.SiteName, hall workload.HallName, at workloa
 			limit = h.Cap
 		}
 	}
+	if hall == "" {
+		return limit, ""
+	}
+	return s.orderedCap(limit, Scope{Site: site, Hall: hall}, at)
+}
+
+// RackCap is what a rack may draw at an instant, at the meter; negative where it
+// has no cap of its own.
+func (s *Set) RackCap(site workload.SiteName, hall workload.HallName, rack workload.RackName, at workload.Instant) (limit int64, by string) {
+	limit = -1
+	if doc := s.Site(site); doc != nil && doc.Hall(hall) != nil {
+		for _, r := range doc.Hall(hall).Racks {
+			if r.Name == rack && r.Cap > 0 {
+				limit = r.Cap
+			}
+		}
+	}
+	if rack == "" {
+		return limit, ""
+	}
+	return s.orderedCap(limit, Scope{Site: site, Hall: hall, Rack: rack}, at)
+}
+
+// orderedCap lowers the cap of a hall or rack by the Overrides for exactly that place.
+func (s *Set) orderedCap(own int64, place Scope, at workload.Instant) (limit int64, by string) {
+	limit = own
 	for d := range s.OfKind(KindOverride) {
 		o := d.Override
-		if o.Power == nil || !o.ActiveAt(at) || o.Scope == nil || o.Scope.Device != "" || o.Scope.Node != "" || o.Scope.Hall != hall || hall == "" ||
-			o.Scope.Site != "" && o.Scope.Site != site {
+		if o.Power == nil || !o.ActiveAt(at) || o.Scope == nil || *o.Scope != place {
 			continue
 		}
 		if limit < 0 || o.Power.To < limit {
@@ -71,7 +96,7 @@ func (s *Set) HallCap(site workload.SiteName, hall workload.HallName, at workloa
 }
 
 // CapEdges lists the instants after one and before another at which a cap of a
-// site or of its halls may change, in order.
+// site or of its halls and racks may change, in order.
 func (s *Set) CapEdges(name workload.SiteName, from, until workload.Instant) []workload.Instant {
 	doc := s.Site(name)
 	if doc == nil {

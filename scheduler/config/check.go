@@ -73,8 +73,8 @@ func (d *Document) check(bad report) {
 
 // notNarrowing lists the parts of a scope that a kind of document does not take.
 var notNarrowing = map[Kind][]string{
-	KindTarget:      {"node", "device"},
-	KindRoleBinding: {"hall", "model", "node", "device"},
+	KindTarget:      {"rack", "node", "device"},
+	KindRoleBinding: {"hall", "rack", "model", "node", "device"},
 }
 
 // checkScope reports parts of a scope that do not belong.
@@ -85,7 +85,7 @@ func checkScope(path string, s *Scope, bad report, without ...string) {
 	if *s == (Scope{}) {
 		bad(path, "narrows nothing: leave it out for the whole cluster")
 	}
-	parts := map[string]bool{"site": s.Site != "", "hall": s.Hall != "", "tenant": s.Tenant != "", "model": s.Model != "", "node": s.Node != "", "device": s.Device != ""}
+	parts := map[string]bool{"site": s.Site != "", "hall": s.Hall != "", "rack": s.Rack != "", "tenant": s.Tenant != "", "model": s.Model != "", "node": s.Node != "", "device": s.Device != ""}
 	for _, w := range without {
 		if parts[w] {
 			bad(path+"."+w, "cannot narrow this kind of document")
@@ -93,6 +93,9 @@ func checkScope(path string, s *Scope, bad report, without ...string) {
 	}
 	if s.Hall != "" && s.Site == "" {
 		bad(path+".hall", "needs the site that the hall is in")
+	}
+	if s.Rack != "" && s.Hall == "" && !slices.Contains(without, "rack") {
+		bad(path+".rack", "needs the hall that the rack is in")
 	}
 }
 
@@ -250,7 +253,7 @@ func (o *Override) check(bad report) {
 		bad("", "needs exactly one of use, power and freeze")
 	}
 	if o.Power != nil && o.Scope != nil && (o.Scope.Model != "" || o.Scope.Tenant != "") {
-		bad("scope", "power can be bounded for a site, hall, node or device only")
+		bad("scope", "power can be bounded for a site, hall, rack, node or device only")
 	}
 	if o.Until != 0 && o.From >= o.Until {
 		bad("until", "is not after from")

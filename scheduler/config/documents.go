@@ -261,6 +261,7 @@ type Exempt struct {
 type Scope struct {
 	Site   workload.SiteName   `json:"site,omitempty" doc:"site,name,any,this site"`
 	Hall   workload.HallName   `json:"hall,omitempty" doc:"hall,name,any,this hall; name its site, too"`
+	Rack   workload.RackName   `json:"rack,omitempty" since:"12" doc:"rack,name,any,this rack, in an Override or Pool; name its site and hall, too"`
 	Tenant workload.TenantName `json:"tenant,omitempty" doc:"tenant,name,any,this tenant's jobs in a RoleBinding, or its machines in a Pool; not allowed in a Target or Override"`
 	Model  workload.ModelName  `json:"model,omitempty" doc:"model,model,any,devices of this model"`
 	Node   workload.NodeID     `json:"node,omitempty" doc:"node,name,any,this node"`

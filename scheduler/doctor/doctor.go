@@ -71,7 +71,8 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 	} else {
 		c.checkNodes(nodes.GetNodes())
 	}
-	if gpus, err := cl.ListGpus(ctx, &sluicev1.ListGpusRequest{}); err != nil {
+	gpus, err := cl.ListGpus(ctx, &sluicev1.ListGpusRequest{})
+	if err != nil {
 		c.FailWith("devices", err)
 	} else {
 		c.checkQuarantinedDevices(gpus.GetGpus())
@@ -82,6 +83,9 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 		c.FailWith("policy", err)
 	} else {
 		c.checkPolicyDocuments(docs)
+		if gpus != nil {
+			c.checkOrders(docs.GetPolicies(), gpus.GetGpus(), workload.Instant(st.GetMarketMs()))
+		}
 		c.checkTenants(docs, nodes.GetNodes())
 	}
 	if !forNode {

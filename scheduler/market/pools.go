@@ -45,8 +45,7 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 				}
 				owner = cmp.Or(owner, s.Tenant)
 			}
-			if (s.Site != "" && s.Site != site) || (s.Hall != "" && s.Hall != seat.Hall) || (s.Model != "" && s.Model != d.Model) ||
-				(s.Node != "" && s.Node != d.ID.Node()) || (s.Device != "" && s.Device != d.ID) {
+			if !s.Includes(config.Scope{Site: site, Hall: seat.Hall, Rack: seat.Rack, Node: d.ID.Node(), Device: d.ID, Model: d.Model}) {
 				continue
 			}
 		}
@@ -76,12 +75,12 @@ func PoolsOf(set *config.Set, d workload.Device, site workload.SiteName, seat wo
 	return pools
 }
 
-// narrowness orders scopes: a tenant, then a device, a node, a hall, a site, a model.
+// narrowness orders scopes: a tenant, then a device, a node, a rack, a hall, a site, a model.
 func narrowness(s *config.Scope) (rank int) {
 	if s == nil {
 		return 0
 	}
-	for _, named := range []bool{s.Tenant != "", s.Device != "", s.Node != "", s.Hall != "", s.Site != "", s.Model != ""} {
+	for _, named := range []bool{s.Tenant != "", s.Device != "", s.Node != "", s.Rack != "", s.Hall != "", s.Site != "", s.Model != ""} {
 		rank *= 2
 		if named {
 			rank++

@@ -53,14 +53,24 @@ func (s *Summary) Draws(now workload.Instant) []Draw {
 		capW, by := s.View.Policy.HallCap(name, hall, now)
 		add(Place{Site: name, Hall: hall}, capW, by)
 	}
+	rack := func(p Place) {
+		if capW, by := s.View.Policy.RackCap(p.Site, p.Hall, p.Rack, now); capW >= 0 {
+			add(p, capW, by)
+		}
+	}
+	for d := range s.View.Policy.OfKind(config.KindOverride) {
+		if o := d.Override; o.Power != nil && o.Scope != nil && o.Scope.Rack != "" {
+			rack(Place{o.Scope.Site, o.Scope.Hall, o.Scope.Rack})
+		}
+	}
 	for d := range s.View.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
 		site(name)
 		for _, h := range d.Site.Power.Halls {
 			hall(name, h.Name)
 			for _, r := range h.Racks {
-				if r.Cap > 0 {
-					add(Place{name, h.Name, r.Name}, r.Cap, "")
+				if p := (Place{name, h.Name, r.Name}); r.Cap > 0 && at[p] == nil {
+					add(p, r.Cap, "")
 				}
 			}
 		}

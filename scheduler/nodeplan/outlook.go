@@ -20,12 +20,15 @@ type Outlook struct {
 	bans  map[workload.SiteName][]workload.Window
 	zones map[zone][]share
 	ramps map[workload.SiteName]Ramps
+	// curtailed holds the racks whose power an Override limits, now or later.
+	curtailed map[zone]bool
 }
 
-// zone is a site, or one of its halls.
+// zone is a site, or one of its halls or racks.
 type zone struct {
 	site workload.SiteName
 	hall workload.HallName
+	rack workload.RackName
 }
 
 // share is the part of what a zone draws for mining now that fits under a cap.
@@ -36,8 +39,14 @@ type share struct {
 
 // NewOutlook looks ahead from an instant of the market clock.
 func NewOutlook(v *state.View, from workload.Instant) *Outlook {
+	curtailed := map[zone]bool{}
+	for d := range v.Policy.OfKind(config.KindOverride) {
+		if s := d.Override.Scope; d.Override.Power != nil && s != nil && s.Rack != "" {
+			curtailed[zone{s.Site, s.Hall, s.Rack}] = true
+		}
+	}
 	return &Outlook{Edition: v.Edition(), At: from, view: v, bans: map[workload.SiteName][]workload.Window{}, zones: map[zone][]share{},
-		ramps: map[workload.SiteName]Ramps{}}
+		ramps: map[workload.SiteName]Ramps{}, curtailed: curtailed}
 }
 
 // Bans lists the windows in which a site must not mine.
@@ -78,7 +87,10 @@ func (o *Outlook) bansOn(site workload.SiteName, as []workload.Assignment) []wor
 func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap {
 	shares := o.shares(zone{site: node.Site})
 	if node.Hall != "" {
-		shares = slices.Concat(shares, o.shares(zone{node.Site, node.Hall}))
+		shares = slices.Concat(shares, o.shares(zone{site: node.Site, hall: node.Hall}))
+	}
+	if rack, whole := o.rackOf(node); whole {
+		shares = slices.Concat(shares, o.shares(rack))
 	}
 	var train, mine int64
 	for _, a := range as {
@@ -96,6 +108,23 @@ func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap
 		out = append(out, workload.Cap{Window: s.Window, Watts: train + s.part.Of(mine, workload.Down)})
 	}
 	return out
+}
+
+// rackOf returns the curtailed rack that holds all devices of a node. A node's cap binds all its devices, so a
+// node with miners in several racks leaves the cap of each to the decision.
+func (o *Outlook) rackOf(node state.Node) (rack zone, whole bool) {
+	if len(o.curtailed) == 0 {
+		return zone{}, false
+	}
+	for i, id := range node.Devices {
+		d := o.view.Devices.Ref(id)
+		here := zone{d.Site, d.Hall, d.Rack}
+		if i > 0 && here != rack {
+			return zone{}, false
+		}
+		rack = here
+	}
+	return rack, o.curtailed[rack]
 }
 
 // maxCaps bounds the windows of one zone in a plan.
@@ -130,6 +159,9 @@ func (o *Outlook) shares(z zone) []share {
 }
 
 func (o *Outlook) limit(z zone, at workload.Instant) (int64, string) {
+	if z.rack != "" {
+		return o.view.Policy.RackCap(z.site, z.hall, z.rack, at)
+	}
 	if z.hall != "" {
 		return o.view.Policy.HallCap(z.site, z.hall, at)
 	}
@@ -151,7 +183,7 @@ func (o *Outlook) limit(z zone, at workload.Instant) (int64, string) {
 // cap, what mining draws, and how much of that is left where it has given way.
 func (o *Outlook) draw(z zone) (fixed, mining, idle int64) {
 	for _, d := range o.view.Devices.All() { // a sum: order does not matter
-		if d.Site != z.site || z.hall != "" && d.Hall != z.hall || d.Use.Kind == workload.Offline {
+		if d.Site != z.site || (z.hall != "" && d.Hall != z.hall) || (z.rack != "" && d.Rack != z.rack) || d.Use.Kind == workload.Offline {
 			continue
 		}
 		rating := o.view.Rate(o.view.Policy, &d)

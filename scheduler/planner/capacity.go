@@ -253,7 +253,7 @@ func (zs *zones) cappedBy(z int) (by string, from, until workload.Instant) {
 		if o.Power == nil || o.Power.To != zs.list[z].capW {
 			continue
 		}
-		if s := o.Scope; s == nil || ((s.Site == "" || s.Site == k.site) && s.Hall == k.hall && s.Node == k.node && s.Device == k.device) {
+		if s := o.Scope; s == nil || ((s.Site == "" || s.Site == k.site) && s.Hall == k.hall && s.Rack == k.rack && s.Node == k.node && s.Device == k.device) {
 			return doc.Name, o.From, o.Until
 		}
 	}

@@ -207,7 +207,7 @@ func (b *Board) lowers(z, ci int) string {
 	case k.node != "":
 		at = ofNode
 	case k.rack != "":
-		return ""
+		at = ofRack
 	}
 	for _, doc := range b.sites.overrides {
 		if o := doc.Override; o.Power != nil && levelOf(o.Scope) == at && inScope(o.Scope, d) && o.Power.To == b.zones.list[z].capW {

@@ -38,6 +38,7 @@ type level int
 const (
 	ofSite level = iota
 	ofHall
+	ofRack
 	ofNode
 	ofDevice
 )
@@ -50,6 +51,8 @@ func levelOf(s *config.Scope) level {
 		return ofDevice
 	case s.Node != "":
 		return ofNode
+	case s.Rack != "":
+		return ofRack
 	case s.Hall != "":
 		return ofHall
 	}
@@ -99,11 +102,15 @@ func (s *sites) path(d state.Device, visit func(k zoneKey, capW int64)) {
 		if hall := site.Hall(d.Hall); hall != nil {
 			k.hall = d.Hall
 			visit(k, s.lowest(orNone(hall.Cap), ofHall, d))
+			var own int64
 			for _, r := range hall.Racks {
-				if r.Name == d.Rack && r.Cap > 0 {
-					k.rack = d.Rack
-					visit(k, r.Cap)
+				if r.Name == d.Rack {
+					own = r.Cap
 				}
+			}
+			if limit := s.lowest(orNone(own), ofRack, d); limit >= 0 {
+				k.rack = d.Rack
+				visit(k, limit)
 			}
 		}
 	}

@@ -163,7 +163,7 @@ func (l *listing) override(d config.Document) {
 	if o.Scope != nil {
 		scope = *o.Scope
 	}
-	if o.Power == nil || !o.ActiveAt(l.at) || scope.Node != "" || scope.Device != "" || (scope.Site != "" && scope.Site != l.name) {
+	if o.Power == nil || !o.ActiveAt(l.at) || scope.Rack != "" || scope.Node != "" || scope.Device != "" || (scope.Site != "" && scope.Site != l.name) {
 		return
 	}
 	// A meter's order is not an obligation. It is the means by which the site meets the others.

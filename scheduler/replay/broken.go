@@ -75,9 +75,8 @@ func (p *play) checkDraw() {
 			limit, _ = p.Policy.HallCap(site, h.Name, p.now)
 			check(place{site: site, hall: h.Name}, limit)
 			for _, r := range h.Racks {
-				if r.Cap > 0 {
-					check(place{site, h.Name, r.Name}, r.Cap)
-				}
+				limit, _ = p.Policy.RackCap(site, h.Name, r.Name, p.now)
+				check(place{site, h.Name, r.Name}, limit)
 			}
 		}
 		for doc := range p.Policy.OfKind(config.KindCalendar) {

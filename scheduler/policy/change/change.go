@@ -47,6 +47,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 			c.Edits = append(c.Edits, config.Edit{Put: &docs[i]})
 			c.kinds = append(c.kinds, string(d.Kind))
 		}
+		c.Notes = append(c.Notes, config.IdleOrders(docs, v.DeviceScopes(), v.At)...)
 	}
 	for _, text := range remove {
 		key, err := config.ParseKey(text)
