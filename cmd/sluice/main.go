@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/jobproc"
 	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
 )
@@ -28,5 +29,5 @@ func main() {
 		usual := debug.SetGCPercent(400)
 		time.AfterFunc(2*time.Second, func() { debug.SetGCPercent(usual) })
 	}
-	os.Exit(run(os.Args, os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(run(os.Args, os.Stdin, cli.Guard(os.Stdout), cli.Guard(os.Stderr)))
 }

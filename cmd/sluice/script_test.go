@@ -13,6 +13,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
@@ -22,7 +23,7 @@ func TestMain(m *testing.M) {
 		"sluice": main,
 		// The same program as it behaves where all streams are terminals.
 		"sluice-tty": func() {
-			a := &command.App{In: os.Stdin, InTTY: true, Now: time.Now, Printer: output.Printer{Out: os.Stdout, Err: os.Stderr, OutTTY: true, ErrTTY: true, Env: os.Getenv}}
+			a := &command.App{In: os.Stdin, InTTY: true, Now: time.Now, Printer: output.Printer{Out: cli.NewTerminal(os.Stdout), Err: cli.NewTerminal(os.Stderr), OutTTY: true, ErrTTY: true, Env: os.Getenv}}
 			os.Exit(execute(context.Background(), a, os.Args[1:]))
 		},
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/runner/oci"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -42,15 +43,15 @@ func agentImageCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			last := ""
+			last, clearLine := "", cli.CSI+"G"+cli.CSI+"K"
 			err = oci.Puller{Store: store()}.Pull(cmd.Context(), ref, func(p workload.ImageProgress) {
 				if text := p.String(); a.ErrTTY && text != last {
-					fmt.Fprintf(a.Err, "\r\x1b[K%s", text)
+					fmt.Fprint(a.Err, clearLine, text)
 					last = text
 				}
 			})
 			if last != "" {
-				fmt.Fprint(a.Err, "\r\x1b[K")
+				fmt.Fprint(a.Err, clearLine)
 			}
 			if err == nil {
 				_, digest, _ := strings.Cut(ref, "@")

@@ -18,13 +18,13 @@ func IsTerminal(stream any) bool {
 	return err == nil
 }
 
-// Clean replaces control characters and those that reorder or hide text, so
-// that no text from elsewhere can drive or deceive the reader's terminal.
-func Clean(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) || unicode.Is(unicode.Cf, r) {
-			return '\uFFFD'
-		}
-		return r
-	}, s)
+// Clean replaces control characters and those that reorder or hide text. Unlike a Terminal, it also
+// replaces line ends and tabs, so that a text from elsewhere stays within its line or cell.
+func Clean(s string) string { return strings.Map(harmless, s) }
+
+func harmless(r rune) rune {
+	if unicode.IsControl(r) || unicode.Is(unicode.Cf, r) {
+		return unicode.ReplacementChar
+	}
+	return r
 }

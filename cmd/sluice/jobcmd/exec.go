@@ -89,7 +89,10 @@ func Exec(ctx context.Context, a *command.App, command *sluicev1.JobCommand, ter
 		}
 		go v.forwardInput(a.In)
 	}
-	return copyOutput(a, v, reply)
+	if terminal { // The user has asked for a program that drives the screen.
+		return copyOutput(cli.Unguarded(a.Out), cli.Unguarded(a.Err), v, reply)
+	}
+	return copyOutput(a.Out, a.Err, v, reply)
 }
 
 // openExec starts a command in a job and returns the first reply.
@@ -120,14 +123,14 @@ func streamError(stream grpc.ClientStream, err error) error {
 }
 
 // copyOutput copies a command's output until the command ends.
-func copyOutput(a *command.App, v *execSession, m *sluicev1.VisitReply) (int, error) {
+func copyOutput(out, errOut io.Writer, v *execSession, m *sluicev1.VisitReply) (int, error) {
 	for {
 		var err error
 		switch body := m.GetBody().(type) {
 		case *sluicev1.VisitReply_Output:
-			_, err = a.Out.Write(body.Output)
+			_, err = out.Write(body.Output)
 		case *sluicev1.VisitReply_ErrorOutput:
-			_, err = a.Err.Write(body.ErrorOutput)
+			_, err = errOut.Write(body.ErrorOutput)
 		case *sluicev1.VisitReply_End:
 			if text := body.End.GetError(); text != "" {
 				return 0, workload.Errorf(workload.Conflict, "%s", text)
@@ -160,7 +163,7 @@ func (v *execSession) forwardInput(in io.Reader) {
 // terminalSize returns the size of the caller's terminal, or a usual size if there is none.
 func terminalSize(a *command.App) *sluicev1.TerminalSize {
 	for _, f := range []any{a.In, a.Out, a.Err} {
-		if file, ok := f.(*os.File); ok {
+		if file, ok := f.(interface{ Fd() uintptr }); ok {
 			if s, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil && s.Row > 0 && s.Col > 0 {
 				return &sluicev1.TerminalSize{Rows: int32(s.Row), Columns: int32(s.Col)}
 			}

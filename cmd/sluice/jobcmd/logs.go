@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"sync"
 	"time"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
-	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
@@ -59,7 +57,7 @@ func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest
 		}
 		return CopyLogs(ctx, a, req)
 	}
-	w := &client.LogWriter{Out: logDestination(a), Notice: func(text string) { fmt.Fprintln(a.Err, cli.Clean(text)) }}
+	w := &client.LogWriter{Out: a.Out, Notice: func(text string) { fmt.Fprintln(a.Err, cli.Clean(text)) }}
 	if len(sweep) > 0 {
 		return printSweepLogs(ctx, a, c, sweep, req, w)
 	}
@@ -137,15 +135,7 @@ func printSweepLogs(ctx context.Context, a *command.App, c *client.Client, sweep
 	return nil
 }
 
-// logDestination returns the writer for logs: standard output, with control characters replaced if it is a terminal.
-func logDestination(a *command.App) io.Writer {
-	if a.OutTTY {
-		return &output.SafeWriter{W: a.Out}
-	}
-	return a.Out
-}
-
-// CopyLogs copies one node's log to standard output. On a terminal it removes control characters.
+// CopyLogs copies one node's log to standard output.
 // With -f it resumes at the same byte when a server fails.
 func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest) error {
 	c, err := a.Connect()
@@ -157,7 +147,6 @@ func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest)
 		ctx, cancel = context.WithTimeout(ctx, a.Remote.Timeout)
 		defer cancel()
 	}
-	out := logDestination(a)
 	return c.ReadLog(ctx, req, func(chunk *sluicev1.JobLogsResponse) (err error) {
 		if chunk.GetNode() != req.GetNode() {
 			return workload.Errorf(workload.Invalid, "--node: this server reads only a job's first node").Hint("upgrade it: sluice cluster status")
@@ -169,7 +158,7 @@ func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest)
 		if left := chunk.GetOffset() - req.GetOffset(); left > 0 && len(chunk.GetData()) > 0 {
 			fmt.Fprintf(a.Err, "[%d bytes of the log were not kept]\n", left)
 		}
-		_, err = out.Write(chunk.GetData())
+		_, err = a.Out.Write(chunk.GetData())
 		return err
 	})
 }

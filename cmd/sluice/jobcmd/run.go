@@ -131,11 +131,7 @@ func followJob(ctx context.Context, a *command.App, c *client.Client, id string)
 	if err := followPlacement(ctx, a, c, id, false); err != nil {
 		return err
 	}
-	var out io.Writer = a.Out
-	if a.OutTTY {
-		out = &output.SafeWriter{W: a.Out}
-	}
-	job, err := c.Follow(ctx, id, out)
+	job, err := c.Follow(ctx, id, a.Out)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		fmt.Fprintf(a.Err, "job %s goes on; sluice job logs -f %[1]s, sluice job cancel %[1]s\n", id)
 	}

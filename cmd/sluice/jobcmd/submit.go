@@ -141,7 +141,7 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 		pulling := len(j.GetPulls()) > 0
 		if line != lastLine && a.ErrTTY {
 			if wasPulling && pulling {
-				fmt.Fprint(a.Err, "\x1b[1A\x1b[2K") // This overwrites the previous line.
+				fmt.Fprint(a.Err, cli.CSI+"1A"+cli.CSI+"2K") // This overwrites the previous line.
 			}
 			fmt.Fprintln(a.Err, cli.Clean(line))
 			lastLine, wasPulling = line, pulling

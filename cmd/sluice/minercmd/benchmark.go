@@ -120,7 +120,7 @@ func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 	}
 	if cli.IsTerminal(a.Err) && a.HumanReadable() {
 		m.Progress = func(now workload.Benchmark) {
-			fmt.Fprintf(a.Err, "\r%s +- %s %% by %d shares in %d s   ", workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares, now.Seconds)
+			fmt.Fprintf(a.Err, "%sG%s +- %s %% by %d shares in %d s   ", cli.CSI, workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares, now.Seconds)
 		}
 		defer fmt.Fprintln(a.Err)
 	}

@@ -1,5 +1,7 @@
 package output
 
+import "github.com/sluice-project/sluice/cmd/sluice/cli"
+
 // Colour is the ANSI code of a colour or style.
 type Colour string
 
@@ -14,26 +16,30 @@ const (
 	Cyan   Colour = "36"
 )
 
-// Painter is true if coloured output is on. Output must stay understandable without colours.
-type Painter bool
+// Painter begins the control sequences of a stream. It is empty if colours are off. Output must stay
+// understandable without colours.
+type Painter string
 
 // Paint returns s in the colour c, or unchanged if colours are off.
 func (p Painter) Paint(c Colour, s string) string {
-	if !p || c == Plain || s == "" {
+	if p == "" || c == Plain || s == "" {
 		return s
 	}
-	return "\x1b[" + string(c) + "m" + s + "\x1b[0m"
+	return string(p) + string(c) + "m" + s + string(p) + "0m"
 }
 
 // Painter returns the painter for a stream, according to --color and the environment.
 func (p *Printer) Painter(tty bool) Painter {
-	switch p.View.Color {
-	case "always":
-		return true
-	case "never":
-		return false
+	always := p.View.Color == "always"
+	switch {
+	case always && !tty:
+		return cli.PlainCSI
+	case !tty || p.View.Color == "never":
+		return ""
+	case always || (p.Env("NO_COLOR") == "" && p.Env("TERM") != "dumb"):
+		return Painter(cli.CSI)
 	}
-	return Painter(tty && p.Env("NO_COLOR") == "" && p.Env("TERM") != "dumb")
+	return ""
 }
 
 // UseColour returns the colour for the name of a state, such as "mining" for a device or "failed" for a job.

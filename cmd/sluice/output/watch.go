@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/wire"
 )
@@ -54,7 +55,7 @@ func (p *Printer) Redraw(show func() error) error {
 		return err
 	}
 	if p.OutTTY {
-		out.Write([]byte("\x1b[H\x1b[2J"))
+		out.Write([]byte(cli.CSI + "H" + cli.CSI + "2J"))
 	}
 	_, err = out.Write(b.Bytes())
 	return err

@@ -265,9 +265,9 @@ func newStepOutputFiles(a *command.App, s slurm.Step, dir string) *stepOutputFil
 // writerFor returns the destination of a task's output. A file that cannot be written is reported
 // once and replaced by srun's own output, so that no work is lost because of a log.
 func (f *stepOutputFiles) writerFor(from batch.Source) io.Writer {
-	own, pattern := f.a.Out, f.step.Output
+	own, pattern := cli.Unguarded(f.a.Out), f.step.Output // The step is the caller's own program.
 	if from.Stream == 2 {
-		own, pattern = f.a.Err, cmp.Or(f.step.Error, f.step.Output)
+		own, pattern = cli.Unguarded(f.a.Err), cmp.Or(f.step.Error, f.step.Output)
 	}
 	switch task, err := strconv.Atoi(pattern); {
 	case pattern == "", strings.EqualFold(pattern, "all"), err == nil && task == from.Task:

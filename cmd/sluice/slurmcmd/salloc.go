@@ -139,7 +139,7 @@ func runLocally(a *command.App, argv, env []string) error {
 	signal.Notify(ignored, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGHUP)
 	defer signal.Stop(ignored)
 	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.In, a.Out, a.Err
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = a.In, cli.Unguarded(a.Out), cli.Unguarded(a.Err)
 	cmd.Env = append(os.Environ(), env...)
 	if err := cmd.Start(); err != nil {
 		return workload.Errorf(workload.Invalid, "Unable to exec command %q: %w", argv[0], err)

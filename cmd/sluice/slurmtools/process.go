@@ -13,11 +13,11 @@ import (
 
 // Process runs one tool with the streams and environment of this process, and returns its exit code.
 func Process(version string, pin func(context.Context, string) (string, error), name string, args []string) int {
-	w := World{Pin: pin, In: os.Stdin, Out: os.Stdout, Err: os.Stderr, InTTY: cli.IsTerminal(os.Stdin), Env: os.Getenv, Now: time.Now, Version: version}
+	w := World{Pin: pin, In: os.Stdin, Out: cli.Guard(os.Stdout), Err: cli.Guard(os.Stderr), InTTY: cli.IsTerminal(os.Stdin), Env: os.Getenv, Now: time.Now, Version: version}
 	w.Connect = sync.OnceValues(func() (*client.Client, error) {
 		var terminal io.Writer
 		if cli.IsTerminal(os.Stderr) {
-			terminal = os.Stderr
+			terminal = w.Err
 		}
 		return cli.Remote{Timeout: cli.DefaultTimeout}.Dial(os.Getenv, version, terminal)
 	})
