@@ -44,7 +44,9 @@ func (s *Set) Earns(name workload.CoinName) []*FeedRef {
 // HoldingPrices returns the policy as decisions read it: a coin's stale figures still count for
 // Cluster.priceHold. The books read the policy without this hold.
 func (s *Set) HoldingPrices() *Set {
-	return &Set{docs: s.documents(), requires: s != nil && s.requires, holds: true}
+	c := s.clone()
+	c.holds = true
+	return c
 }
 
 // PriceHold returns how long a coin's stale figures still count under this policy.

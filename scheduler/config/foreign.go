@@ -51,7 +51,9 @@ func (s *Set) Converted(rate func(feed, currency string) Convert) *Set {
 	if out == nil {
 		return s
 	}
-	return &Set{docs: out, requires: s.requires, holds: s.holds}
+	c := s.clone()
+	c.docs = out
+	return c
 }
 
 // Converted returns the tariff in the currency ours. If by is nil, the result has no prices.

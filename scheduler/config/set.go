@@ -17,6 +17,16 @@ type Set struct {
 	docs     []Document // sorted by Key, keys unique
 	requires bool       // see RequiringBindings
 	holds    bool       // see HoldingPrices
+	limits   bool       // see LimitingTenants
+}
+
+// clone returns a copy that shares the documents.
+func (s *Set) clone() *Set {
+	if s == nil {
+		return &Set{}
+	}
+	c := *s
+	return &c
 }
 
 // NewSet builds a policy. Of documents with one key the last counts.

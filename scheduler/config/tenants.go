@@ -17,7 +17,11 @@ const (
 
 // RequiringBindings is the same policy for a cluster in which bindings are required unless the
 // Cluster document says otherwise.
-func (s *Set) RequiringBindings() *Set { return &Set{docs: s.documents(), requires: true} }
+func (s *Set) RequiringBindings() *Set {
+	c := s.clone()
+	c.requires = true
+	return c
+}
 
 // RequiresBindings reports whether a token needs a binding to have any right.
 func (s *Set) RequiresBindings() bool {

@@ -128,6 +128,7 @@ func (v *validator) document(d Document) {
 		v.money("transferPrice", d.Tenant.TransferPrice)
 		v.users(d.Tenant.Users)
 		v.checkMountsAndPeers(d.Tenant)
+		v.checkLimits(d.Tenant.Limits)
 	case d.Feed != nil:
 		v.feed(d.Feed)
 	case d.RoleBinding != nil:

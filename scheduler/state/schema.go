@@ -152,7 +152,20 @@ func (s *State) Acting(policy *config.Set) *config.Set {
 	if s.Measures() {
 		policy = policy.HoldingPrices()
 	}
-	return market.Converted(policy, s.Quotes)
+	return market.Converted(s.limiting(policy), s.Quotes)
+}
+
+// limiting marks the policy of a cluster that began with version 12, which enforces tenant limits.
+func (s *State) limiting(policy *config.Set) *config.Set {
+	if s.Founded >= Version12 {
+		return policy.LimitingTenants()
+	}
+	return policy
+}
+
+// LimitsOf returns the limits in force for a tenant.
+func (s *State) LimitsOf(tenant workload.TenantName) config.TenantLimits {
+	return s.limiting(s.Policy).LimitsOf(tenant)
 }
 
 // Rules is the policy in force as people's rights are read from it.
@@ -161,7 +174,7 @@ func (s *State) Rules() *config.Set { return s.Ruling(s.Policy) }
 // Ruling is the same of any policy: a cluster that began with version 11 requires bindings.
 func (s *State) Ruling(policy *config.Set) *config.Set {
 	if s.Founded >= Version11 {
-		return policy.RequiringBindings()
+		return s.limiting(policy).RequiringBindings()
 	}
 	return s.Acting(policy)
 }

@@ -1,0 +1,134 @@
+package config
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// These are the values of Cluster.TenantLimits.
+const (
+	LimitsEnforced = "enforced"
+	LimitsOff      = "off"
+)
+
+// TenantLimits bound what one tenant takes of the things that all tenants share. A key that is
+// written always holds. Set.LimitsOf fills in the defaults; there, zero means no limit.
+type TenantLimits struct {
+	MinBid       *Amount           `json:"min_bid,omitempty" doc:"minBid,per:GPU-h,its transferPrice,the least that its jobs pay; a lower bid counts and pays as this one"`
+	MaxBid       *Amount           `json:"max_bid,omitempty" doc:"maxBid,per:GPU-h,no limit,the most that its jobs bid; a higher bid counts and pays as this one"`
+	MaxPriority  workload.Priority `json:"max_priority,omitempty" doc:"maxPriority,enum:low|normal|high,normal,the highest priority that counts for its jobs"`
+	Urgency      string            `json:"urgency,omitempty" doc:"urgency,enum:allowed|denied,denied,whether a near deadline lets its jobs pass jobs that pay more"`
+	MaxProtected *time.Duration    `json:"max_protected,omitempty" doc:"maxProtected,span,1h,the longest time after a start for which limits.protected and limits.preemptions shield a job from higher bids"`
+	MaxLease     time.Duration     `json:"max_lease,omitempty" doc:"maxLease,span,24h,the longest limits.lease: a job keeps its GPUs for that long while one of its nodes is silent"`
+
+	WaitingJobs int   `json:"waiting_jobs,omitempty" doc:"waitingJobs,int,25000,how many of its jobs may wait; each task of an array counts"`
+	Documents   int64 `json:"documents,omitempty" doc:"documents,bytes,64MiB,the size of its job and service documents that the servers keep; an array counts once"`
+	Secrets     int   `json:"secrets,omitempty" doc:"secrets,int,100,how many secrets it may have; each of its people may have as many"`
+	Services    int   `json:"services,omitempty" doc:"services,int,100,how many services it may have"`
+	Replicas    int   `json:"replicas,omitempty" doc:"replicas,int,2000,the highest sum of replicas.max over its services"`
+	OpenCalls   int   `json:"open_calls,omitempty" doc:"openCalls,int,2000,how many calls and streams its people may have open on one server"`
+	Changes     int   `json:"changes,omitempty" doc:"changes,int,20000,how many changes its people may send to one server in an hour; signals and cancellations count apart"`
+	Streams     int   `json:"streams,omitempty" doc:"streams,int,64,how many logs of its jobs may be open on one node; as many commands and forwarded connections may be open too"`
+
+	Disk   int64              `json:"disk,omitempty" doc:"disk,bytes,half the disk,what its jobs may hold in the data directory of one node: homes, /tmp, logs and checkpoints"`
+	Memory workload.HostShare `json:"memory,omitzero" doc:"memory,hostMemory,the node's memory in proportion to the job's GPUs,the highest run.memory of its jobs, and the limit of those that name none"`
+	CPUs   workload.HostShare `json:"cpus,omitzero" doc:"cpus,processors,no limit,the highest run.cpus of its jobs, and the limit of those that name none"`
+}
+
+// LimitingTenants returns the same policy for a cluster that enforces tenant limits unless the
+// Cluster document says otherwise.
+func (s *Set) LimitingTenants() *Set {
+	c := s.clone()
+	c.limits = true
+	return c
+}
+
+// EnforcesLimits reports whether the cluster's switch is on. Ask a policy that state.Acted or
+// state.Rules has returned: only those know whether the cluster is new.
+func (s *Set) EnforcesLimits() bool {
+	said := s.Cluster().TenantLimits
+	return said == LimitsEnforced || (said == "" && s != nil && s.limits)
+}
+
+// DefaultLimitsApply reports whether the keys that a Tenant leaves out have their defaults. A
+// tenant without a neighbour can harm nobody, so that takes the switch and two Tenants besides "default".
+func (s *Set) DefaultLimitsApply() bool {
+	tenants := 0
+	for d := range s.OfKind(KindTenant) {
+		if d.Name != "default" {
+			tenants++
+		}
+		if tenants == 2 {
+			return s.EnforcesLimits()
+		}
+	}
+	return false
+}
+
+// WrittenLimits returns the keys that a tenant's document sets.
+func (s *Set) WrittenLimits(name workload.TenantName) TenantLimits {
+	if t := s.Tenant(name); t != nil && t.Limits != nil {
+		return *t.Limits
+	}
+	return TenantLimits{}
+}
+
+// LimitsOf returns the limits in force for a tenant, whether or not it has a document. The defaults
+// of Disk and Memory depend on the node: see DiskOf and MemoryOf.
+func (s *Set) LimitsOf(name workload.TenantName) TenantLimits {
+	l := s.WrittenLimits(name)
+	// These bounds hold in every cluster, whatever the switch says.
+	l.Services = cmp.Or(l.Services, 100)
+	l.Replicas = cmp.Or(l.Replicas, 2_000)
+	l.Streams = cmp.Or(l.Streams, 64)
+	if !s.DefaultLimitsApply() {
+		return l
+	}
+	l.WaitingJobs = cmp.Or(l.WaitingJobs, 25_000)
+	l.Documents = cmp.Or(l.Documents, 64<<20)
+	l.Secrets = cmp.Or(l.Secrets, 100)
+	l.OpenCalls = cmp.Or(l.OpenCalls, 2_000)
+	l.Changes = cmp.Or(l.Changes, 20_000)
+	return l
+}
+
+// DiskOf returns a tenant's limit on the disk of each node.
+func (s *Set) DiskOf(name workload.TenantName) workload.DiskLimit {
+	l := workload.DiskLimit{Bytes: s.WrittenLimits(name).Disk, KeepReserve: s.EnforcesLimits()}
+	if l.Bytes == 0 && s.DefaultLimitsApply() {
+		l.Part = workload.One / 2
+	}
+	return l
+}
+
+// MemoryOf returns the most memory that a tenant's job may use on a node of whose GPUs it has some,
+// or 0 if there is no limit. installed is the node's memory, or 0 if that is unknown.
+func (s *Set) MemoryOf(name workload.TenantName, gpus, of int, installed int64) int64 {
+	if written := s.WrittenLimits(name).Memory; written.Amount > 0 {
+		return written.On(gpus)
+	}
+	if gpus >= of || !s.DefaultLimitsApply() {
+		return 0
+	}
+	return installed / int64(of) * int64(gpus)
+}
+
+// checkLimits checks the limits of a Tenant.
+func (v *validator) checkLimits(l *TenantLimits) {
+	if l == nil {
+		return
+	}
+	v.money("limits.minBid", l.MinBid)
+	v.money("limits.maxBid", l.MaxBid)
+	if l.MinBid != nil && l.MaxBid != nil && l.MinBid.Micro > l.MaxBid.Micro {
+		v.bad("limits.maxBid", "is below limits.minBid")
+	}
+	if n := l.Memory.Amount; n != 0 && (n < workload.MinMemory || n > workload.MaxMemory) {
+		v.bad("limits.memory", "must be between 32 MiB and 1 PiB")
+	}
+	if n := l.CPUs.Amount; n != 0 && (n < workload.MinCPUs || n > workload.MaxCPUs) {
+		v.bad("limits.cpus", "must be between 0.01 and 1000 processors")
+	}
+}
