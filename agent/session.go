@@ -186,7 +186,7 @@ func (a *Agent) openSession(s *session) {
 	devices := a.inventory()
 	hello := &pb.Hello{Node: string(a.config.Node), BootId: string(a.boot), Version: a.config.Version, Site: string(a.config.Site), Hall: string(a.config.Hall),
 		Rack: string(a.config.Rack), Address: a.config.Address, Devices: wire.DevicesToProto(devices), Instance: a.instance, PacesJobs: true, Attends: true, Sim: len(devices) > 0,
-		SealingKey: a.secretsKey.Public()}
+		SealingKey: a.secretsKey.Public(), ReadsBulks: true}
 	for _, d := range devices {
 		hello.Sim = hello.Sim && d.Sim
 	}

@@ -6,6 +6,9 @@ import (
 	"io"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -16,6 +19,29 @@ const pollInterval = time.Second
 func (c *Client) Submit(ctx context.Context, document string) (id string, err error) {
 	m, err := c.SubmitJob(ctx, &sluicev1.SubmitJobRequest{Document: document})
 	return m.GetId(), err
+}
+
+// ListJobs lists jobs. For a request without Limit and Paged it fetches page after page and returns them as
+// one answer, so that no server has to hold the whole list.
+func (c *Client) ListJobs(ctx context.Context, req *ListJobsRequest, opts ...grpc.CallOption) (*sluicev1.ListJobsResponse, error) {
+	if req.GetLimit() != 0 || req.GetPaged() {
+		return c.OperatorClient.ListJobs(ctx, req, opts...)
+	}
+	next := &ListJobsRequest{Paged: true}
+	proto.Merge(next, req)
+	var jobs []*Job
+	for {
+		page, err := c.OperatorClient.ListJobs(ctx, next, opts...)
+		if err != nil {
+			return nil, err
+		}
+		jobs = append(jobs, page.GetJobs()...)
+		if page.GetNext() == "" {
+			page.Jobs = jobs
+			return page, nil
+		}
+		next.After = page.GetNext()
+	}
 }
 
 // Follow copies a job's log, attempt after attempt, and returns the job once it has ended. The logs of

@@ -516,9 +516,10 @@ type Hello struct {
 	Drivers       []*DriverStatus `protobuf:"bytes,20,rep,name=drivers,proto3" json:"drivers,omitempty"`
 	PacesJobs     bool            `protobuf:"varint,21,opt,name=paces_jobs,json=pacesJobs,proto3" json:"paces_jobs,omitempty"` // it keeps the power limit that an order for a job names
 	Processors    int64           `protobuf:"varint,40,opt,name=processors,proto3" json:"processors,omitempty"`
-	Memory        int64           `protobuf:"varint,41,opt,name=memory,proto3" json:"memory,omitempty"`                          // of the machine, bytes
-	SealingKey    []byte          `protobuf:"bytes,22,opt,name=sealing_key,json=sealingKey,proto3" json:"sealing_key,omitempty"` // public key of this agent process, to which its jobs' secrets are sealed
-	Attends       bool            `protobuf:"varint,23,opt,name=attends,proto3" json:"attends,omitempty"`                        // it knows visits
+	Memory        int64           `protobuf:"varint,41,opt,name=memory,proto3" json:"memory,omitempty"`                           // of the machine, bytes
+	SealingKey    []byte          `protobuf:"bytes,22,opt,name=sealing_key,json=sealingKey,proto3" json:"sealing_key,omitempty"`  // public key of this agent process, to which its jobs' secrets are sealed
+	Attends       bool            `protobuf:"varint,23,opt,name=attends,proto3" json:"attends,omitempty"`                         // it knows visits
+	ReadsBulks    bool            `protobuf:"varint,51,opt,name=reads_bulks,json=readsBulks,proto3" json:"reads_bulks,omitempty"` // it reads plans that hold a large job's document once, and plans above 4 MiB
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -668,6 +669,13 @@ func (x *Hello) GetSealingKey() []byte {
 func (x *Hello) GetAttends() bool {
 	if x != nil {
 		return x.Attends
+	}
+	return false
+}
+
+func (x *Hello) GetReadsBulks() bool {
+	if x != nil {
+		return x.ReadsBulks
 	}
 	return false
 }
@@ -3272,7 +3280,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x03log\x18\x05 \x01(\v2\x15.sluice.v1.LogRequestH\x00R\x03log\x121\n" +
 	"\bredirect\x18\x06 \x01(\v2\x13.sluice.v1.RedirectH\x00R\bredirect\x12\x16\n" +
 	"\x05visit\x18\a \x01(\tH\x00R\x05visitB\x06\n" +
-	"\x04body\"\xf2\x03\n" +
+	"\x04body\"\x93\x04\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
 	"\aboot_id\x18\x02 \x01(\tR\x06bootId\x12\x18\n" +
@@ -3295,7 +3303,9 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x06memory\x18) \x01(\x03R\x06memory\x12\x1f\n" +
 	"\vsealing_key\x18\x16 \x01(\fR\n" +
 	"sealingKey\x12\x18\n" +
-	"\aattends\x18\x17 \x01(\bR\aattends\"\xb2\x01\n" +
+	"\aattends\x18\x17 \x01(\bR\aattends\x12\x1f\n" +
+	"\vreads_bulks\x183 \x01(\bR\n" +
+	"readsBulks\"\xb2\x01\n" +
 	"\fDriverStatus\x12\x16\n" +
 	"\x06driver\x18\x01 \x01(\tR\x06driver\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +

@@ -4134,12 +4134,14 @@ type ListJobsRequest struct {
 	Users   []string `protobuf:"bytes,43,rep,name=users,proto3" json:"users,omitempty"`   // actor, or the account that called sbatch
 	Search  string   `protobuf:"bytes,44,opt,name=search,proto3" json:"search,omitempty"` // part of a name, or an id
 	// A page, in the order of ids.
-	Limit  int32  `protobuf:"varint,50,opt,name=limit,proto3" json:"limit,omitempty"`   // 0 = all
+	Limit int32 `protobuf:"varint,50,opt,name=limit,proto3" json:"limit,omitempty"` // 0 = all; a page of large jobs has fewer
+	// Pages of a size that the server chooses, with or without limit. Without either, a huge list is refused.
+	Paged  bool   `protobuf:"varint,53,opt,name=paged,proto3" json:"paged,omitempty"`
 	After  string `protobuf:"bytes,51,opt,name=after,proto3" json:"after,omitempty"`    // next of the page before
 	Newest bool   `protobuf:"varint,52,opt,name=newest,proto3" json:"newest,omitempty"` // the newest first
 	// spec in place of spec_yaml: what lists show is read thirty times as fast.
 	Specs bool `protobuf:"varint,60,opt,name=specs,proto3" json:"specs,omitempty"`
-	// Indices of an array that wait alike come as one job, see Job.tasks. Not in pages.
+	// Indices of an array that wait alike come as one job, see Job.tasks. Not with limit.
 	Fold bool `protobuf:"varint,61,opt,name=fold,proto3" json:"fold,omitempty"`
 	// Neither spec nor spec_yaml, which are most of a long list.
 	Rows          bool `protobuf:"varint,62,opt,name=rows,proto3" json:"rows,omitempty"`
@@ -4233,6 +4235,13 @@ func (x *ListJobsRequest) GetLimit() int32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *ListJobsRequest) GetPaged() bool {
+	if x != nil {
+		return x.Paged
+	}
+	return false
 }
 
 func (x *ListJobsRequest) GetAfter() string {
@@ -4512,7 +4521,8 @@ type HoldJobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Suspend       bool                   `protobuf:"varint,33,opt,name=suspend,proto3" json:"suspend,omitempty"` // instead: stop its processes where they are; it keeps its devices
+	Suspend       bool                   `protobuf:"varint,33,opt,name=suspend,proto3" json:"suspend,omitempty"`                    // instead: stop its processes where they are; it keeps its devices
+	ForOwner      bool                   `protobuf:"varint,120,opt,name=for_owner,json=forOwner,proto3" json:"for_owner,omitempty"` // the job's owner may release it, as after Slurm's uhold
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4564,6 +4574,13 @@ func (x *HoldJobRequest) GetRequestId() string {
 func (x *HoldJobRequest) GetSuspend() bool {
 	if x != nil {
 		return x.Suspend
+	}
+	return false
+}
+
+func (x *HoldJobRequest) GetForOwner() bool {
+	if x != nil {
+		return x.ForOwner
 	}
 	return false
 }
@@ -5009,6 +5026,7 @@ type Job struct {
 	ExpectedEndMs   int64  `protobuf:"varint,81,opt,name=expected_end_ms,json=expectedEndMs,proto3" json:"expected_end_ms,omitempty"`
 	ExpectedBy      string `protobuf:"bytes,82,opt,name=expected_by,json=expectedBy,proto3" json:"expected_by,omitempty"` // what they rest on, in words
 	Spent           *Spent `protobuf:"bytes,100,opt,name=spent,proto3" json:"spent,omitempty"`                            // only where the request asks for it
+	AdminHold       bool   `protobuf:"varint,120,opt,name=admin_hold,json=adminHold,proto3" json:"admin_hold,omitempty"`  // an operator or its tenant's lead holds it, so its owner cannot release it
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -5258,6 +5276,13 @@ func (x *Job) GetSpent() *Spent {
 		return x.Spent
 	}
 	return nil
+}
+
+func (x *Job) GetAdminHold() bool {
+	if x != nil {
+		return x.AdminHold
+	}
+	return false
 }
 
 // ImagePull is a job's image on its way to one of its nodes, whose devices mine on
@@ -6534,6 +6559,7 @@ type ListPoliciesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	PreviewLimits bool                   `protobuf:"varint,120,opt,name=preview_limits,json=previewLimits,proto3" json:"preview_limits,omitempty"` // also say what tenantLimits: enforced would do, where it is off; for operators
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6582,12 +6608,20 @@ func (x *ListPoliciesRequest) GetName() string {
 	return ""
 }
 
+func (x *ListPoliciesRequest) GetPreviewLimits() bool {
+	if x != nil {
+		return x.PreviewLimits
+	}
+	return false
+}
+
 type ListPoliciesResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Policies         []*Policy              `protobuf:"bytes,1,rep,name=policies,proto3" json:"policies,omitempty"`
 	Revision         int64                  `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	Invalid          []string               `protobuf:"bytes,3,rep,name=invalid,proto3" json:"invalid,omitempty"`                                             // documents in the store that cannot be used, and why
 	BindingsRequired bool                   `protobuf:"varint,20,opt,name=bindings_required,json=bindingsRequired,proto3" json:"bindings_required,omitempty"` // a token has no right without a RoleBinding
+	LimitsPreview    *LimitsPreview         `protobuf:"bytes,120,opt,name=limits_preview,json=limitsPreview,proto3" json:"limits_preview,omitempty"`          // only where the request asks for it and the limits are off
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -6650,6 +6684,66 @@ func (x *ListPoliciesResponse) GetBindingsRequired() bool {
 	return false
 }
 
+func (x *ListPoliciesResponse) GetLimitsPreview() *LimitsPreview {
+	if x != nil {
+		return x.LimitsPreview
+	}
+	return nil
+}
+
+// LimitsPreview says what enforcing the tenants' limits would do to the jobs that have not ended.
+type LimitsPreview struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Jobs          int32                  `protobuf:"varint,1,opt,name=jobs,proto3" json:"jobs,omitempty"`      // how many it would affect
+	Effects       []string               `protobuf:"bytes,2,rep,name=effects,proto3" json:"effects,omitempty"` // the first few, such as "job 7: value.priority: counts as normal"
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitsPreview) Reset() {
+	*x = LimitsPreview{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitsPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitsPreview) ProtoMessage() {}
+
+func (x *LimitsPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitsPreview.ProtoReflect.Descriptor instead.
+func (*LimitsPreview) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
+}
+
+func (x *LimitsPreview) GetJobs() int32 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *LimitsPreview) GetEffects() []string {
+	if x != nil {
+		return x.Effects
+	}
+	return nil
+}
+
 type Policy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -6665,7 +6759,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6677,7 +6771,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6690,7 +6784,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Policy) GetKind() string {
@@ -6754,7 +6848,7 @@ type PlanPolicyRequest struct {
 
 func (x *PlanPolicyRequest) Reset() {
 	*x = PlanPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6766,7 +6860,7 @@ func (x *PlanPolicyRequest) String() string {
 func (*PlanPolicyRequest) ProtoMessage() {}
 
 func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6779,7 +6873,7 @@ func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanPolicyRequest.ProtoReflect.Descriptor instead.
 func (*PlanPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *PlanPolicyRequest) GetDocument() string {
@@ -6824,7 +6918,7 @@ type ApplyPolicyRequest struct {
 
 func (x *ApplyPolicyRequest) Reset() {
 	*x = ApplyPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6836,7 +6930,7 @@ func (x *ApplyPolicyRequest) String() string {
 func (*ApplyPolicyRequest) ProtoMessage() {}
 
 func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6849,7 +6943,7 @@ func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ApplyPolicyRequest) GetDocument() string {
@@ -6918,7 +7012,7 @@ type ApplyPolicyResponse struct {
 
 func (x *ApplyPolicyResponse) Reset() {
 	*x = ApplyPolicyResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6930,7 +7024,7 @@ func (x *ApplyPolicyResponse) String() string {
 func (*ApplyPolicyResponse) ProtoMessage() {}
 
 func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6943,7 +7037,7 @@ func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ApplyPolicyResponse) GetRevision() int64 {
@@ -7025,7 +7119,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7037,7 +7131,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7050,7 +7144,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Proposal) GetId() string {
@@ -7153,7 +7247,7 @@ type ListProposalsRequest struct {
 
 func (x *ListProposalsRequest) Reset() {
 	*x = ListProposalsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7165,7 +7259,7 @@ func (x *ListProposalsRequest) String() string {
 func (*ListProposalsRequest) ProtoMessage() {}
 
 func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7178,7 +7272,7 @@ func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsRequest.ProtoReflect.Descriptor instead.
 func (*ListProposalsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ListProposalsRequest) GetId() string {
@@ -7197,7 +7291,7 @@ type ListProposalsResponse struct {
 
 func (x *ListProposalsResponse) Reset() {
 	*x = ListProposalsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7209,7 +7303,7 @@ func (x *ListProposalsResponse) String() string {
 func (*ListProposalsResponse) ProtoMessage() {}
 
 func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7222,7 +7316,7 @@ func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsResponse.ProtoReflect.Descriptor instead.
 func (*ListProposalsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ListProposalsResponse) GetProposals() []*Proposal {
@@ -7244,7 +7338,7 @@ type JudgeProposalRequest struct {
 
 func (x *JudgeProposalRequest) Reset() {
 	*x = JudgeProposalRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7256,7 +7350,7 @@ func (x *JudgeProposalRequest) String() string {
 func (*JudgeProposalRequest) ProtoMessage() {}
 
 func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7269,7 +7363,7 @@ func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeProposalRequest.ProtoReflect.Descriptor instead.
 func (*JudgeProposalRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *JudgeProposalRequest) GetId() string {
@@ -7312,7 +7406,7 @@ type PolicyChange struct {
 
 func (x *PolicyChange) Reset() {
 	*x = PolicyChange{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7324,7 +7418,7 @@ func (x *PolicyChange) String() string {
 func (*PolicyChange) ProtoMessage() {}
 
 func (x *PolicyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7337,7 +7431,7 @@ func (x *PolicyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyChange.ProtoReflect.Descriptor instead.
 func (*PolicyChange) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PolicyChange) GetKind() string {
@@ -7400,7 +7494,7 @@ type PolicyPlan struct {
 
 func (x *PolicyPlan) Reset() {
 	*x = PolicyPlan{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7412,7 +7506,7 @@ func (x *PolicyPlan) String() string {
 func (*PolicyPlan) ProtoMessage() {}
 
 func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7425,7 +7519,7 @@ func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyPlan.ProtoReflect.Descriptor instead.
 func (*PolicyPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PolicyPlan) GetCheckIndex() int64 {
@@ -7587,7 +7681,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7599,7 +7693,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7612,7 +7706,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PlannedMove) GetDevices() int64 {
@@ -7652,7 +7746,7 @@ type GetTimelineRequest struct {
 
 func (x *GetTimelineRequest) Reset() {
 	*x = GetTimelineRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7664,7 +7758,7 @@ func (x *GetTimelineRequest) String() string {
 func (*GetTimelineRequest) ProtoMessage() {}
 
 func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7677,7 +7771,7 @@ func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimelineRequest.ProtoReflect.Descriptor instead.
 func (*GetTimelineRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *GetTimelineRequest) GetHours() int64 {
@@ -7700,7 +7794,7 @@ type Timeline struct {
 
 func (x *Timeline) Reset() {
 	*x = Timeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7712,7 +7806,7 @@ func (x *Timeline) String() string {
 func (*Timeline) ProtoMessage() {}
 
 func (x *Timeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7725,7 +7819,7 @@ func (x *Timeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timeline.ProtoReflect.Descriptor instead.
 func (*Timeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Timeline) GetFromMs() int64 {
@@ -7773,7 +7867,7 @@ type DeviceTimeline struct {
 
 func (x *DeviceTimeline) Reset() {
 	*x = DeviceTimeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7785,7 +7879,7 @@ func (x *DeviceTimeline) String() string {
 func (*DeviceTimeline) ProtoMessage() {}
 
 func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7798,7 +7892,7 @@ func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceTimeline.ProtoReflect.Descriptor instead.
 func (*DeviceTimeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *DeviceTimeline) GetId() string {
@@ -7837,7 +7931,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7849,7 +7943,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7862,7 +7956,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Interval) GetFromMs() int64 {
@@ -7961,7 +8055,7 @@ type PriceStep struct {
 
 func (x *PriceStep) Reset() {
 	*x = PriceStep{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7973,7 +8067,7 @@ func (x *PriceStep) String() string {
 func (*PriceStep) ProtoMessage() {}
 
 func (x *PriceStep) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7986,7 +8080,7 @@ func (x *PriceStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceStep.ProtoReflect.Descriptor instead.
 func (*PriceStep) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *PriceStep) GetAtMs() int64 {
@@ -8028,7 +8122,7 @@ type GetFleetRequest struct {
 
 func (x *GetFleetRequest) Reset() {
 	*x = GetFleetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8040,7 +8134,7 @@ func (x *GetFleetRequest) String() string {
 func (*GetFleetRequest) ProtoMessage() {}
 
 func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8053,7 +8147,7 @@ func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *GetFleetRequest) GetNodes() []string {
@@ -8073,7 +8167,7 @@ type Fleet struct {
 
 func (x *Fleet) Reset() {
 	*x = Fleet{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8085,7 +8179,7 @@ func (x *Fleet) String() string {
 func (*Fleet) ProtoMessage() {}
 
 func (x *Fleet) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8098,7 +8192,7 @@ func (x *Fleet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fleet.ProtoReflect.Descriptor instead.
 func (*Fleet) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Fleet) GetRows() []*FleetRow {
@@ -8139,7 +8233,7 @@ type FleetRow struct {
 
 func (x *FleetRow) Reset() {
 	*x = FleetRow{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8151,7 +8245,7 @@ func (x *FleetRow) String() string {
 func (*FleetRow) ProtoMessage() {}
 
 func (x *FleetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8164,7 +8258,7 @@ func (x *FleetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetRow.ProtoReflect.Descriptor instead.
 func (*FleetRow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *FleetRow) GetSite() string {
@@ -8286,7 +8380,7 @@ type GetFleetPastRequest struct {
 
 func (x *GetFleetPastRequest) Reset() {
 	*x = GetFleetPastRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8298,7 +8392,7 @@ func (x *GetFleetPastRequest) String() string {
 func (*GetFleetPastRequest) ProtoMessage() {}
 
 func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8311,7 +8405,7 @@ func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetPastRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetPastRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *GetFleetPastRequest) GetHours() int64 {
@@ -8363,7 +8457,7 @@ type FleetPast struct {
 
 func (x *FleetPast) Reset() {
 	*x = FleetPast{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8375,7 +8469,7 @@ func (x *FleetPast) String() string {
 func (*FleetPast) ProtoMessage() {}
 
 func (x *FleetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8388,7 +8482,7 @@ func (x *FleetPast) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetPast.ProtoReflect.Descriptor instead.
 func (*FleetPast) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FleetPast) GetFromMs() int64 {
@@ -8498,7 +8592,7 @@ type FleetLane struct {
 
 func (x *FleetLane) Reset() {
 	*x = FleetLane{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8510,7 +8604,7 @@ func (x *FleetLane) String() string {
 func (*FleetLane) ProtoMessage() {}
 
 func (x *FleetLane) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8523,7 +8617,7 @@ func (x *FleetLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetLane.ProtoReflect.Descriptor instead.
 func (*FleetLane) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *FleetLane) GetKey() string {
@@ -8630,7 +8724,7 @@ type FleetUse struct {
 
 func (x *FleetUse) Reset() {
 	*x = FleetUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8642,7 +8736,7 @@ func (x *FleetUse) String() string {
 func (*FleetUse) ProtoMessage() {}
 
 func (x *FleetUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8655,7 +8749,7 @@ func (x *FleetUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetUse.ProtoReflect.Descriptor instead.
 func (*FleetUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *FleetUse) GetUse() string {
@@ -8699,7 +8793,7 @@ type FleetStretch struct {
 
 func (x *FleetStretch) Reset() {
 	*x = FleetStretch{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8711,7 +8805,7 @@ func (x *FleetStretch) String() string {
 func (*FleetStretch) ProtoMessage() {}
 
 func (x *FleetStretch) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8724,7 +8818,7 @@ func (x *FleetStretch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetStretch.ProtoReflect.Descriptor instead.
 func (*FleetStretch) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *FleetStretch) GetStep() int64 {
@@ -8776,7 +8870,7 @@ type FleetDevice struct {
 
 func (x *FleetDevice) Reset() {
 	*x = FleetDevice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8788,7 +8882,7 @@ func (x *FleetDevice) String() string {
 func (*FleetDevice) ProtoMessage() {}
 
 func (x *FleetDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8801,7 +8895,7 @@ func (x *FleetDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetDevice.ProtoReflect.Descriptor instead.
 func (*FleetDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *FleetDevice) GetId() string {
@@ -8904,7 +8998,7 @@ type GetMoneyRequest struct {
 
 func (x *GetMoneyRequest) Reset() {
 	*x = GetMoneyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8916,7 +9010,7 @@ func (x *GetMoneyRequest) String() string {
 func (*GetMoneyRequest) ProtoMessage() {}
 
 func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8929,7 +9023,7 @@ func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMoneyRequest.ProtoReflect.Descriptor instead.
 func (*GetMoneyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *GetMoneyRequest) GetHours() int64 {
@@ -8951,7 +9045,7 @@ type Money struct {
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8963,7 +9057,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8976,7 +9070,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Money) GetPoints() []*MoneyPoint {
@@ -9021,7 +9115,7 @@ type EntityMoney struct {
 
 func (x *EntityMoney) Reset() {
 	*x = EntityMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9033,7 +9127,7 @@ func (x *EntityMoney) String() string {
 func (*EntityMoney) ProtoMessage() {}
 
 func (x *EntityMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9046,7 +9140,7 @@ func (x *EntityMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityMoney.ProtoReflect.Descriptor instead.
 func (*EntityMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *EntityMoney) GetLegalEntity() string {
@@ -9112,7 +9206,7 @@ type MoneyPoint struct {
 
 func (x *MoneyPoint) Reset() {
 	*x = MoneyPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9124,7 +9218,7 @@ func (x *MoneyPoint) String() string {
 func (*MoneyPoint) ProtoMessage() {}
 
 func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9137,7 +9231,7 @@ func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyPoint.ProtoReflect.Descriptor instead.
 func (*MoneyPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *MoneyPoint) GetAtMs() int64 {
@@ -9291,7 +9385,7 @@ type MoneyTotals struct {
 
 func (x *MoneyTotals) Reset() {
 	*x = MoneyTotals{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9303,7 +9397,7 @@ func (x *MoneyTotals) String() string {
 func (*MoneyTotals) ProtoMessage() {}
 
 func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9316,7 +9410,7 @@ func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyTotals.ProtoReflect.Descriptor instead.
 func (*MoneyTotals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *MoneyTotals) GetRevenue() int64 {
@@ -9447,7 +9541,7 @@ type GetPowerRequest struct {
 
 func (x *GetPowerRequest) Reset() {
 	*x = GetPowerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9459,7 +9553,7 @@ func (x *GetPowerRequest) String() string {
 func (*GetPowerRequest) ProtoMessage() {}
 
 func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9472,7 +9566,7 @@ func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPowerRequest.ProtoReflect.Descriptor instead.
 func (*GetPowerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *GetPowerRequest) GetHours() int64 {
@@ -9502,7 +9596,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9514,7 +9608,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9527,7 +9621,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Power) GetFromMs() int64 {
@@ -9616,7 +9710,7 @@ type PowerZone struct {
 
 func (x *PowerZone) Reset() {
 	*x = PowerZone{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9628,7 +9722,7 @@ func (x *PowerZone) String() string {
 func (*PowerZone) ProtoMessage() {}
 
 func (x *PowerZone) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9641,7 +9735,7 @@ func (x *PowerZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerZone.ProtoReflect.Descriptor instead.
 func (*PowerZone) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *PowerZone) GetSite() string {
@@ -9747,7 +9841,7 @@ type PowerOrder struct {
 
 func (x *PowerOrder) Reset() {
 	*x = PowerOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9759,7 +9853,7 @@ func (x *PowerOrder) String() string {
 func (*PowerOrder) ProtoMessage() {}
 
 func (x *PowerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9772,7 +9866,7 @@ func (x *PowerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerOrder.ProtoReflect.Descriptor instead.
 func (*PowerOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *PowerOrder) GetKind() string {
@@ -9861,7 +9955,7 @@ type PriceLine struct {
 
 func (x *PriceLine) Reset() {
 	*x = PriceLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9873,7 +9967,7 @@ func (x *PriceLine) String() string {
 func (*PriceLine) ProtoMessage() {}
 
 func (x *PriceLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9886,7 +9980,7 @@ func (x *PriceLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceLine.ProtoReflect.Descriptor instead.
 func (*PriceLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *PriceLine) GetSite() string {
@@ -9939,7 +10033,7 @@ type VerifyLedgerRequest struct {
 
 func (x *VerifyLedgerRequest) Reset() {
 	*x = VerifyLedgerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9951,7 +10045,7 @@ func (x *VerifyLedgerRequest) String() string {
 func (*VerifyLedgerRequest) ProtoMessage() {}
 
 func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9964,7 +10058,7 @@ func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyLedgerRequest.ProtoReflect.Descriptor instead.
 func (*VerifyLedgerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
 }
 
 type LedgerVerification struct {
@@ -9986,7 +10080,7 @@ type LedgerVerification struct {
 
 func (x *LedgerVerification) Reset() {
 	*x = LedgerVerification{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9998,7 +10092,7 @@ func (x *LedgerVerification) String() string {
 func (*LedgerVerification) ProtoMessage() {}
 
 func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10011,7 +10105,7 @@ func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerVerification.ProtoReflect.Descriptor instead.
 func (*LedgerVerification) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *LedgerVerification) GetOk() bool {
@@ -10107,7 +10201,7 @@ type IssueTokenRequest struct {
 
 func (x *IssueTokenRequest) Reset() {
 	*x = IssueTokenRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10119,7 +10213,7 @@ func (x *IssueTokenRequest) String() string {
 func (*IssueTokenRequest) ProtoMessage() {}
 
 func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10132,7 +10226,7 @@ func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssueTokenRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *IssueTokenRequest) GetKind() string {
@@ -10202,7 +10296,7 @@ type IssueTokenResponse struct {
 
 func (x *IssueTokenResponse) Reset() {
 	*x = IssueTokenResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10214,7 +10308,7 @@ func (x *IssueTokenResponse) String() string {
 func (*IssueTokenResponse) ProtoMessage() {}
 
 func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10227,7 +10321,7 @@ func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssueTokenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *IssueTokenResponse) GetToken() string {
@@ -10259,7 +10353,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10271,7 +10365,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10284,7 +10378,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
 }
 
 // WatchResponse lists what changed since the stream's previous message.
@@ -10305,7 +10399,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10317,7 +10411,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10330,7 +10424,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *WatchResponse) GetLogIndex() uint64 {
@@ -10396,7 +10490,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10408,7 +10502,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10421,7 +10515,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *JobEvent) GetId() string {
@@ -10473,7 +10567,7 @@ type DeviceEvent struct {
 
 func (x *DeviceEvent) Reset() {
 	*x = DeviceEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10485,7 +10579,7 @@ func (x *DeviceEvent) String() string {
 func (*DeviceEvent) ProtoMessage() {}
 
 func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10498,7 +10592,7 @@ func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceEvent.ProtoReflect.Descriptor instead.
 func (*DeviceEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *DeviceEvent) GetId() string {
@@ -10548,7 +10642,7 @@ type DocumentEvent struct {
 
 func (x *DocumentEvent) Reset() {
 	*x = DocumentEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10560,7 +10654,7 @@ func (x *DocumentEvent) String() string {
 func (*DocumentEvent) ProtoMessage() {}
 
 func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10573,7 +10667,7 @@ func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DocumentEvent.ProtoReflect.Descriptor instead.
 func (*DocumentEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DocumentEvent) GetKind() string {
@@ -10997,7 +11091,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x03job\x18\x03 \x01(\v2\x0e.sluice.v1.JobR\x03job\x12\x12\n" +
 	"\x04jobs\x18\x04 \x01(\x05R\x04jobs\x12\x1a\n" +
 	"\bwarnings\x18! \x03(\tR\bwarnings\x12\x1b\n" +
-	"\twhole_gpu\x18\" \x01(\bR\bwholeGpu\"\xe1\x02\n" +
+	"\twhole_gpu\x18\" \x01(\bR\bwholeGpu\"\xf7\x02\n" +
 	"\x0fListJobsRequest\x12\x10\n" +
 	"\x03all\x18\x01 \x01(\bR\x03all\x12\x1a\n" +
 	"\bexpected\x18P \x01(\bR\bexpected\x12\x10\n" +
@@ -11007,6 +11101,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05users\x18+ \x03(\tR\x05users\x12\x16\n" +
 	"\x06search\x18, \x01(\tR\x06search\x12\x14\n" +
 	"\x05limit\x182 \x01(\x05R\x05limit\x12\x14\n" +
+	"\x05paged\x185 \x01(\bR\x05paged\x12\x14\n" +
 	"\x05after\x183 \x01(\tR\x05after\x12\x16\n" +
 	"\x06newest\x184 \x01(\bR\x06newest\x12\x14\n" +
 	"\x05specs\x18< \x01(\bR\x05specs\x12\x12\n" +
@@ -11037,12 +11132,13 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x10\n" +
-	"\x03ids\x18\x03 \x03(\tR\x03ids\"Y\n" +
+	"\x03ids\x18\x03 \x03(\tR\x03ids\"v\n" +
 	"\x0eHoldJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\x12\x18\n" +
-	"\asuspend\x18! \x01(\bR\asuspend\"Z\n" +
+	"\asuspend\x18! \x01(\bR\asuspend\x12\x1b\n" +
+	"\tfor_owner\x18x \x01(\bR\bforOwner\"Z\n" +
 	"\x11ReleaseJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
@@ -11095,7 +11191,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x02on\x18\x02 \x01(\tR\x02on\x12\x19\n" +
 	"\bdelay_ms\x18\x03 \x01(\x03R\adelayMs\x12\x14\n" +
 	"\x05whole\x18\x04 \x01(\bR\x05whole\x12\x10\n" +
-	"\x03way\x18\x05 \x01(\x03R\x03way\"\xd4\a\n" +
+	"\x03way\x18\x05 \x01(\x03R\x03way\"\xf3\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -11133,7 +11229,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x0fexpected_end_ms\x18Q \x01(\x03R\rexpectedEndMs\x12\x1f\n" +
 	"\vexpected_by\x18R \x01(\tR\n" +
 	"expectedBy\x12&\n" +
-	"\x05spent\x18d \x01(\v2\x10.sluice.v1.SpentR\x05spent\"]\n" +
+	"\x05spent\x18d \x01(\v2\x10.sluice.v1.SpentR\x05spent\x12\x1d\n" +
+	"\n" +
+	"admin_hold\x18x \x01(\bR\tadminHold\"]\n" +
 	"\tImagePull\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x03R\x04done\x12\x14\n" +
@@ -11258,15 +11356,20 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\vbid_unknown\x18\x1f \x01(\bR\n" +
 	"bidUnknown\x12\x12\n" +
 	"\x04ways\x18\a \x03(\tR\x04ways\x120\n" +
-	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\"=\n" +
+	"\atargets\x18\x1e \x03(\v2\x16.sluice.v1.TargetStakeR\atargets\"d\n" +
 	"\x13ListPoliciesRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\xa8\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
+	"\x0epreview_limits\x18x \x01(\bR\rpreviewLimits\"\xe9\x01\n" +
 	"\x14ListPoliciesResponse\x12-\n" +
 	"\bpolicies\x18\x01 \x03(\v2\x11.sluice.v1.PolicyR\bpolicies\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x03R\brevision\x12\x18\n" +
 	"\ainvalid\x18\x03 \x03(\tR\ainvalid\x12+\n" +
-	"\x11bindings_required\x18\x14 \x01(\bR\x10bindingsRequired\"\xb4\x01\n" +
+	"\x11bindings_required\x18\x14 \x01(\bR\x10bindingsRequired\x12?\n" +
+	"\x0elimits_preview\x18x \x01(\v2\x18.sluice.v1.LimitsPreviewR\rlimitsPreview\"=\n" +
+	"\rLimitsPreview\x12\x12\n" +
+	"\x04jobs\x18\x01 \x01(\x05R\x04jobs\x12\x18\n" +
+	"\aeffects\x18\x02 \x03(\tR\aeffects\"\xb4\x01\n" +
 	"\x06Policy\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -11734,7 +11837,7 @@ func file_sluice_v1_operator_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_operator_proto_rawDescData
 }
 
-var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
+var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 118)
 var file_sluice_v1_operator_proto_goTypes = []any{
 	(*Reason)(nil),                  // 0: sluice.v1.Reason
 	(*Figure)(nil),                  // 1: sluice.v1.Figure
@@ -11806,145 +11909,146 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*JobExplanation)(nil),          // 67: sluice.v1.JobExplanation
 	(*ListPoliciesRequest)(nil),     // 68: sluice.v1.ListPoliciesRequest
 	(*ListPoliciesResponse)(nil),    // 69: sluice.v1.ListPoliciesResponse
-	(*Policy)(nil),                  // 70: sluice.v1.Policy
-	(*PlanPolicyRequest)(nil),       // 71: sluice.v1.PlanPolicyRequest
-	(*ApplyPolicyRequest)(nil),      // 72: sluice.v1.ApplyPolicyRequest
-	(*ApplyPolicyResponse)(nil),     // 73: sluice.v1.ApplyPolicyResponse
-	(*Proposal)(nil),                // 74: sluice.v1.Proposal
-	(*ListProposalsRequest)(nil),    // 75: sluice.v1.ListProposalsRequest
-	(*ListProposalsResponse)(nil),   // 76: sluice.v1.ListProposalsResponse
-	(*JudgeProposalRequest)(nil),    // 77: sluice.v1.JudgeProposalRequest
-	(*PolicyChange)(nil),            // 78: sluice.v1.PolicyChange
-	(*PolicyPlan)(nil),              // 79: sluice.v1.PolicyPlan
-	(*PlannedMove)(nil),             // 80: sluice.v1.PlannedMove
-	(*GetTimelineRequest)(nil),      // 81: sluice.v1.GetTimelineRequest
-	(*Timeline)(nil),                // 82: sluice.v1.Timeline
-	(*DeviceTimeline)(nil),          // 83: sluice.v1.DeviceTimeline
-	(*Interval)(nil),                // 84: sluice.v1.Interval
-	(*PriceStep)(nil),               // 85: sluice.v1.PriceStep
-	(*GetFleetRequest)(nil),         // 86: sluice.v1.GetFleetRequest
-	(*Fleet)(nil),                   // 87: sluice.v1.Fleet
-	(*FleetRow)(nil),                // 88: sluice.v1.FleetRow
-	(*GetFleetPastRequest)(nil),     // 89: sluice.v1.GetFleetPastRequest
-	(*FleetPast)(nil),               // 90: sluice.v1.FleetPast
-	(*FleetLane)(nil),               // 91: sluice.v1.FleetLane
-	(*FleetUse)(nil),                // 92: sluice.v1.FleetUse
-	(*FleetStretch)(nil),            // 93: sluice.v1.FleetStretch
-	(*FleetDevice)(nil),             // 94: sluice.v1.FleetDevice
-	(*GetMoneyRequest)(nil),         // 95: sluice.v1.GetMoneyRequest
-	(*Money)(nil),                   // 96: sluice.v1.Money
-	(*EntityMoney)(nil),             // 97: sluice.v1.EntityMoney
-	(*MoneyPoint)(nil),              // 98: sluice.v1.MoneyPoint
-	(*MoneyTotals)(nil),             // 99: sluice.v1.MoneyTotals
-	(*GetPowerRequest)(nil),         // 100: sluice.v1.GetPowerRequest
-	(*Power)(nil),                   // 101: sluice.v1.Power
-	(*PowerZone)(nil),               // 102: sluice.v1.PowerZone
-	(*PowerOrder)(nil),              // 103: sluice.v1.PowerOrder
-	(*PriceLine)(nil),               // 104: sluice.v1.PriceLine
-	(*VerifyLedgerRequest)(nil),     // 105: sluice.v1.VerifyLedgerRequest
-	(*LedgerVerification)(nil),      // 106: sluice.v1.LedgerVerification
-	(*IssueTokenRequest)(nil),       // 107: sluice.v1.IssueTokenRequest
-	(*IssueTokenResponse)(nil),      // 108: sluice.v1.IssueTokenResponse
-	(*WatchRequest)(nil),            // 109: sluice.v1.WatchRequest
-	(*WatchResponse)(nil),           // 110: sluice.v1.WatchResponse
-	(*JobEvent)(nil),                // 111: sluice.v1.JobEvent
-	(*DeviceEvent)(nil),             // 112: sluice.v1.DeviceEvent
-	(*DocumentEvent)(nil),           // 113: sluice.v1.DocumentEvent
-	nil,                             // 114: sluice.v1.ListJobsResponse.PhasesEntry
-	nil,                             // 115: sluice.v1.ListJobsResponse.TenantsEntry
-	nil,                             // 116: sluice.v1.UpdateJobRequest.EnvEntry
-	(*Condition)(nil),               // 117: sluice.v1.Condition
-	(*EnergyQuota)(nil),             // 118: sluice.v1.EnergyQuota
-	(*Floor)(nil),                   // 119: sluice.v1.Floor
-	(*NodeMaintenance)(nil),         // 120: sluice.v1.NodeMaintenance
-	(*Isolation)(nil),               // 121: sluice.v1.Isolation
-	(*Benchmark)(nil),               // 122: sluice.v1.Benchmark
-	(*Usage)(nil),                   // 123: sluice.v1.Usage
-	(*DayCost)(nil),                 // 124: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 125: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 126: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 127: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 128: sluice.v1.Visit
-	(*ApplyServiceRequest)(nil),     // 129: sluice.v1.ApplyServiceRequest
-	(*ListServicesRequest)(nil),     // 130: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),       // 131: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),    // 132: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),    // 133: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),   // 134: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 135: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 136: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 137: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 138: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 139: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 140: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 141: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 142: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 143: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 144: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 145: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 146: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 147: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 148: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 149: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 150: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 151: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 152: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 153: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 154: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 155: sluice.v1.RotateSecretsRequest
-	(*ListIncidentsRequest)(nil),    // 156: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 157: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 158: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 159: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 160: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 161: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 162: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 163: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 164: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 165: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 166: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 167: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 168: sluice.v1.GetCallerRequest
-	(*TendDevicesResponse)(nil),     // 169: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 170: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 171: sluice.v1.VisitReply
-	(*ApplyServiceResponse)(nil),    // 172: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 173: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 174: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 175: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 176: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 177: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 178: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 179: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 180: sluice.v1.RentPrices
-	(*Books)(nil),                   // 181: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 182: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 183: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 184: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 185: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 186: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 187: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 188: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 189: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 190: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 191: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 192: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 193: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 194: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 195: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 196: sluice.v1.RotateSecretsResponse
-	(*ListIncidentsResponse)(nil),   // 197: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 198: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 199: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 200: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 201: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 202: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 203: sluice.v1.Proof
-	(*Quarters)(nil),                // 204: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 205: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 206: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 207: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 208: sluice.v1.Caller
+	(*LimitsPreview)(nil),           // 70: sluice.v1.LimitsPreview
+	(*Policy)(nil),                  // 71: sluice.v1.Policy
+	(*PlanPolicyRequest)(nil),       // 72: sluice.v1.PlanPolicyRequest
+	(*ApplyPolicyRequest)(nil),      // 73: sluice.v1.ApplyPolicyRequest
+	(*ApplyPolicyResponse)(nil),     // 74: sluice.v1.ApplyPolicyResponse
+	(*Proposal)(nil),                // 75: sluice.v1.Proposal
+	(*ListProposalsRequest)(nil),    // 76: sluice.v1.ListProposalsRequest
+	(*ListProposalsResponse)(nil),   // 77: sluice.v1.ListProposalsResponse
+	(*JudgeProposalRequest)(nil),    // 78: sluice.v1.JudgeProposalRequest
+	(*PolicyChange)(nil),            // 79: sluice.v1.PolicyChange
+	(*PolicyPlan)(nil),              // 80: sluice.v1.PolicyPlan
+	(*PlannedMove)(nil),             // 81: sluice.v1.PlannedMove
+	(*GetTimelineRequest)(nil),      // 82: sluice.v1.GetTimelineRequest
+	(*Timeline)(nil),                // 83: sluice.v1.Timeline
+	(*DeviceTimeline)(nil),          // 84: sluice.v1.DeviceTimeline
+	(*Interval)(nil),                // 85: sluice.v1.Interval
+	(*PriceStep)(nil),               // 86: sluice.v1.PriceStep
+	(*GetFleetRequest)(nil),         // 87: sluice.v1.GetFleetRequest
+	(*Fleet)(nil),                   // 88: sluice.v1.Fleet
+	(*FleetRow)(nil),                // 89: sluice.v1.FleetRow
+	(*GetFleetPastRequest)(nil),     // 90: sluice.v1.GetFleetPastRequest
+	(*FleetPast)(nil),               // 91: sluice.v1.FleetPast
+	(*FleetLane)(nil),               // 92: sluice.v1.FleetLane
+	(*FleetUse)(nil),                // 93: sluice.v1.FleetUse
+	(*FleetStretch)(nil),            // 94: sluice.v1.FleetStretch
+	(*FleetDevice)(nil),             // 95: sluice.v1.FleetDevice
+	(*GetMoneyRequest)(nil),         // 96: sluice.v1.GetMoneyRequest
+	(*Money)(nil),                   // 97: sluice.v1.Money
+	(*EntityMoney)(nil),             // 98: sluice.v1.EntityMoney
+	(*MoneyPoint)(nil),              // 99: sluice.v1.MoneyPoint
+	(*MoneyTotals)(nil),             // 100: sluice.v1.MoneyTotals
+	(*GetPowerRequest)(nil),         // 101: sluice.v1.GetPowerRequest
+	(*Power)(nil),                   // 102: sluice.v1.Power
+	(*PowerZone)(nil),               // 103: sluice.v1.PowerZone
+	(*PowerOrder)(nil),              // 104: sluice.v1.PowerOrder
+	(*PriceLine)(nil),               // 105: sluice.v1.PriceLine
+	(*VerifyLedgerRequest)(nil),     // 106: sluice.v1.VerifyLedgerRequest
+	(*LedgerVerification)(nil),      // 107: sluice.v1.LedgerVerification
+	(*IssueTokenRequest)(nil),       // 108: sluice.v1.IssueTokenRequest
+	(*IssueTokenResponse)(nil),      // 109: sluice.v1.IssueTokenResponse
+	(*WatchRequest)(nil),            // 110: sluice.v1.WatchRequest
+	(*WatchResponse)(nil),           // 111: sluice.v1.WatchResponse
+	(*JobEvent)(nil),                // 112: sluice.v1.JobEvent
+	(*DeviceEvent)(nil),             // 113: sluice.v1.DeviceEvent
+	(*DocumentEvent)(nil),           // 114: sluice.v1.DocumentEvent
+	nil,                             // 115: sluice.v1.ListJobsResponse.PhasesEntry
+	nil,                             // 116: sluice.v1.ListJobsResponse.TenantsEntry
+	nil,                             // 117: sluice.v1.UpdateJobRequest.EnvEntry
+	(*Condition)(nil),               // 118: sluice.v1.Condition
+	(*EnergyQuota)(nil),             // 119: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 120: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 121: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),               // 122: sluice.v1.Isolation
+	(*Benchmark)(nil),               // 123: sluice.v1.Benchmark
+	(*Usage)(nil),                   // 124: sluice.v1.Usage
+	(*DayCost)(nil),                 // 125: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 126: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 127: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 128: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 129: sluice.v1.Visit
+	(*ApplyServiceRequest)(nil),     // 130: sluice.v1.ApplyServiceRequest
+	(*ListServicesRequest)(nil),     // 131: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 132: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 133: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 134: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 135: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 136: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 137: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 138: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 139: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 140: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 141: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 142: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 143: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 144: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 145: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 146: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 147: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 148: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 149: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 150: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 151: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 152: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 153: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 154: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 155: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 156: sluice.v1.RotateSecretsRequest
+	(*ListIncidentsRequest)(nil),    // 157: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 158: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 159: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 160: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 161: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 162: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 163: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 164: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 165: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 166: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 167: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 168: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 169: sluice.v1.GetCallerRequest
+	(*TendDevicesResponse)(nil),     // 170: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 171: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 172: sluice.v1.VisitReply
+	(*ApplyServiceResponse)(nil),    // 173: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 174: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 175: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 176: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 177: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 178: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 179: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 180: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 181: sluice.v1.RentPrices
+	(*Books)(nil),                   // 182: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 183: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 184: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 185: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 186: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 187: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 188: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 189: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 190: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 191: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 192: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 193: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 194: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 195: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 196: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 197: sluice.v1.RotateSecretsResponse
+	(*ListIncidentsResponse)(nil),   // 198: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 199: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 200: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 201: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 202: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 203: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 204: sluice.v1.Proof
+	(*Quarters)(nil),                // 205: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 206: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 207: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 208: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 209: sluice.v1.Caller
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -11958,15 +12062,15 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	11,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
 	11,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
 	21,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
-	117, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
+	118, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
 	7,   // 12: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
 	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
 	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
 	15,  // 15: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
 	5,   // 16: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
 	6,   // 17: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	118, // 18: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	119, // 19: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	119, // 18: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	120, // 19: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
 	16,  // 20: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
 	20,  // 21: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
 	21,  // 22: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
@@ -11977,21 +12081,21 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	33,  // 27: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
 	9,   // 28: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
 	35,  // 29: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	120, // 30: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	121, // 30: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
 	34,  // 31: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	121, // 32: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	122, // 32: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
 	38,  // 33: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
 	1,   // 34: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
 	11,  // 35: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	122, // 36: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	123, // 36: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
 	39,  // 37: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
 	40,  // 38: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
 	53,  // 39: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
 	53,  // 40: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	114, // 41: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	115, // 42: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	115, // 41: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	116, // 42: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
 	51,  // 43: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	116, // 44: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	117, // 44: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
 	52,  // 45: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
 	0,   // 46: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
 	57,  // 47: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
@@ -12003,12 +12107,12 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	0,   // 53: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
 	55,  // 54: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
 	56,  // 55: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	123, // 56: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	124, // 56: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
 	38,  // 57: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
 	12,  // 58: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
 	64,  // 59: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
 	65,  // 60: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	84,  // 61: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	85,  // 61: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
 	29,  // 62: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
 	14,  // 63: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
 	15,  // 64: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
@@ -12018,199 +12122,200 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	12,  // 68: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
 	0,   // 69: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
 	29,  // 70: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	70,  // 71: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	78,  // 72: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	21,  // 73: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 74: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	74,  // 75: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	78,  // 76: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	79,  // 77: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	74,  // 78: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	78,  // 79: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	80,  // 80: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 81: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 82: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	21,  // 83: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 84: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	124, // 85: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	124, // 86: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	124, // 87: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	83,  // 88: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	85,  // 89: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	84,  // 90: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 91: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	88,  // 92: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	85,  // 93: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	91,  // 94: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	92,  // 95: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	93,  // 96: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	94,  // 97: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	84,  // 98: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	98,  // 99: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	99,  // 100: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	97,  // 101: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	125, // 102: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	102, // 103: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	103, // 104: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	85,  // 105: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	104, // 106: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	125, // 107: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	111, // 108: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	112, // 109: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	113, // 110: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 111: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	31,  // 112: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	36,  // 113: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	126, // 114: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	41,  // 115: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	43,  // 116: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	45,  // 117: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	46,  // 118: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	47,  // 119: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	48,  // 120: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	49,  // 121: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	50,  // 122: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 123: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	127, // 124: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	128, // 125: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	129, // 126: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	130, // 127: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	131, // 128: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	132, // 129: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	133, // 130: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	62,  // 131: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	66,  // 132: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	27,  // 133: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 134: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 135: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	68,  // 136: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	71,  // 137: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	134, // 138: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	135, // 139: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	136, // 140: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	137, // 141: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	138, // 142: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	72,  // 143: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	75,  // 144: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	77,  // 145: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	81,  // 146: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	86,  // 147: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	89,  // 148: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	95,  // 149: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	139, // 150: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	140, // 151: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	141, // 152: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	142, // 153: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	143, // 154: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	144, // 155: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	145, // 156: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	146, // 157: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	147, // 158: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	148, // 159: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	149, // 160: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	100, // 161: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	105, // 162: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 163: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	107, // 164: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	150, // 165: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	151, // 166: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	152, // 167: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	153, // 168: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	154, // 169: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	155, // 170: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	156, // 171: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	157, // 172: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	158, // 173: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	159, // 174: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	160, // 175: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	161, // 176: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	162, // 177: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	163, // 178: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	164, // 179: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	165, // 180: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	166, // 181: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	167, // 182: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	168, // 183: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	109, // 184: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 185: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 186: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 187: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	169, // 188: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 189: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 190: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 191: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 192: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 193: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 194: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 195: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 196: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 197: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	170, // 198: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	171, // 199: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	172, // 200: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	173, // 201: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	174, // 202: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	174, // 203: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	175, // 204: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	63,  // 205: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 206: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 207: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 208: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 209: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 210: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	79,  // 211: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	176, // 212: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	177, // 213: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	178, // 214: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	179, // 215: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	180, // 216: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	73,  // 217: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	76,  // 218: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	73,  // 219: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	82,  // 220: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	87,  // 221: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	90,  // 222: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	96,  // 223: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	181, // 224: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	182, // 225: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	183, // 226: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	184, // 227: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	185, // 228: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	186, // 229: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	187, // 230: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	188, // 231: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	189, // 232: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	190, // 233: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	191, // 234: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	101, // 235: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	106, // 236: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 237: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	108, // 238: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	192, // 239: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	193, // 240: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	194, // 241: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	195, // 242: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	194, // 243: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	196, // 244: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	197, // 245: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	198, // 246: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	198, // 247: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	199, // 248: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	200, // 249: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	201, // 250: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	202, // 251: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	203, // 252: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	204, // 253: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	205, // 254: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	206, // 255: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	207, // 256: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	208, // 257: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	110, // 258: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	185, // [185:259] is the sub-list for method output_type
-	111, // [111:185] is the sub-list for method input_type
-	111, // [111:111] is the sub-list for extension type_name
-	111, // [111:111] is the sub-list for extension extendee
-	0,   // [0:111] is the sub-list for field type_name
+	71,  // 71: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	70,  // 72: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	79,  // 73: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 74: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 75: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	75,  // 76: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	79,  // 77: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	80,  // 78: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	75,  // 79: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	79,  // 80: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	81,  // 81: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 82: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 83: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 84: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 85: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	125, // 86: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	125, // 87: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	125, // 88: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	84,  // 89: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	86,  // 90: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	85,  // 91: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 92: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	89,  // 93: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	86,  // 94: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	92,  // 95: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	93,  // 96: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	94,  // 97: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	95,  // 98: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	85,  // 99: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	99,  // 100: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	100, // 101: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	98,  // 102: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	126, // 103: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	103, // 104: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	104, // 105: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	86,  // 106: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	105, // 107: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	126, // 108: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	112, // 109: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	113, // 110: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	114, // 111: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 112: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	31,  // 113: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	36,  // 114: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	127, // 115: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	41,  // 116: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	43,  // 117: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	45,  // 118: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	46,  // 119: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	47,  // 120: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	48,  // 121: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	49,  // 122: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	50,  // 123: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	60,  // 124: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	128, // 125: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	129, // 126: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	130, // 127: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	131, // 128: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	132, // 129: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	133, // 130: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	134, // 131: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	62,  // 132: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	66,  // 133: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	27,  // 134: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 135: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 136: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	68,  // 137: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	72,  // 138: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	135, // 139: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	136, // 140: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	137, // 141: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	138, // 142: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	139, // 143: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	73,  // 144: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	76,  // 145: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	78,  // 146: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	82,  // 147: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	87,  // 148: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	90,  // 149: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	96,  // 150: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	140, // 151: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	141, // 152: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	142, // 153: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	143, // 154: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	144, // 155: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	145, // 156: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	146, // 157: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	147, // 158: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	148, // 159: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	149, // 160: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	150, // 161: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	101, // 162: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	106, // 163: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 164: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	108, // 165: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	151, // 166: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	152, // 167: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	153, // 168: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	154, // 169: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	155, // 170: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	156, // 171: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	157, // 172: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	158, // 173: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	159, // 174: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	160, // 175: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	161, // 176: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	162, // 177: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	163, // 178: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	164, // 179: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	165, // 180: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	166, // 181: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	167, // 182: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	168, // 183: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	169, // 184: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	110, // 185: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 186: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 187: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 188: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	170, // 189: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 190: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 191: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 192: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 193: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 194: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 195: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 196: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 197: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 198: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	171, // 199: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	172, // 200: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	173, // 201: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	174, // 202: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	175, // 203: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	175, // 204: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	176, // 205: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	63,  // 206: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 207: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 208: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 209: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 210: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 211: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	80,  // 212: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	177, // 213: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	178, // 214: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	179, // 215: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	180, // 216: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	181, // 217: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	74,  // 218: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	77,  // 219: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	74,  // 220: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	83,  // 221: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	88,  // 222: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	91,  // 223: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	97,  // 224: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	182, // 225: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	183, // 226: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	184, // 227: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	185, // 228: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	186, // 229: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	187, // 230: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	188, // 231: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	189, // 232: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	190, // 233: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	191, // 234: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	192, // 235: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	102, // 236: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	107, // 237: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 238: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	109, // 239: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	193, // 240: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	194, // 241: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	195, // 242: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	196, // 243: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	195, // 244: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	197, // 245: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	198, // 246: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	199, // 247: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	199, // 248: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	200, // 249: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	201, // 250: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	202, // 251: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	203, // 252: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	204, // 253: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	205, // 254: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	206, // 255: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	207, // 256: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	208, // 257: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	209, // 258: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	111, // 259: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	186, // [186:260] is the sub-list for method output_type
+	112, // [112:186] is the sub-list for method input_type
+	112, // [112:112] is the sub-list for extension type_name
+	112, // [112:112] is the sub-list for extension extendee
+	0,   // [0:112] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -12242,7 +12347,7 @@ func file_sluice_v1_operator_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_operator_proto_rawDesc), len(file_sluice_v1_operator_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   117,
+			NumMessages:   118,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"encoding/json"
 	"strings"
 
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
@@ -107,8 +106,8 @@ func OpenPlan(verify func(body, signature []byte) error, cluster string, node wo
 	if err := verify(signed.GetBody(), signed.GetSignature()); err != nil {
 		return nil, workload.Errorf(workload.Denied, "the plan's signature is not the cluster's: %w", err)
 	}
-	var plan workload.NodePlan
-	if err := json.Unmarshal(signed.GetBody(), &plan); err != nil {
+	plan, err := decodePlan(signed.GetBody())
+	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "the plan is not readable: %w", err)
 	}
 	if plan.Cluster != cluster {

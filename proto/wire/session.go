@@ -10,5 +10,5 @@ const Window = 1 << 20
 // and many, and gRPC would send a ping after each to learn how large a window
 // the line could use.
 func SessionOptions() []grpc.DialOption {
-	return []grpc.DialOption{grpc.WithStaticStreamWindowSize(Window), grpc.WithStaticConnWindowSize(Window)}
+	return []grpc.DialOption{grpc.WithStaticStreamWindowSize(Window), grpc.WithStaticConnWindowSize(Window), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxPlan))}
 }

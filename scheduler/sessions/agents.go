@@ -44,7 +44,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	}
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
-	ses := &session{node: workload.NodeID(hello.Node), instance: hello.Instance, sealTo: hello.SealingKey, supportsExec: hello.Attends, cancel: cancel,
+	ses := &session{node: workload.NodeID(hello.Node), instance: hello.Instance, sealTo: hello.SealingKey, supportsExec: hello.Attends, readsBulks: hello.ReadsBulks, cancel: cancel,
 		out: make(chan *sluicev1.ServerMessage, 64), readers: map[uint64]func(*sluicev1.LogChunk){}, withheld: withheld{}}
 	if err := s.hub.join(ses); err != nil {
 		return err

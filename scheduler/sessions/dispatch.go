@@ -2,11 +2,11 @@ package sessions
 
 import (
 	"context"
-	"encoding/json"
 	"sync"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -50,7 +50,7 @@ func (s *Service) sendPlan(ses *session, v *state.View, now leader.Now, first bo
 	}
 	plan := s.plans.plan(v, s.Cluster, ses.node, s.Clock.Read(v))
 	s.addSecrets(&plan, v, ses.sealTo)
-	body, err := json.Marshal(plan)
+	body, err := wire.EncodePlan(plan, ses.readsBulks)
 	if err != nil {
 		s.Logger.Error("a plan cannot be encoded", "node", ses.node, "err", err)
 		return

@@ -38,6 +38,7 @@ type session struct {
 	instance     string
 	sealTo       []byte // Job secrets are encrypted to this public key of the agent process.
 	supportsExec bool
+	readsBulks   bool
 	out          chan *sluicev1.ServerMessage
 	cancel       context.CancelCauseFunc
 	withheld     withheld

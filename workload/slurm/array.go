@@ -1,7 +1,6 @@
 package slurm
 
 import (
-	"maps"
 	"strconv"
 
 	"github.com/sluice-project/sluice/workload"
@@ -26,17 +25,18 @@ func TaskName(array string, index int) string {
 // Task returns the spec for one index of an array, based on s. first is the id of the array's first
 // job, and is empty for that job itself.
 func Task(s workload.Spec, index int, first string) workload.Spec {
+	s, task := SplitTask(s, index, first)
+	return s.WithTask(task)
+}
+
+// SplitTask is like Task, but returns the task's own variables beside the spec, which shares the
+// environment of s.
+func SplitTask(s workload.Spec, index int, first string) (workload.Spec, workload.Task) {
 	s.Name = TaskName(s.Name, index)
-	env := make(map[string]string, len(s.Run.Env)+2)
-	maps.Copy(env, s.Run.Env)
-	env["SLURM_ARRAY_TASK_ID"] = strconv.Itoa(index)
 	group := workload.Group{First: first}
-	if first != "" {
-		env["SLURM_ARRAY_JOB_ID"] = first
-	}
 	if s.Group != nil {
 		group.Parallel = s.Group.Parallel
 	}
-	s.Run.Env, s.Group = env, &group
-	return s
+	s.Group = &group
+	return s, workload.Task{Index: strconv.Itoa(index), Array: first}
 }

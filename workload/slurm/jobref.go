@@ -73,6 +73,9 @@ func parseRef(text string) JobRef {
 // Job returns the id before the indices, or "" if the reference is invalid.
 func (r JobRef) Job() string { return r.job }
 
+// Ranges returns how many indices and ranges of indices the reference lists.
+func (r JobRef) Ranges() int { return len(r.spans) }
+
 // Part returns the part of a heterogeneous job that is named, from 0, or -1 for all parts.
 func (r JobRef) Part() int { return r.partNumber - 1 }
 

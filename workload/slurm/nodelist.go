@@ -11,6 +11,12 @@ import (
 // maxHosts bounds what a nodelist may stand for.
 const maxHosts = 65_536
 
+// maxHostName is the longest name that DNS allows. maxBrackets bounds the ranges within one name.
+const (
+	maxHostName = 253
+	maxBrackets = 8
+)
+
 // Compress writes nodes in Slurm's short form, in the order given: neighbours
 // with one prefix and consecutive numbers of one width become a range.
 func Compress(nodes []string) string {
@@ -86,6 +92,9 @@ func Expand(list string) ([]string, error) {
 			depth--
 		case i == len(list) || list[i] == ',' && depth == 0:
 			if part := strings.TrimSpace(list[start:i]); part != "" {
+				if err := checkPart(part); err != nil {
+					return nil, err
+				}
 				nodes, err := expandPart(part)
 				if err != nil {
 					return nil, err
@@ -104,6 +113,28 @@ func Expand(list string) ([]string, error) {
 		return nil, workload.Errorf(workload.Invalid, "nodelist %.80q: brackets do not match", list)
 	}
 	return out, nil
+}
+
+// checkPart refuses a pattern whose names would be too long, before they are multiplied by its ranges.
+func checkPart(part string) error {
+	if strings.Count(part, "[") > maxBrackets {
+		return workload.Errorf(workload.Invalid, "nodelist %.80q: a name has more than %d ranges", part, maxBrackets)
+	}
+	longest := 0
+	for rest := part; rest != ""; {
+		var text, ranges string
+		text, rest, _ = strings.Cut(rest, "[")
+		ranges, rest, _ = strings.Cut(rest, "]")
+		digits := 0
+		for number := range strings.FieldsFuncSeq(ranges, func(r rune) bool { return r == ',' || r == '-' }) {
+			digits = max(digits, len(number))
+		}
+		longest += len(text) + digits
+	}
+	if longest > maxHostName {
+		return workload.Errorf(workload.Invalid, "nodelist %.80q: a name is longer than %d characters", part, maxHostName)
+	}
+	return nil
 }
 
 func expandPart(part string) ([]string, error) {
