@@ -32,7 +32,7 @@ func TestGuideToContainers(t *testing.T) {
 	s.more = append(s.more, "IMAGE="+registry+"/team/llm:1.0")
 	out := s.runGuide(t, "containers.md")
 	for _, want := range []string{`image \S+/team/llm:1.0 is sha256:` + digest + ` now`, `rank 0 sees 0,1`, `SUCCEEDED`, `image: \S+/team/llm:1.0@sha256:` + digest, `(?m)^a line to learn$`,
-		`(?m)^task 0 reads a line to learn$`, `(?m)^a script within: 1$`} {
+		`(?m)^the folder has train.sh$`, `(?m)^task 0 reads a line to learn$`, `(?m)^a script within: 1$`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
 		}

@@ -13,7 +13,7 @@ import (
 // A researcher reaches Jupyter in a job through job forward, with the token from the job's log.
 func TestJupyter(t *testing.T) {
 	onlyWithAll(t)
-	if !inOwnNetwork(t) { // The manual's port is free there.
+	if !inOwnNetwork(t, "clients") { // The manual's port is free there.
 		return
 	}
 	c := startCluster(newHome(t, "clients"), 1, 1)

@@ -88,13 +88,15 @@ func TestLightningRequeuesItself(t *testing.T) {
 }
 
 // inOwnNetwork tells whether the test runs in a network that leads nowhere. If not, it runs the
-// test again in one.
-func inOwnNetwork(t *testing.T) bool {
+// test again in one, after it has installed the environments that the test needs.
+func inOwnNetwork(t *testing.T, environments ...string) bool {
 	t.Helper()
 	if os.Getenv("SLUICE_OWN_NETWORK") != "" {
 		return true
 	}
-	environment(t, "clients")
+	for _, name := range environments {
+		environment(t, name)
+	}
 	const setUp = `set -e; ip link add own type veth peer name far; ip address add 192.0.2.1/24 dev own
 for link in lo own far; do ip link set $link up; done; exec "$@"`
 	again := exec.Command("unshare", "--map-root-user", "--net", "sh", "-c", setUp, "-",
@@ -106,18 +108,27 @@ for link in lo own far; do ip link set $link up; done; exec "$@"`
 	return false
 }
 
-// Open MPI's ranks on two nodes find each other under mpirun.
-func TestOpenMPI(t *testing.T) {
+// MPI's ranks on two nodes find each other under each launcher that the manual names.
+func TestMPI(t *testing.T) {
 	onlyWithAll(t)
-	if !inOwnNetwork(t) { // Open MPI's daemons refuse to use loopback.
+	if !inOwnNetwork(t, "clients", "mpich") { // Open MPI's daemons refuse to use loopback.
 		return
 	}
-	c := startCluster(newHome(t, "clients"), 2, 1)
-	c.write("sum.py", "from mpi4py import MPI\nprint('sum', MPI.COMM_WORLD.allreduce(MPI.COMM_WORLD.rank + 1), flush=True)\n")
-	c.env = append(c.env, "OMPI_ALLOW_RUN_AS_ROOT=1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1", "OMPI_MCA_pml=ob1", "OMPI_MCA_btl=self,tcp")
-	id := c.submitScript("mpirun python sum.py")
-	c.try("sluice", "job", "wait", id)
-	if log := read(t, c.work+"/slurm-"+id+".out"); strings.Count(log, "sum 3\n") != 2 {
-		t.Errorf("want the sum 3 from both ranks, got:\n%s", log)
+	for _, tt := range []struct{ name, environment, launcher string }{
+		{"Open MPI", "clients", "mpirun"},
+		{"MPICH", "mpich", "mpirun"},
+		{"MPICH with PMI", "mpich", "srun --mpi=pmi2"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := startCluster(newHome(t, tt.environment), 2, 1)
+			c.write("sum.py", "from mpi4py import MPI\nprint(f'sum {MPI.COMM_WORLD.allreduce(MPI.COMM_WORLD.rank + 1)}', flush=True)\n")
+			c.env = append(c.env, "OMPI_ALLOW_RUN_AS_ROOT=1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1", "OMPI_MCA_pml=ob1", "OMPI_MCA_btl=self,tcp")
+			c.env = append(c.env, "MPIR_CVAR_CH4_NETMOD=ofi", "FI_PROVIDER=tcp") // UCX finds no route in this network.
+			id := c.submitScript(tt.launcher + " python sum.py")
+			c.try("sluice", "job", "wait", id)
+			if log := read(t, c.work+"/slurm-"+id+".out"); strings.Count(log, "sum 3\n") != 2 {
+				t.Errorf("want the sum 3 from both ranks, got:\n%s", log)
+			}
+		})
 	}
 }

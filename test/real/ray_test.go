@@ -23,7 +23,7 @@ RAY_ADDRESS=192.0.2.1:6379 python -u ray_tasks.py
 // Ray forms one cluster of a job's nodes, gives each GPU to one actor, and ends with the script.
 func TestRay(t *testing.T) {
 	onlyWithAll(t)
-	if !inOwnNetwork(t) { // Ray learns its own address by a route to a public one.
+	if !inOwnNetwork(t, "clients") { // Ray learns its own address by a route to a public one.
 		return
 	}
 	h := newHome(t, "clients")
