@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -34,6 +35,12 @@ func (s *Server) CAPEM() []byte { return s.keys.Trust().PEM() }
 func (s *Server) Propose(ctx context.Context, c state.Command) (uint64, state.Result, error) {
 	return s.cluster.Propose(ctx, c)
 }
+
+// View is the present state.
+func (s *Server) View() *state.View { return s.cluster.View() }
+
+// Book lets f read the books, as they stand now.
+func (s *Server) Book(f func(*ledger.Book)) { s.record.Book(f) }
 
 // WaitFor waits until the state satisfies a condition.
 func (s *Server) WaitFor(ctx context.Context, ok func(*state.View) bool) error {

@@ -140,6 +140,13 @@ func (m *Machine) Apply(index, term uint64, command []byte) []byte {
 	return encodeResult(r)
 }
 
+// Fault says why the machine applies no more entries. It is nil while the machine works.
+func (m *Machine) Fault() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.stopped
+}
+
 // halt stops the machine permanently if err is not nil.
 func (m *Machine) halt(err error) {
 	if err != nil && m.stopped == nil {

@@ -66,6 +66,9 @@ func (p *play) awaits(id workload.JobID) {
 
 // forget drops the jobs that are over, as every round would look at them.
 func (p *play) forget() {
+	if p.recording != nil { // The log would not have this change.
+		return
+	}
 	if len(p.s.Waiting) > 0 || p.s.Groups.Len() > 0 { // others may still ask how they ended
 		return
 	}

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -32,7 +33,8 @@ type play struct {
 	work      map[workload.JobID]int64          // ms on the reference GPU that a job of the scene has left
 	origins   map[workload.JobID]workload.JobID // See Job.Origin.
 
-	serving *serving // It is nil without a service.
+	serving   *serving   // It is nil without a service.
+	recording *recording // It is nil unless Record plays.
 
 	out   Outcome
 	waits waits
@@ -45,26 +47,46 @@ func Play(scene Scene, strategy Strategy, each func() error) (*Outcome, error) {
 	return playBy(scene, rule, each)
 }
 
-func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error) {
+func newPlay(scene Scene, rule planner.Rule) *play {
 	p := &play{Scene: scene, rule: rule, warm: scene.Warm, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}, bills: map[period]workload.Money{}}
 	p.origins = map[workload.JobID]workload.JobID{}
 	if p.Traced {
 		p.out.Trace = &Trace{Jobs: map[workload.JobID][]Run{}, Targets: map[string][]Share{}}
 	}
-	p.s, p.edges = state.Fork(p.Start, p.Past, p.From), edgesOf(p.Policy, p.From, p.Until)
-	p.s.Orders, p.s.Curves = nil, nil // the policy has the orders laid over it already
+	p.edges = edgesOf(p.Policy, p.From, p.Until)
 	for d := range p.Policy.OfKind(config.KindSite) {
 		p.halls = p.halls || len(d.Site.Power.Halls) > 0
 	}
+	for at := market.HourOf(p.From); at < p.Until; at += workload.HourMillis {
+		p.out.Hours = append(p.out.Hours, Hour{At: at, Millis: int64(min(at+workload.HourMillis, p.Until) - max(at, p.From))})
+	}
+	return p
+}
+
+func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error) {
+	p := newPlay(scene, rule)
+	p.s = state.Fork(p.Start, p.Past, p.From)
+	p.s.Orders, p.s.Curves = nil, nil // the policy has the orders laid over it already
 	told := p.Prices.at(p.Policy, p.From)
 	maps.DeleteFunc(p.s.Quotes, func(name string, _ market.Quote) bool {
 		return !slices.ContainsFunc(told, func(o market.Observation) bool { return o.Feed == name })
 	})
-	for at := market.HourOf(p.From); at < p.Until; at += workload.HourMillis {
-		p.out.Hours = append(p.out.Hours, Hour{At: at, Millis: int64(min(at+workload.HourMillis, p.Until) - max(at, p.From))})
-	}
 	p.do(state.Command{Policy: &state.PolicyChanged{Revision: p.s.Revision + 1, Documents: p.Policy}})
 	p.adopt()
+	if err := p.run(each); err != nil {
+		return nil, err
+	}
+	p.tally()
+	p.endService()
+	if p.Traced {
+		p.out.Trace.Restart = p.restartCost()
+	}
+	out := p.out // a pointer into the play would keep its whole state alive
+	return &out, p.err
+}
+
+// run plays the scene from its first instant to its last, and closes the last hour.
+func (p *play) run(each func() error) error {
 	p.startService()
 	for hour := workload.Instant(0); p.now < p.Until && p.err == nil; p.now = p.next() {
 		if h := market.HourOf(p.now); h != hour {
@@ -73,6 +95,7 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 				break
 			}
 		}
+		p.recordChanges()
 		p.happen()
 		p.scale()
 		if p.now >= p.due {
@@ -81,19 +104,23 @@ func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error)
 			p.scale()
 		}
 		p.traceStep()
+		p.recordDraw()
 	}
 	if p.err != nil {
-		return nil, p.err
+		return p.err
 	}
 	p.now = p.Until
-	p.do(state.Command{Noted: &state.DeedNoted{}}) // closes the last hour
-	p.tally()
-	p.endService()
-	if p.Traced {
-		p.out.Trace.Restart = p.restartCost()
+	p.advance()
+	return p.err
+}
+
+// advance moves the books to now, by a command that changes nothing else.
+func (p *play) advance() {
+	if p.recording != nil { // A note would stand in the audit trail.
+		p.do(state.Command{Quotes: &state.QuotesObserved{}})
+		return
 	}
-	out := p.out // a pointer into the play would keep its whole state alive
-	return &out, p.err
+	p.do(state.Command{Noted: &state.DeedNoted{}})
 }
 
 // next is the instant of the next round, arrival or end of a job, or look at a service.
@@ -115,6 +142,10 @@ func (p *play) wall() workload.Instant { return p.Wall + p.now - p.From }
 
 func (p *play) apply(c state.Command) state.Result {
 	c.At, c.Wall = p.now, p.wall()
+	if p.recording != nil {
+		c = p.recording.sign(c)
+		p.err = cmp.Or(p.err, p.recording.log(c))
+	}
 	return p.s.Apply(p.s.Index+1, c)
 }
 
@@ -127,7 +158,7 @@ func (p *play) do(c state.Command) {
 
 // quote tells the state the prices of now, and the hours that were published since.
 func (p *play) quote() {
-	p.do(state.Command{Noted: &state.DeedNoted{}}) // moves the accounts to now
+	p.advance()
 	v := p.s.View()
 	if cmd, some := leader.Quotes(v, p.Prices.at(p.Policy, p.now), p.now); some {
 		p.do(cmd)
@@ -171,11 +202,13 @@ func (p *play) round() {
 	} else { // frozen
 		plan, changes = planner.FrozenPlan(v, v.Policy, p.now, p.wall())
 	}
+	p.recordRound(r, &plan)
 	if changes {
 		p.count(v, &plan)
 		p.do(state.Command{Plan: &plan})
 		p.carryOut(v, &plan)
 	}
+	p.recordBaseline(&plan)
 	p.watch(r)
 	p.traceRound(r)
 }

@@ -54,14 +54,22 @@ func (d *demo) steady(price string) {
 	d.apply(d.write("steady.yaml", tariff(price)))
 }
 
+// startDemoIn starts the plain cluster, in which only the test makes things happen. Any --speed
+// chooses that cluster over the story, and a later one in args wins.
 func startDemoIn(t testing.TB, h *home, args ...string) *demo {
+	t.Helper()
+	return startDev(t, h, append([]string{"--speed", "240"}, args...)...)
+}
+
+// startDev starts `sluice dev` on free ports, with no other flags than args.
+func startDev(t testing.TB, h *home, args ...string) *demo {
 	t.Helper()
 	d := &demo{home: h}
 	file := h.path("ready.json")
 	began := time.Now()
 	d.p = h.start("dev", nil, append([]string{"dev", "--http", "127.0.0.1:0", "--grpc", "127.0.0.1:0", "--ready-file", file}, args...)...)
 	var data []byte
-	poll(t, 30*time.Second, "the demo is ready", func() (bool, string) {
+	poll(t, 2*time.Minute, "the demo is ready", func() (bool, string) {
 		var err error
 		data, err = os.ReadFile(file)
 		select {

@@ -21,6 +21,14 @@ type Model struct {
 	Memory int64 // bytes
 	Idle   int64 // watts at the board
 	Count  int
+	Weak   *Weakness // It is nil for a healthy device.
+}
+
+// Weakness makes a device mine below its ordered rate, at its full draw.
+type Weakness struct {
+	Pace  workload.PPM // It is the share of the rate that remains.
+	Since workload.Instant
+	Note  string
 }
 
 // Config of a Driver.
@@ -68,7 +76,11 @@ func New(config Config) *Driver {
 			// Three digits sort as numbers, so that slots follow the order given.
 			uuid := fmt.Sprintf("sim-%s-%03d", config.Name, n)
 			n++
-			d.devices = append(d.devices, workload.Device{UUID: uuid, Kind: m.Kind, Model: m.Name, Memory: m.Memory, Driver: d.Name(), Sim: true, Health: workload.Healthy})
+			found := workload.Device{UUID: uuid, Kind: m.Kind, Model: m.Name, Memory: m.Memory, Driver: d.Name(), Sim: true, Health: workload.Healthy}
+			if m.Weak != nil {
+				found.Health, found.Note = workload.Degraded, m.Weak.Note
+			}
+			d.devices = append(d.devices, found)
 			d.state[uuid] = &unit{model: m, activity: device.Activity{Use: workload.Parked}}
 		}
 	}
@@ -171,6 +183,11 @@ func (d *Driver) Sample(ctx context.Context, uuid string) (workload.Sample, erro
 	if u.cap > 0 && watts > u.cap {
 		hashrate = workload.MulDiv(hashrate, u.cap, watts, workload.Down)
 		watts = u.cap
+	}
+	if weak := u.model.Weak; weak != nil && hashrate > 0 {
+		left := weak.Pace.Of(hashrate, workload.Down)
+		s.Shortfall = workload.Shortfall{Usual: hashrate, Missing: hashrate - left, Since: weak.Since}
+		hashrate = left
 	}
 	ppm := ripple(uuid, now.Unix())
 	s.Watts = watts - workload.MulDiv(watts, ppm, int64(workload.One), workload.Down)

@@ -30,6 +30,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/scheduler/sessions"
@@ -49,7 +50,19 @@ type options struct {
 	speed                  int64
 	level                  string
 	origins                []string
+	// plain says that a flag chooses devices, prices, jobs or speed, so that the story is not told.
+	plain bool
+	// fleetFlag names a given flag that chooses devices.
+	fleetFlag string
 }
+
+const defaultSpeed = 240
+
+// These flags choose what the story would choose.
+var (
+	fleetFlags  = []string{"nodes", "gpus-per-node", "asics", "no-sim"}
+	scriptFlags = []string{"no-jobs", "power", "hashprice", "speed"}
+)
 
 // Command returns the command `sluice dev`.
 func Command(a *command.App) *cobra.Command {
@@ -58,7 +71,10 @@ func Command(a *command.App) *cobra.Command {
 		Use: "dev", Short: "Run a whole small cluster in this terminal, to try Sluice out", Args: cobra.NoArgs,
 		Long: "Run a whole small cluster in this terminal: etcd, a server, agents with simulated\n" +
 			"devices and this machine's real GPUs, a practice pool, and example jobs that run\n" +
-			"as real processes. Ctrl-C ends it and leaves nothing behind.",
+			"as real processes. Ctrl-C ends it and leaves nothing behind.\n\n" +
+			"The demo tells a story: a simulated hall with four weeks of books, whose jobs\n" +
+			"and prices come and go. A flag that chooses devices, prices, jobs or speed gives\n" +
+			"a plain cluster instead, without a past and with three example jobs.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := o.validateAndSetDefaults(cmd.Flags().Changed); err != nil {
 				return err
@@ -78,12 +94,12 @@ func Command(a *command.App) *cobra.Command {
 	f.IntVar(&o.asics, "asics", 0, "simulated ASICs, on a node of their own; default 4 unless --nodes is given")
 	f.StringVar(&o.ready, "ready-file", "", "write JSON with addresses and environment here once ready")
 	f.BoolVar(&o.noSim, "no-sim", false, "no simulated devices")
-	f.BoolVar(&o.noJobs, "no-jobs", false, "do not submit the example jobs")
+	f.BoolVar(&o.noJobs, "no-jobs", false, "a plain cluster without jobs")
 	f.StringVar(&o.hashprice, "hashprice", "", "recorded BTC hashprice series, CSV or JSON, as FILE or FILE:COLUMN; in USD/TH/day unless it says its unit")
 	f.StringVar(&o.power, "power", "", "recorded power price series, CSV or JSON; in USD/MWh unless it says its unit")
 	f.StringVar(&o.region, "region", "", "column of --power, or a part of its name")
 	f.StringVar(&o.fx, "fx", "", "exchange rate: USD for one unit of a recorded series' currency, such as 1.08")
-	f.Int64Var(&o.speed, "speed", 240, "market clock: how many times as fast as real time")
+	f.Int64Var(&o.speed, "speed", defaultSpeed, "market clock: how many times as fast as real time")
 	f.StringSliceVar(&o.origins, "origins", nil, "origins whose pages may call REST with a token, such as http://localhost:5173; * for all")
 	f.StringVar(&o.level, "log-level", "warn", "debug, info, warn or error")
 	return cmd
@@ -98,6 +114,10 @@ func (o *options) validateAndSetDefaults(flagGiven func(string) bool) error {
 	case o.speed < 1 || o.speed > 100_000:
 		return cli.Usagef("--speed %d is not between 1 and 100000", o.speed)
 	}
+	if i := slices.IndexFunc(fleetFlags, flagGiven); i >= 0 {
+		o.fleetFlag = fleetFlags[i]
+	}
+	o.plain = o.fleetFlag != "" || slices.ContainsFunc(scriptFlags, flagGiven)
 	if !flagGiven("asics") && (!flagGiven("nodes") || o.hashprice != "") {
 		o.asics = 4
 	}
@@ -114,7 +134,10 @@ type cluster struct {
 	log           *slog.Logger
 	dir           string
 	marketMorning workload.Instant
+	started       workload.Instant // The market clock of this run began then.
+	story         *script          // It is nil in a plain cluster.
 	server        *scheduler.Server
+	narrator      *narrator
 	pool          *practice.Pool
 	token         string
 	cleanups      []func() error
@@ -130,7 +153,7 @@ func runDemo(ctx context.Context, a *command.App, o options) (err error) {
 	defer func() { err = errors.Join(err, d.close()) }()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	if err := d.prepare(cancel); err != nil {
+	if err := d.prepare(ctx, cancel); err != nil {
 		return err
 	}
 	parts, ctx := errgroup.WithContext(ctx)
@@ -141,6 +164,9 @@ func runDemo(ctx context.Context, a *command.App, o options) (err error) {
 	fleet, err := d.populate(ctx, run)
 	if err == nil {
 		err = d.announceReady(ctx, time.Since(started), fleet)
+	}
+	if err == nil && d.story != nil {
+		run(d.tell)
 	}
 	if err == nil {
 		<-ctx.Done()
@@ -166,7 +192,7 @@ func (d *cluster) close() error {
 }
 
 // prepare creates the data directory, the files of demo prices, the practice mining pool and the server.
-func (d *cluster) prepare(onFatal func(error)) error {
+func (d *cluster) prepare(ctx context.Context, onFatal func(error)) error {
 	d.dir = d.o.dir
 	if d.dir == "" {
 		dir, err := os.MkdirTemp("", "sluice-dev-")
@@ -184,6 +210,13 @@ func (d *cluster) prepare(onFatal func(error)) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return workload.Errorf(workload.Invalid, "data directory: %w", err)
 	}
+	base, err := d.marketStartTime()
+	if err != nil {
+		return err
+	}
+	if err := d.chooseHall(base); err != nil {
+		return err
+	}
 	if err := d.writePriceFiles(); err != nil {
 		return err
 	}
@@ -191,15 +224,17 @@ func (d *cluster) prepare(onFatal func(error)) error {
 		return err
 	}
 	d.onClose(func() error { d.pool.Close(); return nil })
-	base, err := d.marketStartTime()
-	if err != nil {
-		return err
+	conf := scheduler.Config{
+		ID: "dev", Dir: d.serverDir(), GRPC: d.o.grpc, HTTP: d.o.http, Raft: "127.0.0.1:0", Bootstrap: true,
+		Volatile: d.o.dir == "", Replay: true, Held: true, Demo: true, Timers: replica.LoneTimers(),
+		Origins: d.o.origins, Version: release.Version(), Fatal: onFatal, Log: d.log}
+	if d.story != nil && d.isNew() {
+		if err := d.seedPast(ctx, conf); err != nil {
+			return err
+		}
 	}
-	d.server, err = scheduler.New(scheduler.Config{
-		ID: "dev", Dir: filepath.Join(dir, "server"), GRPC: d.o.grpc, HTTP: d.o.http, Raft: "127.0.0.1:0", Bootstrap: true,
-		Volatile: d.o.dir == "", Clock: part.NewClock(base, d.o.speed), Replay: true, Held: true, Demo: true, Timers: replica.LoneTimers(),
-		Origins: d.o.origins, Version: release.Version(), Fatal: onFatal, Log: d.log})
-	if err != nil {
+	d.started, conf.Clock = base, part.NewClock(base, d.o.speed)
+	if d.server, err = scheduler.New(conf); err != nil {
 		return err
 	}
 	d.onClose(d.server.Close)
@@ -226,10 +261,14 @@ func morningOf(at workload.Instant) workload.Instant {
 
 // writePriceFiles writes the demo's power prices and hashprices as CSV files into the data directory.
 func (d *cluster) writePriceFiles() error {
-	for name, write := range map[string]func(io.Writer, workload.Instant) error{
-		"power.csv": feed.WriteDemoPower, "hashprice.csv": feed.WriteDemoHashprice} {
+	type files map[string]func(io.Writer, workload.Instant) error
+	writers, start := files{"power.csv": feed.WriteDemoPower, "hashprice.csv": feed.WriteDemoHashprice}, d.marketMorning
+	if d.story != nil {
+		writers, start = files{"prices.csv": feed.WriteStoryPrices}, d.story.opening
+	}
+	for name, write := range writers {
 		var b bytes.Buffer
-		if err := write(&b, d.marketMorning); err != nil {
+		if err := write(&b, start); err != nil {
 			return err
 		}
 		if err := os.WriteFile(filepath.Join(d.dir, name), b.Bytes(), 0o600); err != nil {
@@ -242,12 +281,16 @@ func (d *cluster) writePriceFiles() error {
 // buildPolicy returns the demo's policy with its placeholders filled in, and with the user's series in
 // place of the synthetic ones.
 func (d *cluster) buildPolicy() ([]config.Document, error) {
-	text, err := examples.Files.ReadFile("demo/policy.yaml")
+	file := "demo/policy.yaml"
+	if d.story != nil {
+		file = "demo/story.yaml"
+	}
+	text, err := examples.Files.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
 	filled := strings.NewReplacer("{data}", d.dir, "{pool}", d.pool.Addr()).Replace(string(text))
-	docs, err := config.Parse("demo/policy.yaml", []byte(filled))
+	docs, err := config.Parse(file, []byte(filled))
 	if err != nil {
 		return nil, err
 	}
@@ -332,7 +375,7 @@ func (d *cluster) applyPolicy(ctx context.Context) error {
 	// Wait until the energy price is known. Devices that join before that would briefly be left
 	// idle for lack of a price.
 	return d.server.WaitFor(ctx, func(v *state.View) bool {
-		_, priced := v.EnergyPrice("demo")
+		_, priced := v.EnergyPrice(site)
 		return v.Revision >= revision && (priced || len(have.Documents) > 0)
 	})
 }
@@ -349,14 +392,15 @@ func (d *cluster) populate(ctx context.Context, run func(func(context.Context) e
 	if err := d.applyPolicy(ctx); err != nil {
 		return fleet{}, err
 	}
+	d.narrator = newNarrator(d.server.View())
 	fl, err := d.startAgents(ctx, run)
 	if err != nil {
 		return fl, err
 	}
-	if err := d.server.WaitFor(ctx, func(v *state.View) bool { return v.Devices.Len() >= fl.devices }); err != nil {
+	if err := d.server.WaitFor(ctx, func(v *state.View) bool { return joinedDevices(v) >= fl.devices }); err != nil {
 		return fl, err
 	}
-	if !d.o.noJobs && d.o.nodes > 0 {
+	if d.story == nil && !d.o.noJobs && d.o.nodes > 0 {
 		if err := d.submitExamples(ctx); err != nil {
 			return fl, err
 		}
@@ -365,6 +409,16 @@ func (d *cluster) populate(ctx context.Context, run func(func(context.Context) e
 	// would keep the jobs waiting until their minimum mining time is over.
 	d.server.Begin()
 	return fl, d.server.WaitFor(ctx, func(v *state.View) bool { return fl.devices == 0 || v.Plan.ID > 0 })
+}
+
+// joinedDevices counts the devices whose agents have joined. The nodes of the story's past had no agent.
+func joinedDevices(v *state.View) (devices int) {
+	for _, n := range v.Nodes.Refs() {
+		if n.Instance != "" {
+			devices += len(n.Devices)
+		}
+	}
+	return devices
 }
 
 func (d *cluster) submitExamples(ctx context.Context) error {
@@ -430,12 +484,15 @@ func (d *cluster) printBanner(took time.Duration, url string, env map[string]str
 	out := d.a.Out
 	fmt.Fprintf(out, "sluice dev is ready after %.1f s.  Ctrl-C ends it and leaves nothing behind.\n\n", took.Seconds())
 	fmt.Fprintf(out, "  page    %s/#token=%s\n", url, d.token)
-	fmt.Fprintf(out, "  fleet   %s\n", fl.describe())
+	fmt.Fprintf(out, "  fleet   %s\n", fl.description)
 	if fl.realGPUs != "" {
 		fmt.Fprintf(out, "  GPUs    %s\n", fl.realGPUs)
 	}
+	if d.story != nil {
+		d.server.Book(func(b *ledger.Book) { fmt.Fprint(out, describeBooks(b, d.server.View().Policy.Cluster().Currency)) })
+	}
 	fmt.Fprintf(out, "  pool    stratum+tcp://%s\n", d.pool.Addr())
-	fmt.Fprintf(out, "  market  %d x real time; prices and money of simulated devices are modelled, shares and jobs are real\n", d.o.speed)
+	fmt.Fprintf(out, "  market  %d x real time; prices and money are simulated, miners and jobs run\n", d.o.speed)
 	fmt.Fprintf(out, "  data    %s\n\nIn another terminal:\n\n", d.dir)
 	fmt.Fprintf(out, "  export SLUICE_ADDR=%s SLUICE_CACERT=%s SLUICE_TOKEN_FILE=%s\n  export SLUICE_TOKEN=%s\n",
 		env["SLUICE_ADDR"], output.QuoteArg(env["SLUICE_CACERT"]), output.QuoteArg(env["SLUICE_TOKEN_FILE"]), env["SLUICE_TOKEN"])
@@ -443,6 +500,24 @@ func (d *cluster) printBanner(took time.Duration, url string, env map[string]str
 		fmt.Fprintf(out, "  export PATH=%s:\"$PATH\"\n", output.QuoteArg(dir))
 	}
 	fmt.Fprintf(out, "\n  sluice gpu list\n  sluice example train | sluice job submit -\n  sluice explain gpu %s\n\n", fl.exampleDevice)
+	if d.story != nil {
+		fmt.Fprint(out, "What happens in the simulated hall, by the market's clock:\n\n")
+	}
+}
+
+// describeBooks returns the banner's lines with the net and the gain of all hours in the books.
+func describeBooks(b *ledger.Book, currency string) string {
+	hours := b.HoursSince(0)
+	net, gain, millis := ledger.Total(hours...).Net(), workload.Money(0), int64(0)
+	for _, h := range hours {
+		gain, millis = gain+h.Gain, millis+h.Millis
+	}
+	share := ""
+	if without := net - gain; without > 0 {
+		share = fmt.Sprintf(" (%+.0f %%)", 100*float64(gain)/float64(without))
+	}
+	return fmt.Sprintf("  books   %d simulated days: net %s %s\n  gain    %s %s%s against the same hall without Sluice\n",
+		millis/int64(day), workload.Decimal(int64(net), 0), currency, workload.Decimal(int64(gain), 0), currency, share)
 }
 
 // programDir returns this program's directory, or "" if a shell already finds it as `sluice`.

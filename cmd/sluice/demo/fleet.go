@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -20,16 +21,74 @@ import (
 // fleet describes the devices on which a demo runs.
 type fleet struct {
 	devices       int
-	descriptions  []string
+	description   string
 	realGPUs      string            // real describes the real hardware that was found.
 	exampleDevice workload.DeviceID // example is a device for the banner to suggest.
 }
 
-func (f fleet) describe() string {
-	if len(f.descriptions) == 0 {
-		return "no simulated devices"
+// site is the demo's only site.
+const site = "demo"
+
+// simNode is a machine with simulated devices.
+type simNode struct {
+	name   string
+	hall   workload.HallName
+	rack   workload.RackName
+	models []sim.Model
+}
+
+func (n simNode) driver() *sim.Driver { return sim.New(sim.Config{Name: n.name, Models: n.models}) }
+
+// plainNodes lists the machines that the flags ask for.
+func (o options) plainNodes() (nodes []simNode) {
+	add := func(name string, hall workload.HallName, model string, count int) {
+		m := agentcmd.KnownModels[model]
+		m.Count = count
+		nodes = append(nodes, simNode{name, hall, "r1", []sim.Model{m}})
 	}
-	return strings.Join(f.descriptions, ", ")
+	for i := range o.nodes {
+		// The first four are alike, as ranks of one job are: scripts that ask for
+		// four nodes are common.
+		model := "RTX 3080"
+		if i%2 == 1 && i > 3 {
+			model = "RTX 3070"
+		}
+		add(fmt.Sprintf("n%02d", i+1), "air", model, o.gpus)
+	}
+	if o.asics > 0 {
+		add("a01", "tank", "S19j Pro", o.asics)
+	}
+	return nodes
+}
+
+func (o options) describePlain() string {
+	var parts []string
+	if o.nodes*o.gpus > 0 {
+		parts = append(parts, fmt.Sprintf("%d simulated nodes with %d GPUs each", o.nodes, o.gpus))
+	}
+	if o.asics > 0 {
+		parts = append(parts, fmt.Sprintf("%d simulated ASICs", o.asics))
+	}
+	return cmp.Or(strings.Join(parts, ", "), "no simulated devices")
+}
+
+// describeModels counts the devices of each model.
+func describeModels(nodes []simNode) string {
+	var names []workload.ModelName
+	counts := map[workload.ModelName]int{}
+	for _, node := range nodes {
+		for _, model := range node.models {
+			if counts[model.Name] == 0 {
+				names = append(names, model.Name)
+			}
+			counts[model.Name] += model.Count
+		}
+	}
+	var parts []string
+	for _, name := range names {
+		parts = append(parts, fmt.Sprintf("%d x %s", counts[name], name))
+	}
+	return "simulated: " + strings.Join(parts, ", ")
 }
 
 // startAgents runs an agent for each simulated node and, where this machine has
@@ -42,51 +101,40 @@ func (d *cluster) startAgents(ctx context.Context, run func(func(context.Context
 	}
 	// The available isolation features are probed once, because all agents share a machine and an account.
 	available := shim.Survey([]string{self, "shim"})
-	start := func(node, hall string, drivers ...device.Driver) error {
-		token, err := d.server.IssueToken(ctx, "node", node, nil, time.Minute, "dev")
+	start := func(node simNode, drivers ...device.Driver) error {
+		token, err := d.server.IssueToken(ctx, "node", node.name, nil, time.Minute, "dev")
 		if err != nil {
 			return err
 		}
-		conf := agent.Config{Node: workload.NodeID(node), Site: "demo", Hall: workload.HallName(hall), Rack: "r1", Address: "127.0.0.1",
-			Version: release.Version(), DataDir: filepath.Join(d.dir, "nodes", node), Servers: []string{d.server.GRPCAddr()}, Drivers: drivers,
-			Available: &available, StopWorkloadsOnExit: true, Log: d.log.With("node", node)}
+		conf := agent.Config{Node: workload.NodeID(node.name), Site: site, Hall: node.hall, Rack: node.rack, Address: "127.0.0.1",
+			Version: release.Version(), DataDir: filepath.Join(d.dir, "nodes", node.name), Servers: []string{d.server.GRPCAddr()}, Drivers: drivers,
+			Available: &available, StopWorkloadsOnExit: true, Log: d.log.With("node", node.name)}
 		run(func(ctx context.Context) error { return agentcmd.Run(ctx, conf, token) })
 		return nil
 	}
-	add := func(node, hall string, model sim.Model, count int) error {
-		model.Count = count
-		f.devices += count
+	nodes := d.o.plainNodes()
+	f.description = d.o.describePlain()
+	if d.story != nil {
+		nodes = d.story.nodes()
+		f.description = describeModels(nodes)
+	}
+	for _, node := range nodes {
+		for _, model := range node.models {
+			f.devices += model.Count
+		}
 		if f.exampleDevice == "" {
-			f.exampleDevice = workload.NewDeviceID(workload.NodeID(node), 0)
+			f.exampleDevice = workload.NewDeviceID(workload.NodeID(node.name), 0)
 		}
-		return start(node, hall, sim.New(sim.Config{Name: node, Models: []sim.Model{model}}))
-	}
-	for i := range d.o.nodes {
-		// The first four are alike, as ranks of one job are: scripts that ask for
-		// four nodes are common.
-		model := "RTX 3080"
-		if i%2 == 1 && i > 3 {
-			model = "RTX 3070"
-		}
-		if err := add(fmt.Sprintf("n%02d", i+1), "air", agentcmd.KnownModels[model], d.o.gpus); err != nil {
+		if err := start(node, node.driver()); err != nil {
 			return f, err
 		}
-	}
-	if d.o.nodes*d.o.gpus > 0 {
-		f.descriptions = append(f.descriptions, fmt.Sprintf("%d simulated nodes with %d GPUs each", d.o.nodes, d.o.gpus))
-	}
-	if d.o.asics > 0 {
-		if err := add("a01", "tank", agentcmd.KnownModels["S19j Pro"], d.o.asics); err != nil {
-			return f, err
-		}
-		f.descriptions = append(f.descriptions, fmt.Sprintf("%d simulated ASICs", d.o.asics))
 	}
 	return f, d.addLocalGPUs(ctx, &f, start)
 }
 
 // addLocalGPUs starts an agent for this machine's real GPUs, if it has any, and adds them to f. Finding none is no
 // error.
-func (d *cluster) addLocalGPUs(ctx context.Context, f *fleet, startAgent func(string, string, ...device.Driver) error) error {
+func (d *cluster) addLocalGPUs(ctx context.Context, f *fleet, startAgent func(simNode, ...device.Driver) error) error {
 	drivers := agentcmd.HardwareDrivers()
 	n := 0
 	for _, driver := range drivers {
@@ -107,5 +155,5 @@ func (d *cluster) addLocalGPUs(ctx context.Context, f *fleet, startAgent func(st
 	if f.exampleDevice == "" {
 		f.exampleDevice = "local/0"
 	}
-	return startAgent("local", "air", drivers...)
+	return startAgent(simNode{name: "local", hall: "air", rack: "r1"}, drivers...)
 }

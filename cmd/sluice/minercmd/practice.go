@@ -22,10 +22,10 @@ import (
 const PracticePoolAddr = "127.0.0.1:3333"
 
 // PracticeCommand returns the command `sluice practice`, which runs small real workloads for trying
-// Sluice out: a pool that verifies shares, a miner that finds them, and a training job.
+// Sluice out: a pool that verifies shares, a miner that finds them, a training job and a server.
 func PracticeCommand(a *command.App) *cobra.Command {
-	cmd := &cobra.Command{Use: "practice", Short: "Run a practice pool, miner or training job on this machine"}
-	cmd.AddCommand(practicePoolCommand(a), practiceMinerCommand(a), practiceTrainCommand(a))
+	cmd := &cobra.Command{Use: "practice", Short: "Run a practice pool, miner, job or server on this machine"}
+	cmd.AddCommand(practicePoolCommand(a), practiceMinerCommand(a), practiceTrainCommand(a), practiceServeCommand(a))
 	return cmd
 }
 

@@ -1,0 +1,76 @@
+package scheduler
+
+import (
+	"errors"
+	"os"
+
+	"github.com/sluice-project/sluice/scheduler/cluster"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/state"
+)
+
+const (
+	seedTerm = 1
+	// seedBacklog is how many commands may wait to be written, so that their source and the disk work side by side.
+	seedBacklog = 1024
+)
+
+// Seed makes the data directory of a lone server whose log already holds the commands that past
+// passes to log. They take the path of committed commands: into the history, the state, the books
+// and the audit trail. The directory must not exist, and appears whole or not at all.
+func Seed(conf Config, past func(log func(state.Command) error) error) (err error) {
+	dir := conf.Dir + ".new"
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	machine, err := record.Open(conf.ID, dir, func(error) {}) // plant asks for the machine's fault.
+	if err != nil {
+		return err
+	}
+	err = applyAll(machine, past)
+	if err == nil {
+		err = plant(machine, conf, dir)
+	}
+	if err = errors.Join(err, machine.Close()); err != nil {
+		return err
+	}
+	return os.Rename(dir, conf.Dir)
+}
+
+func applyAll(machine *record.Machine, past func(log func(state.Command) error) error) error {
+	entries, done := make(chan []byte, seedBacklog), make(chan struct{})
+	go func() {
+		defer close(done)
+		index := uint64(0)
+		for data := range entries {
+			index++
+			machine.Apply(index, seedTerm, data)
+		}
+		machine.BatchApplied(index)
+	}()
+	err := past(func(c state.Command) error {
+		c.Version = c.Needs()
+		data, err := state.Encode(c)
+		if err == nil {
+			entries <- data
+		}
+		return err
+	})
+	close(entries)
+	<-done
+	return err
+}
+
+// plant begins a Raft log with the machine's state.
+func plant(machine *record.Machine, conf Config, dir string) error {
+	if err := machine.Fault(); err != nil {
+		return err
+	}
+	snapshot, err := machine.Snapshot()
+	if err != nil {
+		return err
+	}
+	return replica.Plant(cluster.Dir(dir), replica.Seed{ID: conf.ID, Address: conf.Raft, Index: machine.Recorded(), Term: seedTerm, State: snapshot})
+}
