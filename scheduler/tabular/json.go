@@ -42,7 +42,7 @@ func (n jsonValue) forEachChild(f func(key string, v jsonValue) bool) {
 		key := ""
 		if n[0] == '{' {
 			end := valueEnd(n, i)
-			key = n[i:end].text()
+			key = clipName(n[i:end].text())
 			i = skipSpace(n, skipSpace(n, end)+1) // This skips the colon.
 		}
 		end := valueEnd(n, i)
@@ -112,6 +112,9 @@ func ReadJSON(name, text string, where map[string]string) ([]*Table, error) {
 		f.wanted = func(t *Table) bool { return t.hasColumns(where) }
 		f.walk(root, "", nil, 0)
 	}
+	if f.err != nil {
+		return nil, workload.Errorf(workload.Invalid, "%s %w", name, f.err)
+	}
 	if len(f.found) == 0 {
 		f.findSingleRow(root, nil, 0)
 	}
@@ -127,6 +130,27 @@ type listFinder struct {
 	name   string
 	found  []*Table
 	wanted func(*Table) bool
+	kept   budget // It counts the lists that were found.
+	err    error  // It is the limit that a list has passed, and ends the search.
+}
+
+// try parses a value as a table, and keeps the table if it is wanted. A table that is dropped has counted
+// against the limits only while it was built.
+func (f *listFinder) try(parse func(*budget) *Table, path string, metadata map[string]string) (kept bool) {
+	b := f.kept
+	t := parse(&b)
+	if f.err == nil {
+		f.err = b.err()
+	}
+	if f.err != nil || !f.wanted(t) {
+		return false
+	}
+	f.kept = b
+	f.add(t, path, metadata)
+	if len(f.found) > maxLists {
+		f.err = limitError{maxLists, "lists"}
+	}
+	return true
 }
 
 // maxDepth is the deepest nesting at which a list is found.
@@ -135,7 +159,7 @@ const maxDepth = 10
 // walk looks for lists below the value at path. metadata has the units and zones that the enclosing objects
 // state.
 func (f *listFinder) walk(n jsonValue, path string, metadata map[string]string, depth int) {
-	if depth > maxDepth {
+	if depth > maxDepth || f.err != nil {
 		return
 	}
 	if n.startsWith('[') {
@@ -147,8 +171,8 @@ func (f *listFinder) walk(n jsonValue, path string, metadata map[string]string, 
 			}
 			return false
 		})
-		if t := parseRowArray(n, path); len(f.found) == before && f.wanted(t) {
-			f.add(t, path, metadata)
+		if len(f.found) == before {
+			f.try(func(b *budget) *Table { return parseRowArray(n, path, b) }, path, metadata)
 		}
 		return
 	}
@@ -156,12 +180,7 @@ func (f *listFinder) walk(n jsonValue, path string, metadata map[string]string, 
 		return
 	}
 	metadata = mergeMetadata(n, metadata)
-	if t := parseColumnArrays(n); f.wanted(t) {
-		f.add(t, path, metadata)
-		return
-	}
-	if t := parseKeyedRows(n); f.wanted(t) {
-		f.add(t, path, metadata)
+	if f.try(n.parseColumnArrays, path, metadata) || f.try(n.parseKeyedRows, path, metadata) {
 		return
 	}
 	var names []string // These name the columns of an array of arrays.
@@ -226,7 +245,7 @@ func metadataKind(name string) string {
 }
 
 // parseRowArray reads an array of objects or of arrays.
-func parseRowArray(n jsonValue, path string) *Table {
+func parseRowArray(n jsonValue, path string, b *budget) *Table {
 	t := &Table{}
 	n.forEachChild(func(_ string, v jsonValue) bool {
 		switch {
@@ -236,8 +255,12 @@ func parseRowArray(n jsonValue, path string) *Table {
 			row := make([]string, 0, len(t.Columns))
 			v.forEachChild(func(_ string, c jsonValue) bool {
 				row = append(row, c.text())
-				return true
+				return len(row) <= maxLineFields
 			})
+			if len(row) > maxLineFields { // It is a list of values, and no row.
+				t.Rows = nil
+				return false
+			}
 			t.Rows = append(t.Rows, row)
 			for len(t.Columns) < len(row) {
 				t.Columns = append(t.Columns, strconv.Itoa(len(t.Columns)))
@@ -246,7 +269,7 @@ func parseRowArray(n jsonValue, path string) *Table {
 			t.Rows = nil
 			return false
 		}
-		return true
+		return b.spendRow(t.Rows[len(t.Rows)-1]) == nil
 	})
 	if len(t.Rows) > 0 && t.Columns != nil && t.Columns[0] == "0" {
 		t.nameArrayColumns(path)
@@ -376,7 +399,7 @@ func columnNamesIn(n jsonValue) []string {
 
 // parseColumnArrays reads an object with an array for each column. It ignores arrays that are shorter than the
 // longest.
-func parseColumnArrays(n jsonValue) *Table {
+func (n jsonValue) parseColumnArrays(b *budget) *Table {
 	t := &Table{}
 	var all [][]string
 	n.forEachChild(func(key string, v jsonValue) bool {
@@ -385,8 +408,11 @@ func parseColumnArrays(n jsonValue) *Table {
 		v.forEachChild(func(_ string, c jsonValue) bool {
 			flat = flat && !c.startsWith('{') && !c.startsWith('[')
 			column = append(column, c.text())
-			return flat
+			return flat && len(column) <= maxRows
 		})
+		if flat && (len(column) > maxRows || len(column)*(len(all)+1) > maxCells) {
+			return b.spend(len(column), len(column)*(len(all)+1), 0) == nil
+		}
 		if !flat || len(column) == 0 || (len(all) > 0 && len(column) < len(all[0])) {
 			return len(all) < maxColumns
 		}
@@ -396,7 +422,7 @@ func parseColumnArrays(n jsonValue) *Table {
 		all, t.Columns = append(all, column), append(t.Columns, key)
 		return len(all) < maxColumns
 	})
-	if len(all) < 2 {
+	if len(all) < 2 || b.spend(len(all[0]), len(all[0])*len(all), 0) != nil {
 		return nil
 	}
 	for i := range all[0] {
@@ -411,7 +437,7 @@ func parseColumnArrays(n jsonValue) *Table {
 
 // parseKeyedRows reads an object whose members are the rows. Their keys are either times or names, such as
 // those of coins.
-func parseKeyedRows(n jsonValue) *Table {
+func (n jsonValue) parseKeyedRows(b *budget) *Table {
 	t := &Table{Columns: []string{"time"}, Unordered: true}
 	times, objects := true, true
 	n.forEachChild(func(key string, v jsonValue) bool {
@@ -428,7 +454,7 @@ func parseKeyedRows(n jsonValue) *Table {
 			row = append(row, v.text())
 		}
 		t.Rows = append(t.Rows, row)
-		return true
+		return b.spendRow(row) == nil
 	})
 	if times && len(t.Columns) == 1 {
 		t.Columns = append(t.Columns, "value")
@@ -447,11 +473,11 @@ func (f *listFinder) findSingleRow(n jsonValue, metadata map[string]string, dept
 		return
 	}
 	metadata = mergeMetadata(n, metadata)
-	t := &Table{}
+	t := &Table{Rows: [][]string{nil}}
 	n.forEachChild(func(key string, v jsonValue) bool {
 		if !v.startsWith('{') && !v.startsWith('[') && len(t.Columns) < maxColumns {
 			t.Columns = append(t.Columns, key)
-			t.Rows = [][]string{append(slices.Concat(t.Rows...), v.text())}
+			t.Rows[0] = append(t.Rows[0], v.text())
 		}
 		return true
 	})

@@ -14,13 +14,17 @@ type Object struct {
 	Fields map[string]string // It holds the text of each scalar member.
 }
 
+// maxObjectFields bounds the members of all objects together. A source's list of all coins has a tenth as many.
+const maxObjectFields = 300_000
+
 // JSONObjects returns the objects of a JSON document that have scalar members, nested ones included. It
-// returns nil if the text is not JSON.
+// returns nil if the text is not JSON, or has too many members.
 func JSONObjects(text string) []Object {
 	if !json.Valid([]byte(text)) {
 		return nil
 	}
 	var found []Object
+	fields := 0
 	var walk func(name string, n jsonValue, depth int)
 	walk = func(name string, n jsonValue, depth int) {
 		own := Object{Key: name, Fields: map[string]string{}}
@@ -30,14 +34,18 @@ func JSONObjects(text string) []Object {
 				walk(key, v, depth+1)
 			} else if !nested && n.startsWith('{') {
 				own.Fields[key] = strings.TrimSpace(v.text())
+				fields++
 			}
-			return true
+			return fields <= maxObjectFields
 		})
 		if len(own.Fields) > 0 {
 			found = append(found, own)
 		}
 	}
 	walk("", jsonValue(strings.TrimSpace(text)), 0)
+	if fields > maxObjectFields {
+		return nil
+	}
 	return found
 }
 

@@ -1,9 +1,6 @@
 package tabular
 
 import (
-	"encoding/csv"
-	"errors"
-	"io"
 	"slices"
 	"strings"
 
@@ -113,7 +110,7 @@ var headerUnderline = pattern.New(`(?m)^ *-{2,}( +-{2,})+ *\r?$`)
 func readListText(name, text string, score func([]string) int) (*Table, error) {
 	start := text[:min(len(text), 64<<10)]
 	if line := headerUnderline.FindString(start); line != "" {
-		return splitAligned(name, text, strings.TrimRight(line, "\r")), nil
+		return splitAligned(name, text, strings.TrimRight(line, "\r"))
 	}
 	sep, best := detectSeparator(text), 0
 	for _, mark := range string(sep) + ";\t|," {
@@ -131,24 +128,8 @@ func splitFields(name, text string, sep rune) (*Table, error) {
 	if sep == '|' && !strings.HasPrefix(text, `"`) { // Programs such as sacct quote nothing, so a quote is text.
 		text = `"` + strings.NewReplacer(`"`, `""`, "|", `"|"`, "\r\n", "\"\n\"", "\n", "\"\n\"").Replace(text) + `"`
 	}
-	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = sep, -1, sep != '\t'
-	for {
-		row, err := r.Read()
-		broken, isBroken := errors.AsType[*csv.ParseError](err)
-		switch {
-		case errors.Is(err, io.EOF):
-			return t, nil
-		case isBroken:
-			return t, workload.Errorf(workload.Invalid, "%s:%d: %w", name, broken.Line, broken.Err).Hint("put a field with a quote in quotes, and double the quote")
-		case err != nil:
-			return t, workload.Errorf(workload.Invalid, "%s: %w", name, err)
-		case allBlank(row) || isComment(row, t.Rows):
-			continue
-		}
-		line, _ := r.FieldPos(0)
-		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, line)
-	}
+	commentedOut := func(row []string) bool { return isComment(row, t.Rows) }
+	return t, t.readRecords(text, csvDialect{sep: sep, trimSpace: sep != '\t'}, budget{list: true}, commentedOut)
 }
 
 // isComment reports whether a row is commented out with #. A first cell "#" is instead the header of a column of
@@ -167,7 +148,7 @@ func isComment(row []string, above [][]string) bool {
 
 // splitAligned reads text in aligned columns. rule is the line of dashes below the header, and each column ends
 // where a run of its dashes ends.
-func splitAligned(name, text, rule string) *Table {
+func splitAligned(name, text, rule string) (*Table, error) {
 	var ends []int
 	for i := range len(rule) {
 		if rule[i] == '-' && (i+1 == len(rule) || rule[i+1] == ' ') {
@@ -175,7 +156,7 @@ func splitAligned(name, text, rule string) *Table {
 		}
 	}
 	t := &Table{Name: name, machineWritten: true}
-	number := 0
+	number, b := 0, budget{list: true}
 	for line := range strings.Lines(text) {
 		number++
 		if strings.Trim(line, "- \r\n") == "" {
@@ -186,9 +167,12 @@ func splitAligned(name, text, rule string) *Table {
 		for i, end := range ends {
 			row[i], from = strings.TrimSpace(line[min(from, len(line)):min(end, len(line))]), end
 		}
+		if err := b.spendRow(row); err != nil {
+			return nil, t.limitError(err)
+		}
 		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, number)
 	}
-	return t
+	return t, nil
 }
 
 // NumberFormatOf finds the decimal and group separators of a column. decimal is "comma", "point", or empty to

@@ -29,6 +29,7 @@ func readNEM12(name, text string) (*Table, error) {
 	t := &Table{Name: name, Columns: slices.Clone(meterReadingColumns), machineWritten: true, Unordered: true}
 	var meter, flow string
 	var minutes, exponent int
+	var b budget
 	days := map[[2]string]int{} // It maps a meter and a day to the index of their first row.
 	for i, row := range all {
 		lineError := func(format string, args ...any) error {
@@ -67,6 +68,9 @@ func readNEM12(name, text string) (*Table, error) {
 			if seen && (at+len(values) > len(t.Rows) || t.Lines[at] != t.Lines[at+len(values)-1]) {
 				return nil, lineError("the day %s appears a second time, with other intervals", Cell(row, 1))
 			}
+			if err := b.spend(len(values), len(values)*len(t.Columns), len(values)*len(meter)); err != nil {
+				return nil, t.limitError(err)
+			}
 			if !seen { // A later version of a day overwrites the earlier one.
 				at, t.Rows, t.Lines = len(t.Rows), append(t.Rows, make([][]string, len(values))...), append(t.Lines, make([]int, len(values))...)
 				days[[2]string{meter, Cell(row, 1)}] = at
@@ -102,6 +106,7 @@ func readGreenButton(name string, root *xmlElement) (*Table, error) {
 		rows    [][]string
 	}
 	var blocks []block
+	var spent budget
 	finest := map[channel]block{}
 	for _, e := range entries {
 		readings := e.findAll("IntervalReading")
@@ -132,12 +137,16 @@ func readGreenButton(name string, root *xmlElement) (*Table, error) {
 			b.flow = "export"
 		}
 		b.seconds, _ = strconv.Atoi(readings[0].descendantText("duration"))
+		meter := "point " + b.point
+		if err := spent.spend(len(readings), len(readings)*len(meterReadingColumns), len(readings)*len(meter)); err != nil {
+			return nil, workload.Errorf(workload.Invalid, "%s %w", name, err)
+		}
 		for _, r := range readings {
 			v := r.descendantText("value")
 			if IsDecimal(v) {
 				v = shiftDecimal(v, exponent-3)
 			}
-			b.rows = append(b.rows, []string{r.descendantText("start"), "point " + b.point, b.flow, v})
+			b.rows = append(b.rows, []string{r.descendantText("start"), meter, b.flow, v})
 		}
 		if lowest, seen := finest[b.channel]; !seen || b.seconds < lowest.seconds {
 			finest[b.channel] = b
@@ -156,13 +165,16 @@ func readGreenButton(name string, root *xmlElement) (*Table, error) {
 	return t, nil
 }
 
+// maxTypeElements bounds a ReadingType, which is searched for every block of readings. The standard defines about 20.
+const maxTypeElements = 100
+
 // readingTypes maps the URL of each MeterReading in a Green Button file to its ReadingType element. If the file has
 // only one ReadingType, that is also stored under the key "".
 func readingTypes(entries []*xmlElement) map[string]*xmlElement {
 	bySelf, types := map[string]*xmlElement{}, map[string]*xmlElement{}
 	var all []*xmlElement
 	for _, e := range entries {
-		if kind := e.findFirst("ReadingType"); kind != nil {
+		if kind := e.findFirst("ReadingType"); kind != nil && kind.size() <= maxTypeElements {
 			all = append(all, kind)
 			for _, self := range linkTargets(e, "self") {
 				bySelf[self] = kind

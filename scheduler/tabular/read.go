@@ -97,7 +97,9 @@ func (t *Table) toSeries(opts Options) (Series, error) {
 	if len(t.Rows) == 0 {
 		return Series{}, workload.Errorf(workload.Invalid, "%s: the series is empty: there is no row below the header", t.HeaderLocation())
 	}
-	t.unpivotHours()
+	if err := t.unpivotHours(); err != nil {
+		return Series{}, err
+	}
 	if err := t.Filter(opts.Where); err != nil {
 		return Series{}, err
 	}
@@ -178,7 +180,7 @@ func (t *Table) DropFooter(r Roles) {
 		n--
 	}
 	if n < len(t.Rows) && t.Lines != nil {
-		t.AddNote("left out below the rows: %q", strings.TrimSpace(strings.Join(t.Rows[n], " ")))
+		t.AddNote("left out below the rows: %.200q", strings.TrimSpace(strings.Join(t.Rows[n], " ")))
 	}
 	t.Rows = t.Rows[:n]
 }

@@ -1,9 +1,6 @@
 package tabular
 
 import (
-	"encoding/csv"
-	"errors"
-	"io"
 	"strings"
 
 	"github.com/sluice-project/sluice/workload"
@@ -19,22 +16,10 @@ func ReadRows(name string, data []byte) (rows [][]string, lines []int, err error
 	if in.IsWorkbook() {
 		return nil, nil, workload.Errorf(workload.Invalid, "%s is a workbook", name).Hint("save the sheet as CSV (UTF-8)")
 	}
-	r := csv.NewReader(strings.NewReader(in.Body))
-	r.Comma, r.Comment, r.FieldsPerRecord = detectSeparator(in.Body), '#', -1
-	for {
-		row, err := r.Read()
-		var broken *csv.ParseError
-		switch {
-		case errors.Is(err, io.EOF):
-			return rows, lines, nil
-		case errors.As(err, &broken):
-			return nil, nil, workload.Errorf(workload.Invalid, "%s:%d: %w", name, broken.Line, broken.Err)
-		case err != nil:
-			return nil, nil, workload.Errorf(workload.Invalid, "%s: %w", name, err)
-		case allBlank(row) || strings.HasPrefix(row[0], "sep="):
-			continue
-		}
-		line, _ := r.FieldPos(0)
-		rows, lines = append(rows, row), append(lines, line)
+	t := &Table{Name: name}
+	namesSeparator := func(row []string) bool { return strings.HasPrefix(row[0], "sep=") }
+	if err := t.readRecords(in.Body, csvDialect{sep: detectSeparator(in.Body), comments: true}, budget{}, namesSeparator); err != nil {
+		return nil, nil, err
 	}
+	return t.Rows, t.Lines, nil
 }

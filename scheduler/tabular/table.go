@@ -1,10 +1,7 @@
 package tabular
 
 import (
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -70,24 +67,10 @@ func ReadCSV(name, text string) (*Table, error) {
 	t := &Table{Name: name}
 	sep := detectSeparator(text)
 	t.machineWritten = sep == ','
-	r := csv.NewReader(strings.NewReader(uncommentHeader(text, sep)))
-	r.Comma, r.Comment, r.FieldsPerRecord = sep, '#', -1
-	for {
-		rec, err := r.Read()
-		var broken *csv.ParseError
-		switch {
-		case errors.Is(err, io.EOF):
-			return t, t.splitHeader()
-		case errors.As(err, &broken):
-			return nil, workload.Errorf(workload.Invalid, "%s:%d: %w", name, broken.Line, broken.Err)
-		case err != nil:
-			return nil, workload.Errorf(workload.Invalid, "%s: %w", name, err)
-		case allBlank(rec):
-			continue
-		}
-		line, _ := r.FieldPos(0)
-		t.Rows, t.Lines = append(t.Rows, rec), append(t.Lines, line)
+	if err := t.readRecords(uncommentHeader(text, sep), csvDialect{sep: sep, comments: true}, budget{}, nil); err != nil {
+		return nil, err
 	}
+	return t, t.splitHeader()
 }
 
 // uncommentHeader keeps a header that begins with # from being read as a comment. Such a header is the last
@@ -96,7 +79,7 @@ func uncommentHeader(text string, sep rune) string {
 	at, last := 0, -1
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "#") && strings.Trim(line, string(sep)+" \r\n") != "" {
-			fields := strings.Split(line, string(sep))
+			fields := strings.SplitN(line, string(sep), maxLineFields)
 			if last >= 0 && len(fields) > 1 && slices.ContainsFunc(fields, IsTime) {
 				if head, _, _ := strings.Cut(text[last:], "\n"); (strings.Count(head, string(sep)) == len(fields)-1 && !slices.ContainsFunc(strings.Split(head[1:], string(sep)), IsTime)) ||
 					strings.HasPrefix(head, "#"+string(sep)) {
@@ -165,6 +148,9 @@ func detectSeparator(text string) rune {
 	return best
 }
 
+// maxHeaderRows bounds the lines that make up one header.
+const maxHeaderRows = 10
+
 // splitHeader separates the column names from the rows. The header is the line above the first row with a time
 // and a value. Lines above it may add the names of groups of columns.
 func (t *Table) splitHeader() error {
@@ -173,8 +159,8 @@ func (t *Table) splitHeader() error {
 		return workload.Errorf(workload.Invalid, "%s: no line has two columns", t.Name).Hint("the first line names the columns, such as time,price")
 	}
 	t.readTitleUnit()
-	if t.unpivotDays() {
-		return nil
+	if unpivoted, err := t.unpivotDays(); unpivoted || err != nil {
+		return err
 	}
 	joinDateColumns(all)
 	if dated, err := t.applyTitleDate(); dated || err != nil {
@@ -193,11 +179,11 @@ func (t *Table) splitHeader() error {
 	}
 	header := slices.Clone(all[first-1])
 	t.headerLine = lines[first-1]
-	for above := first - 2; above >= 0 && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header); above-- {
+	for above := first - 2; above >= max(first-maxHeaderRows, 0) && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header); above-- {
 		group := ""
 		for i := range header {
 			if g := strings.TrimSpace(Cell(all[above], i)); g != "" {
-				group = g
+				group = clipName(g)
 			}
 			if group != "" {
 				header[i] = strings.TrimSpace(group + " " + strings.TrimSpace(header[i]))

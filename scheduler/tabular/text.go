@@ -1,7 +1,6 @@
 package tabular
 
 import (
-	"archive/zip"
 	"bytes"
 	"compress/gzip"
 	"errors"
@@ -83,7 +82,7 @@ func unpack(data []byte) ([]byte, error) {
 		if isWorkbook(data) {
 			return data, nil
 		}
-		r, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+		r, err := openZip(string(data))
 		if err != nil {
 			return nil, fmt.Errorf("is a broken zip file: %w", err)
 		}

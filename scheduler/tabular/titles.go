@@ -115,11 +115,14 @@ var (
 	dayName          = pattern.New(`(?i)date|datum|fecha|\bdata\b|\bday$|\btag\b|дата`)
 )
 
+// maxTitleDates bounds the dates that are kept of a title, which must name one.
+const maxTitleDates = 20
+
 // findTitleDates returns the dates in a title row, except for the date on which the file was written.
 func findTitleDates(row []string) (days []string) {
 	for i, c := range row {
 		end := 0
-		for _, at := range dateInText.Get().FindAllStringIndex(c, -1) {
+		for _, at := range dateInText.Get().FindAllStringIndex(c, maxTitleDates-len(days)) {
 			before := c[end:at[0]]
 			if at[0] == 0 && !strings.ContainsAny(Cell(row, i-1), "0123456789") {
 				before = Cell(row, i-1)
@@ -179,6 +182,7 @@ func (t *Table) applyTitleDate() (dated bool, err error) {
 	}
 	width, below := len(t.Columns), false
 	t.Columns = append(t.Columns, "Date")
+	var b budget
 	for i, row := range all {
 		named := findTitleDates(row)
 		switch {
@@ -188,6 +192,7 @@ func (t *Table) applyTitleDate() (dated bool, err error) {
 				days, below = nil, false
 			}
 			days = slices.Compact(append(days, named...))
+			days = days[:min(len(days), maxTitleDates)]
 		case (isTitle(row) && !isHourCell(row[0])) || dailyAggregateName.MatchString(strings.TrimSpace(row[0])):
 			// The line is a remark or a total.
 		case len(days) != 1:
@@ -200,6 +205,9 @@ func (t *Table) applyTitleDate() (dated bool, err error) {
 			cells := make([]string, width+1)
 			copy(cells, row)
 			cells[width], below = days[0], true
+			if err := b.spendRow(cells); err != nil {
+				return true, t.limitError(err)
+			}
 			t.Rows, t.Lines = append(t.Rows, cells), append(t.Lines, lines[i])
 		}
 	}

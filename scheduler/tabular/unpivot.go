@@ -20,7 +20,7 @@ var dailyAggregateName = pattern.New(`(?i)^(min|max|avg|mean|average|total|sum|b
 
 // unpivotHours turns a table with a column for each hour into one with a row for each hour. Each series keeps
 // a column of its own.
-func (t *Table) unpivotHours() {
+func (t *Table) unpivotHours() error {
 	type hour struct {
 		column int
 		text   string
@@ -46,7 +46,7 @@ func (t *Table) unpivotHours() {
 		return len(hours[series]) < 23 || len(hours[series]) != len(hours[seriesNames[0]])
 	})
 	if len(seriesNames) == 0 {
-		return
+		return nil
 	}
 	folded := map[int]bool{}
 	for _, series := range seriesNames {
@@ -68,6 +68,7 @@ func (t *Table) unpivotHours() {
 		}
 		out.Columns = append(out.Columns, series)
 	}
+	var b budget
 	for i, row := range t.Rows {
 		for n, h := range hours[seriesNames[0]] {
 			cells := make([]string, 0, len(out.Columns))
@@ -77,6 +78,9 @@ func (t *Table) unpivotHours() {
 			cells = append(cells, h.text)
 			for _, series := range seriesNames {
 				cells = append(cells, Cell(row, hours[series][n].column))
+			}
+			if err := b.spendRow(cells); err != nil {
+				return t.limitError(err)
 			}
 			out.Rows = append(out.Rows, cells)
 			if t.Lines != nil {
@@ -97,11 +101,12 @@ func (t *Table) unpivotHours() {
 		}
 	}
 	*t = out
+	return nil
 }
 
 // unpivotDays turns a table with a column for each day into one with a row for each day and hour. It reports
 // whether the table had that shape.
-func (t *Table) unpivotDays() bool {
+func (t *Table) unpivotDays() (bool, error) {
 	all, lines := t.Rows, t.Lines
 	isDay := func(c string) bool {
 		m, ok := parseTimestamp(c)
@@ -121,11 +126,24 @@ func (t *Table) unpivotDays() bool {
 			name = "Hour"
 		}
 		t.Columns, t.headerLine, t.Rows, t.Lines = []string{"Date", name, "value"}, lines[i], nil, nil
+		var hourRows []int
+		for k := i + 1; k < len(all); k++ {
+			if isHour(all[k]) {
+				hourRows = append(hourRows, k)
+			}
+		}
+		var b budget
 		for c := 1; c < len(row); c++ {
-			for k := i + 1; k < len(all) && isDay(row[c]); k++ {
-				if isHour(all[k]) {
-					t.Rows, t.Lines = append(t.Rows, []string{row[c], all[k][0], Cell(all[k], c)}), append(t.Lines, lines[k])
+			ofDay := hourRows
+			if !isDay(row[c]) {
+				ofDay = nil
+			}
+			for _, k := range ofDay {
+				cells := []string{row[c], all[k][0], Cell(all[k], c)}
+				if err := b.spendRow(cells); err != nil {
+					return true, t.limitError(err)
 				}
+				t.Rows, t.Lines = append(t.Rows, cells), append(t.Lines, lines[k])
 			}
 			if t.realNumbers != nil {
 				t.realNumbers[2] = t.realNumbers[2] || t.realNumbers[c]
@@ -134,7 +152,7 @@ func (t *Table) unpivotDays() bool {
 				}
 			}
 		}
-		return true
+		return true, nil
 	}
-	return false
+	return false, nil
 }

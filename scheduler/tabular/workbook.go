@@ -19,18 +19,15 @@ import (
 // sheetListPath is the path of the file in a workbook's zip archive that lists the sheets.
 const sheetListPath = "xl/workbook.xml"
 
-// These constants bound a sheet's columns and a workbook's cells, since a few bytes can name a cell far away.
-const (
-	maxSheetColumns = 16384
-	maxCells        = 8 << 20
-)
+// maxStyles is above Excel's own limit of cell formats.
+const maxStyles = 100_000
 
 // workbook is an Excel file: a zip archive of XML parts.
 type workbook struct {
 	name          string
 	parts         map[string]*zip.File
 	bytesLeft     int64    // This many bytes may still be unpacked.
-	cellsLeft     int      // This many cells may still be read.
+	spent         budget   // It counts the cells of all sheets.
 	sharedStrings []string // Cells refer to these texts by index.
 	styles        []cellFormat
 	epoch1904     bool // The workbook counts days from 1904.
@@ -44,7 +41,7 @@ func isWorkbook(data []byte) bool {
 	if !bytes.HasPrefix(data, []byte(zipMagic)) {
 		return false
 	}
-	r, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	r, err := openZip(string(data))
 	return err == nil && slices.ContainsFunc(r.File, func(f *zip.File) bool { return f.Name == sheetListPath })
 }
 
@@ -81,11 +78,11 @@ func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
 }
 
 func openWorkbook(name, text string) (*workbook, error) {
-	r, err := zip.NewReader(strings.NewReader(text), int64(len(text)))
+	r, err := openZip(text)
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "%s is a broken workbook: %w", name, err)
 	}
-	b := &workbook{name: name, parts: map[string]*zip.File{}, bytesLeft: MaxFileBytes, cellsLeft: maxCells}
+	b := &workbook{name: name, parts: map[string]*zip.File{}, bytesLeft: MaxFileBytes}
 	for _, f := range r.File {
 		b.parts[strings.TrimPrefix(f.Name, "/")] = f
 	}
@@ -112,7 +109,7 @@ func (b *workbook) eachElement(part string, f func(*xml.Decoder, xml.StartElemen
 		return fmt.Errorf("is a broken workbook: %w", err)
 	}
 	defer r.Close()
-	d := xml.NewDecoder(r)
+	d := xml.NewTokenDecoder(&depthLimiter{decoder: xml.NewDecoder(&attributeLimiter{Reader: r})})
 	for {
 		t, err := d.Token()
 		switch start, ok := t.(xml.StartElement); {
@@ -211,6 +208,9 @@ func (b *workbook) listSheets() ([]sheet, error) {
 			if part := parts[attr(e, "id")]; strings.Contains(part, "worksheets/") { // Other parts are charts.
 				out = append(out, sheet{attr(e, "name"), part, attr(e, "state") != "" && attr(e, "state") != "visible"})
 			}
+			if len(out) > maxLists {
+				return limitError{maxLists, "sheets"}
+			}
 		}
 		return nil
 	})
@@ -227,6 +227,9 @@ func (b *workbook) readSharedParts() error {
 			}
 			word, err := readTextRuns(d)
 			b.sharedStrings = append(b.sharedStrings, word)
+			if len(b.sharedStrings) > maxCells/2 {
+				return limitError{maxCells / 2, "different texts"}
+			}
 			return err
 		})
 		if err != nil {
@@ -241,11 +244,11 @@ func (b *workbook) readSharedParts() error {
 	return b.eachElement("xl/styles.xml", func(_ *xml.Decoder, e xml.StartElement) error {
 		switch e.Name.Local {
 		case "numFmt":
-			codes[attr(e, "numFmtId")] = attr(e, "formatCode")
+			codes[attr(e, "numFmtId")] = clipName(attr(e, "formatCode"))
 		case "cellXfs", "cellStyleXfs", "cellStyles", "dxfs":
 			inside = e.Name.Local == "cellXfs"
 		case "xf":
-			if inside {
+			if inside && len(b.styles) < maxStyles {
 				id := attr(e, "numFmtId")
 				b.styles = append(b.styles, parseCellFormat(id, codes[id]))
 			}
@@ -296,7 +299,12 @@ func (b *workbook) readSheet(s sheet) (*Table, error) {
 			if attr(e, "r") != "" {
 				at, _ = strconv.Atoi(attr(e, "r"))
 			}
+			if last := len(t.Rows) - 1; last >= 0 && t.Rows[last] == nil { // A row without cells takes no room.
+				t.Lines[last] = at
+				return nil
+			}
 			t.Rows, t.Lines = append(t.Rows, nil), append(t.Lines, at)
+			return b.spent.spend(1, 0, 0)
 		case "c":
 			if len(t.Rows) == 0 {
 				return errors.New("is a broken workbook: a cell is outside the rows")
@@ -306,11 +314,13 @@ func (b *workbook) readSheet(s sheet) (*Table, error) {
 			if c, _ := parseCellRef(attr(e, "r")); c >= 0 {
 				column = c
 			}
-			b.cellsLeft -= column + 1 - len(*row)
-			if column >= maxSheetColumns || b.cellsLeft < 0 {
-				return ErrTooLong
+			if column >= maxLineFields {
+				return limitError{maxLineFields, "columns"}
 			}
 			text, number, err := b.readCell(d, e)
+			if err == nil {
+				err = b.spent.spend(0, max(column+1-len(*row), 0), len(text))
+			}
 			if err != nil {
 				return err
 			}
@@ -327,11 +337,15 @@ func (b *workbook) readSheet(s sheet) (*Table, error) {
 		}
 		return nil
 	})
+	if err == nil {
+		err = t.fillMergedCells(merged, &b.spent)
+	}
+	if err == nil { // Padding adds cells too.
+		err = b.spent.spend(0, t.dropBlankRowsAndPad(), 0)
+	}
 	if err != nil {
 		return nil, b.wrapError(err)
 	}
-	t.fillMergedCells(merged)
-	t.dropBlankRowsAndPad()
 	return t, nil
 }
 
@@ -348,7 +362,7 @@ func (t *Table) recordNumberStyle(column int, text string, storedAsNumber bool) 
 }
 
 // fillMergedCells copies the value of a merged cell to each of its rows, such as a date beside its hours.
-func (t *Table) fillMergedCells(merged [][4]int) {
+func (t *Table) fillMergedCells(merged [][4]int, b *budget) error {
 	index := map[int]int{}
 	for i, line := range t.Lines {
 		index[line] = i
@@ -360,15 +374,20 @@ func (t *Table) fillMergedCells(merged [][4]int) {
 		}
 		text := Cell(t.Rows[top], m[0])
 		for i := top + 1; i < len(t.Rows) && t.Lines[i] <= m[3] && text != ""; i++ {
+			if err := b.spend(0, 1, len(text)); err != nil {
+				return err
+			}
 			if m[0] < len(t.Rows[i]) {
 				t.Rows[i][m[0]] = text
 			}
 		}
 	}
+	return nil
 }
 
-// dropBlankRowsAndPad removes blank rows, and pads the first 100 rows to the same length.
-func (t *Table) dropBlankRowsAndPad() {
+// dropBlankRowsAndPad removes blank rows, and pads the first 100 rows to the same length. It returns the number
+// of cells that it adds.
+func (t *Table) dropBlankRowsAndPad() (added int) {
 	n, widest := 0, 0
 	for i, row := range t.Rows {
 		if !allBlank(row) {
@@ -387,9 +406,11 @@ func (t *Table) dropBlankRowsAndPad() {
 	for i, row := range t.Rows[:min(n, 100)] { // The header is among these rows.
 		for len(row) < widest {
 			row = append(row, "")
+			added++
 		}
 		t.Rows[i] = row
 	}
+	return added
 }
 
 // parseCellRef reads a reference such as B7. Columns count from 0, and -1 means that the reference has none.

@@ -129,7 +129,7 @@ func TestWorkbooks(t *testing.T) {
 		"no such sheet":           {bookOf(t, false, "DE", one, "FR", other), map[string]string{"sheet": "IT"}, `there is no sheet "IT" with times and values > sheets: DE, FR`},
 		"only notes":              {bookOf(t, false, "Notes", sheetOf("", []string{"see", "below"})), nil, "no sheet has times and values"},
 		"nothing":                 {bookOf(t, false, "Notes", sheetOf("")), nil, "no sheet has times and values"},
-		"a cell far away":         {bookOf(t, false, "x", sheetOf("", head, []string{`<c r="ZZZZ2"><v>1</v></c>`})), nil, "is longer than 64 MiB"},
+		"a cell far away":         {bookOf(t, false, "x", sheetOf("", head, []string{`<c r="ZZZZ2"><v>1</v></c>`})), nil, "has more than 16384 columns"},
 		"no such word":            {bookOf(t, false, "x", sheetOf("", head, []string{`<c r="A2" t="s"><v>7</v></c>`})), nil, "7 is no shared string"},
 		"a sheet that is missing": {zipOf(t, map[string]string{"xl/workbook.xml": "<workbook/>"}), nil, "is a broken workbook: it has no xl/_rels/workbook.xml.rels"},
 		"LibreOffice":             {zipOf(t, map[string]string{"content.xml": "", "mimetype": ""}), nil, "is a sheet of LibreOffice: save it as .xlsx"},

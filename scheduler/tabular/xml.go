@@ -36,9 +36,6 @@ type marketDocument struct {
 	} `xml:"Reason"`
 }
 
-// maxPoints bounds the number of prices that one ENTSO-E document may expand to.
-const maxPoints = 4_000_000
-
 // readXML reads a document as a table. ENTSO-E and Green Button have their own rules. In any other document,
 // the repeated elements are the rows.
 func readXML(name, text, column string) (*Table, error) {
@@ -69,21 +66,24 @@ func readMarketDocument(name, text string) (*Table, error) {
 		return nil, workload.Errorf(workload.Invalid, "%s: XML with the root %q is not read", name, doc.XMLName.Local).Hint("ask its publisher for CSV or JSON; of ENTSO-E take prices, document type A44")
 	}
 	t := &Table{Name: name, Columns: []string{"time", "price", "sequence", "contract", "auction", "area", "resolution", "unit"}, machineWritten: true, Unordered: true}
+	var b budget
 	for _, s := range doc.Series {
+		unit := s.Currency + "/" + s.Measure
+		labelBytes := len(s.Sequence) + len(s.Contract) + len(s.Auction) + len(s.Area) + len(unit)
 		for _, p := range s.Periods {
 			start, end, step, err := parsePeriod(p.Start, p.End, p.Resolution)
 			if err != nil {
 				return nil, workload.Errorf(workload.Invalid, "%s: %w", name, err)
 			}
-			if len(t.Rows)+int(end.Sub(start)/step) > maxPoints {
-				return nil, workload.Errorf(workload.Invalid, "%s %w", name, ErrTooLong)
+			last := max(int(end.Sub(start)/step), 0)
+			if err := b.spend(last, last*len(t.Columns), last*(labelBytes+len(p.Resolution))); err != nil {
+				return nil, t.limitError(err)
 			}
 			next, price := 1, ""
 			add := func(position int, price string) {
 				at := start.Add(time.Duration(position-1) * step)
-				t.Rows = append(t.Rows, []string{at.Format(time.RFC3339), price, s.Sequence, s.Contract, s.Auction, s.Area, p.Resolution, s.Currency + "/" + s.Measure})
+				t.Rows = append(t.Rows, []string{at.Format(time.RFC3339), price, s.Sequence, s.Contract, s.Auction, s.Area, p.Resolution, unit})
 			}
-			last := int(end.Sub(start) / step)
 			for _, point := range p.Points {
 				if point.Position < next || point.Position > last {
 					return nil, workload.Errorf(workload.Invalid, "%s: position %d of the period from %s is out of place", name, point.Position, p.Start)
@@ -91,7 +91,7 @@ func readMarketDocument(name, text string) (*Table, error) {
 				for ; s.Curve == "A03" && price != "" && next < point.Position; next++ {
 					add(next, price)
 				}
-				next, price = point.Position+1, point.Price
+				next, price = point.Position+1, clipName(strings.TrimSpace(point.Price))
 				add(point.Position, price)
 			}
 			for ; s.Curve == "A03" && price != "" && next <= last; next++ {

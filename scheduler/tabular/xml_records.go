@@ -18,13 +18,13 @@ type xmlElement struct {
 
 // These constants bound the size of an XML document.
 const (
-	maxXMLElements = 4_000_000
+	maxXMLElements = 2_500_000 // Ten years of a Green Button's quarter hours fit.
 	maxXMLDepth    = 40
 )
 
 // newXMLDecoder returns a decoder that ignores the declared encoding, because the text is already UTF-8.
 func newXMLDecoder(text string) *xml.Decoder {
-	d := xml.NewDecoder(strings.NewReader(text))
+	d := xml.NewDecoder(&attributeLimiter{Reader: strings.NewReader(text)})
 	d.CharsetReader = func(_ string, in io.Reader) (io.Reader, error) { return in, nil }
 	return d
 }
@@ -39,10 +39,10 @@ func parseXML(text string) (*xmlElement, error) {
 		in := open[len(open)-1]
 		switch t := token.(type) {
 		case xml.StartElement:
-			e := &xmlElement{name: t.Name.Local}
+			e := &xmlElement{name: clipName(t.Name.Local)}
 			for _, a := range t.Attr {
 				if a.Name.Space == "" && a.Name.Local != "xmlns" {
-					e.children = append(e.children, &xmlElement{name: a.Name.Local, text: a.Value})
+					e.children = append(e.children, &xmlElement{name: clipName(a.Name.Local), text: a.Value})
 				}
 			}
 			in.children, open, n = append(in.children, e), append(open, e), n+1+len(e.children)
@@ -72,6 +72,15 @@ func (e *xmlElement) findAll(name string) (found []*xmlElement) {
 	return found
 }
 
+// size counts the element's descendants.
+func (e *xmlElement) size() int {
+	n := len(e.children)
+	for _, b := range e.children {
+		n += b.size()
+	}
+	return n
+}
+
 func (e *xmlElement) findFirst(name string) *xmlElement {
 	for _, b := range e.children {
 		if b.name == name {
@@ -98,14 +107,14 @@ type xmlFlattener struct {
 	repeated      map[string]bool // It holds the paths of repeated elements and of their ancestors.
 	tables        map[string]*Table
 	orderedTables []*Table
-	cells         int
+	budget
 }
 
 // markRepeated records the repeated paths below an element, and reports whether there are any.
 func (r *xmlFlattener) markRepeated(e *xmlElement, path string) bool {
 	seen, some := map[string]bool{}, false
 	for _, b := range e.children {
-		if b.name == "schema" { // A schema only describes the rows.
+		if b.name == "schema" || len(r.repeated) > maxLists { // A schema only describes the rows.
 			continue
 		}
 		again := seen[b.name] && len(b.children) > 0
@@ -139,12 +148,15 @@ func (r *xmlFlattener) collectFields(e *xmlElement, path string, row [][2]string
 }
 
 func (r *xmlFlattener) walk(e *xmlElement, path string, ancestorFields [][2]string) {
+	if r.err() != nil {
+		return
+	}
 	row, lists := r.collectFields(e, path, slices.Clip(ancestorFields))
 	for _, b := range lists {
 		r.walk(b, path+"/"+b.name, row)
 	}
-	r.cells += len(row)
-	if len(lists) > 0 || r.cells > maxCells {
+	if len(lists) > 0 {
+		r.cells += len(row)
 		return
 	}
 	t := r.tables[path]
@@ -162,22 +174,29 @@ func (r *xmlFlattener) walk(e *xmlElement, path string, ancestorFields [][2]stri
 			cells[at] = f[1]
 		}
 	}
-	t.Rows = append(t.Rows, cells)
+	if r.spendRow(cells) == nil {
+		t.Rows = append(t.Rows, cells)
+	}
 }
 
 func readXMLRecords(name string, root *xmlElement, column string) (*Table, error) {
 	r := xmlFlattener{repeated: map[string]bool{}, tables: map[string]*Table{}}
 	r.markRepeated(root, "")
+	if len(r.repeated) > maxLists {
+		return nil, workload.Errorf(workload.Invalid, "%s %w", name, limitError{maxLists, "lists"})
+	}
 	r.walk(root, "", nil)
-	if r.cells > maxCells {
-		return nil, workload.Errorf(workload.Invalid, "%s %w", name, ErrTooLong)
+	if err := r.err(); err != nil {
+		return nil, workload.Errorf(workload.Invalid, "%s %w", name, err)
 	}
 	var lists []*Table
 	var names []string
 	for _, t := range r.orderedTables {
 		t.Name, names = name, append(names, t.path)
 		t.machineWritten = !slices.ContainsFunc(t.Rows[0], func(c string) bool { return strings.Contains(c, ",") })
-		t.pivotCurrencies()
+		if err := t.pivotCurrencies(&r.budget); err != nil {
+			return nil, t.limitError(err)
+		}
 		if t.hasTimes() {
 			lists = append(lists, t)
 		}
@@ -209,7 +228,7 @@ func (t *Table) clearColumn(column int) {
 
 // pivotCurrencies turns the ECB's XML rates into one column for each currency, as in the ECB's CSV. In other tables
 // with several currencies it renames the currency column, which then labels the rows and is not their unit.
-func (t *Table) pivotCurrencies() {
+func (t *Table) pivotCurrencies(b *budget) error {
 	code := slices.IndexFunc(t.Columns, func(c string) bool { return metadataKind(c) == "currency" })
 	at, rate := slices.Index(t.Columns, "time"), slices.Index(t.Columns, "rate")
 	switch {
@@ -228,6 +247,9 @@ func (t *Table) pivotCurrencies() {
 			}
 			if c > 0 {
 				day := &t.Rows[len(t.Rows)-1]
+				if err := b.spend(0, len(t.Columns)-len(*day), 0); err != nil {
+					return err
+				}
 				*day = append(*day, make([]string, len(t.Columns)-len(*day))...)
 				(*day)[c] = Cell(row, rate)
 			}
@@ -235,4 +257,5 @@ func (t *Table) pivotCurrencies() {
 	case len(t.distinctValues(code)) > 1:
 		t.Columns[code] += " of the row"
 	}
+	return nil
 }

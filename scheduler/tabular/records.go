@@ -1,0 +1,82 @@
+package tabular
+
+import (
+	"encoding/csv"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// csvDialect says how text splits into records.
+type csvDialect struct {
+	sep       rune
+	comments  bool // Lines that begin with # are skipped.
+	trimSpace bool
+}
+
+// readRecords appends the records of CSV to the table's rows, except for blank ones and those that skip
+// reports. After an error, the table has the rows before it.
+func (t *Table) readRecords(text string, d csvDialect, b budget, skip func(row []string) bool) error {
+	if line, wide := findWideLine(text, d); wide {
+		return workload.Errorf(workload.Invalid, "%s:%d: the line has more than %d columns", t.Name, line, maxLineFields).
+			Hint("check that the file is a table, with one row on each line")
+	}
+	r := csv.NewReader(strings.NewReader(text))
+	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = d.sep, -1, d.trimSpace
+	if d.comments {
+		r.Comment = '#'
+	}
+	for {
+		row, err := r.Read()
+		broken, isBroken := errors.AsType[*csv.ParseError](err)
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case isBroken:
+			return workload.Errorf(workload.Invalid, "%s:%d: %w", t.Name, broken.Line, broken.Err).Hint("put a field with a quote in quotes, and double the quote")
+		case err != nil:
+			return workload.Errorf(workload.Invalid, "%s: %w", t.Name, err)
+		case allBlank(row) || (skip != nil && skip(row)):
+			continue
+		}
+		if err := b.spendRow(row); err != nil {
+			return t.limitError(err)
+		}
+		line, _ := r.FieldPos(0)
+		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, line)
+	}
+}
+
+// findWideLine counts the fields of each record, because the CSV library splits a record before anybody can
+// count them.
+func findWideLine(text string, d csvDialect) (number int, found bool) {
+	separators, quoted := 0, false
+	for line := range strings.Lines(text) {
+		number++
+		if !quoted {
+			separators = 0
+			if d.comments && line[0] == '#' {
+				continue
+			}
+		}
+		for more := true; more; {
+			var part string
+			part, line, more = strings.Cut(line, `"`)
+			if !quoted {
+				separators += strings.Count(part, string(d.sep))
+			}
+			quoted = quoted != more
+		}
+		if separators >= maxLineFields {
+			return number, true
+		}
+	}
+	return 0, false
+}
+
+// limitError names the table's file in the error of a budget.
+func (t *Table) limitError(err error) error {
+	return workload.Errorf(workload.Invalid, "%s %w", t.Name, err)
+}
