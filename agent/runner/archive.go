@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -80,7 +81,7 @@ func Pack(w io.Writer, root *os.Root, paths, skip []string) error {
 	for _, name := range skip {
 		done[name] = true
 	}
-	archive := tar.NewWriter(w)
+	archive, grown := tar.NewWriter(w), &expansion{seen: map[uint64]bool{}}
 	err := walk(root, paths, func(name string, isDir bool) error {
 		if done[name] {
 			return nil
@@ -89,7 +90,7 @@ func Pack(w io.Writer, root *os.Root, paths, skip []string) error {
 		if isDir {
 			return archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name})
 		}
-		return packFile(archive, root, name)
+		return packFile(archive, root, name, grown)
 	})
 	if err != nil {
 		return err
@@ -97,7 +98,32 @@ func Pack(w io.Writer, root *os.Root, paths, skip []string) error {
 	return archive.Close()
 }
 
-func packFile(archive *tar.Writer, root *os.Root, name string) error {
+// An archive may be maxExpansion times what its files take on disk, and freeExpansion more. Holes and hard
+// links cost the sender nothing, and would fill the receiver's disk.
+const (
+	maxExpansion  = 10
+	freeExpansion = 1 << 30
+)
+
+// expansion compares an archive's size with the disk that its files take.
+type expansion struct {
+	seen           map[uint64]bool // The key is the inode.
+	packed, stored int64
+}
+
+func (e *expansion) add(name string, info fs.FileInfo) error {
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok && !e.seen[stat.Ino] {
+		e.seen[stat.Ino] = true
+		e.stored += stat.Blocks * 512
+	}
+	if info.Size() > maxExpansion*e.stored+freeExpansion-e.packed {
+		return fmt.Errorf("with %q, holes or hard links make the checkpoint more than %d times what it takes on disk: write plain files, or use a shared directory", name, maxExpansion)
+	}
+	e.packed += info.Size()
+	return nil
+}
+
+func packFile(archive *tar.Writer, root *os.Root, name string, grown *expansion) error {
 	f, err := root.OpenFile(name, os.O_RDONLY|unix.O_NONBLOCK|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return err
@@ -105,6 +131,9 @@ func packFile(archive *tar.Writer, root *os.Root, name string) error {
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
+		return err
+	}
+	if err := grown.add(name, info); err != nil {
 		return err
 	}
 	if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: info.Size(), Mode: int64(info.Mode().Perm())}); err != nil {

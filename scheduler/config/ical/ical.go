@@ -25,6 +25,11 @@ const (
 	maxEntries = 1000
 	// maxSteps bounds the walk through the repetitions of all events.
 	maxSteps = 200_000
+	// barrenSteps is the charge for a rule without a further day, which the library seeks until the year 9999.
+	barrenSteps = maxSteps / 4
+	// maxTimesOfDay and maxRuleBytes bound one rule. The library lists all times of a year before it returns one.
+	maxTimesOfDay = 96
+	maxRuleBytes  = 2000
 )
 
 // Entry is a day, a range of days, or a day with hours, and the event that it comes from.
@@ -130,6 +135,9 @@ func (r *reader) event(e *ics.VEvent) error {
 	if e.GetProperty("RECURRENCE-ID") == nil {
 		skipped = append(skipped, r.moved[text(e, ics.ComponentPropertyUniqueId)]...)
 	}
+	if err := r.step(len(skipped)); err != nil {
+		return err
+	}
 	skips := map[int64]bool{}
 	for _, t := range skipped {
 		skips[t.Unix()] = true
@@ -184,33 +192,62 @@ func (r *reader) repetitions(e *ics.VEvent, start time.Time) ([]time.Time, error
 	end = end.AddDate(0, 0, 2)
 	var out []time.Time
 	for _, p := range e.GetProperties(ics.ComponentPropertyRrule) {
-		option, err := rrule.StrToROptionInLocation(p.Value, start.Location())
+		option, err := parseRule(p.Value, start)
 		if err != nil {
-			return nil, fmt.Errorf("RRULE: %w", err)
+			return nil, err
 		}
-		if option.Freq > rrule.DAILY {
-			return nil, errors.New("RRULE repeats more often than daily: write such hours as a window")
+		// The loop below ends the rule, so that the library ends only a rule that has no further day.
+		count, until := option.Count, end
+		if !option.Until.IsZero() && option.Until.Before(end) {
+			until = option.Until
 		}
-		option.Dtstart = start
-		if option.Until.IsZero() || option.Until.After(end) {
-			option.Until = end
-		}
+		option.Count, option.Until = 0, time.Date(9999, time.December, 31, 0, 0, 0, 0, time.UTC)
 		rule, err := rrule.NewRRule(*option)
 		if err != nil {
 			return nil, fmt.Errorf("RRULE: %w", err)
 		}
-		for next := rule.Iterator(); ; r.steps++ {
+		next := rule.Iterator()
+		for n := 0; count <= 0 || n < count; n++ {
 			t, more := next()
 			if !more {
+				r.steps += barrenSteps
+			}
+			if err := r.step(1); err != nil {
+				return nil, err
+			}
+			if !more || t.After(until) {
 				break
 			}
 			out = append(out, t)
-			if r.steps > maxSteps {
-				return nil, fmt.Errorf("the events repeat more than %d times", maxSteps)
-			}
 		}
 	}
 	return out, nil
+}
+
+func parseRule(text string, start time.Time) (*rrule.ROption, error) {
+	if len(text) > maxRuleBytes {
+		return nil, fmt.Errorf("RRULE is longer than %d bytes", maxRuleBytes)
+	}
+	option, err := rrule.StrToROptionInLocation(text, start.Location())
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("RRULE: %w", err)
+	case option.Freq > rrule.DAILY:
+		return nil, errors.New("RRULE repeats more often than daily: write such hours as a window")
+	case max(len(option.Byhour), 1)*max(len(option.Byminute), 1)*max(len(option.Bysecond), 1) > maxTimesOfDay:
+		return nil, fmt.Errorf("RRULE repeats more than %d times a day: write such hours as a window", maxTimesOfDay)
+	}
+	option.Dtstart = start
+	return option, nil
+}
+
+// step counts work on repetitions, and refuses a file that needs too much.
+func (r *reader) step(n int) error {
+	r.steps += n
+	if r.steps > maxSteps {
+		return fmt.Errorf("the events repeat more than %d times, or by rules that name no day", maxSteps)
+	}
+	return nil
 }
 
 // add enters one occurrence. Its hours are rounded outwards to the minute.
