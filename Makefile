@@ -69,6 +69,7 @@ race: deps
 # are cut and slow. People give ORDERS runs of orders to a cluster whose policy store
 # fails, after as many seeds of the same in virtual time as SEEDS. ENDS jobs of two
 # nodes are cancelled, crash, reach their limit, are preempted or lose a node.
+# A thousand emulated miners live through a day of price dips, grid calls and faults.
 SEEDS ?= 10000
 SCHEDULES ?= 50000
 WINDOWS ?= 200
@@ -88,6 +89,7 @@ faults: deps
 	play ./scheduler/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
 	play ./scheduler/alarms -run 'EveryAlarm' -args -schedules 1000 || failed=1; \
 	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
+	play ./agent -run 'TestHallCampaign$$' -args -hall-day || failed=1; \
 	play ./agent/runner -run '^TestF7' -args -adopt.workloads 64 -adopt.restarts 200 || failed=1; \
 	TMPDIR=/tmp play ./test/e2e -run 'TestLeaderKilled$$|TestHistoryKeepsItsPromises$$|TestLostDisks$$|TestDiskHang$$|TestCutLinks$$|TestCrashPoints$$|TestOrdersStand$$|TestEndsOfJobs$$' -args -ends $(ENDS) -ends-clusters 4 -orders $(ORDERS) $(if $(filter 0,$(shell id -u)),-cuts) -kills $(KILLS) -stops $(KILLS) -rounds $(ROUNDS) -hangs $(HANGS) -crashes $(CRASHES) || failed=1; \
 	if [ $$failed = 0 ]; then echo "faults: every campaign passed"; else echo "faults: a campaign failed; look for FAIL above"; exit 1; fi
