@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/leader"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
@@ -94,9 +95,25 @@ func (p *play) recordRound(r *planner.Round, plan *state.Plan) {
 	base := *plan.Baseline
 	base.Gain, base.Compared = r.Gain(), true
 	plan.Baseline = &base
+	if p.targetsStand(r) {
+		return
+	}
 	if c, due := leader.Targets(r.Board.View, r, p.now); due {
 		p.do(c)
 	}
+}
+
+// targetsStand reports whether every target is slack, at no cost and at the share that the log has for today.
+// Pricing such targets again would take as long as all rounds together.
+func (p *play) targetsStand(r *planner.Round) bool {
+	const slack = string(decide.TargetNotBinding)
+	for _, t := range r.Targets() {
+		logged := p.s.Targets[t.Name].Now
+		if logged == nil || t.Code != slack || logged.Code != slack || logged.Reached != t.Actual || p.now >= logged.Ends {
+			return false
+		}
+	}
+	return true
 }
 
 // recordBaseline logs the baseline of a round whose plan has changed nothing.

@@ -51,3 +51,17 @@ func TestFiguresFollowTheUse(t *testing.T) {
 		t.Errorf("capped %+v", s)
 	}
 }
+
+func TestWeakDeviceMinesLessAtFullDraw(t *testing.T) {
+	d := New(Config{Name: "a1", Models: []Model{{Name: "S21", Kind: workload.ASIC, Count: 1, Weak: &Weakness{Pace: 750_000, Since: 5, Note: "weak"}}}})
+	found, err := d.Discover(t.Context())
+	if err != nil || found[0].Health != workload.Degraded {
+		t.Fatalf("got %+v and %v, want a degraded device", found, err)
+	}
+	d.SetUse(found[0].UUID, device.Activity{Use: workload.Mining, Hashrate: 4000, Watts: 3500})
+	s, err := d.Sample(t.Context(), found[0].UUID)
+	want := workload.Shortfall{Usual: 4000, Missing: 1000, Since: 5}
+	if err != nil || s.Shortfall != want || s.Hashrate > 3000 || s.Watts < 3480 {
+		t.Errorf("got %+v and %v, want at most 3000 at the full draw, and %+v", s, err, want)
+	}
+}

@@ -26,17 +26,22 @@ type narrator struct {
 }
 
 // jobSeen holds the numbers of the last attempts whose start and end were told.
-type jobSeen struct{ started, ended int }
+type jobSeen struct {
+	started, ended int
+	waits          bool // Its wait for a first start was told.
+}
 
 // newNarrator returns a narrator that tells what happens after a view.
 func newNarrator(v *state.View) *narrator {
 	n := &narrator{uses: map[workload.DeviceID]workload.Use{}, jobs: map[workload.JobID]jobSeen{}, nextJob: v.NextJob, replicas: map[workload.ServiceID]int{}}
 	for id, d := range v.Devices.Refs() {
-		n.uses[id] = d.Assigned
+		if !undecided(d) {
+			n.uses[id] = d.Assigned
+		}
 	}
 	for id, j := range v.Jobs.Refs() {
 		if a, _ := j.Current(); !j.Phase.Final() {
-			n.jobs[id] = jobSeen{a.Number, a.Number}
+			n.jobs[id] = jobSeen{started: a.Number, ended: a.Number, waits: true}
 		}
 	}
 	for id, svc := range v.Services {
@@ -50,7 +55,7 @@ func (n *narrator) news(v *state.View, requests int64) []string {
 	for ; n.nextJob < v.NextJob; n.nextJob++ {
 		n.jobs[n.nextJob] = jobSeen{}
 	}
-	return slices.Concat(n.jobEnds(v), n.jobStarts(v), n.serviceNews(v, requests), n.deviceNews(v))
+	return slices.Concat(n.jobEnds(v), n.jobStarts(v), n.jobWaits(v), n.serviceNews(v, requests), n.deviceNews(v))
 }
 
 func (n *narrator) jobEnds(v *state.View) (lines []string) {
@@ -115,6 +120,20 @@ func (n *narrator) jobStarts(v *state.View) (lines []string) {
 		} else {
 			lines = append(lines, fmt.Sprintf("Job %s starts on %s.", j.Spec.Name, gpus))
 		}
+	}
+	return lines
+}
+
+// jobWaits tells once why a new job has not started.
+func (n *narrator) jobWaits(v *state.View) (lines []string) {
+	for _, id := range slices.Sorted(maps.Keys(n.jobs)) {
+		j, seen := v.Jobs.At(id), n.jobs[id]
+		if seen.waits || len(j.Attempts) > 0 || j.Reason.Code == workload.CodeNew {
+			continue
+		}
+		seen.waits = true
+		n.jobs[id] = seen
+		lines = append(lines, fmt.Sprintf("Job %s waits: %s.", j.Spec.Name, j.Reason.Verdict()))
 	}
 	return lines
 }
@@ -190,8 +209,7 @@ func (n *narrator) deviceNews(v *state.View) (lines []string) {
 	var order []move
 	for _, id := range v.DeviceIDs() {
 		d, was := v.Devices.Ref(id), n.uses[id]
-		undecided := d.Use.Kind == workload.Parked && (d.Reason.Code == workload.CodeFreed || d.Reason.Code == workload.CodePreempted)
-		if !d.Settled() || switching[d.Epoch] || undecided {
+		if !d.Settled() || switching[d.Epoch] || undecided(d) {
 			continue
 		}
 		n.uses[id] = d.Use
@@ -214,6 +232,12 @@ func (n *narrator) deviceNews(v *state.View) (lines []string) {
 		lines = append(lines, m.sentence(v, moved[m]))
 	}
 	return lines
+}
+
+// undecided reports whether a device has left a job, and is parked only until the next round.
+func undecided(d *state.Device) bool {
+	left := []workload.Code{workload.CodeFreed, workload.CodePreempted, workload.CodeCancelled}
+	return d.Assigned.Kind == workload.Parked && slices.Contains(left, d.Reason.Code)
 }
 
 func (m move) sentence(v *state.View, devices []*state.Device) string {

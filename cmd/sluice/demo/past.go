@@ -66,11 +66,18 @@ func readPrices(ctx context.Context, policy *config.Set, now workload.Instant) (
 func (s script) pastJobs(policy *config.Set, from workload.Instant) ([]replay.Job, error) {
 	var jobs []replay.Job
 	for _, a := range s.arrivals(from, s.opening) {
+		if a.standing && a.due >= from+day {
+			continue
+		}
 		_, spec, err := a.document()
 		if err != nil {
 			return nil, err
 		}
-		work := policy.Profile(a.model).Training.Speed.Of(int64(a.lasts), workload.Down)
+		lasts := a.lasts
+		if !a.standing { // The opening would cancel a job that still runs.
+			lasts = min(lasts, s.opening.Sub(a.due)-time.Minute)
+		}
+		work := policy.Profile(a.model).Training.Speed.Of(int64(lasts), workload.Down)
 		jobs = append(jobs, replay.Job{At: a.due, Spec: spec, Work: time.Duration(work)})
 	}
 	return jobs, nil

@@ -57,13 +57,16 @@ type dailyJob struct {
 	model        workload.ModelName
 	bid          string // It is in USD for an hour of an RTX 4090.
 	optional     bool   // Some days go without it.
+	standing     bool   // It outlasts the past, which therefore submits it once.
 }
 
-// The story opens at 10:00, and an hour takes 15 s. Every job is done by the next opening hour.
+// The story opens at 10:00, and an hour takes 15 s.
 var dailyJobs = []dailyJob{
-	{at: 2 * time.Hour, lasts: 7*time.Hour + 50*time.Minute, name: "sweep", tenant: "research", gpus: 4, model: rtx4090.Name, bid: "0.25"},
+	{at: 2 * time.Hour, lasts: 8*time.Hour + 15*time.Minute, name: "sweep", tenant: "research", gpus: 4, model: rtx4090.Name, bid: "0.25"},
 	{at: 5 * time.Hour, lasts: 2 * time.Hour, name: "distil", tenant: "product", gpus: 4, model: rtx5090.Name, bid: "0.50", optional: true},
 	{at: 10 * time.Hour, lasts: 10*time.Hour + 30*time.Minute, name: "embed", tenant: "product", gpus: 4, model: rtx4090.Name, bid: "0.30"},
+	// This job bids less than mining earns, so it runs only while the target needs it.
+	{at: 10 * time.Hour, lasts: 1000 * time.Hour, name: "backfill", tenant: "research", gpus: 4, model: rtx4090.Name, bid: "0.03", standing: true},
 	{at: 10*time.Hour + 30*time.Minute, lasts: 4*time.Hour + 45*time.Minute, name: "fine-tune", tenant: "research", gpus: 4, model: rtx5090.Name, bid: "0.35"},
 	{at: 12*time.Hour + 15*time.Minute, lasts: 45 * time.Minute, name: "release-test", tenant: "product", gpus: 8, model: rtx5090.Name, bid: "0.90", optional: true},
 	{at: 20 * time.Hour, lasts: 6*time.Hour + 30*time.Minute, name: "pretrain", tenant: "research", gpus: 8, model: rtx5090.Name, bid: "0.32", optional: true},

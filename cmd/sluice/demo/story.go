@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -65,6 +66,9 @@ func (d *cluster) isNew() bool {
 
 // seedPast lets the planner play the weeks before the opening, and makes them the server's log.
 func (d *cluster) seedPast(ctx context.Context, conf scheduler.Config) error {
+	// The play makes much garbage and keeps little. Its memory goes back to the system afterwards.
+	defer debug.FreeOSMemory()
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	docs, err := d.buildPolicy()
 	if err != nil {
 		return err
