@@ -19,12 +19,12 @@ $(BIN)/staticcheck: test/tools/checks/go.sum
 .DEFAULT_GOAL = run
 .PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots reference generate lint
 
-## run: build and start a small cluster in this terminal (needs Go alone)
+## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
 	@exec ./sluice dev $(ARGS)
 
 build:
-	@$(PRIVATE) $(GO) build -o sluice ./cmd/sluice && CGO_ENABLED=0 $(GO) build -o sluice-slurm ./cmd/sluice-slurm
+	@$(PRIVATE) export GO="$(GO)" && test/tools/build sluice && CGO_ENABLED=0 test/tools/build sluice-slurm
 
 ## packages: what a release is published as, into dist/: debs, an image, checksums, lists of parts
 packages:
