@@ -35,11 +35,21 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 		arrays = &folds{indices: &o.indices, first: map[fold]*sluicev1.Job{}}
 	}
 	chosen := selectJobs(v, req, resolveSweepNames(v, r, req.GetIds()), workload.JobID(after))
-	for _, p := range chosen.page {
-		if !arrays.merge(p.job) {
-			m.Jobs = append(m.Jobs, o.listedJob(r, v, *p.job, req))
-			arrays.begin(p.job, m.Jobs[len(m.Jobs)-1])
+	size := listSize{paged: req.GetPaged() || req.GetLimit() > 0, jobs: len(chosen.page)}
+	for i, p := range chosen.page {
+		if arrays.merge(p.job) {
+			continue
 		}
+		if size.full() {
+			chosen.page, chosen.more = chosen.page[:i], true
+			break
+		}
+		listed := o.listedJob(r, v, *p.job, req)
+		if err := size.add(ctx, listed); err != nil {
+			return nil, err
+		}
+		m.Jobs = append(m.Jobs, listed)
+		arrays.begin(p.job, listed)
 	}
 	o.renewReasons(v, m.Jobs)
 	if req.GetLimit() > 0 {
