@@ -31,7 +31,7 @@ func TestManualPages(t *testing.T) {
 		return newRoot(&command.App{In: strings.NewReader(""), Printer: output.Printer{Out: io.Discard, Err: io.Discard, Env: func(string) string { return "" }}})
 	}
 	root := tree()
-	root.Long += "\n\nThe guides and references are Markdown files. Their index is\n/usr/share/doc/sluice/docs/README.md."
+	root.Long += "\n\n" + serversHelp + "\n\n" + exitHelp + "\n\nThe guides and references are Markdown files. Their index is\n/usr/share/doc/sluice/docs/README.md."
 	eachVerb(root, func(cmd *cobra.Command) {
 		if cmd.Long == "" {
 			cmd.Long = cmd.Short + "."

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/doctorcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/feedcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
+	"github.com/sluice-project/sluice/cmd/sluice/guide"
 	"github.com/sluice-project/sluice/cmd/sluice/jobcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/minercmd"
 	"github.com/sluice-project/sluice/cmd/sluice/nodecmd"
@@ -34,49 +35,40 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/statuscmd"
 )
 
-const exitHelp = `Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 conflict, 5 not allowed,
-6 unreachable, no leader or timeout, 7 invalid, 8 accepted but not placeable now,
-9 changes found (with --exit-code), 130 interrupted. "job wait" gives the job's own.`
+const introduction = `Sluice schedules the GPUs and ASICs of a data centre. Minute by minute it gives
+each device the use that pays best: mining, an AI job or rest.
 
-// verbs lists what `sluice` can do, in the order in which help shows it. A new
-// noun needs its package and one line here.
-var verbs = []func(*command.App) *cobra.Command{
-	statuscmd.Command,
-	jobcmd.RunCommand,
-	jobcmd.Command,
-	servicecmd.Command,
-	slurmcmd.Command,
-	gpucmd.Command,
-	sitecmd.Command,
-	nodecmd.Command,
-	statuscmd.IncidentCommand,
-	statuscmd.ExplainCommand,
-	policycmd.Command,
-	policycmd.PlanCommand,
-	policycmd.TargetCommand,
-	reportcmd.Command,
-	reportcmd.PaymentCommand,
-	reportcmd.WalletCommand,
-	reportcmd.LedgerCommand,
-	reportcmd.AuditCommand,
-	feedcmd.Command,
-	accesscmd.LoginCommand,
-	accesscmd.LogoutCommand,
-	accesscmd.TokenCommand,
-	accesscmd.SecretCommand,
-	clustercmd.Command,
-	doctorcmd.Command,
-	demo.Command,
-	policycmd.ExampleCommand,
-	servercmd.Command,
-	servercmd.NotifyCommand,
-	agentcmd.Command,
-	simcmd.Command,
-	simcmd.DecideCommand,
-	minercmd.Command,
-	minercmd.PoolCommand,
-	minercmd.PracticeCommand,
-	versionVerb,
+First steps:
+  sluice dev           Watch a simulated fleet; it needs no hardware
+  sluice status        See what the fleet does and earns
+  sluice VERB --help   Read about one verb`
+
+const serversHelp = `Servers are found by --addr, SLUICE_ADDR, the context file
+$XDG_CONFIG_HOME/sluice/config.yaml, or 127.0.0.1:7070, in this order.
+SLUICE_CACERT names the file with the servers' CA, and SLUICE_TOKEN or
+SLUICE_TOKEN_FILE the token.`
+
+const exitHelp = `Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 conflict, 5 not allowed,
+6 unreachable, no leader or timeout, 7 invalid, 8 accepted but not placeable
+now, 9 changes found (with --exit-code), 130 interrupted. "job wait" gives the
+job's own.`
+
+type verb = func(*command.App) *cobra.Command
+
+// errands lists what `sluice` can do, in the order in which help shows it. A new
+// noun needs its package and one entry here.
+var errands = []struct {
+	title string
+	verbs []verb
+}{
+	{"See what the fleet does:", []verb{statuscmd.Command, gpucmd.Command, statuscmd.ExplainCommand, statuscmd.IncidentCommand, doctorcmd.Command}},
+	{"Run AI jobs:", []verb{jobcmd.RunCommand, jobcmd.Command, servicecmd.Command, slurmcmd.Command}},
+	{"Steer power and policy:", []verb{sitecmd.Command, nodecmd.Command, policycmd.TargetCommand, policycmd.Command, policycmd.PlanCommand}},
+	{"Follow the money:", []verb{reportcmd.Command, reportcmd.PaymentCommand, reportcmd.WalletCommand, reportcmd.LedgerCommand, reportcmd.AuditCommand}},
+	{"Try things out:", []verb{demo.Command, simcmd.Command, policycmd.ExampleCommand, feedcmd.Command, minercmd.PoolCommand}},
+	{"Log in and share access:", []verb{accesscmd.LoginCommand, accesscmd.LogoutCommand, accesscmd.TokenCommand, accesscmd.SecretCommand}},
+	{"Set up a cluster:", []verb{clustercmd.Command, servercmd.Command, agentcmd.Command, servercmd.NotifyCommand}},
+	{"For developers:", []verb{simcmd.DecideCommand, minercmd.Command, minercmd.PracticeCommand}},
 }
 
 func run(args []string, in io.Reader, out, errOut io.Writer) int {
@@ -100,21 +92,14 @@ func run(args []string, in io.Reader, out, errOut io.Writer) int {
 
 // execute runs one command line and returns its exit code.
 func execute(ctx context.Context, a *command.App, args []string) int {
-	root := newRoot(a)
-	root.SetArgs(args)
-	return a.Finish(ctx, root.ExecuteContext(ctx))
+	return a.Finish(ctx, guide.Execute(ctx, a, newRoot(a), args))
 }
 
 func newRoot(a *command.App) *cobra.Command {
 	root := &cobra.Command{
-		Use:   "sluice",
-		Short: "Give every GPU and ASIC the use that pays best: mining, training or rest",
-		Long: "Sluice directs the power and silicon of a data centre to whatever pays best,\n" +
-			"minute by minute, between cryptocurrency mining and AI training.\n\n" +
-			"Servers are found by --addr, SLUICE_ADDR, the context file\n" +
-			"$XDG_CONFIG_HOME/sluice/config.yaml, or 127.0.0.1:7070, in this order;\n" +
-			"SLUICE_CACERT names the file with the servers' CA, SLUICE_TOKEN or\n" +
-			"SLUICE_TOKEN_FILE the token.\n\n" + exitHelp,
+		Use:           "sluice",
+		Short:         "Give every GPU and ASIC the use that pays best: mining, an AI job or rest",
+		Long:          introduction,
 		Version:       release.Version(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -129,10 +114,15 @@ func newRoot(a *command.App) *cobra.Command {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return command.FlagError(cmd, err) })
-	root.CompletionOptions.SetDefaultShellCompDirective(cobra.ShellCompDirectiveNoFileComp)
-	for _, verb := range verbs {
-		root.AddCommand(verb(a))
+	for _, errand := range errands {
+		root.AddGroup(&cobra.Group{ID: errand.title, Title: errand.title})
+		for _, verb := range errand.verbs {
+			cmd := verb(a)
+			cmd.GroupID = errand.title
+			root.AddCommand(cmd)
+		}
 	}
+	root.AddCommand(versionVerb(a))
+	guide.Install(root, serversHelp+"\n\n"+exitHelp)
 	return root
 }

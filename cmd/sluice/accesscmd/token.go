@@ -8,7 +8,10 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // TokenCommand returns the command `sluice token`, which issues, lists and revokes tokens.
@@ -45,6 +48,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			fmt.Fprintln(a.Out, r.Token)
+			place.WarnIfUnknown(cmd.Context(), a.Err, c, config.Scope{Site: workload.SiteName(site), Hall: workload.HallName(hall)})
 			if bind {
 				return applyRoleBindings(cmd.Context(), a, c, req)
 			}

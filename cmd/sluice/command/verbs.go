@@ -4,10 +4,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/cmd/sluice/output"
 )
 
 // RequireFlag returns a usage error if the value of a required flag is empty.
@@ -55,31 +53,9 @@ func subcommandNames(cmd *cobra.Command) []string {
 	return names
 }
 
-// UnknownVerb returns the usage error for a word that is no subcommand of cmd, and suggests a
-// similar one.
-func UnknownVerb(cmd *cobra.Command, word string) error {
-	known := subcommandNames(cmd)
-	for _, c := range cmd.Commands() {
-		known = append(known, c.Aliases...)
-	}
-	e := cli.Usagef("unknown verb %q for %q", word, cmd.CommandPath())
-	if near := output.Nearest(word, known); near != "" {
-		return e.Hint("did you mean %q?", cmd.CommandPath()+" "+near)
-	}
-	return e.Hint("%s --help lists the verbs", cmd.CommandPath())
-}
-
-// FlagError turns an error in parsing flags into a usage error, and suggests a similar flag.
-func FlagError(cmd *cobra.Command, err error) error {
-	e := cli.Usagef("%v", err).Hint("%s --help", cmd.CommandPath())
-	if name, ok := strings.CutPrefix(err.Error(), "unknown flag: --"); ok {
-		var known []string
-		cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
-		if near := output.Nearest(name, known); near != "" {
-			return e.Hint("did you mean --%s?", near)
-		}
-	}
-	return e
+// UnknownVerb returns the usage error for a word that is no subcommand of cmd. Package guide improves its hint.
+func UnknownVerb(cmd *cobra.Command, word string) *cli.Exit {
+	return cli.Usagef("unknown verb %q for %q", word, cmd.CommandPath()).Hint("%s --help lists the verbs", cmd.CommandPath())
 }
 
 // Arguments returns a validator that requires exactly one positional argument for each of the names.

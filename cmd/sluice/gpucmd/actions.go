@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -23,12 +24,12 @@ func gpuLocateCommand(a *command.App) *cobra.Command {
 			"control a light on GPUs.",
 		Example: "  sluice gpu locate --site bratsk-1 --hall tank --model \"Antminer S21\"",
 		Args:    g.checkArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			action := "locate"
 			if off {
 				action = "dark"
 			}
-			return actOnDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: action}, true)
+			return actOnDevices(cmd.Context(), a, &g, &sluicev1.TendDevicesRequest{Action: action}, true)
 		},
 	}
 	cmd.Flags().BoolVar(&off, "off", false, "switch the light off")
@@ -46,8 +47,8 @@ func gpuRebootCommand(a *command.App) *cobra.Command {
 		Long: "Restart miners on the network. They keep their settings, and mine again within\n" +
 			"minutes. The audit records the author and the reason.",
 		Args: g.checkArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return actOnDevices(cmd.Context(), a, args, g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return actOnDevices(cmd.Context(), a, &g, &sluicev1.TendDevicesRequest{Action: "reboot", Because: because}, yes)
 		},
 	}
 	cmd.Flags().StringVar(&because, "because", "", "why, for the record")
@@ -57,17 +58,17 @@ func gpuRebootCommand(a *command.App) *cobra.Command {
 }
 
 // actOnDevices sends a locate or reboot request for the selected devices, and prints each failure.
-func actOnDevices(ctx context.Context, a *command.App, args []string, sel deviceSelector, req *sluicev1.TendDevicesRequest, confirmed bool) error {
+func actOnDevices(ctx context.Context, a *command.App, g *deviceSelector, req *sluicev1.TendDevicesRequest, confirmed bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	all, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
+	devices, err := g.devices(ctx, place.NewFleet(c))
 	if err != nil {
 		return err
 	}
-	if req.Devices, err = selectDevices(all.GetGpus(), args, sel); err != nil {
-		return err
+	for _, d := range devices {
+		req.Devices = append(req.Devices, d.GetId())
 	}
 	if !confirmed {
 		if err := a.Confirm(ctx, fmt.Sprintf("Restart %s?", display.Count(int64(len(req.Devices)), "device"))); err != nil {

@@ -24,7 +24,7 @@ func gpuForgetCommand(a *command.App) *cobra.Command {
 		Args: checkDeviceOrNodeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, arg := range args {
-				if scopeKindOf(arg) == "node" {
+				if !strings.Contains(arg, "/") {
 					return cli.Usagef("%s is a node", arg).Hint("name its devices, such as %s/3, or: sluice node remove %s", arg, arg)
 				}
 			}

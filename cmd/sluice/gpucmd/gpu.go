@@ -14,15 +14,19 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/doctor"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
 
 // Command returns the command `sluice gpu`.
 func Command(a *command.App) *cobra.Command {
-	var node string
+	var where config.Scope
+	var kind deviceKind
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -34,10 +38,16 @@ func Command(a *command.App) *cobra.Command {
 				return err
 			}
 			var currency string
+			node, known := string(where.Node), place.NewFleet(c)
+			where.Node = "" // The server filters by the node, and checks its name.
 			err = output.WatchList(cmd.Context(), &a.Printer, c, DeviceList(a, &currency), func() ([]*sluicev1.Gpu, error) {
 				resp, err := c.ListGpus(cmd.Context(), &sluicev1.ListGpusRequest{Node: node})
+				if err != nil {
+					return nil, err
+				}
 				currency = resp.GetCurrency()
-				return resp.GetGpus(), err
+				devices := slices.DeleteFunc(resp.GetGpus(), func(d *sluicev1.Gpu) bool { return !kind.includes(d) })
+				return place.Filter(cmd.Context(), known, where, devices, func(d *sluicev1.Gpu) bool { return where.Includes(doctor.DeviceScope(d)) })
 			})
 			if err == nil {
 				warnOfUnusableMiners(cmd.Context(), a, c, node)
@@ -45,10 +55,12 @@ func Command(a *command.App) *cobra.Command {
 			return err
 		},
 	}
-	ls.Flags().StringVar(&node, "node", "", "only those of one node")
+	place.AddDeviceFlags(ls, &where, "only devices")
+	ls.Flags().Var(&kind, "kind", "only devices of this kind")
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
-	return a.WithClientFlags(command.Noun("gpu", "See and steer devices: GPUs and ASICs", append(manualControlCommands(a), ls, gpuReleaseCommand(a), gpuForgetCommand(a))...))
+	verbs := slices.Concat([]*cobra.Command{ls}, manualControlCommands(a), []*cobra.Command{gpuReleaseCommand(a), gpuForgetCommand(a)})
+	return a.WithClientFlags(command.Noun("gpu", "List, park and resume devices: GPUs and ASICs", verbs...))
 }
 
 // warnOfUnusableMiners names, below the list, the miner addresses that agents cannot use. It prints

@@ -1,15 +1,15 @@
 package gpucmd
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
-	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -18,9 +18,9 @@ import (
 func manualControlCommands(a *command.App) []*cobra.Command {
 	return []*cobra.Command{
 		gpuOverrideCommand(a, "park", "use: "+string(config.OverridePark), "Park devices, even if they would earn money"),
-		gpuOverrideCommand(a, "mine", "use: "+string(config.OverrideMine), "End the jobs on devices and start no others; the devices mine, or rest if mining does not pay"),
-		gpuOverrideCommand(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they train, or rest until a job fits"),
-		gpuOverrideCommand(a, "pin", "freeze: true", "Keep devices at their present use; a job runs to its end, and nothing follows it"),
+		gpuOverrideCommand(a, "mine", "use: "+string(config.OverrideMine), "Keep jobs off devices: they mine, or park if mining does not pay"),
+		gpuOverrideCommand(a, "train", "use: "+string(config.OverrideTrain), "Keep mining off devices: they run jobs, or park until one fits"),
+		gpuOverrideCommand(a, "pin", "freeze: true", "Keep devices at their present use; nothing follows a job that ends"),
 		gpuResumeCommand(a), gpuLocateCommand(a), gpuRebootCommand(a),
 	}
 }
@@ -29,35 +29,57 @@ func manualControlCommands(a *command.App) []*cobra.Command {
 func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Command {
 	var o policycmd.OverrideFlags
 	var g deviceSelector
+	var inAdvance bool
+	stopsJobs := verb == "park" || verb == "mine"
 	cmd := &cobra.Command{
 		Use:   verb + " [DEVICE|NODE...]",
 		Short: summary,
-		Long:  summary + ".\n\nThe order lasts until --for has passed or \"sluice gpu resume\"; a later order for the same\ndevice or node replaces it. \"sluice explain gpu\" names it with its reason.",
-		Args:  g.checkArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if verb == "park" || verb == "mine" {
-				c, err := a.Connect()
-				if err != nil {
-					return err
-				}
-				if WarnOfStoppedJobs(cmd.Context(), a, c, func(d *sluicev1.Gpu) bool { return g.matches(args, d) }) {
-					fmt.Fprintln(a.Err, "note: sluice node drain lets jobs run to their end instead")
-				}
+		Long: summary + ".\n\n" +
+			"The override lasts until --for has passed or you run \"sluice gpu resume\". A later\n" +
+			"one for the same devices replaces it. \"sluice explain gpu\" shows its reason.\n" +
+			"--hall and --rack need the places above them only where the name is not unique.",
+		Example: "  sluice gpu " + verb + " n07/3 --reason \"fan swap\"\n  sluice gpu " + verb + " --hall air --rack r1 --for 2h",
+		Args:    g.checkArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx := cmd.Context()
+			c, err := a.Connect()
+			if err != nil {
+				return err
 			}
-			if len(args) == 0 {
-				return policycmd.ApplyOverrides(cmd.Context(), a, verb, []policycmd.Override{{Name: g.overrideName(), Rule: g.renderScope() + "\n" + rule + "\n"}}, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
+			fleet := place.NewFleet(c)
+			if err := g.checkOrder(ctx, fleet, inAdvance); err != nil {
+				return err
+			}
+			if stopsJobs && WarnOfStoppedJobs(ctx, a, c, fleet, g.includes) {
+				fmt.Fprintln(a.Err, "note: sluice node drain lets jobs run to their end instead")
 			}
 			var overrides []policycmd.Override
-			for _, arg := range args {
-				overrides = append(overrides, policycmd.Override{Name: overrideName(arg), Rule: fmt.Sprintf("scope: {%s: %s}\n%s\n", scopeKindOf(arg), arg, rule)})
+			for _, s := range g.scopes {
+				overrides = append(overrides, policycmd.Override{Name: overrideName(s), Rule: policycmd.RenderScope(s) + rule + "\n"})
 			}
-			return policycmd.ApplyOverrides(cmd.Context(), a, verb, overrides, o, strings.ToUpper(verb[:1])+verb[1:]+" "+strings.Join(args, ", ")+"?")
+			return policycmd.ApplyOverrides(ctx, a, verb, overrides, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
 		},
+	}
+	if stopsJobs {
+		cmd.Long += "\n\nRunning jobs save a checkpoint and leave these devices."
 	}
 	o.Add(cmd, "resume")
 	o.AddFlags(cmd)
 	g.addFlags(cmd)
+	cmd.Flags().BoolVar(&inAdvance, "in-advance", false, "accept a device, node or rack that has not joined yet")
 	return cmd
+}
+
+// checkOrder completes the selection of an order, and checks it against the fleet.
+func (g *deviceSelector) checkOrder(ctx context.Context, fleet *place.Fleet, inAdvance bool) error {
+	check := g.resolve
+	if inAdvance {
+		check = g.complete
+	}
+	if err := check(ctx, fleet); err != nil {
+		return err
+	}
+	return g.checkKind(ctx, fleet)
 }
 
 func gpuResumeCommand(a *command.App) *cobra.Command {
@@ -67,15 +89,25 @@ func gpuResumeCommand(a *command.App) *cobra.Command {
 		Use:   "resume [DEVICE|NODE...]",
 		Short: "Return devices to Sluice's control after park, mine, train or pin",
 		Args:  g.checkArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return policycmd.RemoveOverrides(cmd.Context(), a, []string{g.overrideName()}, o, "Resume "+g.String()+"?")
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx := cmd.Context()
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			fleet := place.NewFleet(c)
+			if err := g.checkOrder(ctx, fleet, true); err != nil { // An Override may outlive its devices.
+				return err
 			}
 			var names []string
-			for _, arg := range args {
-				names = append(names, overrideName(arg))
+			for _, s := range g.scopes {
+				names = append(names, overrideName(s))
 			}
-			return policycmd.RemoveOverrides(cmd.Context(), a, names, o, "Resume "+strings.Join(args, ", ")+"?")
+			err = policycmd.RemoveOverrides(ctx, a, names, o, "Resume "+g.String()+"?")
+			if workload.KindOf(err) == workload.NotFound {
+				return policycmd.ExplainMissingOverride(ctx, c, fleet, g.scopes, resumption, err)
+			}
+			return err
 		},
 	}
 	o.AddFlags(cmd)
@@ -83,32 +115,4 @@ func gpuResumeCommand(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// checkDeviceOrNodeArgs checks arguments such as n07/3 and n07 before they become part
-// of a document.
-func checkDeviceOrNodeArgs(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return cli.Usagef("%s: DEVICE|NODE is missing", cmd.CommandPath()).Hint("%s; such as n07/3, or n07 for all its devices", cmd.UseLine())
-	}
-	for _, arg := range args {
-		node, slot := arg, 0
-		if scopeKindOf(arg) == "device" {
-			node, slot = string(workload.DeviceID(arg).Node()), workload.DeviceID(arg).Slot()
-		}
-		if !workload.ValidName(node) || slot < 0 {
-			return cli.Usagef("%q is neither a device such as n07/3 nor a node such as n07", arg).Hint("sluice gpu list")
-		}
-	}
-	return nil
-}
-
-func scopeKindOf(arg string) string {
-	if strings.Contains(arg, "/") {
-		return "device"
-	}
-	return "node"
-}
-
-// overrideName returns the name of the Override for a device or node.
-func overrideName(arg string) string {
-	return scopeKindOf(arg) + "-" + strings.ReplaceAll(arg, "/", "-")
-}
+var resumption = policycmd.Resumption{Command: "sluice gpu resume", Missing: "has no override of its own", NameOf: overrideName}

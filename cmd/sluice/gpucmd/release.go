@@ -12,40 +12,44 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
-	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/doctor"
 	"github.com/sluice-project/sluice/workload"
 )
 
 func gpuReleaseCommand(a *command.App) *cobra.Command {
 	var because string
 	var yes bool
+	var g deviceSelector
 	cmd := &cobra.Command{
-		Use:   "release DEVICE|NODE...",
+		Use:   "release [DEVICE|NODE...]",
 		Short: "Return devices to work after a repair",
-		Long: "Report that devices have been serviced. Naming a node releases all its devices\n" +
-			"that wait for service. The node tests each device. A device that passes mines on\n" +
-			"probation for half an hour, and then returns to all work. A device that fails\n" +
-			"keeps waiting. An offline node gets the release when it is back.\n\n" +
+		Long: "Report that devices have been serviced. Naming a node or a place releases all\n" +
+			"its devices that wait for service. The node tests each device. A device that\n" +
+			"passes mines on probation for half an hour, and then returns to all work. A\n" +
+			"device that fails keeps waiting. An offline node gets the release when it is\n" +
+			"back. To end a park, use \"sluice gpu resume\".\n\n" +
 			"The audit records the release, its reason and its author.",
-		Args: checkDeviceOrNodeArgs,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return releaseDevices(cmd.Context(), a, args, because, yes)
+		Args: g.checkArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return releaseDevices(cmd.Context(), a, &g, because, yes)
 		},
 	}
 	cmd.Flags().StringVar(&because, "because", "", "the repair, for the record")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	g.addFlags(cmd)
 	return cmd
 }
 
-func releaseDevices(ctx context.Context, a *command.App, args []string, reason string, confirmed bool) error {
+func releaseDevices(ctx context.Context, a *command.App, g *deviceSelector, reason string, confirmed bool) error {
 	c, err := a.Connect()
 	if err != nil {
 		return err
 	}
-	devices := args
-	if len(args) > 1 || scopeKindOf(args[0]) == "node" {
-		if devices, err = listQuarantinedDevices(ctx, c, args); err != nil {
+	devices := []string{string(g.scopes[0].Device)} // The server checks a single device.
+	if len(g.scopes) > 1 || devices[0] == "" || g.kind != "" {
+		if devices, err = listQuarantinedDevices(ctx, place.NewFleet(c), g); err != nil {
 			return err
 		}
 	}
@@ -71,21 +75,22 @@ func releaseDevices(ctx context.Context, a *command.App, args []string, reason s
 	return errors.Join(failed...)
 }
 
-// listQuarantinedDevices returns the IDs of the quarantined devices among the devices and nodes in args. It fails
-// if an argument matches no quarantined device.
-func listQuarantinedDevices(ctx context.Context, c *client.Client, args []string) ([]string, error) {
-	resp, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
+// listQuarantinedDevices returns the IDs of the selected devices that are in quarantine. It fails if an
+// argument or the place has no such device.
+func listQuarantinedDevices(ctx context.Context, fleet *place.Fleet, g *deviceSelector) (ids []string, err error) {
+	devices, err := g.devices(ctx, fleet)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := selectDevices(resp.GetGpus(), args, deviceSelector{}); err != nil {
-		return nil, err
-	}
-	held := slices.DeleteFunc(resp.GetGpus(), func(g *sluicev1.Gpu) bool { return g.GetHealth() != string(workload.InQuarantine) })
-	for _, arg := range args {
-		if !slices.ContainsFunc(held, func(g *sluicev1.Gpu) bool { return g.GetId() == arg || g.GetNode() == arg }) {
-			return nil, workload.Errorf(workload.Conflict, "%s does not wait for service; nothing was released", arg).Hint("sluice incident list")
+	held := slices.DeleteFunc(devices, func(d *sluicev1.Gpu) bool { return d.GetHealth() != string(workload.InQuarantine) })
+	for _, s := range g.scopes {
+		if !slices.ContainsFunc(held, func(d *sluicev1.Gpu) bool { return s.Includes(doctor.DeviceScope(d)) }) {
+			return nil, workload.Errorf(workload.Conflict, "%s does not wait for service; nothing was released", s.Describe()).
+				Hint("sluice incident list shows what does; sluice gpu resume ends a park")
 		}
 	}
-	return selectDevices(held, args, deviceSelector{})
+	for _, d := range held {
+		ids = append(ids, d.GetId())
+	}
+	return ids, nil
 }

@@ -1,100 +1,184 @@
 package gpucmd
 
 import (
+	"context"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/places"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/doctor"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// deviceSelector selects devices by location and model instead of one by one.
-type deviceSelector struct{ site, hall, model string }
+// deviceSelector selects devices by arguments such as n07/3 and n07, or by the flags of a place.
+type deviceSelector struct {
+	flags config.Scope
+	kind  deviceKind
+	// scopes has one entry for each argument, or one for the flags. checkArgs fills it in.
+	scopes []config.Scope
+}
+
+// deviceKind is the value of --kind. It is empty for all kinds.
+type deviceKind workload.DeviceKind
+
+func (k *deviceKind) String() string { return string(*k) }
+func (*deviceKind) Type() string     { return "gpu|asic" }
+
+func (k *deviceKind) Set(text string) error {
+	kind := workload.DeviceKind(strings.ToLower(text))
+	if kind != workload.GPU && kind != workload.ASIC {
+		return fmt.Errorf("use %s or %s", workload.GPU, workload.ASIC)
+	}
+	*k = deviceKind(kind)
+	return nil
+}
+
+func (k deviceKind) includes(d *sluicev1.Gpu) bool { return k == "" || d.GetKind() == string(k) }
 
 func (g *deviceSelector) addFlags(cmd *cobra.Command) {
-	f := cmd.Flags()
-	f.StringVar(&g.site, "site", "", "all devices of this site")
-	f.StringVar(&g.hall, "hall", "", "all devices of this hall; goes with --site")
-	f.StringVar(&g.model, "model", "", "all devices of this model")
+	place.AddDeviceFlags(cmd, &g.flags, "all devices")
+	cmd.Flags().Var(&g.kind, "kind", "touch no device of the other kind")
 }
 
 // checkArgs checks that a command names its devices either by arguments or by flags.
 func (g *deviceSelector) checkArgs(cmd *cobra.Command, args []string) error {
 	switch {
-	case *g == deviceSelector{}:
+	case g.flags == config.Scope{}:
+		g.scopes = scopesOfArgs(args)
 		return checkDeviceOrNodeArgs(cmd, args)
 	case len(args) > 0:
-		return cli.Usagef("give devices and nodes, or --site, --hall and --model")
-	case g.hall != "" && g.site == "":
-		return cli.Usagef("--hall needs --site: halls of two sites may have one name")
+		return cli.Usagef("give devices and nodes, or --site, --hall, --rack and --model")
+	case g.flags.Node != "" && g.flags != config.Scope{Node: g.flags.Node}:
+		return cli.Usagef("--node goes with no other place or model").Hint("name the node alone, or its devices such as %s/0", g.flags.Node)
+	}
+	g.scopes = []config.Scope{g.flags}
+	return nil
+}
+
+// checkDeviceOrNodeArgs checks arguments such as n07/3 and n07 before they become part
+// of a document.
+func checkDeviceOrNodeArgs(cmd *cobra.Command, args []string) error {
+	places := ""
+	if cmd.Flags().Lookup("rack") != nil {
+		places = "--site, --hall and --rack name a place; "
+	}
+	if len(args) == 0 {
+		return cli.Usagef("%s: DEVICE|NODE is missing", cmd.CommandPath()).Hint("%sn07/3 is a device, and n07 all devices of that node", places)
+	}
+	for i, s := range scopesOfArgs(args) {
+		node, slot := s.Node, 0
+		if s.Device != "" {
+			node, slot = s.Device.Node(), s.Device.Slot()
+		}
+		if !workload.ValidName(string(node)) || slot < 0 {
+			return cli.Usagef("%q is neither a device such as n07/3 nor a node such as n07", args[i]).Hint("%ssluice gpu list shows the devices", places)
+		}
 	}
 	return nil
 }
 
-// String describes the selector for people.
-func (g deviceSelector) String() string {
-	var parts []string
-	for _, p := range []struct{ what, name string }{{"model", g.model}, {"hall", g.hall}, {"site", g.site}} {
-		if p.name != "" {
-			parts = append(parts, p.what+" "+p.name)
+func scopesOfArgs(args []string) []config.Scope {
+	scopes := make([]config.Scope, len(args))
+	for i, arg := range args {
+		if strings.Contains(arg, "/") {
+			scopes[i].Device = workload.DeviceID(arg)
+		} else {
+			scopes[i].Node = workload.NodeID(arg)
 		}
 	}
-	return "all of " + strings.Join(parts, ", ")
+	return scopes
 }
 
-// renderScope returns the selector as the scope of a policy document.
-func (g deviceSelector) renderScope() string {
-	var parts []string
-	for _, p := range []struct{ key, value string }{{"site", g.site}, {"hall", g.hall}, {"model", g.model}} {
-		if p.value != "" {
-			parts = append(parts, p.key+": "+strconv.Quote(p.value))
+// complete adds the site and the hall where the flags leave them out.
+func (g *deviceSelector) complete(ctx context.Context, fleet *place.Fleet) (err error) {
+	g.scopes[0], err = fleet.Complete(ctx, g.scopes[0])
+	return err
+}
+
+// resolve completes the selection, and checks its names.
+func (g *deviceSelector) resolve(ctx context.Context, fleet *place.Fleet) error {
+	if err := g.complete(ctx, fleet); err != nil {
+		return err
+	}
+	return fleet.Check(ctx, g.scopes...)
+}
+
+// String describes the selection for people.
+func (g *deviceSelector) String() string {
+	var names []string
+	for _, s := range g.scopes {
+		if s.Node == "" && s.Device == "" {
+			return "all of " + s.Describe()
+		}
+		names = append(names, string(s.Node)+string(s.Device))
+	}
+	return strings.Join(names, ", ")
+}
+
+// includes reports whether the arguments or the place include a device, whatever its kind.
+func (g *deviceSelector) includes(d *sluicev1.Gpu) bool {
+	device := doctor.DeviceScope(d)
+	return slices.ContainsFunc(g.scopes, func(s config.Scope) bool { return s.Includes(device) })
+}
+
+// devices resolves the selection, and lists its devices.
+func (g *deviceSelector) devices(ctx context.Context, fleet *place.Fleet) ([]*sluicev1.Gpu, error) {
+	all, err := fleet.Devices(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := g.resolve(ctx, fleet); err != nil {
+		return nil, err
+	}
+	selected := slices.DeleteFunc(slices.Clone(all), func(d *sluicev1.Gpu) bool { return !g.includes(d) || !g.kind.includes(d) })
+	if len(selected) == 0 {
+		return nil, workload.Errorf(workload.NotFound, "no device matches %s", g).Hint("sluice gpu list -o wide")
+	}
+	return selected, nil
+}
+
+// checkKind refuses a selection that includes a device which --kind excludes. An Override has no kind, so
+// it would reach that device too.
+func (g *deviceSelector) checkKind(ctx context.Context, fleet *place.Fleet) error {
+	if g.kind == "" {
+		return nil
+	}
+	all, err := fleet.Devices(ctx)
+	for _, d := range all {
+		if g.includes(d) && !g.kind.includes(d) {
+			return workload.Errorf(workload.Conflict, "%s is no %s, and would get this order too", d.GetId(), strings.ToUpper(string(g.kind))).
+				Hint("narrow the order with --model, --hall or --rack")
 		}
 	}
-	return "scope: {" + strings.Join(parts, ", ") + "}"
+	return err
 }
 
-// overrideName returns the name of the Override for the selected devices. Equal selectors get the same
-// name, so a later command replaces the earlier Override.
-func (g deviceSelector) overrideName() string {
+// overrideName returns the name of the Override for a scope. Equal scopes get the same name, so a later
+// command replaces the earlier Override.
+func overrideName(s config.Scope) string {
+	switch {
+	case s.Device != "":
+		return "device-" + strings.ReplaceAll(string(s.Device), "/", "-")
+	case s.Node != "":
+		return "node-" + string(s.Node)
+	}
 	parts := []string{"group"}
-	for _, p := range []string{g.site, g.hall, g.model} {
-		if name := places.Name([]string{strings.ReplaceAll(p, "+", "-plus")}); name != "" {
+	for _, part := range s.Parts() {
+		if name := places.Name([]string{strings.ReplaceAll(part, "+", "-plus")}); name != "" {
 			parts = append(parts, name)
 		}
 	}
 	name := strings.Join(parts, "-")
-	return strings.Trim(name[:min(len(name), 63)], "-")
-}
-
-func (g deviceSelector) matchesFlags(d *sluicev1.Gpu) bool {
-	return (g.site == "" || d.GetSite() == g.site) && (g.hall == "" || d.GetHall() == g.hall) && (g.model == "" || d.GetModel() == g.model)
-}
-
-// matches reports whether args name the device or its node. Without args it reports whether the device
-// has the selected site, hall and model.
-func (g deviceSelector) matches(args []string, d *sluicev1.Gpu) bool {
-	return slices.Contains(args, d.GetId()) || slices.Contains(args, d.GetNode()) || (len(args) == 0 && g.matchesFlags(d))
-}
-
-// selectDevices lists the devices that the arguments or the selector name.
-func selectDevices(list []*sluicev1.Gpu, args []string, g deviceSelector) (out []string, err error) {
-	left := slices.Clone(args)
-	for _, d := range list {
-		if g.matches(args, d) {
-			out = append(out, d.GetId())
-			left = slices.DeleteFunc(left, func(a string) bool { return a == d.GetId() || a == d.GetNode() })
-		}
+	if s.Rack != "" {
+		return policycmd.ShortenName(name)
 	}
-	switch {
-	case len(left) > 0:
-		return nil, workload.Errorf(workload.NotFound, "there is no device or node %s", cli.Clean(strings.Join(left, ", "))).Hint("sluice gpu list")
-	case len(out) == 0:
-		return nil, workload.Errorf(workload.NotFound, "there is no device in %s", cli.Clean(g.String())).Hint("sluice gpu list -o wide")
-	}
-	return out, nil
+	return strings.Trim(name[:min(len(name), policycmd.MaxName)], "-") // Stored Overrides have names that were cut in this way.
 }

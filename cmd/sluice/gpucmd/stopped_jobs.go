@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload/display"
@@ -14,13 +15,13 @@ import (
 // WarnOfStoppedJobs prints the jobs that run on the affected devices and would be stopped, each with its
 // work since the last checkpoint. It reports whether there are any. It ignores errors, because the
 // caller's next request will meet them again.
-func WarnOfStoppedJobs(ctx context.Context, a *command.App, c *client.Client, affected func(*sluicev1.Gpu) bool) (warned bool) {
-	gpus, err := c.ListGpus(ctx, &sluicev1.ListGpusRequest{})
+func WarnOfStoppedJobs(ctx context.Context, a *command.App, c *client.Client, fleet *place.Fleet, affected func(*sluicev1.Gpu) bool) (warned bool) {
+	gpus, err := fleet.Devices(ctx)
 	if err != nil {
 		return false
 	}
 	var jobs []string
-	for _, g := range gpus.GetGpus() {
+	for _, g := range gpus {
 		if g.GetJob() != "" && affected(g) && !slices.Contains(jobs, g.GetJob()) {
 			jobs = append(jobs, g.GetJob())
 		}

@@ -12,7 +12,9 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -20,6 +22,7 @@ import (
 // Command returns the command `sluice job`.
 func Command(a *command.App) *cobra.Command {
 	var all, mine bool
+	var where config.Scope
 	req := &sluicev1.ListJobsRequest{}
 	ls := &cobra.Command{
 		Use:     "list",
@@ -31,7 +34,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			req.All = all
+			req.All, req.Phases = all, canonicalPhases(req.Phases)
 			if mine {
 				me, err := c.GetCaller(cmd.Context(), &sluicev1.GetCallerRequest{})
 				if err != nil {
@@ -45,19 +48,23 @@ func Command(a *command.App) *cobra.Command {
 			submitted := &l.Columns[slices.IndexFunc(l.Columns, func(c output.Column[*sluicev1.Job]) bool { return c.Name == "submitted" })]
 			return output.WatchList(cmd.Context(), &a.Printer, c, l, func() ([]*sluicev1.Job, error) {
 				resp, err := c.ListJobs(cmd.Context(), req)
+				if err != nil {
+					return nil, err
+				}
 				currency = resp.GetCurrency()
 				if resp.GetMarketSpeed() > 1 {
 					submitted.Header = "SUBMITTED (MARKET CLOCK)"
 				}
-				return resp.GetJobs(), err
+				return jobsIn(cmd.Context(), c, where, resp.GetJobs())
 			})
 		},
 	}
 	ls.Flags().BoolVarP(&all, "all", "a", false, "finished jobs too")
 	ls.Flags().BoolVar(&mine, "mine", false, "only your own jobs")
 	ls.Flags().StringSliceVar(&req.Tenants, "tenant", nil, "those of this tenant")
-	ls.Flags().StringSliceVar(&req.Phases, "phase", nil, "those in this phase: queued, waiting, held, active, succeeded, failed, cancelled")
+	ls.Flags().StringSliceVar(&req.Phases, "phase", nil, "those in this phase: queued, waiting, held, running (or active), succeeded, failed, cancelled")
 	ls.Flags().StringVar(&req.Search, "search", "", "those with this in their name, or with this number")
+	place.AddDeviceFlags(ls, &where, "those on devices")
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
 	show := &cobra.Command{
@@ -87,7 +94,8 @@ func Command(a *command.App) *cobra.Command {
 			})
 		},
 	}
-	return a.WithClientFlags(command.Noun("job", "Submit, watch and cancel jobs", submitCommand(a), ls, show, logsCommand(a), execCommand(a), forwardCommand(a), signalCommand(a), cancelCommand(a), holdCommand(a), releaseCommand(a), requeueCommand(a), waitCommand(a)))
+	return a.WithClientFlags(command.Noun("job", "Submit, watch and cancel jobs", submitCommand(a), ls, show, logsCommand(a), waitCommand(a), cancelCommand(a),
+		holdCommand(a), releaseCommand(a), requeueCommand(a), execCommand(a), forwardCommand(a), signalCommand(a)))
 }
 
 func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {

@@ -14,8 +14,10 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -24,9 +26,10 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.DrainNodesRequest{}
 	var within time.Duration
 	var wait, yes bool
+	var where config.Scope
 	cmd := &cobra.Command{
-		Use:   "drain NODE...",
-		Short: "Empty nodes for maintenance, and have them update, reboot and test themselves",
+		Use:   "drain [NODE...]",
+		Short: "Empty nodes for maintenance; they can update, reboot and test themselves",
 		Long: "Empty nodes for maintenance. They take no new job, and their jobs run to their\n" +
 			"end. With --within, jobs save and move in time, without losing an attempt. Miners\n" +
 			"stop with the last job. A NODE may be a list such as n[01-10].\n\n" +
@@ -35,7 +38,7 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 			"that wait for their turn keep working. Without these flags, a node stays drained\n" +
 			"until \"sluice node resume\".",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if req.Nodes, err = parseNodeNames(cmd, args); err != nil {
+			if req.Nodes, err = selectNodes(a, cmd, args, where); err != nil {
 				return err
 			}
 			if cmd.Flags().Changed("within") {
@@ -53,6 +56,7 @@ func nodeDrainCommand(a *command.App) *cobra.Command {
 	f.StringVarP(&req.Reason, "reason", "r", "", "reason, shown to everybody")
 	f.BoolVar(&wait, "wait", false, "show the progress until the end, as \"sluice node wait\" does")
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
+	place.AddFlags(cmd, &where, "all nodes")
 	return cmd
 }
 
@@ -77,7 +81,7 @@ func drainNodes(ctx context.Context, a *command.App, req *sluicev1.DrainNodesReq
 		return err
 	}
 	if req.WithinMs != nil {
-		gpucmd.WarnOfStoppedJobs(ctx, a, c, func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
+		gpucmd.WarnOfStoppedJobs(ctx, a, c, place.NewFleet(c), func(g *sluicev1.Gpu) bool { return slices.Contains(req.Nodes, g.GetNode()) })
 	}
 	if !confirmed && a.OutTTY && a.ErrTTY && (req.WithinMs != nil || req.Update || req.Reboot) {
 		if err := a.Confirm(ctx, "Drain "+slurm.Compress(req.Nodes)+"?"); err != nil {
@@ -117,14 +121,15 @@ func describeMaintenance(a *command.App, m *sluicev1.NodeMaintenance) string {
 }
 
 func nodeWaitCommand(a *command.App) *cobra.Command {
-	return &cobra.Command{
-		Use:   "wait NODE...",
+	var where config.Scope
+	cmd := &cobra.Command{
+		Use:   "wait [NODE...]",
 		Short: "Show the progress of a drain until its end",
 		Long: "Show the progress of a drain until each node is empty, or back at work after its\n" +
 			"update and reboot. The command fails as soon as the maintenance of a node fails.\n" +
 			"Interrupting it does not stop the drain.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			nodes, err := parseNodeNames(cmd, args)
+			nodes, err := selectNodes(a, cmd, args, where)
 			if err != nil {
 				return err
 			}
@@ -135,6 +140,8 @@ func nodeWaitCommand(a *command.App) *cobra.Command {
 			return awaitNodes(cmd.Context(), a, c, nodes)
 		},
 	}
+	place.AddFlags(cmd, &where, "all nodes")
+	return cmd
 }
 
 func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []string) error {
@@ -183,11 +190,12 @@ func awaitNodes(ctx context.Context, a *command.App, c *client.Client, names []s
 
 func nodeResumeCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ResumeNodesRequest{}
+	var where config.Scope
 	cmd := &cobra.Command{
-		Use:   "resume NODE...",
+		Use:   "resume [NODE...]",
 		Short: "Return nodes to work after a drain, or after quick failures of jobs",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if req.Nodes, err = parseNodeNames(cmd, args); err != nil {
+			if req.Nodes, err = selectNodes(a, cmd, args, where); err != nil {
 				return err
 			}
 			c, err := a.Connect()
@@ -204,5 +212,6 @@ func nodeResumeCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&req.Reason, "reason", "r", "", "the repair, for the record")
+	place.AddFlags(cmd, &where, "all nodes")
 	return cmd
 }

@@ -9,7 +9,10 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
 )
 
 func nodeMoveCommand(a *command.App) *cobra.Command {
@@ -35,6 +38,8 @@ func nodeMoveCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			where := config.Scope{Site: workload.SiteName(req.GetSite()), Hall: workload.HallName(req.GetHall())}
+			place.WarnIfUnknown(cmd.Context(), a.Err, c, where)
 			return output.ShowOne(&a.Printer, r, (*sluicev1.MoveNodeResponse).GetNode, func(r *sluicev1.MoveNodeResponse) {
 				fmt.Fprintf(a.Out, "node %s may register at site %s, in %s; restart its agent with that place\n", r.GetNode(), cli.Clean(r.GetSite()), cmp.Or(cli.Clean(r.GetHall()), "any hall"))
 			})

@@ -14,7 +14,9 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -22,6 +24,7 @@ import (
 
 // Command returns the command `sluice node`.
 func Command(a *command.App) *cobra.Command {
+	var where config.Scope
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -32,12 +35,17 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			fleet := place.NewFleet(c)
 			return output.WatchList(cmd.Context(), &a.Printer, c, nodeList(a), func() ([]*sluicev1.Node, error) {
 				resp, err := c.ListNodes(cmd.Context(), &sluicev1.ListNodesRequest{})
-				return resp.GetNodes(), err
+				if err != nil {
+					return nil, err
+				}
+				return place.Filter(cmd.Context(), fleet, where, resp.GetNodes(), func(n *sluicev1.Node) bool { return where.Includes(place.Of(n, n.GetId())) })
 			})
 		},
 	}
+	place.AddFlags(ls, &where, "only nodes")
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
 	show := &cobra.Command{
@@ -46,8 +54,8 @@ func Command(a *command.App) *cobra.Command {
 		Args:  command.Arguments("NODE"),
 		RunE:  func(cmd *cobra.Command, args []string) error { return showNode(cmd.Context(), a, args[0]) },
 	}
-	return a.WithClientFlags(command.Noun("node", "Set up, list, drain, fence and remove nodes", ls, show, clustercmd.NodeJoinCommand(a),
-		nodeDrainCommand(a), nodeWaitCommand(a), nodeResumeCommand(a), nodeMoveCommand(a), nodeFenceCommand(a), nodeRemoveCommand(a)))
+	return a.WithClientFlags(command.Noun("node", "List, drain, add and remove nodes", ls, show, nodeDrainCommand(a), nodeWaitCommand(a), nodeResumeCommand(a),
+		clustercmd.NodeJoinCommand(a), nodeMoveCommand(a), nodeFenceCommand(a), nodeRemoveCommand(a)))
 }
 
 func nodeList(a *command.App) output.List[*sluicev1.Node] {
@@ -102,19 +110,13 @@ func showNode(ctx context.Context, a *command.App, id string) error {
 		return err
 	}
 	var node *sluicev1.Node
-	var known []string
 	for _, n := range nodes.GetNodes() {
-		known = append(known, n.GetId())
 		if n.GetId() == id {
 			node = n
 		}
 	}
 	if node == nil {
-		e := workload.Errorf(workload.NotFound, "there is no node %q", id)
-		if near := output.Nearest(id, known); near != "" {
-			return e.Hint("did you mean %q?", near)
-		}
-		return e.Hint("sluice node list")
+		return workload.Errorf(workload.NotFound, "there is no node %q", id).Hint("sluice node list")
 	}
 	if !a.HumanReadable() {
 		return output.ShowOne(&a.Printer, node, (*sluicev1.Node).GetId, nil)

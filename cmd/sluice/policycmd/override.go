@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"hash/fnv"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/scheduler/config"
 )
 
 // Override is a user's temporary instruction, such as to park a GPU or to limit a site's power. It is stored
@@ -18,6 +20,30 @@ import (
 type Override struct {
 	Name string // Name is the document's name. A later override of the same name replaces this one.
 	Rule string // Rule is the YAML that selects the devices and says what they must do.
+}
+
+// RenderScope returns a scope as a line of a policy document.
+func RenderScope(s config.Scope) string {
+	var parts []string
+	for key, name := range s.Parts() {
+		parts = append(parts, key+": "+strconv.Quote(name))
+	}
+	return "scope: {" + strings.Join(parts, ", ") + "}\n"
+}
+
+// MaxName is the length of the longest name of a document.
+const MaxName = 63
+
+// ShortenName makes a name fit a document. A long name ends in its hash, so that two racks never share an
+// Override.
+func ShortenName(name string) string {
+	if len(name) <= MaxName {
+		return name
+	}
+	hash := fnv.New32a()
+	hash.Write([]byte(name))
+	suffix := fmt.Sprintf("-%08x", hash.Sum32())
+	return name[:MaxName-len(suffix)] + suffix
 }
 
 // OverrideFlags are the flags of every command that writes an Override.

@@ -127,6 +127,9 @@ func (t targetFlags) setTarget(a *command.App, cmd *cobra.Command, name string) 
 // buildTarget validates the flags and builds the target. The gradual rise of --by is added by addGlidePath.
 func (t targetFlags) buildTarget() (*config.Target, error) {
 	target := &config.Target{Measure: config.Measure(t.measure), Of: config.Of(cmp.Or(t.of, "active")), Use: t.use, Tier: t.tier, From: config.Date(t.from), Until: config.Date(t.until)}
+	if t.use == "jobs" || t.use == "ai" {
+		target.Use = "training"
+	}
 	if t.measure == "devices" {
 		target.Of = config.Of(cmp.Or(t.of, "owned"))
 	}

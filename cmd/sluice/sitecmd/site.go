@@ -2,6 +2,7 @@
 package sitecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -23,7 +25,7 @@ import (
 
 // Command returns the command `sluice site`.
 func Command(a *command.App) *cobra.Command {
-	return a.WithClientFlags(command.Noun("site", "See the sites' power and obligations, and bound their draw", siteListCommand(a), siteWeekCommand(a), siteCallCommand(a), siteCurtailCommand(a), siteResumeCommand(a)))
+	return a.WithClientFlags(command.Noun("site", "List sites and curtail their power", siteListCommand(a), siteCurtailCommand(a), siteResumeCommand(a), siteWeekCommand(a), siteCallCommand(a)))
 }
 
 func siteListCommand(a *command.App) *cobra.Command {
@@ -74,95 +76,112 @@ type Location struct{ Site, Hall string }
 // String returns SITE or SITE/HALL.
 func (p Location) String() string { return strings.TrimSuffix(p.Site+"/"+p.Hall, "/") }
 
-// overrideName returns the name of the Override that curtails the location.
-func (p Location) overrideName() string {
-	return "curtail-" + strings.TrimSuffix(p.Site+"-"+p.Hall, "-")
+// overrideName returns the name of the Override that curtails a place.
+func overrideName(s config.Scope) string {
+	name := "curtail"
+	for _, part := range s.Parts() {
+		name += "-" + part
+	}
+	return policycmd.ShortenName(name)
 }
 
-// locationFlags name a location. The site may be left out if there is only one.
-type locationFlags struct{ hall string }
-
-func (f *locationFlags) addFlagsAndArgs(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.hall, "hall", "", "one hall of the site alone")
+// addPlaceFlags adds the flags of a place, and lets the argument SITE or SITE/HALL/RACK stand for them.
+func addPlaceFlags(cmd *cobra.Command, where *config.Scope) {
+	place.AddFlags(cmd, where, "the draw")
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
+		if len(args) != 1 {
+			return command.Arguments([]string{"SITE"}[:min(len(args), 1)]...)(cmd, args)
+		}
+		for i, name := range strings.SplitN(args[0], "/", 3) {
+			flag := [...]string{"site", "hall", "rack"}[i]
+			if name == "" || cmd.Flags().Changed(flag) {
+				return cli.Usagef("%s: give the %s once, in %q or as --%[2]s", cmd.CommandPath(), flag, args[0])
+			}
+			if err := cmd.Flags().Set(flag, name); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 }
 
-func resolveLocation(ctx context.Context, a *command.App, args []string, f locationFlags) (Location, error) {
-	s, err := a.ClusterStatus(ctx)
-	if err != nil {
-		return Location{}, err
-	}
+// resolvePlace completes a place and checks its names. The site may be left out if there is only one.
+func resolvePlace(ctx context.Context, s *sluicev1.Status, fleet *place.Fleet, where config.Scope) (config.Scope, error) {
 	var names []string
 	for _, site := range s.GetSites() {
 		names = append(names, site.GetName())
-		if (len(args) == 1 && site.GetName() == args[0]) || (len(args) == 0 && len(s.GetSites()) == 1) {
-			return Location{site.GetName(), f.hall}, nil
-		}
 	}
-	if len(args) == 0 {
-		return Location{}, cli.Usagef("there are %d sites: say which", len(names)).Hint("%s", strings.Join(names, ", "))
+	if where.Site == "" && len(names) == 1 {
+		where.Site = workload.SiteName(names[0])
 	}
-	return Location{}, workload.Errorf(workload.NotFound, "there is no site %s", cli.Clean(args[0])).Hint("%s", strings.Join(names, ", "))
+	switch {
+	case where == config.Scope{}:
+		return where, cli.Usagef("there are %d sites: say which", len(names)).Hint("%s", strings.Join(names, ", "))
+	case where.Site != "" && !slices.Contains(names, string(where.Site)):
+		unknown := workload.Errorf(workload.NotFound, "there is no site %s", where.Site).Hint("%s", workload.UnknownNameHint(string(where.Site), "sites", names))
+		return where, cmp.Or(fleet.Check(ctx, where), error(unknown))
+	}
+	return fleet.Complete(ctx, where)
 }
 
 func siteCurtailCommand(a *command.App) *cobra.Command {
 	var o policycmd.OverrideFlags
-	var f locationFlags
+	var where config.Scope
 	var to string
 	var within time.Duration
 	cmd := &cobra.Command{
 		Use:   "curtail [SITE] --to POWER",
-		Short: "Limit the draw of a site or hall now: miners yield first, then jobs",
-		Long: "Limit the draw of a site or hall at the meter, now. The work that pays least for a\n" +
+		Short: "Limit the draw of a site, hall or rack now: miners yield first",
+		Long: "Limit the draw of a site, hall or rack at the meter, now. The work that pays least for a\n" +
 			"kilowatt yields first. Jobs that must stop save a checkpoint. Unreachable nodes\n" +
 			"keep to their share by themselves. The limit applies in addition to the site's cap\n" +
 			"and calendars. It is stored as Override/curtail-SITE, and lasts until --for has\n" +
 			"passed or you run `sluice site resume`.\n\n" +
 			"With --within, the command ends once the measured draw is below the limit, and\n" +
 			"fails if that takes longer.",
-		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"call from the grid operator\"",
-		RunE: func(cmd *cobra.Command, args []string) error {
+		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"grid call\"\n  sluice site curtail --hall air --rack r1 --to 6kW",
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to == "" {
 				return cli.Usagef("%s: --to is missing", cmd.CommandPath()).Hint("such as --to 1.2MW; 0W parks all")
 			}
-			p, err := resolveLocation(cmd.Context(), a, args, f)
+			limit, err := workload.ParseWatts(to)
+			if err != nil {
+				return workload.Errorf(workload.Invalid, "--to needs a power with a unit, such as 8kW or 1.2MW, not %q", to)
+			}
+			ctx := cmd.Context()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			if within > 0 && p.Hall != "" {
-				return cli.Usagef("--within can be measured for whole sites only").Hint("sluice node list shows each node's draw")
-			}
-			rule := fmt.Sprintf("scope: {site: %s}\npower: {to: %q}\n", p.Site, to)
-			if p.Hall != "" {
-				rule = fmt.Sprintf("scope: {site: %s, hall: %q}\npower: {to: %q}\n", p.Site, p.Hall, to)
-			}
-			if err := policycmd.ApplyOverrides(cmd.Context(), a, "curtail", []policycmd.Override{{Name: p.overrideName(), Rule: rule}}, o, "Curtail "+p.String()+"?"); err != nil || within == 0 {
-				return err
-			}
-			bound, err := parsePowerLimit(rule)
+			fleet := place.NewFleet(c)
+			status, err := a.ClusterStatus(ctx)
 			if err != nil {
 				return err
 			}
-			return waitForPowerLimit(cmd.Context(), a, p.Site, bound, within)
+			if where, err = resolvePlace(ctx, status, fleet, where); err != nil {
+				return err
+			}
+			if where.Hall != "" {
+				if within > 0 {
+					return cli.Usagef("--within can be measured for whole sites only").Hint("sluice node list shows each node's draw")
+				}
+				if err := fleet.Check(ctx, where); err != nil {
+					return err
+				}
+			}
+			order := policycmd.Override{Name: overrideName(where), Rule: policycmd.RenderScope(where) + fmt.Sprintf("power: {to: %q}\n", to)}
+			if err := policycmd.ApplyOverrides(ctx, a, "curtail", []policycmd.Override{order}, o, "Curtail "+where.Describe()+"?"); err != nil || within == 0 {
+				return err
+			}
+			return waitForPowerLimit(ctx, a, string(where.Site), limit, within)
 		},
 	}
-	f.addFlagsAndArgs(cmd)
+	addPlaceFlags(cmd, &where)
 	cmd.Flags().StringVar(&to, "to", "", "the most that may be drawn at the meter, such as 1.2MW")
 	command.DurationVar(cmd.Flags(), &within, "within", 0, "wait until the draw is below it, at most this long")
 	o.Add(cmd, "resume")
 	o.AddFlags(cmd)
 	return cmd
-}
-
-// parsePowerLimit parses the YAML rule of an Override, and returns its power limit in watts.
-func parsePowerLimit(rule string) (int64, error) {
-	docs, err := config.Parse("curtail", []byte("kind: Override\nname: bound\nreason: bound\n"+rule))
-	if err != nil {
-		return 0, err
-	}
-	return docs[0].Override.Power.To, nil
 }
 
 // settleTime is how long a site's power draw must stay below a limit before the limit is considered met.
@@ -213,21 +232,51 @@ func waitForPowerLimit(ctx context.Context, a *command.App, siteName string, lim
 	return err
 }
 
+// curtailmentsToEnd returns the names of the curtailments that hold for exactly a place, or else the place's usual
+// name. The dashboard adds a time to the names of later calls. Overrides of other names, such as a grid signal's, stay.
+func curtailmentsToEnd(docs []config.Document, where config.Scope, now workload.Instant) (names []string) {
+	for _, d := range docs {
+		o := d.Override
+		if strings.HasPrefix(d.Name, "curtail-") && o.Power != nil && o.Scope != nil && *o.Scope == where && o.ActiveAt(now) {
+			names = append(names, d.Name)
+		}
+	}
+	if len(names) == 0 {
+		return []string{overrideName(where)}
+	}
+	return names
+}
+
 func siteResumeCommand(a *command.App) *cobra.Command {
 	var o policycmd.ApplyOptions
-	var f locationFlags
+	var where config.Scope
 	cmd := &cobra.Command{
 		Use:   "resume [SITE]",
 		Short: "End a curtailment: the site's own cap and calendars apply again",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := resolveLocation(cmd.Context(), a, args, f)
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx := cmd.Context()
+			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
-			return policycmd.RemoveOverrides(cmd.Context(), a, []string{p.overrideName()}, o, "Resume "+p.String()+"?")
+			fleet := place.NewFleet(c)
+			status, err := a.ClusterStatus(ctx)
+			if err != nil {
+				return err
+			}
+			if where, err = resolvePlace(ctx, status, fleet, where); err != nil {
+				return err
+			}
+			docs, _ := place.Documents(ctx, c, config.KindOverride) // Without them, the usual name is tried.
+			err = policycmd.RemoveOverrides(ctx, a, curtailmentsToEnd(docs, where, workload.Instant(status.GetMarketMs())), o, "Resume "+where.Describe()+"?")
+			if workload.KindOf(err) == workload.NotFound {
+				how := policycmd.Resumption{Command: "sluice site resume", Missing: "is not curtailed", NameOf: overrideName, Power: true}
+				return policycmd.ExplainMissingOverride(ctx, c, fleet, []config.Scope{where}, how, err)
+			}
+			return err
 		},
 	}
-	f.addFlagsAndArgs(cmd)
+	addPlaceFlags(cmd, &where)
 	o.AddFlags(cmd)
 	return cmd
 }

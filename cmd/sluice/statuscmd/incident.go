@@ -8,7 +8,9 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -16,6 +18,7 @@ import (
 // IncidentCommand returns the command `sluice incident`.
 func IncidentCommand(a *command.App) *cobra.Command {
 	req := &sluicev1.ListIncidentsRequest{}
+	var where config.Scope
 	ls := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -26,17 +29,22 @@ func IncidentCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			latest := &sluicev1.ListIncidentsResponse{}
+			latest, fleet := &sluicev1.ListIncidentsResponse{}, place.NewFleet(c)
+			req.Site, req.Node = string(where.Site), string(where.Node)
+			where.Site, where.Node = "", "" // The server filters by these, and checks their names.
 			return output.WatchList(cmd.Context(), &a.Printer, c, incidentList(latest), func() ([]*sluicev1.Incident, error) {
 				m, err := c.ListIncidents(cmd.Context(), req)
+				if err != nil {
+					return nil, err
+				}
 				latest.Currency, latest.MarketMs = m.GetCurrency(), m.GetMarketMs()
-				return m.GetIncidents(), err
+				return place.Filter(cmd.Context(), fleet, where, m.GetIncidents(), func(i *sluicev1.Incident) bool { return where.Includes(place.Of(i, i.GetNode())) })
 			})
 		},
 	}
 	f := ls.Flags()
-	f.StringVar(&req.Site, "site", "", "only those of one site")
-	f.StringVar(&req.Node, "node", "", "only those of one node")
+	place.AddFlags(ls, &where, "only those")
+	place.AddNodeFlag(ls, &where, "only those")
 	f.StringVar(&req.Kind, "kind", "", "only those of one kind, such as crash-loop")
 	f.BoolVar(&req.Free, "free", false, "only incidents without an owner")
 	a.AddListFlags(ls)

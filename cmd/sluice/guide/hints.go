@@ -1,0 +1,196 @@
+package guide
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/place"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// meanings holds the next step for words that must not run anything, as they have several meanings or need
+// other arguments.
+var meanings = map[string]string{
+	"list": "say what: sluice gpu list, job list, node list or site list",
+	"show": "say what: sluice status, gpu show DEVICE, job show JOB or node show NODE",
+	"top":  "sluice status --watch", "start": "sluice dev starts a demo, and sluice run a job", "stop": "sluice job cancel ends a job, and sluice gpu park stops devices",
+	"setup": "sluice cluster init", "install": "sluice cluster init", "backup": "sluice cluster snapshot save FILE", "config": "sluice policy get",
+	"rack": placeHint, "racks": placeHint, "hall": placeHint, "halls": placeHint, "fleet": "sluice gpu list", "power": "sluice site list",
+	"books": "sluice report pnl", "earnings": "sluice report pnl", "events": "sluice audit list", "history": "sluice audit list",
+	"user": "sluice token list", "users": "sluice token list", "health": "sluice doctor",
+
+	"job pause": "sluice job hold keeps a job from starting", "job suspend": "sluice job hold keeps a job from starting",
+	"node park": "sluice gpu park NODE", "node reboot": "sluice node drain NODE --reboot", "node update": "sluice node drain NODE --update",
+	"node unfence": "a node returns when it has rebooted", "site park": "sluice gpu park --site SITE",
+	"service stop": "sluice service delete", "service scale": "change its replicas in the file, then sluice service apply",
+	"service logs": "sluice service show lists its jobs, for sluice job logs", "policy edit": "sluice policy get KIND/NAME > FILE, edit it, then sluice policy apply -f FILE",
+	"cluster backup": "sluice cluster snapshot save FILE", "cluster restore": "sluice cluster snapshot restore FILE",
+	"incident show": "sluice incident list -o wide", "secret show": "a secret's value is never shown; sluice secret list has the names",
+}
+
+const placeHint = "a place is a flag: sluice gpu list --hall air --rack r1, and the same for gpu park"
+
+// misspelt returns the known word of which a word is a slip of the hand, or "". It is stricter than
+// workload.Nearest, because short verbs and flags of quite different meanings differ by two letters only.
+func misspelt(word string, known []string) string {
+	word = strings.ToLower(word)
+	near := slices.DeleteFunc(slices.Clone(known), func(k string) bool {
+		k = strings.ToLower(k)
+		opposite := word == "un"+k || k == "un"+word || word == "de"+k || word == "no-"+k || k == "no-"+word
+		begun := len(word) >= 3 && strings.HasPrefix(k, word)
+		return opposite || (!begun && workload.Distance(word, k) > min(1+len(word)/7, len(k)-1))
+	})
+	if len(near) == 1 {
+		return near[0]
+	}
+	return workload.Nearest(word, near)
+}
+
+// unknownVerb returns the error for a word that is no verb of a command. Meaning goes before spelling: the
+// word "drain" after gpu leads to node drain, not to gpu train.
+func unknownVerb(cmd *cobra.Command, word string) error {
+	e := command.UnknownVerb(cmd, word)
+	if hint, known := meanings[strings.TrimSpace(pathOf(cmd)+" "+usualVerb(word))]; known {
+		return e.Hint("%s", hint)
+	}
+	var elsewhere []string
+	walk(cmd.Root(), func(c *cobra.Command) {
+		if c.Name() == word && c.IsAvailableCommand() && c != cmd {
+			elsewhere = append(elsewhere, c.CommandPath())
+		}
+	})
+	if n := len(elsewhere); n > 0 && n <= 3 {
+		return e.Hint("%q is a verb elsewhere: %s", word, strings.Join(elsewhere, ", "))
+	}
+	var known []string
+	for _, c := range cmd.Commands() {
+		if !c.Hidden {
+			known = append(append(known, c.Name()), c.Aliases...)
+		}
+	}
+	if near := misspelt(word, known); near != "" && len(elsewhere) == 0 {
+		return e.Hint("did you mean %q?", child(cmd, near).CommandPath())
+	}
+	return e
+}
+
+// flagError turns an error in parsing flags into a usage error, and suggests a flag.
+func flagError(cmd *cobra.Command, err error) error {
+	e := cli.Usagef("%v", err).Hint("%s --help", cmd.CommandPath())
+	unknown, is := errors.AsType[*pflag.NotExistError](err)
+	if !is {
+		return e
+	}
+	var known []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			known = append(known, f.Name)
+		}
+	})
+	name := unknown.GetSpecifiedName()
+	if (name == "json" || name == "yaml" || name == "csv" || name == "wide") && slices.Contains(known, "output") {
+		return e.Hint("did you mean -o %s?", name)
+	}
+	if near := misspelt(name, known); near != "" && len(name) > 1 {
+		return e.Hint("did you mean --%s?", near)
+	}
+	return e
+}
+
+// hintTimeout limits the time that an error waits for the cluster's names.
+const hintTimeout = 3 * time.Second
+
+// withHint looks for the unknown word behind an error, and makes the nearest known word its next step.
+func withHint(ctx context.Context, a *command.App, cmd *cobra.Command, err error) error {
+	e, ours := errors.AsType[*workload.Error](err)
+	args := cmd.Flags().Args()
+	takesNoArguments := cmd.HasAvailableSubCommands() && cmd.Use == cmd.Name()
+	if err != nil && takesNoArguments && len(args) > 0 {
+		return unknownVerb(cmd, args[0])
+	}
+	if !ours || (e.Kind != workload.NotFound && e.Kind != workload.Invalid) {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
+	defer cancel()
+	cluster := &lookup{app: a, cmd: cmd, timeout: hintTimeout}
+	defer cluster.close()
+	for _, w := range givenWords(cmd, args) {
+		hint := ""
+		if e.Kind == workload.Invalid {
+			hint = w.fixedHint()
+		} else if w.hinted {
+			hint = w.clusterHint(ctx, cluster)
+		}
+		if hint != "" {
+			e.Next = hint
+			break
+		}
+	}
+	return err
+}
+
+// givenWord is an argument or the value of a flag, with the words that may stand there.
+type givenWord struct {
+	vocabulary
+	text string
+}
+
+func givenWords(cmd *cobra.Command, args []string) (words []givenWord) {
+	for i, arg := range args {
+		words = append(words, givenWord{argumentVocabulary(cmd, i), arg})
+	}
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, is := f.Value.(pflag.SliceValue); is {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			words = append(words, givenWord{flagVocabulary(cmd, f), value})
+		}
+	})
+	return words
+}
+
+func (w givenWord) fixedHint() string {
+	near := misspelt(w.text, w.fixed)
+	if near == "" || slices.ContainsFunc(w.fixed, func(known string) bool { return strings.EqualFold(known, w.text) }) {
+		return ""
+	}
+	return `did you mean "` + near + `"?`
+}
+
+func (w givenWord) clusterHint(ctx context.Context, cluster *lookup) string {
+	if w.text == "" || isNumber(w.text) { // A job with a similar number is another person's work.
+		return ""
+	}
+	if w.nodes && cluster.cmd.Flag("rack") != nil { // The name may be that of a place, for which the command has a flag.
+		c, err := cluster.connect()
+		if err != nil || strings.Contains(w.text, "[") {
+			return ""
+		}
+		scope := config.Scope{Node: workload.NodeID(w.text)}
+		if strings.Contains(w.text, "/") {
+			scope = config.Scope{Device: workload.DeviceID(w.text)}
+		}
+		return workload.NextOf(place.NewFleet(c).Check(ctx, scope))
+	}
+	var known []string
+	for _, candidate := range cluster.candidates(ctx, w.vocabulary, w.text) {
+		name, _, _ := strings.Cut(candidate, "\t")
+		known = append(known, name)
+	}
+	if near := workload.Nearest(w.text, known); near != "" && !slices.Contains(known, w.text) {
+		return `did you mean "` + near + `"?`
+	}
+	return ""
+}

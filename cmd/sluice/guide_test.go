@@ -1,0 +1,104 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/guide"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func offlineApp(out *bytes.Buffer) *command.App {
+	return &command.App{In: strings.NewReader(""), Printer: output.Printer{Out: out, Err: out, Env: func(string) string { return "" }}}
+}
+
+// dryRun executes a command line on verbs that do nothing, and returns the verb that ran with its arguments.
+func dryRun(ctx context.Context, line string) (ran string, err error) {
+	a := offlineApp(&bytes.Buffer{})
+	root := newRoot(a)
+	eachVerb(root, func(cmd *cobra.Command) {
+		if !cmd.HasSubCommands() {
+			cmd.RunE = func(cmd *cobra.Command, args []string) error {
+				ran = strings.Join(slices.Concat(strings.Fields(cmd.CommandPath())[1:], args), " ")
+				return nil
+			}
+		}
+	})
+	err = guide.Execute(ctx, a, root, strings.Fields(line))
+	return ran, err
+}
+
+func TestTheUsualWordsRunTheirVerb(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"device ls": "gpu list", "gpus": "gpu list", "jobs --all": "job list", "get jobs -o json": "job list", "node status": "node list", "ps": "job list",
+		"gpu unpark n1/0": "gpu resume n1/0", "park gpu n1/0": "gpu park n1/0", "gpu reboot n1 --reason fan": "gpu reboot n1",
+		"gpu show n1/0": "explain gpu n1/0", "describe device n1/0": "explain gpu n1/0", "why n1/0": "explain gpu n1/0", "explain 7": "explain job 7",
+		"job stop 1": "job cancel 1", "delete job 1": "job cancel 1", "job status 1": "job show 1", "get job 1": "job show 1", "logs 1": "job logs 1",
+		"drain n1": "node drain n1", "node uncordon n1": "node resume n1", "policy list": "policy get", "policy get sites": "policy get Site",
+		"pool list": "policy get Pool", "tenants": "policy get Tenant", "get tariff flat": "policy get Tariff/flat", "site show north": "policy get Site/north",
+		"target delete x": "policy delete Target/x",
+		// These lines had their meaning before there were synonyms.
+		"services --addr a:1 list": "service list", "service get -o json x": "service show x", "job release 1": "job release 1",
+		"pool check x": "pool check x", "policy get Site/north": "policy get Site/north", "run -- logs --format x": "run logs --format x",
+	} {
+		if got, err := dryRun(t.Context(), line); err != nil || got != want {
+			t.Errorf("sluice %s: ran %q, %v; want %q", line, got, err, want)
+		}
+	}
+}
+
+func TestAHintGoesByMeaningBeforeSpelling(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"gpu drain n1": "sluice node drain", "gpu prak n1": "sluice gpu park", "devcie list": `"sluice gpu"`, "sbatch x": "sluice slurm sbatch",
+		"rack park r1": "--rack", "frobnicate cancel 1": "sluice --help", "agent devicse": "sluice agent devices", "agent image lst": "sluice agent image list", "job list --tennant x": "--tenant",
+		// No verb or flag is near these in meaning.
+		"policy unapprove 1": "sluice policy --help", "job slop 1": "sluice job cancel", "site list --hall x": "sluice site list --help", "frobnicate": "sluice --help",
+	} {
+		ran, err := dryRun(t.Context(), line)
+		if got := workload.NextOf(err); ran != "" || cli.CodeOf(err) != cli.ExitUsage || !strings.Contains(got, want) {
+			t.Errorf("sluice %s: ran %q, and got %v with the hint %q; want a usage error that leads to %q", line, ran, err, got, want)
+		}
+	}
+}
+
+func TestEveryHelpFitsATerminal(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	eachVerb(newRoot(offlineApp(&out)), func(cmd *cobra.Command) {
+		out.Reset()
+		if err := cmd.Help(); err != nil {
+			t.Fatal(err)
+		}
+		for line := range strings.SplitSeq(out.String(), "\n") {
+			if n := utf8.RuneCountInString(line); n > 80 {
+				t.Errorf("%s: got a line of %d columns, want at most 80: %s", cmd.CommandPath(), n, line)
+			}
+		}
+	})
+}
+
+func TestHelpBeginsWithAFirstStepAndEndsWithExitCodes(t *testing.T) {
+	t.Parallel()
+	var out bytes.Buffer
+	if code := execute(t.Context(), offlineApp(&out), nil); code != 0 {
+		t.Fatalf("got exit code %d, want 0", code)
+	}
+	rest := out.String()
+	for _, want := range []string{"sluice dev", "\n  status ", "\n  job ", "\n  report ", "For developers:", "\n  decide ", "Exit codes:"} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, want); !found {
+			t.Fatalf("want %q next in:\n%s", want, out.String())
+		}
+	}
+}

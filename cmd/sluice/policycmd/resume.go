@@ -1,0 +1,53 @@
+package policycmd
+
+import (
+	"context"
+	"slices"
+
+	"github.com/sluice-project/sluice/cmd/sluice/place"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Resumption describes a command that ends Overrides.
+type Resumption struct {
+	Command string                    // Command is what the user types before the place.
+	Missing string                    // Missing follows the name of a place that has no such Override.
+	NameOf  func(config.Scope) string // NameOf returns the name of the command's Override for a scope.
+	Power   bool                      // Power is set if the command ends limits of power, rather than uses.
+}
+
+// ExplainMissingOverride returns the error for a resume command that found no Override for one of its scopes.
+// It names an Override that does hold devices there. If it cannot tell more, it returns cause.
+func ExplainMissingOverride(ctx context.Context, c *client.Client, fleet *place.Fleet, scopes []config.Scope, r Resumption, cause error) error {
+	docs, err := place.Documents(ctx, c, config.KindOverride)
+	if err != nil {
+		return cause
+	}
+	missing := slices.IndexFunc(scopes, func(s config.Scope) bool {
+		return !slices.ContainsFunc(docs, func(d config.Document) bool { return d.Name == r.NameOf(s) })
+	})
+	if missing < 0 {
+		return cause
+	}
+	scope := scopes[missing]
+	if err := fleet.Check(ctx, scope); err != nil {
+		return err
+	}
+	known, _ := fleet.All(ctx) // Without the fleet, the error only lacks its hint.
+	known = slices.DeleteFunc(known, func(s config.Scope) bool { return !scope.Includes(s) })
+	text := scope.Describe() + " " + r.Missing
+	for _, d := range docs {
+		other := d.Override.Scope
+		if other == nil || (d.Override.Power != nil) != r.Power || !slices.ContainsFunc(known, other.Includes) {
+			continue
+		}
+		e := workload.Errorf(workload.NotFound, "%s, but %s is for %s", text, d.Key(), other.Describe())
+		if d.Name != r.NameOf(*other) {
+			return e.Hint("sluice policy delete %s", d.Key())
+		}
+		return e.Hint("%s %s", r.Command, place.Arguments(*other))
+	}
+	return workload.Errorf(workload.NotFound, "%s", text).Hint("sluice policy get override lists all overrides")
+}
