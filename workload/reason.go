@@ -3,7 +3,6 @@ package workload
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -115,7 +114,7 @@ type Figure struct {
 	Value int64      `json:"value,omitempty"`
 	Text  string     `json:"text,omitempty"`
 	Unit  FigureUnit `json:"unit"`
-	// Role identifies a figure to code, as its name is a label for people.
+	// Role identifies a figure to code. Its name gives it its place in a sentence.
 	Role FigureRole `json:"role,omitempty" since:"12"`
 }
 
@@ -125,8 +124,8 @@ type FigureRole string
 // RoleNode marks the figure whose text is the node that a reason is about.
 const RoleNode FigureRole = "node"
 
-// Reason is a code with the figures that made it so. Sentence renders it; no
-// other code turns reasons into words.
+// Reason is a code with the figures that made it so. Sentence puts it into words, which
+// reason_words.go holds for the terminal and the page alike.
 type Reason struct {
 	Code    Code     `json:"code"`
 	Figures []Figure `json:"figures,omitempty"`
@@ -196,127 +195,4 @@ func (f Figure) Show(currency string) string {
 	default:
 		return fmt.Sprint(f.Value)
 	}
-}
-
-var sentences = map[Code]string{
-	CodePrice:       "earns the most of all allowed uses",
-	CodeStable:      "the better use would not earn back a switch within the horizon",
-	CodeHeld:        "the current plan is within its proven gap",
-	CodeDwell:       "changed too recently to change again",
-	CodeTarget:      "a target decides",
-	CodeCap:         "a power cap decides",
-	CodeOffer:       "an offer pays more for the power left undrawn",
-	CodePeak:        "a new peak draw in this period would cost more than it earns",
-	CodeFloor:       "a least draw is promised",
-	CodeBan:         "a calendar forbids mining here now",
-	CodeOverride:    "a person decided",
-	CodeNoFit:       "no complete placement exists",
-	CodeNoModel:     "no device of the models asked for",
-	CodeDataLocal:   "its checkpoint is on another node",
-	CodeJob:         "a job pays best here",
-	CodeFreed:       "its job ended",
-	CodePreempted:   "gave way to a better use",
-	CodeNoProfile:   "its model has no device profile",
-	CodeNoPrice:     "a price it needs is missing or stale",
-	CodeUnprofit:    "every use would cost more than parking",
-	CodeUnhealthy:   "its driver reports a fault",
-	CodeForeign:     "a process that is not ours uses it",
-	CodeSilent:      "its node no longer responds",
-	CodeLost:        "its lease ran out while its node was silent",
-	CodeRebooted:    "its node was restarted",
-	CodeFenced:      "a person said that its node is powered off",
-	CodeNew:         "has just joined",
-	CodeExit:        "the process ended by itself",
-	CodeOOM:         "one of its processes ran out of memory",
-	CodeCut:         "its node stopped it without an order",
-	CodeCancelled:   "a person cancelled it",
-	CodeRetries:     "no attempt is left",
-	CodeTimeLimit:   "ran as long as it may",
-	CodeWaitsOn:     "waits on another job",
-	CodeQuota:       "its tenant's quota is used up",
-	CodeNotice:      "it could not stop in time for a grid call",
-	CodeBudget:      "it could cost more than its tenant has left this month",
-	CodeIntegrality: "some of its GPUs would pay, but the whole gang would not",
-	CodeDrain:       "its node is being emptied",
-	CodeStartFailed: "could not be started",
-	CodeReserved:    "the free devices are reserved for a job with a stronger claim",
-	CodeQueue:       "its place in the queue",
-	CodeOnHold:      "a person holds it",
-	CodeRequeued:    "a person sent it back to the queue",
-	CodeImage:       "waits for its image",
-	CodeContinued:   "it submitted a successor, which continues its work",
-	CodeSuspended:   "a person has suspended it",
-	CodeIdle:        "its GPUs do nothing",
-	CodeForgotten:   "its node came back without it",
-
-	CodeEnergyQuota: "the site's quota of energy earns more in other hours",
-	CodeLater:       "cheaper hours come before its deadline",
-
-	CodeStalled: "it has stopped making steps",
-	CodeRepeats: "another attempt would fail in the same way",
-
-	CodeCheckpointMissing: "its checkpoint is missing",
-	CodeCheckpointCopy:    "its checkpoint could not be copied to one of its nodes",
-
-	CodeRamp: "waits for its turn, as the draw may rise only so fast",
-
-	CodeNever: "its dependency can no longer be met",
-	CodeGroup: "its array already runs as many jobs as allowed",
-
-	CodeNodeFault: "the node has a fault",
-	CodeAbsent:    "its node no longer lists it",
-
-	CodePoolDown:     "its pool gives no work",
-	CodeMinerMissing: "its miner is not installed",
-	CodeMeasuring:    "Sluice measures its hashrate and draw",
-
-	CodeCrashLoop:    "its miner keeps exiting",
-	CodeLoginRefused: "the device refuses Sluice's login",
-	CodeOrderRefused: "the device refuses Sluice's orders",
-
-	CodeDemand:        "the replicas follow the demand",
-	CodeDemandUnknown: "the demand is unknown, so the replicas stay",
-	CodeReplicaLimit:  "the service's minimum or maximum decides",
-	CodeUpdate:        "a newer revision replaces the replicas",
-	CodeReplaced:      "a new replica replaces a cancelled one",
-}
-
-// rejections are what PRICE means where it speaks against a use or a job, by the
-// first figure that stands with it.
-var rejections = map[string]string{
-	"nets less by": "its current use earns more",
-	"bids per GPU": "the devices earn more than its bid",
-}
-
-// bids are the figures that count by the GPU-hour, with their names in a sentence.
-var bids = map[string]string{"bids per GPU": "bids", "prices ask": "prices ask", "would start at": "would start at"}
-
-// Verdict renders a reason without its figures.
-func (r Reason) Verdict() string {
-	text, ok := sentences[r.Code]
-	if !ok {
-		text = strings.ToLower(string(r.Code))
-	}
-	if r.Code == CodePrice && len(r.Figures) > 0 {
-		if rejected, ok := rejections[r.Figures[0].Name]; ok {
-			text = rejected
-		}
-	}
-	return text
-}
-
-// Sentence renders a reason: verdict first, then the figures.
-func (r Reason) Sentence(currency string) string {
-	text := r.Verdict()
-	if len(r.Figures) == 0 {
-		return text
-	}
-	parts := make([]string, len(r.Figures))
-	for i, f := range r.Figures {
-		parts[i] = f.Name + " " + f.Show(currency)
-		if name, ok := bids[f.Name]; ok {
-			parts[i] = name + " " + Decimal(f.Value, 4) + " " + currency + "/GPU-h"
-		}
-	}
-	return text + ": " + strings.Join(parts, ", ")
 }

@@ -1,21 +1,123 @@
 package workload
 
-import "testing"
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
 
-func TestSentenceOfPriceIsTrueForBothUses(t *testing.T) {
+func TestSentences(t *testing.T) {
+	noon := When("until", InstantOf(time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)))
 	for want, r := range map[string]Reason{
-		"earns the most of all allowed uses: net 0.0150 USD/h, next parked, next nets -0.0010 USD/h": Why(CodePrice, RateOf("net", 15_000), Name("next", "parked"), RateOf("next nets", -1000)),
-		"its current use earns more: nets less by 0.0075 USD/h":                                      Why(CodePrice, RateOf("nets less by", 7500)),
-		"the devices earn more than its bid: bids 0.0100 USD/GPU-h":                                  Why(CodePrice, RateOf("bids per GPU", 10_000)),
-		"earns the most of all allowed uses":                                                         Why(CodePrice),
-		"a calendar forbids mining here now: calendar winter":                                        Why(CodeBan, Name("calendar", "winter")),
-		"waits for its image: on n1, which is asking the registry":                                   WaitsForImage([]ImagePull{{Node: "n1"}}),
-		"waits for its image: nodes 2, slowest n3, which is pulling, 1.5 GiB of 3.0 GiB":             WaitsForImage([]ImagePull{{"n3", ImageProgress{3 << 29, 3 << 30}}, {"n1", ImageProgress{3 << 30, 3 << 30}}}),
-		"waits for its image: on n1, which is unpacking":                                             WaitsForImage([]ImagePull{{"n1", ImageProgress{7, 7}}}),
-		"something_new": Why("SOMETHING_NEW"),
+		"Mining loses 0.0001 USD/h. The next best use, parking, would lose 0.0026 USD/h.": Why(CodePrice,
+			RateOf("net", -100), Name("next", "parked"), RateOf("next nets", -2600)),
+		"This use would earn 0.32 USD/h less.": Why(CodePrice, RateOf("nets less by", 322_000)),
+		"Its bid of 0.02 USD/GPU-h is too low. It would start at 0.0301 USD/GPU-h, but on another GPU.": Why(CodePrice,
+			RateOf("bids per GPU", 20_000), RateOf("would start at", 30_100), Name("but on", "another GPU")),
+		"No other use earns more.": Why(CodePrice),
+		"It needs 4 GPUs, but those that fit changed their use less than 5 min ago.": Why(CodeDwell, Count("needs", 4), Span("dwell", 5*time.Minute)),
+		"The job pays 0.45 USD/h for each of 4 GPUs. Power costs 0.014 USD/h each.": Why(CodeJob,
+			RateOf("pays", 450_000), RateOf("energy", 14_000), Count("devices", 4)),
+		"The job pays 12.00 USD/h for its GPU, whose power costs 0.00002 USD/h.": Why(CodeJob,
+			RateOf("pays", 12_000_000), RateOf("energy", 20), Count("devices", 1)),
+		"Power in demo/air is curtailed to 2000 W by call. Mining KAS would earn 0.0061 USD/h.": Why(CodeCap,
+			Name("best", "mining KAS"), RateOf("would net", 6100), Power("cap of demo/air", 2000), Name("lowered by", "call")),
+		"Power in a is capped at 900 W. That lasts until 2026-06-01 12:00:00Z. The job needs 800 W, but only 300 W are free, enough for 1 GPU.": Why(CodeCap,
+			Name("zone", "a"), Power("needs", 800), Power("may draw", 900), Power("left for it", 300), Count("would fit", 1), noon),
+		"A power cap leaves no room. 100 W more at a would earn 0.02 USD/h. 100 W more at b would earn 0.01 USD/h.": Why(CodeCap,
+			RateOf("100 W more at a brings", 20_000), RateOf("100 W more at b brings", 10_000)),
+		"Power is too dear: mining BTC would lose 0.059 USD/h. Parked, the device loses 0.0019 USD/h.": Why(CodeUnprofit,
+			Name("best", "mining BTC"), RateOf("would net", -58_900), RateOf("parked nets", -1900)),
+		"It is the only job in the queue. Priority and urgency make its bid count 50 %.": Why(CodeQueue,
+			Count("position", 1), Count("of", 1), Share("bid counts", One/2)),
+		"It is 12th of 30 jobs in the queue. It is 2nd of 3 jobs of its kind.": Why(CodeQueue,
+			Count("position", 12), Count("of", 30), Count("among its kind", 2), Count("alike", 3)),
+		"Sluice lacks the energy price of site a.":        Why(CodeNoPrice, Name("missing", "energy price of site a")),
+		"A person set override fan: {needs} is *broken*!": Why(CodeOverride, Name("override", "fan"), Name(Because, "{needs} is *broken*!")),
+		"Cancelled by ada.":                               Why(CodeCancelled, Name("by", "ada"), Name(From, "192.0.2.1")).Open(),
+		"Node n1 stopped it unasked.":                     Why(CodeCut, Name("node", "n1"), Name(Because, "not told")),
+		"Its job ended. (colour red)":                     Why(CodeFreed, Name("colour", "red")),
+		"The reason is SOMETHING_NEW.":                    Why("SOMETHING_NEW"),
+		"It waits for its image: node n1 is unpacking.":   WaitsForImage([]ImagePull{{"n1", ImageProgress{7, 7}}}),
+		"It waits for its image on 2 nodes. The slowest, n3, is pulling, 1.5 GiB of 3.0 GiB.": WaitsForImage(
+			[]ImagePull{{"n3", ImageProgress{3 << 29, 3 << 30}}, {"n1", ImageProgress{3 << 30, 3 << 30}}}),
 	} {
 		if got := r.Sentence("USD"); got != want {
-			t.Errorf("%q, want %q", got, want)
+			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}
+}
+
+func TestEveryCodeHasASentence(t *testing.T) {
+	codes := findInSources(t, ".", regexp.MustCompile(`Code\w+ +Code = "(\w+)"`))
+	if len(codes) != len(words) {
+		t.Errorf("got %d wordings, want one for each of the %d codes", len(words), len(codes))
+	}
+	for code := range codes {
+		own := parsedWords().byCode[Code(code)]
+		if len(own.lead) == 0 || len(own.lead[len(own.lead)-1].slots) > 0 {
+			t.Errorf("%s has no sentence that needs no figure: add one to reason_words.go", code)
+		}
+		if text := Why(Code(code)).Sentence(""); !regexp.MustCompile(`^[A-Z].*\.$`).MatchString(text) {
+			t.Errorf("%s: got %q, want a whole sentence", code, text)
+		}
+		for _, p := range slices.Concat(own.more, parsedWords().details) {
+			if len(p.slots) == 0 {
+				t.Errorf("%s: %q names no figure, so it would be told without end", code, p.texts)
+			}
+		}
+	}
+}
+
+func TestEveryFigureHasAPlaceInASentence(t *testing.T) {
+	all := slices.Clone(parsedWords().details)
+	for _, own := range parsedWords().byCode {
+		all = slices.Concat(all, own.lead, own.more)
+	}
+	var slots []slot
+	for _, p := range all {
+		slots = append(slots, p.slots...)
+	}
+	for _, s := range slots {
+		if styles[s.style] == nil && s.style != "*" {
+			t.Errorf("figure %q has the unknown style %q", s.name, s.style)
+		}
+	}
+	named := regexp.MustCompile(`workload\.(?:Count|RateOf|Amount|Power|Share|Span|Price|Name|When)\("([^"]+)",`)
+	for name, file := range findInSources(t, "../scheduler", named) {
+		// The figure "net above" is a threshold beside a reason, and no part of one.
+		if name != "net above" && !slices.ContainsFunc(slots, func(s slot) bool { _, ok := s.match(name); return ok }) {
+			t.Errorf("%s makes the figure %q, which no sentence of reason_words.go tells", file, name)
+		}
+	}
+}
+
+// findInSources maps each match of a pattern's group in the Go files below a folder to its file.
+func findInSources(t *testing.T, folder string, pattern *regexp.Regexp) map[string]string {
+	t.Helper()
+	found := map[string]string{}
+	err := filepath.WalkDir(folder, func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.Name() == "web":
+			return filepath.SkipDir
+		case !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go"):
+			return nil
+		}
+		text, err := os.ReadFile(file)
+		for _, m := range pattern.FindAllSubmatch(text, -1) {
+			found[string(m[1])] = file
+		}
+		return err
+	})
+	if err != nil || len(found) == 0 {
+		t.Fatalf("got %d matches of %s in %s (%v), want some", len(found), pattern, folder, err)
+	}
+	return found
 }

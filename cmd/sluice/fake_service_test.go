@@ -12,13 +12,13 @@ import (
 func chatService() *sluicev1.Service {
 	return &sluicev1.Service{
 		Name: "chat", Tenant: "research", Kind: "serve", Actor: "ann", Revision: 2, Min: 1, Max: 8, Each: 16, Gpus: 1,
-		Wanted: 2, Ready: 1, Outdated: 1, Load: 21, ReasonCode: "DEMAND", Reason: "the replicas follow the demand: load 21, each 16",
+		Wanted: 2, Ready: 1, Outdated: 1, Load: 21, ReasonCode: "DEMAND", Reason: "The replicas follow the demand.",
 		Currency: "USD", BidMicroPerHour: 2_000_000, EarnsMicroPerHour: 2_000_000, EarnedMicro: 7_500_000, EnergyMicro: 90_000, Document: "kind: Service\n",
 		Replicas: []*sluicev1.Replica{
 			{Job: "7", Revision: 1, State: "ready", Node: "n01", Address: "192.0.2.1:19004", Load: 21},
-			{Job: "9", Revision: 2, State: "waiting", Load: -1, ReasonCode: "POWER_CAP", Reason: "a power cap decides"},
+			{Job: "9", Revision: 2, State: "waiting", Load: -1, ReasonCode: "POWER_CAP", Reason: "A power cap leaves no room."},
 		},
-		Changes: []*sluicev1.ServiceChange{{AtMs: 1_700_000_000_000, WantedBefore: 1, Wanted: 2, Started: 1, Reason: "the replicas follow the demand: load 19, each 16"}},
+		Changes: []*sluicev1.ServiceChange{{AtMs: 1_700_000_000_000, WantedBefore: 1, Wanted: 2, Started: 1, Reason: "The load is 19."}},
 	}
 }
 

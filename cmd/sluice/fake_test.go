@@ -400,7 +400,7 @@ func (f *fakeServer) ExplainGpu(_ context.Context, req *sluicev1.ExplainGpuReque
 			continue
 		}
 		return &sluicev1.GpuExplanation{Gpu: g, Plan: fakePlan(), Currency: "USD", QuoteAgeMs: 40_000, HorizonMs: 3_600_000, MarketMs: base + marketMs,
-			Verdict: "the better use would not earn back a switch within the horizon",
+			Verdict: "n07/3 mines KAS and earns 0.041 USD/h. A switch would not pay back in time.",
 			Now:     &sluicev1.Breakdown{Gross: 73_100, Risk: 2_900, Energy: 29_000, Net: 41_200, Watts: 290, BoardWatts: 279, EnergyMicroPerKwh: 100_000, PuePpm: 1_040_000},
 			Alternatives: []*sluicev1.Alternative{
 				{Use: g.GetUse(), Option: g.GetOption(), Job: g.GetJob(), Money: &sluicev1.Breakdown{Net: 41_200}},
@@ -467,7 +467,7 @@ func (f *fakeServer) diff(document string, deleted []string) ([]*sluicev1.Policy
 
 func (f *fakeServer) ListTargets(context.Context, *sluicev1.ListTargetsRequest) (*sluicev1.ListTargetsResponse, error) {
 	return &sluicev1.ListTargetsResponse{Currency: "USD", Past: []string{"summer"}, Targets: []*sluicev1.TargetStatus{
-		{Name: "ai-share", Use: "training", Measure: "devices", ActualPpm: 250_000, MinPpm: 200_000, MaxPpm: -1, Code: "TARGET_MET_COST", Text: "holds at a price", CostMicroPerHour: 11_400, CostKnown: true, Tier: 3},
+		{Name: "ai-share", Use: "training", Measure: "devices", ActualPpm: 250_000, MinPpm: 200_000, MaxPpm: -1, Code: "TARGET_MET_COST", Text: "Met: 25 %, and the target is at least 20 %.", CostMicroPerHour: 11_400, CostKnown: true, Tier: 3},
 		{Name: "by-march", Use: "training", Measure: "devices", MinPpm: -1, MaxPpm: -1, Code: "TARGET_AHEAD", Text: "counts from 2027-03-01 on", From: "2027-03-01", Tier: 3}}}, nil
 }
 

@@ -1,5 +1,5 @@
-# Four devices of one node, for a bid that pays less than mining, and less than
-# dear power costs. It waits with reason PRICE until a target asks for more AI.
+# A 4-GPU job whose bid is too low to start. It waits with reason PRICE until a
+# target asks for more AI.
 kind: Job
 name: background-eval
 tenant: research

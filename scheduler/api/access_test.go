@@ -195,7 +195,7 @@ func TestWhoMayWhatWithAJob(t *testing.T) {
 		}
 	}
 	t.Logf("%d pairs of route and person", checks)
-	if why := f.View().Jobs.At(1).Reason.Sentence(""); why != "a person cancelled it: by ada, from 192.0.2.1" {
+	if why := f.View().Jobs.At(1).Reason.Sentence(""); why != "Cancelled by ada from 192.0.2.1." {
 		t.Errorf("the job ended: %s", why)
 	}
 }

@@ -181,7 +181,7 @@ func TestJobsAndRentsHaveAPrice(t *testing.T) {
 	}
 	wantUSD(t, "at once", m.GetOffers()[0].GetPrice(), 2*(7.75*hour(0.1)+2*hour(0.4)+6.25*hour(0.05))-warmup/4)
 	wantUSD(t, "in the cheapest hours", m.GetOffers()[1].GetPrice(), 2*(4*hour(0.1)+12*hour(0.05))-warmup/4)
-	if m, err = op.PriceJob(t.Context(), &sluicev1.PriceJobRequest{Document: jobText("cheap", 2, "0.01") + "limits: {time: 1h}\n"}); err != nil || m.GetStartsByMs() != 0 || !strings.Contains(m.GetWaits(), "the devices earn more than its bid") {
+	if m, err = op.PriceJob(t.Context(), &sluicev1.PriceJobRequest{Document: jobText("cheap", 2, "0.01") + "limits: {time: 1h}\n"}); err != nil || m.GetStartsByMs() != 0 || !strings.Contains(m.GetWaits(), "0.01 USD/GPU-h") {
 		t.Errorf("%v, %v", m, err)
 	}
 	if _, err := op.PriceJob(t.Context(), &sluicev1.PriceJobRequest{Document: jobText("endless", 2, "2")}); err == nil || !strings.Contains(err.Error(), "limits.time") {

@@ -82,9 +82,9 @@ func (o *operator) ComparePolicies(ctx context.Context, req *sluicev1.ComparePol
 	if m.PublishedUntilMs < m.ToMs {
 		m.Notes = append(m.Notes, "energy prices are published until "+time.UnixMilli(m.PublishedUntilMs).In(zone).Format("2006-01-02 15:04")+"; later hours (~) repeat the week before")
 	}
-	m.Notes = append(m.Notes, "today's fleet meets today's jobs, and a job that ends comes again")
+	m.Notes = append(m.Notes, "this assumes today's devices, and that today's jobs repeat")
 	if demand.GPUHoursPerDay > 0 && !demandAlone {
-		m.Notes = append(m.Notes, fmt.Sprintf("every policy also meets %d GPU-hours a day at %s", demand.GPUHoursPerDay, bidText(demand.Bid, m.Currency)))
+		m.Notes = append(m.Notes, fmt.Sprintf("every policy also meets %d GPU-hours a day at %s", demand.GPUHoursPerDay, workload.BidInWords(demand.Bid, m.Currency)))
 	}
 	return m, nil
 }
@@ -96,7 +96,7 @@ func supposedDemand(d *sluicev1.SupposedDemand, currency string) (whatif.Demand,
 	case hours < 1 || hours > maxDemandHours:
 		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: %d GPU-hours a day are not between 1 and %d", hours, maxDemandHours)
 	case bid < 1 || bid > maxDemandBid:
-		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: a bid of %s is not above 0 and at most 1000", bidText(workload.Rate(bid), currency))
+		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: a bid of %s is not above 0 and at most 1000", workload.BidInWords(workload.Rate(bid), currency))
 	case cmp.Or(d.GetCurrency(), currency) != currency:
 		return whatif.Demand{}, workload.Errorf(workload.Invalid, "demand: the bid is in %.10q but the cluster accounts in %s", d.GetCurrency(), currency).Hint("give the bid in %s", currency)
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -66,7 +67,7 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	m.Verdict = deviceVerdict(d, x, now, f.currency)
 	m.Hashprices = hashpricesFor(v, x, now)
 	if len(stakes) > 0 && stakes[0].Instead == d.Assigned {
-		m.Verdict += fmt.Sprintf(" Target %s will have it %s once it may change.", stakes[0].Target, orders(stakes[0].Use))
+		m.Verdict += fmt.Sprintf(" Target %s will make it %s as soon as it may change its use.", stakes[0].Target, orders(stakes[0].Use))
 	} else if len(stakes) > 0 {
 		m.Verdict = doesSentence(d, x, now, f.currency) + stakeSentence(stakes[0], f.currency)
 	}
@@ -125,47 +126,39 @@ func alternative(x planner.DeviceExplanation, alt planner.Alternative, currency 
 		m.Job = alt.Use.Job.String()
 	}
 	if w := alt.WouldWinAt; w != nil {
-		m.WouldWinAt = w.Name + " " + w.Show(currency) + " at the least"
+		m.WouldWinAt = "a net above " + workload.RateInWords(workload.Rate(w.Value), currency)
 		if alt.Use.Kind == workload.Training {
-			m.WouldWinAt = "a bid of " + bidText(workload.Rate(w.Value), currency)
+			m.WouldWinAt = "a bid of " + workload.BidInWords(workload.Rate(w.Value), currency)
 		}
 	}
 	return m
 }
 
-func bidText(r workload.Rate, currency string) string {
-	return workload.Decimal(int64(r), 4) + " " + currency + "/GPU-h"
-}
-
-// deviceVerdict says in two sentences what a device does and why nothing else.
+// deviceVerdict says what a device does, and why it does nothing else.
 func deviceVerdict(d state.Device, x planner.DeviceExplanation, now workload.Instant, currency string) string {
 	return doesSentence(d, x, now, currency) + " " + whySentence(d, x, currency)
 }
 
 func doesSentence(d state.Device, x planner.DeviceExplanation, now workload.Instant, currency string) string {
 	net := x.Now.Money.Net()
-	rate := workload.RateOf("", net).Show(currency)
-	var does string
-	switch d.Assigned.Kind {
-	case workload.Mining:
-		does = "Mines " + string(d.Assigned.Option) + " for " + rate + "."
-	case workload.Training:
-		does = fmt.Sprintf("Trains job %d for %s.", d.Assigned.Job, rate)
-	default:
-		does = "Parked."
-		if net < 0 {
-			does = "Parked, which costs " + workload.RateOf("", -net).Show(currency) + "."
-		}
-	}
 	switch d.Use.Kind {
 	case workload.Draining:
-		return "Switching its use: ordered to " + orders(d.Assigned) + "."
+		return fmt.Sprintf("%s is switching, and will %s.", d.ID, orders(d.Assigned))
 	case workload.Unknown:
-		return fmt.Sprintf("Its node has been silent for %s; it was ordered to %s.", workload.FormatSpan(now.Sub(d.Since)), orders(d.Assigned))
+		return fmt.Sprintf("%s was told to %s, but its node has not answered for %s.", d.ID, orders(d.Assigned), workload.SpanInWords(now.Sub(d.Since)))
 	case workload.Mining, workload.Training, workload.Parked:
-		return does
+	default:
+		return fmt.Sprintf("%s is %s.", d.ID, d.Use.Kind)
 	}
-	return fmt.Sprintf("Is %s.", d.Use.Kind)
+	switch {
+	case d.Assigned.Kind == workload.Mining:
+		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, workload.EarnsInWords(net, currency))
+	case d.Assigned.Kind == workload.Training:
+		return fmt.Sprintf("%s runs job %d and %s.", d.ID, d.Assigned.Job, workload.EarnsInWords(net, currency))
+	case net < 0:
+		return fmt.Sprintf("%s is parked, which costs %s.", d.ID, workload.RateInWords(-net, currency))
+	}
+	return fmt.Sprintf("%s is parked.", d.ID)
 }
 
 func orders(u workload.Use) string {
@@ -173,70 +166,49 @@ func orders(u workload.Use) string {
 	case workload.Mining:
 		return "mine " + string(u.Option)
 	case workload.Training:
-		return fmt.Sprintf("train job %d", u.Job)
+		return fmt.Sprintf("run job %d", u.Job)
 	}
 	return "park"
 }
 
-// whySentence names the best thing that pays more and what stops it, else why
-// what it does is best.
+// whySentence names the best use that earns more and what prevents it, or else the next best use.
 func whySentence(d state.Device, x planner.DeviceExplanation, currency string) string {
-	own := x.Now.Money.Net()
-	var next *planner.Alternative
-	for i := range x.Alternatives {
-		if alt := &x.Alternatives[i]; !alt.Now && next == nil {
-			next = alt
-		}
+	i := slices.IndexFunc(x.Alternatives, func(alt planner.Alternative) bool { return !alt.Now })
+	if i < 0 {
+		return cmp.Or(x.Now.Reason.Sentence(currency), "No other use is allowed.")
 	}
-	switch {
-	case next != nil && next.Money.Net() > own:
-		gain := workload.Decimal(int64(next.Money.Net()-own), 4)
-		if payback, horizon, ok := stability(next.Reason); ok {
-			return fmt.Sprintf("%s pays %s more, but the switch pays back in %s and the horizon is %s.", label(next.Use), gain, payback, horizon)
-		}
-		return fmt.Sprintf("%s would pay %s more, but %s.", label(next.Use), gain, next.Reason.Sentence(currency))
-	case d.Assigned.Kind == workload.Parked && x.Now.Reason.Code != workload.CodeNew:
-		return capital(x.Now.Reason.Sentence(currency)) + "."
-	case next == nil:
-		if x.Now.Reason.Code == "" {
-			return "No other use is allowed."
-		}
-		return capital(x.Now.Reason.Sentence(currency)) + "."
+	next := x.Alternatives[i]
+	if gain := next.Money.Net() - x.Now.Money.Net(); gain > 0 {
+		return whyNotSentence(next, gain, currency)
 	}
-	return fmt.Sprintf("Nothing else pays more: next is %s with %s.", lower(label(next.Use)), workload.RateOf("", next.Money.Net()).Show(currency))
+	if d.Assigned.Kind == workload.Parked && x.Now.Reason.Code != workload.CodeNew {
+		return x.Now.Reason.Sentence(currency)
+	}
+	return fmt.Sprintf("The next best use, %s, %s.", useInWords(next.Use), workload.WouldEarnInWords(next.Money.Net(), currency))
 }
 
-func stability(r workload.Reason) (payback, horizon string, ok bool) {
-	if r.Code != workload.CodeStable {
-		return "", "", false
+// whyNotSentence says what keeps a device from a use that would earn more.
+func whyNotSentence(better planner.Alternative, gain workload.Rate, currency string) string {
+	use := useInWords(better.Use)
+	if why, tellsGain := better.Reason.AgainstUse(use); tellsGain {
+		return why.Sentence(currency)
 	}
-	for _, f := range r.Figures {
-		switch f.Name {
-		case "pays back in":
-			payback = f.Show("")
-		case "horizon":
-			horizon = f.Show("")
-		}
+	but := "."
+	if better.Use.Kind == workload.Training {
+		but = ", but cannot start here."
 	}
-	return payback, horizon, payback != "" && horizon != ""
+	return fmt.Sprintf("%s would earn %s more%s %s", capital(use), workload.RateInWords(gain, currency), but, better.Reason.Sentence(currency))
 }
 
-func label(u workload.Use) string {
+// useInWords names a use inside a sentence.
+func useInWords(u workload.Use) string {
 	switch u.Kind {
 	case workload.Mining:
-		return string(u.Option)
+		return "mining " + string(u.Option)
 	case workload.Training:
-		return "Job " + u.Job.String()
+		return "job " + u.Job.String()
 	}
-	return "Parking"
-}
-
-// lower undoes the capital of a label's first word, but not of a coin's name.
-func lower(s string) string {
-	if strings.HasPrefix(s, "Job ") || s == "Parking" {
-		return strings.ToLower(s[:1]) + s[1:]
-	}
-	return s
+	return "parking"
 }
 
 func capital(s string) string {

@@ -29,7 +29,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 	m := &sluicev1.JobExplanation{Job: o.job(rights(ctx, v), v, j), Plan: summary(v, o.core.Round()), Currency: currency, BreakEvenBid: -1}
 	if m.Job.Withheld {
 		m.Reasons = []*sluicev1.Reason{m.Job.Reason}
-		m.Verdict = jobVerdict(j, capital(m.Job.Reason.Text)+".", now, wall)
+		m.Verdict = jobVerdict(j, m.Job.Reason.Text, now, wall)
 		if lost, is := o.silence(v, j); is {
 			m.Verdict += lost.sentence(wall)
 		}
@@ -55,18 +55,19 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 	for _, why := range x.Reasons {
 		m.Reasons = append(m.Reasons, reason(why, currency))
 	}
-	because := capital(x.Reasons[0].Sentence(currency)) + "."
+	because := x.Reasons[0].Sentence(currency)
 	if x.Reasons[0].Code == workload.CodePrice && x.Tried && x.BreakEvenBid >= 0 {
-		because = fmt.Sprintf("It bids %s and would start now at %s.", bidText(market.Bid(v.Policy, j.Spec), currency), bidText(x.BreakEvenBid, currency))
+		because = fmt.Sprintf("Its bid of %s is too low. It would start now at %s.",
+			workload.BidInWords(market.Bid(v.Policy, j.Spec), currency), workload.BidInWords(x.BreakEvenBid, currency))
 	}
 	if last, ok := j.Current(); ok && x.Reasons[0].Code == workload.CodeRetries {
-		because += " The last one: " + last.Reason.Sentence(currency) + "."
+		because = fmt.Sprintf("%s %s", workload.Why(workload.CodeRetries).Sentence(currency), last.Reason.Sentence(currency))
 		m.Reasons = append(m.Reasons, reason(last.Reason, currency))
 	}
 	m.Targets = stakesOf(stakes)
 	m.Verdict = jobVerdict(j, because, now, wall) + expectedSentence(m.Job) + targetSentence(j.ID, stakes, currency)
 	if len(m.Job.Pulls) > 0 {
-		m.Verdict += " It " + m.Job.Reason.Text + "."
+		m.Verdict += " " + m.Job.Reason.Text
 	}
 	m.Ways = ways(v, j, x, currency)
 	if lost, is := o.silence(v, j); is {
@@ -74,7 +75,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		m.Reasons = slices.Insert(m.Reasons, 0, reason(lost.reason(), currency))
 		m.Ways = slices.Insert(m.Ways, 0, "if the node is off, have an operator end the wait: "+lost.fence())
 	} else if j.Phase == workload.Active && (j.Reason.Code == workload.CodeIdle || j.Reason.Code == workload.CodeSuspended || j.Reason.Code == workload.CodeRamp) {
-		m.Verdict += " " + capital(j.Reason.Sentence(currency)) + "."
+		m.Verdict += " " + j.Reason.Sentence(currency)
 		m.Reasons = slices.Insert(m.Reasons, 0, reason(j.Reason, currency))
 	}
 	return m, nil
@@ -101,18 +102,21 @@ func jobVerdict(j state.Job, because string, now, wall workload.Instant) string 
 	switch j.Phase {
 	case workload.Queued:
 		if j.NotBefore > wall && a.Number == 0 {
-			return fmt.Sprintf("Starts in %s at the earliest, as it asks. %s", workload.FormatSpan(j.NotBefore.Sub(wall)), because)
+			return fmt.Sprintf("It asked to start in %s at the earliest. %s", workload.SpanInWords(j.NotBefore.Sub(wall)), because)
 		}
 		if j.NotBefore > wall {
-			return fmt.Sprintf("Tries again in %s, after attempt %d ended. %s", workload.FormatSpan(j.NotBefore.Sub(wall)), a.Number, because)
+			return fmt.Sprintf("It tries again in %s, because attempt %d ended. %s", workload.SpanInWords(j.NotBefore.Sub(wall)), a.Number, because)
 		}
-		return fmt.Sprintf("Queued for %s. %s", workload.FormatSpan(now.Sub(j.Submitted)), because)
+		return fmt.Sprintf("%s It has been queued for %s.", because, workload.SpanInWords(now.Sub(j.Submitted)))
 	case workload.Active:
 		return activeVerdict(a, now)
 	case workload.Waiting, workload.Held:
 		return because
 	}
-	return fmt.Sprintf("%s %s after it was submitted. %s", capital(string(j.Phase)), workload.FormatSpan(j.Ended.Sub(j.Submitted)), because)
+	if j.Reason.Code == workload.CodeCancelled {
+		return because
+	}
+	return fmt.Sprintf("%s The job ended %s after it was submitted.", because, workload.SpanInWords(j.Ended.Sub(j.Submitted)))
 }
 
 func activeVerdict(a state.Attempt, now workload.Instant) string {
@@ -123,7 +127,7 @@ func activeVerdict(a state.Attempt, now workload.Instant) string {
 	switch a.Phase {
 	case workload.Reserved:
 		if a.WaitsForRamp() {
-			return fmt.Sprintf("Has %s of %s.", n, nodesOf(a))
+			return fmt.Sprintf("It has %s of %s.", n, nodesOf(a))
 		}
 		free := 0
 		for _, f := range a.Freed {
@@ -131,13 +135,17 @@ func activeVerdict(a state.Attempt, now workload.Instant) string {
 				free++
 			}
 		}
-		return fmt.Sprintf("Has %s; %d of them are free, and it starts when all are.", n, free)
+		return fmt.Sprintf("It has %s and starts when all are free. Free so far: %d.", n, free)
 	case workload.Starting:
-		return fmt.Sprintf("Is starting on %s of %s.", n, nodesOf(a))
+		return fmt.Sprintf("It is starting on %s of %s.", n, nodesOf(a))
 	case workload.Stopping:
-		return fmt.Sprintf("Is stopping on %s of %s.", n, nodesOf(a))
+		return fmt.Sprintf("It is stopping on %s of %s.", n, nodesOf(a))
 	}
-	return fmt.Sprintf("Runs on %s of %s for %s, attempt %d.", n, nodesOf(a), workload.FormatSpan(now.Sub(a.Started)), a.Number)
+	text := fmt.Sprintf("It started %s ago on %s of %s.", workload.SpanInWords(now.Sub(a.Started)), n, nodesOf(a))
+	if a.Number > 1 {
+		text += fmt.Sprintf(" This is attempt %d.", a.Number)
+	}
+	return text
 }
 
 func nodesOf(a state.Attempt) string {
@@ -160,16 +168,16 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 	id := j.ID.String()
 	switch j.Phase {
 	case workload.Queued:
-		if bid := market.Bid(v.Policy, j.Spec); x.Tried && x.BreakEvenBid > bid {
-			way("set value.bid to %s in its file (it bids %s), cancel it and submit it again: sluice job cancel %s && sluice job submit FILE",
-				bidText(x.BreakEvenBid, currency), bidText(bid, currency), id)
+		if x.Tried && x.BreakEvenBid > market.Bid(v.Policy, j.Spec) {
+			way("set value.bid to %s in its file, and submit it again: sluice job cancel %s && sluice job submit FILE",
+				workload.BidInWords(x.BreakEvenBid, currency), id)
 		}
 		for _, e := range x.Evicts {
-			way("see job %s, which a start at that bid would stop: sluice job show %s", e, e)
+			way("wait until job %s ends, since that bid would preempt it: sluice job show %s", e, e)
 		}
 		if len(x.Reasons) > 0 {
 			if n := x.FewerGPUs; n > 0 {
-				way("ask for at most %d GPUs, which fit under the cap: cancel it and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
+				way("ask for at most %d GPUs, which fit under the cap, and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
 			}
 			switch x.Reasons[0].Code {
 			case workload.CodeNoModel, workload.CodeNoFit, workload.CodeNoProfile:
@@ -180,7 +188,7 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 				way("see the rules in force: sluice policy get")
 			}
 		}
-		way("give it up: sluice job cancel %s", id)
+		way("cancel it: sluice job cancel %s", id)
 	case workload.Waiting:
 		for _, after := range j.Spec.After {
 			way("see the job it waits on: sluice explain job %s", after.Job)

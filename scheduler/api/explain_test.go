@@ -29,7 +29,8 @@ func TestExplainMiningGpu(t *testing.T) {
 	f.observe()
 	f.decide()
 	x := explain(t, op, "hall-1/n02/3")
-	if want := "Mines KAS for 0.0412 USD/h. RVN pays 0.0032 more, but the switch pays back in 1 h 54 m and the horizon is 41 m."; x.Verdict != want {
+	if want := "n02/3 mines KAS and earns 0.041 USD/h. Mining RVN would earn 0.0032 USD/h more, but the switch costs 0.0061 USD. " +
+		"That takes 1 h 54 min to earn back, and Sluice looks only 41 min ahead."; x.Verdict != want {
 		t.Errorf("got  %s\nwant %s", x.Verdict, want)
 	}
 	b := x.Now
@@ -59,25 +60,25 @@ func TestVerdicts(t *testing.T) {
 		}
 	}
 	f.decide()
-	verdict("Mines KAS for 0.0412 USD/h. Nothing else pays more: next is RVN with 0.0192 USD/h.")
+	verdict("n01/0 mines KAS and earns 0.041 USD/h. The next best use, mining RVN, would earn 0.019 USD/h.")
 	f.submit(8)
 	f.decide()
-	verdict("Switching its use: ordered to train job 1.")
+	verdict("n01/0 is switching, and will run job 1.")
 	f.settle()
 	f.decide()
-	verdict("Trains job 1 for 1.9688 USD/h. Nothing else pays more: next is KAS")
+	verdict("n01/0 runs job 1 and earns 1.97 USD/h. The next best use, mining KAS")
 	f.must(state.Command{Silent: &state.NodesSilent{Nodes: []workload.NodeID{"n01"}}})
 	f.advance(3 * time.Minute)
-	verdict("Its node has been silent for 3 m; it was ordered to train job 1.")
+	verdict("n01/0 was told to run job 1, but its node has not answered for 3 min.")
 
 	f, op = working(t)
 	f.apply(`{kind: Override, name: stop, use: park, reason: heat}`)
 	f.work()
-	verdict("Parked, which costs 0.0023 USD/h. A person decided: override stop, because heat.")
+	verdict("n01/0 is parked, which costs 0.0023 USD/h. A person set override stop: heat.")
 	f, op = working(t)
 	f.apply("kind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.9 USD/kWh}]")
 	f.work()
-	verdict("Parked, which costs 0.0207 USD/h. Every use would cost more than parking: best mining KAS")
+	verdict("n01/0 is parked, which costs 0.021 USD/h. Power is too dear: mining KAS would lose")
 }
 
 // TestExplainFollowsTheView explains what is, although the newest decision was
@@ -86,7 +87,7 @@ func TestExplainFollowsTheView(t *testing.T) {
 	f := newFake(t)
 	f.work() // decided on a fleet that was parked, and moved it
 	op := NewOperator(f.core(), quiet())
-	if x := explain(t, op, "n01/1"); !strings.HasPrefix(x.Verdict, "Mines KAS") || x.Now.Gross == 0 {
+	if x := explain(t, op, "n01/1"); x.Gpu.Option != "KAS" || x.Now.Gross == 0 {
 		t.Errorf("%s %v", x.Verdict, x.Now)
 	}
 }
@@ -104,7 +105,7 @@ func TestExplainJob(t *testing.T) {
 	f.must2(op.SubmitJob(as(t, "sue", identity.Submitter), &sluicev1.SubmitJobRequest{Document: jobText("cheap", 4, "0.01")}))
 	f.decide()
 	x := ask("cheap")
-	if x.Verdict == "" || x.BreakEvenBid <= 10_000 || x.BreakEvenBid%100 != 0 || x.Reasons[0].Code != "PRICE" || !strings.Contains(x.Ways[0], "sluice job submit FILE") || !strings.Contains(x.Ways[0], "bids 0.0100 USD/GPU-h") {
+	if x.Verdict == "" || x.BreakEvenBid <= 10_000 || x.BreakEvenBid%100 != 0 || x.Reasons[0].Code != "PRICE" || !strings.Contains(x.Ways[0], "sluice job submit FILE") || !strings.Contains(x.Verdict, "0.01 USD/GPU-h") {
 		t.Errorf("too low a bid: %v", x)
 	}
 	// The bid it names is enough, and one that is a hundredth less is not.
@@ -121,18 +122,18 @@ func TestExplainJob(t *testing.T) {
 	}
 	id := f.submit(8)
 	f.decide()
-	if x = ask(id); !strings.HasPrefix(x.Verdict, "Has 8 devices; 0 of them are free") {
+	if x = ask(id); !strings.HasPrefix(x.Verdict, "It has 8 devices and starts when all are free. Free so far: 0.") {
 		t.Errorf("reserved: %s", x.Verdict)
 	}
 	f.settle()
 	f.advance(time.Minute)
-	if x = ask(id); x.Verdict != "Runs on 8 devices of n01, n02 for 60 s, attempt 1." || x.BreakEvenBid != -1 || len(x.Ways) != 2 {
+	if x = ask(id); x.Verdict != "It started 60 s ago on 8 devices of n01, n02." || x.BreakEvenBid != -1 || len(x.Ways) != 2 {
 		t.Errorf("running: %v", x)
 	}
 	if x, err := op.CancelJob(as(t, "sue", identity.Submitter), &sluicev1.CancelJobRequest{Id: id}); err != nil || x.Phase != "cancelled" {
 		t.Fatal(x, err)
 	}
-	if x = ask(id); !strings.HasPrefix(x.Verdict, "Cancelled 60 s after it was submitted. A person cancelled it.") {
+	if x = ask(id); x.Reasons[0].Code != "CANCELLED" || x.Verdict != x.Reasons[0].Text {
 		t.Errorf("cancelled: %s", x.Verdict)
 	}
 	if _, err := op.ExplainJob(t.Context(), &sluicev1.ExplainJobRequest{Id: "none"}); kindOf(err) != workload.NotFound {

@@ -35,7 +35,7 @@ func TestACrashLoopIsShown(t *testing.T) {
 		t.Errorf("%s\n%v", x.Verdict, m)
 	}
 	f.event(state.WorkloadEvent{Kind: state.EventStarted, Device: "n01/0", Epoch: f.View().Devices.At("n01/0").Epoch, Pid: 7})
-	if x = show("n01/0"); x.Gpu.Use != "mining" || x.Gpu.Failure.GetAgainMs() == 0 || !strings.HasPrefix(x.Verdict, "Mines KAS") {
+	if x = show("n01/0"); x.Gpu.Use != "mining" || x.Gpu.Failure.GetAgainMs() == 0 || !strings.Contains(x.Verdict, "mines KAS") {
 		t.Errorf("it runs again: %s %v", x.Verdict, x.Gpu)
 	}
 

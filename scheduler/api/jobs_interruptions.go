@@ -76,14 +76,15 @@ func (s silence) fence() string { return "sluice node fence " + s.nodes[0] }
 
 // sentence is what an explanation adds to its verdict.
 func (s silence) sentence(wall workload.Instant) string {
-	who := "Node " + s.nodes[0] + " is"
+	who := "Node " + s.nodes[0] + " has"
 	if len(s.nodes) > 1 {
-		who = "Nodes " + slurm.Compress(s.nodes) + " are"
+		who = "Nodes " + slurm.Compress(s.nodes) + " have"
 	}
 	if s.since == 0 {
-		return fmt.Sprintf(" %s not heard. The attempt is given up within %s.", who, workload.FormatSpan(s.wait))
+		return fmt.Sprintf(" %s not answered. Sluice gives up the attempt within %s.", who, workload.SpanInWords(s.wait))
 	}
-	return fmt.Sprintf(" %s silent for %s. The attempt is given up in %s.", who, workload.FormatSpan(wall.Sub(s.since)), workload.FormatSpan(max(s.until.Sub(wall), 0)))
+	return fmt.Sprintf(" %s not answered for %s. Sluice gives up the attempt in %s.", who,
+		workload.SpanInWords(wall.Sub(s.since)), workload.SpanInWords(max(s.until.Sub(wall), 0)))
 }
 
 // checkSteer refuses what a person may not do with a job that they may steer, and prepares the

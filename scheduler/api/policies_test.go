@@ -129,7 +129,7 @@ func TestPlanPolicyWords(t *testing.T) {
 	if ch := p.Changes[0]; ch.Kind != "Target" || ch.Name != "ai-share" || ch.What != "changed" || len(ch.Fields) != 1 || ch.Fields[0] != "min 10% -> 50%" {
 		t.Errorf("changes %v", p.Changes)
 	}
-	if tg := p.Targets[0]; tg.Name != "ai-share" || tg.MinPpm != 500_000 || tg.MaxPpm != -1 || tg.ActualPpm != 500_000 || !strings.Contains(tg.Text, "50.00 % of at least 50.00 %") {
+	if tg := p.Targets[0]; tg.Name != "ai-share" || tg.MinPpm != 500_000 || tg.MaxPpm != -1 || tg.ActualPpm != 500_000 || !strings.HasPrefix(tg.Code, "TARGET_MET") {
 		t.Errorf("targets %v", p.Targets)
 	}
 }
@@ -206,15 +206,15 @@ func TestTargetText(t *testing.T) {
 		target planner.Target
 		want   string
 	}{
-		{planner.Target{Code: "TARGET_MET", Actual: 200_000, Min: 200_000, Max: -1}, "holds, and decides: 20.00 % of at least 20.00 %"},
-		{planner.Target{Code: "TARGET_UNATTAINABLE", Actual: 50_000, Min: 200_000, Max: 600_000}, "cannot be reached now: 5.00 % of at least 20.00 % and at most 60.00 %"},
-		{planner.Target{Code: "TARGET_NOT_BINDING", Actual: 0, Min: -1, Max: 600_000}, "holds without deciding anything: 0.00 % of at most 60.00 %"},
+		{planner.Target{Code: "TARGET_MET", Actual: 200_000, Min: 200_000, Max: -1}, "Met: 20 %, and the target is at least 20 %."},
+		{planner.Target{Code: "TARGET_UNATTAINABLE", Actual: 50_000, Min: 200_000, Max: 600_000}, "Missed: 5 % instead of at least 20 % and at most 60 %."},
+		{planner.Target{Code: "TARGET_NOT_BINDING", Actual: 0, Min: -1, Max: 600_000}, "Met at no cost: 0 %, and the target is at most 60 %."},
 		{planner.Target{Code: "TARGET_CONFLICT", Actual: 50_000, Min: 200_000, Max: -1, Best: 60_000, Limits: []string{"Target/mine", "power of north"}},
-			"yields to a stronger rule: 5.00 % of at least 20.00 %; best possible now 6.00 %, limited by Target/mine, power of north"},
+			"Missed for a stronger rule: 5 % instead of at least 20 %. The best possible now is 6 %. It is limited by Target/mine, power of north."},
 		{planner.Target{Code: "TARGET_MET_COST", Actual: 200_000, Min: 200_000, Max: -1, Cost: planner.Cost{Rate: 1_460_000, Known: true}},
-			"holds at a price: 20.00 % of at least 20.00 %; costs 1.4600 USD/h in this hour"},
+			"Met: 20 %, and the target is at least 20 %. It costs 1.46 USD/h now."},
 		{planner.Target{Code: "TARGET_MET", Actual: 200_000, Min: 200_000, Max: -1, Cost: planner.Cost{Unpriced: []workload.SiteName{"north"}}},
-			"holds, and decides: 20.00 % of at least 20.00 %; its cost is not known, as energy has no price at north"},
+			"Met: 20 %, and the target is at least 20 %. It has an unknown cost, as energy has no price at north."},
 	} {
 		if got := targetText(c.target, "USD"); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)

@@ -52,7 +52,7 @@ func TestAJobSaysOnWhichNodesItWaitsForItsImage(t *testing.T) {
 	f.work()
 	number, _ := workload.ParseJobID(id)
 	f.pulls = map[workload.JobID][]workload.ImagePull{number: {{Node: "n2", ImageProgress: workload.ImageProgress{Done: 1 << 30, Total: 4 << 30}}, {Node: "n1", ImageProgress: workload.ImageProgress{Done: 4 << 30, Total: 4 << 30}}}}
-	const why = "waits for its image: nodes 2, slowest n2, which is pulling, 1.0 GiB of 4.0 GiB"
+	const why = "It waits for its image on 2 nodes. The slowest, n2, is pulling, 1.0 GiB of 4.0 GiB."
 	l, err := op.ListJobs(ctx, &sluicev1.ListJobsRequest{})
 	if err != nil || l.Jobs[0].Reason.Code != "IMAGE" || l.Jobs[0].Reason.Text != why {
 		t.Fatalf("%v, %v", l, err)
@@ -60,7 +60,7 @@ func TestAJobSaysOnWhichNodesItWaitsForItsImage(t *testing.T) {
 	if p := l.Jobs[0].Pulls; len(p) != 2 || p[0].Node != "n2" || p[0].Done != 1<<30 || p[0].Total != 4<<30 || p[1].Text != "unpacking" {
 		t.Errorf("pulls %v", p)
 	}
-	if x, err := op.ExplainJob(ctx, &sluicev1.ExplainJobRequest{Id: id}); err != nil || !strings.HasSuffix(x.Verdict, " It "+why+".") {
+	if x, err := op.ExplainJob(ctx, &sluicev1.ExplainJobRequest{Id: id}); err != nil || !strings.HasSuffix(x.Verdict, why) {
 		t.Errorf("%v, %v", x, err)
 	}
 	f.pulls = nil

@@ -57,7 +57,7 @@ func (o *operator) shadowReport(req *sluicev1.ComparePoliciesRequest) (*sluicev1
 	} else {
 		m.Notes = append(m.Notes, fmt.Sprintf("%s would have earned %s %s %s from %s to %s", d.Key(), workload.Decimal(max(cost, -cost), 2), m.Currency, gain, when(inForce[0].At), when(record.Until)))
 	}
-	m.Notes = append(m.Notes, "both policies meet the prices and jobs of those hours, with nodes that obey at once; the accounts hold a net of "+workload.Decimal(int64(booked), 2)+" "+m.Currency)
+	m.Notes = append(m.Notes, "both policies meet the prices and jobs of those hours, with nodes that obey at once; the books hold a net of "+workload.Decimal(int64(booked), 2)+" "+m.Currency)
 	if record.Problem != "" {
 		m.Notes = append(m.Notes, "later hours cannot be decided: "+record.Problem)
 	}

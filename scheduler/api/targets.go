@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -71,49 +72,72 @@ func targets(list []planner.Target, set *config.Set) []*sluicev1.TargetStatus {
 	return out
 }
 
-var targetTexts = map[string]string{
-	"TARGET_NOT_BINDING":  "holds without deciding anything",
-	"TARGET_MET":          "holds, and decides",
-	"TARGET_MET_COST":     "holds at a price",
-	"BELOW_RESOLUTION":    "holds, at a cost below resolution",
-	"TARGET_MISSED":       "is missed, though not proven out of reach",
-	"TARGET_CONFLICT":     "yields to a stronger rule",
-	"TARGET_UNATTAINABLE": "cannot be reached now",
+// targetStates words a target's codes.
+var targetStates = map[string]struct {
+	text string
+	met  bool
+}{
+	"TARGET_NOT_BINDING":  {"met at no cost", true},
+	"TARGET_MET":          {"met", true},
+	"TARGET_MET_COST":     {"met", true},
+	"BELOW_RESOLUTION":    {"met", true},
+	"TARGET_MISSED":       {"missed for now", false},
+	"TARGET_CONFLICT":     {"missed for a stronger rule", false},
+	"TARGET_UNATTAINABLE": {"missed", false},
 }
 
+// limitSentences words the limits of a target that are not the name of a rule.
+var limitSentences = map[string]string{
+	"fitting jobs":     "Too few jobs that fit are queued.",
+	"devices":          "Too few devices are available.",
+	"Cluster.minDwell": "Some devices changed their use too recently (Cluster.minDwell).",
+}
+
+// targetText says in whole sentences whether a target is met, what limits it and what it costs.
 func targetText(t planner.Target, currency string) string {
-	switch t.Code {
-	case planner.TargetAhead:
-		return "counts from " + string(t.From) + " on"
-	case planner.TargetOver:
-		return "has ended"
-	case planner.TargetEmpty:
-		if t.Why == "" {
-			return "its scope is empty"
-		}
-		text := "is not met or missed, as " + t.Why + ": 0 of 0"
-		if t.Cost.Known && t.Cost.Rate != 0 {
-			text += "; " + costText(t.Cost, currency, false)
-		}
-		return text
+	switch {
+	case t.Code == planner.TargetAhead:
+		return "It counts from " + string(t.From) + "."
+	case t.Code == planner.TargetOver:
+		return "It has ended."
+	case t.Code == planner.TargetEmpty && t.Why == "":
+		return "Its scope is empty."
 	}
-	words, ok := targetTexts[t.Code]
-	if !ok {
-		words = strings.ToLower(t.Code)
+	st, known := targetStates[t.Code]
+	text := capital(cmp.Or(st.text, t.Code)) + ": " + share(t.Actual)
+	switch bounds := boundsText(t); {
+	case t.Code == planner.TargetEmpty:
+		text = "Neither met nor missed, because " + t.Why
+	case bounds == "":
+	case known && !st.met:
+		text += " instead of " + bounds
+	default:
+		text += ", and the target is " + bounds
 	}
-	text := words + ": " + share(t.Actual)
-	if bounds := boundsText(t); bounds != "" {
-		text += " of " + bounds
+	text += "."
+	if len(t.Limits) > 0 && t.Best >= 0 && share(t.Best) != share(t.Actual) {
+		text += " The best possible now is " + share(t.Best) + "."
 	}
-	if len(t.Limits) > 0 {
-		text += "; "
-		if t.Best >= 0 {
-			text += "best possible now " + share(t.Best) + ", "
-		}
-		text += "limited by " + strings.Join(t.Limits, ", ")
-	}
+	text += limitsText(t.Limits)
 	if len(t.Cost.Unpriced) > 0 || (t.Cost.Known && t.Cost.Rate != 0) {
-		text += "; " + costText(t.Cost, currency, false)
+		text += " It " + costText(t.Cost, currency, false) + "."
+	}
+	return text
+}
+
+// limitsText says what keeps a target from being met. Each sentence begins with a space.
+func limitsText(limits []string) string {
+	text := ""
+	var rules []string
+	for _, limit := range limits {
+		if sentence, ok := limitSentences[limit]; ok {
+			text += " " + sentence
+		} else {
+			rules = append(rules, limit)
+		}
+	}
+	if len(rules) > 0 {
+		text += " It is limited by " + strings.Join(rules, ", ") + "."
 	}
 	return text
 }
@@ -129,24 +153,24 @@ func boundsText(t planner.Target) string {
 	return strings.Join(parts, " and ")
 }
 
-// costText words what something costs in this hour or, where the rate is a day's mean, on that day.
+// costText is a sentence's predicate. It says what something costs now or, where the rate is a day's mean, on that day.
 func costText(c planner.Cost, currency string, day bool) string {
 	switch {
 	case !c.Known:
-		return "its cost is not known" + noPriceOf(c.Unpriced)
+		return "has an unknown cost" + noPriceOf(c.Unpriced)
 	case c.Unclear:
-		return fmt.Sprintf("its cost is below resolution (the plans differ by %s)", workload.RateOf("", c.Rate).Show(currency))
+		return "costs too little to measure"
 	case c.Rate == 0:
 		return "costs nothing"
 	}
-	verb, rate := "costs", c.Rate
+	verb, rate := "costs ", c.Rate
 	if rate < 0 {
-		verb, rate = "gains", -rate
+		verb, rate = "gains ", -rate
 	}
 	if !day {
-		return fmt.Sprintf("%s %s in this hour", verb, workload.RateOf("", rate).Show(currency))
+		return verb + workload.RateInWords(rate, currency) + " now"
 	}
-	return fmt.Sprintf("%s %s = %s %s/day", verb, workload.RateOf("", rate).Show(currency), workload.Decimal(int64(rate.Over(dayMillis, workload.Up)), 2), currency)
+	return verb + "about " + workload.AmountInWords(rate.Over(dayMillis, workload.Up), currency) + " a day"
 }
 
 const dayMillis = 24 * workload.HourMillis
@@ -162,7 +186,7 @@ func noPriceOf(sites []workload.SiteName) string {
 	return ", as energy has no price at " + strings.Join(names, ", ")
 }
 
-func share(p workload.PPM) string { return workload.Share("", p).Show("") }
+func share(p workload.PPM) string { return workload.ShareInWords(p) }
 
 func targetDates(list []planner.TargetDate, set *config.Set) []*sluicev1.TargetDate {
 	currency := set.Cluster().Currency
@@ -172,12 +196,13 @@ func targetDates(list []planner.TargetDate, set *config.Set) []*sluicev1.TargetD
 		out[i] = &sluicev1.TargetDate{Target: t.Name, Date: string(d.Date), AtMs: int64(d.At), MinPpm: int64(t.Min), MaxPpm: int64(t.Max), ReachedPpm: int64(t.Actual),
 			MovedDevices: int64(d.Moved), CostMicroPerHour: int64(t.Cost.Rate), CostMicroPerDay: int64(t.Cost.Rate.Over(dayMillis, workload.Up)),
 			CostKnown: t.Cost.Known, CostBelowResolution: t.Cost.Unclear, Code: t.Code, Prices: pricesText(d.Prices)}
-		out[i].Text = boundsText(t) + ": " + costText(t.Cost, currency, true)
+		out[i].Text = "A share of " + boundsText(t) + " " + costText(t.Cost, currency, true)
 		if t.Cost.Known {
-			out[i].Text += " at " + out[i].Prices
+			out[i].Text += ", at " + out[i].Prices
 		}
+		out[i].Text += "."
 		if len(t.Limits) > 0 {
-			out[i].Text += "; only " + share(t.Actual) + " could be reached now, limited by " + strings.Join(t.Limits, ", ")
+			out[i].Text += " Only " + share(t.Actual) + " is possible now." + limitsText(t.Limits)
 		}
 	}
 	return out
@@ -205,7 +230,7 @@ func stakesOf(list []planner.Stake) []*sluicev1.TargetStake {
 
 // stakeSentence says which target has a device do what it does, and what that costs.
 func stakeSentence(s planner.Stake, currency string) string {
-	return fmt.Sprintf(" Target %s decides that: without it the device would be %s%s.", s.Target, s.Instead, costClause(s.Cost, currency))
+	return fmt.Sprintf(" Target %s requires this%s. Without it the device would %s.", s.Target, costClause(s.Cost, currency), orders(s.Instead))
 }
 
 // costClause describes what enforcing a target costs.
@@ -214,7 +239,7 @@ func costClause(cost workload.Rate, currency string) string {
 	if cost < 0 {
 		verb, cost = "gains", -cost
 	}
-	return fmt.Sprintf(", and it %s %s here", verb, workload.RateOf("", cost).Show(currency))
+	return fmt.Sprintf(", which %s %s", verb, workload.RateInWords(cost, currency))
 }
 
 // targetSentence says which target has a job run or wait, and what that costs on
@@ -228,7 +253,7 @@ func targetSentence(id workload.JobID, stakes []planner.Stake, currency string) 
 		if s.Target == name {
 			cost += s.Cost
 			if s.Use.Job == id {
-				does = "has it run"
+				does = "makes it run"
 			}
 		}
 	}
@@ -256,13 +281,13 @@ func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.Ta
 	m := &sluicev1.TargetExplanation{Currency: currency}
 	list := o.allTargets(v, now)
 	m.Target = list[slices.IndexFunc(list, func(t *sluicev1.TargetStatus) bool { return t.GetName() == name })]
-	m.Verdict = capital(m.Target.GetText()) + "."
+	m.Verdict = m.Target.GetText()
 	m.Stakes = stakesOf(slices.DeleteFunc(trial.Stakes(nil), func(s planner.Stake) bool { return s.Target != name }))
 	m.Dates = targetDates(o.core.WhatIf.TargetDates(v, name), v.Policy)
 	m.Ways = []string{
 		"see its days: sluice target history " + name,
 		"price another share: sluice policy get Target/" + name + " > target.yaml, change it, sluice policy plan -f target.yaml",
-		"take it back: sluice policy delete Target/" + name,
+		"delete it: sluice policy delete Target/" + name,
 	}
 	return m, nil
 }
@@ -301,7 +326,7 @@ func (o *operator) targetHistory(name string, days int64) (*sluicev1.TargetHisto
 		day := &sluicev1.TargetDay{Date: d.Day, MinPpm: int64(d.Min), MaxPpm: int64(d.Max), ReachedPpm: int64(d.Reached), Cost: int64(d.Cost),
 			Millis: d.Millis, CostMillis: d.Millis - d.Unpriced, Code: d.Code}
 		if d.Code != "" {
-			day.Text = targetTexts[d.Code]
+			day.Text = targetStates[d.Code].text
 			if len(d.Limits) > 0 {
 				day.Text = strings.TrimPrefix(day.Text+", limited by "+strings.Join(d.Limits, ", "), ", ")
 			}

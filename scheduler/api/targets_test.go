@@ -52,7 +52,7 @@ func TestATargetIsNamedWhereItDecides(t *testing.T) {
 			t.Errorf("%s: %v, %v", id, g, err)
 		}
 		j, err := op.ExplainJob(as(t, "sue", identity.Submitter), &sluicev1.ExplainJobRequest{Id: d.Assigned.Job.String()})
-		if err != nil || len(j.Targets) != 1 || !strings.Contains(j.Verdict, "Target research-share has it run, and it costs") || !strings.Contains(j.Reasons[0].Text, "research-share") {
+		if err != nil || len(j.Targets) != 1 || !strings.Contains(j.Verdict, "Target research-share makes it run, which costs") || !strings.Contains(j.Reasons[0].Text, "research-share") {
 			t.Errorf("job %s: %v, %v", d.Assigned.Job, j, err)
 		}
 	}

@@ -52,7 +52,7 @@ func TestTheLineFollowsJobsAndPolicy(t *testing.T) {
 	if as := o.plan("n1").Assignments; as[0].Hold || !as[1].Hold || o.s.Jobs.At(jobs[0]).Reason.Code != workload.CodeJob {
 		t.Errorf("the first alone is to start: %+v", as)
 	}
-	if why := o.s.Jobs.At(jobs[1]).Reason.Sentence(""); !strings.HasSuffix(why, "ramp of site north, allows each minute 1000 W, job needs 800 W") {
+	if why := o.s.Jobs.At(jobs[1]).Reason.Sentence(""); !strings.HasSuffix(why, "it needs 800 W, and the draw of site north may rise by only 1000 W a minute.") {
 		t.Error(why)
 	}
 	o.do(state.Command{Cancel: &state.JobCancelled{Job: jobs[1]}})

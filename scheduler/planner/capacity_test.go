@@ -86,7 +86,8 @@ func TestCapSaysItsFigures(t *testing.T) {
 	w.run()
 	w.wantJob(id, workload.Queued, workload.CodeCap)
 	text := w.s.Jobs.At(id).Reason.Sentence("USD")
-	if want := "a power cap decides: zone north, needs 2400 W, may draw 1500 W, left for it 1500 W, would fit 4, lowered by grid-call, until 2026-01-15 18:30:00Z"; text != want {
+	if want := "Power in north is curtailed to 1500 W by grid-call. That lasts until 2026-01-15 18:30:00Z. " +
+		"The job needs 2400 W, but only 1500 W are free, enough for 4 GPUs."; text != want {
 		t.Errorf("got  %s\nwant %s", text, want)
 	}
 }

@@ -145,7 +145,7 @@ func TestACapThatDoesNotBindIsNotNamed(t *testing.T) {
 	w.node("n2", "north/air", "a1", 3)
 	w.run()
 	for _, d := range w.s.Devices.All() {
-		if text := d.Reason.Sentence("USD"); d.Assigned.Kind == workload.Parked && (strings.Contains(text, "wide") || !strings.Contains(text, "cap of north/air 7")) {
+		if text := d.Reason.Sentence("USD"); d.Assigned.Kind == workload.Parked && (strings.Contains(text, "wide") || !strings.Contains(text, "north/air is capped at 7")) {
 			t.Error(text)
 		}
 	}

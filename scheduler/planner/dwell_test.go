@@ -2,7 +2,6 @@ package planner
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -195,7 +194,7 @@ func TestReasonsDoNotTakeTurns(t *testing.T) {
 	}
 	w.wantJob(gang, workload.Queued, workload.CodeCap)
 	w.settled()
-	if text, want := w.s.Jobs.At(gang).Reason.Sentence("USD"), "zone n1,"; !strings.Contains(text, want) {
+	if text, want := figure(w.s.Jobs.At(gang).Reason, "zone"), "n1"; text != want {
 		t.Errorf("the job waits as %q, which does not name %q", text, want)
 	}
 }

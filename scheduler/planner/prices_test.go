@@ -32,7 +32,7 @@ func TestACapHasAPrice(t *testing.T) {
 		for _, alt := range x.Alternatives {
 			if alt.Reason.Code == workload.CodeCap {
 				found = true
-				if text := alt.Reason.Sentence("USD"); !strings.Contains(text, "100 W more at north brings 0.0089 USD/h") {
+				if text := alt.Reason.Sentence("USD"); !strings.Contains(text, "100 W more at north would earn 0.0089 USD/h") {
 					t.Error(text)
 				}
 			}

@@ -27,7 +27,7 @@ func TestD9RankCutByItsNodeIsNotTheJobsDoing(t *testing.T) {
 			if j.Failures != 0 || j.NotBefore > c.s.Wall || j.Reason.Code != workload.CodeCut {
 				t.Fatalf("exit code %d: %d failures, not before %d, %+v", code, j.Failures, j.NotBefore, j.Reason)
 			}
-			if text := j.Reason.Sentence("USD"); text != "its node stopped it without an order: node n1, because n1/0 is cut off: too hot" {
+			if text := j.Reason.Sentence("USD"); text != "Node n1 stopped it unasked: n1/0 is cut off: too hot." {
 				t.Errorf("it says %q", text)
 			}
 		}

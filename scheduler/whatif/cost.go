@@ -176,7 +176,7 @@ func (w *Service) PriceDocuments(ctx context.Context, v *state.View, keys []conf
 		cost.Document = key
 		costs = append(costs, cost)
 	}
-	return costs, "costs count from now, at " + describePrices(s.until, with) + "; each document is left out alone", nil
+	return costs, "costs count from now, at " + describePrices(s.until, with) + "; each cost assumes that the other rules stay", nil
 }
 
 // maxSimulatedDays limits the days that PriceDocuments simulates, for all documents together.

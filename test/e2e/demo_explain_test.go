@@ -131,7 +131,7 @@ func TestDemoExplainsWithTrueNumbers(t *testing.T) {
 				t.Errorf("%s instead %s %s%s, %d against now:\n got %+v\nwant %+v", g.ID, alt.Use, alt.Option, alt.Job, alt.VsNow, alt.Money, want)
 			}
 			others[alt.Use+alt.Option] = true
-			if alt.Money.Net > x.Now.Net && strings.Contains(x.Verdict, "Nothing else pays more") {
+			if alt.Money.Net > x.Now.Net && strings.Contains(x.Verdict, "The next best use") {
 				t.Errorf("%s: %q, but %s %s nets %d more", g.ID, x.Verdict, alt.Use, alt.Option, alt.VsNow)
 			}
 		}
@@ -150,7 +150,7 @@ func TestDemoExplainsWithTrueNumbers(t *testing.T) {
 				t.Errorf("%s parks below %d, by hand %d", g.ID, x.ParksBelow, below)
 			}
 		}
-		if want := fmt.Sprintf("(%d W x PUE %d.%02d x 0.0420 USD/kWh)", now.Board, now.PUE/1_000_000, now.PUE/10_000%100); !strings.Contains(strings.ReplaceAll(text, "3.1 kW", "3050 W"), want) {
+		if want := fmt.Sprintf("%d W x PUE %d.%02d x 0.0420 USD/kWh", now.Board, now.PUE/1_000_000, now.PUE/10_000%100); !strings.Contains(strings.ReplaceAll(text, "3.1 kW", "3050 W"), want) {
 			t.Errorf("explain does not say %s:\n%s", want, text)
 		}
 	}

@@ -101,7 +101,7 @@ func (d *demo) runsTheExampleJob(t *testing.T) {
 			t.Errorf("device %+v", g)
 		}
 	}
-	if x := d.must("", "explain", "job", id); !strings.Contains(x, "Runs on 4 devices") {
+	if x := d.must("", "explain", "job", id); !strings.Contains(x, "on 4 devices") {
 		t.Errorf("explain job:\n%s", x)
 	}
 	// Cancelled: its devices mine again, and whoever waits is told.
@@ -167,7 +167,7 @@ func TestDemoParksWhenPowerIsDear(t *testing.T) {
 			t.Errorf("device %+v", g)
 		}
 	}
-	if x := d.must("", "explain", "gpu", "a01/0"); !strings.Contains(x, "0.6000 USD/kWh") || !strings.Contains(x, "Every use would cost more than parking") {
+	if x := d.must("", "explain", "gpu", "a01/0"); !strings.Contains(x, "0.6000 USD/kWh") || !strings.Contains(x, "[UNPROFITABLE]") {
 		t.Errorf("explain:\n%s", x)
 	}
 	if a := d.run("", "policy", "apply", "-f", "dear.yaml", "--yes", "--check-index", "1"); a.code != 4 {
@@ -240,7 +240,7 @@ func TestDemoTargetChangesTheSplit(t *testing.T) {
 		}
 	}
 	trained := d.job(ids[0]).Attempts[0].Devices[0]
-	if x := d.must("", "explain", "gpu", trained); !strings.Contains(x, "a target decides") || strings.Contains(x, "a job pays best") {
+	if x := d.must("", "explain", "gpu", trained); !strings.Contains(x, "[TARGET]") {
 		t.Errorf("explain:\n%s", x)
 	}
 	d.must("", "policy", "delete", "Target/ai-share", "--yes")

@@ -213,7 +213,7 @@ var plays = []struct {
 		f.sign(f.s1, "sluice gpu list", "failing")
 		f.s1.shows(f.quoted("sluice doctor"), "warn +"+f.quoted("devices"))
 		explain := strings.Replace(f.fix(1)[0], "n07/0", "$(sluice gpu list | grep failing | cut -d' ' -f1)", 1)
-		f.s1.shows(explain, `(?s)misspelt.*\n +`+f.quoted("do")+" ")
+		f.s1.shows(explain, `(?s)misspelt.*\n`+f.quoted("do")+" ")
 		f.applies(f.policy)
 		f.s1.shows("sluice gpu list", "mining")
 	}},

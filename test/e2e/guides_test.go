@@ -65,7 +65,7 @@ func TestOneNode(t *testing.T) {
 
 func (s *slurmSite) guideToTheFirstJob(t *testing.T) {
 	out := s.runGuide(t, "first-job.md")
-	for _, want := range []string{"valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time", " GPU-h for ", "Queued for", "held", "active, and held once this attempt ends", "cancelled"} {
+	for _, want := range []string{"valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time", " GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
 		}

@@ -253,7 +253,7 @@ func TestANodeIsLostAndReinstalled(t *testing.T) {
 	s.says("RUNNING NodeDown", "squeue", "-j", id, "-o", "%T %r")
 	s.says("n01 mixed", "sinfo", "-o", "%N %T")
 	for _, out := range []string{s.tool("squeue").err, s.does("scontrol", "show", "job", id), s.cli().must("", "job", "show", id), s.cli().must("", "explain", "job", id)} {
-		if !regexp.MustCompile(`node n02, since .*, given up at .*sluice node fence n02`).MatchString(out) {
+		if !regexp.MustCompile(`Node n02 has not answered since .* gives up the attempt at .*sluice node fence n02`).MatchString(out) {
 			t.Errorf("no word of the node in:\n%s", out)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/sluice-project/sluice/agent"
 	"github.com/sluice-project/sluice/agent/runner/oci"
-	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -43,16 +42,9 @@ func agentImageCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			last, clearLine := "", cli.CSI+"G"+cli.CSI+"K"
-			err = oci.Puller{Store: store()}.Pull(cmd.Context(), ref, func(p workload.ImageProgress) {
-				if text := p.String(); a.ErrTTY && text != last {
-					fmt.Fprint(a.Err, clearLine, text)
-					last = text
-				}
-			})
-			if last != "" {
-				fmt.Fprint(a.Err, clearLine)
-			}
+			progress := a.Progress("Pulling the image")
+			err = oci.Puller{Store: store()}.Pull(cmd.Context(), ref, func(p workload.ImageProgress) { progress.Describe("Image: %s", p) })
+			progress.Stop()
 			if err == nil {
 				_, digest, _ := strings.Cut(ref, "@")
 				fmt.Fprintln(a.Out, digest)

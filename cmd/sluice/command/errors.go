@@ -25,10 +25,10 @@ func (a *App) PrintError(err error) {
 			fmt.Fprintln(a.Err, cli.Clean(line))
 			continue
 		}
-		fmt.Fprintf(a.Err, "%s %s\n", p.Paint(output.Red, "error:"), cli.Clean(line))
+		a.Warn("%s %s", p.Paint(output.Red, "error:"), cli.Clean(line))
 	}
 	if next := workload.NextOf(err); next != "" {
-		fmt.Fprintf(a.Err, "  next: %s\n", cli.Clean(next))
+		a.Warn("  next: %s", cli.Clean(next))
 	}
 }
 

@@ -56,19 +56,17 @@ func runDoctor(ctx context.Context, a *command.App) error {
 }
 
 func showCheckup(a *command.App, m *sluicev1.Checkup) {
-	p := a.Painter(a.OutTTY)
-	width := 0
-	for _, f := range m.GetFindings() {
-		width = max(width, len(f.GetCheck()))
-	}
 	hues := map[string]output.Colour{"ok": output.Green, "warn": output.Yellow, "fail": output.Red}
+	var rows [][]output.Cell
 	for _, f := range m.GetFindings() {
-		next := ""
+		text := f.GetText()
 		if f.GetNext() != "" {
-			next = "; next: " + f.GetNext()
+			text += "; next: " + f.GetNext()
 		}
-		fmt.Fprintf(a.Out, "%s  %-*s  %s\n", p.Paint(hues[f.GetVerdict()], fmt.Sprintf("%-4s", f.GetVerdict())), width, cli.Clean(f.GetCheck()), cli.Clean(f.GetText()+next))
+		verdict := output.Cell{Text: fmt.Sprintf("%-4s", f.GetVerdict()), Colour: hues[f.GetVerdict()]}
+		rows = append(rows, []output.Cell{verdict, {Text: cli.Clean(f.GetCheck())}, {Text: cli.Clean(text)}})
 	}
+	a.Table(rows)
 }
 
 // checkCluster runs the checks of the cluster. A part that cannot be reached becomes a finding,

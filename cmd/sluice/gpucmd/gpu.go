@@ -136,7 +136,7 @@ func DeviceList(a *command.App, currency *string) output.List[*sluicev1.Gpu] {
 			{Name: "why", Header: "WHY", Wide: true, Cell: func(g gpu) string {
 				text := output.Sentence(&sluicev1.Reason{Code: g.GetReason(), Text: g.GetReasonText(), Figures: g.GetReasonFigures()}, *currency)
 				if g.GetNote() != "" {
-					text += "; " + g.GetNote()
+					text += " (" + g.GetNote() + ")"
 				}
 				return text
 			}},

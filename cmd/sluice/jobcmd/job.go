@@ -112,7 +112,7 @@ func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
 			{Name: "gpus", Header: "GPUS", Num: job.GetGpus},
 			{Name: "width", Header: "HOLDS", Num: job.GetWidth},
 			{Name: "bid", Header: "BID CUR/GPU-h", CSV: "bid_micro_per_hour", Num: job.GetBidMicroPerHour, Cell: func(j job) string { return workload.Decimal(j.GetBidMicroPerHour(), 4) }},
-			{Name: "submitted", Header: "SUBMITTED", Cell: func(j job) string { return a.Time(j.GetSubmittedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetSubmittedMs()) }},
+			{Name: "submitted", Header: "SUBMITTED", Minor: true, Cell: func(j job) string { return a.Time(j.GetSubmittedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetSubmittedMs()) }},
 			{Name: "reason", Header: "REASON", Cell: func(j job) string { return display.OrUnknown(j.GetReason().GetCode()) }, Raw: func(j job) string { return j.GetReason().GetCode() }},
 			{Name: "started", Header: "STARTED", Wide: true, Cell: func(j job) string { return a.Time(j.GetStartedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetStartedMs()) }},
 			{Name: "ended", Header: "ENDED", Wide: true, Cell: func(j job) string { return a.Time(j.GetEndedMs()) }, Raw: func(j job) string { return display.Timestamp(j.GetEndedMs()) }},
@@ -120,7 +120,7 @@ func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
 			{Name: "attempts", Header: "ATTEMPTS", Wide: true, Num: func(j job) int64 { return int64(len(j.GetAttempts())) }},
 			{Name: "progress", Header: "PROGRESS", Wide: true, Cell: func(j job) string { return display.OrUnknown(describeProgress(j.GetProgress())) }, Raw: func(j job) string { return describeProgress(j.GetProgress()) }},
 			{Name: "models", Header: "MODELS", Wide: true, Cell: func(j job) string { return display.OrUnknown(strings.Join(j.GetModels(), ",")) }, Raw: func(j job) string { return strings.Join(j.GetModels(), ",") }},
-			{Name: "actor", Header: "ACTOR", Cell: job.GetActor},
+			{Name: "actor", Header: "ACTOR", Minor: true, Cell: job.GetActor},
 			{Name: "why", Header: "WHY", Wide: true, Cell: func(j job) string { return output.Sentence(j.GetReason(), *currency) }},
 		},
 	}
@@ -145,11 +145,12 @@ func describeProgress(p *sluicev1.Progress) string {
 
 func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 	l := &output.Lines{Printer: &a.Printer}
-	why := output.DescribeReason(j.GetReason())
+	l.Add("job", "%s %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()))
 	if r := j.GetReason(); r.GetCode() == string(workload.CodeJob) && len(r.GetFigures()) > 0 {
-		why += " (at its start)" // `sluice explain` shows the current figures.
+		l.Add("why", "At its start: %s", output.DescribeReason(r)) // `sluice explain` shows the current figures.
+	} else if why := output.DescribeReason(r); why != "" {
+		l.Add("why", "%s", why)
 	}
-	l.Add("job", "%s %s  %s  %s", j.GetId(), j.GetName(), strings.ToUpper(j.GetPhase()), why)
 	if len(sweep) > 0 {
 		l.Add("array", "this is %s; of all %d jobs %s", arrayJobName(j), len(sweep), describePhaseCounts(sweep))
 	}

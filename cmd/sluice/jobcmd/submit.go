@@ -1,7 +1,6 @@
 package jobcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +16,6 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/display"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -86,7 +84,7 @@ func submitFile(ctx context.Context, a *command.App, file string, args []string,
 		return err
 	}
 	for _, text := range resp.GetWarnings() {
-		fmt.Fprintf(a.Err, "warning: %s\n", cli.Clean(text))
+		a.Warn("warning: %s", cli.Clean(text))
 	}
 	if err := output.ShowOne(&a.Printer, resp, (*sluicev1.SubmitJobResponse).GetId, func(r *sluicev1.SubmitJobResponse) {
 		if o.dryRun {
@@ -137,13 +135,17 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 		if n := len(j.GetAttempts()); n > 0 && phase == workload.Active {
 			attempt = workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase())
 		}
-		line := fmt.Sprintf("job %s %s %s", id, display.OrUnknown(cmp.Or(string(attempt), string(phase))), output.DescribeReason(j.GetReason()))
+		line := describePlacement(j, attempt)
 		pulling := len(j.GetPulls()) > 0
 		if line != lastLine && a.ErrTTY {
 			if wasPulling && pulling {
 				fmt.Fprint(a.Err, cli.CSI+"1A"+cli.CSI+"2K") // This overwrites the previous line.
 			}
-			fmt.Fprintln(a.Err, cli.Clean(line))
+			if pulling { // A wrapped line could not be overwritten.
+				fmt.Fprintln(a.Err, cli.Clean(line))
+			} else {
+				a.Warn("%s", cli.Clean(line))
+			}
 			lastLine, wasPulling = line, pulling
 		}
 		switch {
@@ -163,4 +165,22 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 		fmt.Fprintf(a.Err, "job %s goes on; sluice job wait %s, sluice job cancel %s\n", id, id, id)
 	}
 	return err
+}
+
+// describePlacement says where a new job stands. It gives the reason only where the job does not simply go ahead.
+func describePlacement(j *sluicev1.Job, attempt workload.AttemptPhase) string {
+	state := output.DescribePhase(j.GetPhase())
+	switch attempt {
+	case "", workload.Running:
+	case workload.Reserved:
+		state = "has its GPUs"
+	default:
+		state = "is " + string(attempt)
+	}
+	line := fmt.Sprintf("Job %s %s.", j.GetId(), state)
+	code := workload.Code(j.GetReason().GetCode())
+	if code == "" || code == workload.CodeNew || (code == workload.CodeJob && attempt != workload.Running) {
+		return line
+	}
+	return line + " " + output.DescribeReason(j.GetReason())
 }

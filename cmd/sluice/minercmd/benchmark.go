@@ -118,13 +118,12 @@ func runBenchmark(ctx context.Context, a *command.App, b benchmarkFlags) error {
 		defer func() { stop(); <-done }()
 		m.Order.Endpoints = []string{"stratum+tcp://" + pool.Addr()}
 	}
-	if cli.IsTerminal(a.Err) && a.HumanReadable() {
-		m.Progress = func(now workload.Benchmark) {
-			fmt.Fprintf(a.Err, "%sG%s +- %s %% by %d shares in %d s   ", cli.CSI, workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares, now.Seconds)
-		}
-		defer fmt.Fprintln(a.Err)
+	progress := a.Progress("Measuring")
+	m.Progress = func(now workload.Benchmark) {
+		progress.Describe("%s +- %s %% by %d shares", workload.FormatHashrate(now.Hashrate), workload.Decimal(int64(now.HalfWidth())*100, 1), now.Shares)
 	}
 	trial, end, err := agent.Measure(ctx, m)
+	progress.Stop()
 	if err != nil {
 		return err
 	}

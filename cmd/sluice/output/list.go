@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,6 +25,7 @@ type Column[T any] struct {
 	Header     string // Header is the column's title in a table, with its unit. CUR is replaced by the currency.
 	CSV        string // CSV is the column's title in a CSV file, with its unit. It defaults to Name.
 	Wide       bool   // Wide hides the column except in -o wide and CSV.
+	Minor      bool   // Minor hides the column on a terminal that is too narrow for it.
 	Cell       func(T) string
 	Num        func(T) int64  // Num makes the column numeric for alignment, sorting and CSV.
 	Raw        func(T) string // Raw, if set, returns the value for CSV, in place of Cell and Num.
@@ -91,7 +91,7 @@ func (l List[T]) Show(p *Printer, items []T) error {
 	if !p.View.noHeaders {
 		head := make([]Cell, len(cols))
 		for i, c := range cols {
-			head[i] = Cell{Text: strings.ReplaceAll(c.Header, "CUR", l.currencyName()), Right: c.Num != nil, Colour: Bold}
+			head[i] = Cell{Text: strings.ReplaceAll(c.Header, "CUR", l.currencyName()), Right: c.Num != nil, Colour: Bold, Minor: c.Minor && len(p.View.columns) == 0}
 		}
 		rows = append(rows, head)
 	}
@@ -310,57 +310,4 @@ func HeaderRows(p *Printer) int {
 		return 0
 	}
 	return 1
-}
-
-// Cell is one cell of a table.
-type Cell struct {
-	Text   string
-	Right  bool
-	Colour Colour
-}
-
-// Table prints rows in aligned columns, two spaces apart.
-func (p *Printer) Table(rows [][]Cell) {
-	var widths []int
-	for _, row := range rows {
-		for i, c := range row {
-			if i == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[i] = max(widths[i], utf8.RuneCountInString(c.Text))
-		}
-	}
-	colours := p.Painter(p.OutTTY)
-	var b strings.Builder
-	for _, row := range rows {
-		line := len(row)
-		for line > 0 && row[line-1].Text == "" {
-			line-- // A line has no trailing blanks.
-		}
-		for i, c := range row[:line] {
-			pad := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(c.Text))
-			switch {
-			case c.Right:
-				b.WriteString(pad + colours.Paint(c.Colour, c.Text))
-			case i == line-1:
-				b.WriteString(colours.Paint(c.Colour, c.Text))
-			default:
-				b.WriteString(colours.Paint(c.Colour, c.Text) + pad)
-			}
-			if i < line-1 {
-				b.WriteString("  ")
-			}
-		}
-		b.WriteByte('\n')
-	}
-	fmt.Fprint(p.Out, b.String())
-}
-
-// NumberRow returns a table row with a name and right-aligned numbers.
-func NumberRow(colour Colour, name string, numbers ...string) []Cell {
-	row := []Cell{{Text: cli.Clean(name), Colour: colour}}
-	for _, n := range numbers {
-		row = append(row, Cell{Text: cli.Clean(n), Right: true, Colour: colour})
-	}
-	return row
 }

@@ -18,19 +18,34 @@ func FileName(file string) string {
 	return file
 }
 
-// DescribeReason returns the code and the sentence of a reason, or only its text if it has no
-// code.
-func DescribeReason(r *sluicev1.Reason) string {
-	if r.GetCode() == "" {
-		return r.GetText()
+// DescribeReason returns the sentence of a reason, followed by its code.
+func DescribeReason(r *sluicev1.Reason) string { return WithCode(Sentence(r, ""), r.GetCode()) }
+
+// WithCode adds a reason's code to a text, so that people can search for it.
+func WithCode(text, code string) string {
+	if code == "" {
+		return text
 	}
-	return r.GetCode() + "  " + Sentence(r, "")
+	return strings.TrimSpace(text + " [" + code + "]")
+}
+
+// DescribePhase returns the predicate of a sentence about a job, such as "is queued".
+func DescribePhase(phase string) string {
+	switch workload.Phase(phase) {
+	case workload.Active:
+		return "is running"
+	case workload.Cancelled:
+		return "was cancelled"
+	case workload.Succeeded, workload.Failed:
+		return "has " + phase
+	}
+	return "is " + phase
 }
 
 // ShowNotes prints each note on a line of its own.
 func (p *Printer) ShowNotes(notes []string) {
 	for _, n := range notes {
-		fmt.Fprintf(p.Out, "note: %s\n", cli.Clean(n))
+		p.Say("note: %s", cli.Clean(n))
 	}
 }
 
@@ -135,33 +150,57 @@ func Sentence(r *sluicev1.Reason, currency string) string {
 	return reason.Sentence(currency)
 }
 
-// DescribePlan returns the id of a scheduling plan and its gap, the proven bound on its distance from the optimum.
-func DescribePlan(p *sluicev1.PlanSummary) string {
-	if p.GetId() == 0 {
-		return "no plan yet"
+// DescribePlan names a scheduling plan, and says how far it can be from the optimum.
+func DescribePlan(p *sluicev1.PlanSummary, currency string) string {
+	switch {
+	case p.GetId() == 0:
+		return "There is no plan yet."
+	case p.GetGapMicroPerHour() > 0:
+		return fmt.Sprintf("No plan could earn over %s more than plan %d.", workload.RateInWords(workload.Rate(p.GetGapMicroPerHour()), currency), p.GetId())
+	case p.GetGapPpm() > 0: // A tenant is not told the money.
+		return fmt.Sprintf("No plan could earn over %s more than plan %d.", display.Percent(p.GetGapPpm()), p.GetId())
 	}
-	return fmt.Sprintf("plan %d, gap %s proven", p.GetId(), display.Percent(p.GetGapPpm()))
+	return fmt.Sprintf("No plan could earn more than plan %d.", p.GetId())
 }
 
-// Lines collects labelled lines and prints them with the labels in one column.
+// Lines collects labelled lines and prints them with the labels in one column. On a terminal,
+// a long text wraps beside its label.
 type Lines struct {
 	Printer *Printer
 	Indent  string
-	rows    [][2]string
+	rows    []labelled
+}
+
+type labelled struct {
+	label, text string
+	command     bool
 }
 
 // Add appends a line.
 func (l *Lines) Add(label, format string, args ...any) {
-	l.rows = append(l.rows, [2]string{label, fmt.Sprintf(format, args...)})
+	l.rows = append(l.rows, labelled{label: cli.Clean(label), text: cli.Clean(fmt.Sprintf(format, args...))})
+}
+
+// AddCommand appends a command to copy. It is never wrapped: one that is too long stands below its label.
+func (l *Lines) AddCommand(label, command string) {
+	l.rows = append(l.rows, labelled{label: label, text: cli.Clean(command), command: true})
 }
 
 // Print prints the collected lines.
 func (l *Lines) Print() {
-	width := 0
+	widest, columns := 0, l.Printer.lineWidth(l.Printer.OutTTY)
 	for _, r := range l.rows {
-		width = max(width, len(r[0]))
+		widest = max(widest, textWidth(r.label))
 	}
 	for _, r := range l.rows {
-		fmt.Fprintln(l.Printer.Out, strings.TrimRight(fmt.Sprintf("%s%-*s  %s", l.Indent, width, cli.Clean(r[0]), cli.Clean(r[1])), " "))
+		label, text := l.Indent+r.label+strings.Repeat(" ", widest-textWidth(r.label)+columnGap), strings.TrimRight(r.text, " ")
+		switch {
+		case text == "":
+			fmt.Fprintln(l.Printer.Out, strings.TrimRight(label, " "))
+		case r.command && columns > 0 && textWidth(label+text) > columns:
+			fmt.Fprintf(l.Printer.Out, "%s%s\n%[1]s  %[3]s\n", l.Indent, r.label, text)
+		default:
+			fmt.Fprint(l.Printer.Out, hang(label, text, columns))
+		}
 	}
 }

@@ -91,7 +91,9 @@ func runComparison(a *command.App, cmd *cobra.Command, req *sluicev1.ComparePoli
 	if err != nil {
 		return err
 	}
+	progress := a.Progress("Deciding each hour under each policy")
 	m, err := c.ComparePolicies(cmd.Context(), req)
+	progress.Stop()
 	if err != nil {
 		for _, e := range edits {
 			err = e.Relocate(err)
@@ -140,7 +142,7 @@ func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 	}
 	head := []string{"NET IN FORCE " + cur}
 	for _, v := range all[1:] {
-		head = append(head, "COST OF "+v.GetName())
+		head = append(head, "COST OF "+output.FileName(v.GetName()))
 	}
 	rows := [][]output.Cell{output.NumberRow(output.Bold, "DAY", head...)}
 	if today := all[0].GetToday(); today != nil {
@@ -159,7 +161,7 @@ func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 	}
 	a.Table(rows)
 	fmt.Fprintln(a.Out)
-	rows = [][]output.Cell{append(output.NumberRow(output.Bold, "POLICY", "NET "+cur, "COST", "SPREAD", "COST A DAY", "LEAST", "MOST", "MWh"), output.Cell{Text: "BINDS", Colour: output.Bold})}
+	rows = [][]output.Cell{append(output.NumberRow(output.Bold, "POLICY", "NET "+cur, "COST", "SPREAD", "COST A DAY", "LEAST", "MOST", "MWh"), output.Cell{Text: "LIMITED BY", Colour: output.Bold})}
 	for _, v := range all {
 		var limits []string
 		for _, l := range v.GetLimits() {
@@ -173,7 +175,7 @@ func showComparison(a *command.App, m *sluicev1.PolicyComparison) {
 		for _, d := range v.GetDays() {
 			costs = append(costs, d.GetCost())
 		}
-		row := output.NumberRow(output.Plain, v.GetName(), money(v, v.GetNet()), money(v, v.GetCost()), spread, money(v, v.GetCost()/int64(len(costs))),
+		row := output.NumberRow(output.Plain, output.FileName(v.GetName()), money(v, v.GetNet()), money(v, v.GetCost()), spread, money(v, v.GetCost()/int64(len(costs))),
 			money(v, slices.Min(costs)), money(v, slices.Max(costs)), workload.Decimal(v.GetWattHours(), 2))
 		rows = append(rows, append(row, output.Cell{Text: cli.Clean(display.OrUnknown(strings.Join(limits, ", ")))}))
 	}

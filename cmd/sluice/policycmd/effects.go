@@ -87,20 +87,22 @@ func describeDisplaced(jobs []*sluicev1.DisplacedJob, cur string) string {
 	return display.FirstFew(parts)
 }
 
+func describePercent(ppm int64) string { return workload.ShareInWords(workload.PPM(ppm)) }
+
 // describeShare says which share a target reaches in a period, and for how long it is missed.
 func describeShare(t *sluicev1.TargetOutcome) string {
 	var bounds []string
 	if t.GetMinPpm() >= 0 {
-		bounds = append(bounds, "at least "+display.Percent(t.GetMinPpm()))
+		bounds = append(bounds, "at least "+describePercent(t.GetMinPpm()))
 	}
 	if t.GetMaxPpm() >= 0 {
-		bounds = append(bounds, "at most "+display.Percent(t.GetMaxPpm()))
+		bounds = append(bounds, "at most "+describePercent(t.GetMaxPpm()))
 	}
 	verdict := "met throughout " + formatRoundedDuration(t.GetCountedMs())
 	if t.GetMissedMs() > 0 {
 		verdict = "missed for " + formatRoundedDuration(t.GetMissedMs()) + " of " + formatRoundedDuration(t.GetCountedMs())
 	}
-	return fmt.Sprintf("%s reaches %s of %s in the end, and %s on average; %s", t.GetName(), display.Percent(t.GetLastPpm()), strings.Join(bounds, " and "), display.Percent(t.GetMeanPpm()), verdict)
+	return fmt.Sprintf("%s (%s) is %s. It averages %s and ends at %s.", t.GetName(), strings.Join(bounds, " and "), verdict, describePercent(t.GetMeanPpm()), describePercent(t.GetLastPpm()))
 }
 
 // showEffects prints, for each compared policy, its cost from now on, the shares that its targets reach,
@@ -111,7 +113,7 @@ func showEffects(a *command.App, m *sluicev1.PolicyComparison) {
 	for _, v := range m.GetVariants() {
 		add := func(text string) {
 			lines++
-			l.Add(cli.Clean(v.GetName()), "%s", text)
+			l.Add(output.FileName(v.GetName()), "%s", text)
 		}
 		if today := v.GetToday().GetCost(); today != 0 && v.GetUnpricedHours() == 0 {
 			verb, total := "costs ", v.GetCost()+today
@@ -124,7 +126,7 @@ func showEffects(a *command.App, m *sluicev1.PolicyComparison) {
 			add("target " + describeShare(t))
 		}
 		if len(v.GetDisplaced()) > 0 {
-			add("displaces " + describeDisplaced(v.GetDisplaced(), cur))
+			add("preempts " + describeDisplaced(v.GetDisplaced(), cur))
 		}
 		if demand := m.GetDemand(); demand != nil {
 			add(fmt.Sprintf("serves %s a day of the supposed %d", formatGPUHours(v.GetDemandServedGpuMs()/int64(len(v.GetDays()))), demand.GetGpuHoursPerDay()))

@@ -43,7 +43,9 @@ func planShowCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			progress := a.Progress("Deciding the next %d hours", hours)
 			p, err := c.GetPlanAhead(cmd.Context(), &sluicev1.GetPlanAheadRequest{Hours: hours})
+			progress.Stop()
 			if err != nil {
 				return err
 			}
@@ -80,17 +82,17 @@ func plannedHourList(a *command.App, p *sluicev1.PlanAhead) output.List[*sluicev
 			{Name: "price", Header: "CUR/kWh", CSV: "micro_per_kwh", Num: hour.GetMicroPerKwh, Cell: func(h hour) string { return priced(h, h.GetMicroPerKwh()) }},
 			{Name: "watts", Header: "POWER W", Num: hour.GetWatts},
 			{Name: "mining", Header: "MINING", Num: hour.GetMining},
-			{Name: "training", Header: "TRAINING", Num: hour.GetTraining},
+			{Name: "training", Header: "AI JOBS", Num: hour.GetTraining},
 			{Name: "parked", Header: "PARKED", Num: hour.GetParked},
 			{Name: "net", Header: "NET CUR", CSV: "net_micro", Num: hour.GetNet, Cell: func(h hour) string { return priced(h, h.GetNet()) }},
-			{Name: "turns", Header: "TURNS", Cell: func(h hour) string {
+			{Name: "turns", Header: "CHANGES", Cell: func(h hour) string {
 				var turns []string
 				for _, t := range h.GetTurns() {
 					why := t.GetWhy()
 					if a.View.Format == "table" { // The full reason, with its figures, is too long for the table.
 						why = wire.VerdictOf(t)
 					}
-					turns = append(turns, fmt.Sprintf("%d %s %s -> %s (%s)", t.GetDevices(), t.GetModel(), t.GetFrom(), t.GetTo(), why))
+					turns = append(turns, fmt.Sprintf("%d %s %s -> %s (%s)", t.GetDevices(), t.GetModel(), nameUse(t.GetFrom()), nameUse(t.GetTo()), why))
 				}
 				return strings.Join(turns, "; ")
 			}},
@@ -144,7 +146,9 @@ func planJobCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			progress := a.Progress("Pricing the job")
 			p, err := c.PriceJob(cmd.Context(), &sluicev1.PriceJobRequest{Document: string(text), File: output.FileName(file)})
+			progress.Stop()
 			if err != nil {
 				return err
 			}
@@ -164,15 +168,15 @@ func showJobPrice(a *command.App, p *sluicev1.JobPrice) {
 	case p.GetWaits() == "":
 		l.Add("starts", "at once")
 	case p.GetStartsByMs() != 0:
-		l.Add("starts", "by %s; %s", a.Time(p.GetStartsByMs()), p.GetWaits())
+		l.Add("starts", "by %s. %s", a.Time(p.GetStartsByMs()), p.GetWaits())
 	default:
-		l.Add("starts", "at no known time; %s", p.GetWaits())
+		l.Add("starts", "at no known time. %s", p.GetWaits())
 	}
 	l.Add("pays", "%s %s at its bid", display.Cents(p.GetPays()), p.GetCurrency())
 	for _, o := range p.GetOffers() {
 		l.Add("least price", "%s %s %s: from %s to %s", display.MarkEstimate(display.Cents(o.GetPrice()), o.GetPublished()), p.GetCurrency(), cmp.Or(schedulingPhrases[o.GetTerms()], o.GetTerms()), a.Time(o.GetStartMs()), a.Time(o.GetEndMs()))
 		if len(o.GetDisplaced()) > 0 {
-			l.Add("displaces", "%s", describeDisplaced(o.GetDisplaced(), p.GetCurrency()))
+			l.Add("preempts", "%s", describeDisplaced(o.GetDisplaced(), p.GetCurrency()))
 		}
 		if o.GetRestartCost() > 0 {
 			l.Add("afterwards", "%s", describeWarmUpCost(o.GetRestartCost(), p.GetCurrency()))
@@ -193,7 +197,9 @@ func planRentCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			progress := a.Progress("Pricing the next %d hours", hours)
 			r, err := c.PriceRent(cmd.Context(), &sluicev1.PriceRentRequest{Hours: hours})
+			progress.Stop()
 			if err != nil {
 				return err
 			}
@@ -237,7 +243,7 @@ func showChanges(a *command.App, changes []*sluicev1.PolicyChange) {
 		if len(ch.GetFields()) > 0 {
 			line += "  " + cli.Clean(strings.Join(ch.GetFields(), ", "))
 		}
-		fmt.Fprintln(a.Out, line)
+		a.Say("%s", line)
 	}
 }
 
@@ -258,10 +264,13 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, showApplyHint bool
 		if m.GetModel() != "" {
 			model = " (" + m.GetModel() + ")"
 		}
-		l.Add("moves", "%s %s -> %s%s", display.Count(m.GetDevices(), "device"), m.GetFrom(), m.GetTo(), model)
+		l.Add("moves", "%s %s -> %s%s", display.Count(m.GetDevices(), "device"), nameUse(m.GetFrom()), nameUse(m.GetTo()), model)
 	}
 	if n := p.GetAnywayDevices(); n > 0 {
 		l.Add("anyway", "%s to something else, with this change or without it", display.Count(n, "device")+map[bool]string{true: " goes", false: " go"}[n == 1])
+	}
+	for _, d := range p.GetDates() { // These come first, since a target for June costs nothing today.
+		l.Add("from "+d.GetDate(), "%s", describeTargetDate(d))
 	}
 	l.Add("costs", "%s", describeCost(p, cur))
 	if restart := p.GetTotal().GetRestartCost(); restart > 0 {
@@ -270,9 +279,6 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, showApplyHint bool
 	if p.GetBefore() != nil && p.GetAfter() != nil {
 		l.Add("net", "%s -> %s%s", display.PerHour(p.GetBefore().GetNet(), cur), display.PerHour(p.GetAfter().GetNet(), cur), presentTimeSuffix(p))
 	}
-	for _, d := range p.GetDates() {
-		l.Add("from "+d.GetDate(), "%s", describeTargetDate(d))
-	}
 	for _, d := range p.GetFirstDays() {
 		l.Add("on "+d.GetDate(), "%s holds; the change costs %s", d.GetDocument(), describeDayCost(d, cur, "that day"))
 	}
@@ -280,9 +286,9 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, showApplyHint bool
 	if len(p.GetDisplaced()) > 0 {
 		displaced = "job " + strings.Join(p.GetDisplaced(), ", job ")
 	}
-	l.Add("displaced", "%s", displaced)
+	l.Add("preempts", "%s", displaced)
 	for _, t := range p.GetTargets() {
-		l.Add("target", "%s", DescribeTarget(t, cur))
+		l.Add("target", "%s", DescribeTarget(t))
 	}
 	for _, t := range cmp.Or(p.GetTotal(), p.GetDay()).GetTargets() {
 		l.Add("share", "%s", describeShare(t))
@@ -291,9 +297,17 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, showApplyHint bool
 		l.Add("note", "%s", n)
 	}
 	if showApplyHint {
-		l.Add("apply with:", "sluice policy apply %s --check-index %d", e.from, p.GetCheckIndex())
+		addApplyHint(a, l, e, p.GetCheckIndex())
 	}
 	l.Print()
+}
+
+// nameUse turns the API's "training" and "training job 3" into the names that people read.
+func nameUse(use string) string {
+	if use == string(workload.Training) {
+		return "AI jobs"
+	}
+	return strings.TrimPrefix(use, string(workload.Training)+" ")
 }
 
 // presentTimeSuffix returns " in this hour" or " today" if the change also has later effects, so that a figure is
@@ -311,16 +325,16 @@ func presentTimeSuffix(p *sluicev1.PolicyPlan) string {
 // describeCost says how much the change lowers the net income.
 func describeCost(p *sluicev1.PolicyPlan, cur string) string {
 	cost, day := p.GetCostMicroPerHour(), p.GetDay()
-	now := display.PerHour(cost, cur) + " in this hour"
+	now := workload.RateInWords(workload.Rate(cost), cur) + " in this hour"
 	switch {
 	case len(p.GetUnpriced()) > 0:
 		return "not known: energy has no price at " + strings.Join(p.GetUnpriced(), ", ")
 	case p.GetBelowResolution():
-		now = "below resolution in this hour (the plans differ by " + display.PerHour(cost, cur) + ")"
+		now = "too little to measure in this hour"
 	case cost == 0:
 		now = "nothing in this hour"
 	case cost < 0:
-		now = "a gain of " + display.PerHour(-cost, cur) + " in this hour"
+		now = "a gain of " + workload.RateInWords(workload.Rate(-cost), cur) + " in this hour"
 	}
 	if total := p.GetTotal(); total != nil {
 		return describeTotalCost(total, cur) + "; " + now
@@ -339,16 +353,16 @@ func describeDayCost(d *sluicev1.DayCost, cur, when string) string {
 	case d.GetCost() == 0:
 		return "nothing " + when + ", at " + d.GetPrices()
 	case d.GetCost() < 0:
-		return "nothing: it gains " + display.Cents(-d.GetCost()) + " " + cur + "/day " + when + ", at " + d.GetPrices()
+		return "nothing: it gains " + display.Cents(-d.GetCost()) + " " + cur + " " + when + ", at " + d.GetPrices()
 	}
-	return display.Cents(d.GetCost()) + " " + cur + "/day " + when + ", at " + d.GetPrices()
+	return display.Cents(d.GetCost()) + " " + cur + " " + when + ", at " + d.GetPrices()
 }
 
 // describeTargetDate describes a target's share and cost on a future day.
 func describeTargetDate(d *sluicev1.TargetDate) string {
 	text := d.GetTarget() + "  " + d.GetText()
 	if n := d.GetMovedDevices(); n > 0 {
-		text += "; decides for " + display.Count(n, "device")
+		text += " It changes the use of " + display.Count(n, "device") + "."
 	}
 	return text
 }

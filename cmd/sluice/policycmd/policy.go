@@ -122,6 +122,7 @@ type Edit struct {
 
 	from   FileFlags
 	merged *mergedFile // This is set if the document was merged from several files.
+	piped  string      // piped is the part that came from standard input.
 }
 
 // ReadEdit reads the files that the flags name as one policy change.
@@ -131,7 +132,7 @@ func ReadEdit(a *command.App, cmd *cobra.Command, f FileFlags) (Edit, error) {
 		return Edit{}, err
 	}
 	if len(sources) == 1 {
-		return Edit{File: sources[0].File, Document: sources[0].Text, from: f}, nil
+		return Edit{File: sources[0].File, Document: sources[0].Text, from: f, piped: pipedText(sources)}, nil
 	}
 	name := "policy"
 	if len(f.Names) == 1 {
@@ -141,7 +142,7 @@ func ReadEdit(a *command.App, cmd *cobra.Command, f FileFlags) (Edit, error) {
 	if err != nil {
 		return Edit{}, err
 	}
-	return Edit{File: name, Document: j.text.String(), from: f, merged: j}, nil
+	return Edit{File: name, Document: j.text.String(), from: f, merged: j, piped: pipedText(sources)}, nil
 }
 
 // Relocate rewrites the locations in a server's error so that they refer to the user's files.
@@ -186,7 +187,7 @@ func policyDiffCommand(a *command.App) *cobra.Command {
 			return previewPolicyChange(a, cmd, files, exitCode, func(_ Edit, p *sluicev1.PolicyPlan) {
 				showChanges(a, p.GetChanges())
 				if len(p.GetChanges()) > 0 {
-					fmt.Fprintln(a.Out, "costs "+cli.Clean(describeCost(p, p.GetCurrency())))
+					a.Say("costs %s", cli.Clean(describeCost(p, p.GetCurrency())))
 				}
 			})
 		},
@@ -233,7 +234,9 @@ func joinChangedDocumentNames(changes []*sluicev1.PolicyChange) string {
 
 // requestPlan asks the server what an edit would change, without applying it.
 func requestPlan(ctx context.Context, a *command.App, c *client.Client, e Edit) (*sluicev1.PolicyPlan, error) {
+	progress := a.Progress("Pricing the change")
 	p, err := c.PlanPolicy(ctx, &sluicev1.PlanPolicyRequest{Document: e.Document, File: e.File, Delete: e.delete, Prune: e.from.prune})
+	progress.Stop()
 	if err == nil && e.from.prune && !p.GetPruned() {
 		return nil, workload.Errorf(workload.Conflict, "the server is older than this program, and cannot prune").Hint("upgrade it, or use sluice policy delete")
 	}
@@ -365,10 +368,10 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, confirmP
 	return output.ShowOne[*sluicev1.ApplyPolicyResponse](&a.Printer, resp, name, func(r *sluicev1.ApplyPolicyResponse) {
 		showChanges(a, r.GetChanges())
 		for _, t := range r.GetTargets() {
-			fmt.Fprintf(a.Out, "target %s: %s\n", cli.Clean(t.GetName()), cli.Clean(t.GetText()))
+			a.Say("target %s: %s", cli.Clean(t.GetName()), cli.Clean(t.GetText()))
 		}
 		for _, d := range r.GetDates() {
-			fmt.Fprintf(a.Out, "target %s from %s: %s\n", cli.Clean(d.GetTarget()), cli.Clean(d.GetDate()), cli.Clean(d.GetText()))
+			a.Say("target %s from %s: %s", cli.Clean(d.GetTarget()), cli.Clean(d.GetDate()), cli.Clean(d.GetText()))
 		}
 		switch {
 		case r.GetProposal() != nil: // The server's notes, printed below, give the next step.
@@ -378,9 +381,7 @@ func Apply(ctx context.Context, a *command.App, e Edit, o ApplyOptions, confirmP
 		case len(r.GetChanges()) > 0:
 			fmt.Fprintf(a.Out, "applied as revision %d\n", r.GetRevision())
 		}
-		for _, n := range r.GetNotes() {
-			fmt.Fprintf(a.Out, "note: %s\n", cli.Clean(n))
-		}
+		a.ShowNotes(r.GetNotes())
 		if !a.OutTTY || !a.ErrTTY { // On a terminal, the absent documents were already listed with the plan.
 			ShowAbsent(a, e, r.GetAbsent())
 		}

@@ -1,8 +1,8 @@
 package policycmd
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,23 +14,9 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// DescribeTarget describes a target's actual share, its bounds, and the reason if it is missed.
-func DescribeTarget(t *sluicev1.TargetStatus, currency string) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %s %s", t.GetName(), t.GetUse(), display.Percent(t.GetActualPpm()))
-	if t.GetMinPpm() >= 0 {
-		fmt.Fprintf(&b, ", min %s", display.Percent(t.GetMinPpm()))
-	}
-	if t.GetMaxPpm() >= 0 {
-		fmt.Fprintf(&b, ", max %s", display.Percent(t.GetMaxPpm()))
-	}
-	if text := output.Sentence(&sluicev1.Reason{Code: t.GetCode(), Text: t.GetText()}, currency); text != "" {
-		fmt.Fprintf(&b, "  %s", text)
-	}
-	if t.GetCode() != "" {
-		fmt.Fprintf(&b, "  %s", t.GetCode())
-	}
-	return b.String()
+// DescribeTarget names a target, and says whether it is met and what it costs.
+func DescribeTarget(t *sluicev1.TargetStatus) string {
+	return t.GetName() + "  " + output.WithCode(cmp.Or(t.GetText(), display.Percent(t.GetActualPpm())), t.GetCode())
 }
 
 // TargetCommand returns the command `sluice target`.
@@ -98,7 +84,7 @@ func targetList(currency *string) output.List[*sluicev1.TargetStatus] {
 		Columns: []output.Column[target]{
 			{Name: "name", Header: "NAME", Cell: target.GetName},
 			{Name: "use", Header: "USE", Cell: target.GetUse},
-			{Name: "measure", Header: "OF", Cell: target.GetMeasure},
+			{Name: "measure", Header: "OF", Minor: true, Cell: target.GetMeasure},
 			{Name: "scope", Header: "SCOPE", Wide: true, Cell: func(t target) string { return display.OrUnknown(t.GetScope()) }, Raw: target.GetScope},
 			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: target.GetMinPpm, Cell: func(t target) string { return formatShareBound(t.GetMinPpm()) }},
 			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: target.GetMaxPpm, Cell: func(t target) string { return formatShareBound(t.GetMaxPpm()) }},
@@ -172,7 +158,7 @@ func showTargetExplanation(a *command.App, e *sluicev1.TargetExplanation) {
 	l := &output.Lines{Printer: &a.Printer, Indent: "  "}
 	l.Add("why", "%s", e.GetVerdict())
 	for _, s := range e.GetStakes() {
-		l.Add("decides", "%s", DescribeStake(s, e.GetCurrency()))
+		l.Add("effect", "%s", DescribeStake(s, e.GetCurrency()))
 	}
 	for _, d := range e.GetDates() {
 		l.Add("from "+d.GetDate(), "%s", d.GetText())
@@ -193,5 +179,5 @@ func DescribeStake(s *sluicev1.TargetStake, cur string) string {
 	if cost < 0 {
 		verb, cost = "gains", -cost
 	}
-	return fmt.Sprintf("%s  %s%s: %s instead of %s, which %s %s", s.GetTarget(), display.Count(s.GetDevices(), "device"), model, s.GetUse(), s.GetInstead(), verb, display.PerHour(cost, cur))
+	return fmt.Sprintf("%s moves %s%s from %s to %s, which %s %s", s.GetTarget(), display.Count(s.GetDevices(), "device"), model, nameUse(s.GetInstead()), nameUse(s.GetUse()), verb, workload.RateInWords(workload.Rate(cost), cur))
 }

@@ -205,7 +205,9 @@ func auditVerifyCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			progress := a.Progress("Verifying the audit trail")
 			v, err := c.VerifyAudit(cmd.Context(), req)
+			progress.Stop()
 			if err != nil {
 				return err
 			}

@@ -31,7 +31,9 @@ func LedgerCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			progress := a.Progress("Verifying the books")
 			v, err := c.VerifyLedger(cmd.Context(), &sluicev1.VerifyLedgerRequest{})
+			progress.Stop()
 			if err != nil {
 				return err
 			}

@@ -3,7 +3,6 @@
 package reportcmd
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -201,25 +200,25 @@ func printBooksNotes(a *command.App, m *sluicev1.Books) {
 	}
 	until := time.UnixMilli(m.GetUntilMs()).UTC()
 	if m.GetTo() >= until.Format(time.DateOnly) {
-		fmt.Fprintf(a.Err, "booked until %s UTC\n", until.Format("2006-01-02 15:04"))
+		a.Warn("booked until %s UTC", until.Format("2006-01-02 15:04"))
 	}
 	if t := m.GetTotal(); t.GetUnpricedWh() > 0 || t.GetUnpricedMiningMs() > 0 {
-		fmt.Fprintf(a.Err, "%s\n", strings.TrimPrefix(output.DescribeUnpriced(t.GetUnpricedWh(), describeUnpricedMining(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", "))
+		a.Warn("%s", strings.TrimPrefix(output.DescribeUnpriced(t.GetUnpricedWh(), describeUnpricedMining(t.GetUnpricedMiningMs(), m.GetUnpricedCoins())), ", "))
 	}
 	if t := m.GetTotal(); t.GetEstimatedWh() > 0 {
-		fmt.Fprintf(a.Err, "%s of %s kWh estimated: they were not measured\n", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
+		a.Warn("%s of %s kWh estimated: they were not measured", workload.Decimal(t.GetEstimatedWh()*1000, 2), workload.Decimal(t.GetWh()*1000, 2))
 	}
 	if m.GetTotal().GetInternalRevenue() != 0 {
-		fmt.Fprintln(a.Err, "internal revenue is transfer prices, which no customer pays; billing: customer in a Tenant says that it pays")
+		a.Warn("internal revenue is transfer prices, which no customer pays; billing: customer in a Tenant says that it pays")
 	}
 	if ms := m.GetUnknownMs(); ms > 0 {
-		fmt.Fprintf(a.Err, "unknown: %s\n", describeUnobservedHours(ms))
+		a.Warn("unknown: %s", describeUnobservedHours(ms))
 	}
 	if later := m.GetLater(); later.GetNet() != 0 {
-		fmt.Fprintf(a.Err, "as closed; later corrections change the net of these months by %s %s: --known shows them as they are known now\n", workload.Decimal(later.GetNet(), 2), cli.Clean(m.GetCurrency()))
+		a.Warn("as closed; later corrections change the net of these months by %s %s: --known shows them as they are known now", workload.Decimal(later.GetNet(), 2), cli.Clean(m.GetCurrency()))
 	}
 	if m.GetCoarse() {
-		fmt.Fprintln(a.Err, "the server is still reading the history: until it is done, older rows lack hall, model, person and job")
+		a.Warn("the server is still reading the history: until it is done, older rows lack hall, model, person and job")
 	}
 }
 

@@ -113,13 +113,14 @@ func simulateStrategies(ctx context.Context, a *command.App, s *scenario.Scenari
 	if s.Service != nil {
 		count++
 	}
-	bar := &progressBar{a: a, total: int64(s.Until-s.From) / workload.HourMillis * count}
-	defer bar.erase()
+	hours := int64(s.Until-s.From) / workload.HourMillis * count
+	progress := a.Progress("Simulating")
+	defer progress.Stop()
 	outcomes := make([]*replay.Outcome, len(strategies))
 	plays, ctx := errgroup.WithContext(ctx)
 	plays.SetLimit(runtime.GOMAXPROCS(0))
 	eachHour := func() error {
-		bar.advance()
+		progress.Advance(hours)
 		return ctx.Err()
 	}
 	if s.Service != nil {

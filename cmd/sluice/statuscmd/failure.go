@@ -14,7 +14,7 @@ func addMiningFailureLines(a *command.App, l *output.Lines, f *sluicev1.MiningFa
 	if f == nil {
 		return
 	}
-	l.Add("failed", "%s  %s", f.GetText(), f.GetCode())
+	l.Add("failed", "%s", output.WithCode(f.GetText(), f.GetCode()))
 	now := time.Now().UnixMilli()
 	switch wait := f.GetNextMs() - now; {
 	case f.GetAgainMs() != 0:

@@ -16,8 +16,8 @@ func TestExplainSaysAFailureFirst(t *testing.T) {
 	showGpuExplanation(a, &sluicev1.GpuExplanation{Verdict: "Miner toy ended.", Gpu: &sluicev1.Gpu{Id: "a/0", Use: "failing", Assigned: "mining",
 		Failure: &sluicev1.MiningFailure{Code: "CRASH_LOOP", Text: "Miner toy ended by itself: unknown flag", NextMs: time.Now().Add(time.Hour).UnixMilli(), Next: "look"}}})
 	lines := strings.Split(out.String(), "\n")
-	if len(lines) < 4 || !strings.HasPrefix(lines[1], "  failed ") || !strings.HasSuffix(lines[1], "Miner toy ended by itself: unknown flag  CRASH_LOOP") ||
-		!strings.HasPrefix(lines[2], "  again ") || !strings.Contains(lines[2], "(in ") || !strings.HasPrefix(lines[3], "  do ") || strings.Contains(out.String(), "  why ") {
-		t.Error(out.String())
+	if len(lines) < 5 || lines[0] != "Miner toy ended." || !strings.HasPrefix(lines[2], "failed ") || !strings.HasSuffix(lines[2], "unknown flag [CRASH_LOOP]") ||
+		!strings.HasPrefix(lines[3], "again ") || !strings.Contains(lines[3], "(in ") || !strings.HasPrefix(lines[4], "do ") {
+		t.Errorf("got\n%s\nwant the answer, and then the lines failed, again and do", out.String())
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
 
@@ -70,37 +71,26 @@ func runStatus(ctx context.Context, a *command.App) error {
 	})
 }
 
+// showStatus prints the result first, then what leads to it, and the cluster's own state last.
 func showStatus(a *command.App, s *sluicev1.Status) {
 	cur := s.GetCurrency()
 	l := &output.Lines{Printer: &a.Printer}
-	leader := "no leader"
-	if s.GetLeader() != "" {
-		leader = fmt.Sprintf("leader %s in term %d", s.GetLeader(), s.GetTerm())
-	}
-	l.Add("cluster", "%s  %s  %s  log %d", display.OrUnknown(s.GetCluster()), s.GetVersion(), leader, s.GetLogIndex())
+	defer l.Print()
 	if len(s.GetTenants()) > 0 { // A tenant sees no power, prices or money; those are for the operator.
+		addClusterLine(l, s)
 		l.Add("tenant", "%s", strings.Join(s.GetTenants(), ", "))
 		l.Add("devices", "%d on %s", s.GetDevices().GetTotal(), display.Count(s.GetNodes(), "node"))
-		for _, b := range s.GetBudgets() {
-			l.Add("budget", "%s", doctor.DescribeBudget(b, cur))
-		}
-		l.Print()
+		addBudgetLines(l, s)
 		return
 	}
-	for _, srv := range s.GetServers() {
-		voter := ""
-		if !srv.GetVoter() {
-			voter = "  does not vote"
-		}
-		l.Add("server", "%s  %s  %s%s", srv.GetId(), srv.GetAddress(), srv.GetState(), voter)
-	}
-	l.Add("policy", "revision %d  %s", s.GetConfigRevision(), describePolicyState(s))
-	d := s.GetDevices()
-	l.Add("devices", "%d on %s: %d training, %d mining, %d parked, %d other%s", d.GetTotal(), display.Count(s.GetNodes(), "node"),
-		d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther(), output.SimulatedNote(s.GetSim()))
-	l.Add("AI share", "%s of %d that can train", display.Percent(s.GetAiSharePpm()), d.GetTrainable())
+	addResultLines(l, s)
+	d, j := s.GetDevices(), s.GetJobs()
+	l.Add("devices", "%d on %s: %d in AI jobs, %d mining, %d parked, %d other", d.GetTotal(), display.Count(s.GetNodes(), "node"),
+		d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther())
+	l.Add("AI share", "%s of the %d that can run AI jobs", display.Percent(s.GetAiSharePpm()), d.GetTrainable())
+	l.Add("jobs", "%d queued, %d running, %d done", j.GetQueued(), j.GetActive(), j.GetDone())
 	for _, t := range s.GetTargets() {
-		l.Add("target", "%s", policycmd.DescribeTarget(t, cur))
+		l.Add("target", "%s", policycmd.DescribeTarget(t))
 	}
 	l.Add("power", "%s", display.DrawOfCap(s.GetPowerW().GetNow(), s.GetPowerW().GetCap()))
 	for _, site := range s.GetSites() {
@@ -113,32 +103,10 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		l.Add("site", "%s  %s  %s  %s", site.GetName(), site.GetZone(), display.DrawOfCap(site.GetNowW(), site.GetCapW()), price)
 		addSiteObligations(a, l, site, cur)
 	}
-	for _, b := range s.GetBudgets() {
-		l.Add("budget", "%s", doctor.DescribeBudget(b, cur))
-	}
-	m := s.GetMoneyPerHour()
-	l.Add("net", "%s = revenue %s - energy %s%s%s", display.PerHour(m.GetNet(), cur), display.PerHour(m.GetRevenue(), cur), display.PerHour(m.GetEnergy(), cur), describeUnpriced(m), output.SimulatedNote(s.GetSim()))
-	assumed := ""
-	if m.GetUnpricedW() > 0 {
-		assumed = ", with energy at the price that is decided at"
-	}
-	if s.GainMicroPerHour != nil {
-		l.Add("gain", "%s over the hall without Sluice, where ASICs mine while it pays and GPUs run jobs or idle%s", display.PerHour(s.GetGainMicroPerHour(), cur), assumed)
-	}
-	if s.GetAllMining() != nil && s.GetAllParked() != nil {
-		l.Add("instead", "all mining %s, all parked %s%s", display.PerHour(s.GetAllMining().GetNet(), cur), display.PerHour(s.GetAllParked().GetNet(), cur), assumed)
-	}
-	if p := s.GetPlan(); p.GetId() != 0 {
-		l.Add("plan", "%d  %s  gap %s (%s) proven, %s in %s, %s ago", p.GetId(), p.GetStage(), display.Percent(p.GetGapPpm()), display.PerHour(p.GetGapMicroPerHour(), cur),
-			display.Count(p.GetMoves(), "move"), display.Duration(p.GetMilliseconds()), display.Duration(max(0, s.GetMarketMs()-p.GetAtMs())))
-	} else {
-		l.Add("plan", "none yet")
-	}
-	j := s.GetJobs()
-	l.Add("jobs", "%d queued, %d active, %d done", j.GetQueued(), j.GetActive(), j.GetDone())
+	addBudgetLines(l, s)
 	addHashprices(l, s.GetHashprices())
 	for _, q := range s.GetQuotes() {
-		l.Add("price", "%s", describeQuote(q, s.GetCurrency()))
+		l.Add("price", "%s", describeQuote(q, cur))
 	}
 	for _, f := range doctor.GroupFaults(s.GetFeedsFailing()) {
 		l.Add("feed", "%s", doctor.DescribeFault(f...))
@@ -148,7 +116,82 @@ func showStatus(a *command.App, s *sluicev1.Status) {
 		speed = fmt.Sprintf("  runs %d times as fast as real time", s.GetMarketSpeed())
 	}
 	l.Add("market", "%s%s", a.Time(s.GetMarketMs()), speed)
-	l.Print()
+	l.Add("plan", "%s", describeLastDecision(s, a.View.Format == "wide"))
+	addClusterLine(l, s)
+	for _, srv := range s.GetServers() {
+		voter := ""
+		if !srv.GetVoter() {
+			voter = "  does not vote"
+		}
+		l.Add("server", "%s  %s  %s%s", srv.GetId(), srv.GetAddress(), srv.GetState(), voter)
+	}
+	l.Add("policy", "revision %d  %s", s.GetConfigRevision(), describePolicyState(s))
+	if s.GetSim() {
+		l.Add("note", "Some devices are simulated: their rate and money are modelled.")
+	}
+}
+
+func addClusterLine(l *output.Lines, s *sluicev1.Status) {
+	leader := "no leader"
+	if s.GetLeader() != "" {
+		leader = fmt.Sprintf("leader %s in term %d", s.GetLeader(), s.GetTerm())
+	}
+	l.Add("cluster", "%s  %s  %s  log %d", display.OrUnknown(s.GetCluster()), s.GetVersion(), leader, s.GetLogIndex())
+}
+
+func addBudgetLines(l *output.Lines, s *sluicev1.Status) {
+	for _, b := range s.GetBudgets() {
+		l.Add("budget", "%s", doctor.DescribeBudget(b, s.GetCurrency()))
+	}
+}
+
+// addResultLines adds what the fleet earns, and how that compares with simpler ways to run it.
+func addResultLines(l *output.Lines, s *sluicev1.Status) {
+	m, cur := s.GetMoneyPerHour(), s.GetCurrency()
+	simulated := ""
+	if s.GetSim() {
+		simulated = "  sim"
+	}
+	l.Add("net", "%s = revenue %s - energy %s%s%s", display.PerHour(m.GetNet(), cur), workload.Decimal(m.GetRevenue(), 4), workload.Decimal(m.GetEnergy(), 4), describeUnpriced(m), simulated)
+	assumed := ""
+	if m.GetUnpricedW() > 0 {
+		assumed = ", at the assumed price of energy"
+	}
+	if s.GainMicroPerHour != nil {
+		l.Add("gain", "%s than without Sluice, where ASICs mine while it pays and GPUs run jobs or idle%s", moreOrLess(s.GetGainMicroPerHour(), cur), assumed)
+	}
+	mining, parked := s.GetAllMining(), s.GetAllParked()
+	switch {
+	case mining == nil || parked == nil:
+	case assumed != "": // The net lacks the energy that these two include, so a difference would mislead.
+		l.Add("instead", "mining only %s, and parking all %s%s", workload.WouldEarnInWords(workload.Rate(mining.GetNet()), cur), workload.WouldEarnInWords(workload.Rate(parked.GetNet()), cur), assumed)
+	default:
+		l.Add("gain", "%s than mining only, %s than parking all", moreOrLess(m.GetNet()-mining.GetNet(), cur), moreOrLess(m.GetNet()-parked.GetNet(), cur))
+	}
+}
+
+func moreOrLess(microPerHour int64, cur string) string {
+	if microPerHour < 0 {
+		return workload.RateInWords(workload.Rate(-microPerHour), cur) + " less"
+	}
+	return workload.RateInWords(workload.Rate(microPerHour), cur) + " more"
+}
+
+// describeLastDecision says when Sluice last decided and what changed. With details it adds the solver's figures.
+func describeLastDecision(s *sluicev1.Status, details bool) string {
+	p := s.GetPlan()
+	if p.GetId() == 0 {
+		return "none yet"
+	}
+	changed := "no change"
+	if p.GetMoves() > 0 {
+		changed = display.Count(p.GetMoves(), "device") + " changed use"
+	}
+	text := fmt.Sprintf("Last decision %s ago: %s.", display.Duration(max(0, s.GetMarketMs()-p.GetAtMs())), changed)
+	if details {
+		text += fmt.Sprintf(" %s The solver took %s (%s).", output.DescribePlan(p, s.GetCurrency()), display.Duration(p.GetMilliseconds()), p.GetStage())
+	}
+	return text
 }
 
 // describeUnpriced names the energy and mining that the hourly net income omits because their price is unknown.
