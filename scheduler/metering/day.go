@@ -12,6 +12,8 @@ import (
 const (
 	// SpanMillis is the length of one interval of the power history, in milliseconds of market time.
 	SpanMillis = 5 * 60_000
+	// maxSplits limits how often a span of SpanMillis is split, so that the history stays small.
+	maxSplits = 4
 	// maxPlaces limits the recorded places. Sites and halls come first.
 	maxPlaces = 1000
 	// recordInterval is the real time between samples. A faster market clock shortens it, down to
@@ -26,11 +28,18 @@ type dayHistory struct {
 	mu           sync.Mutex
 	placeIndex   map[Place]int              // It holds the index of each place in historyInterval.worst.
 	overCapSince map[Place]workload.Instant // It says since when each place has been over its cap.
+	caps         map[Place]capState         // It holds the newest cap of each site and hall.
 	spans        []historyInterval          // The oldest comes first.
 }
 
-// historyInterval is one interval of SpanMillis. For each place it keeps the reading that exceeds its cap most, or else
-// the highest one.
+// capState is the cap of a place. settling is true from a change of the cap until the draw is within it.
+type capState struct {
+	watts    int64
+	settling bool
+}
+
+// historyInterval lasts until the next one begins, which is after SpanMillis unless a cap changes. For each place it
+// keeps the reading that exceeds its cap most, or else the highest one.
 type historyInterval struct {
 	from  workload.Instant
 	worst []Reading // It may lack the newest places.
@@ -62,7 +71,11 @@ func (l *dayHistory) add(now workload.Instant, draws []Draw) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	from := now - now%SpanMillis
-	if n := len(l.spans); n == 0 || l.spans[n-1].from < from {
+	splits := l.updateCaps(draws)
+	switch n := len(l.spans); {
+	case splits && l.spans[n-1].from < now && (n <= maxSplits || l.spans[n-1-maxSplits].from < from):
+		l.spans = append(l.spans, historyInterval{from: now})
+	case n == 0 || l.spans[n-1].from < from:
 		l.spans = append(l.spans, historyInterval{from: from})
 	}
 	if oldest := from - 24*workload.HourMillis; l.spans[0].from < oldest {
@@ -86,6 +99,24 @@ func (l *dayHistory) add(now workload.Instant, draws []Draw) {
 			}
 		}
 	}
+}
+
+// updateCaps reports whether the cap of a site or hall has changed, or its draw has just come within a new cap. Both
+// begin a new interval. Otherwise a call that was obeyed in seconds would look broken for the whole interval.
+func (l *dayHistory) updateCaps(draws []Draw) (splits bool) {
+	before := l.caps
+	l.caps = map[Place]capState{}
+	for _, d := range draws {
+		if d.Rack != "" {
+			continue
+		}
+		old, known := before[d.Place]
+		changed := known && old.watts != d.CapW
+		over := Excess(d.Watts, d.CapW) > 0
+		splits = splits || changed || (old.settling && !over)
+		l.caps[d.Place] = capState{watts: d.CapW, settling: over && (changed || old.settling)}
+	}
+	return splits
 }
 
 func (l *dayHistory) keepWorst(s *historyInterval, d Draw) {
