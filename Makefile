@@ -17,7 +17,7 @@ $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots reference generate lint
+.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
@@ -186,6 +186,10 @@ SHOTS ?= $(CURDIR)/.tmp/screenshots
 screenshots: deps $(WEB)/node_modules/.package-lock.json
 	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestPages$$' -count=1 -timeout 20m -v -args -shots "$(SHOTS)" $(if $(PAGES),-pages $(PAGES))
 	@echo "the pictures are in $(SHOTS)"
+
+## pictures: renew the pictures of the README and the manual from the demo (needs Chromium)
+pictures:
+	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestTheDemoFillsEveryPage$$' -count=1 -args -pictures "$(CURDIR)/docs"
 
 ## reference: rewrite the manual's generated pages and tables from the code
 reference:

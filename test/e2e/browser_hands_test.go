@@ -82,6 +82,35 @@ func (u *pageUser) choose(list, option string) {
 	u.clicks++
 }
 
+// write types into the field with a label. It clicks the field first, unless that has the focus.
+func (u *pageUser) write(label, text string) {
+	u.t.Helper()
+	field := "document.getElementById(" + withText("label", label) + "?.htmlFor)"
+	u.until("the form has the focus", field+" && document.activeElement.closest('form')")
+	if u.text("document.activeElement === "+field) != "true" {
+		u.point(field)
+	}
+	u.eval(field+".select()", nil)
+	u.insert(text)
+}
+
+// noted waits for the note of an action, and keeps it from leaving by giving it the focus.
+func (u *pageUser) noted(parts ...string) {
+	u.t.Helper()
+	u.reads(".result", parts...)
+	u.until("the dialog is closed", "!document.querySelector('[role=dialog]')")
+	u.until("the note has the focus", "document.activeElement.closest('.result') || document.querySelector('.result button').focus()")
+}
+
+// saves clicks a button, and returns the file that the page saves.
+func (u *pageUser) saves(button string) string {
+	u.t.Helper()
+	u.eval("window.saved = null; URL.createObjectURL = (blob) => { blob.text().then((text) => { window.saved = text; }); return ''; }; HTMLAnchorElement.prototype.click = () => {}; 0", nil)
+	u.hit(button)
+	u.until("the file is saved", "window.saved !== null")
+	return u.text("window.saved")
+}
+
 // textIn is the expression for the text of an element, with plain spaces.
 func textIn(css string) string {
 	return fmt.Sprintf(`([...document.querySelectorAll(%q)].at(-1)?.innerText ?? '').replace(/\s+/g, ' ')`, css)

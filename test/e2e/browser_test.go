@@ -56,7 +56,12 @@ func TestBrowserShowsTheDemo(t *testing.T) {
 	poll(t, 20*time.Second, "the page shows the figures of the interface", func() (bool, string) {
 		s := d.status()
 		shown = p.text("document.querySelector('.kpis').innerText")
-		want := []string{decimals(s.MoneyPerHour.Net, 3), decimals(s.MoneyPerHour.Revenue, 3), decimals(-s.MoneyPerHour.Energy, 3), "3 of 16", "18.8"}
+		var gain struct {
+			Micro int64 `json:"gain_micro_per_hour"`
+		}
+		d.get(t, "/api/v1/status", &gain)
+		want := []string{decimals(s.MoneyPerHour.Net, 2), "+" + decimals(gain.Micro, 2), "Without Sluice", "Needs a person",
+			decimals(s.MoneyPerHour.Revenue, 2), decimals(-s.MoneyPerHour.Energy, 2), "3 of 16", "18.8"}
 		for _, w := range want {
 			if !strings.Contains(shown, w) {
 				return false, "no " + w + " in " + shown
@@ -64,6 +69,9 @@ func TestBrowserShowsTheDemo(t *testing.T) {
 		}
 		return true, ""
 	})
+	if text := p.text("document.body.innerText"); regexp.MustCompile(`(?i)\bgap\b|plan \d`).MatchString(text) {
+		t.Errorf("the first page shows the gap or the plan's number outside its details:\n%s", text)
+	}
 	p.checkHeatMap(t, d)
 	p.shot("fleet-light")
 	p.look(1440, 1000, "dark")

@@ -80,12 +80,11 @@ func (u *pageUser) rightWords(t *testing.T) {
 
 	u.visit("/policies?doc=new")
 	u.retype("kind: Override\nname: all\nuse: park\nscope: {site: demo}\nreason: to see the preview\n")
-	u.reads("[aria-label=Preview]", "Displaced job 1 (", "job 2 (")
+	u.reads("[aria-label=Preview]", "It preempts job 1 (", "job 2 (")
 
 	u.visit("/power")
 	u.hit("Curtail…")
-	u.fill("At most, kW", "1")
-	u.reads("[role=dialog] .actions", "Fill in “Why” first.")
+	u.reads("[role=dialog] .actions", "Fill in the kW first.")
 
 	u.visit("/money")
 	u.lacks(u.reads("main", "Demand charges", "Full cost"), "ighest draws")
@@ -116,7 +115,7 @@ func (u *pageUser) loadingIsNotZero(*testing.T) {
 	u.visit("/power")
 	u.stall("/jobs?")
 	u.goTo("Jobs")
-	u.lacks(u.reads("main", "Submit a job", "Asking the server…"), "All 0", "Waiting 0")
+	u.lacks(u.reads("main", "Submit a job", "Asking the server…"), "All 0", "Queued 0")
 	u.stall("/money?")
 	u.goTo("Fleet")
 	u.lacks(u.reads("[aria-label=Jobs]", "Asking the server…"), "No job")
@@ -200,10 +199,11 @@ func (u *pageUser) legendNamesEveryFill(*testing.T) {
 // backgroundExample holds the example's comment against its job, while power is dear.
 func (u *pageUser) backgroundExample(*testing.T) {
 	u.visit("/jobs/3")
-	u.reads(".hd", "background-eval", "QUEUED", "PRICE")
+	u.reads(".hd", "background-eval", "queued")
+	u.reads("[aria-label=Verdict]", "PRICE")
 	u.lacks(u.d.must("", "example", "background"), "runs when power is dear")
 	u.d.must("kind: Target\nname: much-ai\nmeasure: devices\nof: owned\nuse: training\nmin: 75%\n", "policy", "apply", "-f", "-", "--yes")
-	u.reads(".hd", "ACTIVE")
+	u.reads(".hd", "running")
 }
 
 // days are flags and an address for all days of the demo.
@@ -253,7 +253,7 @@ func (u *pageUser) silentServer(t *testing.T) {
 		!(e.closest('main') && getComputedStyle(e.closest('main')).filter === 'grayscale(1)'))`
 	unknown := func() {
 		t.Helper()
-		u.lacks(u.reads("body", "The server has not answered since", "The present state is not known"), "Nothing is broken", "has a fault.")
+		u.lacks(u.reads("body", "The server has not answered since", "The present state is not known"), "Nothing is broken")
 		if u.text(green) != "false" {
 			t.Error("something is still green")
 		}

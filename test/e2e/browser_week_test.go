@@ -33,7 +33,7 @@ func (u *pageUser) weekAhead(t *testing.T) {
 	site := u.d.must("", "policy", "get", "Site/demo", "-o", "yaml")
 	u.d.must(contracts+"---\n"+nightTarget+"---\n"+u.d.withQuota("900MWh"), "policy", "apply", "-f", "-", "--yes")
 	u.visit("/")
-	u.reads(".kpis", "· grid 0.096") // 21 kW at 40 000 USD a megawatt and year
+	u.reads(".kpis", "· grid 0.10") // 21 kW at 40 000 USD a megawatt and year
 	u.goTo("Week")
 	u.reads("main", "Every energy quota lasts", "demo: at most 20.0 kW", "to 20:00, and ", "of 900 000.0 kWh used", "22 calls left, 396 h left")
 	costs := regexp.MustCompile(`(\S+/\S+) +(costs|gains) ([\d.]+) USD`)
@@ -72,7 +72,7 @@ func (u *pageUser) placeBefore(t *testing.T) {
 		u.d.json(&books, append([]string{"report", "pnl", "--by", "hour", "--where", "hall=tank"}, flags...)...)
 		m := earlier.FindStringSubmatch(page)
 		for _, row := range books.Rows {
-			if m != nil && row.Net > 0 && m[1] == fmt.Sprintf("%.3f", float64(row.Net)/1e6) {
+			if m != nil && row.Net > 0 && (m[1] == decimals(row.Net, 2) || m[1] == decimals(row.Net, 3)) {
 				return true, ""
 			}
 		}

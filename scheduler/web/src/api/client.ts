@@ -116,6 +116,8 @@ export const api = {
   imports: (s?: AbortSignal) => get(v1.ListImportsResponse, 'payments/imports', {}, s).then((r) => r.imports),
   undoImport: (id: string, because: string) => post(v1.PaymentImport, `payments/imports/${encodeURIComponent(id)}/undo`, { because }),
   power: (hours: number, s?: AbortSignal) => get(v1.Power, 'power', { hours }, s),
+  calls: (q: v1.ListCallsRequest, s?: AbortSignal) => get(v1.ListCallsResponse, 'calls', { ...q }, s),
+  proof: (id: string, s?: AbortSignal) => get(v1.Proof, `calls/${encodeURIComponent(id)}/proof`, {}, s),
   week: (site: string, s?: AbortSignal) => get(v1.Obligations, 'obligations', { site, without_cost: true }, s),
   incidents: (s?: AbortSignal) => get(v1.ListIncidentsResponse, 'incidents', {}, s),
   takeIncident: (key: string, note: string) => post(v1.Incident, 'incidents/take', { key, note }),

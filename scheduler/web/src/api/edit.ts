@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'react';
-import { changed, type Edit, effect, inverse, keyOf, overtaken } from '../fmt/undo';
+import { changed, type Edit, effect, inverse, keyOf, overtaken, replaced } from '../fmt/undo';
 import { persist } from './again';
 import { api, ApiError } from './client';
 import { type Done, useAct } from './done';
@@ -27,7 +27,7 @@ export async function undoable(change: () => Promise<ApplyPolicyResponse>, say: 
   const undo = async (): Promise<Done> => {
     const now = await api.policies();
     const moved = overtaken(r.changes, after.policies, now.policies);
-    if (moved.length) throw new ApiError(409, '', 'conflict', `${moved.join(', ')} changed again since then, so nothing was undone`, 'put it back on the page Changes');
+    if (moved.length) throw new ApiError(409, '', 'conflict', `${moved.join(', ')} changed again since then, so nothing was undone`, 'revert it on the page Changes');
     const u = await api.applyPolicy(back, now.revision, `undoes a change of ${names}`);
     return { text: u.proposal.id ? `The undo waits for a second person, as change ${u.proposal.id}.` : `Undone. ${changed(u.changes)}` };
   };
@@ -39,13 +39,23 @@ export interface Previewed { plan: PolicyPlan | undefined; error: unknown; at: n
 
 const pause = 300; // after the last key
 
+/** endedOverrides lists the Overrides of a plan that are over. They stay in the policy, but a new one may take their name. */
+async function endedOverrides(plan: PolicyPlan): Promise<string[]> {
+  if (!plan.changes.some((c) => c.kind === 'Override' && c.what === 'changed')) return [];
+  return (await api.policies()).policies.filter((p) => p.kind === 'Override' && p.ended_ms > 0).map(keyOf);
+}
+
 /**
  * useEdit previews a change of policy while a person types, and applies exactly the previewed policy.
  * `key` stands for the edit, and is undefined while there is none. `say` names the action in the page's words.
+ *
+ * An edit overwrites only the document `opened`, unless the person allows more. The server's plan names the documents
+ * that it changes, and the server refuses the edit if the policy has changed since that plan.
  */
-export function useEdit(key: string | undefined, write: () => Edit, after: (done: Done) => void, say?: string) {
-  const [shown, show] = useState<{ of: string; plan?: PolicyPlan; error?: unknown; at: number }>();
+export function useEdit(key: string | undefined, write: () => Edit, after: (done: Done) => void, { say, opened = '' }: { say?: string; opened?: string } = {}) {
+  const [shown, show] = useState<{ of: string; plan?: PolicyPlan; ended?: string[]; error?: unknown; at: number }>();
   const [round, again] = useState(0);
+  const [allowed, allow] = useState('');
   const newest = useRef(write);
   useEffect(() => { newest.current = write; });
   const of = key === undefined ? undefined : `${round} ${key}`;
@@ -54,17 +64,27 @@ export function useEdit(key: string | undefined, write: () => Edit, after: (done
       show(undefined);
       return;
     }
+    const ask = async () => {
+      const plan = await api.planPolicy(newest.current());
+      return { plan, ended: await endedOverrides(plan) };
+    };
     let stop = () => {};
-    const timer = setTimeout(() => { stop = persist(() => api.planPolicy(newest.current()), (plan, error) => show({ of, plan, error, at: Date.now() })); }, pause);
+    const timer = setTimeout(() => { stop = persist(ask, (answer, error) => show({ of, ...answer, error, at: Date.now() })); }, pause);
     return () => { clearTimeout(timer); stop(); };
   }, [of]);
   const plan = shown?.of === of ? shown?.plan : undefined;
+  const overwritten = replaced(shown?.plan?.changes ?? [], [opened, ...shown?.ended ?? []]);
+  const question = `${round} ${overwritten.map(keyOf).join()}`;
+  const replaces = question === allowed ? [] : overwritten;
+  const ready = plan !== undefined && replaces.length === 0;
   const act = useAct(({ plan, comment }: { plan: PolicyPlan; comment: string }) =>
-    undoable(() => api.applyPolicy(write(), plan.check_index, comment), (r) => `${say ?? changed(r.changes)} ${effect(plan)}`), after);
+    undoable(() => api.applyPolicy(write(), plan.check_index, comment), (r) => `${say ?? changed(r.changes)} ${effect(plan)}`.trim()), after);
   const preview: Previewed = { plan: shown?.plan, error: shown?.error, at: shown?.at ?? 0, stale: shown !== undefined && shown.of !== of };
   return {
-    preview, plan, error: act.error, pending: act.pending, reset: act.reset,
+    preview, plan, ready, replaces, allow: () => allow(question), error: act.error, pending: act.pending, reset: act.reset,
     // After a conflict the policy is another one: its preview comes by itself.
-    apply: (comment: string) => { if (plan && !act.pending) act.run({ plan, comment }, (e) => { if (e instanceof ApiError && e.status === 409) again((n) => n + 1); }); },
+    apply: (comment: string) => { if (ready && !act.pending) act.run({ plan, comment }, (e) => { if (e instanceof ApiError && e.status === 409) again((n) => n + 1); }); },
   };
 }
+
+export type Editing = ReturnType<typeof useEdit>;

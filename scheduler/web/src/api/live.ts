@@ -11,10 +11,10 @@ export type Link = 'connecting' | 'live' | 'polling';
 // How often a change may make a page ask again, by first word of the query key.
 // The fleet's past is the largest answer and the one that changes least per second. What costs
 // much is asked for less often: see pace.ts.
-const rest: Record<string, number> = { status: 2000, fleet: 2500, past: 8000, jobs: 2500, services: 2500, nodes: 4000, power: 5000, incidents: 3000, money: 10000, explain: 3000, policies: 5000, targets: 3000, changes: 5000, week: 5000 };
+const rest: Record<string, number> = { status: 2000, fleet: 2500, past: 8000, jobs: 2500, services: 2500, nodes: 4000, power: 5000, incidents: 3000, money: 10000, explain: 3000, policies: 5000, targets: 3000, changes: 5000, week: 5000, draw: 5000, calls: 10000 };
 
 // What a key asks for, where its path has another name.
-const paths: Record<string, string> = { past: 'fleet/past', changes: 'audit', week: 'obligations' };
+const paths: Record<string, string> = { past: 'fleet/past', changes: 'audit', week: 'obligations', draw: 'power' };
 
 /**
  * useLive follows the server's events and refreshes what is shown. EventSource

@@ -37,7 +37,7 @@ describe('a log that is followed', () => {
     const { followLog } = await import('./log');
     let text = '';
     const told: unknown[] = [];
-    const done = followLog('7', 2, new AbortController().signal, (p) => { text += new TextDecoder().decode(p); }, (e) => told.push(e === null));
+    const done = followLog('7', { attempt: 2 }, new AbortController().signal, (p) => { text += new TextDecoder().decode(p); }, (e) => told.push(e === null));
     await vi.advanceTimersByTimeAsync(10_000);
     await done;
     expect(text).toBe('one two three');

@@ -2,7 +2,7 @@ import { passing } from './again';
 import { address, ApiError, open } from './client';
 import { bytes64, lineReader, pump } from './stream';
 
-export interface LogQuery { attempt?: number; follow?: boolean; progress?: boolean; offset?: number }
+export interface LogQuery { attempt?: number; follow?: boolean; progress?: boolean; offset?: number; node?: string }
 
 /** readLog passes on the bytes of a job's log, each piece with where it begins, to its end. */
 export async function readLog(id: string, query: LogQuery, signal: AbortSignal, take: (piece: Uint8Array, offset: number) => void, opened?: () => void): Promise<void> {
@@ -11,8 +11,9 @@ export async function readLog(id: string, query: LogQuery, signal: AbortSignal, 
   if (!res.body) return;
   await pump(res.body, lineReader((line) => {
     if (!line) return;
-    const m = JSON.parse(line) as { result?: { data?: string; offset?: number | string }; error?: { kind?: string; text?: string; message?: string; next?: string } };
+    const m = JSON.parse(line) as { result?: { data?: string; offset?: number | string; node?: string }; error?: { kind?: string; text?: string; message?: string; next?: string } };
     if (m.error) throw new ApiError(200, '', m.error.kind ?? '', m.error.text ?? m.error.message ?? 'the log ended with an error', m.error.next ?? '');
+    if (m.result && query.node && m.result.node !== query.node) throw new ApiError(200, '', 'invalid', 'this server sends only the first node’s log', '');
     if (m.result) take(bytes64(m.result.data ?? ''), Number(m.result.offset ?? 0));
   }));
 }
@@ -24,11 +25,11 @@ const wait = 2000;
  * behind the last byte that came. `away` is told why it waits, and null once it goes on.
  * With `caughtUp` it first reads the log as far as it is written, and then calls that.
  */
-export async function followLog(id: string, attempt: number, signal: AbortSignal, take: (piece: Uint8Array, offset: number) => void, away: (error: unknown) => void, caughtUp?: () => void): Promise<void> {
+export async function followLog(id: string, of: Pick<LogQuery, 'attempt' | 'node'>, signal: AbortSignal, take: (piece: Uint8Array, offset: number) => void, away: (error: unknown) => void, caughtUp?: () => void): Promise<void> {
   let end = 0;
   for (;;) {
     try {
-      await readLog(id, { attempt, follow: !caughtUp, offset: end }, signal, (piece, offset) => {
+      await readLog(id, { ...of, follow: !caughtUp, offset: end }, signal, (piece, offset) => {
         end = offset + piece.length;
         take(piece, offset);
       }, () => away(null));
@@ -45,11 +46,48 @@ export async function followLog(id: string, attempt: number, signal: AbortSignal
   }
 }
 
-/** wholeLog is what is kept of an attempt's log, byte for byte. */
-export async function wholeLog(id: string, attempt: number): Promise<Blob> {
-  const pieces: BlobPart[] = [];
-  await readLog(id, { attempt }, new AbortController().signal, (p) => pieces.push(p as BlobPart));
-  return new Blob(pieces, { type: 'text/plain;charset=utf-8' });
+/**
+ * pollLogs reads the logs of several nodes in turn, until the attempt is over. It follows none of them, because a
+ * browser has only six connections to a server. `failed` hears once of each node whose log cannot be read.
+ */
+export async function pollLogs(id: string, attempt: number, nodes: string[], signal: AbortSignal, isOver: () => boolean, take: (node: string, piece: Uint8Array) => void, failed: (node: string, error: unknown) => void): Promise<void> {
+  const ends = new Map<string, number>();
+  const reported = new Set<string>();
+  while (nodes.length && !signal.aborted) {
+    const last = isOver();
+    for (const node of nodes) {
+      await readLog(id, { attempt, node, offset: ends.get(node) }, signal, (piece, offset) => {
+        ends.set(node, offset + piece.length);
+        take(node, piece);
+      }).catch((error: unknown) => {
+        if (signal.aborted || reported.has(node) || (passing(error) && !last)) return;
+        reported.add(node);
+        failed(node, error);
+      });
+    }
+    if (last) return;
+    await new Promise((done) => setTimeout(done, wait));
+  }
+}
+
+/** unreadable is the line that stands for a log that cannot be read. */
+export const unreadable = (error: unknown): string => `[the log cannot be read: ${error instanceof Error ? error.message : String(error)}]\n`;
+
+/** wholeLog is what is kept of the logs of some nodes. That of the first comes byte for byte, and the lines of the others begin with their node. */
+export async function wholeLog(id: string, attempt: number, [first, ...others]: string[]): Promise<Blob> {
+  const read = async (node: string) => {
+    const pieces: BlobPart[] = [];
+    await readLog(id, { attempt, node }, new AbortController().signal, (p) => pieces.push(p as BlobPart));
+    return new Blob(pieces);
+  };
+  const head = await read(first);
+  const parts: BlobPart[] = [head];
+  if (others.length && !['', '\n'].includes(await head.slice(-1).text())) parts.push('\n');
+  for (const node of others) {
+    const text = await read(node).then((blob) => blob.text(), unreadable);
+    if (text) parts.push(text.replace(/\n$/, '').split('\n').map((line) => `${node}: ${line}\n`).join(''));
+  }
+  return new Blob(parts, { type: 'text/plain;charset=utf-8' });
 }
 
 /** progressOf is what a job told of its steps. */

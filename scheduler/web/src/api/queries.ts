@@ -7,7 +7,7 @@ import { DAY, dayOf, HOUR, type Span } from '../fmt/view';
 import { api, ApiError, type BooksQuery, type JobQuery } from './client';
 import { probe } from './contact';
 import { progressOf } from './log';
-import type { FleetPast, FleetRow } from './types';
+import type { FleetPast, FleetRow, ListCallsRequest } from './types';
 
 export const client = new QueryClient({
   defaultOptions: {
@@ -111,6 +111,11 @@ export const useProposalPlan = (id: string, enabled: boolean) => useQuery({
 });
 export const useProvider = () => useQuery({ queryKey: ['provider'], queryFn: api.provider, staleTime: Infinity });
 export const usePower = (hours: number) => useQuery({ queryKey: ['power', hours], queryFn: ({ signal }) => api.power(hours, signal) });
+/** usePowerNow has the present draws and the overrides. A scheduled call begins without an event, so it is asked for by the clock too. */
+export const usePowerNow = () => useQuery({ queryKey: ['draw'], queryFn: ({ signal }) => api.power(1, signal), refetchInterval: 30e3 });
+export const useCalls = (query: ListCallsRequest, enabled: boolean) => useQuery({ queryKey: ['calls', query], queryFn: ({ signal }) => api.calls(query, signal), enabled });
+/** useProof is asked for anew each time that it is shown, because the proof of a running call grows. */
+export const useProof = (id: string) => useQuery({ queryKey: ['proof', id], queryFn: ({ signal }) => api.proof(id, signal), gcTime: 0, placeholderData: undefined });
 export const useWeek = (site: string) => useQuery({ queryKey: ['week', site], queryFn: ({ signal }) => api.week(site, signal), refetchInterval: 60e3, placeholderData: undefined });
 export const useExplainGpu = (id: string) =>
   useQuery({ queryKey: ['explain', 'gpu', id], queryFn: ({ signal }) => api.explainGpu(id, signal), enabled: id !== '', placeholderData: undefined });

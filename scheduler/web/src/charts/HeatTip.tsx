@@ -1,9 +1,8 @@
 import type { FleetDevice, Interval } from '../api/types';
 import { money, power } from '../fmt/number';
-import { sentence } from '../fmt/reason';
 import { day, span, when } from '../fmt/time';
 import { parseUse, shortId, useText } from '../fmt/use';
-import { Code } from '../parts/bits';
+import { Why } from '../parts/bits';
 
 const amounts = (micro: number) => (Math.abs(micro) >= 1e6 ? 2 : 3);
 
@@ -36,9 +35,9 @@ export function HeatTip({ gpu, interval: i, next, end, zone, currency, link }: {
       </div>
       <dl>{row('revenue', i.revenue)}{row('energy', -i.energy)}{row('net', net, true)}</dl>
       <div className="sec">
-        <Code>{i.reason?.code ?? ''}</Code> {sentence(i.reason, currency, zone)}
+        <Why reason={i.reason} />
       </div>
-      {next?.reason?.code ? <div className="sec">Left: <Code>{next.reason.code}</Code> {sentence(next.reason, currency, zone)}</div> : null}
+      {next?.reason?.code ? <div className="sec">Then: <Why reason={next.reason} /></div> : null}
       {link}
     </>
   );

@@ -1,5 +1,5 @@
 import type { DayCost, DisplacedJob, TargetOutcome } from '../api/types';
-import { fixed, money, share } from './number';
+import { cents, fixed, money, share } from './number';
 import { range } from './time';
 
 /** dayCost words the cost of a day whose hours were decided one by one. */
@@ -9,8 +9,7 @@ export function dayCost(d: DayCost, currency: string, when: string): string {
   return `${d.cost > 0 ? 'costs' : 'brings'} ${money(Math.abs(d.cost), 2)} ${currency}/day ${when}, at ${d.prices}`;
 }
 
-/** smallAmount shows cents, and a smaller amount with four decimals so that it does not read as nothing. */
-const smallAmount = (micro: number, currency: string): string => `${money(micro, micro !== 0 && Math.abs(micro) < 1e4 ? 4 : 2)} ${currency}`;
+const smallAmount = (micro: number, currency: string): string => `${cents(micro)} ${currency}`;
 
 export const gpuHours = (ms: number): string => `${fixed(ms, 3600e3, 1)} GPU-h`;
 

@@ -1,6 +1,6 @@
 import type { Gpu } from '../api/types';
 import { fixed, hashrate, MINUS, NBSP } from './number';
-import { optionText, useOf, useText } from './use';
+import { optionText, useOf, useText, useValue } from './use';
 import { isAt } from './view';
 
 /** DeviceSearch is what the address says of the list of devices, so that a view can be mailed. */
@@ -121,7 +121,7 @@ export const doing = (g: Gpu): string => [g.hashrate > 0 ? hashrate(g.hashrate) 
 export const gridOf = (rows: Row[], currency: string) => ({
   head: ['site', 'hall', 'rack', 'place', 'device', 'node', 'address', 'mac', 'model', 'does', 'pool', 'hashrate H/s', 'W at the board', 'J/TH', 'profile J/TH', `earns ${currency}/kWh`, `pays ${currency}/kWh`, `net ${currency}/h`, 'temperature C', 'accepted', 'rejected', 'trouble', `loss ${currency}/h`],
   rows: rows.map((r) => [
-    r.g.site, r.g.hall, r.g.rack, r.g.place, r.g.id, r.g.node, r.g.address, r.g.mac, r.g.model, r.use, r.g.pool, known(r.g.hashrate / 1000, 0), known(r.g.board_watts, 0), known(r.joules * 1e12, 2), known((r.joules / r.ratio) * 1e12, 2),
+    r.g.site, r.g.hall, r.g.rack, r.g.place, r.g.id, r.g.node, r.g.address, r.g.mac, r.g.model, useValue(useOf(r.g)), r.g.pool, known(r.g.hashrate / 1000, 0), known(r.g.board_watts, 0), known(r.joules * 1e12, 2), known((r.joules / r.ratio) * 1e12, 2),
     known(r.earns / 1e6, 4), known(r.pays / 1e6, 4), known(r.g.money_per_hour.net / 1e6, 4, true), known(r.g.temperature_milli_c / 1000, 1), known(r.g.shares_accepted, 0), known(r.g.shares_rejected, 0), r.trouble, known(r.g.loss_per_hour / 1e6, 4) || '',
   ]),
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { blank, documentOf, draftOf, freeName, replaced } from './draft';
+import { blank, documentOf, draftOf, freeName, rising } from './draft';
 
 test('a draft stands for a document, and is read back from it', () => {
   const d = { ...blank, name: 'ai-share', site: 'bratsk-1', hall: 'air', max: '60', path: [{ date: '2026-12-01', min: '5' }, { date: '2027-03-01', min: '20.5' }], min: '', tier: '2', until: '2027-12-31' };
@@ -20,8 +20,10 @@ test('what people type stays text', () => {
   expect(documentOf({ ...blank, min: '12,5 %' })).toContain('min: 12.5%');
 });
 
-test('a new target gets a free name, and overwriting is noticed', () => {
-  expect([freeName([]), freeName(['ai-share', 'ai-share-2'])]).toEqual(['ai-share', 'ai-share-3']);
-  const changes = [{ kind: 'Target', name: 'a', what: 'changed' }, { kind: 'Target', name: 'b', what: 'added' }];
-  expect([replaced(changes, 'new'), replaced(changes, 'Target/a')]).toEqual([['Target/a'], []]);
+test('a new target gets a free name that fits its use', () => {
+  expect([freeName([]), freeName(['ai-share', 'ai-share-2']), freeName(['ai-share'], 'coin/KAS')]).toEqual(['ai-share', 'ai-share-3', 'kas-share']);
+});
+
+test('a target with a deadline rises from today', () => {
+  expect(documentOf(rising(blank, '2026-12-26', '2027-06-01'))).toContain('glide:\n  - {date: 2026-12-26, min: 0%}\n  - {date: 2027-06-01, min: 20%}\n');
 });

@@ -53,13 +53,13 @@ export function draftOf(yaml: string): Draft {
   return out;
 }
 
-/** freeName is the first of ai-share, ai-share-2 and so on that no target has. */
-export function freeName(taken: string[]): string {
-  let name = blank.name;
-  for (let n = 2; taken.includes(name); n++) name = `${blank.name}-${n}`;
+/** rising makes the draft's minimum rise from 0 % to its value on the day `by`, as `sluice target set --by` does. */
+export const rising = (d: Draft, today: string, by: string): Draft => ({ ...d, path: [{ date: d.from || today, min: '0' }, { date: by, min: d.min }] });
+
+/** freeName proposes a name that no target has, such as ai-share, ai-share-2 or kas-share. */
+export function freeName(taken: string[], use = blank.use): string {
+  const base = `${use === 'training' ? 'ai' : use.replace(/^.*\//, '').toLowerCase().replace(/[^a-z0-9]+/g, '-').slice(0, 50)}-share`;
+  let name = base;
+  for (let n = 2; taken.includes(name); n++) name = `${base}-${n}`;
   return name;
 }
-
-/** replaced lists the stored documents that a change would overwrite, except the one that is being edited. */
-export const replaced = (changes: { kind: string; name: string; what: string }[], edited: string): string[] =>
-  changes.filter((c) => c.what === 'changed').map((c) => `${c.kind}/${c.name}`).filter((key) => key !== edited);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { csv } from './csv';
 import { bytes, digitsFor, energyText, fixed, hashrate, money, perKWh, power, rate, share, signed } from './number';
-import { capital, figure, sentence, splitCommand } from './reason';
+import { capital, sentence, splitCommand } from './reason';
 import { countOf, inScope, rackOf, sum, tree } from './scope';
 import { clock, instant, offset, range, span, stamp, when } from './time';
 import { assignedOf, colourKey, optionText, packIds, parseUse, shortId, useText } from './use';
@@ -75,8 +75,8 @@ describe('times', () => {
 
 describe('uses', () => {
   it.each([
-    ['mining KAS#1', '', '', 'mining KAS, mode 2', 'kas'], ['mining', 'BTC', '', 'mining BTC', 'btc'], ['training job 17', '', '', 'training job 17', 'train'],
-    ['training', '', '9', 'training job 9', 'train'], ['parked', 'KAS', '', 'parked', 'park'], ['', '', '', 'parked', 'park'], ['quarantined', '', '', 'quarantined', 'quarantined'],
+    ['mining KAS#1', '', '', 'mining KAS, mode 2', 'kas'], ['mining', 'BTC', '', 'mining BTC', 'btc'], ['training job 17', '', '', 'job 17', 'train'],
+    ['training', '', '9', 'job 9', 'train'], ['parked', 'KAS', '', 'parked', 'park'], ['', '', '', 'parked', 'park'], ['quarantined', '', '', 'quarantined', 'quarantined'],
   ])('%s %s %s reads %s', (use, option, job, text, key) => {
     const u = parseUse(use, option, job);
     expect(useText(u)).toBe(text);
@@ -88,7 +88,7 @@ describe('uses', () => {
     expect(assignedOf({ ...g, assigned: 'training job 4' }).job).toBe('4');
     expect(assignedOf({ ...g, use: 'draining', assigned: 'mining' }).coin).toBe('KAS');
     expect(useText(assignedOf({ ...g, use: 'training', job: '9', option: '', coin: '', assigned: 'mining' }))).toBe('mining');
-    expect(useText(assignedOf({ ...g, assigned: 'training', job: '' }))).toBe('training');
+    expect(useText(assignedOf({ ...g, assigned: 'training', job: '' }))).toBe('AI jobs');
   });
   it('packs device numbers into runs', () => {
     expect(packIds(['s/n02/4', 's/n02/5', 's/n02/6', 's/n02/7'])).toBe('n02/4–7');
@@ -101,22 +101,10 @@ describe('uses', () => {
 });
 
 describe('reasons', () => {
-  const figures = [{ name: 'gain', value: 4100, text: '', unit: 'micro_per_hour' }, { name: 'horizon', value: 3600e3, text: '', unit: 'ms' }];
-  it('use the words of the server, else the figures', () => {
-    expect(sentence({ code: 'STABLE', text: 'does not pay back', figures }, 'USD', 'UTC')).toBe('Does not pay back');
-    expect(sentence({ code: 'STABLE', text: '', figures }, 'USD', 'UTC')).toBe(`Gain 0.0041${B}USD/h, horizon 1${B}h`);
-    expect(sentence(null, 'USD', 'UTC')).toBe('');
+  it('keep the words of the server', () => {
+    expect(sentence({ code: 'STABLE', text: 'It earns -0.01 USD/h.', figures: [] })).toBe(`It earns ${M}0.01 USD/h.`);
+    expect(sentence(null)).toBe('');
     expect(capital('')).toBe('');
-  });
-  it('render every unit', () => {
-    const show = (unit: string, value: number, text = '') => figure({ name: 'x', unit, value, text }, 'USD', 'UTC');
-    expect(show('watts', 279)).toBe(`279${B}W`);
-    expect(show('ppm', 2100)).toBe(`0.21${B}%`);
-    expect(show('micro_per_kwh', 100000)).toBe(`0.100${B}USD/kWh`);
-    expect(show('micro', 8000)).toBe(`0.0080${B}USD`);
-    expect(show('text', 0, 'n07')).toBe('n07');
-    expect(show('count', 1200)).toBe(`1${N}200`);
-    expect(show('instant_ms', Date.UTC(2026, 9, 20))).toBe('Tue 20 Oct 2026, 00:00');
   });
   it.each([
     ['bid 0.33 USD/GPU-h, which evicts job 9: sluice job update 17 --set value.bid=0.33', 'bid 0.33 USD/GPU-h, which evicts job 9', 'sluice job update 17 --set value.bid=0.33'],

@@ -1,7 +1,18 @@
 import type { Gpu, Policy } from '../api/types';
 
-/** Place is what an order is about: a whole hall, a model of it, a node, or one device. */
-export interface Scope { site?: string; hall?: string; model?: string; node?: string; device?: string }
+/** Scope is what an override is about: a site, a hall, a rack, a model of a hall, a node, or one device. */
+export interface Scope { site?: string; hall?: string; rack?: string; model?: string; node?: string; device?: string }
+
+/** scopeAt is the scope of a path of the tree. A place that lacks a name on its path has none, unless it is a node. */
+export function scopeAt(path: string): Scope | undefined {
+  const parts = path.split('/');
+  const [site, hall, rack, node] = parts;
+  if (node) return node === '-' ? undefined : { node };
+  return site && !parts.includes('-') ? { site, hall, rack } : undefined;
+}
+
+/** scopeName names a place with its kind, such as "hall demo / air". */
+export const scopeName = (s: Scope): string => (s.node ? `node ${s.node}` : `${s.rack ? 'rack' : s.hall ? 'hall' : 'site'} ${[s.site, s.hall, s.rack].filter(Boolean).join(' / ')}`);
 
 /** most is how many documents one change may have. */
 export const most = 100;
@@ -19,9 +30,11 @@ const by = <T>(list: T[], key: (x: T) => string) => {
 
 /**
  * scopesOf names the chosen devices by as few scopes as there are, and none that was not
- * chosen: whole halls first, then models of a hall, then nodes, then single ones.
+ * chosen: whole halls first, then racks, models of a hall, nodes and single ones. A choice
+ * of all devices of the `place` in view is that place, even if its hall has no others.
  */
-export function scopesOf(all: Gpu[], chosen: Set<string>): Scope[] {
+export function scopesOf(all: Gpu[], chosen: Set<string>, place?: Scope): Scope[] {
+  if (place && chosen.size && all.every((g) => holds(place, g) === chosen.has(g.id))) return [place];
   const out: Scope[] = [];
   let left = all.filter((g) => chosen.has(g.id));
   const take = (key: (g: Gpu) => string, scope: (g: Gpu) => Scope, when: (g: Gpu) => boolean) => {
@@ -34,6 +47,7 @@ export function scopesOf(all: Gpu[], chosen: Set<string>): Scope[] {
     }
   };
   take((g) => JSON.stringify([g.site, g.hall]), (g) => ({ site: g.site, hall: g.hall }), (g) => g.site !== '' && g.hall !== '');
+  take((g) => JSON.stringify([g.site, g.hall, g.rack]), (g) => ({ site: g.site, hall: g.hall, rack: g.rack }), (g) => g.site !== '' && g.hall !== '' && g.rack !== '');
   take((g) => JSON.stringify([g.site, g.hall, g.model]), (g) => ({ site: g.site, hall: g.hall, model: g.model }), (g) => g.site !== '' && g.hall !== '');
   take((g) => g.node, (g) => ({ node: g.node }), () => true);
   return [...out, ...left.map((g) => ({ device: g.id }))];
@@ -41,11 +55,19 @@ export function scopesOf(all: Gpu[], chosen: Set<string>): Scope[] {
 
 const slug = (s: string) => s.toLowerCase().replaceAll('+', '-plus').replace(/[^a-z0-9]+/g, '-').replace(/^-|-$/g, '').slice(0, 63);
 
-/** nameOf gives each place one order, as the command line does: the next replaces it. */
+/** shortenName makes a name fit a document as the command line does: a long name ends in its FNV-1a hash. */
+export function shortenName(name: string): string {
+  if (name.length <= 63) return name;
+  const hash = new TextEncoder().encode(name).reduce((h, byte) => Math.imul(h ^ byte, 0x01000193), 0x811c9dc5);
+  return `${name.slice(0, 54)}-${(hash >>> 0).toString(16).padStart(8, '0')}`;
+}
+
+/** nameOf gives each place one override, as the command line does. */
 export function nameOf(s: Scope): string {
   if (s.device) return 'device-' + s.device.replaceAll('/', '-');
   if (s.node) return 'node-' + s.node;
-  return ['group', ...[s.site, s.hall, s.model].map((p) => slug(p ?? '')).filter(Boolean)].join('-').slice(0, 63).replace(/-$/, '');
+  const name = ['group', ...[s.site, s.hall, s.rack, s.model].map((p) => slug(p ?? '')).filter(Boolean)].join('-');
+  return s.rack ? shortenName(name) : name.slice(0, 63).replace(/-$/, '');
 }
 
 export type Rule = { use: 'park' | 'mine' | 'train' } | { watts: number } | { freeze: true };
@@ -66,6 +88,17 @@ export function ordersOf(scopes: Scope[], rule: Rule, reason: string, until: num
 /** bounded reports whether watts can be set for a scope: a model is no place. */
 export const bounded = (s: Scope): boolean => !s.model;
 
+/** isResumable tells an override of devices that is not over. The curtailment of a place is a grid call, which ends in its own way. */
+const isResumable = (p: Policy) => p.kind === 'Override' && !p.ended_ms && (/^(device|node|group)-/.test(p.name) || !/^power:/m.test(p.yaml));
+
+const scopeKeys = ['site', 'hall', 'rack', 'model', 'node', 'device'] as const;
+
+/** overridesAt names the overrides for exactly one place, whatever their names. */
+export const overridesAt = (policies: Policy[], place: Scope): string[] => policies.filter(isResumable).filter((p) => {
+  const scope = scopeIn(p.yaml);
+  return scope && scopeKeys.every((key) => scope[key] === place[key]);
+}).map((p) => p.name);
+
 /**
  * standing finds the orders by hand that hold for chosen devices and for no other, and how
  * many more hold for others as well: those are taken back where they were given. Where
@@ -74,8 +107,7 @@ export const bounded = (s: Scope): boolean => !s.model;
 export function standing(policies: Policy[], all: Gpu[], chosen: Set<string>, part = false): { names: string[]; wider: string[] } {
   const names: string[] = [];
   const wider: string[] = [];
-  for (const p of policies) {
-    if (p.kind !== 'Override' || !/^(device|node|group)-/.test(p.name)) continue;
+  for (const p of policies.filter(isResumable)) {
     const scope = scopeIn(p.yaml);
     if (!scope) continue;
     const about = all.filter((g) => holds(scope, g));
@@ -86,14 +118,14 @@ export function standing(policies: Policy[], all: Gpu[], chosen: Set<string>, pa
   return { names, wider };
 }
 
-const holds = (s: Scope, g: Gpu) => (!s.site || s.site === g.site) && (!s.hall || s.hall === g.hall) && (!s.model || s.model === g.model) && (!s.node || s.node === g.node) && (!s.device || s.device === g.id);
+const holds = (s: Scope, g: Gpu) => (!s.site || s.site === g.site) && (!s.hall || s.hall === g.hall) && (!s.rack || s.rack === g.rack) && (!s.model || s.model === g.model) && (!s.node || s.node === g.node) && (!s.device || s.device === g.id);
 
 /** scopeIn reads the scope of a document as the server writes it, on one line or below. */
 function scopeIn(yaml: string): Scope | undefined {
   const block = /^scope:(?: *\{([^\n]*)\} *$|[^\n]*\n((?: +[^\n]*\n?)+))/m.exec(yaml);
   if (!block) return undefined;
   const out: Scope = {};
-  for (const m of (block[1] ?? block[2]).matchAll(/(site|hall|model|node|device): *("(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|[^,}\n]*)/g)) {
+  for (const m of (block[1] ?? block[2]).matchAll(/(site|hall|rack|model|node|device): *("(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|[^,}\n]*)/g)) {
     const v = m[2].trim();
     out[m[1] as keyof Scope] = v.startsWith('"') ? String(JSON.parse(v)) : v.replace(/^'(.*)'$/, (_, inner: string) => inner.replaceAll("''", "'"));
   }

@@ -6,12 +6,15 @@ export interface JobSearch { q?: string; mine?: boolean; person?: string; tenant
 
 /** phases are the choices of the page, each for some phases of a job. */
 export const phases: { name: string; label: string; of: string[] }[] = [
-  { name: 'waiting', label: 'Waiting', of: ['queued', 'waiting', 'held'] },
+  { name: 'waiting', label: 'Queued', of: ['queued', 'waiting', 'held'] },
   { name: 'running', label: 'Running', of: ['active'] },
   { name: 'succeeded', label: 'Succeeded', of: ['succeeded'] },
   { name: 'failed', label: 'Failed', of: ['failed'] },
   { name: 'cancelled', label: 'Cancelled', of: ['cancelled'] },
 ];
+
+/** phaseText is the name that people read for a job's phase. */
+export const phaseText = (phase: string): string => (phase === 'active' ? 'running' : phase);
 
 export const pageSize = 50;
 

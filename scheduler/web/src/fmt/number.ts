@@ -20,6 +20,9 @@ export const count = (n: number) => fixed(n, 1, 0);
 /** money of micro-units, without its unit. */
 export const money = (micro: number, digits: number) => fixed(micro, 1e6, digits);
 
+/** cents shows two decimals, and four for a smaller amount, so that it does not read as nothing. */
+export const cents = (micro: number): string => money(micro, micro !== 0 && Math.abs(micro) < 1e4 ? 4 : 2);
+
 /** signed puts a plus before gains; zero has no sign. */
 export function signed(micro: number, digits: number): string {
   const s = money(micro, digits);

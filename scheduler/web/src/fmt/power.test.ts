@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { complete } from '../api/normal';
 import { Power, PowerZone } from '../api/types';
-import { byLoad, capAt, curtailment, within, zoneName, zonePath } from './power';
+import { breaches, byLoad, capAt, curtailment, parseKilowatts, presetPlace, within, zoneName, zonePath } from './power';
 
 const zone = (path: string, z: Partial<PowerZone> = {}): PowerZone => {
   const [site, hall = '', rack = ''] = path.split('/');
@@ -39,11 +39,23 @@ describe('capAt', () => {
 });
 
 describe('curtailment', () => {
+  it('takes its place from the view, never from the load', () => {
+    const one = [zone('a/h', { now_w: 9, cap_w: 10 }), zone('a'), zone('a/hh')];
+    expect(['', 'a/h', 'a/hh/r1/n1', 'gone'].map((scope) => presetPlace(one, scope))).toEqual(['a', 'a/h', 'a/hh', '']);
+    expect(presetPlace([...one, zone('b')], '')).toBe('');
+  });
+  it('reads kilowatts, and guesses nothing', () => {
+    expect(['8', ' 8,5 kW', '0', '1.25', '', '1,200', '-1', '1e3', '8 MW'].map(parseKilowatts)).toEqual([8000, 8500, 0, 1250, ...Array<undefined>(5).fill(undefined)]);
+  });
+  it('gives the draw time to follow a lowered cap', () => {
+    const samples = (reached: number) => [{ ms: 0, watts: 12, cap: 16 }, { ms: 100, watts: 12, cap: 8 }, { ms: reached, watts: 7, cap: 8 }];
+    expect([breaches(samples(115), 900, 60), breaches(samples(300), 900, 60), breaches([{ ms: 0, watts: 9, cap: 8 }], 10, 60)]).toEqual([0, 1, 1]);
+  });
   it('writes a document, whatever people type', () => {
-    const text = curtailment({ site: 'hall-1', hall: 'air', watts: 12500.4, until: Date.UTC(2026, 9, 20, 8, 12, 7, 250), reason: 'grid: "now"\nname: other # x' });
-    expect(text).toBe('kind: Override\nname: "curtail-hall-1-air"\nscope: {site: "hall-1", hall: "air"}\npower: {to: 12500W}\nuntil: 2026-10-20T08:12:07Z\nreason: "grid: \\"now\\"\\nname: other # x"\n');
+    const text = curtailment({ name: 'curtail-hall-1-air', site: 'hall-1', hall: 'air', rack: '', watts: 12500.4, from: Date.UTC(2026, 9, 20, 7), until: Date.UTC(2026, 9, 20, 8, 12, 7, 250), reason: 'grid: "now"\nname: other # x' });
+    expect(text).toBe('kind: Override\nname: "curtail-hall-1-air"\nscope: {site: "hall-1", hall: "air"}\npower: {to: 12500W}\nfrom: 2026-10-20T07:00:00Z\nuntil: 2026-10-20T08:12:07Z\nreason: "grid: \\"now\\"\\nname: other # x"\n');
   });
   it('lasts until it is removed where no end is given', () => {
-    expect(curtailment({ site: 's', hall: '', watts: 0, until: 0, reason: 'x' })).toBe('kind: Override\nname: "curtail-s"\nscope: {site: "s"}\npower: {to: 0W}\nreason: "x"\n');
+    expect(curtailment({ name: 'curtail-s', site: 's', hall: '', rack: '', watts: 0, from: 0, until: 0, reason: 'x' })).toBe('kind: Override\nname: "curtail-s"\nscope: {site: "s"}\npower: {to: 0W}\nreason: "x"\n');
   });
 });

@@ -1,4 +1,5 @@
 import type { Power, PowerOrder, PowerZone } from '../api/types';
+import { shortenName } from './group';
 import { power } from './number';
 
 type Named = Pick<PowerZone, 'site' | 'hall' | 'rack'>;
@@ -53,28 +54,49 @@ export function capAt(p: Power, scope: string, xs: number[]): (number | null)[] 
 export function orderText(o: PowerOrder): string {
   switch (o.what) {
     case 'cap': return `at most ${power(o.cap_w)}`;
-    case 'park': return 'all is parked';
-    case 'mine': return 'no jobs run';
-    case 'train': return 'nothing is mined';
-    case 'ban': return 'nothing is mined';
-    case 'freeze': return 'all stays as it is';
+    case 'park': return 'parked';
+    case 'mine': return 'no AI jobs';
+    case 'train': return 'no mining';
+    case 'ban': return 'no mining';
+    case 'freeze': return 'no change of use';
     default: return o.what;
   }
 }
 
-export interface Curtailment { site: string; hall: string; watts: number; until: number; reason: string }
+/** presetPlace is where a curtailment applies at first: the place in view or the next one around it, else the only site, else nowhere. */
+export function presetPlace(zones: Named[], scope: string): string {
+  const around = zones.map(zonePath).filter((path) => `${scope}/`.startsWith(`${path}/`)).sort((a, b) => b.length - a.length);
+  return around.at(0) ?? (!scope && sitesOf(zones) === 1 ? zones[0].site : '');
+}
 
-/** nameOf gives each place one curtailment: another one replaces it. */
-export const nameOf = (c: Pick<Curtailment, 'site' | 'hall'>): string => ['curtail', c.site, c.hall].filter(Boolean).join('-');
+/** parseKilowatts reads a typed number of kW as watts. It refuses "1,200", which may mean 1.2 or 1200. */
+export function parseKilowatts(text: string): number | undefined {
+  const m = /^(\d+(?:\.\d+|,\d{1,2})?) *(?:kW)?$/i.exec(text.trim());
+  return m ? Math.round(Number(m[1].replace(',', '.')) * 1000) : undefined;
+}
 
-/**
- * curtailment writes the document that lowers the cap of a site or a hall. Text of
- * people is quoted as JSON, which YAML reads as it is.
- */
+export interface Curtailment extends Named { name: string; watts: number; from: number; until: number; reason: string }
+
+/** nameOf is the name that `sluice site curtail` gives the curtailment of a place. */
+export const nameOf = (z: Named): string => shortenName(['curtail', z.site, z.hall, z.rack].filter(Boolean).join('-'));
+
+/** curtailment writes the document that lowers the cap of a place. Text of people is quoted as JSON, which YAML reads as it is. */
 export function curtailment(c: Curtailment): string {
-  const scope = c.hall ? `{site: ${JSON.stringify(c.site)}, hall: ${JSON.stringify(c.hall)}}` : `{site: ${JSON.stringify(c.site)}}`;
-  return [
-    'kind: Override', `name: ${JSON.stringify(nameOf(c))}`, `scope: ${scope}`, `power: {to: ${Math.round(c.watts)}W}`,
-    ...(c.until ? [`until: ${new Date(c.until).toISOString().slice(0, 19)}Z`] : []), `reason: ${JSON.stringify(c.reason)}`, '',
-  ].join('\n');
+  const scope = (['site', 'hall', 'rack'] as const).filter((key) => c[key]).map((key) => `${key}: ${JSON.stringify(c[key])}`);
+  const times = (['from', 'until'] as const).filter((key) => c[key]).map((key) => `${key}: ${new Date(c[key]).toISOString().slice(0, 19)}Z`);
+  return ['kind: Override', `name: ${JSON.stringify(c.name)}`, `scope: {${scope.join(', ')}}`, `power: {to: ${Math.round(c.watts)}W}`, ...times, `reason: ${JSON.stringify(c.reason)}`, ''].join('\n');
+}
+
+/** Sample is the worst draw from an instant until the next sample, with the cap of that time. */
+export interface Sample { ms: number; watts: number; cap: number }
+
+/** breaches counts the samples above their cap. A draw that follows a lowered cap within `allowance` ms is no breach. */
+export function breaches(samples: Sample[], now: number, allowance: number): number {
+  let lowered = -Infinity;
+  return samples.filter((s, i) => {
+    const before = i > 0 ? samples[i - 1].cap : s.cap;
+    if (s.cap >= 0 && (before < 0 || s.cap < before)) lowered = s.ms;
+    const end = i + 1 < samples.length ? samples[i + 1].ms : now;
+    return over(s.watts, s.cap) > 0 && end - lowered > allowance;
+  }).length;
 }

@@ -31,5 +31,5 @@ export function barredFrom(who: Caller | undefined, kind: string): string {
   if (!who) return asking;
   if (kind === 'RoleBinding') return who.roles.includes('admin') ? '' : 'Changing rights needs the role admin.';
   if (who.may.includes('ApplyPolicy') && (operates(who) || kind === 'Target' || who.sites.length > 0)) return '';
-  return kind === 'Target' ? 'Changing targets needs the role finance or operator.' : kind === 'Override' ? 'Giving orders needs the role operator.' : 'Changing this document needs the role operator.';
+  return kind === 'Target' ? 'Changing targets needs the role finance or operator.' : kind === 'Override' ? 'Overrides need the role operator.' : 'Changing this document needs the role operator.';
 }

@@ -4,6 +4,18 @@ import { isAt } from './view';
 /** placeOf is the path of devices in the tree: site, hall, rack, node. */
 export const placeOf = (r: FleetRow): string[] => [r.site || '-', r.hall || '-', r.rack || '-', r.node || '-'];
 
+/** pathsOf lists the sites, and the halls and racks that have a name. */
+export function pathsOf(rows: FleetRow[]): string[] {
+  const paths = new Set<string>();
+  for (const r of rows) {
+    const [site, hall, rack] = placeOf(r);
+    paths.add(site);
+    if (hall !== '-') paths.add(`${site}/${hall}`);
+    if (rack !== '-') paths.add(`${site}/${hall}/${rack}`);
+  }
+  return [...paths];
+}
+
 export const inScope = (r: FleetRow, scope: string): boolean => isAt(placeOf(r), scope);
 
 /** rackOf is the rack that a scope of four parts lies in; its nodes have to be told apart. */

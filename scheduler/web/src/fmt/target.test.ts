@@ -20,6 +20,6 @@ describe('targets', () => {
   it('name the scale that they measure; only shares of GPUs are charted as such', () => {
     const power = target('p', { measure: 'power', min_ppm: 2e5, max_ppm: 3e5 });
     expect([wholeOf(power), ofDevices(power), boundsText(power).replaceAll('\u00a0', ' ')]).toEqual(['of power', false, 'at least 20.0 %, at most 30.0 %']);
-    expect([ofDevices(target('d', {})), ofDevices(target('s', { scope: 'hall-1' })), wholeOf(target('a', { of: 'active' }))]).toEqual([true, false, 'of GPUs at work']);
+    expect([ofDevices(target('d', {})), ofDevices(target('s', { scope: 'hall-1' })), wholeOf(target('a', { of: 'active' }))]).toEqual([true, false, 'of busy GPUs']);
   });
 });

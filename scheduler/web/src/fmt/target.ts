@@ -19,7 +19,7 @@ export function wholeOf(t: TargetStatus): string {
   switch (t.measure) {
     case 'power': return 'of power';
     case 'revenue': return 'of revenue';
-    case 'devices': return t.of === 'active' ? 'of GPUs at work' : 'of GPUs that can train';
+    case 'devices': return t.of === 'active' ? 'of busy GPUs' : 'of healthy GPUs';
     default: return '';
   }
 }

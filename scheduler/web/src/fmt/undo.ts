@@ -1,5 +1,5 @@
 import type { Policy, PolicyChange, PolicyPlan } from '../api/types';
-import { count, money } from './number';
+import { cents, count } from './number';
 
 /** Edit is a change of policy: documents to write, and keys to delete. */
 export interface Edit { document: string; file: string; delete: string[] }
@@ -30,12 +30,15 @@ export function changed(changes: PolicyChange[]): string {
   return changes.length > 3 ? `You changed ${count(changes.length)} documents.` : `You ${changes.map((c) => `${c.what} ${keyOf(c)}`).join(', ')}.`;
 }
 
-/** effect is the preview of a change in one sentence. */
+/** replaced lists the stored documents that a change would overwrite, except those with the given keys. */
+export const replaced = (changes: PolicyChange[], except: string[]): PolicyChange[] => changes.filter((c) => c.what === 'changed' && !except.includes(keyOf(c)));
+
+/** effect says what a change does now. It is empty for a change that moves no device. */
 export function effect(p: PolicyPlan): string {
-  if (!p.moved_devices) return 'By the preview, no device changes its use.';
+  if (!p.moved_devices) return '';
   const cost = p.unpriced.length || p.below_resolution || !p.cost_micro_per_hour ? ''
-    : `, which ${p.cost_micro_per_hour > 0 ? 'costs' : 'brings'} ${money(Math.abs(p.cost_micro_per_hour), 4)} ${p.currency}/h`;
-  return `By the preview, ${devices(p.moved_devices)} ${p.moved_devices === 1 ? 'changes its' : 'change their'} use${cost}.`;
+    : ` and ${p.cost_micro_per_hour > 0 ? 'costs' : 'earns'} about ${cents(Math.abs(p.cost_micro_per_hour))} ${p.currency}/h`;
+  return `This moves ${devices(p.moved_devices)}${cost}.`;
 }
 
 /** commandOf is an edit at the prompt. */

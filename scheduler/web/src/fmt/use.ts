@@ -30,11 +30,18 @@ export const useOf = (g: Doing): Use => parseUse(g.use, g.option || g.coin, g.jo
 export const assignedOf = (g: Doing): Use =>
   g.assigned && g.assigned !== g.use ? parseUse(g.assigned, g.use.startsWith('mining') ? '' : g.option || g.coin, g.use.startsWith('training') ? '' : g.job) : useOf(g);
 
+const kinds: Record<string, string> = { training: 'AI jobs', draining: 'switching' };
+
+/** kindText is the name that people read for a use of the API. */
+export const kindText = (kind: string): string => (Object.hasOwn(kinds, kind) ? kinds[kind] : kind);
+
 export function useText(u: Use): string {
   if (u.kind === 'mining') return u.option ? 'mining ' + optionText(u.option) : 'mining';
-  if (u.kind === 'training') return u.job ? 'training job ' + u.job : 'training';
-  return u.kind;
+  return u.kind === 'training' && u.job ? 'job ' + u.job : kindText(u.kind);
 }
+
+/** useValue is a use in a CSV file, which keeps the API's names. */
+export const useValue = (u: Use): string => (u.kind === 'mining' ? useText(u) : u.kind === 'training' && u.job ? 'training job ' + u.job : u.kind);
 
 /** optionText spells a variant: KAS#1 is the second way the profile gives for KAS. */
 export function optionText(option: string): string {

@@ -39,9 +39,9 @@ export function costOf(c: ContractCost | undefined, currency: string): string {
 export const lasts = (q: EnergyQuota): boolean => q.left_wh > 0 && !q.runs_out_at_ms;
 
 export function outlookOf(q: EnergyQuota, currency: string): string {
-  if (q.left_wh === 0) return 'Devices rest until then.';
+  if (q.left_wh === 0) return 'The devices stay parked until then.';
   const price = q.micro_per_kwh > 0 ? ` Work has to earn ${perKWh(q.micro_per_kwh, currency)} beyond the tariff.` : '';
-  return (lasts(q) ? 'It lasts at the present draw.' : `The present draw would use it up by ${moment(q.runs_out_at_ms, q.zone)}, so work will rest in some hours.`) + price;
+  return (lasts(q) ? 'It lasts at the present draw.' : `The present draw would use it up by ${moment(q.runs_out_at_ms, q.zone)}, so devices will be parked in some hours.`) + price;
 }
 
 const calls = (n: number) => `${count(n)} ${n === 1 ? 'call' : 'calls'}`;

@@ -94,7 +94,7 @@ function Row({ c, zone, barred, onPerson }: { c: Change; zone: string; barred: s
         {c.fields.length > 6 ? <div className="xs mut">and {c.fields.length - 6} more, under Table</div> : null}
       </td>
       <td className="sec">{c.why || null}</td>
-      <td className="back">{!/^[A-Z]/.test(c.object) ? null : barred ? <span className="xs mut" title={barred}>needs another role</span> : <Link to="/policies" search={{ doc: c.object, back: c.id }}>Put back…</Link>}</td>
+      <td className="back">{!/^[A-Z]/.test(c.object) ? null : barred ? <span className="xs mut" title={barred}>needs another role</span> : <Link to="/policies" search={{ doc: c.object, back: c.id }}>Revert…</Link>}</td>
     </tr>
   );
 }

@@ -4,7 +4,9 @@ import { useSearch } from '@tanstack/react-router';
 import { useDevices, useJobs, useStatus } from '../api/queries';
 import { csv, download } from '../fmt/csv';
 import { type Column, type DeviceSearch, fits, found, gridOf, type Row, rowOf, type Show, sorted } from '../fmt/devices';
+import { scopeAt } from '../fmt/group';
 import { count, money } from '../fmt/number';
+import { kindText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
 import { ActOn } from '../parts/ActOn';
 import { useGo, useLayer, useTyped, useView } from '../parts/address';
@@ -37,6 +39,7 @@ export function Devices() {
   const { q: text, model, use, show, sort = 'place', down = false } = useDeferredValue(search);
   const list = useMemo(() => sorted(found(rows, { q: text, model, use, show }), sort, down), [rows, text, model, use, show, sort, down]);
   const here = useMemo(() => (all ?? []).filter((g) => chosen.has(g.id)), [all, chosen]);
+  const place = useMemo(() => scopeAt(scope ?? ''), [scope]);
   if (all) seen(all.map((g) => g.coin));
   if (!status || !all || (tenant && !jobs)) return <Pending error={q.error ?? running.error} />;
   const currency = status.currency;
@@ -55,7 +58,7 @@ export function Devices() {
           {chosen.size < list.length || chosen.size === 0 ? <Button size="compact-xs" onClick={() => choose(new Set(list.map((r) => r.g.id)))} disabled={list.length === 0}>Choose all {count(list.length)}</Button> : null}
           {chosen.size ? <Button size="compact-xs" onClick={() => choose(new Set())}>None</Button> : null}
           <span className="grow" />
-          <ActOn chosen={here} all={all} onDone={() => choose(new Set())} />
+          <ActOn chosen={here} all={all} place={place} onDone={() => choose(new Set())} />
         </div>
         <DeviceGrid rows={list} any={all.length > 0} chosen={chosen} onChoose={choose} sort={sort} down={down} currency={currency} onOpen={open}
           onSort={(by: Column) => set({ sort: by === 'place' && (down || sort !== 'place') ? undefined : by, down: sort === by && !down ? true : undefined })} />
@@ -66,7 +69,7 @@ export function Devices() {
   );
 }
 
-const labels: Record<Show, string> = { costly: 'Cost more than they earn', weak: 'Worse than their profile', trouble: 'In trouble' };
+const labels: Record<Show, string> = { costly: 'Unprofitable', weak: 'Underperforming', trouble: 'In trouble' };
 
 function Choose({ rows, search, set, currency }: { rows: Row[]; search: DeviceSearch; set: (patch: Partial<DeviceSearch>, typing?: boolean) => void; currency: string }) {
   const [text, setText] = useTyped(search.q, (q) => set({ q }, true));
@@ -80,14 +83,14 @@ function Choose({ rows, search, set, currency }: { rows: Row[]; search: DeviceSe
     };
   }, [rows]);
   const choice = (label: string, value: string | undefined, list: string[], change: (v: string | undefined) => void, every: string) => (
-    <NativeSelect size="xs" aria-label={label} value={value ?? ''} onChange={(e) => change(e.currentTarget.value || undefined)} data={[{ value: '', label: every }, ...(value && !list.includes(value) ? [value] : []), ...list]} />
+    <NativeSelect size="xs" aria-label={label} value={value ?? ''} onChange={(e) => change(e.currentTarget.value || undefined)} data={[{ value: '', label: every }, ...(value && !list.includes(value) ? [value] : []), ...list].map((v) => (typeof v === 'string' ? { value: v, label: kindText(v) } : v))} />
   );
   return (
     <>
       <div className="filters wrap" role="search">
         <TextInput size="xs" aria-label="Find a device" placeholder="address, MAC, place, pool, trouble" value={text} onChange={(e) => setText(e.currentTarget.value)} autoComplete="off" spellCheck={false} className="finds" />
         <SegmentedControl aria-label="Which" value={search.show ?? 'all'} onChange={(v) => set({ show: v === 'all' ? undefined : v })}
-          data={[{ value: 'all', label: `All ${count(rows.length)}` }, ...(['costly', 'weak', 'trouble'] as const).map((s) => ({ value: s, label: `${labels[s]} ${count(counts[s])}` }))]} />
+          data={[{ value: 'all', label: `All (${count(rows.length)})` }, ...(['costly', 'weak', 'trouble'] as const).map((s) => ({ value: s, label: `${labels[s]} (${count(counts[s])})` }))]} />
         {choice('Model', search.model, models, (model) => set({ model }), 'every model')}
         {choice('Use', search.use, uses, (use) => set({ use }), 'every use')}
       </div>

@@ -10,9 +10,10 @@ import { HOUR, hoursBack, mostHours, type View, whereOf } from '../fmt/view';
 import { AddNode } from '../parts/AddNode';
 import { useGo, useLayer, useTime, useView } from '../parts/address';
 import { AheadCard } from '../parts/AheadCard';
-import { Alarms } from '../parts/Alarms';
 import { Card, Fail, Pending } from '../parts/bits';
 import { Caps } from '../parts/Caps';
+import { CurtailButton } from '../parts/Curtail';
+import { Decision } from '../parts/Decision';
 import { HeatCard } from '../parts/HeatCard';
 import { byNeed, JobTable } from '../parts/JobTable';
 import { Loading, Source } from '../parts/known';
@@ -20,6 +21,7 @@ import { Kpis } from '../parts/Kpis';
 import { Act } from '../parts/Layer';
 import { MoneyCard } from '../parts/MoneyCard';
 import { Needs } from '../parts/Needs';
+import { PlaceOverride } from '../parts/Override';
 import type { FleetSearch } from '../parts/search';
 import { ShareCard } from '../parts/ShareCard';
 import { Targets } from '../parts/Targets';
@@ -50,7 +52,7 @@ export function Fleet() {
 function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status }) {
   const search: FleetSearch = useSearch({ from: '/' });
   const go = useGo<FleetSearch>();
-  const { tenant, before } = useView();
+  const { before } = useView();
   const { now, zone, span, zoom, hours } = useTime();
   const [asking, ask] = useLayer('ask');
   const adding = barred(useCaller().data, 'IssueToken');
@@ -64,11 +66,12 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
   const [from, to] = [Math.floor(span.from / HOUR) * HOUR, Math.ceil(span.to / HOUR) * HOUR];
   const history = useMemo(() => money.data && moneyWithin(money.data, from, to), [money.data, from, to]);
   const earlier = useMemo(() => (money.data && shift ? { points: money.data.points, shift } : undefined), [money.data, shift]);
-  const jobs = useJobs({ newest: true, limit: 60, tenants: tenant ? [tenant] : undefined });
+  const jobs = useJobs({ newest: true, limit: 60 });
   const incidents = useIncidents();
   const power = usePower(hours);
   const past = usePast(hours, scope, search.open ?? '', list);
   const broken = incidents.data?.incidents.filter((i) => at(i, scope));
+  const needs = <Needs list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)} currency={s.currency} />;
   const odd = (k: string) => countOf(list.filter((r) => r.use === k));
   return (
     <div className="main">
@@ -77,16 +80,18 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
         {odd('unknown') ? <span className="badge warn">{odd('unknown')} unknown</span> : null}
         {odd('quarantined') ? <span className="badge bad">{odd('quarantined')} quarantined</span> : null}
         <span className="grow" />
-        <Act barred={adding} onClick={() => ask('node')}>Add a node…</Act>
+        {list.length ? <PlaceOverride path={scope} /> : null}
+        {list.length && booked && s.sites.length ? <CurtailButton /> : null}
+        {!scope && (!adding || !all.length) ? <Act barred={adding} onClick={() => ask('node')}>Add a node…</Act> : null}
       </div>
       {asking === 'node' && !adding && power.data ? <AddNode zones={power.data.zones} /> : null}
-      {all.length || broken?.length ? <Alarms list={broken} elsewhere={(incidents.data?.incidents.length ?? 0) - (broken?.length ?? 0)} /> : null}
+      {list.length === 0 && broken?.length ? <section className="card" style={{ marginBottom: 14 }}>{needs}</section> : null}
       {list.length === 0 ? (
         <section className="card"><p className="note">{all.length ? `No device is at ${scope}.` : `No node has joined yet. ${adding ? 'An administrator adds a node here, or with: sluice token node NAME' : '“Add a node…” makes the command to run on it.'}`}</p></section>
       ) : (
         <>
-          <Kpis status={s} rows={list} scope={scope} history={booked ? history : undefined} earlier={booked ? earlier : undefined} power={power.data} />
-          <Source bare asks="fleet" command="sluice status" />
+          <Kpis status={s} rows={list} scope={scope} history={booked ? history : undefined} earlier={booked ? earlier : undefined} power={power.data}>{needs}</Kpis>
+          <Source bare asks="fleet" command="sluice status"><Decision plan={s.plan} currency={s.currency} /></Source>
           <HeatCard
             rows={list} lines={power.data?.lines} past={past.data} late={past.isPlaceholderData} error={past.error} zone={zone} scope={scope} colouring={search.colour ?? 'use'} open={search.open ?? ''} hours={hours} status={s}
             onChange={go} zoom={zoom}
@@ -102,8 +107,7 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
                 <ShareCard past={past.data} late={past.isPlaceholderData} error={past.error} power={power.data} status={s} scope={scope} zone={zone} zoom={zoom} />
               </div>
               <div className="stackv" style={{ marginTop: 14 }}>
-                <Needs list={broken} now={now} currency={s.currency} />
-                <Card title="Jobs" sub={`waiting first, ${tenant ? 'tenant ' + tenant : 'whole cluster'}`} asks="jobs" command="sluice job list">
+                <Card title="Jobs" sub="whole cluster, queued first" asks="jobs" command="sluice job list">
                   {jobs.data ? <JobTable jobs={[...jobs.data.jobs].sort(byNeed)} now={now} currency={s.currency} zone={zone} /> : jobs.error ? <div className="pad"><Fail error={jobs.error} /></div> : <Loading />}
                 </Card>
                 <AheadCard devices={countOf(all)} now={now} zone={zone} />

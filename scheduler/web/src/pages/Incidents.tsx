@@ -41,7 +41,7 @@ export function Incidents() {
         <Source asks="incidents" command="sluice incident list" />
       </section>
       {list.length === 0 ? null : (
-        <Card title="Worst first" sub="broken limits and orders first, then by cost" file="sluice-incidents" grid={() => ({
+        <Card title="Worst first" sub="broken caps and overrides first, then by cost" file="sluice-incidents" grid={() => ({
           head: ['key', 'severity', 'what', 'why', 'code', `costs ${currency}/h`, 'since', 'next', 'command', 'who', 'note'],
           rows: list.map((i) => [i.key, i.severity, i.what, i.text, i.code, i.cost_micro_per_hour < 0 ? '' : i.cost_micro_per_hour / 1e6, i.since_ms ? new Date(i.since_ms).toISOString() : '', i.next, i.command, i.owner, i.note]),
         })}>

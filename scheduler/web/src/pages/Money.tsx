@@ -1,15 +1,18 @@
+import type { ReactNode } from 'react';
 import { Button, NativeSelect } from '@mantine/core';
 import { useSearch } from '@tanstack/react-router';
 import { useBooks, useBridge, useMoney, useMonths, useStatus, useTargetCosts } from '../api/queries';
-import type { Books, BooksRow, Month } from '../api/types';
+import type { Books, BooksRow, MoneyPoint, Month } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
 import { againstText } from '../fmt/against';
 import { keys, monthsOf, type MoneySearch, periods, pnlGrid, steps } from '../fmt/books';
 import { csv, download } from '../fmt/csv';
+import { baseline, gainOf, isPartial } from '../fmt/gain';
 import { digitsOfBooks, fixed, money, perKWh, signed } from '../fmt/number';
 import { capital } from '../fmt/reason';
 import { instant, offset } from '../fmt/time';
-import { daysOf, HOUR, quoted, whereOf } from '../fmt/view';
+import { kindText } from '../fmt/use';
+import { daysOf, HOUR, mostHours, quoted, whereOf } from '../fmt/view';
 import { useGo, useTime, useView } from '../parts/address';
 import { Card, Fail } from '../parts/bits';
 import { Hashprices } from '../parts/Hashprices';
@@ -35,6 +38,8 @@ export function Money() {
   const bridge = useBridge(from, to, where).data;
   const against = view.before ? bridge : undefined;
   const earlier = useBooks({ from: against?.against_from, to: against?.against_to, until_ms: by === 'job' ? undefined : against?.against_until_ms, where, by: [by] }, against !== undefined);
+  const whole = where.length === 0;
+  const hours = useHours(all.data, now, whole);
   const months = useMonths();
   const status = useStatus().data;
   const period = `--from ${from}${to === from ? '' : ` --to ${to}`}`;
@@ -50,9 +55,14 @@ export function Money() {
       {all.error ? <Fail error={all.error} /> : null}
       {!all.data ? (all.error ? null : <Loading />) : (
         <div className="stackv">
-          <div className={all.isPlaceholderData ? 'stale' : undefined}><Figures books={all.data} before={against?.before} comparable={!against?.books_begin_ms} /><Source bare asks="books" /></div>
+          <div className={all.isPlaceholderData ? 'stale' : undefined}>
+            <Figures books={all.data} before={against?.before} comparable={!against?.books_begin_ms}>
+              <GainTile hours={hours} whole={whole} currency={all.data.currency} digits={digitsOfBooks(all.data.total.revenue)} />
+            </Figures>
+            <Source bare asks="books" />
+          </div>
           <CostAlarms />
-          <Fall books={all.data} now={now} command={command} whole={where.length === 0} />
+          <Fall books={all.data} within={hours ?? []} command={command} />
           <BridgeCard {...days} />
           <Card title="Revenue and costs" sub={all.data.currency} tools={
             <>
@@ -89,21 +99,21 @@ function Closed({ months, from, to }: { months: Month[]; from: string; to: strin
   );
 }
 
-function Figures({ books: b, before, comparable }: { books: Books; before: BooksRow | undefined; comparable: boolean }) {
+function Figures({ books: b, before, comparable, children }: { books: Books; before: BooksRow | undefined; comparable: boolean; children: ReactNode }) {
   const t = b.total;
   const d = digitsOfBooks(Math.max(Math.abs(t.revenue), Math.abs(t.net)));
   const cost = t.energy + t.peak_charges;
   const per = (ms: number) => (ms ? `${money((t.net * HOUR) / ms, 4)} ${b.currency} a device-hour` : 'nothing is booked');
   const was = (of: (r: BooksRow) => number, show = (v: number) => money(v, d)) => {
     if (!before) return null;
-    if (!comparable) return <div className="s was">before: {show(of(before))}, booked only in part</div>;
-    const change = of(before) > 0 === of(t) > 0 && of(before) ? `, ${signed((1e8 * (of(t) - of(before))) / of(before), 1)} % since` : '';
-    return <div className="s was">before: {before.device_ms ? show(of(before)) + change : 'not booked'}</div>;
+    if (!comparable) return <div className="s was">period before: {show(of(before))}, booked only in part</div>;
+    const change = of(before) > 0 === of(t) > 0 && of(before) ? `${signed((1e8 * (of(t) - of(before))) / of(before), 1)} % · ` : '';
+    return <div className="s was">{before.device_ms ? `${change}period before: ${show(of(before))}` : 'period before: not booked'}</div>;
   };
   return (
-    <section className="kpis" aria-label="The period in figures">
+    <section className="kpis lead" aria-label="The period in figures">
       <div className="kpi">
-        <div className="l">Net</div>
+        <div className="l">Net earnings</div>
         <div className="v">
           {money(t.net, d)}
           <span className="u">{b.currency}</span>
@@ -115,6 +125,7 @@ function Figures({ books: b, before, comparable }: { books: Books; before: Books
         {t.internal_revenue ? <div className="s">{money(t.net - t.internal_revenue, d)} without internal transfer prices</div> : null}
         {was((r) => r.net)}
       </div>
+      {children}
       <div className="kpi">
         <div className="l">Revenue</div>
         <div className="v">
@@ -122,9 +133,9 @@ function Figures({ books: b, before, comparable }: { books: Books; before: Books
           <span className="u">{b.currency}</span>
         </div>
         <div className="s">
-          mining {money(t.mining_revenue, d)} · AI {money(t.training_revenue, d)}{t.grid_revenue ? ` · grid ${money(t.grid_revenue, d)}` : ''}
+          mining {money(t.mining_revenue, d)} · AI jobs {money(t.training_revenue, d)}{t.grid_revenue ? ` · grid ${money(t.grid_revenue, d)}` : ''}
         </div>
-        {t.internal_revenue ? <div className="s">of AI: customers pay {money(t.training_revenue - t.internal_revenue, d)} · internal {money(t.internal_revenue, d)}</div> : null}
+        {t.internal_revenue ? <div className="s">AI jobs: customers pay {money(t.training_revenue - t.internal_revenue, d)} · internal {money(t.internal_revenue, d)}</div> : null}
         {was((r) => r.revenue)}
       </div>
       <div className="kpi">
@@ -173,17 +184,34 @@ function Figures({ books: b, before, comparable }: { books: Books; before: Books
   );
 }
 
-/** Fall leads from revenue to net, beside the net of the hall without Sluice. */
-function Fall({ books: b, now, command, whole }: { books: Books; now: number; command: string; whole: boolean }) {
-  const [from, until] = [Date.parse(b.from), Math.min(Date.parse(b.to) + 24 * HOUR, b.until_ms)];
+/** useHours are the booked hours of the whole cluster within the days of `books`. Only they have a gain. */
+function useHours(books: Books | undefined, now: number, whole: boolean): MoneyPoint[] | undefined {
+  const from = Date.parse(books?.from ?? '');
   const hours = Math.ceil((now - from) / HOUR) + 1;
-  const history = useMoney(Math.min(hours, 24 * 366), whole && hours > 0 && hours <= 24 * 366); // The gain is booked for the whole cluster only.
-  const within = (whole ? history.data?.points ?? [] : []).filter((p) => p.at_ms >= from && p.at_ms < until);
-  const gain = within.reduce((a, p) => a + p.gain_micro, 0);
-  const compared = within.reduce((a, p) => a + p.compared_ms, 0);
-  const booked = within.reduce((a, p) => a + p.millis, 0);
-  const others = compared > 0 ? [{ label: 'Without Sluice', net: b.total.net - gain }] : [];
-  const part = compared < 0.99 * booked ? `, known for ${fixed(compared, HOUR, 1)} of ${fixed(booked, HOUR, 1)} hours` : '';
+  const wanted = whole && hours > 0 && hours <= mostHours;
+  const points = useMoney(wanted ? hours : 1, wanted).data?.points;
+  if (!books || !wanted) return [];
+  const until = Math.min(Date.parse(books.to) + 24 * HOUR, books.until_ms);
+  return points?.filter((p) => p.at_ms >= from && p.at_ms < until);
+}
+
+function GainTile({ hours, whole, currency, digits }: { hours: MoneyPoint[] | undefined; whole: boolean; currency: string; digits: number }) {
+  const gain = gainOf(hours ?? []);
+  const unknown = !whole ? 'Only the whole cluster has a gain. Choose all sites and all tenants.' : hours ? 'The books have no gain for these days.' : 'Asking the server…';
+  return (
+    <div className="kpi">
+      <div className="l">Gain over the hall without Sluice</div>
+      <div className={gain && gain.micro > 0 ? 'v gain' : 'v'}>{gain ? <>{signed(gain.micro, digits)}<span className="u">{currency}{gain.percent && ` (${gain.percent})`}</span></> : '–'}</div>
+      {gain && isPartial(gain) ? <div className="s">known for {fixed(gain.comparedMs, HOUR, 1)} of {fixed(gain.bookedMs, HOUR, 1)} hours</div> : null}
+      <div className="s mut">{gain ? baseline : unknown}</div>
+    </div>
+  );
+}
+
+/** Fall leads from revenue to net, beside the net of the hall without Sluice. */
+function Fall({ books: b, within, command }: { books: Books; within: MoneyPoint[]; command: string }) {
+  const gain = gainOf(within);
+  const others = gain ? [{ label: 'Without Sluice', net: b.total.net - gain.micro }] : [];
   const sum = (key: 'all_mining' | 'all_parked') => within.reduce((a, p) => a + p[key], 0);
   const exported = [...(within.length ? [{ label: 'All mining', net: sum('all_mining') }, { label: 'All parked', net: sum('all_parked') }] : []), ...others];
   const all = steps(b.total);
@@ -192,7 +220,7 @@ function Fall({ books: b, now, command, whole }: { books: Books; now: number; co
   return (
     <Card
       title="From revenue to net"
-      sub={b.currency + (others.length ? `; gain over the hall without Sluice: ${signed(gain, 2)}${part}` : '')}
+      sub={b.currency + (others.length ? '; the last bar is the net without Sluice' : '')}
       file={`sluice-money-${b.from}-${b.to}`}
       grid={() => {
         const { head, rows } = pnlGrid([b.total], [], b.currency);
@@ -217,7 +245,7 @@ const columns: { head: string; of: (r: BooksRow) => number; scale: number; digit
   { head: 'Device-h', of: (r) => r.device_ms, scale: HOUR, digits: 0 },
   { head: 'MWh', of: (r) => r.wh, scale: 1e6, digits: 3 },
   { head: 'Mining', of: (r) => r.mining_revenue, scale: 1e6, digits: 2 },
-  { head: 'Training', of: (r) => r.training_revenue, scale: 1e6, digits: 2 },
+  { head: 'AI jobs', of: (r) => r.training_revenue, scale: 1e6, digits: 2 },
   { head: 'Of it internal', of: (r) => r.internal_revenue, scale: 1e6, digits: 2 },
   { head: 'Grid', of: (r) => r.grid_revenue, scale: 1e6, digits: 2 },
   { head: 'Energy cost', of: (r) => r.energy, scale: 1e6, digits: 2 },
@@ -232,7 +260,7 @@ function Rows({ books: b, by, before }: { books: Books; by: string; before: Book
   const list = ['day', 'month'].includes(by) ? b.rows : [...b.rows].sort((x, y) => Math.abs(y.net) - Math.abs(x.net));
   const row = (r: BooksRow, name: string, sum?: boolean) => (
     <tr key={name} className={sum ? 'b' : undefined}>
-      <td className="nw">{name || <span className="mut">none</span>}</td>
+      <td className="nw">{(by === 'use' ? kindText(name) : name) || <span className="mut">none</span>}</td>
       {columns.map((c) => (
         <td key={c.head} className="num">
           {c.of(r) ? fixed(c.of(r), c.scale, c.digits) : <span className="mut">–</span>}
@@ -273,7 +301,7 @@ function Rows({ books: b, by, before }: { books: Books; by: string; before: Book
 function Targets({ from, to, now, currency, command }: { from: string; to: string; now: number; currency: string; command: string }) {
   const q = useTargetCosts(from, to, now);
   return (
-    <Card title="Cost of targets" sub="whole cluster; the net without them less the net with them">
+    <Card title="Cost of targets" sub="whole cluster; income given up to meet targets">
       <Asked query={q} command={`sluice report targets ${command}`}>
         {(list) => (!list.length ? <p className="note">No target was in force on these days.</p> : (
           <table className="data">

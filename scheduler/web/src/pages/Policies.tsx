@@ -3,12 +3,13 @@ import { Button, Textarea, TextInput } from '@mantine/core';
 import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useEdit } from '../api/edit';
 import { useCaller, useChange, usePolicies, useStatus } from '../api/queries';
-import { freeName, replaced } from '../fmt/draft';
+import { freeName } from '../fmt/draft';
 import { barredFrom } from '../fmt/rights';
 import { commandOf, type Edit } from '../fmt/undo';
 import { Fail, Pending } from '../parts/bits';
 import { Act } from '../parts/Layer';
 import { Preview } from '../parts/Preview';
+import { Replaces } from '../parts/Replaces';
 
 // What people change most stands first.
 const first = ['Target', 'Override', 'Calendar', 'Tenant', 'Site', 'Tariff'];
@@ -61,7 +62,7 @@ export function Policies() {
   );
 }
 
-/** Draft is a change that puts back an earlier one. */
+/** Draft is a change that reverts an earlier one. */
 interface Draft { text: string; remove: boolean; comment: string }
 
 function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string; draft: Draft | undefined; yaml: string; stored: string; currency: string; onDone: (key: string) => void }) {
@@ -88,10 +89,7 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
     setRemove(false);
     setFollow(key !== undefined);
     if (key || draft) onDone(key ?? name);
-  });
-  const others = replaced(apply.plan?.changes ?? [], name).join(', ');
-  const [allowed, allow] = useState(''); // These are the documents that the person has agreed to replace.
-  const overwrites = others !== '' && others !== allowed;
+  }, { opened: name });
   const edit = (v: string) => {
     setText(v);
     setFollow(false);
@@ -118,14 +116,10 @@ function Editor({ name, draft, yaml, stored, currency, onDone }: { name: string;
               <div style={{ display: 'flex', gap: 8 }}><Button onClick={() => { edit(stored); setFrom(stored); }}>Take theirs</Button><Button onClick={() => setFrom(stored)}>Keep mine</Button></div>
             </div>
           ) : null}
-          {overwrites ? (
-            <div className="failure" role="alert">
-              This would replace {others}. Choose another name, or <Button onClick={() => allow(others)}>Replace it</Button>
-            </div>
-          ) : null}
+          <Replaces edit={apply} />
           {apply.error ? <Fail error={apply.error} /> : null}
           <div className="actions">
-            <Act variant="filled" barred={barred} disabled={!apply.plan || theirs || overwrites} loading={apply.pending} onClick={() => apply.apply(comment)}>{remove ? 'Remove the document' : 'Apply'}</Act>
+            <Act variant="filled" barred={barred} disabled={!apply.ready || theirs} loading={apply.pending} onClick={() => apply.apply(comment)}>{remove ? 'Remove the document' : 'Apply'}</Act>
           </div>
           <p className="xs mut">On the command line: {commandOf(change, apply.plan)}</p>
         </div>

@@ -1,16 +1,16 @@
-import { useCaller, usePower, useStatus } from '../api/queries';
+import { usePower, useStatus } from '../api/queries';
 import type { Power as Data, PowerZone } from '../api/types';
+import { scopeName } from '../fmt/group';
 import { perKWh, power, watts } from '../fmt/number';
 import { byLoad, over, sitesOf, within, zoneName, zonePath } from '../fmt/power';
-import { barredFrom } from '../fmt/rights';
 import { range, span } from '../fmt/time';
 import { zoneOf } from '../fmt/zone';
-import { useLayer, useTime, useView } from '../parts/address';
+import { useTime, useView } from '../parts/address';
 import { Fail, Pending } from '../parts/bits';
+import { PastCalls } from '../parts/Calls';
 import { Caps } from '../parts/Caps';
-import { Curtail } from '../parts/Curtail';
+import { CurtailButton } from '../parts/Curtail';
 import { Source, Well } from '../parts/known';
-import { Act } from '../parts/Layer';
 import { Orders } from '../parts/Orders';
 import { PowerChart } from '../parts/PowerChart';
 import { PriceCard } from '../parts/PriceCard';
@@ -21,14 +21,12 @@ export function Power() {
   const { hours, zoom } = useTime();
   const status = useStatus().data;
   const q = usePower(hours);
-  const curtailing = barredFrom(useCaller().data, 'Override');
-  const [asking, ask] = useLayer('ask');
   if (!q.data || !status) return <Pending error={q.error} />;
   const data = q.data;
   const fullest = within(data.zones, scope).sort(byLoad);
   // A rack without a cap has no record of its own: its hall stands in for it.
   const place = fullest.filter((x) => (scope + '/').startsWith(zonePath(x) + '/')).sort((a, b) => zonePath(b).length - zonePath(a).length).at(0);
-  const z = place ?? fullest.at(0);
+  const z = place ?? fullest.find((x) => !x.hall && !x.rack);
   if (!z) return <div className="main"><h1>Power</h1><section className="card" style={{ marginTop: 10 }}><p className="note">{scope ? `No site is named ${scope.split('/')[0]}.` : 'No site exists yet. Add a Site under Policies to set its caps.'}</p></section></div>;
   const chosen = zonePath(z);
   const zone = zoneOf(status.sites, z.site);
@@ -37,19 +35,21 @@ export function Power() {
       <div className="hd">
         <h1>Power{place ? ` at ${zoneName(place, 2)}` : ''}</h1>
         <span className="grow" />
-        <Act barred={curtailing} onClick={() => ask('curtail')}>Curtail…</Act>
+        <CurtailButton />
       </div>
       {q.error ? <div style={{ marginBottom: 14 }}><Fail error={q.error} /></div> : null}
       <Verdict data={data} fullest={fullest} sites={place ? [place] : data.zones.filter((x) => !x.hall && !x.rack)} />
       <div className="two flip">
-        <Caps data={data} scope={scope} chosen={chosen} all />
         <div className="stackv">
-          <PowerChart data={data} at={chosen} zone={zone} zoom={zoom} />
+          <Caps data={data} scope={scope} chosen={chosen} all />
+          <PastCalls site={place?.site ?? ''} status={status} />
+        </div>
+        <div className="stackv">
+          <PowerChart data={data} at={chosen} speed={status.market_speed} zone={zone} zoom={zoom} />
           <PriceCard data={data} site={z.site} zone={zone} zoom={zoom} />
         </div>
       </div>
       <div style={{ marginTop: 14 }}><Orders orders={data.orders} now={data.to_ms} zone={zone} /></div>
-      {asking === 'curtail' && !curtailing ? <Curtail data={data} at={chosen} /> : null}
     </div>
   );
 }
@@ -73,7 +73,7 @@ function Verdict({ data, fullest, sites }: { data: Data; fullest: PowerZone[]; s
       </p>
       <div className="kpis flat">
         <Kpi label="Draws now" value={watts(sum((z) => z.now_w))} note={whole >= 0 ? `of ${power(whole)}${sites.length > 1 ? ', all sites' : ''}` : sites.length > 1 ? 'not every site has a cap' : 'no cap of its own'} />
-        <Kpi label="Room left" value={tightest ? watts(Math.max(0, tightest.cap_w - tightest.now_w)) : ['–', '']} note={tightest ? `at ${name(tightest)}, the fullest` : 'no cap is set'} />
+        <Kpi label="Room left" value={tightest ? watts(Math.max(0, tightest.cap_w - tightest.now_w)) : ['–', '']} note={tightest ? `in ${scopeName(tightest)}, which is nearest its cap` : 'no cap is set'} />
         <Kpi label="Can be shed" value={watts(sum((z) => z.shed_w))} note={`all mining, within ${range(data.stop_ms)}${silent ? `; ${power(silent)} is not heard` : ''}`} />
         <Kpi label="Energy price" value={prices.length ? [perKWh(Math.max(...prices), data.currency).split('\u00a0')[0], `${data.currency}/kWh`] : ['–', '']} note={prices.length === 0 ? 'not known' : sites.length > 1 ? 'the dearest site' : sites[0].site} />
       </div>

@@ -54,7 +54,7 @@ function ServiceTable({ list, chosen }: { list: Service[]; chosen: Service | und
               <td className="num">{count(s.ready)} of {count(s.wanted)}<span className="only-s"> ready</span></td>
               <td className="nw">{loadText(s.load, s.kind)}</td>
               <td className="num">{rate(s.earns_micro_per_hour, s.currency, 2)}</td>
-              <td className="sec wide"><Code>{s.reason_code}</Code> {s.reason}</td>
+              <td className="sec wide">{s.reason} <Code>{s.reason_code}</Code></td>
             </tr>
           ))}
         </tbody>
@@ -92,7 +92,7 @@ function Details({ of, now, zone }: { of: Service; now: number; zone: string }) 
                   <tr key={i}>
                     <td className="nw sec">{when(c.at_ms, now, zone, true)}</td>
                     <td className="nw">{changeText(c)}</td>
-                    <td className="sec wide"><Code>{c.reason_code}</Code> {c.reason}</td>
+                    <td className="sec wide">{c.reason} <Code>{c.reason_code}</Code></td>
                   </tr>
                 ))}
               </tbody>
@@ -108,10 +108,10 @@ function ReplicaRow({ replica: r, of }: { replica: Replica; of: Service }) {
   const facts = [r.address, r.reason, r.note, r.failures ? `exits in a row: ${r.failures}` : '', r.revision === of.revision ? '' : `outdated revision ${r.revision}`];
   return (
     <tr>
-      <td><State>{r.state.toUpperCase()}</State></td>
+      <td><State>{r.state}</State></td>
       <td className="nw"><Link className="b" to="/why/job/$id" params={{ id: r.job }}>job {r.job}</Link> <span className="mut">{r.node}</span></td>
       <td className="nw">{r.node ? loadText(r.load, of.kind) : '–'}</td>
-      <td className="sec wide"><Code>{r.reason_code}</Code> {facts.filter(Boolean).join(' · ')}</td>
+      <td className="sec wide">{facts.filter(Boolean).join(' · ')} <Code>{r.reason_code}</Code></td>
     </tr>
   );
 }

@@ -3,9 +3,11 @@ import { useNavigate, useSearch } from '@tanstack/react-router';
 import { useCaller, usePolicies, useStatus, useTargets } from '../api/queries';
 import type { PolicyPlan, TargetStatus } from '../api/types';
 import { blank, draftOf, freeName } from '../fmt/draft';
-import { money, share } from '../fmt/number';
+import { cents, share, trueMinus } from '../fmt/number';
 import { barredFrom } from '../fmt/rights';
-import { boundsText, isMissed, wholeOf, worstFirst } from '../fmt/target';
+import { isMissed, wholeOf, worstFirst } from '../fmt/target';
+import { kindText } from '../fmt/use';
+import { dayOf } from '../fmt/view';
 import { Code, Pending } from '../parts/bits';
 import { Source, Well } from '../parts/known';
 import { Act } from '../parts/Layer';
@@ -49,7 +51,7 @@ export function Targets() {
           <Limits status={status.data} zone={zone} />
         </div>
         {yaml || name === 'new' ? (
-          <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : { ...blank, name: freeName(named('Target')) }} stored={yaml} taken={named('Target')} onOpen={pick} sites={named('Site')} currency={q.data.currency} barred={barred} onPlan={setPlan} onDone={(to) => pick(to, true)}
+          <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : { ...blank, name: freeName(named('Target')) }} stored={yaml} taken={named('Target')} today={dayOf(q.data.market_ms, zone)} onOpen={pick} sites={named('Site')} currency={q.data.currency} barred={barred} onPlan={setPlan} onDone={(to) => pick(to, true)}
             uses={['training', 'mining', ...named('Coin').map((c) => 'coin/' + c), ...named('Tenant').map((c) => 'tenant/' + c)]} />
         ) : <section className="card"><p className="note">A target sets the least or the largest share of a use, such as 20 % of the GPUs for AI. “New target…” shows the cost before you set it.</p></section>}
       </div>
@@ -64,20 +66,12 @@ function Row({ t, on, currency, pick }: { t: TargetStatus; on: boolean; currency
       <div className="line">
         <button type="button" className="pick b" aria-current={on} onClick={() => pick(t.name)}>{t.name}</button>
         {isMissed(t) ? <span className="badge bad">missed</span> : null}
-        <span className="sm mut">{[t.use, t.scope].filter(Boolean).join(', ')}</span>
+        <span className="sm mut">{[kindText(t.use), t.scope].filter(Boolean).join(', ')}</span>
         <span className="grow" />
         <span className="nw">{counts ? <><b>{share(t.actual_ppm)}</b> <span className="sec">{wholeOf(t)}</span></> : <span className="sec">{t.text}</span>}</span>
       </div>
       {counts ? <Scale t={t} /> : null}
-      {counts ? <div className="sm sec">{boundsText(t)} · <b>{costOf(t, currency)}</b> <Code>{t.code}</Code></div> : null}
+      {counts ? <div className="sm sec">{trueMinus(t.text)} {isMissed(t) && t.cost_known && t.cost_micro_per_hour > 0 ? `The share that it reaches costs ${cents(t.cost_micro_per_hour)} ${currency}/h. ` : ''}<Code>{t.code}</Code></div> : null}
     </li>
   );
-}
-
-/** costOf never calls free what nobody has priced. */
-function costOf(t: TargetStatus, currency: string): string {
-  if (!t.cost_known) return 'cost not known';
-  if (t.cost_below_resolution) return 'cost below resolution';
-  if (t.cost_micro_per_hour === 0) return 'costs nothing now';
-  return `${t.cost_micro_per_hour > 0 ? 'costs' : 'brings'} ${money(Math.abs(t.cost_micro_per_hour), 4)} ${currency}/h in this hour`;
 }

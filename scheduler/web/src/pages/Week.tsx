@@ -13,7 +13,9 @@ import { DAY, HOUR, quoted } from '../fmt/view';
 import { calledOf, contractsOf, costOf, type Duty, lasts, leftOf, moment, nextOf, outlookOf } from '../fmt/week';
 import { useTime, useView } from '../parts/address';
 import { Card, Fail, Pending } from '../parts/bits';
+import { PastCalls } from '../parts/Calls';
 import { Source, Well } from '../parts/known';
+import { EndButton } from '../parts/Override';
 
 /** Week lists the obligations of the next seven days with their cost, and says whether quotas and calls last. */
 export function Week() {
@@ -33,7 +35,7 @@ export function Week() {
         {q.error ? <Fail error={q.error} /> : null}
         <section className="card" aria-label="Outlook">
           <p className="verdict alone" role="status">
-            {documents ? `${count(documents)} ${documents === 1 ? 'document binds' : 'documents bind'} the devices in these days. ` : <><Well asks="week" last="no obligation">No calendar, order or target binds the devices in these days.</Well>{' '}</>}
+            {documents ? `${count(documents)} ${documents === 1 ? 'rule applies' : 'rules apply'} in these days. ` : <><Well asks="week" last="no obligation">No calendar, override or target applies in these days.</Well>{' '}</>}
             {short.length ? `The energy quota does not last at ${short.map((x) => x.site).join(', ')}.` : w.quotas.length ? <Well asks="week" last="enough of each quota">Every energy quota lasts at the present draw.</Well> : null}
           </p>
           <Source asks="week" command={command} />
@@ -44,9 +46,10 @@ export function Week() {
             <Card title="Energy quotas" asks="week">
               {w.quotas.length ? <ul className="gauges">{w.quotas.map((x) => <Quota key={x.site} q={x} currency={w.currency} />)}</ul> : <p className="note">No quota is set. A Site sets its quota with <code>energyQuota</code>.</p>}
             </Card>
-            <Card title="Calls of the grid" sub="past and announced" asks="week">
-              {w.allowances.length ? <ul className="gauges">{w.allowances.map((a) => <Calls key={`${a.site} ${a.document}`} a={a} />)}</ul> : <p className="note">No contract takes calls. A Calendar takes them with <code>calls</code>.</p>}
+            <Card title="Demand-response contracts" sub="calls used and left" asks="week">
+              {w.allowances.length ? <ul className="gauges">{w.allowances.map((a) => <Calls key={`${a.site} ${a.document}`} a={a} />)}</ul> : <p className="note">No demand-response contract is set up. A Calendar with <code>calls</code> describes one.</p>}
             </Card>
+            <PastCalls site={site} status={status} />
           </div>
         </div>
       </div>
@@ -87,6 +90,7 @@ function Duties({ week: w, site, status, zone, command }: { week: Obligations; s
                           <Link className="b" to="/policies" search={{ doc: c.document }}>{c.document}</Link>
                           <span className="grow" />
                           {priced.isLoading ? <span className="mut">Asking the server…</span> : <b>{costOf(of(c.document), w.currency)}</b>}
+                          {c.document.startsWith('Override/') ? <EndButton name={c.document.slice('Override/'.length)} /> : null}
                         </div>
                         {c.duties.map((d) => <Windows key={`${d.site} ${d.text}`} duty={d} scale={scale} ticks={ticks.map((t) => t.at)} now={w.from_ms} zone={zone} />)}
                         {c.duties.length ? null : <p className="sm sec">The contract pays for standing by, and has no window in these days.</p>}

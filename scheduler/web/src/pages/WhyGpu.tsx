@@ -3,13 +3,13 @@ import { useExplainGpu, useStatus } from '../api/queries';
 import type { Alternative, Breakdown, GpuExplanation, Status } from '../api/types';
 import { Swatch } from '../theme/fills';
 import { seen, slot } from '../theme/slots';
-import { bytes, energyText, fixed, hashrate, money, power, rate, share, signed, trueMinus } from '../fmt/number';
-import { capital } from '../fmt/reason';
+import { bytes, energyText, fixed, hashrate, money, power, rate, signed, trueMinus } from '../fmt/number';
 import { span, when } from '../fmt/time';
-import { assignedOf, colourKey, optionText, parseUse, shortId, useOf, useText } from '../fmt/use';
+import { assignedOf, colourKey, parseUse, shortId, useOf, useText } from '../fmt/use';
 import { zoneOf } from '../fmt/zone';
 import { ActOn } from '../parts/ActOn';
-import { Card, Code, Command, Pending, State, Why } from '../parts/bits';
+import { Card, Command, Pending, State, Why } from '../parts/bits';
+import { Decision } from '../parts/Decision';
 import { Hashprices } from '../parts/Hashprices';
 import { History } from '../parts/History';
 import { Source } from '../parts/known';
@@ -43,8 +43,8 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         <h1>{shortId(g.id)}</h1>
         <span className="sec">{g.model}</span>
         <span className="badge"><Swatch k={colourKey(use, slot)} size={9} /> {useText(use)} since {when(g.since_ms, now, zone, true)}, {span(now - g.since_ms)}</span>
-        {g.sim ? <span className="badge line">sim</span> : null}
-        {g.assigned && parseUse(g.assigned).kind !== use.kind ? <span className="badge warn">ordered: {useText(assignedOf(g))}</span> : null}
+        {g.sim ? <span className="badge line">simulated</span> : null}
+        {g.assigned && parseUse(g.assigned).kind !== use.kind ? <span className="badge warn">next: {useText(assignedOf(g))}</span> : null}
         {g.health && g.health !== 'healthy' ? <State>{g.health_code ? `${g.health}: ${g.health_code}` : g.health}</State> : null}
         <span className="grow" />
         <ActOn chosen={[g]} />
@@ -70,16 +70,17 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
             <Margin b={e.now} sim={g.sim} coin={colourKey(use, slot)} pays={use.kind === 'training' ? 'the job’s bid' : use.kind === 'mining' ? `${use.coin} after fees` : 'no revenue'} currency={e.currency} parked={e.alternatives.find((a) => a.use === 'parked')?.money} />
             <Thresholds e={e} />
             <Source asks="explain" command={`sluice explain gpu ${g.id}`}>
-              <span>plan {e.plan.id} · gap {share(e.plan.gap_ppm, 2)} proven · {e.quote_age_ms < 0 ? 'no price needed' : `prices ${span(e.quote_age_ms)} old`}</span>
+              <span>{e.quote_age_ms < 0 ? 'no price needed' : `prices ${span(e.quote_age_ms)} old`}</span>
+              <Decision plan={e.plan} currency={e.currency} />
             </Source>
           </section>
-          <Alternatives e={e} zone={zone} />
+          <Alternatives e={e} />
           <Hashprices list={e.hashprices} now={now} zone={zone} />
           <Measured list={g.benchmarks} />
           <History e={e} zone={zone} />
         </div>
         <div className="stackv">
-          {waiting ? <JobCard id={waiting} now={now} zone={zone} /> : <section className="card"><p className="note">No waiting job could use this device.</p></section>}
+          {waiting ? <JobCard id={waiting} now={now} /> : <section className="card"><p className="note">No queued job could use this device.</p></section>}
         </div>
       </div>
     </div>
@@ -149,13 +150,10 @@ function Thresholds({ e }: { e: GpuExplanation }) {
   );
 }
 
-function Alternatives({ e, zone }: { e: GpuExplanation; zone: string }) {
+function Alternatives({ e }: { e: GpuExplanation }) {
   const use = useOf(e.gpu);
-  const name = (a: Alternative) => {
-    const u = parseUse(a.use, a.option, a.job);
-    return u.kind === 'training' ? `training, job ${u.job}` : u.kind === 'mining' ? 'mining ' + optionText(u.option) : u.kind;
-  };
-  const rest = e.alternatives.filter((a) => a.vs_now !== 0 || name(a) !== useText(use).replace('training job', 'training, job'));
+  const name = (a: Alternative) => useText(parseUse(a.use, a.option, a.job));
+  const rest = e.alternatives.filter((a) => a.vs_now !== 0 || name(a) !== useText(use));
   const key = (a: Alternative) => colourKey(parseUse(a.use, a.option, a.job), slot);
   return (
     <Card title="Other uses" sub={`per device, at prices now, ${e.currency}/h`} file={'sluice-alternatives'}
@@ -164,13 +162,13 @@ function Alternatives({ e, zone }: { e: GpuExplanation; zone: string }) {
         <table className="rows alts">
           <thead><tr><th>Option</th><th className="num">Net {e.currency}/h</th><th className="num">vs now</th><th>Reason</th><th>Would win at</th></tr></thead>
           <tbody>
-            <tr className="nowr"><td className="nw"><Swatch k={colourKey(use, slot)} /> <b>{useText(use)}</b></td><td className="num b">{money(e.now.net, 4)}</td><td className="num mut hide-s">–</td><td className="wide"><span className="badge ok">now</span> <Code>{e.gpu.reason}</Code> <span className="sec">{capital(trueMinus(e.gpu.reason_text))}</span></td><td className="mut hide-s">–</td></tr>
+            <tr className="nowr"><td className="nw"><Swatch k={colourKey(use, slot)} /> <b>{useText(use)}</b></td><td className="num b">{money(e.now.net, 4)}</td><td className="num mut hide-s">–</td><td className="wide"><span className="badge ok">now</span> <Why reason={{ code: e.gpu.reason, text: e.gpu.reason_text, figures: [] }} /></td><td className="mut hide-s">–</td></tr>
             {rest.map((a, i) => (
               <tr key={i}>
                 <td className="nw"><Swatch k={key(a)} /> {a.job ? <Link to="/why/job/$id" params={{ id: a.job }}>{name(a)}</Link> : name(a)}</td>
                 <td className="num">{money(a.money.net, 4)}</td>
                 <td className="num">{signed(a.vs_now, 4)}</td>
-                <td className="wide"><Why reason={a.reason} currency={e.currency} zone={zone} /></td>
+                <td className="wide"><Why reason={a.reason} /></td>
                 <td className={a.would_win_at ? 'wide' : 'wide hide-s'}>{a.would_win_at ? <><span className="only-s mut">wins at </span>{trueMinus(a.would_win_at)}</> : <span className="mut">–</span>}</td>
               </tr>
             ))}

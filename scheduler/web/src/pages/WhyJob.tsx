@@ -1,15 +1,18 @@
 import { useMemo } from 'react';
 import { Link, useParams } from '@tanstack/react-router';
+import { api } from '../api/client';
 import { useCaller, useExplainJob, useJobAhead, useNodes, useProgress, useStatus } from '../api/queries';
 import type { Job } from '../api/types';
 import { curveOf } from '../fmt/curve';
-import { perGpuHour, share, trueMinus } from '../fmt/number';
+import { phaseText } from '../fmt/jobs';
+import { perGpuHour, trueMinus } from '../fmt/number';
 import { barred } from '../fmt/rights';
 import { when } from '../fmt/time';
 import { zoneOf } from '../fmt/zone';
 import { useLayer } from '../parts/address';
 import { Attempts } from '../parts/Attempts';
-import { Code, Pending, State } from '../parts/bits';
+import { Pending, State } from '../parts/bits';
+import { Decision } from '../parts/Decision';
 import { Reasons, Ways } from '../parts/JobCard';
 import { JobKpis } from '../parts/JobKpis';
 import { since } from '../parts/JobTable';
@@ -18,7 +21,7 @@ import { Act, Ask, Layer } from '../parts/Layer';
 import { LogView } from '../parts/LogView';
 import { LossCard } from '../parts/LossCard';
 import { Pulls } from '../parts/Pulls';
-import { cancel, SubmitJob } from '../parts/SubmitJob';
+import { SubmitJob } from '../parts/SubmitJob';
 
 const over = ['succeeded', 'failed', 'cancelled'];
 
@@ -49,8 +52,7 @@ export function WhyJob() {
       <nav className="crumb" aria-label="Place"><Link to="/jobs">Jobs</Link><span>/ <span className="sec">{j.id}</span></span></nav>
       <div className="hd">
         <h1>Job {j.id} {j.name}</h1>
-        <State>{j.phase.toUpperCase()}</State>
-        <Code>{j.reason?.code ?? ''}</Code>
+        <State>{phaseText(j.phase)}</State>
         <span className="sm mut">{live ? 'for' : 'after'} {since(j, now)}</span>
         <span className="grow" />
         {own && j.spec_yaml ? <Act barred={submitting} onClick={() => ask('again')}>Run again…</Act> : null}
@@ -67,18 +69,18 @@ export function WhyJob() {
       <div className="why job">
         <div className="stackv">
           {curve ? <LossCard id={j.id} curve={curve} /> : null}
-          {own && j.attempts.length ? <LogView key={j.id} id={j.id} attempts={j.attempts.map((a) => a.number)} /> : null}
-          <Attempts job={j} now={now} zone={zone} currency={e.currency} />
+          {own && j.attempts.length ? <LogView key={j.id} id={j.id} attempts={j.attempts} /> : null}
+          <Attempts job={j} now={now} zone={zone} />
         </div>
         <div className="stackv">
           <section className="card" aria-label="Verdict">
             <p className="verdict">{trueMinus(e.verdict)}</p>
             <div className="pad">
               <Pulls pulls={j.pulls} />
-              <Reasons e={e} zone={zone} />
+              <Reasons e={e} />
               <Ways ways={e.ways} phase={j.phase} />
             </div>
-            <Source asks="explain" command={`sluice explain job ${j.id}`}><span>plan {e.plan.id} · gap {share(e.plan.gap_ppm, 2)} proven</span></Source>
+            <Source asks="explain" command={`sluice explain job ${j.id}`}>{status.data.tenants.length ? null : <Decision plan={e.plan} currency={e.currency} />}</Source>
           </section>
           <section className="card" aria-label="Submitted document">
             <header><h2>As submitted</h2></header>
@@ -98,7 +100,7 @@ function Cancel({ job: j, live }: { job: Job; live: boolean }) {
     <>
       {live ? <Act danger barred={refused} onClick={() => ask('cancel')}>Cancel job…</Act> : null}
       {asking === 'cancel' ? (
-        <Ask title={`Cancel job ${j.id} ${j.name}`} verb="Cancel the job" final barred={live ? refused : 'The job has ended.'} act={() => cancel(j.id)}>
+        <Ask title={`Cancel job ${j.id} ${j.name}`} verb="Cancel the job" final barred={live ? refused : 'The job has ended.'} act={() => api.cancel(j.id).then(() => ({ text: `You cancelled job ${j.id} ${j.name}.` }))}>
           <p>{j.phase === 'active' ? `Sluice tells the job to save, then stops it. ${j.width === 1 ? 'Its device goes to its' : `Its ${j.width} devices go to their`} next use.` : 'The job leaves the queue.'}</p>
         </Ask>
       ) : null}

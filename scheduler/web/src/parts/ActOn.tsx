@@ -1,47 +1,60 @@
 import { useMemo, useState } from 'react';
-import { Button, NativeSelect, TextInput } from '@mantine/core';
+import { TextInput } from '@mantine/core';
 import { api } from '../api/client';
 import type { Done } from '../api/done';
-import { useEdit } from '../api/edit';
-import { useCaller, usePolicies, useStatus } from '../api/queries';
+import { useCaller, usePolicies } from '../api/queries';
 import type { Gpu } from '../api/types';
-import { bounded, most, nameOf, ordersOf, scopesOf, standing } from '../fmt/group';
-import { count, power } from '../fmt/number';
+import { bounded, most, type Scope, scopeName, scopesOf, standing } from '../fmt/group';
+import { count } from '../fmt/number';
 import { barredAt } from '../fmt/rights';
 import { devices } from '../fmt/undo';
 import { useLayer } from './address';
-import { Fail } from './bits';
-import { Act, Ask, Layer } from './Layer';
-import { Preview } from './Preview';
+import { Act, Ask } from './Layer';
+import { RemoveOverrides, SetOverride } from './Override';
 
-type Tending = 'reboot' | 'locate' | 'dark';
-/** An order is a document of policy. A tending goes to miners on the network at once. */
-type Action = { label: string; does: string; did: string } & ({ name: 'park' | 'resume' | 'power'; tends?: undefined } | { name: Tending; tends: true });
+/** Tendings go to miners on the network at once. The other actions write Overrides. */
+const tendings = {
+  reboot: { label: 'Restart…', does: 'Restart', did: 'restarted' },
+  locate: { label: 'Light on…', does: 'Switch on the light of', did: 'switched on the light of' },
+  dark: { label: 'Light off…', does: 'Switch off the light of', did: 'switched off the light of' },
+};
+type Tending = keyof typeof tendings;
+const tendingNames = Object.keys(tendings) as Tending[];
 
-const actions: Action[] = [
-  { name: 'park', label: 'Park…', does: 'Park', did: 'parked' }, { name: 'resume', label: 'Hand back…', does: 'Hand back', did: 'handed back' },
-  { name: 'power', label: 'Limit power…', does: 'Limit the power of', did: 'limited the power of' }, { name: 'reboot', label: 'Restart…', does: 'Restart', did: 'restarted', tends: true },
-  { name: 'locate', label: 'Light on…', does: 'Switch on the light of', did: 'switched on the light of', tends: true }, { name: 'dark', label: 'Light off…', does: 'Switch off the light of', did: 'switched off the light of', tends: true },
-];
-
-const lengths = [{ value: '0', label: 'until it is taken back' }, { value: '1', label: '1 hour' }, { value: '4', label: '4 hours' }, { value: '24', label: '1 day' }, { value: '168', label: '7 days' }];
-
-/** `all` is the whole fleet. The page of one device has none. */
-interface Props { chosen: Gpu[]; all?: Gpu[]; onDone?: () => void }
+/** `all` is the whole fleet, and `place` the part of it in view. The page of one device has neither. */
+interface Props { chosen: Gpu[]; all?: Gpu[]; place?: Scope; onDone?: () => void }
 
 const named = (list: Gpu[]) => (list.length === 1 ? list[0].id : devices(list.length));
 
-/** ActOn has a button for each action on the chosen devices, and the action's dialog. */
-export function ActOn(p: Props) {
+/** ActOn has a button for each action that can reach the chosen devices, and the action's dialog. */
+export function ActOn({ chosen, all, place, onDone }: Props) {
   const [asking, ask] = useLayer('ask');
-  const barred = barredAt(useCaller().data, 'TendDevices', [...new Set(p.chosen.map((g) => g.site))]);
-  const offered = actions.filter((a) => p.all || !a.tends || p.chosen[0].address);
-  const key = (a: Action) => (p.all ? a.name : a.name + '-this'); // the list lies below the sheet of a device
-  const action = !barred && p.chosen.length ? offered.find((a) => key(a) === asking) : undefined;
+  const barred = barredAt(useCaller().data, 'TendDevices', [...new Set(chosen.map((g) => g.site))]);
+  const policies = usePolicies().data?.policies;
+  const ids = useMemo(() => new Set(chosen.map((g) => g.id)), [chosen]);
+  const scopes = useMemo(() => scopesOf(all ?? chosen, ids, place), [all, chosen, ids, place]);
+  const held = useMemo(() => standing(policies ?? [], all ?? chosen, ids, !all), [policies, all, chosen, ids]);
+  if (!chosen.length) return null;
+  const buttons = [
+    { name: 'park', label: 'Park…' },
+    ...(scopes.length === 1 && bounded(scopes[0]) ? [{ name: 'power', label: 'Limit power…' }] : []),
+    ...(chosen.some((g) => g.address) ? tendingNames.map((name) => ({ name, label: tendings[name].label })) : []),
+    ...(held.names.length || held.wider.length ? [{ name: 'resume', label: 'Resume…' }] : []),
+  ];
+  const key = (name: string) => (all ? name : `${name}-this`); // the list lies below the sheet of a device
+  const isOpen = (name: string) => !barred && asking === key(name);
+  const tending = tendingNames.find(isOpen);
+  const isPlace = scopes.length === 1 && !scopes[0].device && !scopes[0].model;
+  const dialog = { subject: isPlace ? scopeName(scopes[0]) : named(chosen), onDone, children: <Of chosen={chosen} /> };
+  const tooMany = scopes.length > most ? `This choice needs ${count(scopes.length)} overrides, and the limit is ${most}. Choose a whole hall, rack, model or node, or fewer devices.` : undefined;
+  const wider = held.wider.length ? `The override ${held.wider.join(', ')} covers other devices too. Choose all of them under Devices, or end it under Power.` : undefined;
   return (
     <>
-      {offered.map((a, i) => <Act key={a.name} size="compact-xs" barred={i ? '' : barred} disabled={barred !== '' || !p.chosen.length} danger={a.name === 'reboot'} onClick={() => ask(key(a))}>{a.label}</Act>)}
-      {!action ? null : action.tends ? <Tend {...p} action={action} name={action.name} /> : <Order {...p} action={action} />}
+      {buttons.map((b, i) => <Act key={b.name} size="compact-xs" barred={i ? '' : barred} disabled={barred !== ''} danger={b.name === 'reboot'} onClick={() => ask(key(b.name))}>{b.label}</Act>)}
+      {isOpen('park') ? <SetOverride {...dialog} scopes={scopes} refusal={tooMany} /> : null}
+      {isOpen('power') && scopes.length === 1 ? <SetOverride {...dialog} scopes={scopes} draw={chosen.reduce((a, g) => a + Math.max(0, g.watts), 0)} /> : null}
+      {isOpen('resume') && policies ? <RemoveOverrides {...dialog} names={held.names} refusal={wider} /> : null}
+      {tending ? <Tend name={tending} chosen={chosen} onDone={onDone} /> : null}
     </>
   );
 }
@@ -57,55 +70,6 @@ function Of({ chosen }: { chosen: Gpu[] }) {
   return <ul className="kindsof">{list.slice(0, 6).map(([k, n]) => <li key={k}><b>{count(n)}</b> {k}</li>)}{list.length > 6 ? <li className="mut">and {count(list.length - 6)} other kinds</li> : null}</ul>;
 }
 
-/** Order writes Overrides, as the command line does, after a preview. */
-function Order({ action, all, chosen, onDone }: Props & { action: Action }) {
-  const [, , close] = useLayer('ask');
-  const [reason, setReason] = useState('');
-  const [hours, setHours] = useState('0');
-  const [kilo, setKilo] = useState('');
-  const status = useStatus().data;
-  const policies = usePolicies().data?.policies;
-  const ids = useMemo(() => new Set(chosen.map((g) => g.id)), [chosen]);
-  const scopes = useMemo(() => scopesOf(all ?? chosen, ids), [all, chosen, ids]);
-  const back = useMemo(() => (policies ? standing(policies, all ?? chosen, ids, !all) : { names: [], wider: [] }), [policies, all, chosen, ids]);
-  const watts = kilo.trim() === '' ? NaN : Number(kilo.replace(',', '.')) * 1000;
-  const why = reason.trim();
-  const resume = action.name === 'resume';
-  const hindered = resume ? (policies && back.names.length === 0 ? (back.wider.length ? `The order ${back.wider.join(', ')} covers other devices too. Choose all of them under Devices, or remove it under Policies.` : 'No order from this page or from “sluice gpu” covers this choice. Other overrides are under Policies.') : '')
-    : scopes.length > most ? `This choice needs ${count(scopes.length)} separate orders, and the limit is ${most}. Choose a whole hall, model or node, or fewer devices.`
-    : action.name === 'power' && !(scopes.length === 1 && bounded(scopes[0])) ? 'A power limit covers a whole hall, a whole node or a single device. Change your choice.' : '';
-  const lacksWatts = action.name === 'power' && !(watts >= 0 && Number.isFinite(watts));
-  const ready = !hindered && !lacksWatts && (!resume || policies !== undefined);
-  const until = Number(hours);
-  const del = resume ? back.names.map((n) => 'Override/' + n) : [];
-  const edit = useEdit(ready ? JSON.stringify([action.name, scopes.map(nameOf), watts, until, del]) : undefined, () => ({
-    document: resume ? '' : ordersOf(scopes, action.name === 'power' ? { watts } : { use: 'park' }, why || 'not given yet', until ? (status?.market_ms ?? 0) + until * 3600e3 : 0), file: action.name + '.yaml', delete: del,
-  }), () => { close(); onDone?.(); }, `You ${action.did} ${named(chosen)}${action.name === 'power' ? ` to ${power(watts)}` : ''}.`);
-  const title = `${action.does} ${named(chosen)}`;
-  return (
-    <Layer title={title}>
-      <form className="stackv" onSubmit={(e) => { e.preventDefault(); if (why) edit.apply(why); }}>
-        <Of chosen={chosen} />
-        {hindered ? <p className="failure" role="alert">{hindered}</p> : (
-          <>
-            <div className="fields">
-              {action.name === 'power' ? <TextInput label="At most, kW at the meter" inputMode="decimal" value={kilo} onChange={(e) => setKilo(e.currentTarget.value)} data-autofocus autoComplete="off" error={kilo.trim() && lacksWatts ? 'a number of kW' : undefined} description={`now ${power(chosen.reduce((a, g) => a + Math.max(0, g.watts), 0))}`} /> : null}
-              {resume ? null : <NativeSelect size="xs" label="For" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lengths} />}
-            </div>
-            <TextInput label="Why" description={resume ? 'required; Changes shows it' : 'required; the devices show it as their reason'} value={reason} onChange={(e) => setReason(e.currentTarget.value)} data-autofocus={action.name === 'power' ? undefined : true} autoComplete="off" />
-            {ready ? <Preview {...edit.preview} currency={status?.currency ?? ''} changed /> : null}
-          </>
-        )}
-        {edit.error ? <Fail error={edit.error} /> : null}
-        <div className="actions">
-          <Button onClick={close}>Leave it</Button>
-          <Act type="submit" variant="filled" barred={hindered ? '' : lacksWatts ? 'Fill in the kW first.' : !why ? 'Fill in “Why” first.' : ''} disabled={!edit.plan} loading={edit.pending}>{title}</Act>
-        </div>
-      </form>
-    </Layer>
-  );
-}
-
 const mostFailures = 8;
 
 /** tend acts past all plans. Each device answers for itself, and an undo reaches only those that obeyed. */
@@ -115,12 +79,13 @@ async function tend(ids: string[], name: Tending, why: string): Promise<Done> {
   const did = answers.filter((d) => !d.error).map((d) => d.id);
   const faults = failed.slice(0, mostFailures).map((d) => ` ${d.id} failed: ${d.error}.`).join('') + (failed.length > mostFailures ? ` ${count(failed.length - mostFailures)} more failed.` : '');
   return {
-    text: `You ${actions.find((a) => a.name === name)?.did} ${failed.length ? `${count(did.length)} of ` : ''}${devices(answers.length)}.${faults}`,
+    text: `You ${tendings[name].did} ${failed.length ? `${count(did.length)} of ` : ''}${devices(answers.length)}.${faults}`,
     undo: name === 'reboot' || !did.length ? undefined : () => tend(did, name === 'locate' ? 'dark' : 'locate', why),
   };
 }
 
-function Tend({ action, name, chosen, onDone }: Props & { action: Action; name: Tending }) {
+function Tend({ name, chosen, onDone }: Props & { name: Tending }) {
+  const action = tendings[name];
   const [reason, setReason] = useState('');
   const able = chosen.filter((g) => g.address !== '');
   const restart = name === 'reboot' && able.length > 0;

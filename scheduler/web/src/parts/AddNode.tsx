@@ -46,7 +46,7 @@ export function AddNode({ zones }: { zones: PowerZone[] }) {
           <NativeSelect size="xs" label="The command is good for" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lives} />
           {make.error ? <Fail error={make.error} /> : null}
           <div className="actions">
-            <Button onClick={onClose}>Leave it</Button>
+            <Button onClick={onClose}>Close</Button>
             <Act type="submit" variant="filled" barred={good ? '' : 'Name the node first.'} loading={make.isPending}>Make the command</Act>
           </div>
         </form>

@@ -28,7 +28,7 @@ export function AheadCard({ devices, now, zone }: { devices: number; now: number
   const [draw, use, net] = useMemo<Series[][]>(() => [
     [{ label: 'power', values: hours.map((h) => h.watts / 1e3), colour: '--ink', bold: true }],
     [
-      { label: 'jobs', values: hours.map((h) => h.training), colour: '--u-train' },
+      { label: 'AI jobs', values: hours.map((h) => h.training), colour: '--u-train' },
       { label: 'mining', values: hours.map((h) => h.mining), colour: '--u-btc' },
       { label: 'parked', values: hours.map((h) => h.parked), colour: '--ink-3', dash: [2, 3] },
     ],
@@ -40,7 +40,7 @@ export function AheadCard({ devices, now, zone }: { devices: number; now: number
   const netOf = (h: PlannedHour) => (h.priced ? `${h.published ? '' : 'about '}${money(h.net, 2)} ${cur}` : 'not known');
   const read = (i: number) => {
     const h = hours[i];
-    return `${clock(h.at_ms, zone)}: ${power(h.watts)}; jobs ${count(h.training)}, mining ${count(h.mining)}, parked ${count(h.parked)}; net ${netOf(h)}`;
+    return `${clock(h.at_ms, zone)}: ${power(h.watts)}; AI jobs ${count(h.training)}, mining ${count(h.mining)}, parked ${count(h.parked)}; net ${netOf(h)}`;
   };
   const grid = (): Grid => ({
     head: [`from (${zone})`, 'W', 'jobs', 'mining', 'parked', `net ${cur}`, 'turns'],

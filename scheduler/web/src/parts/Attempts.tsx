@@ -7,7 +7,7 @@ import { Card, State, Why } from './bits';
 const dash = <span className="mut">–</span>;
 
 /** Attempts are the runs of a job, the newest first: what ended each, what it had saved and what it lost. */
-export function Attempts({ job: j, now, zone, currency }: { job: Job; now: number; zone: string; currency: string }) {
+export function Attempts({ job: j, now, zone }: { job: Job; now: number; zone: string }) {
   return (
     <Card title="Attempts" asks="explain" command={`sluice job show ${j.id}`} sub={j.attempts.length > 1 ? `${j.attempts.length}, the newest first` : undefined}>
       {j.attempts.length === 0 ? <p className="note">The job has not run yet.</p> : (
@@ -19,7 +19,7 @@ export function Attempts({ job: j, now, zone, currency }: { job: Job; now: numbe
                 <tr key={a.number}>
                   <td className="b">{a.number}</td>
                   <td><State>{a.phase}</State></td>
-                  <td className="wide sec">{packIds(a.devices)}{a.ended_ms && a.reason?.code ? <> <Why reason={a.reason} currency={currency} zone={zone} /></> : null}</td>
+                  <td className="wide sec">{packIds(a.devices)}{a.ended_ms && a.reason?.code ? <> <Why reason={a.reason} /></> : null}</td>
                   <td className="num">{a.started_ms ? when(a.started_ms, now, zone) : dash}</td>
                   <td className="num hide-s">{a.started_ms ? span((a.ended_ms || now) - a.started_ms) : dash}</td>
                   <td className="num hide-s">{a.checkpoint.at_ms ? <>step {count(a.checkpoint.step)}<div className="sm mut">{when(a.checkpoint.at_ms, now, zone)}{a.checkpoint.bytes ? ', ' + bytes(a.checkpoint.bytes) : ''}</div></> : dash}</td>

@@ -1,57 +1,74 @@
 import { useState } from 'react';
 import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { useEdit } from '../api/edit';
-import type { Power } from '../api/types';
-import { count, power } from '../fmt/number';
-import { curtailment, nameOf, sitesOf, zoneName, zonePath } from '../fmt/power';
+import { useCaller } from '../api/queries';
+import type { Power, Status } from '../api/types';
+import { parseWindow, secondName, windowNote, windowText } from '../fmt/call';
+import { scopeName } from '../fmt/group';
+import { power } from '../fmt/number';
+import { curtailment, nameOf, parseKilowatts, presetPlace, zonePath } from '../fmt/power';
+import { capital } from '../fmt/reason';
+import { barredFrom } from '../fmt/rights';
 import { range } from '../fmt/time';
-import { useLayer } from './address';
+import { zoneOf } from '../fmt/zone';
+import { useLayer, useView } from './address';
 import { Fail } from './bits';
 import { Act, Layer } from './Layer';
 import { Preview } from './Preview';
+import { Replaces } from './Replaces';
 
-const lengths = [{ value: '0.25', label: '15 minutes' }, { value: '1', label: '1 hour' }, { value: '4', label: '4 hours' }, { value: '24', label: '24 hours' }, { value: '0', label: 'until it is removed' }];
+/** CurtailButton opens the dialog, which Calls draws on every page. */
+export function CurtailButton() {
+  const [, ask] = useLayer('ask');
+  return <Act barred={barredFrom(useCaller().data, 'Override')} onClick={() => ask('curtail')}>Curtail…</Act>;
+}
 
-/** endOf is when a curtailment of so many hours ends; 0 hours end with its removal. */
-const endOf = (now: number, hours: string) => (Number(hours) ? now + Number(hours) * 3600e3 : 0);
-
-/**
- * Curtail lowers the cap of a site or a hall by an Override. What would park is
- * shown before it can be confirmed; the server decides who may.
- */
-export function Curtail({ data, at }: { data: Power; at: string }) {
+/** Curtail answers a grid call: it lowers the cap of the chosen place by an Override, now or later. */
+export function Curtail({ data, status }: { data: Power; status: Status }) {
   const [, , close] = useLayer('ask');
-  const places = data.zones.filter((z) => !z.rack);
-  const [place, setPlace] = useState(places.some((z) => zonePath(z) === at) ? at : at.split('/').slice(0, 2).join('/'));
+  const { scope = '' } = useView();
+  const [preset] = useState(() => presetPlace(data.zones, scope));
+  const [place, setPlace] = useState(preset);
   const [kilo, setKilo] = useState('');
-  const [hours, setHours] = useState('1');
+  const [fromText, setFrom] = useState('');
+  const [untilText, setUntil] = useState('');
   const [reason, setReason] = useState('');
-  const z = places.find((x) => zonePath(x) === place) ?? places[0];
-  const watts = kilo.trim() === '' ? NaN : Number(kilo.replace(',', '.')) * 1000;
-  const ready = Number.isFinite(watts) && watts >= 0;
-  const why = reason.trim();
-  const edit = useEdit(ready ? [place, watts, hours, why].join('|') : undefined,
-    () => ({ document: curtailment({ site: z.site, hall: z.hall, watts, until: endOf(data.to_ms, hours), reason: why || 'not given yet' }), file: nameOf(z) + '.yaml', delete: [] }),
-    close, `You curtailed ${zoneName(z, 2)} to ${power(watts)}.`);
-  const parks = (edit.plan?.moves ?? []).filter((m) => m.to === 'parked').reduce((a, m) => a + m.devices, 0);
+  const [addedAt, addAt] = useState(0); // It is the time at which the person chose to keep the place's other call.
+  const places = data.zones.filter((z) => !z.rack || zonePath(z) === preset).sort((a, b) => zonePath(a).localeCompare(zonePath(b), 'en', { numeric: true }));
+  const z = places.find((x) => zonePath(x) === place);
+  const now = status.market_ms;
+  const zone = zoneOf(status.sites, z?.site ?? '');
+  const watts = parseKilowatts(kilo);
+  const parsed = parseWindow(fromText, untilText, now, zone);
+  const times = 'error' in parsed ? undefined : parsed;
+  const errorOf = (field: string) => ('error' in parsed && parsed.field === field ? parsed.error : undefined);
+  const why = reason.trim() || 'grid call';
+  const call = z && times && watts !== undefined ? { ...z, ...times, watts, reason: why, name: addedAt ? secondName(nameOf(z), times.from || addedAt, zone) : nameOf(z) } : undefined;
+  // A length such as "2h" moves with the clock, so the key holds the typed end.
+  const edit = useEdit(call && JSON.stringify([call.name, watts, call.from, untilText, why]), () => ({ document: call ? curtailment(call) : '', file: 'curtail.yaml', delete: [] }), close,
+    { say: call && `You curtailed ${scopeName(call)} to ${power(call.watts)} ${windowText(call, now, zone)}.` });
+  const missing = !z ? 'Choose the place first.' : watts === undefined ? 'Fill in the kW first.' : !times ? 'Correct the time first.' : '';
   return (
-    <Layer title="Curtail">
-      <form className="stackv" onSubmit={(e) => { e.preventDefault(); if (why) edit.apply(why); }}>
-        <div className="fields">
-          <NativeSelect size="xs" label="Where" value={place} onChange={(e) => setPlace(e.currentTarget.value)} data={places.map((x) => ({ value: zonePath(x), label: zoneName(x, sitesOf(data.zones)) }))} />
-          <TextInput label="At most, kW" inputMode="decimal" value={kilo} onChange={(e) => setKilo(e.currentTarget.value)} data-autofocus autoComplete="off" error={kilo.trim() && !ready ? 'a number of kW' : undefined} />
-          <NativeSelect size="xs" label="For" value={hours} onChange={(e) => setHours(e.currentTarget.value)} data={lengths} />
+    <Layer title={z ? `Curtail ${scopeName(z)}` : 'Curtail'}>
+      <form className="stackv" onSubmit={(e) => { e.preventDefault(); edit.apply(why); }}>
+        <div className="fields four">
+          <NativeSelect size="xs" label="Where" value={place} onChange={(e) => { setPlace(e.currentTarget.value); addAt(0); }} data-autofocus={preset ? undefined : true}
+            data={[...(z ? [] : [{ value: '', label: 'Choose…' }]), ...places.map((x) => ({ value: zonePath(x), label: capital(scopeName(x)) }))]} />
+          <TextInput label="At most, kW" inputMode="decimal" value={kilo} onChange={(e) => setKilo(e.currentTarget.value)} data-autofocus={preset ? true : undefined} autoComplete="off" error={kilo.trim() && watts === undefined ? 'Write a number, such as 8 or 1200.' : undefined} />
+          <TextInput label="From" placeholder="now, or 17:00" value={fromText} onChange={(e) => setFrom(e.currentTarget.value)} autoComplete="off" error={errorOf('from')} />
+          <TextInput label="Until" placeholder="19:00, or 2h" value={untilText} onChange={(e) => setUntil(e.currentTarget.value)} autoComplete="off" error={errorOf('until')} />
         </div>
-        <p className="sm sec">
-          {zoneName(z, 2)} draws <b>{power(z.now_w)}</b>{z.cap_w >= 0 ? ` of ${power(z.cap_w)}` : ''}; stopping all mining frees <b>{power(z.shed_w)}</b> within {range(data.stop_ms)}.
+        <TextInput label="Why" description="The devices and the proof show this reason." placeholder="grid call" value={reason} onChange={(e) => setReason(e.currentTarget.value)} autoComplete="off" />
+        <p className="sec">
+          {times ? <b>{windowNote(times, now, zone)} </b> : null}
+          {z ? `${capital(scopeName(z))} draws ${power(z.now_w)}${z.cap_w >= 0 ? ` of ${power(z.cap_w)}` : ''}. Parking all miners frees ${power(z.shed_w)} within ${range(data.stop_ms)}.` : null}
         </p>
-        <TextInput label="Why" description="required; the devices show it as their reason" value={reason} onChange={(e) => setReason(e.currentTarget.value)} autoComplete="off" />
-        {edit.plan ? <p className="verdict bare" role="status">{parks ? <>Parks <b>{count(parks)}</b> of {count(z.devices)} {z.devices === 1 ? 'device' : 'devices'}.</> : 'Parks no device: the place already draws no more than that.'}</p> : null}
-        {ready ? <Preview {...edit.preview} currency={data.currency} changed /> : null}
+        <Replaces edit={edit}>{addedAt ? null : <Button onClick={() => addAt(now)}>Keep both</Button>}</Replaces>
+        {call ? <Preview {...edit.preview} currency={data.currency} changed /> : null}
         {edit.error ? <Fail error={edit.error} /> : null}
         <div className="actions">
-          <Button onClick={close}>Leave it</Button>
-          <Act type="submit" variant="filled" barred={!ready ? 'Fill in the kW first.' : !why ? 'Fill in “Why” first.' : ''} disabled={!edit.plan} loading={edit.pending}>{ready ? `Curtail to ${power(watts)}` : 'Curtail'}</Act>
+          <Button onClick={close}>Close</Button>
+          <Act type="submit" variant="filled" barred={missing} disabled={!edit.ready} loading={edit.pending}>{call ? `Curtail ${scopeName(call)} to ${power(call.watts)}` : 'Curtail'}</Act>
         </div>
       </form>
     </Layer>

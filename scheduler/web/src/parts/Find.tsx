@@ -6,6 +6,8 @@ import { type NavigateOptions, useNavigate } from '@tanstack/react-router';
 import { api } from '../api/client';
 import { useCaller, useStatus } from '../api/queries';
 import { isMachine } from '../fmt/change';
+import { phaseText } from '../fmt/jobs';
+import { pathsOf } from '../fmt/scope';
 import { keyOf } from '../fmt/undo';
 import { useLayer } from './address';
 import { Fail } from './bits';
@@ -50,6 +52,7 @@ function useHits(text: string) {
   const few = (status?.devices.total ?? 0) <= fewDevices;
   const [asked] = useDebouncedValue(text, 150);
   const nodes = useList(['nodes'], all, api.nodes);
+  const places = useList(['places'], all, (s) => api.fleet([], s).then((r) => pathsOf(r.rows).map((path) => path.split('/'))));
   const node = few ? '' : nodes.data?.find((n) => n.id === text.split('/')[0])?.id;
   const devices = useList(['devices', node], all && node !== undefined, (s) => api.gpus(s, node));
   const documents = useList(['documents'], all, (s) => api.policies(s).then((r) => r.policies));
@@ -64,7 +67,8 @@ function useHits(text: string) {
   const people = (list: string[] | undefined) => best([...new Set(list)].filter((p) => p && !isMachine(p)), (p) => [p]);
   const hits: Hit[] = !text ? [] : [
     ...best(all ? pages : [], ([name]) => [name]).map(([name, to]): Hit => ({ kind: 'page', name, go: { to } })),
-    ...(asked === text ? jobs.data ?? [] : []).map((j): Hit => ({ kind: 'job', name: `${j.id} ${j.name}`, about: `${j.phase}, ${j.tenant}`, go: { to: '/why/job/$id', params: { id: j.id } } })),
+    ...best(places.data, (parts) => [parts.at(-1) ?? '', parts.join('/')]).map((parts): Hit => ({ kind: ['site', 'hall', 'rack'][parts.length - 1], name: parts.join(' / '), go: { to: '/', search: { scope: parts.join('/') } } })),
+    ...(asked === text ? jobs.data ?? [] : []).map((j): Hit => ({ kind: 'job', name: `${j.id} ${j.name}`, about: `${phaseText(j.phase)}, ${j.tenant}`, go: { to: '/why/job/$id', params: { id: j.id } } })),
     ...best(devices.data, (g) => [g.id, g.address, g.address.replace(/:\d+$/, ''), g.mac, g.uuid, g.model]).map((g): Hit => ({ kind: 'device', name: g.id, about: [g.model, g.address, g.mac].filter(Boolean).join(', '), go: { to: '/why/gpu/$', params: { _splat: g.id } } })),
     ...best(nodes.data, (n) => [n.id, n.address]).map((n): Hit => ({ kind: 'node', name: n.id, about: [n.state, n.address].filter(Boolean).join(', '), go: { to: '/', search: { scope: [n.site, n.hall, n.rack, n.id].map((p) => p || '-').join('/') } } })),
     ...best(documents.data, (d) => [keyOf(d), d.name]).map((d): Hit => ({ kind: 'document', name: keyOf(d), go: { to: '/policies', search: { doc: keyOf(d) } } })),
@@ -72,7 +76,7 @@ function useHits(text: string) {
     ...people(actors.data).map((person): Hit => ({ kind: 'person', name: person, about: 'changes', go: { to: '/changes', search: { person } } })),
     ...(all && !few ? [{ kind: 'devices', name: text, about: 'look through all devices, also by address', go: { to: '/devices', search: { q: text, scope: undefined, tenant: undefined } } } satisfies Hit] : []),
   ];
-  const lists = [nodes, devices, documents, jobs, owners, actors];
+  const lists = [places, nodes, devices, documents, jobs, owners, actors];
   return { hits, asking: asked !== text || lists.some((q) => q.isLoading), error: lists.find((q) => q.error)?.error };
 }
 
@@ -97,7 +101,7 @@ function Search() {
   return (
     <div className="stackv">
       <TextInput size="sm" role="combobox" aria-label="Search" aria-expanded={hits.length > 0} aria-controls="hits" aria-activedescendant={hits.length ? `hit-${at}` : undefined}
-        placeholder="device, address, job, person or document" value={text} onChange={(e) => { setText(e.currentTarget.value); mark(''); }} onKeyDown={key} data-autofocus autoComplete="off" spellCheck={false} />
+        placeholder="device, rack, address, job, person or document" value={text} onChange={(e) => { setText(e.currentTarget.value); mark(''); }} onKeyDown={key} data-autofocus autoComplete="off" spellCheck={false} />
       <ul id="hits" className="hits" role="listbox" aria-label="Results" hidden={!hits.length}>
         {hits.map((h, i) => (
           <li key={id(h)} id={`hit-${i}`} role="option" aria-selected={i === at} onClick={() => go(h)}><span className="badge line">{h.kind}</span> <b>{h.name}</b> <span className="sec">{h.about}</span></li>

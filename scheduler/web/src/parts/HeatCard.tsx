@@ -14,7 +14,7 @@ import { count, money, perKWh, power } from '../fmt/number';
 import { sentence } from '../fmt/reason';
 import { countOf } from '../fmt/scope';
 import { range, stamp } from '../fmt/time';
-import { parseUse, useText } from '../fmt/use';
+import { parseUse, useValue } from '../fmt/use';
 import { overlap } from '../fmt/view';
 import { colour, colourings, type Colouring } from '../theme/colouring';
 import { Swatch } from '../theme/fills';
@@ -72,15 +72,15 @@ export function HeatCard({ rows, lines, past, late, error, zone, scope, colourin
     return {
       head: ['device', 'model', `from (${zone})`, `to (${zone})`, 'use', 'W', `revenue ${status.currency}`, `energy ${status.currency}`, `net ${status.currency}`, 'code', 'why', 'plan'],
       rows: all.lanes.flatMap((l) => l.rows).flatMap((d) => d.past.filter((i) => (i.to_ms || Infinity) > from && i.from_ms < to).map((i) => [
-        d.id, d.model, stamp(i.from_ms, zone), i.to_ms ? stamp(i.to_ms, zone) : '', useText(parseUse(i.use, i.option, i.job)), i.watts,
-        money(i.revenue, 4), money(i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason, status.currency, zone), i.plan,
+        d.id, d.model, stamp(i.from_ms, zone), i.to_ms ? stamp(i.to_ms, zone) : '', useValue(parseUse(i.use, i.option, i.job)), i.watts,
+        money(i.revenue, 4), money(i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason), i.plan,
       ])),
     };
   };
   return (
     <div style={{ marginTop: 14 }}>
       <Card
-        title="Devices over time" sub={from ? `${range(to - from)}${ordered ? ', then their orders' : ''}; drag to zoom` : undefined} asks="past" grid={past ? grid : undefined} file={`sluice-timeline-${hours}h`}
+        title="Devices over time" sub={from ? `${range(to - from)}${ordered ? '; hatched: planned' : ''}; drag to zoom` : undefined} asks="past" grid={past ? grid : undefined} file={`sluice-timeline-${hours}h`}
         tools={
           <span className="hide-s"><SegmentedControl aria-label="Colour by" value={colouring} onChange={(v) => onChange({ colour: v === 'use' ? undefined : v })} data={colourings.map((c) => ({ value: c, label: { use: 'Use', net: `Net ${status.currency}/h`, watts: 'Watts', health: 'Health' }[c] }))} /></span>
         }
@@ -109,9 +109,9 @@ function Legend({ rows, colouring, label, all, drawn, ordered, dotted }: {
   return (
     <ul className="leg" aria-label={counts ? 'Fills, with their devices now' : 'Fills'}>
       {all.filter((k) => !counts || now.has(k) || drawn.has(k)).map((k) => <li key={k}><Swatch k={k} /><span>{label(k)}</span>{counts ? <b>{count(now.get(k) ?? 0)}</b> : null}</li>)}
-      {counts ? <li className="tot"><span>all now</span><b>{count(countOf(rows))}</b></li> : null}
-      {drawn.has('rest') ? <li><Swatch k="rest" /><span>changing or not well</span></li> : null}
-      {ordered ? <li><Swatch k={all.find((k) => drawn.has(k)) ?? 'park'} planned /><span>ordered</span></li> : null}
+      {counts ? <li className="tot"><span>in all</span><b>{count(countOf(rows))}</b></li> : null}
+      {drawn.has('rest') ? <li><Swatch k="rest" /><span>switching or faulty</span></li> : null}
+      {ordered ? <li><Swatch k={all.find((k) => drawn.has(k)) ?? 'park'} planned /><span>planned</span></li> : null}
       {dotted.map((t) => <li key={t}><i className="dotted" /><span>{t}</span></li>)}
     </ul>
   );

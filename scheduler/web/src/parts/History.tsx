@@ -5,14 +5,14 @@ import { type Scale, Zoomable } from '../charts/zoom';
 import { money } from '../fmt/number';
 import { sentence } from '../fmt/reason';
 import { clock, range, stamp, when } from '../fmt/time';
-import { colourKey, parseUse, useText } from '../fmt/use';
+import { colourKey, parseUse, useText, useValue } from '../fmt/use';
 import { fill, isPattern } from '../theme/fills';
 import { slot } from '../theme/slots';
 import { Card, Why } from './bits';
 import { useOld } from './known';
 
 const use = (i: Interval) => parseUse(i.use, i.option, i.job);
-const short = (i: Interval) => useText(use(i)).replace(/^(mining|training) /, '');
+const short = (i: Interval) => useText(use(i)).replace(/^mining /, '');
 
 function Uses({ list, scale: { from, to, width, x }, now, zone, old }: { list: Interval[]; scale: Scale; now: number; zone: string; old: boolean }) {
   const pieces = pack(list, from, to, (i) => colourKey(use(i), slot));
@@ -46,7 +46,7 @@ export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
   return (
     <Card title="History" asks="explain" sub={`${range(to - from)} until now; drag to zoom`} file="sluice-history" grid={() => ({
       head: [`from (${zone})`, `to (${zone})`, 'use', 'W', `revenue ${e.currency}`, `energy ${e.currency}`, `net ${e.currency}`, 'code', 'why', 'plan'],
-      rows: newest.map((i) => [stamp(i.from_ms, zone), i.to_ms ? stamp(i.to_ms, zone) : '', useText(use(i)), i.watts, money(i.revenue, 4), money(i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason, e.currency, zone), i.plan]),
+      rows: newest.map((i) => [stamp(i.from_ms, zone), i.to_ms ? stamp(i.to_ms, zone) : '', useValue(use(i)), i.watts, money(i.revenue, 4), money(i.energy, 4), money(i.revenue - i.energy, 4), i.reason?.code ?? '', sentence(i.reason), i.plan]),
     })}>
       {list.length === 0 ? <p className="note">The record is still empty.</p> : (
         <>
@@ -55,7 +55,7 @@ export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
           </div>
           <div className="scroll" style={{ borderTop: '1px solid var(--line)' }}>
             <table className="rows">
-              <thead><tr><th>When</th><th>Decision</th><th>Why, with the figures of that time</th><th className="num">Net {e.currency}</th><th className="num">Plan</th></tr></thead>
+              <thead><tr><th>When</th><th>Decision</th><th>Why, with the figures of that time</th><th className="num">Net {e.currency}</th></tr></thead>
               <tbody>
                 {newest.slice(0, 40).map((i, n) => {
                   const before = newest[n + 1];
@@ -64,9 +64,8 @@ export function History({ e, zone }: { e: GpuExplanation; zone: string }) {
                     <tr key={i.from_ms}>
                       <td className="nw sec">{when(i.from_ms, to, zone, true)}</td>
                       <td className="nw b">{!before ? short(i) : same ? `keeps ${short(i)}` : `${short(before)} → ${short(i)}`}</td>
-                      <td className="wide">{i.reason.code === 'OVERRIDE' ? <><span className="badge line">by a person</span> </> : null}<Why reason={i.reason} currency={e.currency} zone={zone} /></td>
+                      <td className="wide">{i.reason.code === 'OVERRIDE' ? <><span className="badge line">by a person</span> </> : null}<Why reason={i.reason} /></td>
                       <td className="num">{money(i.revenue - i.energy, 3)}<span className="only-s"> {e.currency}</span></td>
-                      <td className="num sec hide-s">{i.plan || '–'}</td>
                     </tr>
                   );
                 })}

@@ -1,22 +1,23 @@
 import { Link } from '@tanstack/react-router';
 import { useExplainJob } from '../api/queries';
 import type { JobExplanation } from '../api/types';
+import { phaseText } from '../fmt/jobs';
 import { perGpuHour } from '../fmt/number';
 import { capital, splitCommand } from '../fmt/reason';
-import { Code, Command, Fail, State, Why } from './bits';
+import { Command, Fail, State, Why } from './bits';
 import { since } from './JobTable';
 
 const waiting = ['queued', 'waiting', 'held'];
 
 /** Reasons says why it waits or runs, with what a bid would change. */
-export function Reasons({ e, zone }: { e: JobExplanation; zone: string }) {
+export function Reasons({ e }: { e: JobExplanation }) {
   const waits = waiting.includes(e.job.phase);
   return (
     <>
       {e.reasons.length ? (
         <>
           <h2 className="sub" style={{ marginTop: 8 }}>{waits ? 'Why it waits' : 'Why'}</h2>
-          {e.reasons.map((r, i) => <p key={i} style={{ marginTop: 3 }}><Why reason={r} currency={e.currency} zone={zone} /></p>)}
+          {e.reasons.map((r, i) => <p key={i} style={{ marginTop: 3 }}><Why reason={r} /></p>)}
         </>
       ) : null}
       {waits ? (
@@ -46,7 +47,7 @@ export function Ways({ ways, phase }: { ways: string[]; phase: string }) {
 }
 
 /** JobCard is the short form beside a device. */
-export function JobCard({ id, now, zone }: { id: string; now: number; zone: string }) {
+export function JobCard({ id, now }: { id: string; now: number }) {
   const q = useExplainJob(id);
   if (q.error && !q.data) return <Fail error={q.error} />;
   if (!q.data) return null;
@@ -55,14 +56,13 @@ export function JobCard({ id, now, zone }: { id: string; now: number; zone: stri
     <section className="card" aria-label={`Job ${id}`}>
       <header>
         <h2>Job {id} {e.job.name}</h2>
-        <State>{`${e.job.phase.toUpperCase()}`}</State><span className="sm mut">{since(e.job, now)}</span>
-        {e.job.phase === 'queued' ? <Code>{e.job.reason?.code ?? ''}</Code> : null}
+        <State>{phaseText(e.job.phase)}</State><span className="sm mut">{since(e.job, now)}</span>
         <span className="grow" />
         <Link className="lnk" to="/why/job/$id" params={{ id }}>Job</Link>
       </header>
       <div className="pad">
         <p style={{ fontSize: 15, lineHeight: '21px' }}>{e.verdict}</p>
-        <Reasons e={e} zone={zone} />
+        <Reasons e={e} />
         <Ways ways={e.ways} phase={e.job.phase} />
       </div>
     </section>

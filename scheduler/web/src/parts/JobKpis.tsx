@@ -35,7 +35,7 @@ function Learns({ j, curve }: { j: Job; curve: Curve | undefined }) {
   const step = p?.step || curve?.last || 0;
   const steps = p?.steps || curve?.steps || 0;
   const done = steps > 0 ? <>step {count(step)} of {count(steps)}</> : step > 0 ? <>step {count(step)}</> : null;
-  if (l) return <Kpi label="Loss" value={figure(l.now)}>{{ falls: 'falls', rises: 'rises', flat: 'does not fall' }[l.trend]}, at step {count(l.step)}{steps > 0 ? ` of ${count(steps)}` : ''}</Kpi>;
+  if (l) return <Kpi label="Training loss" value={figure(l.now)}>{{ falls: 'falls', rises: 'rises', flat: 'does not fall' }[l.trend]}, at step {count(l.step)}{steps > 0 ? ` of ${count(steps)}` : ''}</Kpi>;
   if (steps > 0) return <Kpi label="Done" value={fixed((100 * step) / steps, 1, 1)} unit="%">{done}</Kpi>;
   return <Kpi label="Progress" value={j.attempts.length ? unknown : none}>{j.attempts.length ? 'the job reports no steps' : 'has not run yet'}</Kpi>;
 }

@@ -1,10 +1,10 @@
 import { memo } from 'react';
 import { Link } from '@tanstack/react-router';
 import type { Job } from '../api/types';
+import { phaseText } from '../fmt/jobs';
 import { count, money } from '../fmt/number';
 import { span, when } from '../fmt/time';
-import { Code, State } from './bits';
-import { sentence } from '../fmt/reason';
+import { State, Why } from './bits';
 
 const rank: Record<string, number> = { queued: 0, held: 1, waiting: 2, active: 3, failed: 4, cancelled: 5, succeeded: 6 };
 
@@ -18,7 +18,7 @@ export function since(j: Job, now: number): string {
 }
 
 export const JobTable = memo(function JobTable({ jobs, now, currency, zone, full, market }: { jobs: Job[]; now: number; currency: string; zone: string; full?: boolean; market?: boolean }) {
-  if (!jobs.length) return <p className="note">No job waits or runs.</p>;
+  if (!jobs.length) return <p className="note">No job is queued or running.</p>;
   return (
     <div className="scroll">
       <table className="rows">
@@ -26,7 +26,7 @@ export const JobTable = memo(function JobTable({ jobs, now, currency, zone, full
           <tr><th>Phase</th><th>Job</th><th>Reason or progress</th><th className="num">GPUs</th>{full ? <><th className="num">Bid {currency}/GPU-h</th><th>Submitted{market ? ', market clock' : ''}</th></> : null}<th className="num">For</th></tr>
         </thead>
         <tbody>
-          {jobs.map((j) => <Row key={j.id} job={j} now={now} currency={currency} zone={zone} full={full} />)}
+          {jobs.map((j) => <Row key={j.id} job={j} now={now} zone={zone} full={full} />)}
         </tbody>
       </table>
     </div>
@@ -34,15 +34,15 @@ export const JobTable = memo(function JobTable({ jobs, now, currency, zone, full
 });
 
 /** Row is drawn anew where its job has changed, and apart from the others, so that a page of them makes nobody wait. */
-const Row = memo(function Row({ job: j, now, currency, zone, full }: { job: Job; now: number; currency: string; zone: string; full?: boolean }) {
+const Row = memo(function Row({ job: j, now, zone, full }: { job: Job; now: number; zone: string; full?: boolean }) {
   return (
     <tr>
-      <td><State>{j.phase.toUpperCase()}</State></td>
+      <td><State>{phaseText(j.phase)}</State></td>
       <td className="nw"><Link className="b" to="/why/job/$id" params={{ id: j.id }}>{j.id} {j.name}</Link>{full ? <span className="mut"> {j.tenant}{j.actor ? ', ' + j.actor : ''}</span> : null}</td>
       <td className="sec wide">
         {j.phase === 'active' && j.progress && j.progress.steps > 0
           ? <>step {count(j.progress.step)} of {count(j.progress.steps)}{j.progress.loss != null ? ', loss ' + Number(j.progress.loss.toPrecision(4)) : ''}</>
-          : <><Code>{j.reason?.code ?? ''}</Code> {sentence(j.reason, currency, zone)}</>}
+          : <Why reason={j.reason} />}
       </td>
       <td className="num">{j.phase === 'active' && j.width !== j.gpus ? `${j.width} of ${j.gpus}` : j.gpus}<span className="only-s">{j.gpus === 1 ? ' GPU' : ' GPUs'}</span></td>
       {full ? <><td className="num hide-s">{money(j.bid_micro_per_hour, 3)}</td><td className="nw sec hide-s">{when(j.submitted_ms, now, zone)}</td></> : null}

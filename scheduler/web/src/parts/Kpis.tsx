@@ -1,20 +1,28 @@
+import type { ReactNode } from 'react';
 import type { FleetRow, Money, MoneyPoint, Power, Status } from '../api/types';
-import { count, fixed, money, perKWh, share, signed, watts } from '../fmt/number';
+import { baseline, gainOf } from '../fmt/gain';
+import { count, digitsOfBooks, fixed, money, perKWh, share, signed, watts } from '../fmt/number';
 import { zonePath } from '../fmt/power';
 import { sum } from '../fmt/scope';
 import { ofDevices } from '../fmt/target';
 import { range, span } from '../fmt/time';
+import { devices as devicesText } from '../fmt/undo';
+import { HOUR } from '../fmt/view';
 import { type Earlier, hourBefore } from './MoneyCard';
 
-/** Kpis speak of the scope; the gap is of the whole plan and says so. */
-export function Kpis({ status: s, rows, scope, history, earlier, power }: {
-  status: Status; rows: FleetRow[]; scope: string; history: Money | undefined; earlier: Earlier | undefined; power: Power | undefined;
+const digitsOfRate = (micro: number) => (Math.abs(micro) < 1e9 ? 2 : 0);
+const lengthOf = (ms: number) => (ms < 2 * HOUR ? span(ms) : range(Math.round(ms / HOUR) * HOUR));
+
+/** Kpis lead with the result: the net, the gain and, in `children`, what needs a person. Only the whole cluster has a gain. */
+export function Kpis({ status: s, rows, scope, history, earlier, power, children }: {
+  status: Status; rows: FleetRow[]; scope: string; history: Money | undefined; earlier: Earlier | undefined; power: Power | undefined; children: ReactNode;
 }) {
   const devices = sum(rows);
   const grid = s.sites.reduce((a, x) => a + (!scope || x.name === scope ? x.grid_micro_per_hour : 0), 0); // the grid pays a site, not its devices
   const now = { ...devices, revenue: devices.revenue + grid, net: devices.net + grid };
   const per = `${s.currency}/h`;
-  const d = Math.max(Math.abs(now.revenue), Math.abs(now.net)) < 10e6 ? 3 : 1;
+  const largest = Math.max(Math.abs(now.revenue), Math.abs(now.net));
+  const d = largest < 1e6 ? 3 : digitsOfRate(largest);
   const actual = now.trainable ? Math.round((now.trains / now.trainable) * 1e6) : 0;
   const target = scope ? undefined : s.targets.find(ofDevices);
   const place = scope ? power?.zones.find((z) => zonePath(z) === scope) : undefined;
@@ -24,25 +32,23 @@ export function Kpis({ status: s, rows, scope, history, earlier, power }: {
   const tick = target && target.min_ppm >= 0 ? target.min_ppm : -1;
   const then = earlier && hourBefore(earlier, s.market_ms);
   const was = (of: (p: MoneyPoint) => number, show = (micro: number) => money(micro, d)) =>
-    (earlier ? <div className="s was">{range(earlier.shift)} before: {then ? show((of(then) * 3600e3) / then.millis) : 'not booked'}</div> : null);
+    (earlier ? <div className="s was">{range(earlier.shift)} before: {then ? show((of(then) * HOUR) / then.millis) : 'not booked'}</div> : null);
   return (
-    <section className="kpis" aria-label={`${scope || 'All sites'} now`}>
+    <section className="kpis lead" aria-label={`${scope || 'All sites'} now`}>
       <div className="kpi">
-        <div className="l">Net {s.sim ? <span className="mut">modelled</span> : null}</div>
+        <div className="l">Net earnings now {s.sim ? <span className="mut">simulated</span> : null}</div>
         <div className="v">{money(now.net, d)}<span className="u">{per}</span></div>
         {history ? <Spark history={history} /> : null}
-        <div className="s">{history?.points.length ? mean(history) : `${count(now.devices)} ${now.devices === 1 ? 'device' : 'devices'}`}</div>
-        {!scope && s.gain_micro_per_hour !== null ? (
-          <div className="s" title="Without Sluice, ASICs mine while it pays, GPUs run jobs or idle, and a quota is spent evenly over its days.">
-            {signed(s.gain_micro_per_hour, Math.abs(s.gain_micro_per_hour) < 10e6 ? 3 : 1)} gained by Sluice
-          </div>
-        ) : null}
+        <div className="s">{history?.points.length ? <Booked history={history} currency={s.currency} /> : devicesText(now.devices)}</div>
+        <div className="s mut">Revenue less the cost of power.</div>
         {was((p) => p.revenue - p.energy)}
       </div>
+      <GainTile status={s} history={scope ? undefined : history} whole={!scope} digits={d} />
+      {children}
       <div className="kpi">
         <div className="l">Revenue</div>
         <div className="v">{money(now.revenue, d)}<span className="u">{per}</span></div>
-        <div className="s">mining {money(now.mining, d)} · AI {money(now.training, d)}{grid ? ` · grid ${money(grid, d)}` : ''}</div>
+        <div className="s">mining {money(now.mining, d)} · AI jobs {money(now.training, d)}{grid ? ` · grid ${money(grid, d)}` : ''}</div>
         {was((p) => p.revenue)}
       </div>
       <div className="kpi">
@@ -52,13 +58,17 @@ export function Kpis({ status: s, rows, scope, history, earlier, power }: {
         {was((p) => -p.energy)}
       </div>
       <div className="kpi">
-        <div className="l">AI share <span className="mut">of GPUs</span></div>
+        <div className="l">AI share</div>
         <div className="v">{now.trainable ? fixed(actual, 1e4, 1) : '–'}{now.trainable ? <span className="u">%</span> : null}</div>
-        <div className="meter" role="img" aria-label={tick >= 0 ? `${share(actual)} actual, at least ${share(tick)} wanted` : `${share(actual)} actual`}>
-          <i style={{ width: `${actual / 1e4}%`, background: 'var(--u-train)' }} />
-          {tick >= 0 ? <em style={{ left: `calc(${tick / 1e4}% - 1px)` }} /> : null}
-        </div>
-        <div className="s" title={`Of the GPUs that a job can be given now: not of those that are broken, silent, or parked by a person.${target ? ` ${target.name} ${target.text}.` : ''}`}>{count(now.trains)} of {count(now.trainable)} that can train{target ? ` · ${bounds(target.min_ppm, target.max_ppm)}` : ''}</div>
+        {now.trainable ? (
+          <>
+            <div className="meter" role="img" aria-label={tick >= 0 ? `${share(actual)} actual, at least ${share(tick)} wanted` : `${share(actual)} actual`}>
+              <i style={{ width: `${actual / 1e4}%`, background: 'var(--u-train)' }} />
+              {tick >= 0 ? <em style={{ left: `calc(${tick / 1e4}% - 1px)` }} /> : null}
+            </div>
+            <div className="s" title="GPUs that are broken, silent or parked by a person do not count.">{count(now.trains)} of {count(now.trainable)} GPUs run jobs{target ? ` · ${bounds(target.min_ppm, target.max_ppm)}` : ''}</div>
+          </>
+        ) : <div className="s">no GPU can take a job</div>}
       </div>
       <div className="kpi">
         <div className="l">Power at the meter</div>
@@ -71,12 +81,20 @@ export function Kpis({ status: s, rows, scope, history, earlier, power }: {
         ) : <div className="s">no cap of its own</div>}
         {was((p) => p.wh, (wh) => watts(wh).join('\u00a0'))}
       </div>
-      <div className="kpi">
-        <div className="l">Gap, proven {scope ? <span className="mut">whole plan</span> : null}</div>
-        <div className="v">{s.plan.id ? <>{fixed(s.plan.gap_ppm, 1e4, 2)}<span className="u">%</span></> : '–'}</div>
-        <div className="s">{s.plan.gap_micro_per_hour > 0 ? `at most ${money(s.plan.gap_micro_per_hour, s.plan.gap_micro_per_hour < 1e5 ? 4 : 2)} ${per} more` : s.plan.id ? 'no better plan exists' : 'no plan yet'}</div>
-      </div>
     </section>
+  );
+}
+
+function GainTile({ status: s, history, whole, digits }: { status: Status; history: Money | undefined; whole: boolean; digits: number }) {
+  const rate = s.gain_micro_per_hour;
+  const gain = history && gainOf(history.points);
+  return (
+    <div className="kpi">
+      <div className="l">Gain over the hall without Sluice {whole ? null : <span className="mut">all sites</span>}</div>
+      <div className={rate !== null && rate > 0 ? 'v gain' : 'v'}>{rate === null ? '–' : <>{signed(rate, digits)}<span className="u">{s.currency}/h</span></>}</div>
+      {gain ? <div className="s"><b>{signed(gain.micro, digitsOfBooks(gain.micro))} {s.currency}</b> in {lengthOf(gain.comparedMs)}{gain.percent && ` (${gain.percent})`}</div> : null}
+      <div className="s mut">{rate === null ? 'The gain appears after the first decision of a fully upgraded cluster.' : baseline}</div>
+    </div>
   );
 }
 
@@ -92,11 +110,9 @@ function prices(s: Status, rows: FleetRow[]): string {
   return lo === hi ? perKWh(lo, s.currency) : `${money(lo, 3)} to ${perKWh(hi, s.currency)}`;
 }
 
-function mean(h: Money): string {
-  const ms = h.points.reduce((a, p) => a + p.millis, 0);
-  if (!ms) return 'nothing booked yet';
-  const m = (h.totals.net * 3600e3) / ms;
-  return `${ms < 2 * 3600e3 ? span(ms) : range(Math.round(ms / 3600e3) * 3600e3)} mean: ${money(m, Math.abs(m) < 10e6 ? 3 : 1)}`;
+function Booked({ history: { points, totals }, currency }: { history: Money; currency: string }) {
+  const ms = points.reduce((a, p) => a + p.millis, 0);
+  return ms ? <><b>{money(totals.net, digitsOfBooks(totals.net))} {currency}</b> in {lengthOf(ms)}</> : 'nothing booked yet';
 }
 
 function Spark({ history }: { history: Money }) {

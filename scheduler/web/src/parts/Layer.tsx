@@ -1,6 +1,6 @@
-import { type ComponentProps, type ReactNode, useEffect, useId, useState } from 'react';
+import { type ComponentProps, type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { Button, type ButtonProps, Modal } from '@mantine/core';
-import { Link, useSearch } from '@tanstack/react-router';
+import { Link, useRouter, useSearch } from '@tanstack/react-router';
 import { type Done, tell, useAct, useDone } from '../api/done';
 import { type LayerName, layers, useLayer } from './address';
 import { Fail } from './bits';
@@ -51,7 +51,7 @@ export function Ask({ title, verb, final, barred = '', act, after, children }: {
         {final ? <p className="failure">This cannot be undone.</p> : null}
         {action.error ? <Fail error={action.error} /> : null}
         <div className="actions">
-          <Button onClick={close}>Leave it</Button>
+          <Button onClick={close}>Close</Button>
           <Act type="submit" variant="filled" danger={final} barred={barred} loading={action.pending}>{verb}</Act>
         </div>
       </form>
@@ -59,17 +59,29 @@ export function Ask({ title, verb, final, barred = '', act, after, children }: {
   );
 }
 
-/** Result shows the sentence of the last action until the person dismisses it or acts again. */
+/** A note leaves after so many milliseconds, unless the person points at it or works in it. */
+const noteLife = 20e3;
+
+/** Result shows the sentence of the last action. The next page or dialog takes it away, so that it never competes with the next action. */
 export function Result() {
   const last = useDone();
+  const { history } = useRouter();
+  useEffect(() => history.subscribe(({ action }) => { if (action.type === 'PUSH') tell(undefined); }), [history]);
   return <aside className="result" aria-label="Last action" aria-live="polite">{last ? <Sentence key={last.n} done={last.done} /> : null}</aside>;
 }
 
 function Sentence({ done }: { done: Done }) {
   const undo = useAct((run: () => Promise<Done>) => run());
   const back = done.undo;
+  const card = useRef<HTMLDivElement>(null);
+  const busy = undo.pending || undo.error !== null;
+  useEffect(() => {
+    if (busy) return;
+    const timer = setInterval(() => { if (!card.current?.matches(':hover, :focus-within')) tell(undefined); }, noteLife);
+    return () => clearInterval(timer);
+  }, [busy]);
   return (
-    <div className="card">
+    <div className="card" ref={card}>
       <p>{done.text}</p>
       {done.job ? <Link className="lnk b nw" to="/why/job/$id" params={{ id: done.job }}>Open the job</Link> : null}
       {back ? <Button loading={undo.pending} onClick={() => undo.run(back)}>Undo</Button> : null}

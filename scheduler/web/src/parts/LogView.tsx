@@ -1,15 +1,20 @@
 import { memo, startTransition, useDeferredValue, useEffect, useMemo, useRef, useState } from 'react';
 import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
-import { followLog, wholeLog } from '../api/log';
-import { type Line, marked, Terminal } from '../fmt/ansi';
+import { followLog, pollLogs, unreadable, wholeLog } from '../api/log';
+import type { Attempt } from '../api/types';
+import { type Line, marked } from '../fmt/ansi';
 import { save } from '../fmt/csv';
+import { MergedLog, nodesOf } from '../fmt/logs';
 import { bytes, count } from '../fmt/number';
 import { Fail } from './bits';
 import { Loading } from './known';
 
-/** useLog follows what an attempt writes, drawn once a frame at most. */
-function useLog(id: string, attempt: number) {
+/** useLog follows what some nodes of an attempt write, drawn once a frame at most. An empty name stands for the attempt's first node. */
+function useLog(id: string, attempt: number, nodes: string[], over: boolean) {
+  const names = nodes.join(' ');
+  const isOver = useRef(over);
+  useEffect(() => { isOver.current = over; });
   const [lines, setLines] = useState<Line[]>([]);
   const [size, setSize] = useState(0);
   const [error, setError] = useState<unknown>(null);
@@ -17,13 +22,13 @@ function useLog(id: string, attempt: number) {
   const [read, setRead] = useState(false); // it was read to its end, and is empty
   useEffect(() => {
     const stop = new AbortController();
-    const decoder = new TextDecoder();
-    const terminal = new Terminal();
+    const [first, ...others] = names.split(' ');
+    const log = new MergedLog();
     let end = 0;
     let frame = 0;
     const draw = () => {
       frame = 0;
-      const lines = terminal.lines();
+      const lines = log.lines();
       startTransition(() => { // thousands of lines are drawn in pieces
         setLines(lines);
         setSize(end);
@@ -34,16 +39,19 @@ function useLog(id: string, attempt: number) {
     setError(null);
     setEnded(false);
     setRead(false);
-    followLog(id, attempt, stop.signal, (piece, offset) => {
-      terminal.write(decoder.decode(piece, { stream: true }));
-      end = offset + piece.length;
+    const take = (node: string, piece: Uint8Array) => {
+      log.write(node, piece);
+      end += piece.length;
       frame ||= requestAnimationFrame(draw);
-    }, setError, () => setRead(end === 0)).then(() => { setError(null); setEnded(true); }, (err) => { if (!stop.signal.aborted) setError(err); });
+    };
+    const followed = followLog(id, { attempt, node: first }, stop.signal, (piece) => take('', piece), setError, () => setRead(end === 0));
+    const polled = pollLogs(id, attempt, others, stop.signal, () => isOver.current, take, (node, err) => take(node, new TextEncoder().encode(unreadable(err))));
+    Promise.all([followed, polled]).then(() => { if (!stop.signal.aborted) { setError(null); setEnded(true); } }, (err) => { if (!stop.signal.aborted) setError(err); });
     return () => {
       stop.abort();
       cancelAnimationFrame(frame);
     };
-  }, [id, attempt]);
+  }, [id, attempt, names]);
   return { lines, size, error, ended, read };
 }
 
@@ -57,21 +65,21 @@ const Row = memo(function Row({ line, find, on }: { line: Line; find: string; on
 
 const drawn = 2000; // lines; the others are in the file
 
-/** LogView shows what a job writes. The newest end stays in view unless the reader scrolled away. */
-export function LogView({ id, attempts }: { id: string; attempts: number[] }) {
-  const newest = attempts[attempts.length - 1];
+/** LogView shows what all nodes of a job write, as `sluice job logs` does. The newest end stays in view unless the reader scrolled away. */
+export function LogView({ id, attempts }: { id: string; attempts: Attempt[] }) {
   const [chosen, choose] = useState(0); // 0: the newest, also when another begins
-  const attempt = chosen || newest;
-  const log = useLog(id, attempt);
+  const { number: attempt, devices, started_ms, ended_ms } = attempts.find((a) => a.number === chosen) ?? attempts[attempts.length - 1];
+  const nodes = started_ms ? nodesOf(devices) : [];
+  const [chosenNode, chooseNode] = useState('');
+  const node = nodes.includes(chosenNode) ? chosenNode : '';
+  const read = !node ? ['', ...nodes.slice(1)] : [node === nodes[0] ? '' : node];
+  const log = useLog(id, attempt, read, ended_ms > 0);
   const [text, setText] = useState('');
   const find = useDeferredValue(text);
   const [at, setAt] = useState(0);
   const box = useRef<HTMLPreElement>(null);
   const stuck = useRef(true);
-  const shown = useMemo(() => {
-    const last = log.lines[log.lines.length - 1];
-    return (last?.text === '' ? log.lines.slice(0, -1) : log.lines).slice(-drawn); // the line that is yet to begin is none
-  }, [log.lines]);
+  const shown = useMemo(() => log.lines.slice(-drawn), [log.lines]);
   const hits = useMemo(() => (find ? shown.filter((l) => l.text.toLowerCase().includes(find.toLowerCase())).map((l) => l.n) : []), [shown, find]);
   const hit = hits.length ? hits[Math.min(at, hits.length - 1)] : 0;
   useEffect(() => {
@@ -84,7 +92,7 @@ export function LogView({ id, attempts }: { id: string; attempts: number[] }) {
     if (row) box.current.scrollTop = row.offsetTop - box.current.clientHeight / 2;
   }, [hit]);
   const go = (by: number) => hits.length && setAt((Math.min(at, hits.length - 1) + by + hits.length) % hits.length);
-  const load = useMutation({ mutationFn: () => wholeLog(id, attempt), onSuccess: (blob) => save(`job-${id}-attempt-${attempt}.log`, blob) });
+  const load = useMutation({ mutationFn: () => wholeLog(id, attempt, read), onSuccess: (blob) => save(`job-${id}-attempt-${attempt}${node && `-${node}`}.log`, blob) });
   const empty = shown.length === 0;
   return (
     <section className="card" aria-label="Log">
@@ -93,8 +101,9 @@ export function LogView({ id, attempts }: { id: string; attempts: number[] }) {
         <span className="mut sm">{log.size ? bytes(log.size) : ''}{log.ended ? ', ended' : ''}</span>
         {attempts.length > 1 ? (
           <NativeSelect size="xs" aria-label="Attempt" value={String(chosen)} onChange={(e) => choose(Number(e.currentTarget.value))}
-            data={[{ value: '0', label: 'newest attempt' }, ...[...attempts].reverse().map((n) => ({ value: String(n), label: `attempt ${n}` }))]} />
+            data={[{ value: '0', label: 'newest attempt' }, ...[...attempts].reverse().map(({ number: n }) => ({ value: String(n), label: `attempt ${n}` }))]} />
         ) : null}
+        {nodes.length > 1 ? <NativeSelect size="xs" aria-label="Node" value={node} onChange={(e) => chooseNode(e.currentTarget.value)} data={[{ value: '', label: `all ${nodes.length} nodes` }, ...nodes]} /> : null}
         <span className="grow" />
         <form className="find" role="search" onSubmit={(e) => { e.preventDefault(); go(1); }}>
           <TextInput size="xs" aria-label="Find in the log" placeholder="find" value={text} onChange={(e) => { setText(e.currentTarget.value); setAt(0); }} autoComplete="off" spellCheck={false} />
@@ -109,7 +118,7 @@ export function LogView({ id, attempts }: { id: string; attempts: number[] }) {
           {shown.map((l) => <Row key={l.n} line={l} find={l.text.length > 0 ? find : ''} on={l.n === hit} />)}
         </pre>
       )}
-      <div className="rec">{(shown[0]?.n ?? 1) > 1 ? <span>lines before {count(shown[0].n)} are in the file</span> : null}<span className="grow" /><code>sluice job logs {id} -f</code></div>
+      <div className="rec">{(shown[0]?.n ?? 1) > 1 ? <span>lines before {count(shown[0].n)} are in the file</span> : null}<span className="grow" /><code>sluice job logs {id}{node && ` --node ${node}`} -f</code></div>
     </section>
   );
 }

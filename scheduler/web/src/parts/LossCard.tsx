@@ -16,7 +16,7 @@ export function LossCard({ id, curve }: { id: string; curve: Curve }) {
   const says = useMemo(() => verdict(curve), [curve]);
   if (!says) return null;
   return (
-    <Card title="Loss" sub="pale: each step; bold: running mean; marks: checkpoints; drag to zoom" asks="job" command={`sluice job logs ${id} --progress`} file={`sluice-job-${id}-loss`} grid={() => ({ head: ['step', 'loss'], rows: curve.points.map((p) => [p.step, p.loss]) })}>
+    <Card title="Training loss" sub="pale: each step; bold: running mean; marks: checkpoints; drag to zoom" asks="job" command={`sluice job logs ${id} --progress`} file={`sluice-job-${id}-loss`} grid={() => ({ head: ['step', 'loss'], rows: curve.points.map((p) => [p.step, p.loss]) })}>
       <p className="verdict">{says}</p>
       <LossChart curve={curve} label={says} />
     </Card>

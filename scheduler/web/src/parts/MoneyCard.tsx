@@ -2,6 +2,7 @@ import { useCallback, useMemo } from 'react';
 import type { CoinAmount, Money, MoneyPoint, Status } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
+import { gainOf, isPartial } from '../fmt/gain';
 import { fixed, money, signed } from '../fmt/number';
 import { clock, range, stamp } from '../fmt/time';
 import type { Zoom } from './address';
@@ -63,8 +64,8 @@ export function MoneyCard({ place, history, earlier, error, status, zone, zoom }
   const t = history?.totals;
   const booked = points.reduce((a, p) => a + p.millis, 0);
   const whole = t && Math.abs(t.net) >= 100e6 ? 0 : 2;
-  const part = t && t.compared_ms < 0.99 * booked ? ` in ${range(t.compared_ms)}` : '';
-  const gain = t && t.compared_ms > 0 ? `; gain ${signed(t.gain_micro, 2)}${part}` : '';
+  const gained = gainOf(points);
+  const gain = gained ? `; ${signed(gained.micro, 2)} against the hall without Sluice${isPartial(gained) ? ` in ${range(gained.comparedMs)}` : ''}` : '';
   const grid = (): Grid => ({
     head: [`from (${zone})`, 'booked min', `revenue ${status.currency}`, 'mining', 'training', `energy ${status.currency}`, `demand charges ${status.currency}`, `net ${status.currency}`, 'all mining', 'all parked', 'unpriced kWh', 'unpriced device-hours', 'kWh', 'estimated kWh', `gain ${status.currency}`],
     rows: points.map((p) => [
@@ -75,14 +76,14 @@ export function MoneyCard({ place, history, earlier, error, status, zone, zoom }
   });
   return (
     <Card title="Money per hour" sub={t && points.length ? `${place || 'whole cluster'}, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}${gain}` : place || 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks={place ? 'books' : 'money'}>
-      {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">{place ? 'The books have no finished hour in this time.' : 'The accounts have nothing for this time.'}</p> : (
+      {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">{place ? 'The books have no finished hour in this time.' : 'The books have nothing for this time.'}</p> : (
         <>
           <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}${place ? '' : ', against the hall without Sluice'}`} height={170} digits={digits}
             label={`Net per market hour, ${rate(last, last.net)} ${per} in the latest${rules(last)}.`}
             read={(i) => `${span(points[i])}: net ${rate(points[i], points[i].net)} ${per}${rules(points[i])}`} />
           <LineChart xs={xs} series={flows} to={end} zone={zone} zoom={zoom} unit={`revenue and power cost, ${per}`} height={120} digits={digits}
             label={`Revenue and power cost per market hour, ${rate(last, last.revenue)} and ${rate(last, -powerCost(last))} ${per} in the latest.`}
-            read={(i) => `${span(points[i])}: revenue ${rate(points[i], points[i].revenue)} (AI ${rate(points[i], points[i].training_revenue)}), power cost ${rate(points[i], -powerCost(points[i]))} ${per}`} />
+            read={(i) => `${span(points[i])}: revenue ${rate(points[i], points[i].revenue)} (AI jobs ${rate(points[i], points[i].training_revenue)}), power cost ${rate(points[i], -powerCost(points[i]))} ${per}`} />
         </>
       )}
     </Card>

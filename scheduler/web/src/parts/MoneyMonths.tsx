@@ -32,7 +32,7 @@ function CloseMonth({ month: m, currency }: { month: Month; currency: string }) 
   );
 }
 
-const accounts = { mining: 'Mining revenue', training: 'Compute revenue', grid: 'Grid revenue', energy: 'Electricity', peaks: 'Demand charges', clearing: 'Clearing' };
+const accounts = { mining: 'Mining revenue', training: 'Revenue of AI jobs', grid: 'Grid revenue', energy: 'Electricity', peaks: 'Demand charges', clearing: 'Clearing' };
 const remembered = 'sluice.datev';
 
 function datevFields(): Record<string, string> {

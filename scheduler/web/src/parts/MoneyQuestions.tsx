@@ -48,7 +48,7 @@ export function CostAlarms() {
   const alarms = (useIncidents().data?.incidents ?? []).filter((i) => i.code === 'COST_UNUSUAL' || i.code === 'BUDGET_LOW');
   if (!alarms.length) return null;
   return (
-    <Card title="Needs a look" tools={<Link to="/incidents">Incidents</Link>}>
+    <Card title="Needs a person" tools={<Link to="/incidents">Incidents</Link>}>
       {alarms.map((i) => <p key={i.key} className="note">{i.text}. <span className="mut">Next: {i.next}.</span></p>)}
     </Card>
   );

@@ -1,35 +1,38 @@
 import { Link } from '@tanstack/react-router';
+import { useProposals } from '../api/queries';
 import type { Incident } from '../api/types';
-import { word } from '../fmt/incident';
-import { money } from '../fmt/number';
-import { span } from '../fmt/time';
-import { Card, Code, State } from './bits';
+import { sorts, total, word } from '../fmt/incident';
+import { cents, count } from '../fmt/number';
+import { State } from './bits';
 import { IncidentWhat } from './IncidentWhat';
-import { Loading, Well } from './known';
+import { useOld, Well } from './known';
 
-/** Needs lists the devices and nodes that are not well, the worst first. */
-export function Needs({ list, now, currency }: { list: Incident[] | undefined; now: number; currency: string }) {
-  const ill = (list ?? []).filter((i) => i.node && !i.document);
+const shownKinds = 3;
+
+/** Needs is the tile that says what needs a person: the worst incident of each kind, and changes that wait for approval. */
+export function Needs({ list, elsewhere, currency }: { list: Incident[] | undefined; elsewhere: number; currency: string }) {
+  const old = useOld('incidents');
+  const approvals = useProposals().data?.proposals.filter((p) => p.may_approve).length ?? 0;
+  const kinds = sorts(list ?? []);
+  const { cost } = total(list ?? []);
   return (
-    <Card title="Needs a look" sub="worst first" badge={ill.length ? <span className="badge bad">{ill.length}</span> : null} id="health" asks="incidents" command="sluice incident list" tools={<Link className="lnk sm" to="/incidents">All incidents</Link>}>
-      {!list ? <Loading /> : ill.length === 0 ? <p className="note"><Well asks="incidents" last="no faulty device or node">No device or node has a fault.</Well></p> : (
-        <div className="scroll">
-          <table className="rows">
-            <thead><tr><th>State</th><th>Subject</th><th>Why</th><th className="num">Costs {currency}/h</th><th className="num">For</th></tr></thead>
-            <tbody>
-              {ill.slice(0, 50).map((i) => (
-                <tr key={i.key}>
-                  <td><State>{word(i.kind)}</State></td>
-                  <td className="nw"><IncidentWhat of={i} />{i.owner ? <div className="sm mut">{i.owner} has it</div> : null}</td>
-                  <td className="sec wide"><Code>{i.code}</Code> {i.text}</td>
-                  <td className="num">{i.cost_micro_per_hour < 0 ? 'not known' : money(i.cost_micro_per_hour, 2)}<span className="only-s"> {i.cost_micro_per_hour < 0 ? '' : currency + '/h'}</span></td>
-                  <td className="num sec hide-s">{i.since_ms ? span(now - i.since_ms) : 'a moment'}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
-    </Card>
+    <div className="kpi needs" role="group" aria-label="Needs a person">
+      <div className="l">Needs a person</div>
+      {!list || (old && !list.length) ? <div className="v">–</div>
+        : list.length ? <div className={list[0].severity === 'critical' ? 'v grave' : 'v'}><Link to="/incidents">{count(list.length)} {list.length === 1 ? 'incident' : 'incidents'}</Link>{cost ? <span className="u">{cents(cost)} {currency}/h lost</span> : null}</div>
+        : <div className="v">{approvals ? <Link to="/changes">{count(approvals)} {approvals === 1 ? 'approval' : 'approvals'}</Link> : 'Nothing'}</div>}
+      <ul className="s" aria-live="polite">
+        {!list ? <li>{old ? 'The incidents are not known.' : 'Asking the server…'}</li> : null}
+        {list?.length === 0 ? <li><Well asks="incidents" last={elsewhere ? 'no incident here' : 'no incident'}>{elsewhere ? 'This place has no incident.' : 'Nothing is broken. Every node answers, and every cap and target is met.'}</Well></li> : null}
+        {kinds.slice(0, shownKinds).map(({ kind, first, count: n }) => (
+          <li key={kind} className={kinds.length > 1 ? 'brief' : undefined} title={first.text}>
+            <State>{word(kind)}</State> <IncidentWhat of={first} />{n > 1 ? <> <Link className="lnk" to="/incidents" search={{ kind }}>and {n - 1} more</Link></> : null} {first.text}
+          </li>
+        ))}
+        {kinds.length > shownKinds ? <li>Also: {kinds.slice(shownKinds).map((k) => word(k.kind)).join(', ')}.</li> : null}
+        {elsewhere ? <li><Link className="lnk" to="/incidents" search={{ scope: undefined }}>Other places have {count(elsewhere)}.</Link></li> : null}
+        {approvals ? <li><Link className="lnk" to="/changes">{count(approvals)} {approvals === 1 ? 'change waits' : 'changes wait'} for your approval.</Link></li> : null}
+      </ul>
+    </div>
   );
 }

@@ -7,11 +7,10 @@ import { api } from '../api/client';
 import type { Job, JobPrice, Status } from '../api/types';
 import { displaced } from '../fmt/ahead';
 import { amount, perGpuHour, rate } from '../fmt/number';
-import { sentence } from '../fmt/reason';
 import { span, when } from '../fmt/time';
 import { devices } from '../fmt/undo';
 import { zoneOf } from '../fmt/zone';
-import { Code, Fail } from './bits';
+import { Fail, Why } from './bits';
 
 const terms: Record<string, string> = { first: 'at the earliest start', cheapest: 'in the cheapest hours', pausing: 'with pauses in dear hours', reserved: 'for its reserved window' };
 
@@ -33,7 +32,7 @@ export function Quote({ text, status }: { text: string; status: Status }) {
     <section className="quote" aria-label="Before you submit" aria-live="polite" aria-busy={stale}>
       {stale ? <p className="sec">Asking the server…</p> : check.error ? <Fail error={check.error} /> : !check.data ? <p className="sec">{empty ? 'No device has joined yet, so no job can run.' : '“Check” tells whether the job would start now, and its cost.'}</p> : (
         <>
-          <Start job={check.data.job} currency={status.currency} zone={zone} />
+          <Start job={check.data.job} zone={zone} />
           <Cost job={check.data.job} price={price.data} limited={limited} currency={status.currency} zone={zone} />
           {price.error ? <p className="sec">The total is not known: {price.error.message}.</p> : null}
           {check.data.warnings.map((w) => <p key={w}><span className="badge warn">note</span> {w}</p>)}
@@ -45,12 +44,12 @@ export function Quote({ text, status }: { text: string; status: Status }) {
   );
 }
 
-function Start({ job: j, currency, zone }: { job: Job; currency: string; zone: string }) {
+function Start({ job: j, zone }: { job: Job; zone: string }) {
   const seats = j.attempts[0]?.devices ?? [];
   if (seats.length) return <p><b>The job would start now</b> on {devices(seats.length)}, given {j.expected_by}.</p>;
   return (
     <p>
-      <b>The job would wait.</b> <Code>{j.reason.code}</Code> {sentence(j.reason, currency, zone)}.{' '}
+      <b>The job would wait.</b> <Why reason={j.reason} />{' '}
       {j.expected_start_ms ? `It would start by ${when(j.expected_start_ms, j.submitted_ms, zone)}, given ${j.expected_by}.` : 'Its start is not known.'}
     </p>
   );

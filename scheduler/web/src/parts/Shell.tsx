@@ -8,10 +8,10 @@ import { useLive, type Link as LiveLink } from '../api/live';
 import { client, useCaller, useIncidents, useProbe, useProvider } from '../api/queries';
 import { setToken, token } from '../api/token';
 import type { Status } from '../api/types';
-import { share } from '../fmt/number';
 import { span } from '../fmt/time';
 import { Patterns } from '../theme/fills';
 import { Fail, usePhone } from './bits';
+import { Calls } from './Calls';
 import { Find } from './Find';
 import { Loading, Silence } from './known';
 import { Result } from './Layer';
@@ -70,7 +70,7 @@ export function Shell() {
         <Theme />
       </header>
       {silentSince && status.data ? <Silence since={silentSince} /> : null}
-      {status.data && !refused && !tenants.length ? <ViewBar page={route} /> : null}
+      {status.data && !refused && !tenants.length ? <><Calls status={status.data} /><ViewBar page={route} /></> : null}
       <main key={status.data ? 'known' : 'asking'} id="main" className="page" tabIndex={-1}>
         {refused ? <SignIn error={status.error!} /> : status.isError && !status.data ? <div className="main"><Fail error={status.error} /></div> : !open(pathname) ? <Navigate to="/jobs" replace /> : status.data && open(drawn) ? <Outlet /> : <Loading />}
       </main>
@@ -107,13 +107,11 @@ function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
   const word = late(s, link);
   const oldest = s.quotes.length ? Math.max(...s.quotes.map((q) => q.age_ms)) : -1;
   return (
-    <span className="fresh" title={`standing plan ${s.plan.id}, stage ${s.plan.stage}, bound proven; ${link === 'live' ? 'live' : 'asks every 2 s'}`}>
+    <span className="fresh" title={link === 'live' ? 'The page is live' : 'The page asks every 2 s'}>
       <span className={'dot' + (word ? ' late' : '')} aria-hidden="true" />
       {word ? <span className="late-word" role="status">{word}</span> : null}
-      {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">sim</span> : null}
-      <span>{s.plan.id ? `plan ${s.plan.id}` : 'no plan yet'}</span>
+      {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">simulated</span> : null}
       {link === 'lost' ? null : <span>{oldest < 0 ? 'no prices' : `prices ${span(oldest)} old`}</span>}
-      {s.plan.id ? <span>gap {share(s.plan.gap_ppm, 2)} proven</span> : null}
     </span>
   );
 }

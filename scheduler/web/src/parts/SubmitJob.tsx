@@ -1,7 +1,7 @@
 import { useRef, useState } from 'react';
 import { Textarea } from '@mantine/core';
 import { api } from '../api/client';
-import { type Done, useAct } from '../api/done';
+import { useAct } from '../api/done';
 import { useCaller } from '../api/queries';
 import type { Status } from '../api/types';
 import { barred } from '../fmt/rights';
@@ -25,8 +25,6 @@ checkpoint:
 value: {bid: 0.30 ${currency}/GPU-h}
 `;
 
-export const cancel = (id: string): Promise<Done> => api.cancel(id).then((j) => ({ text: `You cancelled job ${j.id} ${j.name}.` }));
-
 /** SubmitJob is a document to change, check and submit. */
 export function SubmitJob({ first, status, title, sub, onDone }: { first: string; status: Status; title: string; sub: string; onDone?: () => void }) {
   const [text, set] = useState(first);
@@ -37,8 +35,7 @@ export function SubmitJob({ first, status, title, sub, onDone }: { first: string
     if (request.current.text !== text) request.current = { text, id: Array.from(crypto.getRandomValues(new Uint8Array(8)), (b) => b.toString(16).padStart(2, '0')).join('') };
     const { id, job, jobs } = await api.submit(text, request.current.id);
     if (jobs > 1) return { text: `You submitted ${jobs} jobs, from job ${id} on.`, job: id };
-    const undo = () => { request.current = { text: '', id: '' }; return cancel(id); };
-    return { text: `You submitted job ${id} ${job.name}. Undo cancels it.`, job: id, undo };
+    return { text: `You submitted job ${id} ${job.name}.`, job: id }; // Cancelling is final, so it is no undo.
   }, onDone);
   return (
     <section className="card" aria-label={title}>

@@ -2,66 +2,69 @@ import { useEffect, useState } from 'react';
 import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { useEdit } from '../api/edit';
 import type { PolicyPlan } from '../api/types';
-import { documentOf, type Draft, replaced } from '../fmt/draft';
+import { blank, documentOf, type Draft, freeName, rising } from '../fmt/draft';
 import { commandOf, type Edit } from '../fmt/undo';
+import { DAY } from '../fmt/view';
 import { Command, Fail } from './bits';
 import { Act } from './Layer';
 import { Preview } from './Preview';
 
-const labels: Record<string, string> = { owned: 'all that are able', active: 'those at work' };
+const labels: Record<string, string> = { owned: 'all healthy GPUs', active: 'busy GPUs', training: 'AI jobs', 1: '1, which wins' };
 
 /**
  * TargetForm edits one target in place of its YAML, and shows what the change would
  * do, the document that it stands for and the command that does the same.
  */
-export function TargetForm({ start, stored, taken, onOpen, sites, uses, currency, barred, onPlan, onDone }: {
-  start: Draft; stored: string; taken: string[]; onOpen: (name: string) => void; sites: string[]; uses: string[]; currency: string; barred: string; onPlan: (p: PolicyPlan | undefined) => void; onDone: (name: string) => void;
+export function TargetForm({ start, stored, taken, today, onOpen, sites, uses, currency, barred, onPlan, onDone }: {
+  start: Draft; stored: string; taken: string[]; today: string; onOpen: (name: string) => void; sites: string[]; uses: string[]; currency: string; barred: string; onPlan: (p: PolicyPlan | undefined) => void; onDone: (name: string) => void;
 }) {
   const [d, setDraft] = useState(start);
   const [comment, setComment] = useState('');
   const [remove, setRemove] = useState(false);
-  const text = documentOf(d);
+  const [by, setBy] = useState('');
+  const [renamed, setRenamed] = useState(stored !== ''); // Until then the name follows the use.
+  const text = documentOf(by && !d.path.length ? rising(d, today, by) : d);
+  const hasOptions = (['site', 'measure', 'of', 'max', 'from', 'until'] as const).some((key) => start[key] !== blank[key]) || !['', '3'].includes(start.tier);
   const changed = remove || !stored || text !== documentOf(start);
   const file = (d.name.trim().replace(/[^A-Za-z0-9-]+/g, '-') || 'target') + '.yaml';
   const change: Edit = remove ? { document: '', file, delete: [`Target/${start.name}`] } : { document: text, file, delete: [] };
-  const apply = useEdit(changed ? JSON.stringify(change) : undefined, () => change, ({ key }) => onDone(remove || !key ? '' : d.name.trim()));
+  const apply = useEdit(changed ? JSON.stringify(change) : undefined, () => change, ({ key }) => onDone(remove || !key ? '' : d.name.trim()), { opened: stored && `Target/${start.name}` });
   const set = (part: Partial<Draft>) => { setDraft({ ...d, ...part }); apply.reset(); };
   const { plan } = apply.preview;
-  // The plan also knows of a target that somebody has set a moment ago.
-  const exists = !stored && !apply.pending && (taken.includes(d.name.trim()) || replaced(apply.plan?.changes ?? [], '').length > 0);
+  const exists = apply.replaces.at(0)?.name;
   useEffect(() => onPlan(plan), [plan, onPlan]);
   const select = (label: string, value: string, data: string[], pick: (v: string) => void, none = '') => (
     <NativeSelect size="xs" label={label} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} data={[...(none ? [{ value: '', label: none }] : []), ...[...new Set([...data, value])].filter((v) => v).map((v) => ({ value: v, label: labels[v] ?? v }))]} />
   );
-  const field = (label: string, value: string, pick: (v: string) => void, type = 'text') => (
-    <TextInput size="xs" label={label} type={type} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} autoComplete="off" />
+  const field = (label: string, value: string, pick: (v: string) => void, type = 'text', autoFocus = false) => (
+    <TextInput size="xs" autoFocus={autoFocus} onFocus={(e) => { if (autoFocus) e.currentTarget.select(); }} label={label} type={type} value={value} disabled={remove} onChange={(e) => pick(e.currentTarget.value)} autoComplete="off" />
   );
   const at = (i: number, part: Partial<Draft['path'][number]>) => set({ path: d.path.map((p, n) => (n === i ? { ...p, ...part } : p)) });
   const next = () => {
-    const last = d.path[d.path.length - 1];
-    const from = last ? Date.parse(last.date) : Date.now();
-    set({ path: [...d.path, { date: new Date((Number.isFinite(from) ? from : Date.now()) + (last ? 90 : 0) * 86400e3).toISOString().slice(0, 10), min: last?.min || d.min || '20' }] });
+    const last = d.path.at(-1);
+    const date = new Date((Date.parse(last?.date ?? '') || Date.parse(today)) + 90 * DAY).toISOString().slice(0, 10);
+    set(last ? { path: [...d.path, { date, min: last.min }] } : rising({ ...d, min: d.min || '20' }, today, by || date));
+    setBy('');
   };
   return (
     <div className="stackv">
       <section className="card" aria-label="Edit">
         <header>
           <h2>{stored ? 'Change ' + start.name : 'New target'}</h2>{changed ? <span className="badge warn">draft</span> : null}<span className="grow" />
-          {changed && stored ? <Button onClick={() => { setDraft(start); setRemove(false); apply.reset(); }}>Discard</Button> : null}
+          {changed && stored ? <Button onClick={() => { setDraft(start); setBy(''); setRemove(false); apply.reset(); }}>Discard</Button> : null}
           {stored && !remove ? <Button disabled={barred !== ''} onClick={() => { setRemove(true); apply.reset(); }}>Remove…</Button> : null}
         </header>
-        <form className="pad stackv" onSubmit={(e) => { e.preventDefault(); if (!barred && !exists) apply.apply(comment); }}>
+        <form className="pad stackv" onSubmit={(e) => { e.preventDefault(); if (!barred) apply.apply(comment); }}>
           <div className="pair">
-            {stored ? null : field('Name', d.name, (name) => set({ name }))}
-            {select('Where', d.site, sites, (site) => set({ site, hall: '' }), 'everywhere')}
-            {select('Use', d.use, uses, (use) => set({ use }))}
-            {select('Share of', d.measure, ['devices', 'power', 'revenue'], (measure) => set({ measure }))}
-            {d.measure === 'devices' ? select('Counted', d.of, ['owned', 'active'], (of) => set({ of })) : null}
+            {select('Use', d.use, uses, (use) => set(renamed ? { use } : { use, name: freeName(taken, use) }))}
+            {d.path.length ? null : field('At least, %', d.min, (min) => set({ min }), 'text', !stored)}
+            {d.path.length ? null : field('Reach it by', by, (day) => { setBy(day); apply.reset(); }, 'date')}
+            {stored ? null : field('Name', d.name, (name) => { setRenamed(true); set({ name }); })}
           </div>
-          {exists ? <p className="failure" role="alert">{d.name.trim()} exists. Choose another name, or <Button onClick={() => onOpen(d.name.trim())}>Change it instead</Button></p> : null}
+          {exists ? <p className="failure" role="alert">{exists} exists. Choose another name, or <Button onClick={() => onOpen(exists)}>Change it instead</Button></p> : null}
           {d.path.length ? (
             <fieldset className="path">
-              <legend className="sm sec">At least, evenly from date to date; the last value stays</legend>
+              <legend className="sm sec">The minimum rises steadily between these dates. The last value stays.</legend>
               {d.path.map((p, i) => (
                 <div className="row" key={i}>
                   <input type="date" value={p.date} onChange={(e) => at(i, { date: e.currentTarget.value })} aria-label={`Date ${i + 1}`} />
@@ -72,17 +75,23 @@ export function TargetForm({ start, stored, taken, onOpen, sites, uses, currency
               ))}
             </fieldset>
           ) : null}
-          <div className="pair">
-            {d.path.length ? null : field('At least, %', d.min, (min) => set({ min }))}
-            {field('At most, %', d.max, (max) => set({ max }))}
-            {d.path.length ? null : field('From', d.from, (from) => set({ from }), 'date')}
-            {field('Until', d.until, (until) => set({ until }), 'date')}
-            {select('Tier', d.tier, ['1', '2', '3', '4', '5'], (tier) => set({ tier }), '3, the default')}
-          </div>
-          <div><Button disabled={remove} onClick={next}>{d.path.length ? 'Add a date' : 'Rise over time…'}</Button></div>
-          <TextInput size="xs" label="Comment" description="kept with the change" value={comment} onChange={(e) => setComment(e.currentTarget.value)} autoComplete="off" />
+          {d.path.length ? <div><Button disabled={remove} onClick={next}>Add a date</Button></div> : null}
+          <details open={hasOptions}>
+            <summary>More options</summary>
+            <div className="pair" style={{ marginTop: 8 }}>
+              {select('Where', d.site, sites, (site) => set({ site, hall: '' }), 'everywhere')}
+              {select('Measure', d.measure, ['devices', 'power', 'revenue'], (measure) => set({ measure }))}
+              {d.measure === 'devices' ? select('Share of', d.of, ['owned', 'active'], (of) => set({ of })) : null}
+              {field('At most, %', d.max, (max) => set({ max }))}
+              {d.path.length ? null : field('From', d.from, (from) => set({ from }), 'date')}
+              {field('Until', d.until, (until) => set({ until }), 'date')}
+              {select('Rank in a conflict', d.tier, ['1', '2', '3', '4', '5'], (tier) => set({ tier }), '3, the default')}
+              {d.path.length ? null : <Button disabled={remove} onClick={next}>Rise in steps…</Button>}
+            </div>
+          </details>
+          <TextInput size="xs" label="Comment" placeholder="Optional. Changes shows it." value={comment} onChange={(e) => setComment(e.currentTarget.value)} autoComplete="off" />
           {apply.error ? <Fail error={apply.error} /> : null}
-          <div className="actions"><Act type="submit" variant="filled" barred={barred} disabled={exists || !apply.plan?.changes.length} loading={apply.pending}>{remove ? 'Remove it' : 'Set it'}</Act></div>
+          <div className="actions"><Act type="submit" variant="filled" barred={barred} disabled={!apply.ready || !apply.plan?.changes.length} loading={apply.pending}>{remove ? 'Remove target' : 'Save target'}</Act></div>
         </form>
       </section>
       <Preview {...apply.preview} currency={currency} changed={changed} edit={change} />

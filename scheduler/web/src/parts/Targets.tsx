@@ -2,8 +2,8 @@ import { useMemo } from 'react';
 import { Link } from '@tanstack/react-router';
 import type { TargetStatus } from '../api/types';
 import { share, trueMinus } from '../fmt/number';
-import { capital } from '../fmt/reason';
 import { boundsText, isMissed, wholeOf, worstFirst } from '../fmt/target';
+import { kindText } from '../fmt/use';
 import { Card, Code } from './bits';
 
 /** Targets shows every target on the scale that it measures, the worst first. */
@@ -22,12 +22,12 @@ export function Targets({ targets }: { targets: TargetStatus[] }) {
               <div className="line">
                 <Link className="b" to="/targets" search={{ name: t.name }}>{t.name}</Link>
                 {isMissed(t) ? <span className="badge bad">missed</span> : null}
-                <span className="sm mut">{[t.use, t.scope].filter(Boolean).join(', ')}</span>
+                <span className="sm mut">{[kindText(t.use), t.scope].filter(Boolean).join(', ')}</span>
                 <span className="grow" />
                 <span className="nw"><b>{share(t.actual_ppm)}</b> <span className="sec">{wholeOf(t)}</span></span>
               </div>
               <Scale t={t} />
-              <div className="sm sec"><Code>{t.code}</Code> {trueMinus(capital(t.text || boundsText(t)))}</div>
+              <div className="sm sec">{trueMinus(t.text)} <Code>{t.code}</Code></div>
             </li>
           ))}
         </ul>

@@ -8,10 +8,10 @@ import { type Asks, Loading, Source } from './known';
 
 export const Code = ({ children }: { children: string }) => (children ? <span className="badge code">{children}</span> : null);
 
-/** Why is a reason: the code beside the sentence, never instead of it. */
-export function Why({ reason, currency, zone }: { reason: Reason | null | undefined; currency: string; zone: string }) {
+/** Why is a reason: the server's sentence, and then its code. */
+export function Why({ reason }: { reason: Reason | null | undefined }) {
   if (!reason || (!reason.code && !reason.text)) return <span className="mut">–</span>;
-  return <><Code>{reason.code}</Code> <span className="sec">{sentence(reason, currency, zone)}</span></>;
+  return <><span className="sec">{sentence(reason)}</span> <Code>{reason.code}</Code></>;
 }
 
 const tones: Record<string, string> = {

@@ -18,9 +18,9 @@ export function useNow(every: number): number {
 
 /** sources name the origin of each answer, by the first word of its key. */
 const sources = {
-  status: 'the server’s state', fleet: 'reports of the nodes, at present prices', devices: 'reports of the nodes, at present prices', past: 'the accounts', money: 'the accounts',
-  books: 'the books', months: 'the books', power: 'meters and accounts', jobs: 'the queue', job: 'the job’s own reports', incidents: 'the leader’s checks', explain: 'the newest decision',
-  services: 'the replicas’ reports', targets: 'the newest decision', changes: 'the audit trail', ahead: 'a forecast', week: 'the policy and the accounts',
+  status: 'the server’s state', fleet: 'reports of the nodes, at present prices', devices: 'reports of the nodes, at present prices', past: 'the books', money: 'the books',
+  books: 'the books', months: 'the books', power: 'meters and devices', draw: 'meters and devices', calls: 'the record of power', jobs: 'the queue', job: 'the job’s own reports', incidents: 'the leader’s checks', explain: 'the newest decision',
+  services: 'the replicas’ reports', targets: 'the newest decision', changes: 'the audit trail', ahead: 'a forecast', week: 'the policy and the books',
 };
 export type Asks = keyof typeof sources;
 

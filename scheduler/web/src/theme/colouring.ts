@@ -16,7 +16,7 @@ export interface Colour {
 const steps = [22, 42, 62, 82, 100];
 const useKey = (i: Interval) => i.defies ? awake : colourKey(parseUse(i.use, i.option, i.job), slot);
 
-const names: Record<string, string> = { train: 'training', park: 'parked', coinx: 'other coins', awake: 'parked, still works' };
+const names: Record<string, string> = { train: 'AI jobs', draining: 'switching', park: 'parked', coinx: 'mining other coins', awake: 'parked, still works' };
 
 /** netPerHour of an interval, micro per hour. */
 export function netPerHour(i: Interval, end: number): number {
@@ -27,7 +27,7 @@ export function netPerHour(i: Interval, end: number): number {
 /** colour builds a colouring; scales run from zero to the largest value shown. */
 export function colour(by: Colouring, intervals: Interval[], end: number, coinOf: (slotName: string) => string): Colour {
   if (by === 'use') {
-    return { key: useKey, order, label: (k) => names[k] ?? (abnormal.includes(k) ? k : coinOf(k)) };
+    return { key: useKey, order, label: (k) => names[k] ?? (abnormal.includes(k) ? k : `mining ${coinOf(k)}`) };
   }
   if (by === 'health') {
     return {

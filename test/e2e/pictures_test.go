@@ -1,0 +1,68 @@
+package e2e
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	cdppage "github.com/chromedp/cdproto/page"
+)
+
+var pictures = flag.String("pictures", "", "directory in which TestTheDemoFillsEveryPage saves the manual's pictures")
+
+// No page is empty in the demo, and the first one shows a gain. The manual's pictures show these pages.
+func TestTheDemoFillsEveryPage(t *testing.T) {
+	longOnly(t, "a browser keeps both processors busy, so it runs alone")
+	d := startDev(t, newHome(t))
+	u := &pageUser{page: openChromium(t, d.home), d: d}
+	u.look(1366, 1080, "light")
+	if *pictures != "" {
+		time.Sleep(20 * time.Second) // By then the story's first jobs run.
+	}
+	u.visit("/")
+	u.reads(".kpis", "Gain over the hall without Sluice", "%)", "incident")
+	u.until("the map is drawn", "document.querySelector('[role=application]')")
+	u.picture("fleet", "body", ".hm")
+
+	for path, filled := range map[string]string{
+		"/devices": ".devices .line", "/incidents": "table.incidents tbody tr", "/power": ".gauges li", "/week": ".windows", "/targets": ".gauges li",
+		"/jobs": "table.rows tbody tr", "/services": "table.rows tbody tr", "/policies": ".doclist button", "/changes": "table.changes tbody tr",
+	} {
+		u.visit(path)
+		u.until(path+" has something to show", fmt.Sprintf("document.querySelector(%q)", filled))
+	}
+
+	u.look(1120, 1080, "light")
+	u.visit("/money")
+	u.choose("Time", "Last week")
+	u.reads("main", "Without Sluice", "Full cost of each tenant", "research")
+	u.picture("finance-money", "main .hd", "[aria-label='From revenue to net']")
+	u.picture("finance-tenants", "[aria-label='Full cost of each tenant']", "[aria-label='Full cost of each tenant']")
+
+	u.look(1440, 1080, "light")
+	u.visit("/targets?name=new")
+	u.write("At least, %", "60")
+	u.reads("[aria-label=Preview]", "min 60%")
+	u.picture("finance-target", "[aria-label=Edit]", "[aria-label=Preview] .pad p")
+	d.stop(t)
+}
+
+// picture saves the page from the top of one element to the end of another, if -pictures asks for it.
+func (u *pageUser) picture(name, first, last string) {
+	u.t.Helper()
+	if *pictures == "" {
+		return
+	}
+	u.until("all is drawn", "!document.querySelector('.stale, .asking, .loading')")
+	u.eval("document.activeElement.blur(), new Promise((done) => setTimeout(() => done(0), 1000))", nil) // Charts are drawn last.
+	var clip cdppage.Viewport
+	u.eval(fmt.Sprintf(`(() => { const [a, b] = [%q, %q].map((css) => document.querySelector(css).getBoundingClientRect()), margin = a.x ? 8 : 0;
+		return { x: a.x - margin, y: a.y + scrollY - margin, width: a.width + 2 * margin, height: b.bottom - a.y + 2 * margin, scale: 1 }; })()`, first, last), &clip)
+	shot := act(u.page, command(cdppage.CaptureScreenshot, cdppage.CaptureScreenshotParams{Clip: &clip, CaptureBeyondViewport: new(true)}))
+	if err := os.WriteFile(filepath.Join(*pictures, name+".png"), shot.Data, 0o644); err != nil {
+		u.t.Fatal(err)
+	}
+}
