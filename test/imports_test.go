@@ -40,6 +40,8 @@ var forbidden = []struct {
 		"what things earn is a function of policy and quotes"},
 	{"scheduler/planner", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
 		"a round is a function of view and instant"},
+	{"scheduler/admission", nil, []string{module + "proto", module + "scheduler/identity", module + "scheduler/planner", "context", "math/rand", "os", "net", "sync"},
+		"the handlers and the planner admit a job by the same function of the view"},
 	{"scheduler/scaling", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
 		"the leader and the replay scale a service by the same function of numbers"},
 	{"scheduler/lookahead", nil, []string{module, "time", "math/rand", "os", "net", "sync"},

@@ -5,15 +5,16 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/admission"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -116,8 +117,8 @@ func job(v *state.View, j state.Job) *sluicev1.Job {
 func outline(v *state.View, j state.Job, open func(workload.Reason) workload.Reason) *sluicev1.Job {
 	currency := v.Policy.Cluster().Currency
 	m := &sluicev1.Job{Id: j.ID.String(), Name: j.Spec.Name, Tenant: string(j.Spec.Tenant), Phase: string(j.Phase), Reason: reason(open(j.Reason), currency),
-		Gpus: int64(j.Spec.Gang.GPUs), BidMicroPerHour: int64(market.Bid(v.Policy, j.Spec)), SubmittedMs: int64(j.Submitted), StartedMs: int64(j.Started),
-		EndedMs: int64(j.Ended), Actor: j.Actor, ExitCode: int32(j.ExitCode), Held: j.Held}
+		Gpus: int64(j.Spec.Gang.GPUs), BidMicroPerHour: int64(v.Bid(j.Spec)), SubmittedMs: int64(j.Submitted), StartedMs: int64(j.Started),
+		EndedMs: int64(j.Ended), Actor: j.Actor, ExitCode: int32(j.ExitCode), Held: j.Held, AdminHold: j.HoldRank > state.RankOwner}
 	if j.ID == 0 { // a dry run
 		m.Id = ""
 	}
@@ -164,17 +165,16 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	v := o.core.View()
 	spec, whole := o.capacity.resolvePart(v, spec)
 	spec.Tenant = ownTenant(ctx, v, spec.Tenant)
-	if err := o.checkJob(ctx, v, spec); err != nil {
-		// A server that has just begun may not have seen the fleet or the policy
-		// yet; only what the cluster knows refuses a job.
-		if behind := o.core.CaughtUp(ctx); behind != nil {
-			return nil, behind
-		}
-		v = o.core.View()
-		if err := o.checkJob(ctx, v, spec); err != nil {
-			return nil, placed(file, req.GetDocument(), err)
-		}
+	change := admission.Change{Spec: spec}
+	if array != nil {
+		change.Tasks = len(array.Indices)
 	}
+	admitted, v, err := o.admit(ctx, change)
+	if err != nil {
+		return nil, placed(file, req.GetDocument(), err)
+	}
+	spec.After = admitted.After
+	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole)
 	if array != nil && v.AtVersion4() {
 		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster know none").Hint("submit one job for each index, or upgrade them: sluice cluster status")
 	}
@@ -184,17 +184,15 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 			return nil, refusal
 		}
 		full := spec.Default()
-		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: append(warnings(v, spec), whole...), WholeGpu: len(whole) > 0, Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
+		m := &sluicev1.SubmitJobResponse{LogIndex: v.Index, Warnings: warned, WholeGpu: len(whole) > 0, Job: job(v, state.Job{Spec: full, YAML: state.TextOf(req.GetDocument()), Phase: workload.Queued,
 			Reason: workload.Why(workload.CodeNew), Actor: identity.CallerFrom(ctx).Actor()})}
 		if req.GetExpected() {
 			return m, o.forecastNewJob(ctx, v, spec, m.Job)
 		}
 		return m, nil
 	}
-	if err := o.checkGroup(ctx, v, spec.Group); err != nil {
-		return nil, err
-	}
-	submit := &state.JobSubmitted{Spec: downgradeSpec(v, spec), YAML: req.GetDocument(), From: submitter(ctx, v, req), Reserved: reserved}
+	submit := &state.JobSubmitted{Spec: downgradeSpec(v, spec), YAML: req.GetDocument(), From: submitter(ctx, v, req), Reserved: reserved,
+		Waived: admitted.Waived, MaxWaiting: admitted.MaxWaiting}
 	if array != nil { // each of its jobs is shown as one that was submitted by itself
 		submit.YAML = ""
 		for _, i := range array.Indices {
@@ -209,7 +207,7 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		return nil, cmp.Or(refusal, err)
 	}
 	m := &sluicev1.SubmitJobResponse{Id: r.Job.String(), LogIndex: index, Jobs: int32(len(submit.Indices))} //nolint:gosec // at most slurm.MaxArray
-	m.Warnings, m.WholeGpu = append(warnings(v, spec), whole...), len(whole) > 0
+	m.Warnings, m.WholeGpu = warned, len(whole) > 0
 	v = o.core.View()
 	if j, ok := v.Jobs.Get(r.Job); ok {
 		m.Job = job(v, j)
@@ -228,63 +226,6 @@ func placed(file, document string, err error) error {
 		return err
 	}
 	return workload.JoinFaults(workload.KindOf(err), at).Hint("%s", workload.NextOf(err))
-}
-
-// checkJob refuses what the caller may not submit, and early what could never run, which
-// applying the command decides.
-func (o *operator) checkJob(ctx context.Context, v *state.View, spec workload.Spec) error {
-	if err := rights(ctx, v).CheckSubmit(spec.Default().Tenant, spec.Run.User); err != nil {
-		return withTenants(ctx, v, spec.Default().Tenant, err)
-	}
-	if err := checkCurrency(v, spec); err != nil {
-		return err
-	}
-	if name := spec.Run.User; name != "" {
-		tenant := spec.Default().Tenant
-		if _, ok := v.Policy.Tenant(tenant).User(name); !ok {
-			return workload.FieldErrorf(workload.Denied, "run.user", "tenant %s has no user %q", tenant, name).
-				Hint("leave it out to run under the tenant's own account, or have an admin list it under users of the Tenant")
-		}
-	}
-	if err := cmp.Or(checkSecrets(ctx, v, spec), checkMounts(v, spec)); err != nil {
-		return err
-	}
-	if err := v.Fits(spec.Default()); err != nil {
-		return err
-	}
-	if err := o.capacity.checkFits(v, spec.Default()); err != nil {
-		return err
-	}
-	for i, after := range spec.After {
-		j, err := permitted(ctx, v, identity.See, after.Job)
-		if err != nil {
-			return workload.FieldErrorf(workload.KindOf(err), fmt.Sprintf("after[%d].job", i), "%s", err).Hint("%s", workload.NextOf(err))
-		}
-		if identity.CallerFrom(ctx).Confined() { // another tenant may have a newer job of that name
-			spec.After[i].Job = j.ID.String()
-		}
-	}
-	return nil
-}
-
-func checkCurrency(v *state.View, spec workload.Spec) error {
-	if c, ours := spec.Value.Currency, v.Policy.Cluster().Currency; c != "" && c != ours {
-		return workload.FieldErrorf(workload.Invalid, "value.bid", "is in %s but the cluster accounts in %s", c, ours)
-	}
-	return nil
-}
-
-// checkMounts refuses early what the node would refuse. The node also follows links.
-func checkMounts(v *state.View, spec workload.Spec) error {
-	t := v.Policy.Tenant(spec.Default().Tenant)
-	for i, text := range spec.Run.Mounts {
-		if m, err := workload.ParseMount(text); err == nil && t != nil {
-			if err := workload.Mountable(t.Mounts).Permits(m, nil); err != nil {
-				return workload.FieldErrorf(workload.Denied, fmt.Sprintf("run.mounts[%d]", i), "%s", err).Hint("%s", workload.NextOf(err))
-			}
-		}
-	}
-	return nil
 }
 
 // find resolves what a person typed, an id or a name.
@@ -394,7 +335,7 @@ func (o *operator) CancelJob(ctx context.Context, req *sluicev1.CancelJobRequest
 }
 
 func (o *operator) HoldJob(ctx context.Context, req *sluicev1.HoldJobRequest) (*sluicev1.Job, error) {
-	return o.steer(ctx, req.GetId(), req.GetRequestId(), "hold", state.JobSteered{Hold: !req.GetSuspend(), Suspend: req.GetSuspend()})
+	return o.steer(ctx, req.GetId(), req.GetRequestId(), "hold", state.JobSteered{Hold: !req.GetSuspend(), Suspend: req.GetSuspend(), ForOwner: req.GetForOwner()})
 }
 
 func (o *operator) ReleaseJob(ctx context.Context, req *sluicev1.ReleaseJobRequest) (*sluicev1.Job, error) {
@@ -416,10 +357,14 @@ func (o *operator) steer(ctx context.Context, idOrName, requestID, verb string, 
 		return nil, err
 	}
 	c.Job = j.ID
-	if err := o.checkSteer(ctx, j, &c); err != nil {
+	if err := prepareRevival(o.core.View(), j, &c); err != nil {
 		return nil, err
 	}
-	if _, _, err := o.commit(ctx, state.Command{Request: id, Steer: &c}); err != nil {
+	admitted, _, err := o.admit(ctx, admission.Change{Job: &j, Spec: j.Spec, Steer: &c})
+	if err != nil {
+		return nil, err
+	}
+	if _, _, err := o.commit(ctx, state.Command{Request: id, Steer: &admitted.Steer}); err != nil {
 		return nil, err
 	}
 	return o.after(ctx, j.ID), nil

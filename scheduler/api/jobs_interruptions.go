@@ -1,15 +1,12 @@
 package api
 
 import (
-	"context"
-	"crypto/rand"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/nodeplan"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -85,34 +82,6 @@ func (s silence) sentence(wall workload.Instant) string {
 	}
 	return fmt.Sprintf(" %s not answered for %s. Sluice gives up the attempt in %s.", who,
 		workload.SpanInWords(wall.Sub(s.since)), workload.SpanInWords(max(s.until.Sub(wall), 0)))
-}
-
-// checkSteer refuses what a person may not do with a job that they may steer, and prepares the
-// requeue of a job that has ended.
-func (o *operator) checkSteer(ctx context.Context, j state.Job, c *state.JobSteered) error {
-	v := o.core.View()
-	r := rights(ctx, v)
-	switch {
-	case (c.Suspend || c.Resume) && !r.Has(identity.Operator) && !r.Has(identity.Admin):
-		// As under Slurm: a suspended job keeps its devices past its time limit and its budget.
-		return workload.Errorf(workload.Denied, "%s may not suspend or resume job %s: it needs the role operator", r.Actor(), j.ID).
-			Hint("sluice job requeue --hold %s lets it save and wait, and costs nothing meanwhile", j.ID)
-	case !c.Requeue || !j.Phase.Final() || (j.Spec.Run.Script == "" && !v.Measures()):
-		return nil
-	case j.Spec.Run.Env[slurm.VarNoRequeue] != "":
-		return workload.Errorf(workload.Conflict, "job %s was submitted with --no-requeue", j.ID).Hint("to run it again, submit it again")
-	}
-	if j.Spec.Run.Script == "" {
-		c.Ended = true
-	} else {
-		c.Key = rand.Text()
-	}
-	if j.Actor != r.Actor() { // it runs for its owner again, whom somebody else cannot speak for
-		return r.CheckSubmit(j.Spec.Tenant, j.Spec.Run.User)
-	}
-	spec := j.Spec
-	spec.After = nil // jobs that it has waited for may be forgotten
-	return o.checkJob(ctx, v, spec)
 }
 
 // checkpointRemedies lists the remedies for a job that waits for the nodes of its checkpoint.

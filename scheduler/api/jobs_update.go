@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/admission"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -13,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
-// UpdateJob works the new spec out and checks it as a submission. Whether the job may still
+// UpdateJob works the new spec out and has it admitted. Whether the job may still
 // take it, applying the command decides.
 func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest) (*sluicev1.Job, error) {
 	j, err := o.target(ctx, identity.Control, req.GetId())
@@ -31,50 +32,16 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 	if ps := spec.Validate(); len(ps) > 0 {
 		return nil, workload.Errorf(workload.Invalid, "%s: %s", ps[0].Path, ps[0].Text)
 	}
-	v := o.core.View()
-	if a, tried := j.Current(); !tried || a.Phase.Final() || a.Phase == workload.Stopping {
-		if err := o.checkUpdate(ctx, v, j.Spec, spec); err != nil {
-			return nil, err
-		}
+	admitted, _, err := o.admit(ctx, admission.Change{Job: &j, Spec: spec, NamesPriority: req.Priority != nil})
+	if err != nil {
+		return nil, err
 	}
-	c := state.JobChanged{Job: j.ID, Over: j.Changes, Spec: spec, YAML: config.RenderJob(spec)}
+	spec.After = admitted.After
+	c := state.JobChanged{Job: j.ID, Over: j.Changes, Spec: spec, YAML: config.RenderJob(spec), Waived: admitted.Waived, BudgetBasis: admitted.BudgetBasis}
 	if _, _, err := o.commit(ctx, state.Command{Request: id, Changed: &c}); err != nil {
 		return nil, err
 	}
 	return o.after(ctx, j.ID), nil
-}
-
-// checkUpdate refuses an update that the caller could not submit. It checks only what changes.
-func (o *operator) checkUpdate(ctx context.Context, v *state.View, old, spec workload.Spec) error {
-	if spec.Tenant != old.Tenant {
-		if err := rights(ctx, v).CheckSubmit(spec.Tenant, spec.Run.User); err != nil {
-			return err
-		}
-		if name := spec.Run.User; name != "" {
-			if _, ok := v.Policy.Tenant(spec.Tenant).User(name); !ok {
-				return workload.Errorf(workload.Denied, "tenant: %s has no user %q to run the job", spec.Tenant, name)
-			}
-		}
-	}
-	if spec.Tenant == old.Tenant && spec.Gang.GPUs == old.Gang.GPUs && spec.Gang.PerNode == old.Gang.PerNode {
-		return nil
-	}
-	if err := v.Fits(spec); err != nil {
-		return err
-	}
-	return o.capacity.checkFits(v, spec)
-}
-
-// checkGroup refuses to put a job into the group of somebody else's, which would hold
-// theirs up.
-func (o *operator) checkGroup(ctx context.Context, v *state.View, g *workload.Group) error {
-	if g == nil || g.First == "" {
-		return nil
-	}
-	if first, err := v.FindJob(g.First); err == nil {
-		return rights(ctx, v).Check(identity.Control, subject(v.Jobs.At(first)))
-	}
-	return nil
 }
 
 // updatedSpec returns the spec with the request's changes applied.

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func (o *operator) ListPolicies(_ context.Context, req *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
+func (o *operator) ListPolicies(ctx context.Context, req *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error) {
 	v := o.core.View()
 	kind, name := req.GetKind(), req.GetName()
 	if kind != "" && !slices.ContainsFunc(config.Kinds, func(k config.Kind) bool { return strings.EqualFold(string(k), kind) }) {
@@ -24,6 +24,9 @@ func (o *operator) ListPolicies(_ context.Context, req *sluicev1.ListPoliciesReq
 		return nil, workload.Errorf(workload.Invalid, "kind: there is no kind of policy named %.40q", kind).Hint("%s", workload.NextOf(err))
 	}
 	m := &sluicev1.ListPoliciesResponse{Revision: v.Edition().Number(), BindingsRequired: v.Rules().RequiresBindings()}
+	if req.GetPreviewLimits() {
+		m.LimitsPreview = previewLimits(ctx, v)
+	}
 	now, _ := o.clock(v)
 	docs := slices.Collect(v.Policy.All())
 	// An implied document is shown only to who names it, so a whole policy can be applied again.

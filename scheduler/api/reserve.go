@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 
-	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -16,12 +15,7 @@ func (o *operator) reserve(ctx context.Context, file, document string, spec work
 	if err := o.core.CaughtUp(ctx); err != nil {
 		return nil, err
 	}
-	v := o.core.View()
-	if r := rights(ctx, v); !r.Has(identity.Operator) && !r.Has(identity.Admin) {
-		return nil, placed(file, document, workload.FieldErrorf(workload.Denied, "reserve", "%s may not reserve GPUs, as that stops the jobs of others", identity.CallerFrom(ctx).Actor()).
-			Hint("an operator or admin submits the job for your tenant"))
-	}
-	r, err := o.core.WhatIf.Reserve(ctx, v, spec)
+	r, err := o.core.WhatIf.Reserve(ctx, o.core.View(), spec)
 	if err != nil {
 		return nil, placed(file, document, err)
 	}

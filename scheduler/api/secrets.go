@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -129,21 +128,4 @@ func (o *operator) RotateSecrets(ctx context.Context, _ *sluicev1.RotateSecretsR
 		}
 	}
 	return m, nil
-}
-
-// checkSecrets refuses a job that names a secret which it would not get.
-func checkSecrets(ctx context.Context, v *state.View, spec workload.Spec) error {
-	actor, tenant := identity.CallerFrom(ctx).Actor(), spec.Default().Tenant
-	for i, name := range spec.Run.SecretNames() {
-		if _, ok := v.SecretFor(name, tenant, actor); ok {
-			continue
-		}
-		path := fmt.Sprintf("run.secrets[%d]", i)
-		if n := i - len(spec.Run.Secrets); n >= 0 {
-			path = fmt.Sprintf("run.secretFiles[%d]", n)
-		}
-		return workload.FieldErrorf(workload.NotFound, path, "neither %s nor tenant %s has a secret %s", actor, tenant, name).
-			Hint("sluice secret set %s, which reads the value from standard input", name)
-	}
-	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/admission"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
@@ -53,12 +54,13 @@ func (o *operator) ApplyService(ctx context.Context, req *sluicev1.ApplyServiceR
 	job, whole := o.capacity.resolvePart(v, spec.Job)
 	job.Tenant = ownTenant(ctx, v, job.Tenant)
 	spec.Job = job
-	if err := o.checkService(ctx, v, spec); err != nil {
+	admitted, err := o.admitService(ctx, v, spec)
+	if err != nil {
 		return nil, placedInService(file, req.GetDocument(), err)
 	}
 
 	old := v.Services[spec.ID()]
-	m := &sluicev1.ApplyServiceResponse{Outcome: serviceOutcome(old, spec, req.GetDocument()), Warnings: append(warnings(v, job), whole...)}
+	m := &sluicev1.ApplyServiceResponse{Outcome: serviceOutcome(old, spec, req.GetDocument()), Warnings: slices.Concat(warnings(v, job), admitted.Warnings, whole)}
 	if req.GetDryRun() {
 		m.Service = &sluicev1.Service{Name: job.Name, Tenant: string(job.Default().Tenant)}
 		return m, nil
@@ -86,42 +88,22 @@ func serviceOutcome(old state.Service, spec workload.ServiceSpec, document strin
 	return "unchanged"
 }
 
-// checkService refuses a service whose replicas the caller could not submit as jobs.
-func (o *operator) checkService(ctx context.Context, v *state.View, spec workload.ServiceSpec) error {
-	r, replica := rights(ctx, v), spec.ReplicaSpec(0)
-	if err := r.CheckSubmit(replica.Tenant, ""); err != nil {
-		return withTenants(ctx, v, replica.Tenant, err)
-	}
-	if err := checkLend(r, spec); err != nil {
-		return err
-	}
+// admitService refuses a service that the caller may not change, or whose replicas they could not submit as jobs.
+func (o *operator) admitService(ctx context.Context, v *state.View, spec workload.ServiceSpec) (admission.Decision, error) {
+	r := rights(ctx, v)
 	old, known := v.Services[spec.ID()]
-	if known {
-		if err := checkControl(r, old); err != nil {
-			return err
+	replica := spec.ReplicaSpec(0)
+	if r.CheckSubmit(replica.Tenant, "") == nil { // Admission refuses a stranger, who must not learn of the service.
+		if err := checkLend(r, spec); err != nil {
+			return admission.Decision{}, err
+		}
+		if known {
+			if err := checkControl(r, old); err != nil {
+				return admission.Decision{}, err
+			}
 		}
 	}
-	// Replicas that stay keep their owner's secrets and user. The nodes to lend may join later.
-	if !old.Replaces(spec) || spec.Lend != nil {
-		return checkCurrency(v, replica)
-	}
-	if err := o.checkJob(ctx, v, replica); err != nil {
-		return err
-	}
-	return checkReachable(v, replica)
-}
-
-// checkReachable refuses to serve from a job that has no network.
-func checkReachable(v *state.View, replica workload.Spec) error {
-	profile := replica.Run.Isolation
-	if t := v.Policy.Tenant(replica.Tenant); t != nil {
-		profile = cmp.Or(t.Isolation, workload.ProfileTraining).Tighter(profile)
-	}
-	if replica.Serving() == nil || profile != workload.ProfileSealed {
-		return nil
-	}
-	return workload.FieldErrorf(workload.Invalid, "run.isolation", "is sealed, by the job or its Tenant, so no request would reach a replica").
-		Hint("use the profile training or strict")
+	return o.admitOn(ctx, v, admission.Change{Spec: replica, KeepsReplicas: !old.Replaces(spec)})
 }
 
 // placedInService gives an error about a path of a service, or of its job, its place in the document.

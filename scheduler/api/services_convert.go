@@ -6,7 +6,6 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/leader"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -17,7 +16,7 @@ func (o *operator) service(r identity.Rights, v *state.View, svc state.Service) 
 	m := &sluicev1.Service{
 		Name: job.Name, Tenant: string(job.Tenant), Kind: "serve", Actor: svc.Actor, Revision: int32(svc.Revision), CreatedMs: int64(svc.Created),
 		Min: int32(limits.Min), Max: int32(limits.Max), Each: limits.Each, LingerMs: limits.Linger.Milliseconds(), Gpus: int64(job.Gang.GPUs),
-		Wanted: int32(svc.Wanted), Currency: currency, BidMicroPerHour: int64(market.Bid(v.Policy, job)),
+		Wanted: int32(svc.Wanted), Currency: currency, BidMicroPerHour: int64(v.Bid(job)),
 		Withheld: !r.Can(identity.Read, serviceSubject(svc)),
 	}
 	if lend := svc.Spec.Lend; lend != nil {

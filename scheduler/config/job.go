@@ -84,18 +84,18 @@ type jobCheckpoint struct {
 }
 
 type jobValue struct {
-	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's transferPrice,the price of one GPU-hour on the reference model"`
-	Deadline workload.Instant `doc:"deadline,instant,none,the time by which a run of limits.time must end; the job gains urgency as the deadline nears; unless its priority is high, the job may wait for cheaper hours"`
-	Priority string           `doc:"priority,enum:low|normal|high,=normal,the job's weight: high counts twice, low half"`
+	Bid      Amount           `doc:"bid,per:GPU-h,the tenant's transferPrice,the price of one GPU-hour on the reference model, within the Tenant's limits.minBid and maxBid"`
+	Deadline workload.Instant `doc:"deadline,instant,none,the time by which a run of limits.time must end; the job gains urgency as the deadline nears, if the Tenant's limits.urgency allows; unless its priority is high, the job may wait for cheaper hours"`
+	Priority string           `doc:"priority,enum:low|normal|high,=normal,the job's weight: high counts twice, low half; the Tenant's limits.maxPriority bounds it"`
 	Flex     workload.PPM     `doc:"flex,share,=0%,the acceptable slowdown while power is short; Sluice slows jobs with flex first"`
 }
 
 type jobLimits struct {
 	Time        time.Duration `doc:"time,span,no limit,the total run time; for a batch script, per attempt"`
 	Attempts    int           `doc:"attempts,int,=3,the number of failures that ends the job"`
-	Preemptions int           `doc:"preemptions,int,no limit,the most preemptions; 0: no limit"`
-	Protected   time.Duration `doc:"protected,span,=0s,the time without preemption after each start"`
-	Lease       time.Duration `doc:"lease,span,=15m,how long the job may run on a node that reaches no server"`
+	Preemptions int           `doc:"preemptions,int,no limit,the most preemptions; after them the job is protected as by limits.protected; 0: no limit"`
+	Protected   time.Duration `doc:"protected,span,=0s,the time without preemption after each start, up to the Tenant's limits.maxProtected"`
+	Lease       time.Duration `doc:"lease,span,=15m,how long the job may run on a node that reaches no server, up to the Tenant's limits.maxLease"`
 	Idle        time.Duration `doc:"idle,span,no limit,the longest idle time of all its GPUs; Sluice warns after three quarters"`
 	Stall       time.Duration `doc:"stall,span,no limit,the longest time between two reported steps; the job then restarts from its checkpoint, which counts as a failure"`
 	OnIdle      string        `doc:"onIdle,enum:end|hold,end,end cancels an idle job; hold makes it save and wait for sluice job release"`

@@ -79,7 +79,7 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 		c.checkMining(gpus.GetGpus())
 		c.checkProfiles(gpus.GetGpus())
 	}
-	if docs, err := cl.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{}); err != nil {
+	if docs, err := cl.ListPolicies(ctx, &sluicev1.ListPoliciesRequest{PreviewLimits: !forNode}); err != nil {
 		c.FailWith("policy", err)
 	} else {
 		c.checkPolicyDocuments(docs)
@@ -87,6 +87,7 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 			c.checkOrders(docs.GetPolicies(), gpus.GetGpus(), workload.Instant(st.GetMarketMs()))
 		}
 		c.checkTenants(docs, nodes.GetNodes())
+		c.checkLimits(docs)
 	}
 	if !forNode {
 		c.checkJobsAndTokens(ctx, cl)

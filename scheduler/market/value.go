@@ -53,14 +53,8 @@ func SwitchCost(warmup time.Duration, to Money) workload.Money {
 	return max(to.Gross, 0).Over(warmup.Milliseconds(), workload.Up)
 }
 
-// Bid is what a job is worth per GPU-hour: its own bid, else its tenant's
-// transfer price.
+// Bid is what a job is worth and pays per GPU-hour: its own bid within its tenant's limits, else its
+// tenant's transfer price.
 func Bid(set *config.Set, spec workload.Spec) workload.Rate {
-	if spec.Value.Bid > 0 {
-		return spec.Value.Bid
-	}
-	if t := set.Tenant(spec.Tenant); t != nil && t.TransferPrice != nil {
-		return workload.Rate(t.TransferPrice.Micro)
-	}
-	return 0
+	return set.BidOf(spec.Tenant, spec.Value.Bid)
 }

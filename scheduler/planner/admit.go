@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// admission is what the reservations leave of a class to one weaker job.
-type admission struct {
+// leeway is what the reservations leave of a class to one weaker job.
+type leeway struct {
 	job   workload.JobID
 	class int
 }
@@ -21,7 +21,7 @@ func (rb *reservationBuilder) admit() {
 	if len(rb.holds) == 0 {
 		return
 	}
-	rb.admitted = map[admission]int{}
+	rb.admitted = map[leeway]int{}
 	type turn struct {
 		of *kin
 		member
@@ -41,6 +41,9 @@ func (rb *reservationBuilder) admit() {
 }
 
 func (rb *reservationBuilder) admitOne(k *kin, m member, free []int) {
+	if m.level == guaranteed && rb.Policy.EnforcesLimits() { // No other job's claim delays a guarantee.
+		return
+	}
 	done := map[int]bool{}
 	for _, h := range rb.holds {
 		if done[h.class] || stronger(h.by, m) >= 0 || !rb.inventory.suits(k.spec, rb.inventory.classes[h.class]) {
@@ -58,7 +61,7 @@ func (rb *reservationBuilder) admitOne(k *kin, m member, free []int) {
 			continue
 		}
 		room := max(free[h.class]-held, 0)
-		rb.admitted[admission{m.id, h.class}] = room
+		rb.admitted[leeway{m.id, h.class}] = room
 		if width := narrowest(k.spec.Gang); width <= room {
 			free[h.class] -= min(widest(k.spec.Gang), room)
 		}
@@ -108,7 +111,7 @@ func (rb *reservationBuilder) freeDevices() []int {
 // admittedWidth is the width up to which a job may be offered a class; every width where
 // nothing is reserved from it.
 func (rs *reservations) admittedWidth(id workload.JobID, ci int) int {
-	if room, limited := rs.admitted[admission{id, ci}]; limited {
+	if room, limited := rs.admitted[leeway{id, ci}]; limited {
 		return room
 	}
 	return workload.MaxGang
@@ -120,7 +123,7 @@ func (ob *offerBuilder) keepOff(pos int, id workload.JobID) {
 	n := 0 // the reservations come by strength, so that those in its way are the first
 	limited := false
 	for i, h := range ob.reservations.holds {
-		if _, limits := ob.reservations.admitted[admission{id, h.class}]; limits && h.perNode > 0 && stronger(h.by, ob.queue.memberOf(id)) < 0 {
+		if _, limits := ob.reservations.admitted[leeway{id, h.class}]; limits && h.perNode > 0 && stronger(h.by, ob.queue.memberOf(id)) < 0 {
 			n, limited = i+1, true
 		}
 	}

@@ -3,6 +3,7 @@ package planner
 import (
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/admission"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -24,12 +25,16 @@ type base struct {
 	reserved []workload.JobID
 	terms    terms
 	closed   closures
+	gate     *admission.Gate
+	// barred holds the queued jobs that their tenants no longer admit. They are in no queue.
+	barred map[workload.JobID]workload.Reason
 }
 
 // newBase lists the jobs that a decision can affect; most of the ten thousand in a state have ended. It also
 // returns the waiting jobs, so that a long queue is read only once.
 func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) (*base, lineup) {
 	b := &base{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t, closed: closuresOf(v, wall)}
+	b.gate, b.barred = admission.NewGate(v, policy), map[workload.JobID]workload.Reason{}
 	b.refs = refsOf(v, b.ids)
 	if t.forecasts == nil {
 		b.terms.forecasts = b.forecastSites()
@@ -44,7 +49,12 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 			b.active = append(b.active, id)
 			waiting.topBid = max(waiting.topBid, market.Bid(policy, j.Spec))
 		case j.Phase == workload.Queued && j.NotBefore <= wall && !t.withheld[id]:
-			waiting.add(b, &j) // Other queued jobs back off or have no placement, as their reason says.
+			// Other queued jobs back off or have no placement, as their reason says.
+			if err := b.gate.CheckStart(&j); err != nil {
+				b.barred[id] = workload.Why(workload.CodeTenant, workload.Name("tenant", string(j.Spec.Tenant)), workload.Name(workload.Because, err.Error()))
+			} else {
+				waiting.add(b, &j)
+			}
 		}
 	}
 	slices.Sort(b.active)
@@ -58,6 +68,7 @@ type terms struct {
 	lent     map[workload.DeviceID]bool         // Jobs may end the dwell of these devices only; nil allows any.
 	because  map[workload.JobID]workload.Reason // It says why a job is withheld, unless for lack of room.
 	evicted  map[workload.JobID]workload.Reason // These running jobs block a reservation; see window.go.
+	yielding map[workload.JobID]bool            // These running jobs lose their protection to a guarantee; see protection.go.
 	declined map[workload.SiteName]bool         // These sites decline an offer to draw less.
 	pace     map[workload.SiteName]pace         // Nil keeps the present paces; see pace.go.
 	sides    map[workload.SiteName]side         // A missing site keeps the side of its present draw; see peak.go.

@@ -87,10 +87,10 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	// 5. Jobs and where they could run.
 	b.later = newLater(in, b.inventory, b.paces, b.queue, b.values)
 	b.calls = newCalls(in, b.inventory)
-	reserve := reservationBuilder{base: in, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
+	reserve := reservationBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, values: b.values}
 	b.reservations = reserve.build()
-	match := exchangeBuilder{base: in, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
+	match := exchangeBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, dwell: b.dwell, values: b.values}
 	b.exchanges = match.build()
 	offers := offerBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, paces: b.paces, queue: b.queue,
@@ -126,7 +126,7 @@ func (b *base) problemPolicy() decide.Policy {
 	if b.terms.later {
 		p.MaxMoves = 0
 	}
-	if b.terms.sunk || b.terms.rule.Myopic {
+	if b.terms.sunk || b.terms.rule.Myopic || b.terms.yielding != nil {
 		p.HoldGapPPM = 0
 	}
 	return p

@@ -77,7 +77,7 @@ func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[
 			continue
 		}
 		if d.Use.Kind == workload.Training { // The books already hold the earlier cost.
-			u.Spent += d.Work.Rate.Over(int64(max(now-max(hour, d.Since), 0)), workload.Down)
+			u.Spent += d.Work.Rate.Over(int64(max(now-max(hour, d.Since, d.Recharged), 0)), workload.Down)
 		}
 		j := v.Jobs.At(d.Assigned.Job)
 		u.committed = u.committed.plus(deviceCost(&j, d.Work.Rate, now, until, wall))
@@ -94,6 +94,36 @@ func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[
 		}
 	}
 	return out
+}
+
+// CheckBudget refuses a new spec for a running job if its tenant's budget cannot pay what that adds to
+// the job's highest cost.
+func CheckBudget(v *state.View, j state.Job, spec workload.Spec, now, wall workload.Instant) error {
+	policy := v.Acted()
+	u, has := Budgets(v, policy, now, wall)[j.Spec.Tenant]
+	if !has {
+		return nil
+	}
+	changed := j
+	changed.Spec = spec
+	var before, after budgetCost
+	a, _ := j.Current()
+	for _, id := range a.Devices {
+		d := v.Devices.At(id)
+		before = before.plus(deviceCost(&j, d.Work.Rate, now, u.Until, wall))
+		after = after.plus(deviceCost(&changed, v.Charge(d, market.Bid(policy, spec)), now, u.Until, wall))
+	}
+	more, left := budgetCost{max(after.now-before.now, 0), max(after.later-before.later, 0)}, u.left()
+	if more.fits(left) {
+		return nil
+	}
+	month, needed, available := "this month", more.now, left.now
+	if more.now == 0 || more.now <= left.now {
+		month, needed, available = "in a later month", more.later, left.later
+	}
+	amount := func(m workload.Money) string { return workload.Decimal(int64(m), 2) + " " + policy.Cluster().Currency }
+	return workload.Errorf(workload.Denied, "job %s could then cost %s more %s, and the budget of tenant %s has %s left",
+		j.ID, amount(needed), month, j.Spec.Tenant, amount(max(available, 0))).Hint("ask for less, or ask an operator")
 }
 
 // prepaid reports whether a job has a reservation, whose cost the budget sets aside before it starts.
@@ -138,6 +168,11 @@ func (bs *budgets) costOf(j *state.Job, money market.Money, width int) budgetCos
 		return budgetCost{}
 	}
 	return deviceCost(j, money.Gross, bs.Now, u.Until, bs.Wall).times(width)
+}
+
+// pays reports whether a job's tenant can pay for it on width devices.
+func (bs *budgets) pays(j *state.Job, money market.Money, width int) bool {
+	return bs.costOf(j, money, width).fits(bs.byTenant[j.Spec.Tenant].left())
 }
 
 // whyBudget returns the reason for a job whose cost could exceed what is left of its tenant's budget.

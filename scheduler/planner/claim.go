@@ -57,13 +57,17 @@ type claim struct {
 // guarantee of its tenant is not known here; see guarantee.go.
 func (b *base) claimOf(j *state.Job) claim {
 	c := claim{bid: market.Bid(b.Policy, j.Spec), factor: workload.One}
-	switch j.Spec.Value.Priority {
+	terms := b.gate.TermsOf(j)
+	switch j.Spec.Value.Priority.AtMost(terms.MaxPriority) {
 	case workload.Low:
 		c.factor = lowFactor
 	case workload.High:
 		c.factor = highFactor
 	}
 	c.waited = waited(j, b.Now)
+	if begin := j.Spec.NotBefore; begin != 0 && b.gate.Shared() { // A job that asks to start later does not wait meanwhile.
+		c.waited = min(c.waited, max(b.Wall-begin-ranFor(*j, b.Wall), 0))
+	}
 	if j.Spec.Replica != nil { // A replica never ends, so it would keep what it won by waiting for ever.
 		return c
 	}
@@ -76,6 +80,9 @@ func (b *base) claimOf(j *state.Job) claim {
 	c.slack = j.Spec.Value.Deadline - b.Now - left
 	urgency := workload.One
 	urgency, c.level, c.dated = urgencyOf(c.slack, left)
+	if !terms.Urgency {
+		urgency, c.level = workload.One, plain
+	}
 	c.factor = workload.PPM(urgency.Of(int64(c.factor), workload.Down))
 	return c
 }

@@ -31,6 +31,7 @@ type exchanges []exchange
 // exchangeBuilder matches bound jobs with their victims.
 type exchangeBuilder struct {
 	*base
+	budgets   *budgets
 	excluded  *excluded
 	inventory *inventory
 	headroom  *headroom
@@ -83,6 +84,9 @@ func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) 
 		}
 		money, ok := xb.paces.training(ci, xb.queue.claims[m.id].bid, xb.flexOf(j.Spec))
 		if !ok || money.Net() < xb.values.others[ci] && m.level != guaranteed {
+			continue
+		}
+		if !xb.budgets.pays(j, money, width) {
 			continue
 		}
 		free, running := xb.onNodes(ci, local)

@@ -308,7 +308,9 @@ func (r *Round) ExplainJob(id workload.JobID) JobExplanation {
 	b := r.Board
 	x := JobExplanation{BreakEvenBid: -1}
 	pos, asked := b.offering.jobAt[id]
-	if why, ok := b.offering.waits[id]; ok {
+	if why, barred := b.barred[id]; barred {
+		x.Reasons = append(x.Reasons, why)
+	} else if why, ok := b.offering.waits[id]; ok {
 		x.Reasons = append(x.Reasons, why)
 		r.advise(&x, id)
 	} else if asked && b.Problem.Jobs[pos].Current != decide.None {

@@ -19,6 +19,9 @@ const gateTries = 6
 // that Round.Board may be another board than this.
 func (b *Board) Decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
 	r, next := b.decide(w, budget)
+	if s := r.keepGuarantees(b, budget); s != r {
+		r, next = s, s.warm
+	}
 	if len(b.energy.reliefs) > 0 {
 		r = r.weigh(budget)
 		next = r.warm

@@ -78,6 +78,7 @@ func (ob *offerBuilder) build() (*offering, jobNumbers) {
 			}
 		}
 	}
+	ob.leaveRoomForLift()
 	ob.putFirst()
 	return ob.offering, ob.numbers
 }
@@ -325,11 +326,10 @@ func (dw *dwell) protected(j state.Job, a state.Attempt, class int) bool {
 
 // preemptible is what the job itself allows, whatever the dwell says.
 func (q *queue) preemptible(j *state.Job, a state.Attempt) bool {
-	if a.Phase != workload.Running || q.owed[j.ID] || q.Now-a.Started < workload.Instant(j.Spec.Limits.Protected.Milliseconds()) {
+	if q.owed[j.ID] {
 		return false
 	}
-	limit := j.Spec.Limits.Preemptions
-	return limit == 0 || preemptions(j) < limit
+	return q.terms.yielding[j.ID] || (a.Phase == workload.Running && q.Now >= a.Started.Add(q.protection(j)))
 }
 
 // preemptions counts how often a job gave way while it ran.
@@ -344,7 +344,7 @@ func preemptions(j *state.Job) int {
 }
 
 func (ob *offerBuilder) addJob(j state.Job, job decide.Job) int {
-	job.Priority = priorityOf(j.Spec.Value.Priority)
+	job.Priority = priorityOf(j.Spec.Value.Priority.AtMost(ob.gate.TermsOf(&j).MaxPriority))
 	job.Tenant = enlist(&ob.numbers.tenants, j.Spec.Tenant)
 	job.Key = uint64(j.ID)
 	pos := len(ob.jobs)
@@ -384,7 +384,8 @@ func (ob *offerBuilder) putFirst() {
 			any = true
 			lift = max(lift, int64(ob.values.others[ob.offers[i].class]+ob.offers[i].money.Energy))
 		}
-		if j := p.jobs[o.Job]; !owed(o.Job) && !j.Protected {
+		borrows := !owed(o.Job) || o.Width > int64(narrowest(ob.View.Jobs.Ref(ob.jobs[o.Job]).Spec.Gang))
+		if j := p.jobs[o.Job]; borrows && !j.Protected {
 			kill := int64(0)
 			if j.Current == i {
 				kill = workload.MulDiv(j.KillMicro, 60, ob.horizonMinutes(), workload.Up)

@@ -260,6 +260,9 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	if j.Reserved != nil || j.Spec.Lending() != nil || g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.mayMissCall(&j) {
 		return state.Start{}, false
 	}
+	if b.gate.CheckStart(&j) != nil {
+		return state.Start{}, false
+	}
 	if _, waits := b.later.whyWait(&j); waits || o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {
 		return state.Start{}, false
 	}

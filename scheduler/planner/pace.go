@@ -184,7 +184,8 @@ func (r *Round) powerBinds(site workload.SiteName) bool {
 	})
 }
 
-// addPaced adds the changed power limits of continuing jobs to the plan.
+// addPaced adds the changed power limits of continuing jobs to the plan. It also corrects the price of a job
+// that was started by a policy which had changed meanwhile.
 func (r *Round) addPaced(p *state.Plan) {
 	b := r.Board
 	for pos, id := range b.offering.jobs {
@@ -195,7 +196,8 @@ func (r *Round) addPaced(p *state.Plan) {
 		o := b.offering.offers[current]
 		for _, i := range r.Jobs[pos] {
 			d := b.inventory.states[i]
-			if d.Work.PowerCap == b.paces.step(o.class, o.flex).Cap {
+			priced := !b.View.Measures() || d.Work.Rate == b.View.Charge(*d, market.Bid(b.Policy, b.View.Jobs.Ref(id).Spec))
+			if priced && d.Work.PowerCap == b.paces.step(o.class, o.flex).Cap {
 				continue
 			}
 			work := b.paces.work(o, b.View.Jobs.At(id).Spec.Tenant)

@@ -349,6 +349,11 @@ func (r *Round) addWaits(p *state.Plan) {
 			p.Waits = append(p.Waits, state.Wait{Job: id, Reason: why})
 		}
 	}
+	for _, id := range slices.Sorted(maps.Keys(b.barred)) {
+		if len(p.Waits) < maxAsked {
+			note(id, b.barred[id])
+		}
+	}
 	var x *solve.Explainer
 	asked := slices.Concat(b.queue.asked, slices.Collect(maps.Keys(b.terms.withheld)))
 	slices.Sort(asked)

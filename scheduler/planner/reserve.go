@@ -10,13 +10,14 @@ import (
 
 // reservations are the devices that wait for gangs, and what that leaves to others.
 type reservations struct {
-	holds    []hold            // the strongest claim first
-	admitted map[admission]int // what they leave to weaker jobs; see admit.go
+	holds    []hold         // the strongest claim first
+	admitted map[leeway]int // what they leave to weaker jobs; see admit.go
 }
 
 // reservationBuilder works the reservations out.
 type reservationBuilder struct {
 	*base
+	budgets   *budgets
 	excluded  *excluded
 	inventory *inventory
 	headroom  *headroom
@@ -63,8 +64,8 @@ func (h hold) known() bool { return h.at < never }
 // is free: where all the running jobs in their way end first. Jobs whose turn it
 // is hold theirs even where they are free, or wider gangs, which bring more
 // together, could pass over them for ever. Only a gang that
-// could start there if they had ended holds any: one that its bid, a quota or a
-// cap keeps waiting keeps nobody else off.
+// could start there if they had ended holds any: one that its bid, its budget, a quota
+// or a cap keeps waiting keeps nobody else off.
 func (rb *reservationBuilder) addHolds() {
 	var r *releases
 	for i := range rb.queue.kins {
@@ -133,7 +134,7 @@ func (b *base) endOfRun(j *state.Job) workload.Instant {
 	if j.Spec.Limits.Time == 0 {
 		return never
 	}
-	return b.Now + runLeft(j, b.Wall) + workload.Instant(j.Spec.Checkpoint.Grace.Milliseconds())
+	return b.Now + runLeft(j, b.Wall) + workload.Instant(min(j.Spec.Checkpoint.Grace, b.Cluster.MaxGrace).Milliseconds())
 }
 
 func (r *releases) byRelease(ci int) []int {
@@ -184,6 +185,9 @@ func (rb *reservationBuilder) holdFor(r *releases, k *kin, width int) (chosen, b
 		}
 		money, ok := rb.paces.training(ci, own.bid, rb.flexOf(k.spec))
 		if !ok || money.Net() < rb.values.others[ci] && m.level != guaranteed || !rb.headroom.canPower(ci, int64(width), money.Watts) {
+			continue
+		}
+		if !rb.budgets.pays(rb.View.Jobs.Ref(m.id), money, width) {
 			continue
 		}
 		h := chosen{hold: hold{by: m, class: ci, width: width, perNode: min(k.spec.Gang.PerNode, width)}}
@@ -274,7 +278,7 @@ func (h hold) why() workload.Reason {
 // whyReserved says for whom devices are kept that a weaker job could have had.
 func (rs *reservations) whyReserved(id workload.JobID) (workload.Reason, bool) {
 	for _, h := range rs.holds {
-		if _, limited := rs.admitted[admission{id, h.class}]; limited {
+		if _, limited := rs.admitted[leeway{id, h.class}]; limited {
 			figures := []workload.Figure{workload.Count("for job", int64(h.by.id)), workload.Count("gang", int64(h.width)), workload.Count("free of it", int64(h.free))}
 			if h.known() {
 				figures = append(figures, workload.When("starts by", h.at))

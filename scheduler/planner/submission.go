@@ -24,6 +24,7 @@ func (r *Round) TrySubmit(v *state.View, spec workload.Spec, replaces workload.J
 	with := *v
 	with.Jobs, with.NextJob = v.Jobs.Clone(), job.ID+1
 	if replaces != 0 {
+		job.Waived = v.Jobs.At(replaces).Waived
 		with.Jobs.Delete(replaces)
 	}
 	with.Jobs.Put(job.ID, job)

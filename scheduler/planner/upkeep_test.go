@@ -221,7 +221,7 @@ func TestBrokenJobsCloseNoNode(t *testing.T) {
 }
 
 func TestFailuresOfSeveralOwnersCloseANodeForAWhile(t *testing.T) {
-	w := newWorld(t)
+	w := newWorld(t, "{kind: Tenant, name: default, users: [{name: ann, account: ann}, {name: bob, account: bob}]}")
 	w.node("n1", "north", "g1", 3)
 	for _, user := range []string{"ann", "bob", "bob"} {
 		w.submit("once", 1, "0.5", func(s *workload.Spec) { s.Limits.Attempts, s.Run.User = 1, user })

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -64,24 +65,25 @@ func (b *base) inWindow(j *state.Job) bool {
 // tenureOf returns the tenure of a running job, or of a queued one if it started now.
 func (b *base) tenureOf(j *state.Job) tenure {
 	t := tenure{job: j.ID, end: never}
-	protected := b.Wall.Add(j.Spec.Limits.Protected)
+	protection := b.protection(j)
+	protected := b.Wall.Add(protection)
 	grace, begins := j.Grace(b.Cluster.MaxGrace), b.Wall.Add(startMargin)
 	if a, ok := j.Current(); ok && j.Phase == workload.Active && a.Started != 0 {
 		protected, grace, begins = protected-(b.Now-a.Started), j.StopGrace(a, b.Cluster.MaxGrace), b.Wall
-	} else if j.Phase != workload.Active || j.Spec.Limits.Protected > 0 { // No job starts only to be stopped.
+	} else if j.Phase != workload.Active || protection > 0 { // No job starts only to be stopped.
 		protected = protected.Add(startMargin)
 	}
 	if j.Spec.Limits.Time > 0 {
 		t.end = (begins + runLeft(j, b.Wall)).Add(grace)
 	}
-	tenant, limit := b.Policy.Tenant(j.Spec.Tenant), j.Spec.Limits.Preemptions
+	tenant := b.Policy.Tenant(j.Spec.Tenant)
 	switch _, until := j.Spec.Window(); {
 	case j.Reserved != nil && b.Wall < until: // The next window may begin where this one ends.
 		t.firm, t.clear = until, until
 		return t
 	case j.Reserved != nil:
 		t.firm = b.Wall
-	case tenant != nil && tenant.Guarantee > 0, limit > 0 && preemptions(j) >= limit:
+	case tenant != nil && tenant.Guarantee > 0, protection == config.Forever:
 		t.firm = never // A guarantee may come to cover any job of its tenant.
 	default:
 		t.firm = max(protected, b.Wall)

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/admission"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -103,7 +104,7 @@ func (p *play) happen() {
 }
 
 func (p *play) submit(j Job) {
-	c := state.JobSubmitted{Spec: j.Spec}
+	c := state.JobSubmitted{Spec: j.Spec, Waived: []string{admission.KeyTenant}} // The accounts of a trace need no documents.
 	if j.Spec.Reserve {
 		c.Reserved = &state.Reservation{Devices: j.Reserved, Before: p.s.NextJob}
 	}

@@ -212,11 +212,13 @@ func (s *State) applyPolicy(c PolicyChanged) Result {
 		return refuse(workload.Errorf(workload.Conflict, "policy revision %d was to follow %d, and the log has %d", c.Revision, *c.Over, s.Revision))
 	}
 	s.applyPostedOrders(c.Orders)
+	former := s.Policy
 	s.Policy, s.Revision, s.PolicyBatch = s.underOrders(c.Documents), c.Revision, c.Batch
 	s.memo.keys = nil
 	s.memo.sheets++ // rows are of others now
 	s.recordTerms()
 	s.refreshYields()
+	s.followTenants(former)
 	for _, d := range s.Devices.All() { // idle draw and PUE may have changed; each stands alone, order does not matter
 		s.account(d)
 	}
@@ -308,7 +310,9 @@ func (s *State) applyConsume(c TokenConsumed) Result {
 // put stores a device and tells the book what it now does.
 func (s *State) put(d Device) {
 	if old, seen := s.Devices.Get(d.ID); !seen || old.Use != d.Use {
-		d.Since, d.Draw, d.Hashing = s.At, 0, nil
+		d.Since, d.Draw, d.Hashing, d.Recharged = s.At, 0, nil, 0
+	} else if old.Work.Rate != d.Work.Rate && s.Measures() {
+		d.Recharged = s.At
 	}
 	s.trackGaps(&d)
 	s.Devices.Put(d.ID, d)

@@ -8,7 +8,7 @@ import (
 )
 
 // applyChanged replaces a job's spec. A waiting job is queued by the new spec and keeps its waiting
-// time. A running job keeps the settings that it started with.
+// time. A running job keeps the settings that it started with, and pays its new bid.
 func (s *State) applyChanged(c JobChanged) Result {
 	j, ok := s.Jobs.Get(c.Job)
 	spec := c.Spec.Default()
@@ -27,6 +27,9 @@ func (s *State) applyChanged(c JobChanged) Result {
 		return refuse(workload.Errorf(workload.Invalid, "%s %s", ps[0].Path, ps[0].Text))
 	}
 	if err := j.checkReservedTerms(spec); err != nil {
+		return refuse(err)
+	}
+	if err := s.checkBudgetBasis(j, c.BudgetBasis); err != nil {
 		return refuse(err)
 	}
 	a, tried := j.Current()
@@ -55,14 +58,19 @@ func (s *State) applyChanged(c JobChanged) Result {
 		return refuse(workload.Errorf(workload.Invalid, "group: job %d cannot join or leave one; only group.parallel can be changed", c.Job))
 	}
 	if spec.NotBefore != j.Spec.NotBefore {
+		s.forfeitEarlyWait(&j)
 		j.NotBefore = spec.NotBefore
 	}
 	old := j.Spec
-	j.Spec, j.YAML, j.Changes = spec, TextOf(c.YAML), j.Changes+1
+	j.Spec, j.YAML, j.Changes, j.Waived = spec, TextOf(c.YAML), j.Changes+1, c.Waived
+	if ChangesCost(old, spec) && s.Measures() {
+		j.CostChanged = s.Index
+	}
 	if j.Phase == workload.Queued {
 		j.Reason = workload.Why(workload.CodeNew) // The next round gives a new reason.
 	}
 	s.putJob(j)
+	s.followBid(j, s.Bid(old))
 	if runs && spec.Limits.Time != old.Limits.Time && s.supportsJobControl() { // The time of its --signal depends on the limit.
 		s.touchAll(a)
 	}

@@ -29,6 +29,9 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	if len(c.Indices) > s.maxArray() {
 		return refuse(workload.Errorf(workload.Invalid, "array.indices: %d are more than %d", len(c.Indices), s.maxArray()))
 	}
+	if err := s.CheckWaiting(spec.Tenant, max(len(c.Indices), 1), c.MaxWaiting); err != nil {
+		return refuse(err)
+	}
 	elder, chained, err := s.predecessor(c.From, spec)
 	if err != nil {
 		return refuse(err)
@@ -38,7 +41,7 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	}
 	spec.After = after
 	job := Job{ID: s.NextJob, Spec: internSpec(spec), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
-		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved}
+		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved, Waived: c.Waived}
 	if len(c.Indices) == 0 {
 		s.queue(job)
 	} else {

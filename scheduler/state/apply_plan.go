@@ -150,6 +150,8 @@ func (c *planCheck) checkStart(st Start) string {
 	switch {
 	case !ok || j.Phase != workload.Queued:
 		return "the job is no longer queued"
+	case j.CostChanged > c.p.Basis:
+		return "the job was changed meanwhile"
 	case c.started[st.Job]:
 		return "the plan starts the job twice"
 	case !slices.Contains(j.Spec.Gang.Widths(), len(st.Devices)):

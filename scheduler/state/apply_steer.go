@@ -9,6 +9,9 @@ import (
 // ends what runs as a preemption does, but counts as none.
 func (s *State) applySteer(c JobSteered, actor string) Result {
 	j, ok := s.Jobs.Get(c.Job)
+	if err := j.CheckHold(c); err != nil {
+		return refuse(err)
+	}
 	switch {
 	case !ok:
 		return refuse(workload.Errorf(workload.NotFound, "there is no job %d", c.Job).Hint("sluice job list --all"))
@@ -30,10 +33,7 @@ func (s *State) applySteer(c JobSteered, actor string) Result {
 		return Result{Job: c.Job}
 	}
 	if c.Hold || c.Release {
-		j.Held, j.HeldBy = c.Hold, ""
-		if c.Hold {
-			j.HeldBy = actor
-		}
+		j.setHold(c, actor)
 		s.putJob(j)
 		s.settleHold(c.Job)
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -98,7 +97,7 @@ func (s *State) compareClaims(a, b workload.JobID) int {
 		return 0
 	}
 	worth := func(j *Job) int64 {
-		return workload.MulDiv(int64(market.Bid(s.Policy, j.Spec)), j.Spec.Value.Priority.Weight(), workload.High.Weight(), workload.Down)
+		return workload.MulDiv(int64(s.Bid(j.Spec)), j.Spec.Value.Priority.Weight(), workload.High.Weight(), workload.Down)
 	}
 	return cmp.Or(cmp.Compare(worth(y), worth(x)), cmp.Compare(y.Spec.Value.Priority.Weight(), x.Spec.Value.Priority.Weight()))
 }

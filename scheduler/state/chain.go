@@ -79,7 +79,7 @@ func (s *State) continued(a Attempt) bool {
 // transferToSuccessor gives a successor what a requeue would have kept: the hold, and the jobs that wait.
 func (s *State) transferToSuccessor(j Job, next workload.JobID) {
 	if heir := s.Jobs.At(next); j.Held && !heir.Phase.Final() {
-		heir.Held, heir.HeldBy = true, j.HeldBy
+		heir.Held, heir.HeldBy, heir.HoldRank = true, j.HeldBy, max(heir.HoldRank, j.HoldRank)
 		s.putJob(heir)
 		s.settleHold(next)
 	}

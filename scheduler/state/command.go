@@ -303,6 +303,10 @@ type JobSubmitted struct {
 	Indices []int32 `json:"indices,omitempty"`
 	// From is the attempt whose process submits it.
 	From workload.AttemptID `json:"from,omitzero" since:"11"`
+	// Waived becomes Job.Waived.
+	Waived []string `json:"waived,omitempty" since:"12"`
+	// MaxWaiting limits the waiting jobs of the tenant, these included; 0 stands for no limit.
+	MaxWaiting int `json:"max_waiting,omitempty" since:"12"`
 }
 
 // JobCancelled ends a job.
@@ -331,6 +335,9 @@ type JobSteered struct {
 	Stalled int `json:"stalled,omitempty" since:"12"`
 	// Ended lets Requeue take a job that has ended and is no batch script.
 	Ended bool `json:"ended,omitempty" since:"12"`
+	// Rank is the person's authority over the job. With ForOwner, a hold is one that the owner may lift.
+	Rank     Rank `json:"rank,omitempty" since:"12"`
+	ForOwner bool `json:"for_owner,omitempty" since:"12"`
 	// Idle is the leader's finding about a job with Limits.Idle.
 	Idle *Idleness `json:"idle,omitempty" since:"11"`
 }
@@ -343,6 +350,10 @@ type JobChanged struct {
 	Over int           `json:"over,omitempty"`
 	Spec workload.Spec `json:"spec"`
 	YAML string        `json:"yaml,omitempty"`
+	// Waived replaces Job.Waived.
+	Waived []string `json:"waived,omitempty" since:"12"`
+	// BudgetBasis is the log index at which the change fitted the tenant's budget; 0 if it needs none.
+	BudgetBasis uint64 `json:"budget_basis,omitempty" since:"12"`
 }
 
 // CheckpointsSaved tells what has been acknowledged on nodes since the last

@@ -109,7 +109,7 @@ func (c *cluster) seats(ids ...workload.DeviceID) []Seat {
 
 func (c *cluster) start(job workload.JobID, ids ...workload.DeviceID) {
 	c.t.Helper()
-	c.do(Command{Plan: &Plan{Starts: []Start{{Group: 1, Job: job, Devices: c.seats(ids...), Reason: workload.Why(workload.CodeJob)}}}})
+	c.do(Command{Plan: &Plan{Basis: c.s.Index, Starts: []Start{{Group: 1, Job: job, Devices: c.seats(ids...), Reason: workload.Why(workload.CodeJob)}}}})
 }
 
 func (c *cluster) mine(id workload.DeviceID) Move {

@@ -126,10 +126,7 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 	if last, _ := j.Current(); c.Ended {
 		j.Renewed, j.NotBefore = last.Number, j.Spec.NotBefore
 	}
-	j.Held, j.HeldBy = c.Hold, ""
-	if c.Hold {
-		j.HeldBy = actor
-	}
+	j.setHold(c, actor)
 	s.putJob(j)
 	if c.Hold {
 		s.settleHold(j.ID)

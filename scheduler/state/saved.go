@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -275,7 +274,7 @@ func (s *State) bookLoss(j *Job, a *Attempt) {
 		return
 	}
 	l := *a.Lost
-	l.Money = market.Bid(s.Policy, j.Spec).Over(l.DeviceMillis, workload.Up)
+	l.Money = s.Bid(j.Spec).Over(l.DeviceMillis, workload.Up)
 	a.Lost = &l
 	s.bookLostWork(j, a, l)
 	j.Lost.DeviceMillis += l.DeviceMillis

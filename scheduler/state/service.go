@@ -160,8 +160,10 @@ func (s *State) updateReplicas(svc Service) {
 		if j.Spec.Value != newest.Value && j.Phase == workload.Queued {
 			j.Reason = workload.Why(workload.CodeNew) // The next round gives a new reason.
 		}
+		former := s.Bid(j.Spec)
 		j.Spec.Value = newest.Value
 		s.putJob(j)
+		s.followBid(j, former)
 	}
 }
 

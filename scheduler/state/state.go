@@ -35,6 +35,9 @@ type State struct {
 	Devices *Table[workload.DeviceID, Device] `json:"devices"`
 	Jobs    *Table[workload.JobID, Job]       `json:"jobs"`
 	NextJob workload.JobID                    `json:"next_job"`
+	// DeletedTenants holds, for each Tenant that the policy has lost, NextJob at that time. The map is
+	// replaced, never edited.
+	DeletedTenants map[workload.TenantName]workload.JobID `json:"deleted_tenants,omitempty"`
 	// Curves are the hourly prices of energy feeds, past and published; replaced, never edited.
 	Curves map[string]market.Curve `json:"curves,omitempty"`
 	// Readings are the steady figures of each model. The map is replaced, never edited.
@@ -145,6 +148,8 @@ type Device struct {
 	Assigned   workload.Use     `json:"assigned"`
 	Epoch      workload.Epoch   `json:"epoch"`
 	AssignedAt workload.Instant `json:"assigned_at"` // market clock
+	// Recharged is when the price of its job last changed under way, by the market clock.
+	Recharged workload.Instant `json:"recharged,omitempty"`
 	// Left is what it mined before it was parked; empty when it is not, or when
 	// something else freed it.
 	Left   workload.OptionID `json:"left,omitempty"`
@@ -219,6 +224,12 @@ type Job struct {
 	// Held: a person keeps it from being started (again). HeldBy is who.
 	Held   bool   `json:"held,omitempty"`
 	HeldBy string `json:"held_by,omitempty"`
+	// HoldRank is the lowest rank that may lift the hold.
+	HoldRank Rank `json:"hold_rank,omitempty"`
+	// Waived lists the keys that an operator has set beyond the limits of the job's tenant.
+	Waived []string `json:"waived,omitempty"`
+	// CostChanged is the log index of the last change of its tenant, bid, gang or time limit.
+	CostChanged uint64 `json:"cost_changed,omitempty"`
 	// SaveMs are the newest measured times that saves took, in milliseconds of
 	// the real clock, the newest last.
 	SaveMs []int64 `json:"save_ms,omitempty"`

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -42,7 +41,7 @@ func underpaidError(v *state.View, spec workload.Spec, pays workload.Money, offe
 		return err.Hint("give it a value.bid; sluice plan job -f FILE shows the price")
 	}
 	// The price moves a little by the time of the next try, so the bid has 1 % to spare.
-	bid := workload.MulDiv(int64(market.Bid(v.Policy, spec.Default())), int64(offer.Amount+offer.Amount/100), int64(pays), workload.Up)
+	bid := workload.MulDiv(int64(v.Bid(spec.Default())), int64(offer.Amount+offer.Amount/100), int64(pays), workload.Up)
 	return err.Hint("bid %s %s/GPU-h or more", workload.Decimal((bid/100+1)*100, 4), currency)
 }
 

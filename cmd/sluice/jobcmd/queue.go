@@ -17,9 +17,12 @@ import (
 )
 
 func holdCommand(a *command.App) *cobra.Command {
-	return queueCommand(a, "hold", "Keep jobs from starting; running jobs continue", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
-		return holdJob(ctx, a, c, id)
+	var forOwner bool
+	cmd := queueCommand(a, "hold", "Keep jobs from starting; running jobs continue", func(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
+		return c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: id, ForOwner: forOwner})
 	})
+	cmd.Flags().BoolVar(&forOwner, "for-owner", false, "let the owners release them")
+	return cmd
 }
 
 func releaseCommand(a *command.App) *cobra.Command {
@@ -77,10 +80,6 @@ func describeQueueState(j *sluicev1.Job) string {
 		return string(phase)
 	}
 	return "active, and held once this attempt ends"
-}
-
-func holdJob(ctx context.Context, a *command.App, c *client.Client, id string) (*sluicev1.Job, error) {
-	return c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: id})
 }
 
 func releaseJob(ctx context.Context, a *command.App, c *client.Client, id string) (*sluicev1.Job, error) {

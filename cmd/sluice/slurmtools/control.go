@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/batch"
 	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
@@ -161,8 +162,10 @@ func (a *app) scontrolJobs(ctx context.Context, verb string, args []string) erro
 func (a *app) scontrolJob(ctx context.Context, c *client.Client, verb string, j slurmJob) error {
 	var err error
 	switch verb {
-	case "hold", "holdu", "uhold":
+	case "hold":
 		_, err = a.hold(ctx, c, j.GetId())
+	case "holdu", "uhold":
+		_, err = c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: j.GetId(), ForOwner: true})
 	case "release":
 		_, err = a.release(ctx, c, j.GetId())
 	case "suspend", "resume":

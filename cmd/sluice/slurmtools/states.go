@@ -189,6 +189,9 @@ func (j slurmJob) slurmReason() string {
 		}
 		return "Dependency"
 	case workload.Held:
+		if j.GetAdminHold() {
+			return "JobHeldAdmin"
+		}
 		return "JobHeldUser"
 	case workload.Active:
 		return cmpOr(map[workload.Code]string{workload.CodeSilent: "NodeDown", workload.CodeIdle: "InactiveLimit"}[j.code()], "None")
@@ -205,6 +208,8 @@ func (j slurmJob) slurmReason() string {
 			return "Dependency"
 		case workload.CodeQuota:
 			return "AssocGrpGRES"
+		case workload.CodeTenant:
+			return "InvalidAccount"
 		case workload.CodeBudget:
 			return "AssocGrpBillingMinutes"
 		case workload.CodeNoModel, workload.CodeDataLocal, workload.CodeDrain, workload.CodeNodeFault:
