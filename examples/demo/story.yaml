@@ -38,18 +38,22 @@ of: owned
 use: training
 min: 20%
 ---
+# The teams belong to one company, so a job may bid less than their transferPrice.
 kind: Tenant
 name: research
 transferPrice: 0.35 USD/GPU-h
+limits: {minBid: 0 USD/GPU-h}
 ---
 kind: Tenant
 name: product
 transferPrice: 0.60 USD/GPU-h
+limits: {minBid: 0 USD/GPU-h}
 ---
 # Your own jobs belong here, unless they name a tenant.
 kind: Tenant
 name: default
 transferPrice: 0.30 USD/GPU-h
+limits: {minBid: 0 USD/GPU-h}
 ---
 kind: DeviceProfile
 model: RTX 5090
