@@ -82,7 +82,7 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 
 	// 4. What each class could mine, which a job has to beat.
 	b.mining, p.Mining = newMining(in, b.sites, b.inventory, b.dwell)
-	b.values = newValues(b.inventory, b.paces, b.mining, b.queue.topBid)
+	b.values = newValues(b.inventory, b.paces, b.mining, in.agingBid(b.queue.topBid))
 
 	// 5. Jobs and where they could run.
 	b.later = newLater(in, b.inventory, b.paces, b.queue, b.values)

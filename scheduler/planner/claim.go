@@ -87,6 +87,19 @@ func (b *base) claimOf(j *state.Job) claim {
 	return c
 }
 
+// agingBid returns the bid that scales what waiting adds to a job's value. Among several tenants it is the
+// highest that is paid, because a job that cannot start could bid anything for free.
+func (b *base) agingBid(highest workload.Rate) workload.Rate {
+	if !b.gate.Shared() {
+		return highest
+	}
+	paid := workload.Rate(0)
+	for _, id := range b.active {
+		paid = max(paid, market.Bid(b.Policy, b.View.Jobs.Ref(id).Spec))
+	}
+	return paid
+}
+
 // urgencyOf is how much a deadline adds to a claim, from the slack before it and
 // the run time that is left, both in milliseconds: nothing while the slack is
 // longer than the run, then rising evenly to urgencyMost, then the level above

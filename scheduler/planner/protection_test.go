@@ -152,6 +152,18 @@ func TestAJobGainsNoRankBeforeItsBegin(t *testing.T) {
 	w.wantJob(blue, workload.Active, workload.CodeJob)
 }
 
+func TestABidThatIsNeverPaidStopsNoJob(t *testing.T) {
+	w := sharedWorld(t, "budget: 100 USD/month", "")
+	w.node("n1", "north", "g1", 1)
+	blue := w.submit("blue", 1, "5", forTenant("blue"))
+	w.run()
+	w.submit("cheap", 1, "2", forTenant("red"), func(s *workload.Spec) { s.Limits.Time = time.Hour })
+	w.pass(time.Hour)
+	w.submit("bluff", 1, "100000", forTenant("red"))
+	w.run()
+	w.wantJob(blue, workload.Active, workload.CodeJob)
+}
+
 func TestAJobOverItsBudgetKeepsNobodyWaiting(t *testing.T) {
 	w := sharedWorld(t, "budget: 1 USD/month", "")
 	w.node("n1", "north", "g1", 2)
