@@ -8,7 +8,6 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
@@ -58,7 +57,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 	because := x.Reasons[0].Sentence(currency)
 	if x.Reasons[0].Code == workload.CodePrice && x.Tried && x.BreakEvenBid >= 0 {
 		because = fmt.Sprintf("Its bid of %s is too low. It would start now at %s.",
-			workload.BidInWords(market.Bid(v.Policy, j.Spec), currency), workload.BidInWords(x.BreakEvenBid, currency))
+			workload.BidInWords(v.Bid(j.Spec), currency), workload.BidInWords(x.BreakEvenBid, currency))
 	}
 	if last, ok := j.Current(); ok && x.Reasons[0].Code == workload.CodeRetries {
 		because = fmt.Sprintf("%s %s", workload.Why(workload.CodeRetries).Sentence(currency), last.Reason.Sentence(currency))
@@ -168,7 +167,7 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 	id := j.ID.String()
 	switch j.Phase {
 	case workload.Queued:
-		if x.Tried && x.BreakEvenBid > market.Bid(v.Policy, j.Spec) {
+		if x.Tried && x.BreakEvenBid > v.Bid(j.Spec) {
 			way("set value.bid to %s in its file, and submit it again: sluice job cancel %s && sluice job submit FILE",
 				workload.BidInWords(x.BreakEvenBid, currency), id)
 		}
