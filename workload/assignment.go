@@ -101,8 +101,6 @@ type TrainOrder struct {
 	// Registry names the tenant's secret with which images are pulled. The node gets its value
 	// as RegistrySecret.
 	Registry string `json:"registry,omitempty"`
-	// Disk bounds what the jobs of its tenant hold on this node.
-	Disk DiskLimit `json:"disk,omitzero"`
 	Course
 }
 
@@ -153,9 +151,6 @@ type NodePlan struct {
 	// Payouts are whom the miners of this plan pay by the word of the wallets' owners; nil
 	// where the policy names no payout key.
 	Payouts *Payouts `json:"payouts,omitempty"`
-	// Removed names the tenants that were removed. The node deletes what it keeps of their jobs with
-	// an id below the value; later jobs belong to another tenant of that name.
-	Removed map[TenantName]JobID `json:"removed,omitempty"`
 }
 
 // Cap is a limit, within a window, on what the workloads of a node draw together

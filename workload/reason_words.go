@@ -243,9 +243,9 @@ var words = map[Code]wording{
 		"It ended by itself.",
 	}},
 	CodeOOM: {lead: []string{"It ran out of memory on node {node}.", "It ran out of memory."}},
-	CodeDiskFull: {lead: []string{
-		"It used too much of the disk of node {node}: {because}.",
-		"It used more of its node's disk than its tenant may.",
+	CodeTenant: {lead: []string{
+		"Tenant {tenant} no longer admits it: {because}.",
+		"Its tenant no longer admits it.",
 	}},
 	CodeRetries: {lead: []string{
 		"Its only attempt failed with exit code {exit code}.{attempts=1}",

@@ -1,10 +1,6 @@
 package config
 
-import (
-	"testing"
-
-	"github.com/sluice-project/sluice/workload"
-)
+import "testing"
 
 const (
 	redTenant  = "kind: Tenant\nname: red\n"
@@ -25,28 +21,22 @@ func policyOf(t *testing.T, text string, isNew bool) *Set {
 
 func TestWhichLimitsAreInForce(t *testing.T) {
 	const enforced, off = "kind: Cluster\nname: default\ntenantLimits: enforced\n---\n", "kind: Cluster\nname: default\ntenantLimits: off\n---\n"
-	const written = "limits: {waitingJobs: 7, disk: 1KiB, memory: 1GiB per GPU}\n"
+	const written = "limits: {waitingJobs: 7}\n"
 	for _, c := range []struct {
 		name, policy string
 		isNew        bool
 		waiting      int
-		disk, memory int64
 	}{
-		{"a new cluster", twoTenants, true, 25_000, 500, 200},
-		{"a new cluster with one team", "kind: Tenant\nname: default\n---\n" + redTenant, true, 0, 0, 0},
-		{"a new cluster, switched off", off + twoTenants, true, 0, 0, 0},
-		{"an upgraded cluster", twoTenants, false, 0, 0, 0},
-		{"an upgraded cluster, switched on", enforced + twoTenants, false, 25_000, 500, 200},
-		{"written keys, switched off", off + redTenant + written, true, 7, 1 << 10, 2 << 30},
-		{"written keys, switched on", twoTenants + written, true, 7, 1 << 10, 2 << 30},
+		{"a new cluster", twoTenants, true, 25_000},
+		{"a new cluster with one team", "kind: Tenant\nname: default\n---\n" + redTenant, true, 0},
+		{"a new cluster, switched off", off + twoTenants, true, 0},
+		{"an upgraded cluster", twoTenants, false, 0},
+		{"an upgraded cluster, switched on", enforced + twoTenants, false, 25_000},
+		{"written keys, switched off", off + redTenant + written, true, 7},
+		{"written keys, switched on", twoTenants + written, true, 7},
 	} {
-		set := policyOf(t, c.policy, c.isNew)
-		waiting, disk, memory := set.LimitsOf("red").WaitingJobs, set.DiskOf("red").On(1000), set.MemoryOf("red", 2, 8, 800)
-		if waiting != c.waiting || disk != c.disk || memory != c.memory {
-			t.Errorf("%s: got %d waiting jobs, disk %d, memory %d; want %d, %d, %d", c.name, waiting, disk, memory, c.waiting, c.disk, c.memory)
+		if got := policyOf(t, c.policy, c.isNew).LimitsOf("red").WaitingJobs; got != c.waiting {
+			t.Errorf("%s: got a limit of %d waiting jobs, want %d", c.name, got, c.waiting)
 		}
-	}
-	if got := policyOf(t, twoTenants, false).DiskOf("red"); got != (workload.DiskLimit{}) {
-		t.Errorf("an upgraded cluster: got the disk limit %+v, want none", got)
 	}
 }

@@ -163,11 +163,6 @@ func (s *State) limiting(policy *config.Set) *config.Set {
 	return policy
 }
 
-// LimitsOf returns the limits in force for a tenant.
-func (s *State) LimitsOf(tenant workload.TenantName) config.TenantLimits {
-	return s.limiting(s.Policy).LimitsOf(tenant)
-}
-
 // Rules is the policy in force as people's rights are read from it.
 func (s *State) Rules() *config.Set { return s.Ruling(s.Policy) }
 

@@ -76,7 +76,7 @@ func (u *pageUser) rightWords(t *testing.T) {
 	u.visit("/jobs")
 	u.hit("Check")
 	u.lacks(u.reads("[aria-label='Submit a job']", "Nothing was submitted", "would start now"), "QUEUED", "has just joined")
-	u.lacks(u.reads("table.rows", "bids 0.0200 USD/GPU-h"), "bids per GPU")
+	u.lacks(u.reads("table.rows", "bid of 0.02"), "bids per GPU")
 
 	u.visit("/policies?doc=new")
 	u.retype("kind: Override\nname: all\nuse: park\nscope: {site: demo}\nreason: to see the preview\n")
@@ -153,10 +153,10 @@ func (u *pageUser) guidesJobWaits(t *testing.T) {
 // presentReasons makes power dear: the price that the waiting job would have to bid rises.
 func (u *pageUser) presentReasons(t *testing.T) {
 	u.visit("/jobs?q=background")
-	u.reads("table.rows", "prices ask")
+	u.reads("table.rows", "needs about")
 	u.d.steady("0.30")
 	u.d.settled(t, 0, 0)
-	asked := regexp.MustCompile(`prices ask ([0-9.]+)`)
+	asked := regexp.MustCompile(`needs about ([0-9.]+)`)
 	poll(t, 30*time.Second, "list, page and explain ask the same", func() (bool, string) {
 		var x struct {
 			Bid int64 `json:"break_even_bid"`

@@ -211,7 +211,7 @@ func requireSecret(ctx context.Context, a *command.App, c *client.Client, name s
 		known = append(known, s.GetName())
 	}
 	e := workload.Errorf(workload.NotFound, "there is no such secret %s", name)
-	if near := output.Nearest(name, known); near != "" && near != name {
+	if near := workload.Nearest(name, known); near != "" && near != name {
 		return e.Hint("did you mean %q?", near)
 	}
 	return e.Hint("sluice secret list")

@@ -17,7 +17,6 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
-	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -169,7 +168,7 @@ func (n *clusterAnswers) readAnswerFile(a *command.App, cmd *cobra.Command, from
 	for key, value := range answers {
 		if !slices.Contains(known, key) {
 			e := cli.Usagef("%s: there is no answer %q", n.file, cli.Clean(key))
-			if near := output.Nearest(key, known); near != "" {
+			if near := workload.Nearest(key, known); near != "" {
 				return e.Hint("did you mean %s?", near)
 			}
 			return e.Hint("there are: %s", strings.Join(known, ", "))

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
 	"github.com/sluice-project/sluice/workload/display"
@@ -161,7 +162,7 @@ func (l List[T]) findColumn(name string) (Column[T], error) {
 		names = append(names, c.Name)
 	}
 	e := cli.Usagef("there is no column %q", name)
-	if near := Nearest(name, names); near != "" {
+	if near := workload.Nearest(name, names); near != "" {
 		return Column[T]{}, e.Hint("did you mean %q?", near)
 	}
 	return Column[T]{}, e.Hint("columns: %s", strings.Join(names, ", "))

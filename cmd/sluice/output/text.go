@@ -72,18 +72,6 @@ func LotPrice(p *sluicev1.Payment) string {
 	return workload.FormatPrice(workload.ExactOr(p.GetPriceExact(), p.GetPrice()))
 }
 
-// Nearest returns the known word that is closest to a mistyped one. It returns "" if none is
-// within two edits or a third of the word's length.
-func Nearest(word string, known []string) string {
-	best, bestAt := "", max(2, len(word)/3)+1
-	for _, k := range known {
-		if d := workload.Distance(strings.ToLower(word), k); d < bestAt && d < len(k) {
-			best, bestAt = k, d
-		}
-	}
-	return best
-}
-
 // DescribeUnpriced returns a clause, ", without ...", that names the energy and the mining which a total of money
 // omits because their price is unknown. It returns "" if nothing is omitted.
 func DescribeUnpriced(wattHours int64, mining string) string {

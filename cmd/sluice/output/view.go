@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/proto/wire"
 )
 
@@ -73,7 +74,7 @@ func (p *Printer) AddWatchFlag(cmd *cobra.Command) {
 func (p *Printer) CheckView() error {
 	if !slices.Contains(Formats, p.View.Format) {
 		e := cli.Usagef("-o %s is not one of %s", p.View.Format, strings.Join(Formats, ", "))
-		if near := Nearest(p.View.Format, Formats); near != "" {
+		if near := workload.Nearest(p.View.Format, Formats); near != "" {
 			e.Hint("did you mean -o %s?", near)
 		}
 		return e

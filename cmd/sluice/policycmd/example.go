@@ -89,7 +89,7 @@ func ExampleText(name string) ([]byte, error) {
 		}
 	}
 	err := workload.Errorf(workload.NotFound, "there is no example %q", name)
-	if near := output.Nearest(name, known); near != "" {
+	if near := workload.Nearest(name, known); near != "" {
 		return nil, err.Hint("did you mean %q?", "sluice example "+near)
 	}
 	return nil, err.Hint("sluice example lists them")

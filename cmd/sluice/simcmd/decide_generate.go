@@ -37,7 +37,7 @@ func decideGenerateCommand(a *command.App) *cobra.Command {
 			}
 			if !slices.Contains(solve.Shapes, shape) {
 				e := cli.Usagef("--shape %q is none of %s", shape, strings.Join(solve.Shapes, ", "))
-				if near := output.Nearest(shape, solve.Shapes); near != "" {
+				if near := workload.Nearest(shape, solve.Shapes); near != "" {
 					return e.Hint("did you mean --shape %s?", near)
 				}
 				return e
