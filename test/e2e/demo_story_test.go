@@ -28,8 +28,8 @@ func TestDemoTellsItsStory(t *testing.T) {
 	t.Parallel() // It mostly waits.
 	h := newHome(t)
 	d := startDev(t, h, "--data-dir", h.path("kept"))
-	if banner := d.p.log(); !regexp.MustCompile(`28 simulated days.*\n +gain +[1-9]\d* USD`).MatchString(banner) {
-		t.Errorf("got the banner\n%s\nwant 28 days of books with a gain", banner)
+	if banner := d.p.log(); !regexp.MustCompile(`21 simulated days.*\n +gain +[1-9]\d* USD`).MatchString(banner) {
+		t.Errorf("got the banner\n%s\nwant 21 days of books with a gain", banner)
 	}
 	lastWeek := time.UnixMilli(d.status().MarketMs).UTC().AddDate(0, 0, -8)
 	var bridge struct{ Before, After struct{ Net int64 } }

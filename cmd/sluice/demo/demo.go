@@ -72,7 +72,7 @@ func Command(a *command.App) *cobra.Command {
 		Long: "Run a whole small cluster in this terminal: etcd, a server, agents with simulated\n" +
 			"devices and this machine's real GPUs, a practice pool, and example jobs that run\n" +
 			"as real processes. Ctrl-C ends it and leaves nothing behind.\n\n" +
-			"The demo tells a story: a simulated hall with four weeks of books, whose jobs\n" +
+			"The demo tells a story: a simulated hall with three weeks of books, whose jobs\n" +
 			"and prices come and go. A flag that chooses devices, prices, jobs or speed gives\n" +
 			"a plain cluster instead, without a past and with three example jobs.",
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -133,7 +133,11 @@ func (n *narrator) jobWaits(v *state.View) (lines []string) {
 		}
 		seen.waits = true
 		n.jobs[id] = seen
-		lines = append(lines, fmt.Sprintf("Job %s waits: %s.", j.Spec.Name, j.Reason.Verdict()))
+		why := j.Reason.Verdict()
+		if j.Reason.Code == workload.CodePrice { // Its short form speaks of a device.
+			why = "its bid is too low"
+		}
+		lines = append(lines, fmt.Sprintf("Job %s waits: %s.", j.Spec.Name, why))
 	}
 	return lines
 }

@@ -17,7 +17,7 @@ import (
 const (
 	day = workload.Instant(24 * workload.HourMillis)
 	// pastDays is the length of the books with which the story opens.
-	pastDays = 28
+	pastDays = 21
 	// weakDays is how long before the opening one ASIC became weak.
 	weakDays = 3
 	// storyActor is the name under which the script's work is submitted.

@@ -91,20 +91,20 @@ export interface ImagePull { node: string; done: number; total: number; text: st
 export const ImagePull: ImagePull = { node: '', done: 0, total: 0, text: '' };
 export interface Spent { device_ms: number; wh: number; energy_micro: number; bid_micro: number; unpriced_wh: number; currency: string }
 export const Spent: Spent = { device_ms: 0, wh: 0, energy_micro: 0, bid_micro: 0, unpriced_wh: 0, currency: '' };
-export interface Job { id: string; name: string; tenant: string; phase: string; reason: Reason; gpus: number; width: number; bid_micro_per_hour: number; submitted_ms: number; started_ms: number; ended_ms: number; attempts: Attempt[]; spec_yaml: string; actor: string; progress: Progress; exit_code: number; models: string[]; held: boolean; checkpoint: Checkpoint; lost: LostWork; grace_ms: number; pulls: ImagePull[]; spec: string; tasks: number[]; sweep: string; sweep_index: number; withheld: boolean; expected_start_ms: number; expected_end_ms: number; expected_by: string; spent: Spent }
-export const Job: Job = { id: '', name: '', tenant: '', phase: '', reason: Reason, gpus: 0, width: 0, bid_micro_per_hour: 0, submitted_ms: 0, started_ms: 0, ended_ms: 0, attempts: [Attempt], spec_yaml: '', actor: '', progress: Progress, exit_code: 0, models: [], held: false, checkpoint: Checkpoint, lost: LostWork, grace_ms: 0, pulls: [ImagePull], spec: '', tasks: [], sweep: '', sweep_index: 0, withheld: false, expected_start_ms: 0, expected_end_ms: 0, expected_by: '', spent: Spent };
+export interface Job { id: string; name: string; tenant: string; phase: string; reason: Reason; gpus: number; width: number; bid_micro_per_hour: number; submitted_ms: number; started_ms: number; ended_ms: number; attempts: Attempt[]; spec_yaml: string; actor: string; progress: Progress; exit_code: number; models: string[]; held: boolean; checkpoint: Checkpoint; lost: LostWork; grace_ms: number; pulls: ImagePull[]; spec: string; tasks: number[]; sweep: string; sweep_index: number; withheld: boolean; expected_start_ms: number; expected_end_ms: number; expected_by: string; spent: Spent; admin_hold: boolean }
+export const Job: Job = { id: '', name: '', tenant: '', phase: '', reason: Reason, gpus: 0, width: 0, bid_micro_per_hour: 0, submitted_ms: 0, started_ms: 0, ended_ms: 0, attempts: [Attempt], spec_yaml: '', actor: '', progress: Progress, exit_code: 0, models: [], held: false, checkpoint: Checkpoint, lost: LostWork, grace_ms: 0, pulls: [ImagePull], spec: '', tasks: [], sweep: '', sweep_index: 0, withheld: false, expected_start_ms: 0, expected_end_ms: 0, expected_by: '', spent: Spent, admin_hold: false };
 export interface SubmitJobResponse { id: string; log_index: number; job: Job; jobs: number; warnings: string[]; whole_gpu: boolean }
 export const SubmitJobResponse: SubmitJobResponse = { id: '', log_index: 0, job: Job, jobs: 0, warnings: [], whole_gpu: false };
-export interface ListJobsRequest { all: boolean; expected: boolean; ids: string[]; phases: string[]; tenants: string[]; users: string[]; search: string; limit: number; after: string; newest: boolean; specs: boolean; fold: boolean; rows: boolean; spent: boolean; counts: boolean }
-export const ListJobsRequest: ListJobsRequest = { all: false, expected: false, ids: [], phases: [], tenants: [], users: [], search: '', limit: 0, after: '', newest: false, specs: false, fold: false, rows: false, spent: false, counts: false };
+export interface ListJobsRequest { all: boolean; expected: boolean; ids: string[]; phases: string[]; tenants: string[]; users: string[]; search: string; limit: number; paged: boolean; after: string; newest: boolean; specs: boolean; fold: boolean; rows: boolean; spent: boolean; counts: boolean }
+export const ListJobsRequest: ListJobsRequest = { all: false, expected: false, ids: [], phases: [], tenants: [], users: [], search: '', limit: 0, paged: false, after: '', newest: false, specs: false, fold: false, rows: false, spent: false, counts: false };
 export interface ListJobsResponse { jobs: Job[]; currency: string; market_ms: number; market_speed: number; wall_ms: number; total: number; next: string; phases: Record<string, number>; tenants: Record<string, number> }
 export const ListJobsResponse: ListJobsResponse = { jobs: [Job], currency: '', market_ms: 0, market_speed: 0, wall_ms: 0, total: 0, next: '', phases: {}, tenants: {} };
 export interface GetJobRequest { id: string; spent: boolean }
 export const GetJobRequest: GetJobRequest = { id: '', spent: false };
 export interface CancelJobRequest { id: string; request_id: string; ids: string[] }
 export const CancelJobRequest: CancelJobRequest = { id: '', request_id: '', ids: [] };
-export interface HoldJobRequest { id: string; request_id: string; suspend: boolean }
-export const HoldJobRequest: HoldJobRequest = { id: '', request_id: '', suspend: false };
+export interface HoldJobRequest { id: string; request_id: string; suspend: boolean; for_owner: boolean }
+export const HoldJobRequest: HoldJobRequest = { id: '', request_id: '', suspend: false, for_owner: false };
 export interface ReleaseJobRequest { id: string; request_id: string; resume: boolean }
 export const ReleaseJobRequest: ReleaseJobRequest = { id: '', request_id: '', resume: false };
 export interface RequeueJobRequest { id: string; request_id: string; hold: boolean }
@@ -177,12 +177,14 @@ export interface TargetDay { date: string; min_ppm: number; max_ppm: number; rea
 export const TargetDay: TargetDay = { date: '', min_ppm: 0, max_ppm: 0, reached_ppm: 0, cost: 0, millis: 0, cost_millis: 0, code: '', text: '' };
 export interface TargetHistory { name: string; currency: string; days: TargetDay[] }
 export const TargetHistory: TargetHistory = { name: '', currency: '', days: [TargetDay] };
-export interface ListPoliciesRequest { kind: string; name: string }
-export const ListPoliciesRequest: ListPoliciesRequest = { kind: '', name: '' };
+export interface ListPoliciesRequest { kind: string; name: string; preview_limits: boolean }
+export const ListPoliciesRequest: ListPoliciesRequest = { kind: '', name: '', preview_limits: false };
 export interface Policy { kind: string; name: string; yaml: string; revision: number; unstored: boolean; ended_ms: number; begins_ms: number }
 export const Policy: Policy = { kind: '', name: '', yaml: '', revision: 0, unstored: false, ended_ms: 0, begins_ms: 0 };
-export interface ListPoliciesResponse { policies: Policy[]; revision: number; invalid: string[]; bindings_required: boolean }
-export const ListPoliciesResponse: ListPoliciesResponse = { policies: [Policy], revision: 0, invalid: [], bindings_required: false };
+export interface LimitsPreview { jobs: number; effects: string[] }
+export const LimitsPreview: LimitsPreview = { jobs: 0, effects: [] };
+export interface ListPoliciesResponse { policies: Policy[]; revision: number; invalid: string[]; bindings_required: boolean; limits_preview: LimitsPreview }
+export const ListPoliciesResponse: ListPoliciesResponse = { policies: [Policy], revision: 0, invalid: [], bindings_required: false, limits_preview: LimitsPreview };
 export interface PlanPolicyRequest { document: string; file: string; delete: string[]; prune: boolean }
 export const PlanPolicyRequest: PlanPolicyRequest = { document: '', file: '', delete: [], prune: false };
 export interface PolicyChange { kind: string; name: string; what: string; fields: string[] }
