@@ -176,6 +176,7 @@ func (u *pageUser) undoIsExact(t *testing.T) {
 	if now := u.d.must("", "policy", "get", key); now != before || !u.policyHas("Tenant/meanwhile") {
 		t.Errorf("after the undo:\n%s\nbefore:\n%s", now, before)
 	}
+	u.d.must("", "policy", "delete", "Tenant/meanwhile", "--yes") // A second tenant would raise the low bids of later steps.
 
 	park()
 	later := order("a colleague knows better")
