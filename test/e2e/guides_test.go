@@ -84,7 +84,7 @@ func (s *slurmSite) guideToRunningAFolder(t *testing.T) {
 func (s *slurmSite) guideToCheckpoints(t *testing.T) {
 	out := s.runGuide(t, "checkpointing.md")
 	for _, want := range []string{`progress +step \d+ of 300`, `starts at step [1-9]`, `saved step 300: True`, `saved +step 300 of attempt 2, acknowledged .*step-300\.txt \(every byte compared\)`,
-		`attempt +1  preempted .* REQUEUED .* saved step [1-9]\d*  lost nothing`} {
+		`attempt +1  preempted .*REQUEUED.* saved step [1-9]\d*  lost nothing`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
 		}
@@ -95,7 +95,7 @@ func (s *slurmSite) guideToCheckpoints(t *testing.T) {
 func (d *demo) guideToATarget(t *testing.T) {
 	d.settled(t, 3, 17) // the target costs money only while less than a fifth trains
 	out := runPage(t, "finance.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
-	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-by-march +at least 20\.00 %: costs [0-9.]+ USD/h = [0-9.]+ USD/day`, `ai-by-march +training +devices .* TARGET_`, `why +\S`,
+	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-by-march +A share of at least 20 % costs about [0-9.]+ USD a day`, `ai-by-march +training +devices .* TARGET_`, `why +\S`,
 		`1 payment, 1 of them new: would be booked`, `BTC +0\.03242367 +paid .* practice-btc +practice +7d1f2a`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
