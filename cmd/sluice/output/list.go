@@ -14,9 +14,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
 

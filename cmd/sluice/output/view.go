@@ -15,8 +15,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Encode prints a list as JSON, JSON lines or YAML. If unwrap is set, the list must have one item, which is
