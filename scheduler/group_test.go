@@ -89,7 +89,7 @@ func (g *testGroup) start(id string, join ...string) *Server {
 		ca = "" // it has to get one of its own
 	}
 	mayEnd := g.mayEnd
-	s, err := New(Config{ID: id, Dir: filepath.Join(g.dir, id), JoinToken: g.token, Login: g.login, GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: cmp.Or(g.raft[id], g.host+":0"),
+	conf := Config{ID: id, Dir: filepath.Join(g.dir, id), JoinToken: g.token, Login: g.login, GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: cmp.Or(g.raft[id], g.host+":0"),
 		CADir: ca, Bootstrap: len(join) == 0, Join: join, Clock: g.clock, Backup: g.backup, Log: g.log, reads: g.reads,
 		// Patient, as entries of 2 MiB take their time where the race detector
 		// looks on.
@@ -101,7 +101,12 @@ func (g *testGroup) start(id string, join ...string) *Server {
 			if !mayEnd {
 				g.t.Errorf("server %s: %v", id, err)
 			}
-		}})
+		}}
+	var s *Server
+	err := g.again(func() (err error) { // A join may find no server that answers in time, and systemd then starts it again.
+		s, err = New(conf)
+		return err
+	})
 	if err != nil {
 		g.t.Fatal(err)
 	}
