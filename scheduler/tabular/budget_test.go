@@ -72,8 +72,8 @@ func TestLimitsCountWhatAFileExpandsTo(t *testing.T) {
 			`<mergeCell ref="A1:A1001"/>`),
 	} {
 		var err error
-		if mebibytes := allocatedBy(func() { _, err = readSeries("f", data, Options{}) }); !errors.Is(err, ErrTooLong) || mebibytes > 250 {
-			t.Errorf("%s: got %.200v after %d MiB, want ErrTooLong within 250 MiB", name, err, mebibytes)
+		if mebibytes := allocatedBy(func() { _, err = readSeries("f", data, Options{}) }); !errors.Is(err, ErrTooLong) || mebibytes > 600 { // The race detector doubles it.
+			t.Errorf("%s: got %.200v after %d MiB, want ErrTooLong within 600 MiB", name, err, mebibytes)
 		}
 	}
 	for name, data := range map[string][]byte{
