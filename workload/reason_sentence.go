@@ -22,7 +22,7 @@ func (r Reason) Sentence(currency string) string {
 		t.add("The reason is " + string(r.Code) + ".")
 	}
 	for _, p := range own.lead {
-		if t.tell(p) {
+		if t.writePhrase(p) {
 			break
 		}
 	}
@@ -177,8 +177,8 @@ func (t *teller) add(sentence string) {
 	}
 }
 
-// tell writes a phrase and reports true if all its figures are still untold.
-func (t *teller) tell(p phrase) bool {
+// writePhrase writes a phrase and reports true if all its figures are still untold.
+func (t *teller) writePhrase(p phrase) bool {
 	for _, s := range p.slots {
 		if !slices.ContainsFunc(t.untold, s.fits) {
 			return false
@@ -209,7 +209,7 @@ func (t *teller) tell(p phrase) bool {
 // tellAll writes each phrase as often as it fits.
 func (t *teller) tellAll(list []phrase) {
 	for _, p := range list {
-		for len(t.untold) > 0 && t.tell(p) {
+		for len(t.untold) > 0 && t.writePhrase(p) {
 		}
 	}
 }

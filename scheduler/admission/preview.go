@@ -26,7 +26,8 @@ func Preview(v *state.View) (effects []Effect) {
 			continue
 		}
 		text := now.newEffect(then, j)
-		if tenant := j.Spec.Tenant; j.Waits() {
+		if j.Waits() {
+			tenant := j.Spec.Tenant
 			waiting[tenant]++
 			limit := then.policy.LimitsOf(tenant).WaitingJobs
 			if text == "" && limit > 0 && waiting[tenant] > limit && now.policy.LimitsOf(tenant).WaitingJobs == 0 {

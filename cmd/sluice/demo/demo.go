@@ -166,7 +166,7 @@ func runDemo(ctx context.Context, a *command.App, o options) (err error) {
 		err = d.announceReady(ctx, time.Since(started), fleet)
 	}
 	if err == nil && d.story != nil {
-		run(d.tell)
+		run(d.runStory)
 	}
 	if err == nil {
 		<-ctx.Done()

@@ -40,7 +40,8 @@ func newNarrator(v *state.View) *narrator {
 		}
 	}
 	for id, j := range v.Jobs.Refs() {
-		if a, _ := j.Current(); !j.Phase.Final() {
+		if !j.Phase.Final() {
+			a, _ := j.Current()
 			n.jobs[id] = jobSeen{started: a.Number, ended: a.Number, waits: true}
 		}
 	}

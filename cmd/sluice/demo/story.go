@@ -87,8 +87,8 @@ func (d *cluster) seedPast(ctx context.Context, conf scheduler.Config) error {
 	})
 }
 
-// tell keeps the script's jobs and requests coming, and prints what the cluster makes of them.
-func (d *cluster) tell(ctx context.Context) error {
+// runStory keeps the script's jobs and requests coming, and prints what the cluster makes of them.
+func (d *cluster) runStory(ctx context.Context) error {
 	var senders sync.WaitGroup
 	defer senders.Wait()
 	var open atomic.Int64
