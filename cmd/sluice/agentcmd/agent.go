@@ -49,6 +49,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			command.SurviveHangup(cmd.Context(), log)
 			conf.Node, conf.Site, conf.Hall, conf.Rack = workload.NodeID(node), workload.SiteName(site), workload.HallName(hall), workload.RackName(rack)
 			conf.Log, conf.Version = log, release.Version()
 			if hotGPU < 0 || hotASIC < 0 {

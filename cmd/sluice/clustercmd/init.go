@@ -35,6 +35,7 @@ type clusterAnswers struct {
 
 	machine       setup.Machine
 	parsedServers []setup.Server
+	repeat        bool // The machine is a server already, so nothing is asked or written.
 }
 
 func (n *clusterAnswers) questions(a *command.App) []setupQuestion {
@@ -91,13 +92,15 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 			"its installed miners and the ASICs that you name. It asks for the price of power,\n" +
 			"the pools and the wallets, and writes the policy to " + setup.PolicyFile + ".\n\n" +
 			"Flags, or a file of `flag: value` lines, answer the questions in advance. Without\n" +
-			"a terminal the command asks nothing. A lone server embeds its own etcd.",
+			"a terminal the command asks nothing. A lone server embeds its own etcd.\n\n" +
+			"A repeat with the same answers changes nothing, and prints the same commands.",
 		Example: "  sluice cluster init\n  sluice cluster init --rig\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := n.machine.CheckWritable(); err != nil {
 				return err
 			}
+			n.repeat = n.machine.IsServer()
 			if err := n.collectAnswers(a, cmd); err != nil {
 				return err
 			}
@@ -125,14 +128,16 @@ func (n *clusterAnswers) collectAnswers(a *command.App, cmd *cobra.Command) erro
 			return err
 		}
 	}
-	v := setupDialogue{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), interactive: a.InTTY && a.ErrTTY && n.file != "-",
+	v := setupDialogue{a: a, ctx: cmd.Context(), in: bufio.NewReader(a.In), interactive: a.InTTY && a.ErrTTY && n.file != "-" && !n.repeat,
 		given: func(name string) bool { return cmd.Flags().Changed(name) || fromFile[name] }}
-	if n.rig.enabled {
+	if i := slices.IndexFunc(rigFlags, v.given); i >= 0 && !n.rig.enabled {
+		return cli.Usagef("--%s describes a rig", rigFlags[i]).Hint("add --rig")
+	}
+	newRig := n.rig.enabled && !n.repeat
+	if newRig {
 		if err := n.machine.CheckRig(); err != nil {
 			return err
 		}
-	} else if i := slices.IndexFunc(rigFlags, v.given); i >= 0 {
-		return cli.Usagef("--%s describes a rig", rigFlags[i]).Hint("add --rig")
 	}
 	for _, q := range n.questions(a) {
 		resolve := v.resolveAnswer
@@ -143,7 +148,7 @@ func (n *clusterAnswers) collectAnswers(a *command.App, cmd *cobra.Command) erro
 			return err
 		}
 	}
-	if n.rig.enabled {
+	if newRig {
 		return n.rig.collectAnswers(v, n)
 	}
 	return nil
@@ -249,13 +254,36 @@ func (n *clusterAnswers) setUpMachine(a *command.App) error {
 			return err
 		}
 	}
+	if n.repeat {
+		return n.repeatSetUp(a, c)
+	}
 	tokens, err := n.machine.Init(c, time.Now())
 	if err != nil {
 		return err
 	}
+	if err := n.machine.SaveReceipt(c, tokens); err != nil {
+		a.Warn("warning: a repeat will not print the tokens again: %v", err)
+	}
 	n.printNextSteps(a, c.RunsEtcd(), tokens)
 	return nil
 }
+
+// repeatSetUp prints the next steps again on a machine that is set up as asked.
+func (n *clusterAnswers) repeatSetUp(a *command.App, c setup.Cluster) error {
+	tokens, err := n.machine.RepeatInit(c)
+	if err != nil {
+		return err
+	}
+	if time.Now().After(tokens.Until) {
+		tokens = setup.Tokens{}
+	}
+	fmt.Fprintln(a.Out, unchangedNote)
+	n.printNextSteps(a, c.RunsEtcd(), tokens)
+	return nil
+}
+
+// unchangedNote is the first line of a set-up that finds its own result. Playbooks look for it.
+const unchangedNote = "Nothing was changed."
 
 // printNextSteps prints the next steps as commands that can be copied.
 func (n *clusterAnswers) printNextSteps(a *command.App, runsEtcd bool, tokens setup.Tokens) {
@@ -277,16 +305,19 @@ func (n *clusterAnswers) printNextSteps(a *command.App, runsEtcd bool, tokens se
 		fmt.Fprintf(a.Out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.parsedServers[0].ID, start)
 	}
 	for _, s := range n.parsedServers[1:] {
-		fmt.Fprintf(a.Out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.Host, s.ID, tokens.Servers[s.ID], servers, n.etcd, start)
+		fmt.Fprintf(a.Out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.Host, s.ID, cmp.Or(tokens.Servers[s.ID], "TOKEN"), servers, n.etcd, start)
 	}
 	for _, node := range n.nodeNames() {
-		if tokens.Nodes[node] == "" { // It is the rig itself.
+		if n.rig.enabled && node == n.parsedServers[0].ID { // It is the rig itself.
 			continue
 		}
-		fmt.Fprintf(a.Out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, tokens.Nodes[node], servers, n.site)
+		fmt.Fprintf(a.Out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, cmp.Or(tokens.Nodes[node], "TOKEN"), servers, n.site)
 	}
 	if len(tokens.Servers)+len(tokens.Nodes) > 0 {
 		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.Time(tokens.Until.UnixMilli()))
+	}
+	if n.repeat {
+		fmt.Fprint(a.Out, "\n`sluice token node NAME` and `sluice token server NAME` make a new TOKEN.")
 	}
 	fmt.Fprintf(a.Out, "\nThe page is at https://%s:7080/. %s\n", n.parsedServers[0].Host, n.configureAdminClient(a))
 	fmt.Fprintf(a.Out, "Only this machine gets the admin's token. Keep a secret copy of %s elsewhere: you need it to replace this server.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))

@@ -3,6 +3,9 @@ package clustercmd
 import (
 	"bytes"
 	"context"
+	"errors"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -185,5 +188,107 @@ func TestNodeJoin(t *testing.T) {
 	j.site = "other"
 	if err := j.joinAsNode(a); cli.CodeOf(err) != cli.ExitConflict {
 		t.Errorf("another site: %v", err)
+	}
+}
+
+// filesBelow returns the text of every file below a root.
+func filesBelow(t *testing.T, root string) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	err := fs.WalkDir(os.DirFS(root), ".", func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			all[path] = read(t, root, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+// A playbook that stopped after init needs the tokens again.
+func TestInitCanBeRepeated(t *testing.T) {
+	root := t.TempDir()
+	args := []string{"--name", "hall", "--servers", "s1.example.org,s2.example.org", "--nodes", "n1", "--cap", "120kW"}
+	first, _, err := setUp(t, root, "", false, args...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := filesBelow(t, root)
+	joins := regexp.MustCompile(`sluice \w+ join .*`)
+	again, _, err := setUp(t, root, "", true, args...)
+	if got, want := joins.FindAllString(again, -1), joins.FindAllString(first, -1); err != nil || !strings.HasPrefix(again, unchangedNote) || !slices.Equal(got, want) {
+		t.Errorf("a repeat: got %v and\n%s\nwant the commands %q", err, again, want)
+	}
+	if out, _, err := setUp(t, root, "", false, append(args, "--nodes", "n1,n2")...); err != nil || !strings.Contains(out, "join n2 TOKEN") {
+		t.Errorf("one more node: got %v and\n%s\nwant its command without a token", err, out)
+	}
+	for _, other := range [][]string{{"--name", "other"}, {"--servers", "s9.example.org"}, {"--servers", "s1.example.net"}, {"--cap", "1MW"}, {"--etcd", "https://e:2379"}, {"--rig"}} {
+		if _, _, err := setUp(t, root, "", false, slices.Concat(args, other)...); cli.CodeOf(err) != cli.ExitConflict {
+			t.Errorf("%q: got %v, want a conflict", other, err)
+		}
+	}
+	if after := filesBelow(t, root); !maps.Equal(before, after) {
+		t.Errorf("got the files %q, want %q", after, before)
+	}
+}
+
+// joinWith returns a request with a new token of an authority.
+func joinWith(t *testing.T, ca *identity.CA, role identity.Role, id, root string) *joinRequest {
+	t.Helper()
+	token, _, err := identity.NewJoinToken(ca.Trust, role, id, "ann", 1, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &joinRequest{id: id, token: token.Text(), parsedToken: token, servers: "s1.example.org,s2.example.org", etcd: etcdFlags{endpoints: ownEtcd}, machine: setup.Machine{Root: root}}
+}
+
+func TestJoinsCanBeRepeated(t *testing.T) {
+	root := t.TempDir()
+	if _, _, err := setUp(t, root, "", false, "--servers", "s1.example.org,s2.example.org"); err != nil {
+		t.Fatal(err)
+	}
+	put(t, root, setup.ServerData+"/raft/log/1.wal", "", 0o600)
+	ca, err := identity.LoadCA(filepath.Join(root, setup.ServerData, "ca"))
+	stranger, strangerErr := identity.CreateCA(t.TempDir(), ca.Cluster, time.Now())
+	req, reqErr := identity.NewRequest()
+	if err := errors.Join(err, strangerErr, reqErr); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	a := &command.App{Printer: output.Printer{Out: &out, Err: &out, Env: func(string) string { return "" }}}
+	node := joinWith(t, ca, identity.Agent, "n1", root)
+	if err := node.joinAsNode(a); err != nil {
+		t.Fatal(err)
+	}
+	der, err := ca.Issue(req.CSR, identity.Agent, "n1", nil, time.Now())
+	cred, acceptErr := req.Accept(ca.Trust, der)
+	if err := errors.Join(err, acceptErr, cred.Save(filepath.Join(root, setup.AgentData, "identity"))); err != nil {
+		t.Fatal(err)
+	}
+	before := filesBelow(t, root)
+	asServer := func(j *joinRequest) func() error { return func() error { return j.joinAsServer(t.Context(), a) } }
+	asNode := func(j *joinRequest) func() error { return func() error { return j.joinAsNode(a) } }
+	for name, c := range map[string]struct {
+		join func() error
+		code int
+	}{
+		"the same server":             {asServer(joinWith(t, ca, identity.Server, "s1", root)), 0},
+		"another server":              {asServer(joinWith(t, ca, identity.Server, "s2", root)), cli.ExitConflict},
+		"a server of another cluster": {asServer(joinWith(t, stranger, identity.Server, "s1", root)), cli.ExitConflict},
+		"the same node":               {asNode(node), 0},
+		"another node":                {asNode(joinWith(t, ca, identity.Agent, "n2", root)), cli.ExitConflict},
+		"a node of another cluster":   {asNode(joinWith(t, stranger, identity.Agent, "n1", root)), cli.ExitConflict},
+	} {
+		out.Reset()
+		err := c.join()
+		if cli.CodeOf(err) != c.code || (err == nil && !strings.HasPrefix(out.String(), unchangedNote)) || !maps.Equal(before, filesBelow(t, root)) {
+			t.Errorf("%s: got %v and %q, want exit code %d and no change", name, err, out.String(), c.code)
+		}
+	}
+	again := joinWith(t, ca, identity.Agent, "n1", root)
+	if err := again.joinAsNode(a); err != nil || !strings.Contains(read(t, root, setup.AgentSettings), again.token) {
+		t.Errorf("a new token: got %v and %q, want it stored", err, read(t, root, setup.AgentSettings))
 	}
 }

@@ -19,6 +19,7 @@ import (
 // joinRequest describes a machine that is to join a cluster.
 type joinRequest struct {
 	id, token, servers string
+	parsedToken        identity.JoinToken
 	etcd               etcdFlags
 	site, hall, rack   string
 	machine            setup.Machine
@@ -30,7 +31,8 @@ func (j *joinRequest) parseArgs(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	j.id, j.token = args[0], args[1]
-	if _, err := identity.ParseJoinToken(j.token); err != nil {
+	var err error
+	if j.parsedToken, err = identity.ParseJoinToken(j.token); err != nil {
 		return err
 	}
 	if !workload.ValidName(j.id) {
@@ -51,7 +53,7 @@ func clusterJoinCommand(a *command.App) *cobra.Command {
 			"if the other servers have one. The command starts nothing.\n\n" +
 			"`sluice cluster init` prints the whole command for the first servers. For a later\n" +
 			"server, make a token with `sluice token server NAME` and add its host to the list.\n" +
-			"The list must include a running server.",
+			"The list must include a running server. A repeat changes nothing.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := j.parseArgs(cmd, args); err != nil {
 				return err
@@ -78,8 +80,15 @@ func (j *joinRequest) joinAsServer(ctx context.Context, a *command.App) error {
 	if at < 0 || len(all) < 2 {
 		return cli.Usagef("--servers names no host for %s, but for %s", j.id, strings.Join(setup.IDs(all), ", ")).Hint("add this machine's host to the list; its name is the first part of it, or write %s=HOST", j.id)
 	}
-	cluster, err := j.machine.JoinServer(ctx, all, at, j.token, j.etcd.config(a))
+	cluster, joined, err := j.machine.HasJoined(all[at], j.parsedToken, j.etcd.config(a))
 	if err != nil {
+		return err
+	}
+	if joined {
+		fmt.Fprintf(a.Out, "%s\nThis machine is server %s of cluster %s already. If it was removed, start it so that it finds that out, and join again.\n", unchangedNote, j.id, cluster)
+		return nil
+	}
+	if cluster, err = j.machine.JoinServer(ctx, all, at, j.token, j.etcd.config(a)); err != nil {
 		return err
 	}
 	fmt.Fprintf(a.Out, "Server %s of cluster %s is set up. Start it now:\n", j.id, cluster)
@@ -109,7 +118,8 @@ func NodeJoinCommand(a *command.App) *cobra.Command {
 		Use:   "join NAME TOKEN --servers HOST,HOST...",
 		Short: "Set up this machine as a node of a cluster",
 		Long: "Set up this machine as a node of a cluster. `sluice cluster init` prints the whole command\n" +
-			"for the first nodes; for others `sluice token node NAME` makes the token. Nothing is started.",
+			"for the first nodes; for others `sluice token node NAME` makes the token. Nothing is started.\n\n" +
+			"A repeat changes nothing. With a new token, it only stores that token for the agent's next start.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := j.parseArgs(cmd, args); err != nil {
 				return err
@@ -133,8 +143,12 @@ func (j *joinRequest) joinAsNode(a *command.App) error {
 	if err != nil {
 		return err
 	}
-	if err := j.machine.JoinNode(setup.Node{Name: j.id, Token: j.token, Servers: all, Site: j.site, Hall: j.hall, Rack: j.rack}); err != nil {
+	changed, err := j.machine.EnsureNode(setup.Node{Name: j.id, Token: j.token, Servers: all, Site: j.site, Hall: j.hall, Rack: j.rack}, j.parsedToken)
+	if err != nil {
 		return err
+	}
+	if !changed {
+		fmt.Fprintln(a.Out, unchangedNote)
 	}
 	fmt.Fprintf(a.Out, "Node %s is set up. Start it:\n  systemctl enable --now sluice-agent\n", j.id)
 	return nil

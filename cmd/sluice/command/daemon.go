@@ -1,10 +1,14 @@
 package command
 
 import (
+	"context"
+	"log/slog"
 	"net"
 	"os"
+	"os/signal"
 	"runtime/debug"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -39,6 +43,23 @@ func FlagsFromEnvironment(a *App, cmd *cobra.Command) error {
 // EnvironmentHelp is appended to the help text of the commands that call FlagsFromEnvironment.
 const EnvironmentHelp = "\n\nEvery flag can also be given in the environment, --data-dir as SLUICE_DATA_DIR and\n" +
 	"so on; the command line goes before it."
+
+// SurviveHangup keeps SIGHUP from ending a daemon, as logrotate and closing terminals send it. The
+// signal is caught instead of ignored, because workloads would inherit an ignored one.
+func SurviveHangup(ctx context.Context, log *slog.Logger) {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	go func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-hangups:
+				log.Info("SIGHUP changes nothing; new settings need a restart")
+			}
+		}
+	}()
+}
 
 // NotifyReady tells the service manager, if there is one, that the service is ready.
 func NotifyReady() {
