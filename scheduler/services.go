@@ -27,6 +27,7 @@ type (
 		sluicev1.UnsafeAgentServiceServer
 		sessions.Agents
 		authority.Enroller
+		cluster.Successor
 	}
 	peerService struct {
 		sluicev1.UnsafePeerServer
@@ -48,12 +49,14 @@ func (s *Server) examine(ctx context.Context, forNode bool) *sluicev1.Checkup {
 // listen puts the services behind their ports.
 func (s *Server) listen() error {
 	conf, guard, traced := s.conf, s.authority.Guard(), s.env.Traces.ServerOptions()
+	interceptors := append([]grpc.UnaryServerInterceptor{s.cluster.StepAside}, api.Interceptors()...)
+	common := append(traced, grpc.ChainStreamInterceptor(s.cluster.StepAsideFromWatch))
 
-	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, api.Interceptors()), traced, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
+	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, interceptors), common, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)
 	sluicev1.RegisterClusterServer(services, s.admin)
 	sluicev1.RegisterCodeServer(services, s.code)
-	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller()})
+	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller(), Successor: s.cluster.Successor()})
 	sluicev1.RegisterPeerServer(services, peerService{Peer: s.cluster.Peer(), History: s.record.History(), Holder: s.authority.Holder(),
 		Relay: s.alarms.Relay(), Examiner: s.admin.Examiner(s.examine)})
 	reflection.Register(services)
@@ -66,8 +69,8 @@ func (s *Server) listen() error {
 		Operator:      s.operator,
 		Cluster:       s.admin,
 		Guard:         guard,
-		Interceptors:  api.Interceptors(),
-		Server:        traced,
+		Interceptors:  interceptors,
+		Server:        common,
 		Core:          s.core(),
 		Stopped:       func() string { return s.host().Stopped },
 		Dist:          web.Dist(),

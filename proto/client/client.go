@@ -67,6 +67,9 @@ type Config struct {
 	CommandLine bool
 	// Notice receives a sentence for a person when a call begins to wait; it may be nil.
 	Notice func(string)
+	// Stale is called when an answer comes from an old state, because no server that was reached
+	// has a leader. It gets the server's address and the state's age, and may be nil.
+	Stale func(server string, age time.Duration)
 
 	envErr error // FromEnvironment sets it, and Dial returns it.
 }

@@ -36,7 +36,8 @@ type server struct {
 
 	mu     sync.Mutex
 	errors []error
-	ids    []string // It holds the request ID of every submission.
+	ids    []string      // It holds the request ID of every submission.
+	age    time.Duration // GetCaller answers from a state of this age.
 }
 
 func serve(t *testing.T, errs ...error) *server {

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -34,6 +36,8 @@ type servers struct {
 	Config
 	conns []*grpc.ClientConn // There is one for each address.
 	last  atomic.Int32       // The server that answered last is asked first.
+
+	searched atomic.Pointer[time.Time] // No server had a current answer then.
 }
 
 // Invoke makes a call. The request gets an id, so that a repeat after a lost answer is not
@@ -47,7 +51,15 @@ func (s *servers) Invoke(ctx context.Context, method string, req, reply any, opt
 		ctx, cancel = context.WithTimeout(ctx, s.Timeout)
 		defer cancel()
 	}
-	return s.convertError(s.each(ctx, func(conn grpc.ClientConnInterface) error { return conn.Invoke(ctx, method, req, reply, opts...) }))
+	var header metadata.MD
+	opts = append(slices.Clip(opts), grpc.Header(&header))
+	if err := s.each(ctx, func(conn grpc.ClientConnInterface) error { return conn.Invoke(ctx, method, req, reply, opts...) }); err != nil {
+		return s.convertError(err)
+	}
+	if age := wire.AgeFromHeader(header); age > 0 {
+		s.refresh(ctx, method, req, reply.(proto.Message), age)
+	}
+	return nil
 }
 
 // NewStream opens a stream to a server that can be reached.

@@ -21,6 +21,50 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type AwaitLeaderRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Known         string                 `protobuf:"bytes,1,opt,name=known,proto3" json:"known,omitempty"` // name of the server that welcomed the node
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitLeaderRequest) Reset() {
+	*x = AwaitLeaderRequest{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitLeaderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitLeaderRequest) ProtoMessage() {}
+
+func (x *AwaitLeaderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitLeaderRequest.ProtoReflect.Descriptor instead.
+func (*AwaitLeaderRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *AwaitLeaderRequest) GetKnown() string {
+	if x != nil {
+		return x.Known
+	}
+	return ""
+}
+
 type EnrollRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
@@ -42,7 +86,7 @@ type EnrollRequest struct {
 
 func (x *EnrollRequest) Reset() {
 	*x = EnrollRequest{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[0]
+	mi := &file_sluice_v1_agent_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -54,7 +98,7 @@ func (x *EnrollRequest) String() string {
 func (*EnrollRequest) ProtoMessage() {}
 
 func (x *EnrollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[0]
+	mi := &file_sluice_v1_agent_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -67,7 +111,7 @@ func (x *EnrollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrollRequest.ProtoReflect.Descriptor instead.
 func (*EnrollRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{0}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *EnrollRequest) GetToken() string {
@@ -135,7 +179,7 @@ type EnrollResponse struct {
 
 func (x *EnrollResponse) Reset() {
 	*x = EnrollResponse{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[1]
+	mi := &file_sluice_v1_agent_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -147,7 +191,7 @@ func (x *EnrollResponse) String() string {
 func (*EnrollResponse) ProtoMessage() {}
 
 func (x *EnrollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[1]
+	mi := &file_sluice_v1_agent_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -160,7 +204,7 @@ func (x *EnrollResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrollResponse.ProtoReflect.Descriptor instead.
 func (*EnrollResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{1}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *EnrollResponse) GetCertificate() []byte {
@@ -221,7 +265,7 @@ type AgentMessage struct {
 
 func (x *AgentMessage) Reset() {
 	*x = AgentMessage{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[2]
+	mi := &file_sluice_v1_agent_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -233,7 +277,7 @@ func (x *AgentMessage) String() string {
 func (*AgentMessage) ProtoMessage() {}
 
 func (x *AgentMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[2]
+	mi := &file_sluice_v1_agent_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -246,7 +290,7 @@ func (x *AgentMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentMessage.ProtoReflect.Descriptor instead.
 func (*AgentMessage) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{2}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *AgentMessage) GetBody() isAgentMessage_Body {
@@ -353,7 +397,7 @@ type ServerMessage struct {
 
 func (x *ServerMessage) Reset() {
 	*x = ServerMessage{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[3]
+	mi := &file_sluice_v1_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -365,7 +409,7 @@ func (x *ServerMessage) String() string {
 func (*ServerMessage) ProtoMessage() {}
 
 func (x *ServerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[3]
+	mi := &file_sluice_v1_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -378,7 +422,7 @@ func (x *ServerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerMessage.ProtoReflect.Descriptor instead.
 func (*ServerMessage) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{3}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ServerMessage) GetBody() isServerMessage_Body {
@@ -526,7 +570,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[4]
+	mi := &file_sluice_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +582,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[4]
+	mi := &file_sluice_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +595,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Hello) GetNode() string {
@@ -696,7 +740,7 @@ type DriverStatus struct {
 
 func (x *DriverStatus) Reset() {
 	*x = DriverStatus{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[5]
+	mi := &file_sluice_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +752,7 @@ func (x *DriverStatus) String() string {
 func (*DriverStatus) ProtoMessage() {}
 
 func (x *DriverStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[5]
+	mi := &file_sluice_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +765,7 @@ func (x *DriverStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriverStatus.ProtoReflect.Descriptor instead.
 func (*DriverStatus) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DriverStatus) GetDriver() string {
@@ -779,7 +823,7 @@ type Isolation struct {
 
 func (x *Isolation) Reset() {
 	*x = Isolation{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[6]
+	mi := &file_sluice_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +835,7 @@ func (x *Isolation) String() string {
 func (*Isolation) ProtoMessage() {}
 
 func (x *Isolation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[6]
+	mi := &file_sluice_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +848,7 @@ func (x *Isolation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Isolation.ProtoReflect.Descriptor instead.
 func (*Isolation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Isolation) GetOwnAccounts() bool {
@@ -861,7 +905,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[7]
+	mi := &file_sluice_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -873,7 +917,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[7]
+	mi := &file_sluice_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -886,7 +930,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Device) GetId() string {
@@ -1029,7 +1073,7 @@ type Seat struct {
 
 func (x *Seat) Reset() {
 	*x = Seat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[8]
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1085,7 @@ func (x *Seat) String() string {
 func (*Seat) ProtoMessage() {}
 
 func (x *Seat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[8]
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1098,7 @@ func (x *Seat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seat.ProtoReflect.Descriptor instead.
 func (*Seat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Seat) GetAddress() string {
@@ -1103,7 +1147,7 @@ type Defiance struct {
 
 func (x *Defiance) Reset() {
 	*x = Defiance{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1115,7 +1159,7 @@ func (x *Defiance) String() string {
 func (*Defiance) ProtoMessage() {}
 
 func (x *Defiance) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1128,7 +1172,7 @@ func (x *Defiance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defiance.ProtoReflect.Descriptor instead.
 func (*Defiance) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Defiance) GetCause() string {
@@ -1162,7 +1206,7 @@ type Running struct {
 
 func (x *Running) Reset() {
 	*x = Running{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1218,7 @@ func (x *Running) String() string {
 func (*Running) ProtoMessage() {}
 
 func (x *Running) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1231,7 @@ func (x *Running) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Running.ProtoReflect.Descriptor instead.
 func (*Running) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Running) GetDevices() []string {
@@ -1265,7 +1309,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1321,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1334,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Report) GetSamples() []*Sample {
@@ -1373,7 +1417,7 @@ type Probes struct {
 
 func (x *Probes) Reset() {
 	*x = Probes{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1385,7 +1429,7 @@ func (x *Probes) String() string {
 func (*Probes) ProtoMessage() {}
 
 func (x *Probes) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1398,7 +1442,7 @@ func (x *Probes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probes.ProtoReflect.Descriptor instead.
 func (*Probes) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Probes) GetResults() []*ProbeResult {
@@ -1420,7 +1464,7 @@ type ProbeResult struct {
 
 func (x *ProbeResult) Reset() {
 	*x = ProbeResult{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1432,7 +1476,7 @@ func (x *ProbeResult) String() string {
 func (*ProbeResult) ProtoMessage() {}
 
 func (x *ProbeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1445,7 +1489,7 @@ func (x *ProbeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
 func (*ProbeResult) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProbeResult) GetPool() string {
@@ -1481,7 +1525,7 @@ type WorkReport struct {
 
 func (x *WorkReport) Reset() {
 	*x = WorkReport{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1537,7 @@ func (x *WorkReport) String() string {
 func (*WorkReport) ProtoMessage() {}
 
 func (x *WorkReport) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1550,7 @@ func (x *WorkReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkReport.ProtoReflect.Descriptor instead.
 func (*WorkReport) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WorkReport) GetUntilMs() int64 {
@@ -1534,7 +1578,7 @@ type DeviceWork struct {
 
 func (x *DeviceWork) Reset() {
 	*x = DeviceWork{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1590,7 @@ func (x *DeviceWork) String() string {
 func (*DeviceWork) ProtoMessage() {}
 
 func (x *DeviceWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1603,7 @@ func (x *DeviceWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceWork.ProtoReflect.Descriptor instead.
 func (*DeviceWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DeviceWork) GetDevice() string {
@@ -1590,7 +1634,7 @@ type WorkSpan struct {
 
 func (x *WorkSpan) Reset() {
 	*x = WorkSpan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1646,7 @@ func (x *WorkSpan) String() string {
 func (*WorkSpan) ProtoMessage() {}
 
 func (x *WorkSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1659,7 @@ func (x *WorkSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkSpan.ProtoReflect.Descriptor instead.
 func (*WorkSpan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WorkSpan) GetFromMs() int64 {
@@ -1680,7 +1724,7 @@ type Benchmark struct {
 
 func (x *Benchmark) Reset() {
 	*x = Benchmark{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1692,7 +1736,7 @@ func (x *Benchmark) String() string {
 func (*Benchmark) ProtoMessage() {}
 
 func (x *Benchmark) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1705,7 +1749,7 @@ func (x *Benchmark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Benchmark.ProtoReflect.Descriptor instead.
 func (*Benchmark) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Benchmark) GetDevice() string {
@@ -1848,7 +1892,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1904,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1917,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RunProgress) GetJob() uint64 {
@@ -1915,7 +1959,7 @@ type ImageProgress struct {
 
 func (x *ImageProgress) Reset() {
 	*x = ImageProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1927,7 +1971,7 @@ func (x *ImageProgress) String() string {
 func (*ImageProgress) ProtoMessage() {}
 
 func (x *ImageProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1940,7 +1984,7 @@ func (x *ImageProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImageProgress.ProtoReflect.Descriptor instead.
 func (*ImageProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ImageProgress) GetDone() int64 {
@@ -1977,7 +2021,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2033,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2046,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobProgress) GetStep() int64 {
@@ -2093,7 +2137,7 @@ type SavedCheckpoint struct {
 
 func (x *SavedCheckpoint) Reset() {
 	*x = SavedCheckpoint{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2105,7 +2149,7 @@ func (x *SavedCheckpoint) String() string {
 func (*SavedCheckpoint) ProtoMessage() {}
 
 func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2118,7 +2162,7 @@ func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedCheckpoint.ProtoReflect.Descriptor instead.
 func (*SavedCheckpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SavedCheckpoint) GetStep() int64 {
@@ -2214,7 +2258,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2270,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2283,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Sample) GetDevice() string {
@@ -2395,7 +2439,7 @@ type WorkloadEvent struct {
 
 func (x *WorkloadEvent) Reset() {
 	*x = WorkloadEvent{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2407,7 +2451,7 @@ func (x *WorkloadEvent) String() string {
 func (*WorkloadEvent) ProtoMessage() {}
 
 func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2420,7 +2464,7 @@ func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadEvent.ProtoReflect.Descriptor instead.
 func (*WorkloadEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WorkloadEvent) GetSeq() uint64 {
@@ -2549,7 +2593,7 @@ type Quit struct {
 
 func (x *Quit) Reset() {
 	*x = Quit{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2561,7 +2605,7 @@ func (x *Quit) String() string {
 func (*Quit) ProtoMessage() {}
 
 func (x *Quit) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2574,7 +2618,7 @@ func (x *Quit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quit.ProtoReflect.Descriptor instead.
 func (*Quit) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Quit) GetMiner() string {
@@ -2629,7 +2673,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2641,7 +2685,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2654,7 +2698,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Heartbeat) GetSeq() uint64 {
@@ -2704,7 +2748,7 @@ type RunUsage struct {
 
 func (x *RunUsage) Reset() {
 	*x = RunUsage{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2760,7 @@ func (x *RunUsage) String() string {
 func (*RunUsage) ProtoMessage() {}
 
 func (x *RunUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2773,7 @@ func (x *RunUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunUsage.ProtoReflect.Descriptor instead.
 func (*RunUsage) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RunUsage) GetJob() uint64 {
@@ -2769,7 +2813,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2781,7 +2825,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2794,7 +2838,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HeartbeatAck) GetSeq() uint64 {
@@ -2841,7 +2885,7 @@ type EventAck struct {
 
 func (x *EventAck) Reset() {
 	*x = EventAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2853,7 +2897,7 @@ func (x *EventAck) String() string {
 func (*EventAck) ProtoMessage() {}
 
 func (x *EventAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2866,7 +2910,7 @@ func (x *EventAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventAck.ProtoReflect.Descriptor instead.
 func (*EventAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EventAck) GetSeq() uint64 {
@@ -2896,7 +2940,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2908,7 +2952,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2921,7 +2965,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Welcome) GetServer() string {
@@ -2991,7 +3035,7 @@ type SignedPlan struct {
 
 func (x *SignedPlan) Reset() {
 	*x = SignedPlan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3003,7 +3047,7 @@ func (x *SignedPlan) String() string {
 func (*SignedPlan) ProtoMessage() {}
 
 func (x *SignedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3016,7 +3060,7 @@ func (x *SignedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedPlan.ProtoReflect.Descriptor instead.
 func (*SignedPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SignedPlan) GetBody() []byte {
@@ -3042,7 +3086,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3054,7 +3098,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3067,7 +3111,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Redirect) GetLeader() string {
@@ -3092,7 +3136,7 @@ type LogRequest struct {
 
 func (x *LogRequest) Reset() {
 	*x = LogRequest{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3104,7 +3148,7 @@ func (x *LogRequest) String() string {
 func (*LogRequest) ProtoMessage() {}
 
 func (x *LogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3117,7 +3161,7 @@ func (x *LogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRequest.ProtoReflect.Descriptor instead.
 func (*LogRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LogRequest) GetId() uint64 {
@@ -3182,7 +3226,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[33]
+	mi := &file_sluice_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3238,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[33]
+	mi := &file_sluice_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3251,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LogChunk) GetId() uint64 {
@@ -3249,7 +3293,9 @@ var File_sluice_v1_agent_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/agent.proto\x12\tsluice.v1\x1a\x1bsluice/v1/maintenance.proto\x1a\x15sluice/v1/guest.proto\x1a\x17sluice/v1/replica.proto\x1a\x15sluice/v1/usage.proto\x1a\x14sluice/v1/exec.proto\"\xac\x01\n" +
+	"\x15sluice/v1/agent.proto\x12\tsluice.v1\x1a\x1bsluice/v1/maintenance.proto\x1a\x15sluice/v1/guest.proto\x1a\x17sluice/v1/replica.proto\x1a\x15sluice/v1/usage.proto\x1a\x14sluice/v1/exec.proto\"*\n" +
+	"\x12AwaitLeaderRequest\x12\x14\n" +
+	"\x05known\x18\x01 \x01(\tR\x05known\"\xac\x01\n" +
 	"\rEnrollRequest\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x10\n" +
 	"\x03csr\x18\x02 \x01(\fR\x03csr\x12\x12\n" +
@@ -3535,12 +3581,13 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x10\n" +
 	"\x03end\x18\x04 \x01(\bR\x03end\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error2\x8c\x02\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error2\xcf\x02\n" +
 	"\fAgentService\x12=\n" +
 	"\x06Enroll\x12\x18.sluice.v1.EnrollRequest\x1a\x19.sluice.v1.EnrollResponse\x12@\n" +
 	"\aSession\x12\x17.sluice.v1.AgentMessage\x1a\x18.sluice.v1.ServerMessage(\x010\x01\x125\n" +
 	"\x06Attend\x12\x15.sluice.v1.VisitReply\x1a\x10.sluice.v1.Visit(\x010\x01\x12D\n" +
-	"\x0eReadCheckpoint\x12\x19.sluice.v1.CheckpointRead\x1a\x15.sluice.v1.VisitReply0\x01B:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
+	"\x0eReadCheckpoint\x12\x19.sluice.v1.CheckpointRead\x1a\x15.sluice.v1.VisitReply0\x01\x12A\n" +
+	"\vAwaitLeader\x12\x1d.sluice.v1.AwaitLeaderRequest\x1a\x13.sluice.v1.RedirectB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
 	file_sluice_v1_agent_proto_rawDescOnce sync.Once
@@ -3554,102 +3601,105 @@ func file_sluice_v1_agent_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_agent_proto_rawDescData
 }
 
-var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_sluice_v1_agent_proto_goTypes = []any{
-	(*EnrollRequest)(nil),   // 0: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),  // 1: sluice.v1.EnrollResponse
-	(*AgentMessage)(nil),    // 2: sluice.v1.AgentMessage
-	(*ServerMessage)(nil),   // 3: sluice.v1.ServerMessage
-	(*Hello)(nil),           // 4: sluice.v1.Hello
-	(*DriverStatus)(nil),    // 5: sluice.v1.DriverStatus
-	(*Isolation)(nil),       // 6: sluice.v1.Isolation
-	(*Device)(nil),          // 7: sluice.v1.Device
-	(*Seat)(nil),            // 8: sluice.v1.Seat
-	(*Defiance)(nil),        // 9: sluice.v1.Defiance
-	(*Running)(nil),         // 10: sluice.v1.Running
-	(*Report)(nil),          // 11: sluice.v1.Report
-	(*Probes)(nil),          // 12: sluice.v1.Probes
-	(*ProbeResult)(nil),     // 13: sluice.v1.ProbeResult
-	(*WorkReport)(nil),      // 14: sluice.v1.WorkReport
-	(*DeviceWork)(nil),      // 15: sluice.v1.DeviceWork
-	(*WorkSpan)(nil),        // 16: sluice.v1.WorkSpan
-	(*Benchmark)(nil),       // 17: sluice.v1.Benchmark
-	(*RunProgress)(nil),     // 18: sluice.v1.RunProgress
-	(*ImageProgress)(nil),   // 19: sluice.v1.ImageProgress
-	(*JobProgress)(nil),     // 20: sluice.v1.JobProgress
-	(*SavedCheckpoint)(nil), // 21: sluice.v1.SavedCheckpoint
-	(*Sample)(nil),          // 22: sluice.v1.Sample
-	(*WorkloadEvent)(nil),   // 23: sluice.v1.WorkloadEvent
-	(*Quit)(nil),            // 24: sluice.v1.Quit
-	(*Heartbeat)(nil),       // 25: sluice.v1.Heartbeat
-	(*RunUsage)(nil),        // 26: sluice.v1.RunUsage
-	(*HeartbeatAck)(nil),    // 27: sluice.v1.HeartbeatAck
-	(*EventAck)(nil),        // 28: sluice.v1.EventAck
-	(*Welcome)(nil),         // 29: sluice.v1.Welcome
-	(*SignedPlan)(nil),      // 30: sluice.v1.SignedPlan
-	(*Redirect)(nil),        // 31: sluice.v1.Redirect
-	(*LogRequest)(nil),      // 32: sluice.v1.LogRequest
-	(*LogChunk)(nil),        // 33: sluice.v1.LogChunk
-	(*ServiceReport)(nil),   // 34: sluice.v1.ServiceReport
-	(*ReplicaReport)(nil),   // 35: sluice.v1.ReplicaReport
-	(*GuestReport)(nil),     // 36: sluice.v1.GuestReport
-	(*Vitals)(nil),          // 37: sluice.v1.Vitals
-	(*Usage)(nil),           // 38: sluice.v1.Usage
-	(*VisitReply)(nil),      // 39: sluice.v1.VisitReply
-	(*CheckpointRead)(nil),  // 40: sluice.v1.CheckpointRead
-	(*Visit)(nil),           // 41: sluice.v1.Visit
+	(*AwaitLeaderRequest)(nil), // 0: sluice.v1.AwaitLeaderRequest
+	(*EnrollRequest)(nil),      // 1: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),     // 2: sluice.v1.EnrollResponse
+	(*AgentMessage)(nil),       // 3: sluice.v1.AgentMessage
+	(*ServerMessage)(nil),      // 4: sluice.v1.ServerMessage
+	(*Hello)(nil),              // 5: sluice.v1.Hello
+	(*DriverStatus)(nil),       // 6: sluice.v1.DriverStatus
+	(*Isolation)(nil),          // 7: sluice.v1.Isolation
+	(*Device)(nil),             // 8: sluice.v1.Device
+	(*Seat)(nil),               // 9: sluice.v1.Seat
+	(*Defiance)(nil),           // 10: sluice.v1.Defiance
+	(*Running)(nil),            // 11: sluice.v1.Running
+	(*Report)(nil),             // 12: sluice.v1.Report
+	(*Probes)(nil),             // 13: sluice.v1.Probes
+	(*ProbeResult)(nil),        // 14: sluice.v1.ProbeResult
+	(*WorkReport)(nil),         // 15: sluice.v1.WorkReport
+	(*DeviceWork)(nil),         // 16: sluice.v1.DeviceWork
+	(*WorkSpan)(nil),           // 17: sluice.v1.WorkSpan
+	(*Benchmark)(nil),          // 18: sluice.v1.Benchmark
+	(*RunProgress)(nil),        // 19: sluice.v1.RunProgress
+	(*ImageProgress)(nil),      // 20: sluice.v1.ImageProgress
+	(*JobProgress)(nil),        // 21: sluice.v1.JobProgress
+	(*SavedCheckpoint)(nil),    // 22: sluice.v1.SavedCheckpoint
+	(*Sample)(nil),             // 23: sluice.v1.Sample
+	(*WorkloadEvent)(nil),      // 24: sluice.v1.WorkloadEvent
+	(*Quit)(nil),               // 25: sluice.v1.Quit
+	(*Heartbeat)(nil),          // 26: sluice.v1.Heartbeat
+	(*RunUsage)(nil),           // 27: sluice.v1.RunUsage
+	(*HeartbeatAck)(nil),       // 28: sluice.v1.HeartbeatAck
+	(*EventAck)(nil),           // 29: sluice.v1.EventAck
+	(*Welcome)(nil),            // 30: sluice.v1.Welcome
+	(*SignedPlan)(nil),         // 31: sluice.v1.SignedPlan
+	(*Redirect)(nil),           // 32: sluice.v1.Redirect
+	(*LogRequest)(nil),         // 33: sluice.v1.LogRequest
+	(*LogChunk)(nil),           // 34: sluice.v1.LogChunk
+	(*ServiceReport)(nil),      // 35: sluice.v1.ServiceReport
+	(*ReplicaReport)(nil),      // 36: sluice.v1.ReplicaReport
+	(*GuestReport)(nil),        // 37: sluice.v1.GuestReport
+	(*Vitals)(nil),             // 38: sluice.v1.Vitals
+	(*Usage)(nil),              // 39: sluice.v1.Usage
+	(*VisitReply)(nil),         // 40: sluice.v1.VisitReply
+	(*CheckpointRead)(nil),     // 41: sluice.v1.CheckpointRead
+	(*Visit)(nil),              // 42: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
-	4,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
-	11, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
-	23, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
-	25, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
-	33, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
-	29, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
-	30, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
-	27, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
-	28, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
-	32, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
-	31, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
-	7,  // 11: sluice.v1.Hello.devices:type_name -> sluice.v1.Device
-	10, // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
-	5,  // 13: sluice.v1.Hello.drivers:type_name -> sluice.v1.DriverStatus
-	6,  // 14: sluice.v1.DriverStatus.isolation:type_name -> sluice.v1.Isolation
-	9,  // 15: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
-	8,  // 16: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
-	22, // 17: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
-	7,  // 18: sluice.v1.Report.devices:type_name -> sluice.v1.Device
-	5,  // 19: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
-	34, // 20: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
-	17, // 21: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
-	18, // 22: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
-	12, // 23: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
-	14, // 24: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
-	35, // 25: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
-	36, // 26: sluice.v1.Report.guest:type_name -> sluice.v1.GuestReport
-	13, // 27: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
-	15, // 28: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
-	16, // 29: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
-	20, // 30: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
-	19, // 31: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
-	21, // 32: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
-	37, // 33: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
-	20, // 34: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
-	38, // 35: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
-	24, // 36: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
-	22, // 37: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
-	26, // 38: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
-	38, // 39: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
-	0,  // 40: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
-	2,  // 41: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
-	39, // 42: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	40, // 43: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
-	1,  // 44: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	3,  // 45: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	41, // 46: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	39, // 47: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
-	44, // [44:48] is the sub-list for method output_type
-	40, // [40:44] is the sub-list for method input_type
+	5,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
+	12, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
+	24, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
+	26, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
+	34, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
+	30, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
+	31, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
+	28, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
+	29, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
+	33, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
+	32, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
+	8,  // 11: sluice.v1.Hello.devices:type_name -> sluice.v1.Device
+	11, // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
+	6,  // 13: sluice.v1.Hello.drivers:type_name -> sluice.v1.DriverStatus
+	7,  // 14: sluice.v1.DriverStatus.isolation:type_name -> sluice.v1.Isolation
+	10, // 15: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
+	9,  // 16: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
+	23, // 17: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
+	8,  // 18: sluice.v1.Report.devices:type_name -> sluice.v1.Device
+	6,  // 19: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
+	35, // 20: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
+	18, // 21: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
+	19, // 22: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
+	13, // 23: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
+	15, // 24: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
+	36, // 25: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
+	37, // 26: sluice.v1.Report.guest:type_name -> sluice.v1.GuestReport
+	14, // 27: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
+	16, // 28: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
+	17, // 29: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
+	21, // 30: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
+	20, // 31: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
+	22, // 32: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
+	38, // 33: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
+	21, // 34: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
+	39, // 35: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
+	25, // 36: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
+	23, // 37: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
+	27, // 38: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
+	39, // 39: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
+	1,  // 40: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
+	3,  // 41: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
+	40, // 42: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
+	41, // 43: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
+	0,  // 44: sluice.v1.AgentService.AwaitLeader:input_type -> sluice.v1.AwaitLeaderRequest
+	2,  // 45: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	4,  // 46: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	42, // 47: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	40, // 48: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
+	32, // 49: sluice.v1.AgentService.AwaitLeader:output_type -> sluice.v1.Redirect
+	45, // [45:50] is the sub-list for method output_type
+	40, // [40:45] is the sub-list for method input_type
 	40, // [40:40] is the sub-list for extension type_name
 	40, // [40:40] is the sub-list for extension extendee
 	0,  // [0:40] is the sub-list for field type_name
@@ -3665,14 +3715,14 @@ func file_sluice_v1_agent_proto_init() {
 	file_sluice_v1_replica_proto_init()
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_exec_proto_init()
-	file_sluice_v1_agent_proto_msgTypes[2].OneofWrappers = []any{
+	file_sluice_v1_agent_proto_msgTypes[3].OneofWrappers = []any{
 		(*AgentMessage_Hello)(nil),
 		(*AgentMessage_Report)(nil),
 		(*AgentMessage_Event)(nil),
 		(*AgentMessage_Heartbeat)(nil),
 		(*AgentMessage_Log)(nil),
 	}
-	file_sluice_v1_agent_proto_msgTypes[3].OneofWrappers = []any{
+	file_sluice_v1_agent_proto_msgTypes[4].OneofWrappers = []any{
 		(*ServerMessage_Welcome)(nil),
 		(*ServerMessage_Plan)(nil),
 		(*ServerMessage_Heartbeat)(nil),
@@ -3681,14 +3731,14 @@ func file_sluice_v1_agent_proto_init() {
 		(*ServerMessage_Redirect)(nil),
 		(*ServerMessage_Visit)(nil),
 	}
-	file_sluice_v1_agent_proto_msgTypes[20].OneofWrappers = []any{}
+	file_sluice_v1_agent_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_agent_proto_rawDesc), len(file_sluice_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -23,6 +23,7 @@ const (
 	AgentService_Session_FullMethodName        = "/sluice.v1.AgentService/Session"
 	AgentService_Attend_FullMethodName         = "/sluice.v1.AgentService/Attend"
 	AgentService_ReadCheckpoint_FullMethodName = "/sluice.v1.AgentService/ReadCheckpoint"
+	AgentService_AwaitLeader_FullMethodName    = "/sluice.v1.AgentService/AwaitLeader"
 )
 
 // AgentServiceClient is the client API for AgentService service.
@@ -42,6 +43,8 @@ type AgentServiceClient interface {
 	Attend(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[VisitReply, Visit], error)
 	// ReadCheckpoint relays a checkpoint from the node that has it to a node of the job's next attempt.
 	ReadCheckpoint(ctx context.Context, in *CheckpointRead, opts ...grpc.CallOption) (grpc.ServerStreamingClient[VisitReply], error)
+	// AwaitLeader answers once another server leads than the one with which the node has its session.
+	AwaitLeader(ctx context.Context, in *AwaitLeaderRequest, opts ...grpc.CallOption) (*Redirect, error)
 }
 
 type agentServiceClient struct {
@@ -107,6 +110,16 @@ func (c *agentServiceClient) ReadCheckpoint(ctx context.Context, in *CheckpointR
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type AgentService_ReadCheckpointClient = grpc.ServerStreamingClient[VisitReply]
 
+func (c *agentServiceClient) AwaitLeader(ctx context.Context, in *AwaitLeaderRequest, opts ...grpc.CallOption) (*Redirect, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Redirect)
+	err := c.cc.Invoke(ctx, AgentService_AwaitLeader_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AgentServiceServer is the server API for AgentService service.
 // All implementations must embed UnimplementedAgentServiceServer
 // for forward compatibility.
@@ -124,6 +137,8 @@ type AgentServiceServer interface {
 	Attend(grpc.BidiStreamingServer[VisitReply, Visit]) error
 	// ReadCheckpoint relays a checkpoint from the node that has it to a node of the job's next attempt.
 	ReadCheckpoint(*CheckpointRead, grpc.ServerStreamingServer[VisitReply]) error
+	// AwaitLeader answers once another server leads than the one with which the node has its session.
+	AwaitLeader(context.Context, *AwaitLeaderRequest) (*Redirect, error)
 	mustEmbedUnimplementedAgentServiceServer()
 }
 
@@ -145,6 +160,9 @@ func (UnimplementedAgentServiceServer) Attend(grpc.BidiStreamingServer[VisitRepl
 }
 func (UnimplementedAgentServiceServer) ReadCheckpoint(*CheckpointRead, grpc.ServerStreamingServer[VisitReply]) error {
 	return status.Error(codes.Unimplemented, "method ReadCheckpoint not implemented")
+}
+func (UnimplementedAgentServiceServer) AwaitLeader(context.Context, *AwaitLeaderRequest) (*Redirect, error) {
+	return nil, status.Error(codes.Unimplemented, "method AwaitLeader not implemented")
 }
 func (UnimplementedAgentServiceServer) mustEmbedUnimplementedAgentServiceServer() {}
 func (UnimplementedAgentServiceServer) testEmbeddedByValue()                      {}
@@ -210,6 +228,24 @@ func _AgentService_ReadCheckpoint_Handler(srv interface{}, stream grpc.ServerStr
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type AgentService_ReadCheckpointServer = grpc.ServerStreamingServer[VisitReply]
 
+func _AgentService_AwaitLeader_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AwaitLeaderRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServiceServer).AwaitLeader(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AgentService_AwaitLeader_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServiceServer).AwaitLeader(ctx, req.(*AwaitLeaderRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // AgentService_ServiceDesc is the grpc.ServiceDesc for AgentService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -220,6 +256,10 @@ var AgentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Enroll",
 			Handler:    _AgentService_Enroll_Handler,
+		},
+		{
+			MethodName: "AwaitLeader",
+			Handler:    _AgentService_AwaitLeader_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

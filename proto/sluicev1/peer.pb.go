@@ -21,6 +21,86 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type GetTimeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTimeRequest) Reset() {
+	*x = GetTimeRequest{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTimeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTimeRequest) ProtoMessage() {}
+
+func (x *GetTimeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTimeRequest.ProtoReflect.Descriptor instead.
+func (*GetTimeRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{0}
+}
+
+type GetTimeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	WallMs        int64                  `protobuf:"varint,1,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTimeResponse) Reset() {
+	*x = GetTimeResponse{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTimeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTimeResponse) ProtoMessage() {}
+
+func (x *GetTimeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTimeResponse.ProtoReflect.Descriptor instead.
+func (*GetTimeResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GetTimeResponse) GetWallMs() int64 {
+	if x != nil {
+		return x.WallMs
+	}
+	return 0
+}
+
 type GreetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -34,7 +114,7 @@ type GreetResponse struct {
 
 func (x *GreetResponse) Reset() {
 	*x = GreetResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	mi := &file_sluice_v1_peer_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +126,7 @@ func (x *GreetResponse) String() string {
 func (*GreetResponse) ProtoMessage() {}
 
 func (x *GreetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	mi := &file_sluice_v1_peer_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +139,7 @@ func (x *GreetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GreetResponse.ProtoReflect.Descriptor instead.
 func (*GreetResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{0}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GreetResponse) GetId() string {
@@ -107,7 +187,7 @@ type NotifyRequest struct {
 
 func (x *NotifyRequest) Reset() {
 	*x = NotifyRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	mi := &file_sluice_v1_peer_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -119,7 +199,7 @@ func (x *NotifyRequest) String() string {
 func (*NotifyRequest) ProtoMessage() {}
 
 func (x *NotifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	mi := &file_sluice_v1_peer_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -132,7 +212,7 @@ func (x *NotifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyRequest.ProtoReflect.Descriptor instead.
 func (*NotifyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{1}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *NotifyRequest) GetRoute() string {
@@ -157,7 +237,7 @@ type NotifyResponse struct {
 
 func (x *NotifyResponse) Reset() {
 	*x = NotifyResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[2]
+	mi := &file_sluice_v1_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -169,7 +249,7 @@ func (x *NotifyResponse) String() string {
 func (*NotifyResponse) ProtoMessage() {}
 
 func (x *NotifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[2]
+	mi := &file_sluice_v1_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -182,7 +262,7 @@ func (x *NotifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyResponse.ProtoReflect.Descriptor instead.
 func (*NotifyResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{2}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{4}
 }
 
 type ExamineRequest struct {
@@ -194,7 +274,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[3]
+	mi := &file_sluice_v1_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +286,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[3]
+	mi := &file_sluice_v1_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +299,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{3}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ExamineRequest) GetForNode() bool {
@@ -239,7 +319,7 @@ type ExamineResponse struct {
 
 func (x *ExamineResponse) Reset() {
 	*x = ExamineResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[4]
+	mi := &file_sluice_v1_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -251,7 +331,7 @@ func (x *ExamineResponse) String() string {
 func (*ExamineResponse) ProtoMessage() {}
 
 func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[4]
+	mi := &file_sluice_v1_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -264,7 +344,7 @@ func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineResponse.ProtoReflect.Descriptor instead.
 func (*ExamineResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{4}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ExamineResponse) GetCheckup() *Checkup {
@@ -290,7 +370,7 @@ type ShareAuthorityRequest struct {
 
 func (x *ShareAuthorityRequest) Reset() {
 	*x = ShareAuthorityRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[5]
+	mi := &file_sluice_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -302,7 +382,7 @@ func (x *ShareAuthorityRequest) String() string {
 func (*ShareAuthorityRequest) ProtoMessage() {}
 
 func (x *ShareAuthorityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[5]
+	mi := &file_sluice_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -315,7 +395,7 @@ func (x *ShareAuthorityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareAuthorityRequest.ProtoReflect.Descriptor instead.
 func (*ShareAuthorityRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ShareAuthorityRequest) GetNext() bool {
@@ -335,7 +415,7 @@ type ShareAuthorityResponse struct {
 
 func (x *ShareAuthorityResponse) Reset() {
 	*x = ShareAuthorityResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[6]
+	mi := &file_sluice_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -347,7 +427,7 @@ func (x *ShareAuthorityResponse) String() string {
 func (*ShareAuthorityResponse) ProtoMessage() {}
 
 func (x *ShareAuthorityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[6]
+	mi := &file_sluice_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -360,7 +440,7 @@ func (x *ShareAuthorityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareAuthorityResponse.ProtoReflect.Descriptor instead.
 func (*ShareAuthorityResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ShareAuthorityResponse) GetKey() []byte {
@@ -386,7 +466,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[7]
+	mi := &file_sluice_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -398,7 +478,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[7]
+	mi := &file_sluice_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -411,7 +491,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ProposeRequest) GetCommand() []byte {
@@ -431,7 +511,7 @@ type ProposeResponse struct {
 
 func (x *ProposeResponse) Reset() {
 	*x = ProposeResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[8]
+	mi := &file_sluice_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +523,7 @@ func (x *ProposeResponse) String() string {
 func (*ProposeResponse) ProtoMessage() {}
 
 func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[8]
+	mi := &file_sluice_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +536,7 @@ func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeResponse.ProtoReflect.Descriptor instead.
 func (*ProposeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ProposeResponse) GetIndex() uint64 {
@@ -490,7 +570,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[9]
+	mi := &file_sluice_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -502,7 +582,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[9]
+	mi := &file_sluice_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +595,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *JoinRequest) GetId() string {
@@ -569,7 +649,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[10]
+	mi := &file_sluice_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -581,7 +661,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[10]
+	mi := &file_sluice_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -594,7 +674,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *JoinResponse) GetLeader() string {
@@ -613,7 +693,7 @@ type FetchHistoryRequest struct {
 
 func (x *FetchHistoryRequest) Reset() {
 	*x = FetchHistoryRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[11]
+	mi := &file_sluice_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -625,7 +705,7 @@ func (x *FetchHistoryRequest) String() string {
 func (*FetchHistoryRequest) ProtoMessage() {}
 
 func (x *FetchHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[11]
+	mi := &file_sluice_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -638,7 +718,7 @@ func (x *FetchHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchHistoryRequest.ProtoReflect.Descriptor instead.
 func (*FetchHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FetchHistoryRequest) GetAfter() uint64 {
@@ -657,7 +737,7 @@ type HistoryChunk struct {
 
 func (x *HistoryChunk) Reset() {
 	*x = HistoryChunk{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[12]
+	mi := &file_sluice_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +749,7 @@ func (x *HistoryChunk) String() string {
 func (*HistoryChunk) ProtoMessage() {}
 
 func (x *HistoryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[12]
+	mi := &file_sluice_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +762,7 @@ func (x *HistoryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChunk.ProtoReflect.Descriptor instead.
 func (*HistoryChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *HistoryChunk) GetLines() []byte {
@@ -707,7 +787,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[13]
+	mi := &file_sluice_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -719,7 +799,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[13]
+	mi := &file_sluice_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -732,7 +812,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DescribeRequest) GetRead() bool {
@@ -770,7 +850,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[14]
+	mi := &file_sluice_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +862,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[14]
+	mi := &file_sluice_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +875,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Live) GetSamples() []*Sample {
@@ -836,7 +916,7 @@ type NodeHeard struct {
 
 func (x *NodeHeard) Reset() {
 	*x = NodeHeard{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[15]
+	mi := &file_sluice_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +928,7 @@ func (x *NodeHeard) String() string {
 func (*NodeHeard) ProtoMessage() {}
 
 func (x *NodeHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[15]
+	mi := &file_sluice_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +941,7 @@ func (x *NodeHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeHeard.ProtoReflect.Descriptor instead.
 func (*NodeHeard) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *NodeHeard) GetId() string {
@@ -917,7 +997,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[16]
+	mi := &file_sluice_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +1009,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[16]
+	mi := &file_sluice_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +1022,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DescribeResponse) GetId() string {
@@ -1138,7 +1218,10 @@ var File_sluice_v1_peer_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x19sluice/v1/condition.proto\x1a\x18sluice/v1/operator.proto\"\x80\x01\n" +
+	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x19sluice/v1/condition.proto\x1a\x18sluice/v1/operator.proto\"\x10\n" +
+	"\x0eGetTimeRequest\"*\n" +
+	"\x0fGetTimeResponse\x12\x17\n" +
+	"\awall_ms\x18\x01 \x01(\x03R\x06wallMs\"\x80\x01\n" +
 	"\rGreetResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04life\x18\x02 \x01(\tR\x04life\x12!\n" +
@@ -1220,7 +1303,7 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x0fnotices_trouble\x18\x16 \x01(\tR\x0enoticesTrouble\x12=\n" +
 	"\x0fbooks_condition\x18\x17 \x01(\v2\x14.sluice.v1.ConditionR\x0ebooksCondition\x12=\n" +
 	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x12A\n" +
-	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition2\xe4\x04\n" +
+	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition2\xa6\x05\n" +
 	"\x04Peer\x12@\n" +
 	"\aPropose\x12\x19.sluice.v1.ProposeRequest\x1a\x1a.sluice.v1.ProposeResponse\x127\n" +
 	"\x04Join\x12\x16.sluice.v1.JoinRequest\x1a\x17.sluice.v1.JoinResponse\x12I\n" +
@@ -1230,7 +1313,8 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x0eShareAuthority\x12 .sluice.v1.ShareAuthorityRequest\x1a!.sluice.v1.ShareAuthorityResponse\x129\n" +
 	"\x05Greet\x12\x16.sluice.v1.JoinRequest\x1a\x18.sluice.v1.GreetResponse\x12=\n" +
 	"\x06Notify\x12\x18.sluice.v1.NotifyRequest\x1a\x19.sluice.v1.NotifyResponse\x12@\n" +
-	"\aExamine\x12\x19.sluice.v1.ExamineRequest\x1a\x1a.sluice.v1.ExamineResponseB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
+	"\aExamine\x12\x19.sluice.v1.ExamineRequest\x1a\x1a.sluice.v1.ExamineResponse\x12@\n" +
+	"\aGetTime\x12\x19.sluice.v1.GetTimeRequest\x1a\x1a.sluice.v1.GetTimeResponseB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
 	file_sluice_v1_peer_proto_rawDescOnce sync.Once
@@ -1244,67 +1328,71 @@ func file_sluice_v1_peer_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_peer_proto_rawDescData
 }
 
-var file_sluice_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_sluice_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_sluice_v1_peer_proto_goTypes = []any{
-	(*GreetResponse)(nil),          // 0: sluice.v1.GreetResponse
-	(*NotifyRequest)(nil),          // 1: sluice.v1.NotifyRequest
-	(*NotifyResponse)(nil),         // 2: sluice.v1.NotifyResponse
-	(*ExamineRequest)(nil),         // 3: sluice.v1.ExamineRequest
-	(*ExamineResponse)(nil),        // 4: sluice.v1.ExamineResponse
-	(*ShareAuthorityRequest)(nil),  // 5: sluice.v1.ShareAuthorityRequest
-	(*ShareAuthorityResponse)(nil), // 6: sluice.v1.ShareAuthorityResponse
-	(*ProposeRequest)(nil),         // 7: sluice.v1.ProposeRequest
-	(*ProposeResponse)(nil),        // 8: sluice.v1.ProposeResponse
-	(*JoinRequest)(nil),            // 9: sluice.v1.JoinRequest
-	(*JoinResponse)(nil),           // 10: sluice.v1.JoinResponse
-	(*FetchHistoryRequest)(nil),    // 11: sluice.v1.FetchHistoryRequest
-	(*HistoryChunk)(nil),           // 12: sluice.v1.HistoryChunk
-	(*DescribeRequest)(nil),        // 13: sluice.v1.DescribeRequest
-	(*Live)(nil),                   // 14: sluice.v1.Live
-	(*NodeHeard)(nil),              // 15: sluice.v1.NodeHeard
-	(*DescribeResponse)(nil),       // 16: sluice.v1.DescribeResponse
-	(*Checkup)(nil),                // 17: sluice.v1.Checkup
-	(*Sample)(nil),                 // 18: sluice.v1.Sample
-	(*RunUsage)(nil),               // 19: sluice.v1.RunUsage
-	(*RunProgress)(nil),            // 20: sluice.v1.RunProgress
-	(*Backups)(nil),                // 21: sluice.v1.Backups
-	(*FeedFault)(nil),              // 22: sluice.v1.FeedFault
-	(*Condition)(nil),              // 23: sluice.v1.Condition
-	(*EnrollRequest)(nil),          // 24: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),         // 25: sluice.v1.EnrollResponse
+	(*GetTimeRequest)(nil),         // 0: sluice.v1.GetTimeRequest
+	(*GetTimeResponse)(nil),        // 1: sluice.v1.GetTimeResponse
+	(*GreetResponse)(nil),          // 2: sluice.v1.GreetResponse
+	(*NotifyRequest)(nil),          // 3: sluice.v1.NotifyRequest
+	(*NotifyResponse)(nil),         // 4: sluice.v1.NotifyResponse
+	(*ExamineRequest)(nil),         // 5: sluice.v1.ExamineRequest
+	(*ExamineResponse)(nil),        // 6: sluice.v1.ExamineResponse
+	(*ShareAuthorityRequest)(nil),  // 7: sluice.v1.ShareAuthorityRequest
+	(*ShareAuthorityResponse)(nil), // 8: sluice.v1.ShareAuthorityResponse
+	(*ProposeRequest)(nil),         // 9: sluice.v1.ProposeRequest
+	(*ProposeResponse)(nil),        // 10: sluice.v1.ProposeResponse
+	(*JoinRequest)(nil),            // 11: sluice.v1.JoinRequest
+	(*JoinResponse)(nil),           // 12: sluice.v1.JoinResponse
+	(*FetchHistoryRequest)(nil),    // 13: sluice.v1.FetchHistoryRequest
+	(*HistoryChunk)(nil),           // 14: sluice.v1.HistoryChunk
+	(*DescribeRequest)(nil),        // 15: sluice.v1.DescribeRequest
+	(*Live)(nil),                   // 16: sluice.v1.Live
+	(*NodeHeard)(nil),              // 17: sluice.v1.NodeHeard
+	(*DescribeResponse)(nil),       // 18: sluice.v1.DescribeResponse
+	(*Checkup)(nil),                // 19: sluice.v1.Checkup
+	(*Sample)(nil),                 // 20: sluice.v1.Sample
+	(*RunUsage)(nil),               // 21: sluice.v1.RunUsage
+	(*RunProgress)(nil),            // 22: sluice.v1.RunProgress
+	(*Backups)(nil),                // 23: sluice.v1.Backups
+	(*FeedFault)(nil),              // 24: sluice.v1.FeedFault
+	(*Condition)(nil),              // 25: sluice.v1.Condition
+	(*EnrollRequest)(nil),          // 26: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),         // 27: sluice.v1.EnrollResponse
 }
 var file_sluice_v1_peer_proto_depIdxs = []int32{
-	17, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
-	18, // 1: sluice.v1.Live.samples:type_name -> sluice.v1.Sample
-	15, // 2: sluice.v1.Live.nodes:type_name -> sluice.v1.NodeHeard
-	19, // 3: sluice.v1.Live.usage:type_name -> sluice.v1.RunUsage
-	20, // 4: sluice.v1.Live.progress:type_name -> sluice.v1.RunProgress
-	21, // 5: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
-	22, // 6: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
-	14, // 7: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
-	23, // 8: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
-	23, // 9: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
-	23, // 10: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
-	7,  // 11: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
-	9,  // 12: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
-	11, // 13: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
-	13, // 14: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
-	24, // 15: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
-	5,  // 16: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
-	9,  // 17: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
-	1,  // 18: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
-	3,  // 19: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
-	8,  // 20: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
-	10, // 21: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
-	12, // 22: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
-	16, // 23: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
-	25, // 24: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
-	6,  // 25: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
-	0,  // 26: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
-	2,  // 27: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
-	4,  // 28: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
-	20, // [20:29] is the sub-list for method output_type
-	11, // [11:20] is the sub-list for method input_type
+	19, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
+	20, // 1: sluice.v1.Live.samples:type_name -> sluice.v1.Sample
+	17, // 2: sluice.v1.Live.nodes:type_name -> sluice.v1.NodeHeard
+	21, // 3: sluice.v1.Live.usage:type_name -> sluice.v1.RunUsage
+	22, // 4: sluice.v1.Live.progress:type_name -> sluice.v1.RunProgress
+	23, // 5: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
+	24, // 6: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
+	16, // 7: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
+	25, // 8: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
+	25, // 9: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
+	25, // 10: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
+	9,  // 11: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
+	11, // 12: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
+	13, // 13: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
+	15, // 14: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
+	26, // 15: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
+	7,  // 16: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
+	11, // 17: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
+	3,  // 18: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
+	5,  // 19: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
+	0,  // 20: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
+	10, // 21: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
+	12, // 22: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
+	14, // 23: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
+	18, // 24: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
+	27, // 25: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
+	8,  // 26: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
+	2,  // 27: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
+	4,  // 28: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
+	6,  // 29: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
+	1,  // 30: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
+	21, // [21:31] is the sub-list for method output_type
+	11, // [11:21] is the sub-list for method input_type
 	11, // [11:11] is the sub-list for extension type_name
 	11, // [11:11] is the sub-list for extension extendee
 	0,  // [0:11] is the sub-list for field type_name
@@ -1325,7 +1413,7 @@ func file_sluice_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_peer_proto_rawDesc), len(file_sluice_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

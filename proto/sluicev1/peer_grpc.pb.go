@@ -28,6 +28,7 @@ const (
 	Peer_Greet_FullMethodName          = "/sluice.v1.Peer/Greet"
 	Peer_Notify_FullMethodName         = "/sluice.v1.Peer/Notify"
 	Peer_Examine_FullMethodName        = "/sluice.v1.Peer/Examine"
+	Peer_GetTime_FullMethodName        = "/sluice.v1.Peer/GetTime"
 )
 
 // PeerClient is the client API for Peer service.
@@ -58,6 +59,9 @@ type PeerClient interface {
 	// Examine checks the cluster for `sluice doctor` on a server or a node, which shows the
 	// certificate of its machine.
 	Examine(ctx context.Context, in *ExamineRequest, opts ...grpc.CallOption) (*ExamineResponse, error)
+	// GetTime tells the server's clock. It needs no certificate, because a server whose clock is far
+	// off takes the others' certificates for invalid.
+	GetTime(ctx context.Context, in *GetTimeRequest, opts ...grpc.CallOption) (*GetTimeResponse, error)
 }
 
 type peerClient struct {
@@ -167,6 +171,16 @@ func (c *peerClient) Examine(ctx context.Context, in *ExamineRequest, opts ...gr
 	return out, nil
 }
 
+func (c *peerClient) GetTime(ctx context.Context, in *GetTimeRequest, opts ...grpc.CallOption) (*GetTimeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetTimeResponse)
+	err := c.cc.Invoke(ctx, Peer_GetTime_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServer is the server API for Peer service.
 // All implementations must embed UnimplementedPeerServer
 // for forward compatibility.
@@ -195,6 +209,9 @@ type PeerServer interface {
 	// Examine checks the cluster for `sluice doctor` on a server or a node, which shows the
 	// certificate of its machine.
 	Examine(context.Context, *ExamineRequest) (*ExamineResponse, error)
+	// GetTime tells the server's clock. It needs no certificate, because a server whose clock is far
+	// off takes the others' certificates for invalid.
+	GetTime(context.Context, *GetTimeRequest) (*GetTimeResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
 
@@ -231,6 +248,9 @@ func (UnimplementedPeerServer) Notify(context.Context, *NotifyRequest) (*NotifyR
 }
 func (UnimplementedPeerServer) Examine(context.Context, *ExamineRequest) (*ExamineResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Examine not implemented")
+}
+func (UnimplementedPeerServer) GetTime(context.Context, *GetTimeRequest) (*GetTimeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetTime not implemented")
 }
 func (UnimplementedPeerServer) mustEmbedUnimplementedPeerServer() {}
 func (UnimplementedPeerServer) testEmbeddedByValue()              {}
@@ -408,6 +428,24 @@ func _Peer_Examine_Handler(srv interface{}, ctx context.Context, dec func(interf
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_GetTime_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetTimeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).GetTime(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_GetTime_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).GetTime(ctx, req.(*GetTimeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Peer_ServiceDesc is the grpc.ServiceDesc for Peer service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -446,6 +484,10 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Examine",
 			Handler:    _Peer_Examine_Handler,
+		},
+		{
+			MethodName: "GetTime",
+			Handler:    _Peer_GetTime_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

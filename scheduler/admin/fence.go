@@ -43,9 +43,7 @@ func (s *Service) fence(ctx context.Context, req *sluicev1.FenceNodeRequest) (*s
 	}
 	out.Index = index
 	s.Logger.Info("a node was fenced", "node", node.ID, "boot", out.Boot, "by", actor, "index", index)
-	if err := s.group.WaitApplied(ctx, index); err != nil {
-		return nil, err
-	}
+	part.AwaitCommitted(ctx, s.group, index)
 	out.State = s.group.View().Nodes.At(node.ID).State()
 	return out, nil
 }

@@ -75,7 +75,8 @@ func (s *Service) commitMaintenance(ctx context.Context, nodes []workload.NodeID
 	if err != nil {
 		return 0, err
 	}
-	return index, s.group.WaitApplied(ctx, index)
+	part.AwaitCommitted(ctx, s.group, index)
+	return index, nil
 }
 
 func distinct[T ~string](names []string) []T {

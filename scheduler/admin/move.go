@@ -20,11 +20,9 @@ func (s *Service) MoveNode(ctx context.Context, req *sluicev1.MoveNodeRequest) (
 	}
 	index, _, err := s.group.Propose(ctx, state.Command{Request: part.RequestID(ctx, req.GetRequestId(), "move"), Actor: identity.CallerFrom(ctx).Actor(), Via: part.Via(ctx),
 		Content: part.Content(ctx, v), Placed: place})
-	if err == nil {
-		err = s.group.WaitApplied(ctx, index)
-	}
 	if err != nil {
 		return nil, wire.ToStatus(err)
 	}
+	part.AwaitCommitted(ctx, s.group, index)
 	return &sluicev1.MoveNodeResponse{Node: req.GetNode(), Site: req.GetSite(), Hall: req.GetHall()}, nil
 }

@@ -28,8 +28,6 @@ func (s *Service) removeNode(ctx context.Context, req *sluicev1.RemoveNodeReques
 		return nil, err
 	}
 	s.Logger.Info("a node was removed", "node", id, "shut out", req.Revoke, "by", actor, "index", index)
-	if err := s.group.WaitApplied(ctx, index); err != nil {
-		return nil, err
-	}
+	part.AwaitCommitted(ctx, s.group, index)
 	return &sluicev1.RemoveNodeResponse{Node: req.Node, Revoked: req.Revoke, Removed: !s.group.View().Nodes.Has(id), Index: index}, nil
 }

@@ -38,10 +38,15 @@ func (o *operator) propose(ctx context.Context, v *state.View, c change.Change, 
 	}
 	now := o.core.View()
 	p, waits := now.Proposal(index)
-	if !waits {
+	switch {
+	case waits:
+		m.Proposal, _ = o.proposal(now, identity.CallerFrom(ctx), p)
+	case now.Index < index: // This server lags, and the change waits all the same.
+		p = state.Proposal{ID: index, Expires: part.Wall().Add(proposalTTL)}
+		m.Proposal = &sluicev1.Proposal{Id: strconv.FormatUint(index, 10), By: identity.CallerFrom(ctx).Actor(), ExpiresMs: int64(p.Expires), Digest: digest}
+	default:
 		return workload.Errorf(workload.Conflict, "change %d was judged at once", index).Hint("sluice audit list change/%d", index)
 	}
-	m.Proposal, _ = o.proposal(now, identity.CallerFrom(ctx), p)
 	m.Notes = append(m.Notes, fmt.Sprintf("not in force: another person has to approve it until %s: sluice policy approve %d", p.Expires.Time().UTC().Format(time.RFC3339), p.ID))
 	return nil
 }

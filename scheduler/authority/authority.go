@@ -22,6 +22,8 @@ type Group interface {
 	WaitApplied(ctx context.Context, index uint64) error
 	CatchUp(ctx context.Context) error
 	Started() bool
+	Aside() error
+	CheckClock(ctx context.Context) error
 	Leads() bool
 	Servers() []replica.Server
 	Ask(ctx context.Context, m replica.Server) *sluicev1.DescribeResponse

@@ -15,24 +15,33 @@ import (
 
 // Renew gives this server a new certificate, and a new key that signs plans.
 func (s *Service) Renew(ctx context.Context, now time.Time) error {
+	if err := s.group.CheckClock(ctx); err != nil {
+		return err
+	}
 	if err := s.keys.renewCertificate(ctx, now, s.certificateFor); err != nil {
 		return err
 	}
 	return s.keys.renewPlanKey(ctx, now, s.planCertificateFor)
 }
 
-// renewCertificates renews the certificate and the plan key before they expire. A certificate that
+// renewalPoll is how often the certificates are looked at, as the clock may be set at any time.
+const renewalPoll = 2 * time.Second
+
+// maxRenewalPause bounds the pause after a failed renewal.
+const maxRenewalPause = 20 * time.Second
+
+// renewCertificates renews the certificate and the plan key when they are due. A certificate that
 // lacks one of the server's names is renewed at once: a server that joins without the authority's
 // key gets its first one before it knows its names.
 func (s *Service) renewCertificates(ctx context.Context) error {
 	due := !s.keys.cred.CoversHosts(s.keys.hosts())
 	for pause := time.Second; ; {
-		wait := time.Minute // Poll, because the clock may be set during a longer wait.
-		if now := time.Now(); due || now.After(identity.RenewAfter(s.keys.cred.Leaf())) {
+		wait := renewalPoll
+		if now := time.Now(); due || identity.Due(s.keys.cred.Leaf(), now) || s.keys.PlanKey().Due(now) {
 			err := s.Renew(ctx, now)
 			if due = err != nil; due {
 				s.Logger.Warn("this server's certificate was not renewed; trying again", "valid until", s.keys.cred.Leaf().NotAfter, "err", err)
-				wait, pause = pause, min(2*pause, time.Minute)
+				wait, pause = pause, min(2*pause, maxRenewalPause)
 			} else {
 				s.Logger.Info("certificate renewed", "valid until", s.keys.cred.Leaf().NotAfter)
 				pause = time.Second
@@ -52,11 +61,11 @@ func (s *Service) certificateFor(ctx context.Context, csr []byte, now time.Time)
 		return s.keys.signServer(ctx, csr, now)
 	}
 	r := &sluicev1.EnrollRequest{Csr: csr, Name: s.Self, Hosts: s.keys.hosts()}
-	if !s.keys.cred.Expired(now) {
+	if s.keys.cred.Valid(now) {
 		resp, err := s.certify(ctx, r)
 		return resp.GetCertificate(), err
 	}
-	// No server accepts the expired certificate, so this server proves itself by its key, as nodes do.
+	// No server accepts the certificate, so this server proves itself by its key, as nodes do.
 	var err error
 	if r.Expired, r.Proof, err = s.keys.cred.SignRequest(csr); err != nil {
 		return nil, err

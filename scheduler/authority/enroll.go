@@ -22,6 +22,9 @@ func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluic
 	if !s.keys.ca.HoldsKey() {
 		return s.forwardEnroll(ctx, r)
 	}
+	if err := s.group.CheckClock(ctx); err != nil {
+		return nil, err
+	}
 	role, now := identity.Agent, time.Now() // The time is read before the check for revocation.
 	caller := identity.CallerFrom(ctx)
 	switch {

@@ -18,8 +18,13 @@ import (
 // another one. Any other server drops it once all named servers have it. A server without the key
 // asks a holder for signatures, and the holder checks the requesting machine's own proof.
 
-// signTimeout bounds the wait for one server that may hold the key.
-const signTimeout = 5 * time.Second
+const (
+	// signTimeout bounds the wait for one server that may hold the key.
+	signTimeout = 5 * time.Second
+	// connectTimeout is how long callHolder comes back to servers without a connection.
+	connectTimeout = 3 * time.Second
+	connectPause   = 10 * time.Millisecond
+)
 
 // callHolder asks the servers that hold the key, and the others after them, until one answers.
 func callHolder[R any](ctx context.Context, s *Service, ask func(context.Context, sluicev1.PeerClient) (R, error)) (R, error) {
@@ -36,9 +41,14 @@ func callHolder[R any](ctx context.Context, s *Service, ask func(context.Context
 			addrs = append(addrs, addr)
 		}
 	}
-	for _, addr := range addrs {
+	for giveUp := time.Now().Add(connectTimeout); len(addrs) > 0 && ctx.Err() == nil; {
+		addr := addrs[0]
+		addrs = addrs[1:]
 		peer, ok := s.group.Reach(ctx, addr)
 		if !ok {
+			if time.Now().Before(giveUp) && part.Wait(ctx, nil, connectPause) { // Its connection may be under way.
+				addrs = append(addrs, addr)
+			}
 			continue
 		}
 		short, cancel := context.WithTimeout(ctx, signTimeout)
@@ -252,7 +262,8 @@ func (s *Service) changeAuthority(ctx context.Context, change *state.AuthorityCh
 	if err != nil {
 		return err
 	}
-	return s.group.WaitApplied(ctx, index)
+	part.AwaitCommitted(ctx, s.group, index)
+	return nil
 }
 
 // CheckRemoval refuses to remove the last server that holds the key.

@@ -44,6 +44,7 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 		if ttl <= 0 {
 			ttl = time.Hour
 		}
+		now = max(now, s.group.View().Wall) // The log's time decides whether the token has expired.
 		token, rec, err := identity.NewJoinToken(s.keys.trust, role, name, by, int64(now), int64(now.Add(ttl)))
 		if err != nil {
 			return "", err
@@ -57,15 +58,13 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 	return "", workload.Errorf(workload.Invalid, "kind %q is not one of node, server, person", kind)
 }
 
-// commitToken commits a token and returns its text once this server has applied it.
+// commitToken commits a token and returns its text.
 func (s *Service) commitToken(ctx context.Context, issued state.Command, text string) (string, error) {
 	index, _, err := s.group.Propose(ctx, issued)
-	if err == nil {
-		err = s.group.WaitApplied(ctx, index)
-	}
 	if err != nil {
 		return "", err
 	}
+	part.AwaitCommitted(ctx, s.group, index)
 	return text, nil
 }
 
@@ -82,7 +81,7 @@ func (t tokenStore) Waiting() error {
 		return workload.Errorf(workload.Unavailable, "this server has just started and does not know the newest state yet").
 			Hint("try again, or another server; while no server leads: docs/rescue.md")
 	}
-	return nil
+	return t.group.Aside()
 }
 
 // Bearer returns the record of a token's id.

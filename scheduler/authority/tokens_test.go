@@ -11,9 +11,11 @@ import (
 type starting struct {
 	Group
 	started bool
+	aside   error
 }
 
 func (g starting) Started() bool { return g.started }
+func (g starting) Aside() error  { return g.aside }
 func (g starting) View() *state.View {
 	s := state.New()
 	s.Index = 1
@@ -24,6 +26,10 @@ func (g starting) View() *state.View {
 func TestATokenIsNotRefusedBeforeItCanBeKnown(t *testing.T) {
 	if err := (tokenStore{starting{}}).Waiting(); workload.KindOf(err) != workload.Unavailable {
 		t.Errorf("before it has caught up: %v", err)
+	}
+	behind := workload.Errorf(workload.Unavailable, "behind")
+	if err := (tokenStore{starting{started: true, aside: behind}}).Waiting(); workload.KindOf(err) != workload.Unavailable {
+		t.Errorf("while it steps aside: got %v, want %v", err, behind)
 	}
 	if err := (tokenStore{starting{started: true}}).Waiting(); err != nil {
 		t.Error(err)

@@ -76,6 +76,9 @@ type Service struct {
 
 	coverage coverage
 
+	started   time.Time
+	confirmed atomic.Pointer[time.Time] // The state was the leader's then. It is nil until that has been seen.
+
 	leading  atomic.Bool // It is set while the duties of a term run.
 	caughtUp atomic.Bool // It is set once by watchStart.
 
@@ -89,7 +92,7 @@ func Dir(data string) string { return filepath.Join(data, "raft") }
 
 // New opens the log.
 func New(env part.Env, conf Config) (*Service, error) {
-	s := &Service{Env: env, conf: conf, schema: cmp.Or(conf.Reads, state.SchemaVersion), wall: wallWatch{read: readClocks}}
+	s := &Service{Env: env, conf: conf, schema: cmp.Or(conf.Reads, state.SchemaVersion), wall: wallWatch{read: readClocks}, started: time.Now()}
 	s.setBehind(nil)
 	var err error
 	s.replica, err = replica.Open(replica.Config{
@@ -109,7 +112,7 @@ func (s *Service) Attach(parts Parts) { s.parts = parts }
 
 // Run joins the group, and runs the duties whenever this server leads.
 func (s *Service) Run(ctx context.Context) error {
-	return part.Run(ctx, s.follow, s.join, s.greetOthers, s.watchWall, s.watchStart, s.watchCoverage)
+	return part.Run(ctx, s.follow, s.join, s.greetOthers, s.watchWall, s.watchStart, s.watchLag, s.watchCoverage)
 }
 
 // Close closes the log and the connections to other servers.

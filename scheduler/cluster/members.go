@@ -41,13 +41,14 @@ func (s *Service) Members(ctx context.Context) *sluicev1.GetMembersResponse {
 func (s *Service) describeMember(ctx context.Context, m replica.Server, grpc string) (out *sluicev1.Member, commit uint64) {
 	out = &sluicev1.Member{Id: m.ID, State: "unreachable", Voter: m.Voter, GrpcAddress: grpc, RaftAddress: m.Address, DiskFree: -1, DiskSize: -1}
 	d, took, middle := s.describeTimed(ctx, m)
+	out.Trouble = s.troubleOf(m.ID, d)
 	if d == nil {
 		return out, 0
 	}
 	out.State, out.Version, out.Term, out.LastIndex, out.AppliedIndex = d.State, d.Version, d.Term, d.LastIndex, d.Applied
-	out.ClockMs, out.ClockErrorMs = d.WallMs-int64(middle), (took/2).Milliseconds()+1
+	out.ClockMs, out.ClockErrorMs = d.WallMs-int64(middle)+s.wall.lead().Milliseconds(), (took/2).Milliseconds()+1
 	out.CertificateUntilMs, out.DiskFree, out.DiskSize, out.HistoryComplete = d.CertificateUntilMs, d.DiskFree, d.DiskSize, d.HistoryComplete
-	out.Trouble, out.BooksCopy, out.Commands, out.Backups = d.Trouble, d.BooksCopy, max(d.Schema, 1), d.Backups
+	out.BooksCopy, out.Commands, out.Backups = d.BooksCopy, max(d.Schema, 1), d.Backups
 	out.Keyless, out.StoreTrouble = d.Keyless, d.StoreTrouble
 	out.BooksCondition, out.StoreCondition = d.BooksCondition, d.StoreCondition
 	return out, d.CommitIndex
@@ -83,8 +84,12 @@ func (s *Service) HandOver(ctx context.Context, req *sluicev1.TransferLeadership
 		if i < 0 {
 			return nil, workload.Errorf(workload.NotFound, "server %q is not a voter of the group", req.Server).Hint("sluice cluster members")
 		}
-		if d := s.Ask(ctx, others[i]); d == nil {
+		d := s.Ask(ctx, others[i])
+		if d == nil {
 			return nil, workload.Errorf(workload.Unavailable, "server %s is not reachable", req.Server).Hint("sluice cluster status")
+		}
+		if d.Trouble != "" {
+			return nil, workload.Errorf(workload.Unavailable, "server %s cannot lead: %s", req.Server, d.Trouble).Hint("sluice doctor")
 		}
 	}
 	began := time.Now()
@@ -159,8 +164,8 @@ func (s *Service) Group(ctx context.Context) part.Group {
 		Backup:  wire.ConditionFromProto(own.GetBackups().GetCondition(), own.GetBackups().GetTrouble()),
 		Notices: wire.ConditionFromProto(own.NoticesCondition, own.NoticesTrouble),
 		Servers: make([]part.GroupServer, len(st.Servers))}
-	if nodes := s.wall.nodes.Load(); nodes != nil && s.Leads() {
-		g.Clocks = *nodes
+	if s.Leads() {
+		g.Clocks = s.wall.wrongNodes()
 	}
 	ctx, cancel := context.WithTimeout(ctx, groupWait)
 	defer cancel()
@@ -172,7 +177,7 @@ func (s *Service) Group(ctx context.Context) part.Group {
 				d = s.Ask(ctx, m)
 			}
 			one := part.GroupServer{ID: m.ID, Address: v.Servers[m.ID].GRPC, Voter: m.Voter, State: "follower",
-				Trouble: d.GetTrouble(), DiskLow: d.GetDiskLow(), Store: wire.ConditionFromProto(d.GetStoreCondition(), d.GetStoreTrouble())}
+				Trouble: s.troubleOf(m.ID, d), DiskLow: d.GetDiskLow(), Store: wire.ConditionFromProto(d.GetStoreCondition(), d.GetStoreTrouble())}
 			switch {
 			case d == nil:
 				one.State = "unreachable"

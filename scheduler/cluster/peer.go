@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"syscall"
 	"time"
@@ -27,6 +28,9 @@ func (p Peer) Propose(ctx context.Context, r *sluicev1.ProposeRequest) (*sluicev
 	caller := identity.CallerFrom(ctx).Name
 	if _, member := p.s.findMember(caller); !member && p.s.replica.IsLeader() { // its certificate is good for days
 		return nil, wire.ToStatus(workload.Errorf(workload.Denied, "server %s is not of this cluster", caller))
+	}
+	if err := checkStamp(r.Command, caller); err != nil {
+		return nil, wire.ToStatus(err)
 	}
 	index, result, err := p.s.replica.Apply(ctx, r.Command)
 	if err != nil {
@@ -56,7 +60,7 @@ func (s *Service) describe(ctx context.Context, r *sluicev1.DescribeRequest) *sl
 		teller.AddStatus(ctx, r, m)
 	}
 	m.DiskFree, m.DiskSize = diskSpace(s.Dir)
-	if err := s.Trouble(); err != nil {
+	if err := cmp.Or(s.Trouble(), s.lagTrouble()); err != nil {
 		m.Trouble = err.Error()
 	}
 	return m
@@ -68,6 +72,15 @@ func (s *Service) Trouble() error {
 		return err
 	}
 	return s.wall.trouble()
+}
+
+// troubleOf is why another server takes no commands. A server whose clock is far off may not answer,
+// and one of an older release does not know that its clock is behind.
+func (s *Service) troubleOf(id string, d *sluicev1.DescribeResponse) string {
+	if err := clockError(s.wall.serverLead(id)); err != nil && d.GetTrouble() == "" {
+		return err.Error()
+	}
+	return d.GetTrouble()
 }
 
 // diskSpace is what a file system may still take and its size, in bytes; -1
@@ -127,7 +140,7 @@ func (s *Service) describeTimed(ctx context.Context, m replica.Server) (d *sluic
 // Host returns this server's log and disk status, for metrics and health checks.
 func (s *Service) Host() part.Host {
 	st := s.replica.Stats()
-	h := part.Host{Low: st.Low, ClockLead: s.wall.leads(), Commands: int(s.schema)}
+	h := part.Host{Low: st.Low, ClockLead: s.wall.lead(), Commands: int(s.schema)}
 	if st.Broken != nil {
 		h.Stopped = st.Broken.Error()
 	}

@@ -28,9 +28,10 @@ func (s *Service) Propose(ctx context.Context, c state.Command) (uint64, state.R
 }
 
 func (s *Service) propose(ctx context.Context, c state.Command) (uint64, state.Result, error) {
-	if s.wall.look() > 0 {
-		return 0, state.Result{}, s.wall.trouble()
+	if err := s.wall.refusal(); err != nil {
+		return 0, state.Result{}, err
 	}
+	s.Clock.Sync()
 	if s.View().AtVersion4() { // an older server could not read it
 		c.Via = state.Via{}
 	}

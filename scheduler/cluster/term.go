@@ -58,6 +58,9 @@ func (s *Service) lead(ctx context.Context) error {
 	if err := s.replica.Barrier(ctx); err != nil {
 		return err
 	}
+	if err := s.CheckClock(ctx); err != nil {
+		return err
+	}
 	s.logLapse(ctx)
 	if err := s.raiseSchema(ctx); err != nil {
 		return err

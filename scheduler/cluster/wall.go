@@ -1,36 +1,30 @@
 package cluster
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A leader stamps what it proposes with its wall clock: the log's time decides
-// which request ids are remembered, which tokens are good, which hour an accrual
-// falls into, and it never runs back. A clock that ran away would carry the log
-// with it, so a leader whose clock leads that of the others, or its own steady
-// clock, proposes nothing and hands leadership over.
+// A server stamps its commands with its wall clock. The log's time decides which request ids are
+// remembered, which tokens are valid and which hour an accrual falls into, and it never runs back.
+// A server whose clock differs from the majority's therefore proposes and certifies nothing.
 
-// WallLead is how far a wall clock may lead.
+// WallLead is how far a server's wall clock may be off, in either direction.
 const WallLead = 2 * time.Second
 
 // nodeSkew is how far a node's clock may be off before it is an incident.
 const nodeSkew = 5 * time.Second
 
-// wallEvery is how often clocks are compared, wallTrust how long a jump must have
-// stood on a server that has nobody to compare itself with: somebody has set its
-// clock right.
 const (
-	wallEvery = time.Second
+	// wallSettle is how long a clock must keep a new time before the majority can confirm it.
+	wallSettle = 2 * time.Second
+	// wallTrust is how long a lone server's clock must keep a new time if nobody can confirm it.
 	wallTrust = 15 * time.Second
 )
 
@@ -41,157 +35,190 @@ type reading struct {
 	wall, steady time.Duration
 }
 
+// origin is the wall time at which the steady clock began. It changes only if the wall clock is set.
+func (r reading) origin() time.Duration { return r.wall - r.steady }
+
 func readClocks() reading {
 	var ts unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts) // cannot fail on Linux
 	return reading{time.Duration(time.Now().UnixNano()), time.Duration(ts.Nano())}
 }
 
-// wallJudge judges the wall clock of one server. It is pure.
-type wallJudge struct {
-	began   bool
-	base    reading       // wall and steady agreed then
-	odd     bool          // the wall clock leads the steady one
-	oddFrom time.Duration // steady, since when
+// comparison holds the clocks of other machines, each less this server's.
+type comparison struct {
+	alone    bool // This server is the only voter.
+	servers  map[string]time.Duration
+	troubled map[string]bool // These servers take no commands.
+	nodes    map[workload.NodeID]time.Duration
 }
 
-// judge returns by how much the wall clock leads; 0 where it can be relied on.
-// others are the wall clocks of voters and agents less this one's, in order.
-func (j *wallJudge) judge(now reading, others []time.Duration) time.Duration {
-	if !j.began {
-		j.began, j.base = true, now
+// majority returns the offset on which most clocks agree, this server's included. The servers decide
+// among themselves. Nodes only break a tie, so that a hall without NTP cannot stop the servers.
+func (c comparison) majority() (offset time.Duration, found bool) {
+	clocks := slices.AppendSeq([]time.Duration{0}, maps.Values(c.servers))
+	if offset, found = agreedOffset(clocks); found {
+		return offset, true
 	}
-	lead := time.Duration(0)
-	if len(others) > 0 {
-		lead = max(0, -others[len(others)/2])
-	}
-	if lead > WallLead {
-		return lead
-	}
-	jump := (now.wall - j.base.wall) - (now.steady - j.base.steady)
-	if jump <= WallLead {
-		if jump < 0 { // set back: what it gains on that counts
-			j.base = now
+	return agreedOffset(slices.AppendSeq(clocks, maps.Values(c.nodes)))
+}
+
+// agreedOffset returns the median, if at least two clocks and more than half of all are near it. It
+// sorts the clocks.
+func agreedOffset(clocks []time.Duration) (time.Duration, bool) {
+	slices.Sort(clocks)
+	median, near := clocks[len(clocks)/2], 0
+	for _, offset := range clocks {
+		if (offset - median).Abs() <= WallLead {
+			near++
 		}
-		j.odd = false
+	}
+	return median, near >= 2 && 2*near > len(clocks)
+}
+
+// leadOverWorkingServer returns how far this server's clock is ahead of the slowest server that takes commands.
+func (c comparison) leadOverWorkingServer() (lead time.Duration) {
+	for id, offset := range c.servers { // The result is a maximum, so order does not matter.
+		if !c.troubled[id] {
+			lead = max(lead, -offset)
+		}
+	}
+	return lead
+}
+
+// wallJudge judges the wall clock of one server. It is pure.
+type wallJudge struct {
+	began     bool
+	origin    time.Duration // A right clock has this origin.
+	confirmed bool          // A majority has set origin.
+	wrong     bool          // The clock differs from origin.
+	wrongFrom time.Duration // It has done so since this steady time.
+
+	last    comparison
+	decided bool          // The last comparison found a majority.
+	offset  time.Duration // It is the offset of that majority.
+}
+
+// judge returns by how much the wall clock is ahead, or behind if negative. It returns 0 for a
+// clock that can be relied on.
+func (j *wallJudge) judge(now reading) time.Duration {
+	if !j.began {
+		j.began, j.origin = true, now.origin()
+	}
+	lead := now.origin() - j.origin
+	if lead.Abs() <= WallLead {
+		j.wrong = false
+		// Of two servers that have never seen a majority, the one ahead yields: its time could not be undone.
+		if tie := j.last.leadOverWorkingServer(); !j.confirmed && tie > WallLead {
+			return tie
+		}
 		return 0
 	}
-	if !j.odd {
-		j.odd, j.oddFrom = true, now.steady
+	if !j.wrong {
+		j.wrong, j.wrongFrom = true, now.steady
 	}
-	// Others who show the same time, or long enough without any, mean that the
-	// clock was wrong before and was set right.
-	if len(others) > 0 && now.steady-j.oddFrom >= 2*wallEvery || now.steady-j.oddFrom >= wallTrust {
-		j.base, j.odd = now, false
+	if j.last.alone && !j.decided && (lead < 0 || now.steady-j.wrongFrom >= wallTrust) { // Somebody has set the clock right.
+		j.origin, j.wrong = now.origin(), false
 		return 0
 	}
-	return jump
+	return lead
+}
+
+// compare takes a comparison that was made at a reading.
+func (j *wallJudge) compare(now reading, c comparison) {
+	j.last = c
+	j.offset, j.decided = c.majority()
+	j.judge(now)
+	switch {
+	case !j.decided:
+	case j.offset.Abs() > WallLead:
+		j.origin, j.confirmed = now.origin()+j.offset, true
+	case !j.wrong || now.steady-j.wrongFrom >= wallSettle:
+		j.origin, j.confirmed = now.origin(), true
+	}
 }
 
 // wallWatch holds the judgement for those who propose.
 type wallWatch struct {
-	read  func() reading                                    // tests give their own
-	nodes atomic.Pointer[map[workload.NodeID]time.Duration] // whose clocks are off by more than nodeSkew
+	read  func() reading // tests give their own
 	mu    sync.Mutex
 	judge wallJudge
-	lead  time.Duration
-	seen  []time.Duration // the others' clocks at the last comparison, in order
 }
 
-// look judges the clock as it is now.
-func (w *wallWatch) look() time.Duration {
+// lead judges the clock as it is now.
+func (w *wallWatch) lead() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.lead = w.judge.judge(w.read(), w.seen)
-	return w.lead
+	return w.judge.judge(w.read())
 }
 
-// leads is the last judgement.
-func (w *wallWatch) leads() time.Duration {
+// compare takes a comparison that began at a reading. It drops one during which the clock was set.
+func (w *wallWatch) compare(began reading, c comparison) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.lead
+	if now := w.read(); (now.origin() - began.origin()).Abs() <= WallLead {
+		w.judge.compare(now, c)
+	}
 }
 
-// heard notes the clocks of others, as differences from this one's. It sorts them.
-func (w *wallWatch) heard(others []time.Duration) {
-	slices.Sort(others)
+// settled reports whether a majority has judged the clock, or no other server could.
+func (w *wallWatch) settled() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.seen = others
+	return w.judge.confirmed || w.judge.last.alone
 }
 
-// trouble is why nothing may be proposed from here; nil while the clock is good.
-func (w *wallWatch) trouble() error {
+// trouble describes a wrong clock. It is nil while the clock is right.
+func (w *wallWatch) trouble() error { return clockError(w.lead()) }
+
+// refusal is why nothing may be proposed or certified here. A lone server goes on with a clock that
+// is behind: that moves no time, and nobody else could take people's orders.
+func (w *wallWatch) refusal() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.lead == 0 {
+	lead := w.judge.judge(w.read())
+	if lead < 0 && w.judge.last.alone {
 		return nil
 	}
-	return workload.Errorf(workload.Unavailable, "the clock of this server leads by %s: it takes no commands", w.lead.Round(100*time.Millisecond)).
+	return clockError(lead)
+}
+
+// serverLead returns how far another server's clock is ahead of the majority's, or 0 if it is right or unknown.
+func (w *wallWatch) serverLead(id string) time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	offset, known := w.judge.last.servers[id]
+	if lead := offset - w.judge.offset; known && w.judge.decided && lead.Abs() > WallLead {
+		return lead
+	}
+	return 0
+}
+
+// wrongNodes returns the nodes whose clocks are off, each with its difference from the right time.
+func (w *wallWatch) wrongNodes() map[workload.NodeID]time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	right := time.Duration(0)
+	if w.judge.decided {
+		right = w.judge.offset
+	}
+	wrong := map[workload.NodeID]time.Duration{}
+	for id, offset := range w.judge.last.nodes { // The result is a map, so order does not matter.
+		if (offset - right).Abs() > nodeSkew {
+			wrong[id] = offset - right
+		}
+	}
+	return wrong
+}
+
+// clockError describes a clock that is ahead by lead, or behind if lead is negative. It is nil for 0.
+func clockError(lead time.Duration) error {
+	if lead == 0 {
+		return nil
+	}
+	way := "ahead"
+	if lead < 0 {
+		way = "behind"
+	}
+	return workload.Errorf(workload.Unavailable, "the clock of this server is %s %s", lead.Abs().Round(time.Second), way).
 		Hint("set the clock and repair NTP on that machine; the server then resumes")
-}
-
-// watchWall compares clocks while this server leads.
-func (s *Service) watchWall(ctx context.Context) error {
-	tick := time.NewTicker(wallEvery)
-	defer tick.Stop()
-	for round := 0; ; round++ {
-		if round%5 == 0 || s.wall.trouble() != nil {
-			s.wall.heard(s.otherClocks(ctx))
-		}
-		if lead := s.wall.look(); lead > 0 && s.replica.IsLeader() {
-			err := s.wall.trouble()
-			s.Logger.Error("the wall clock ran away; handing leadership over", "server", s.Self, "lead", lead, "next", workload.NextOf(err))
-			if s.voters() > 1 {
-				if err := s.replica.Transfer(ctx, ""); err != nil {
-					s.Logger.Warn("leadership was not handed over", "err", err)
-				}
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
-	}
-}
-
-func (s *Service) voters() (n int) {
-	for _, m := range s.replica.Servers() {
-		if m.Voter {
-			n++
-		}
-	}
-	return n
-}
-
-// otherClocks asks the other voters, and takes what agents said with their
-// heartbeats.
-func (s *Service) otherClocks(ctx context.Context) []time.Duration {
-	members := slices.DeleteFunc(s.replica.Servers(), func(m replica.Server) bool { return !m.Voter || m.ID == s.Self })
-	out := make([]time.Duration, len(members))
-	known := make([]bool, len(members))
-	var all sync.WaitGroup
-	for i, m := range members {
-		all.Go(func() {
-			if d, took, middle := s.describeTimed(ctx, m); d != nil && took < WallLead/2 {
-				out[i], known[i] = time.Duration(d.WallMs-int64(middle))*time.Millisecond, true
-			}
-		})
-	}
-	all.Wait()
-	nodes := s.parts.Nodes.Clocks()
-	clocks := slices.Collect(maps.Values(nodes)) // heard sorts them
-	maps.DeleteFunc(nodes, func(_ workload.NodeID, off time.Duration) bool { return off.Abs() <= nodeSkew })
-	s.wall.nodes.Store(&nodes)
-	if len(clocks) == 1 && !slices.Contains(known, true) { // one node's word against the server's stops nothing
-		clocks = nil
-	}
-	for i := range members {
-		if known[i] {
-			clocks = append(clocks, out[i])
-		}
-	}
-	return clocks
 }

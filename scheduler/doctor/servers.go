@@ -82,6 +82,10 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 	}
 	versions := map[string]bool{}
 	for _, s := range m.GetMembers() {
+		if s.GetState() == "unreachable" && s.GetTrouble() != "" { // Only its clock could be read.
+			c.Fail(s.GetId(), "set the clock and repair NTP there", "is unreachable: %s", s.GetTrouble())
+			continue
+		}
 		if !Reachable(s) {
 			next := "check that it runs and is reachable at " + cmp.Or(s.GetGrpcAddress(), s.GetRaftAddress())
 			if Leader(m) != nil { // No server can be removed without a leader.

@@ -20,6 +20,16 @@ func IssuedAt(cert *x509.Certificate) time.Time { return cert.NotBefore.Add(skew
 // Expired reports whether the certificate has expired.
 func (c *Credential) Expired(now time.Time) bool { return now.After(c.Leaf().NotAfter) }
 
+// Valid reports whether the certificate has begun and has not expired.
+func (c *Credential) Valid(now time.Time) bool {
+	return !now.Before(c.Leaf().NotBefore) && !c.Expired(now)
+}
+
+// Due reports whether a certificate should be replaced: it is old, or a clock that was ahead dated it.
+func Due(cert *x509.Certificate, now time.Time) bool {
+	return now.Before(cert.NotBefore) || now.After(RenewAfter(cert))
+}
+
 // SignRequest signs a request with the credential's key.
 func (c *Credential) SignRequest(csr []byte) (certificate, proof []byte, err error) {
 	key, ok := c.now.Load().PrivateKey.(crypto.Signer)

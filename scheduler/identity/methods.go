@@ -32,6 +32,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.AgentService/Session":        nodes,
 	"/sluice.v1.AgentService/Attend":         nodes,
 	"/sluice.v1.AgentService/ReadCheckpoint": nodes,
+	"/sluice.v1.AgentService/AwaitLeader":    nodes,
 
 	"/sluice.v1.Code/UploadCode":   submitters,
 	"/sluice.v1.Code/DownloadCode": {Server, Agent}, // A node gets only the code of its own jobs.
@@ -44,6 +45,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Peer/Certify":      servers,
 	"/sluice.v1.Peer/Greet":        servers,
 	"/sluice.v1.Peer/Notify":       servers,
+	"/sluice.v1.Peer/GetTime":      {Anyone},
 	"/sluice.v1.Peer/Examine":      {Server, Agent}, // a node is told nothing of jobs and tokens
 
 	"/sluice.v1.Peer/ShareAuthority": servers, // further limited to who shall hold the key

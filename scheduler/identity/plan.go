@@ -87,7 +87,7 @@ func planCertificate(t Trust, der []byte, now time.Time) (*x509.Certificate, err
 // certifies it.
 func (ca *CA) PlanKey(now time.Time, certify func(csr []byte) ([]byte, error)) (*PlanKey, error) {
 	old, err := LoadPlanKey(ca.dir, ca.Trust, now)
-	if err == nil && now.Before(RenewAfter(old.cert)) && old.cert.CheckSignatureFrom(ca.CA()) == nil {
+	if err == nil && !old.Due(now) && old.cert.CheckSignatureFrom(ca.CA()) == nil {
 		return old, nil
 	}
 	if err != nil && workload.KindOf(err) != workload.NotFound && workload.KindOf(err) != workload.Denied {
@@ -107,6 +107,9 @@ func (ca *CA) PlanKey(now time.Time, certify func(csr []byte) ([]byte, error)) (
 	}
 	return k, k.Save(ca.dir)
 }
+
+// Due reports whether the key should be replaced.
+func (k *PlanKey) Due(now time.Time) bool { return Due(k.cert, now) }
 
 // Save writes the key to dir, readable by its owner alone.
 func (k *PlanKey) Save(dir string) error {

@@ -56,6 +56,22 @@ func ClientTLS(t Trust) *tls.Config {
 	return conf
 }
 
+// TimelessTLS is for asking a server for the time. It accepts a server's certificate of any date,
+// so nothing else may be sent or believed.
+func TimelessTLS(t Trust) *tls.Config {
+	return &tls.Config{
+		MinVersion:         tls.VersionTLS13,
+		InsecureSkipVerify: true, // VerifyConnection does it, by authority and role
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if len(s.PeerCertificates) == 0 {
+				return errors.New("the other side showed no certificate")
+			}
+			_, err := t.Verify(s.PeerCertificates[0], s.PeerCertificates[0].NotAfter, Server)
+			return err
+		},
+	}
+}
+
 // EnrollTLS is for a machine that has nothing but a join token: the server must
 // show the authority whose digest the token carries, and a certificate from it.
 func EnrollTLS(pin [sha256.Size]byte) *tls.Config {
@@ -107,9 +123,9 @@ func (t Trust) expectServer(conf *tls.Config) {
 	}
 }
 
-// noEarlier is the time by which a server's certificate is judged. The authority dates none ahead,
-// so one that is not valid yet proves only that this machine's clock is behind. Refused, such a
-// node would look as if it were powered off; let in, it tells the leader its clock.
+// noEarlier is the time by which a server's certificate is judged. One that is not valid yet
+// proves only that a clock is wrong, or was. Refused, a node whose clock is behind would look as if
+// it were powered off; let in, it tells the leader its clock.
 func noEarlier(now time.Time, cert *x509.Certificate) time.Time {
 	if now.Before(cert.NotBefore) {
 		return cert.NotBefore

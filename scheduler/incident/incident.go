@@ -59,7 +59,7 @@ const (
 	BackupFailing  Kind = "backup-failing"
 	CostUnusual    Kind = "cost-unusual"
 	BudgetLow      Kind = "budget-low"
-	ServerRefuses  Kind = "server-refuses"  // it runs and takes no commands: its clock leads, or its log is lost
+	ServerRefuses  Kind = "server-refuses"  // it runs and takes no commands: its clock is wrong, or its log is lost or behind
 	StoreUnreached Kind = "store-unreached" // one server cannot read the policy store
 	NodeClock      Kind = "node-clock"
 	NotifyFailing  Kind = "notify-failing"

@@ -18,7 +18,7 @@ type SyncedLog interface {
 	CaughtUp(ctx context.Context) error
 }
 
-// Commit proposes a command for the caller. It waits until this server has applied it, so that the
+// Commit proposes a command for the caller. It lets this server apply the command, so that the
 // next answer shows it.
 func Commit(ctx context.Context, log SyncedLog, c state.Command) (uint64, state.Result, error) {
 	c.Actor, c.Via = identity.CallerFrom(ctx).Actor(), Via(ctx)
@@ -29,7 +29,32 @@ func Commit(ctx context.Context, log SyncedLog, c state.Command) (uint64, state.
 	if err != nil {
 		return index, r, err
 	}
-	return index, r, log.WaitApplied(ctx, index)
+	AwaitCommitted(ctx, log, index)
+	return index, r, nil
+}
+
+// Applier is a log on which a caller can wait for an entry.
+type Applier interface {
+	WaitApplied(ctx context.Context, index uint64) error
+}
+
+const (
+	// appliedTimeout bounds the wait of a server for a command that the leader has committed.
+	appliedTimeout = 5 * time.Second
+	// answerMargin is the time that an answer needs before the caller's deadline.
+	answerMargin = 500 * time.Millisecond
+)
+
+// AwaitCommitted gives this server time to apply a committed command. It returns no error: the
+// command is done even if this server lags, and a caller who heard otherwise would repeat it.
+func AwaitCommitted(ctx context.Context, log Applier, index uint64) {
+	limit := appliedTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, max(time.Until(deadline)-answerMargin, time.Until(deadline)/2))
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	_ = log.WaitApplied(ctx, index)
 }
 
 const (

@@ -17,7 +17,7 @@ type Group struct {
 	Backup   workload.Condition // It fails while this server cannot take the backup that is due.
 	Notices  workload.Condition // It fails while this server cannot deliver notifications.
 	Servers  []GroupServer
-	// Clocks holds the offset from this server's clock of each node whose clock is wrong. Only the leader knows it.
+	// Clocks holds the offset from the right time of each node whose clock is wrong. Only the leader knows it.
 	Clocks map[workload.NodeID]time.Duration
 }
 
@@ -35,7 +35,7 @@ type GroupServer struct {
 type Host struct {
 	Free, Size   int64                // They are bytes of the data directory's disk. Size is 0 if unknown.
 	Low          bool                 // The disk is so full that the server accepts no commands.
-	ClockLead    time.Duration        // The clock runs ahead by this much. It is 0 for a reliable clock.
+	ClockLead    time.Duration        // The clock is ahead by this much, or behind if negative. It is 0 for a reliable clock.
 	Certificates map[string]time.Time // It maps each certificate's purpose to its expiry.
 	Backup       time.Time            // This server took its newest backup then. Zero means never.
 	BackupFails  bool                 // The last backup that was due failed.

@@ -3,7 +3,6 @@ package part
 import (
 	"context"
 	"crypto/rand"
-	"time"
 
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -21,7 +20,7 @@ func Via(ctx context.Context) state.Via {
 // collide.
 func RequestID(ctx context.Context, given, verb string) string {
 	if given == "" {
-		given = state.NewRequestID(workload.InstantOf(time.Now()), rand.Text())
+		given = rand.Text() // It has no date, which a log that is ahead of this clock would refuse.
 	}
 	return given + "/" + verb + "/" + identity.CallerFrom(ctx).Actor()
 }

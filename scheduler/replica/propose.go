@@ -266,15 +266,20 @@ func (r *Replica) CatchUp(ctx context.Context) error {
 }
 
 // WaitApplied returns when the machine here has taken the command at index, so
-// that a server can answer from what it was told of through the leader.
+// that a server can answer from what it was told of through the leader. The error
+// is of kind Unavailable while the disk is too full to take entries.
 func (r *Replica) WaitApplied(ctx context.Context, index uint64) error {
 	for {
 		applied, moved := r.fsm.position()
 		if applied >= index {
 			return nil
 		}
+		if r.keeper.full.Load() && r.raft.LastIndex() < index {
+			return r.errLow()
+		}
 		select {
 		case <-moved:
+		case <-time.After(roomEvery):
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-r.closed:

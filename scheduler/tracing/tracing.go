@@ -61,7 +61,8 @@ func New(ctx context.Context, address, server, version string, log *slog.Logger)
 // isTraced filters out the routine calls between servers and agents.
 func isTraced(call *stats.RPCTagInfo) bool {
 	switch call.FullMethodName {
-	case "/sluice.v1.Peer/Describe", "/sluice.v1.AgentService/Session", "/sluice.v1.AgentService/Attend", "/sluice.v1.Operator/Watch":
+	case "/sluice.v1.Peer/Describe", "/sluice.v1.Peer/GetTime", "/sluice.v1.AgentService/AwaitLeader",
+		"/sluice.v1.AgentService/Session", "/sluice.v1.AgentService/Attend", "/sluice.v1.Operator/Watch":
 		return false
 	}
 	return true

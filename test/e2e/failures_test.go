@@ -147,7 +147,7 @@ var plays = []struct {
 		// All machines share the kernel's wall clock. A boot clock that stands is the same leap.
 		f.leads(f.s2)
 		end := f.s2.injects("clock_gettime", "poke_exit=@arg2=0100000000000000")
-		f.s1.shows(f.quoted("sluice cluster status"), `clock of this server leads by \d`)
+		f.s1.shows(f.quoted("sluice cluster status"), `clock of this server is \w+ ahead`)
 		f.s1.changesPolicy("beside-a-wrong-clock")
 		f.fix(0)
 		end()

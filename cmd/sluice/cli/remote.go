@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"sync"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // DefaultTimeout is the longest wait for one answer.
@@ -19,8 +21,9 @@ type Remote struct {
 	Timeout time.Duration
 }
 
-// Dial makes the client of a command line. Notices go to terminal, unless it is nil.
-func (r Remote) Dial(env func(string) string, version string, terminal io.Writer) (*client.Client, error) {
+// Dial makes the client of a command line. The warning about an old answer goes to stderr, and so do
+// notices if stderr is a terminal.
+func (r Remote) Dial(env func(string) string, version string, stderr io.Writer, terminal bool) (*client.Client, error) {
 	if r.Timeout <= 0 {
 		return nil, Usagef("--timeout must be more than 0")
 	}
@@ -29,8 +32,14 @@ func (r Remote) Dial(env func(string) string, version string, terminal io.Writer
 		return nil, Misconfigured(err)
 	}
 	config.CommandLine, config.Timeout, config.Wait, config.UserAgent = true, r.Timeout, r.Timeout, "sluice/"+version
-	if terminal != nil {
-		config.Notice = func(text string) { fmt.Fprintln(terminal, Clean(text)) }
+	if terminal {
+		config.Notice = func(text string) { fmt.Fprintln(stderr, Clean(text)) }
+	}
+	var warned sync.Once
+	config.Stale = func(server string, age time.Duration) {
+		warned.Do(func() {
+			fmt.Fprintf(stderr, "warning: this answer is %s old: the server at %s follows no leader; see sluice doctor\n", workload.FormatSpan(age), Clean(server))
+		})
 	}
 	c, err := client.Dial(config)
 	if err != nil {

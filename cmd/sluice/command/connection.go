@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"errors"
-	"io"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -61,13 +60,9 @@ func (a *App) Connect() (*client.Client, error) {
 
 // Dial returns a new client for addr, which has the form of --addr. The caller closes it.
 func (a *App) Dial(addr string) (*client.Client, error) {
-	var terminal io.Writer
-	if a.ErrTTY {
-		terminal = a.Err
-	}
 	r := a.Remote
 	r.Addr = addr
-	return r.Dial(a.Env, release.Version(), terminal)
+	return r.Dial(a.Env, release.Version(), a.Err, a.ErrTTY)
 }
 
 // ExtendTimeout gives a slow call more time, unless the user has set --timeout. It must be called

@@ -2,6 +2,7 @@ package guide
 
 import (
 	"context"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -76,7 +77,7 @@ func (l *lookup) connect() (c *client.Client, err error) {
 	if l.client == nil {
 		remote := l.app.Remote
 		remote.Timeout = l.timeout
-		l.client, err = remote.Dial(l.app.Env, release.Version(), nil)
+		l.client, err = remote.Dial(l.app.Env, release.Version(), io.Discard, false)
 	}
 	return l.client, err
 }

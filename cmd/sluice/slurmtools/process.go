@@ -2,7 +2,6 @@ package slurmtools
 
 import (
 	"context"
-	"io"
 	"os"
 	"sync"
 	"time"
@@ -15,11 +14,7 @@ import (
 func Process(version string, pin func(context.Context, string) (string, error), name string, args []string) int {
 	w := World{Pin: pin, In: os.Stdin, Out: cli.Guard(os.Stdout), Err: cli.Guard(os.Stderr), InTTY: cli.IsTerminal(os.Stdin), Env: os.Getenv, Now: time.Now, Version: version}
 	w.Connect = sync.OnceValues(func() (*client.Client, error) {
-		var terminal io.Writer
-		if cli.IsTerminal(os.Stderr) {
-			terminal = w.Err
-		}
-		return cli.Remote{Timeout: cli.DefaultTimeout}.Dial(os.Getenv, version, terminal)
+		return cli.Remote{Timeout: cli.DefaultTimeout}.Dial(os.Getenv, version, w.Err, cli.IsTerminal(os.Stderr))
 	})
 	return Run(context.Background(), w, name, args)
 }

@@ -15,7 +15,7 @@ var (
 	diskFreeDesc      = newDesc("disk_free_bytes", "Room that is left below the data directory.")
 	diskSizeDesc      = newDesc("disk_size_bytes", "Size of the file system that holds the data directory.")
 	diskLowDesc       = newDesc("disk_low", "1 while this server takes no commands because its disk is nearly full.")
-	clockDesc         = newDesc("clock_lead_seconds", "By how much the clock of this server runs ahead; 0 while it can be relied on.")
+	clockDesc         = newDesc("clock_lead_seconds", "By how much the clock of this server runs ahead, or behind if negative; 0 while it can be relied on.")
 	certDesc          = newDesc("certificate_expiry_timestamp_seconds", "When a certificate of this server ends.", "certificate")
 	backupDesc        = newDesc("backup_timestamp_seconds", "When the newest backup was taken through this server; 0 = none since it has its data.")
 	backupFailingDesc = newDesc("backup_failing", "1 while this server's scheduled backup fails.")

@@ -161,17 +161,24 @@ func askForCertificate(ctx context.Context, servers []string, conf *tls.Config, 
 // once.
 const earlyPause = 5 * time.Second
 
+const (
+	renewalPoll = 30 * time.Second
+	// futurePause lies between renewals of certificates that have not begun yet. If a new one has not
+	// begun either, this node's clock is behind.
+	futurePause = 10 * time.Minute
+)
+
 // awaitRenewal returns when a certificate is due. It polls the clock, because a machine that was
 // off for long may start in the wrong year and get the right time later.
-func awaitRenewal(ctx context.Context, due time.Time, early <-chan struct{}, now func() time.Time) error {
-	tick := time.NewTicker(time.Minute)
+func awaitRenewal(ctx context.Context, due func() bool, early <-chan struct{}) error {
+	tick := time.NewTicker(renewalPoll)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
-			if now().After(due) {
+			if due() {
 				return nil
 			}
 		case <-early:
@@ -185,11 +192,16 @@ func awaitRenewal(ctx context.Context, due time.Time, early <-chan struct{}, now
 	}
 }
 
-// Renew replaces the node's certificate when two thirds of its life are over, or early where
-// the cluster has another authority.
+// Renew replaces the node's certificate when two thirds of its life are over, if it has not
+// begun yet, or early where the cluster has another authority.
 func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}, servers []string, node, dir string, log *slog.Logger) error {
+	var renewed time.Time
+	due := func() bool {
+		now := time.Now()
+		return identity.Due(cred.Leaf(), now) && (now.After(cred.Leaf().NotBefore) || now.Sub(renewed) > futurePause)
+	}
 	for {
-		if err := awaitRenewal(ctx, identity.RenewAfter(cred.Leaf()), early, time.Now); err != nil {
+		if err := awaitRenewal(ctx, due, early); err != nil {
 			return err
 		}
 		if cred.Expired(time.Now()) { // No server has answered for days.
@@ -207,12 +219,16 @@ func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}
 		if err != nil {
 			return err
 		}
-		resp, err := askForCertificate(ctx, servers, identity.AgentTLS(cred), &sluicev1.EnrollRequest{Csr: req.CSR, Name: node, Expired: old, Proof: proof})
+		conf := identity.AgentTLS(cred)
+		if !cred.Valid(time.Now()) { // A server would end the handshake at this certificate.
+			conf = identity.ClientTLS(cred.Trust())
+		}
+		resp, err := askForCertificate(ctx, servers, conf, &sluicev1.EnrollRequest{Csr: req.CSR, Name: node, Expired: old, Proof: proof})
 		if err == nil {
 			err = cred.Follow(req, resp.Certificate, resp.Ca, resp.Authorities...)
 		}
 		if err == nil {
-			err = cred.Save(dir)
+			renewed, err = time.Now(), cred.Save(dir)
 		}
 		if err != nil {
 			log.Warn("the certificate was not renewed", "until", cred.Leaf().NotAfter, "err", err)

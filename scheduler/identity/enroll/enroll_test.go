@@ -17,7 +17,7 @@ func TestRenewalGoesByTheClockThatIsSet(t *testing.T) {
 			}
 			return time.Now()
 		}
-		if err := awaitRenewal(t.Context(), began.Add(-time.Hour), nil, now); err != nil || time.Since(began) > 12*time.Minute {
+		if err := awaitRenewal(t.Context(), func() bool { return now().After(began.Add(-time.Hour)) }, nil); err != nil || time.Since(began) > 12*time.Minute {
 			t.Errorf("renewed after %s: %v", time.Since(began), err)
 		}
 	})
