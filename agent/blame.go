@@ -102,16 +102,21 @@ func crashed(run reconcile.Run, e shim.Exit) bool {
 	return run.Train != nil && e.Cause == shim.CauseSelf && e.Code != 0 && e.OOMKills == 0
 }
 
-// diagnoseExit handles the end of a run. If a job crashed, its end is reported only after the diagnosis,
-// because the job notices a lost GPU before the agent does.
+// diagnoseExit handles the end of a run. If a job crashed or may have filled the disk, its end is reported
+// only after the diagnosis, because the job notices a lost GPU or a full disk before the agent does.
 func (a *Agent) diagnoseExit(end runner.Ended) {
 	m, err := decodeMeta(end.Meta)
-	if err != nil || !crashed(m.Run, end.Exit) {
+	suspicion := a.suspectDisk(m.Run)
+	if err != nil || (suspicion == nil && !crashed(m.Run, end.Exit)) {
 		a.ended(end)
 		return
 	}
 	a.wg.Go(func() {
-		fault := a.diagnose(a.ctx, m.Run.Devices, "failure")
+		end, filled := a.blameDisk(suspicion, m.Run, end)
+		var fault error
+		if !filled && crashed(m.Run, end.Exit) {
+			fault = a.diagnose(a.ctx, m.Run.Devices, "failure")
+		}
 		if a.ctx.Err() != nil {
 			return // The next agent will find this exit.
 		}

@@ -100,6 +100,8 @@ type worker struct {
 	ok    bool // the run's process exists; only its goroutine touches it
 	// sealed are the secrets of its job, as they came with the plan.
 	sealed []byte
+	// overDisk says why the job is being killed for its files. Only the loop touches it.
+	overDisk string
 }
 
 // worker makes the worker of a run; it ends with the run.

@@ -20,13 +20,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// maxExecSessions bounds the commands and signals that one node serves at once.
-const maxExecSessions = 64
-
-// execSessions holds the exec sessions and signals that the agent serves outside its loop.
+// execSessions holds the signals that the agent serves outside its loop. The leader bounds how many
+// commands and signals each tenant has open.
 type execSessions struct {
-	open chan struct{}
-
 	mu      sync.Mutex
 	signals map[string]*signalOutcome // The key is the request id.
 	order   []string
@@ -42,7 +38,7 @@ type signalOutcome struct {
 const maxSignalOutcomes = 1024
 
 func newExecSessions() *execSessions {
-	return &execSessions{open: make(chan struct{}, maxExecSessions), signals: map[string]*signalOutcome{}}
+	return &execSessions{signals: map[string]*signalOutcome{}}
 }
 
 // serveExecSession serves an exec session that the leader has announced. It uses its own stream, so neither
@@ -56,13 +52,7 @@ func (a *Agent) serveExecSession(s *session, ticket string) {
 			return // The caller learns of it through the leader's timeout.
 		}
 		v := &execSession{agent: a, ctx: ctx, stream: stream}
-		select {
-		case a.execSessions.open <- struct{}{}:
-			defer func() { <-a.execSessions.open }()
-			v.serve()
-		default:
-			v.end(&pb.VisitEnd{Error: "the node serves " + strconv.Itoa(maxExecSessions) + " commands and signals already"})
-		}
+		v.serve()
 		stream.CloseSend()
 		// The server ends the stream once it has read all of it. Two readers of one stream would block
 		// each other while waiting for its end.

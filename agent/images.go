@@ -32,6 +32,9 @@ func (a *Agent) fetch(e reconcile.Fetch) {
 	a.pulls = append(a.pulls, p)
 	login, unknown := a.loginFor(e)
 	puller := oci.Puller{Store: a.runner.Images(login), Used: func() []string { return a.imagesInUse(ctx) }}
+	if a.plansToKeepReserve() {
+		puller.Store.Floor, _ = a.runner.DiskReserve()
+	}
 	a.wg.Go(func() {
 		defer cancel()
 		_, err := a.runner.Runtime() // without one the image would come for nothing

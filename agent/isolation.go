@@ -62,7 +62,7 @@ func outOfMemory(e shim.Exit) string {
 	if e.MemoryLimit == 0 {
 		return fmt.Sprintf("the kernel killed %d of its processes: the node's memory was used up", e.OOMKills)
 	}
-	return fmt.Sprintf("the kernel ended it at its limit of %d MiB (run.memory)", e.MemoryLimit>>20)
+	return fmt.Sprintf("the kernel ended it at its limit of %d MiB (run.memory, or its tenant's limits.memory)", e.MemoryLimit>>20)
 }
 
 // IsolationDriver is the name under which a node tells what it can set

@@ -15,24 +15,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// pruneLoop removes old logs and working directories.
-func (a *Agent) pruneLoop(ctx context.Context) {
-	tick := time.NewTicker(time.Minute)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-tick.C:
-			a.runner.Prune(now)
-		}
-	}
-}
-
-// maxTails bounds how many logs one session may read at once.
-const maxTails = 64
-
-// tail begins or ends the reading of one log.
+// tail begins or ends the reading of one log. The leader bounds how many each tenant reads.
 func (a *Agent) tail(s *session, r *pb.LogRequest) {
 	if stop, ok := s.tails[r.GetId()]; ok {
 		stop()
@@ -41,27 +24,32 @@ func (a *Agent) tail(s *session, r *pb.LogRequest) {
 	if r.GetCancel() {
 		return
 	}
-	if len(s.tails) >= maxTails {
-		a.send(chunk(&pb.LogChunk{Id: r.GetId(), End: true, Error: "too many logs are being read"}))
-		return
-	}
-	dir, ok := a.runDir(r.GetJob(), r.GetAttempt())
-	if !ok {
-		a.send(chunk(&pb.LogChunk{Id: r.GetId(), Offset: r.GetOffset(), End: true, Error: fmt.Sprintf("node %s no longer keeps this log of job %d: it keeps logs for %s, while its disk has room",
-			a.config.Node, r.GetJob(), workload.FormatSpan(positiveOr(a.config.KeepLogs, runner.DefaultKeepEnded)))}))
-		return
-	}
 	ctx, cancel := context.WithCancel(s.ctx)
 	s.tails[r.GetId()] = cancel
 	a.wg.Go(func() {
 		defer cancel()
-		if r.GetProgress() {
-			sendCurve(ctx, s, r, dir)
-		} else {
-			stream(ctx, s, r, dir)
-		}
+		a.sendLog(ctx, s, r)
 		a.call(s.ctx, func() { delete(s.tails, r.GetId()) })
 	})
+}
+
+// sendLog answers a request for a log. It runs outside the loop and uses the session's queue for logs, so
+// that no number of requests delays a heartbeat.
+func (a *Agent) sendLog(ctx context.Context, s *session, r *pb.LogRequest) {
+	dir, kept := a.runDir(r.GetJob(), r.GetAttempt())
+	switch {
+	case !kept:
+		text := fmt.Sprintf("node %s no longer keeps this log of job %d: it keeps logs for %s, while its disk has room",
+			a.config.Node, r.GetJob(), workload.FormatSpan(positiveOr(a.config.KeepLogs, runner.DefaultKeepEnded)))
+		select {
+		case s.logs <- chunk(&pb.LogChunk{Id: r.GetId(), Offset: r.GetOffset(), End: true, Error: text}):
+		case <-ctx.Done():
+		}
+	case r.GetProgress():
+		sendCurve(ctx, s, r, dir)
+	default:
+		stream(ctx, s, r, dir)
+	}
 }
 
 // followEvery is how often a log that is followed is looked at.

@@ -101,6 +101,8 @@ type TrainOrder struct {
 	// Registry names the tenant's secret with which images are pulled. The node gets its value
 	// as RegistrySecret.
 	Registry string `json:"registry,omitempty"`
+	// Disk bounds what the jobs of its tenant hold on this node.
+	Disk DiskLimit `json:"disk,omitzero"`
 	Course
 }
 

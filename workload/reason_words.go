@@ -176,6 +176,7 @@ var words = map[Code]wording{
 			"It can wait {laxity} more and still meet its deadline.",
 			"It can no longer meet its deadline of {too late for}.",
 			"It falls under the guarantee of tenant {guarantee of}.",
+			"Equal jobs of tenants that have used less go first.{tenants ahead=*}",
 		},
 	},
 	CodeQuota: {lead: []string{
@@ -242,7 +243,8 @@ var words = map[Code]wording{
 		"It exited with code {exit code}.",
 		"It ended by itself.",
 	}},
-	CodeOOM: {lead: []string{"It ran out of memory on node {node}.", "It ran out of memory."}},
+	CodeOOM:      {lead: []string{"It ran out of memory on node {node}.", "It ran out of memory."}},
+	CodeDiskFull: {lead: []string{"It used too much of the disk of node {node}: {because}.", "It used too much of its node's disk."}},
 	CodeTenant: {lead: []string{
 		"Tenant {tenant} no longer admits it: {because}.",
 		"Its tenant no longer admits it.",

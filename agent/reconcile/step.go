@@ -193,7 +193,7 @@ func (s *step) exited(e Exited) {
 	s.close(e.Run)
 	s.creditEndedRun(run, e)
 	kind := Stopped
-	if e.Cause == CauseSelf || e.Cause == CauseOOM || e.Cause == CauseReboot {
+	if e.Cause == CauseSelf || e.Cause == CauseOOM || e.Cause == workload.CauseDisk || e.Cause == CauseReboot {
 		kind = DidExit
 	}
 	if run.Phase != RunStopping {

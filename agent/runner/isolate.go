@@ -42,15 +42,11 @@ type profile struct {
 // unlimited stands for no limit of a resource.
 const unlimited = -1
 
-// jobPIDs is far above what data loaders and compilers start, and far below
-// what fills a machine's table.
-const jobPIDs = 1 << 15
-
 var profiles = map[workload.Profile]profile{
 	// Pinned host memory is what CUDA and NCCL move data through: no limit of
 	// locked memory makes sense for them.
-	workload.ProfileTraining: {filter: shim.FilterTraining, files: 1 << 20, locked: unlimited, pids: jobPIDs},
-	workload.ProfileSealed:   {filter: shim.FilterStrict, net: true, private: true, files: 1 << 16, locked: unlimited, pids: jobPIDs},
+	workload.ProfileTraining: {filter: shim.FilterTraining, files: 1 << 20, locked: unlimited, pids: workload.MaxProcesses},
+	workload.ProfileSealed:   {filter: shim.FilterStrict, net: true, private: true, files: 1 << 16, locked: unlimited, pids: workload.MaxProcesses},
 	workload.ProfileStrict:   {filter: shim.FilterStrict, confined: true, private: true, files: 1 << 14, locked: unlimited, pids: 1 << 12},
 }
 
@@ -145,7 +141,7 @@ func (r *Runner) limits(spec Spec) (l shim.Limits) {
 		l.CPUs = spec.CPUs
 	}
 	if a.PIDLimit {
-		l.PIDs = cmp.Or(profiles[cmp.Or(spec.Profile, workload.ProfileTraining)].pids, jobPIDs)
+		l.PIDs = cmp.Or(profiles[cmp.Or(spec.Profile, workload.ProfileTraining)].pids, workload.MaxProcesses)
 	}
 	if a.DeviceRules {
 		l.Deny = r.foreignNodes(spec)

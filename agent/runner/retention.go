@@ -2,25 +2,21 @@ package runner
 
 import (
 	"cmp"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/workload"
 )
 
-// The directory of an ended job holds its log and its default working directory.
+// The directory of an ended job holds its log, and in subdirectories its files: the home and /tmp.
 const (
 	// DefaultKeepEnded is how long that directory stays.
 	DefaultKeepEnded = 14 * 24 * time.Hour
-	// maxEnded bounds the directories of a node, which each request for a log searches.
-	maxEnded = 50_000
-	// alwaysKept is how many of a tenant's newest runs outlast a lack of room.
+	// alwaysKept is how many of a tenant's newest logs outlast a lack of room.
 	alwaysKept = 64
 )
 
@@ -28,6 +24,7 @@ const (
 type endedRun struct {
 	Tenant string `json:"tenant,omitempty"`
 	Bytes  int64  `json:"bytes"`
+	Files  int64  `json:"files,omitempty"` // These of the bytes are not its log.
 
 	id string
 	at time.Time
@@ -37,81 +34,151 @@ type endedRun struct {
 func markEnded(dir string) {
 	// An empty file takes no block, so a full disk cannot have the run adopted again.
 	os.WriteFile(filepath.Join(dir, doneFile), nil, 0o600)
+	shim.WriteJSON(dir, doneFile, measureEnded(dir), false)
+}
+
+func measureEnded(dir string) endedRun {
 	var spec shim.Spec
 	shim.ReadJSON(dir, shim.SpecFile, &spec)
 	run := endedRun{Tenant: spec.Tenant}
-	filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return nil // The rest still counts.
-		}
-		if info, err := e.Info(); err == nil {
-			run.Bytes += info.Size()
-		}
-		return nil
-	})
+	run.Bytes, run.Files = statDisk(dir).usage(dir)
+	return run
+}
+
+// rewrite replaces a run's doneFile, and keeps the time of its end.
+func (run endedRun) rewrite(dir string) {
 	shim.WriteJSON(dir, doneFile, run, false)
+	os.Chtimes(filepath.Join(dir, doneFile), run.at, run.at)
 }
 
-// Prune removes the directories of ended runs that are older than KeepEnded, and younger ones while the
-// disk lacks room.
-func (r *Runner) Prune(now time.Time) {
+// endedRuns lists the ended runs. Only with sizes does it read their tenants and sizes.
+func (r *Runner) endedRuns(sizes bool) (runs []endedRun) {
 	entries, _ := os.ReadDir(r.config.Root) // Adopt reports this error.
-	var runs []endedRun
+	sizes = sizes || len(entries) > workload.MaxEndedRuns
 	for _, e := range entries {
-		if info, err := os.Stat(filepath.Join(r.Dir(e.Name()), doneFile)); err == nil {
-			runs = append(runs, endedRun{id: e.Name(), at: info.ModTime()})
-		}
-	}
-	lack := lackOfRoom(r.config.Root)
-	if lack > 0 || len(runs) > maxEnded {
-		for i := range runs {
-			shim.ReadJSON(r.Dir(runs[i].id), doneFile, &runs[i])
-		}
-	}
-	for _, id := range expired(runs, now.Add(-r.config.KeepEnded), lack) {
-		os.RemoveAll(r.Dir(id))
-	}
-}
-
-// lackOfRoom returns how many bytes a disk is short of its reserve: 5 %, but between 1 and 50 GiB.
-func lackOfRoom(dir string) int64 {
-	var disk unix.Statfs_t
-	if unix.Statfs(dir, &disk) != nil {
-		return 0
-	}
-	block := int64(disk.Bsize)
-	reserve := min(max(int64(disk.Blocks)*block/20, 1<<30), 50<<30)
-	return reserve - int64(disk.Bavail)*block
-}
-
-// expired chooses the runs to remove: those that ended before a time, and more while bytes are lacking or
-// the runs are too many. The tenant that holds most gives up its oldest, so nobody's sweep pushes out the
-// logs of another.
-func expired(runs []endedRun, before time.Time, lack int64) (ids []string) {
-	slices.SortFunc(runs, func(a, b endedRun) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.id, b.id)) })
-	kept, held := map[string][]endedRun{}, map[string]int64{}
-	for _, run := range runs {
-		if run.at.Before(before) {
-			ids, lack = append(ids, run.id), lack-run.Bytes
+		dir := r.Dir(e.Name())
+		info, err := os.Stat(filepath.Join(dir, doneFile))
+		if err != nil {
 			continue
 		}
-		kept[run.Tenant] = append(kept[run.Tenant], run)
-		held[run.Tenant] += run.Bytes
-	}
-	tenants := slices.Sorted(maps.Keys(kept))
-	removeOldest := func(compare func(a, b string) int) bool {
-		tenant := slices.MaxFunc(tenants, compare)
-		if len(kept[tenant]) <= alwaysKept {
-			return false
+		var run endedRun
+		unwritten := sizes && shim.ReadJSON(dir, doneFile, &run) != nil // The disk was full, or the agent older.
+		if unwritten {
+			run = measureEnded(dir)
 		}
-		run := kept[tenant][0]
-		kept[tenant], held[tenant] = kept[tenant][1:], held[tenant]-run.Bytes
-		ids, lack = append(ids, run.id), lack-run.Bytes
-		return true
+		run.id, run.at = e.Name(), info.ModTime()
+		if unwritten {
+			run.rewrite(dir)
+		}
+		runs = append(runs, run)
 	}
-	for len(runs)-len(ids) > maxEnded && removeOldest(func(a, b string) int { return cmp.Compare(len(kept[a]), len(kept[b])) }) {
+	return runs
+}
+
+// Prune removes the ended runs that are older than KeepEnded, and younger ones of the tenants that have
+// to give way. It returns the jobs that have to end as well, by id.
+func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
+	r.shares.pruning.Lock()
+	defer r.shares.pruning.Unlock()
+	d := statDisk(r.config.Root)
+	tight := r.DiskAtRisk(now, jobs) || d.free < d.reserve()
+	var held map[string]holding
+	if tight {
+		held = r.measure(d, jobs)
 	}
-	for lack > 0 && len(tenants) > 0 && removeOldest(func(a, b string) int { return cmp.Compare(held[a], held[b]) }) {
+	plan := planRemovals(r.endedRuns(tight), held, now.Add(-r.config.KeepEnded), d.reserve()-d.free)
+	for _, run := range plan.files {
+		r.RemoveFiles(run.id)
+		run.rewrite(r.Dir(run.id))
 	}
-	return ids
+	for _, id := range plan.runs {
+		os.RemoveAll(r.Dir(id))
+	}
+	if !tight {
+		return nil
+	}
+	// What others wrote during the measurement still has to count as growth.
+	r.shares.remember(now, d.free+plan.freed, plan.totals)
+	return jobsToEnd(statDisk(r.config.Root), held, plan.totals)
+}
+
+// removals are what Prune removes of ended runs.
+type removals struct {
+	runs   []string   // These go whole.
+	files  []endedRun // These keep their logs, and have their new sizes.
+	freed  int64
+	totals map[string]int64 // It holds what each tenant has left in all.
+
+	kept     map[string][]endedRun // They are listed by tenant, the oldest first.
+	stripped map[string]int        // This many of a tenant's oldest kept runs have no files worth removing.
+}
+
+// planRemovals chooses among the ended runs: those that ended before a time, and more while they are too
+// many, a tenant is over its limit, or bytes are lacking. Only the tenant that holds most makes up for a
+// lack, so nobody's sweep pushes out the logs of another.
+func planRemovals(runs []endedRun, held map[string]holding, before time.Time, lack int64) removals {
+	slices.SortFunc(runs, func(a, b endedRun) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.id, b.id)) })
+	p := removals{totals: map[string]int64{}, kept: map[string][]endedRun{}, stripped: map[string]int{}}
+	for tenant, h := range held { // The loop fills a map, so order does not matter.
+		p.totals[tenant] = h.bytes
+	}
+	for _, run := range runs {
+		if run.at.Before(before) {
+			p.runs, p.freed = append(p.runs, run.id), p.freed+run.Bytes
+			continue
+		}
+		p.kept[run.Tenant] = append(p.kept[run.Tenant], run)
+		p.totals[run.Tenant] += run.Bytes
+	}
+	tenants := slices.Sorted(maps.Keys(p.totals))
+	for len(runs)-len(p.runs) > workload.MaxEndedRuns {
+		if !p.removeOldest(slices.MaxFunc(tenants, func(a, b string) int { return cmp.Compare(len(p.kept[a]), len(p.kept[b])) })) {
+			break
+		}
+	}
+	for _, tenant := range tenants {
+		// If its running jobs alone are over the limit, one of them ends, and the ended runs can stay.
+		for h := held[tenant]; h.limit > 0 && h.bytes <= h.limit && p.totals[tenant] > h.limit; {
+			if !p.shrink(tenant) {
+				break
+			}
+		}
+	}
+	for p.freed < lack && len(tenants) > 0 {
+		if !p.shrink(slices.MaxFunc(tenants, func(a, b string) int { return cmp.Compare(p.totals[a], p.totals[b]) })) {
+			break
+		}
+	}
+	return p
+}
+
+// shrink removes a tenant's oldest files, or else its oldest log. It returns false if nothing is left to remove.
+func (p *removals) shrink(tenant string) bool {
+	for p.stripped[tenant] < len(p.kept[tenant]) {
+		run := &p.kept[tenant][p.stripped[tenant]]
+		p.stripped[tenant]++
+		if run.Files >= smallFiles {
+			p.free(tenant, run.Files)
+			run.Bytes, run.Files = run.Bytes-run.Files, 0
+			p.files = append(p.files, *run)
+			return true
+		}
+	}
+	return p.removeOldest(tenant)
+}
+
+func (p *removals) removeOldest(tenant string) bool {
+	if len(p.kept[tenant]) <= alwaysKept {
+		return false
+	}
+	run := p.kept[tenant][0]
+	p.kept[tenant], p.stripped[tenant] = p.kept[tenant][1:], max(p.stripped[tenant]-1, 0)
+	p.runs = append(p.runs, run.id)
+	p.free(tenant, run.Bytes)
+	return true
+}
+
+func (p *removals) free(tenant string, bytes int64) {
+	p.totals[tenant] -= bytes
+	p.freed += bytes
 }

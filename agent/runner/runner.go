@@ -145,6 +145,7 @@ type Runner struct {
 	ends       chan Ended
 	startSlots chan struct{} // one for each start
 
+	shares  diskShares
 	pilot   pilot
 	mu      sync.Mutex
 	watched map[string]*shim.Client // by run id; nil where the shim has gone
@@ -170,6 +171,7 @@ func New(config Config) (*Runner, error) {
 	if err := os.MkdirAll(config.Root, 0o711); err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "run directory: %w", err)
 	}
+	config.Logs.Floor = cmp.Or(config.Logs.Floor, statDisk(config.Root).logFloor())
 	boot, err := shim.BootID()
 	if err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "boot id: %w", err)

@@ -1,7 +1,9 @@
 package admission
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -20,6 +22,10 @@ func Preview(v *state.View) (effects []Effect) {
 	now := NewGate(v, v.Acted())
 	then := NewGate(v, v.Acting(enforcing(v.Policy)))
 	waiting := map[workload.TenantName]int{}
+	var ahead map[workload.JobID]workload.TenantName
+	if then.Shared() && !now.Shared() {
+		ahead = then.tenantsAhead()
+	}
 	for _, id := range v.JobIDs() {
 		j := v.Jobs.Ref(id)
 		if j.Phase.Final() {
@@ -34,11 +40,44 @@ func Preview(v *state.View) (effects []Effect) {
 				text = fmt.Sprintf("stays, but tenant %s can submit no job while more than %d wait", tenant, limit)
 			}
 		}
+		if tenant, passed := ahead[id]; passed && text == "" {
+			text = fmt.Sprintf("would wait behind equal jobs of tenant %s, which has used less", tenant)
+		}
 		if text != "" {
 			effects = append(effects, Effect{id, text})
 		}
 	}
 	return effects
+}
+
+// tenantsAhead returns, for each queued job that past use puts behind equal ones, the tenant that goes first.
+func (g *Gate) tenantsAhead() map[workload.JobID]workload.TenantName {
+	type claim struct {
+		bid      workload.Rate
+		priority workload.Priority
+	}
+	var active []workload.JobID
+	equals := map[claim][]*state.Job{}
+	for _, id := range g.view.JobIDs() {
+		switch j := g.view.Jobs.Ref(id); j.Phase {
+		case workload.Active:
+			active = append(active, id)
+		case workload.Queued:
+			c := claim{g.policy.BidOf(j.Spec.Tenant, j.Spec.Value.Bid), j.Spec.Value.Priority.AtMost(g.TermsOf(j).MaxPriority)}
+			equals[c] = append(equals[c], j)
+		}
+	}
+	used := g.view.UseByWeight(g.policy, active, g.view.At)
+	ahead := map[workload.JobID]workload.TenantName{}
+	for _, jobs := range equals { // The loop fills a map, so order does not matter.
+		first := slices.MinFunc(jobs, func(a, b *state.Job) int { return cmp.Compare(used[a.Spec.Tenant], used[b.Spec.Tenant]) }).Spec.Tenant
+		for _, j := range jobs {
+			if used[j.Spec.Tenant] > used[first] {
+				ahead[j.ID] = first
+			}
+		}
+	}
+	return ahead
 }
 
 // newEffect describes the first thing that another gate does to a job and this one does not.

@@ -129,6 +129,10 @@ type Sessions interface {
 	JobLog(ctx context.Context, job workload.JobID, req *sluicev1.JobLogsRequest, send func(data []byte, offset int64) error) error
 	// Visit opens a line to the agent of a node until hangUp is called. Errors: Unavailable.
 	Visit(ctx context.Context, node workload.NodeID) (line sessions.ExecStream, hangUp func(), err error)
+	// AdmitCommand counts a command among those of the caller's tenant on a node. Errors: Exhausted.
+	AdmitCommand(ctx context.Context, tenant workload.TenantName, node workload.NodeID) (release func(), err error)
+	// AdmitSignal waits for a signal's turn on a node.
+	AdmitSignal(ctx context.Context, node workload.NodeID) (release func(), err error)
 }
 
 // Keys say who is who, and keep secrets.

@@ -75,6 +75,11 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 			return workload.Errorf(workload.Invalid, "node: job %s does not run on %s", j.ID, node).Hint("it runs on %s", nodeNames(nodes))
 		}
 	}
+	release, err := o.core.AdmitCommand(ctx, j.Spec.Tenant, node)
+	if err != nil {
+		return err
+	}
+	defer release()
 	deed := "ran a command in"
 	if c.GetTerminal() != nil {
 		deed = "opened a terminal in"
@@ -244,11 +249,17 @@ func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest
 
 // signalNode has one node send a signal and returns the outcome.
 func (o *operator) signalNode(ctx context.Context, node workload.NodeID, order *sluicev1.JobSignal) (*sluicev1.VisitEnd, error) {
+	release, err := o.core.AdmitSignal(ctx, node)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	line, hangUp, err := o.core.Visit(ctx, node)
 	if err != nil {
 		return nil, err
 	}
 	defer hangUp()
+	defer context.AfterFunc(ctx, hangUp)()
 	if err := line.Send(&sluicev1.Visit{Body: &sluicev1.Visit_Signal{Signal: order}}); err != nil {
 		return nil, lostSignal(node)
 	}

@@ -32,7 +32,7 @@ type Cluster struct {
 	SecondApprover []string `json:"second_approver,omitempty" doc:"secondApprover,enum:Calendar|Coin|DeviceProfile|Feed|Miner|Pool|RoleBinding|Signal|Site|Target|Tariff|Tenant|Wallet,none,kinds of document whose changes wait until another person has approved them (sluice policy approve); secondApprover and payout then wait as well"`
 	Payout         *Payout  `json:"payout,omitempty" doc:"payout,,nobody signs,the key that signs the miners' wallets; nodes then mine for no other wallet, whatever a server says"`
 	Bindings       string   `json:"bindings,omitempty" since:"11" doc:"bindings,enum:required|optional,required in a new cluster and optional in an upgraded one,required: a token has no right without a RoleBinding, unless its role is admin or metrics, and a tenant's people see their tenant alone"`
-	TenantLimits   string   `json:"tenant_limits,omitempty" since:"12" doc:"tenantLimits,enum:enforced|off,enforced in a new cluster and off in an upgraded one,enforced: with two or more Tenants besides default each gets the default limits; limits that a Tenant sets hold in any case"`
+	TenantLimits   string   `json:"tenant_limits,omitempty" since:"12" doc:"tenantLimits,enum:enforced|off,enforced in a new cluster and off in an upgraded one,enforced: with two or more Tenants besides default each gets the default limits, and past use counts in the queue; limits that a Tenant sets hold in any case"`
 }
 
 // Payout is the key of those who own the wallets. No server has its private half.

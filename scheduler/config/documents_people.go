@@ -19,7 +19,8 @@ type Tenant struct {
 	Reaches        []workload.TenantName `json:"reaches,omitempty" since:"11" doc:"reaches,name,none,the tenants whose jobs its jobs may reach over the network; both tenants must name each other"`
 	RegistrySecret string                `json:"registry_secret,omitempty" since:"11" doc:"registrySecret,name,the node's own credentials,the tenant's secret with which nodes pull its images: a config.json as docker login writes it"`
 	Machines       []Machines            `json:"machines,omitempty" since:"11" doc:"machines,,none,the devices that it owns; they mine for the pools whose scope names the tenant"`
-	Limits         *TenantLimits         `json:"limits,omitempty" since:"12" doc:"limits,,see each key,the bounds on the price, rank and number of its jobs; most defaults need tenantLimits: enforced and two Tenants besides default"`
+	FairShare      int                   `json:"fair_share,omitempty" since:"12" doc:"fairShare,int,1,its weight in the queue: of two jobs with equal claims, the one whose tenant has used less for each unit of weight goes first; it needs tenantLimits: enforced"`
+	Limits         *TenantLimits         `json:"limits,omitempty" since:"12" doc:"limits,,see each key,the bounds on the price and rank of its jobs, and on its share of what tenants share; most defaults need tenantLimits: enforced and two Tenants besides default"`
 }
 
 // Internal reports whether the tenant belongs to the company, so that its charges bring in no money.

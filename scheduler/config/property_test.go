@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 // draw fills a value of a document from its tags, so that every key that is
@@ -54,8 +56,10 @@ func drawScalar(t *rapid.T, v reflect.Value, unit, label string) {
 	text := func(options ...string) { v.SetString(rapid.SampledFrom(options).Draw(t, label)) }
 	odd := []string{"a", "null", "true", "1e3", "0x1F", "~", "12:30", "a: b", "a #b", "[a]", "{a}", "'", "\"\\", "é", "x, y", "-", "- a", "&a", "*", "!", "%", "@", "|", ">", "<<", ".inf", "=", "a:", "?", "? a", "-1", "5.", "#", "$.usd", "---", "..."}
 	switch name {
-	case "watts", "wattHours", "hashrate", "decimal":
+	case "watts", "wattHours", "hashrate", "decimal", "bytes":
 		n(0, 1<<62)
+	case "processors", "hostMemory":
+		v.Set(reflect.ValueOf(workload.HostShare{Amount: rapid.Int64Range(1, workload.MaxCPUs).Draw(t, label), PerGPU: rapid.Bool().Draw(t, label+"/")}))
 	case "ramp":
 		n(1, maxRamp)
 	case "clock":

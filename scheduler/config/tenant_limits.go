@@ -13,8 +13,8 @@ const (
 	LimitsOff      = "off"
 )
 
-// TenantLimits bound the price, rank and number of one tenant's jobs. A key that is
-// written always holds. Set.LimitsOf fills in the defaults; there, zero means no limit.
+// TenantLimits bound the price and rank of one tenant's jobs, and what it takes of the things that tenants
+// share. A key that is written always holds. Set.LimitsOf fills in the defaults; there, zero means no limit.
 type TenantLimits struct {
 	MinBid       *Amount           `json:"min_bid,omitempty" doc:"minBid,per:GPU-h,its transferPrice,the least that its jobs pay; a lower bid counts and pays as this one"`
 	MaxBid       *Amount           `json:"max_bid,omitempty" doc:"maxBid,per:GPU-h,no limit,the most that its jobs bid; a higher bid counts and pays as this one"`
@@ -23,7 +23,18 @@ type TenantLimits struct {
 	MaxProtected *time.Duration    `json:"max_protected,omitempty" doc:"maxProtected,span,1h,the longest time after a start for which limits.protected and limits.preemptions shield a job from higher bids"`
 	MaxLease     time.Duration     `json:"max_lease,omitempty" doc:"maxLease,span,24h,the longest limits.lease: a job keeps its GPUs for that long while one of its nodes is silent"`
 
-	WaitingJobs int `json:"waiting_jobs,omitempty" doc:"waitingJobs,int,25000,how many of its jobs may wait; each task of an array counts"`
+	WaitingJobs int   `json:"waiting_jobs,omitempty" doc:"waitingJobs,int,25000,how many of its jobs may wait; each task of an array counts"`
+	Documents   int64 `json:"documents,omitempty" doc:"documents,bytes,128MiB,the size of its job and service documents that the servers keep; an array counts once"`
+	Secrets     int   `json:"secrets,omitempty" doc:"secrets,int,100,how many secrets it may have; each of its people may have as many"`
+	Services    int   `json:"services,omitempty" doc:"services,int,100,how many services it may have"`
+	Replicas    int   `json:"replicas,omitempty" doc:"replicas,int,2000,the highest sum of replicas.max over its services"`
+	OpenCalls   int   `json:"open_calls,omitempty" doc:"openCalls,int,2000,how many calls and streams its people may have open on one server"`
+	Changes     int   `json:"changes,omitempty" doc:"changes,int,20000,how many changes its people may send to one server in an hour; signals and cancellations count apart"`
+	Streams     int   `json:"streams,omitempty" doc:"streams,int,64,how many logs of its jobs may be open on one node; as many commands and forwarded connections may be open too"`
+
+	Disk   int64              `json:"disk,omitempty" doc:"disk,bytes,half the disk,what its jobs may hold in the data directory of one node: homes, /tmp, logs and checkpoints"`
+	Memory workload.HostShare `json:"memory,omitzero" doc:"memory,hostMemory,no limit,the highest run.memory that counts for its jobs, and the limit of those that name none"`
+	CPUs   workload.HostShare `json:"cpus,omitzero" doc:"cpus,processors,no limit,the highest run.cpus that counts for its jobs, and the limit of those that name none"`
 }
 
 // LimitingTenants returns the same policy for a cluster that enforces tenant limits unless the
@@ -64,11 +75,29 @@ func (s *Set) WrittenLimits(name workload.TenantName) TenantLimits {
 	return TenantLimits{}
 }
 
-// LimitsOf returns the limits in force for a tenant, whether or not it has a document.
+// LimitsOf returns the limits in force for a tenant, whether or not it has a document. The default
+// of Disk depends on the node: see DiskOf.
 func (s *Set) LimitsOf(name workload.TenantName) TenantLimits {
 	l := s.WrittenLimits(name)
+	// These bounds hold in every cluster, whatever the switch says.
+	l.Services = cmp.Or(l.Services, 100)
+	l.Replicas = cmp.Or(l.Replicas, 2_000)
+	l.Streams = cmp.Or(l.Streams, 64)
 	if s.DefaultLimitsApply() {
 		l.WaitingJobs = cmp.Or(l.WaitingJobs, 25_000)
+		l.Documents = cmp.Or(l.Documents, 128<<20)
+		l.Secrets = cmp.Or(l.Secrets, 100)
+		l.OpenCalls = cmp.Or(l.OpenCalls, 2_000)
+		l.Changes = cmp.Or(l.Changes, 20_000)
+	}
+	return l
+}
+
+// DiskOf returns a tenant's limit on the disk of each node.
+func (s *Set) DiskOf(name workload.TenantName) workload.DiskLimit {
+	l := workload.DiskLimit{Bytes: s.WrittenLimits(name).Disk, KeepReserve: s.EnforcesLimits()}
+	if l.Bytes == 0 && s.DefaultLimitsApply() {
+		l.Part = workload.One / 2
 	}
 	return l
 }
@@ -82,5 +111,11 @@ func (v *validator) checkLimits(l *TenantLimits) {
 	v.money("limits.maxBid", l.MaxBid)
 	if l.MinBid != nil && l.MaxBid != nil && l.MinBid.Micro > l.MaxBid.Micro {
 		v.bad("limits.maxBid", "is below limits.minBid")
+	}
+	if n := l.Memory.Amount; n != 0 && (n < workload.MinMemory || n > workload.MaxMemory) {
+		v.bad("limits.memory", "must be between 32 MiB and 1 PiB")
+	}
+	if n := l.CPUs.Amount; n != 0 && (n < workload.MinCPUs || n > workload.MaxCPUs) {
+		v.bad("limits.cpus", "must be between 0.01 and 1000 processors")
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -189,6 +190,11 @@ func (g *Guard) Unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, 
 	if err != nil {
 		return nil, err
 	}
+	release, err := g.takeCall(CallerFrom(ctx), info.FullMethod, time.Now())
+	if err != nil {
+		return nil, wire.ToStatus(err)
+	}
+	defer release()
 	return next(ctx, req)
 }
 
@@ -200,6 +206,11 @@ func (g *Guard) Stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInf
 	if err != nil {
 		return err
 	}
+	release, err := g.takeCall(CallerFrom(ctx), info.FullMethod, time.Now())
+	if err != nil {
+		return wire.ToStatus(err)
+	}
+	defer release()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	open := &openStream{method: info.FullMethod, caller: CallerFrom(ctx), end: cancel}

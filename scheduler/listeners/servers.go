@@ -18,7 +18,9 @@ import (
 const MaxMessage = 4 << 20
 
 const (
-	maxStreams  = 100              // The limit is per connection.
+	// maxStreams is per connection. A node or a server carries the streams of all tenants on one connection,
+	// so a low limit would let one tenant block the others. The guard bounds each caller instead.
+	maxStreams  = 1 << 16
 	minPing     = 15 * time.Second // Older agents ping after 20 s.
 	smallBuffer = 4 << 10
 )

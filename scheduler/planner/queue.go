@@ -26,8 +26,8 @@ type queue struct {
 // Bounds of one round's question. A queue is asked about from its head; what
 // stands behind is asked about once the head has moved.
 const (
-	maxAsked = 1_000 // queued jobs in all
-	kinSpare = 2     // of one kind, beyond what could start
+	maxAsked = workload.MaxRoundJobs // queued jobs in all
+	kinSpare = 2                     // of one kind, beyond what could start
 )
 
 // kinKey is all that a decision sees of a queued job: jobs that share it are
@@ -57,16 +57,17 @@ type kin struct {
 
 // member is one job of a kind, kept small: a queue may hold 100,000.
 type member struct {
-	id    workload.JobID
-	base  int64 // its bid with its factor
-	age   workload.PPM
-	level claimLevel
-	score int64
+	id     workload.JobID
+	base   int64 // its bid with its factor
+	age    workload.PPM
+	level  claimLevel
+	score  int64
+	behind int // This many tenants go before its own; see fair_share.go.
 }
 
 // stronger orders members of one kind and of several alike.
 func stronger(x, y member) int {
-	return cmp.Or(cmp.Compare(y.level, x.level), cmp.Compare(y.score, x.score), cmp.Compare(x.id, y.id))
+	return cmp.Or(cmp.Compare(y.level, x.level), cmp.Compare(y.score, x.score), cmp.Compare(x.behind, y.behind), cmp.Compare(x.id, y.id))
 }
 
 // lineup is the queued jobs by kind, in no order. newQueue takes it over.
@@ -93,11 +94,12 @@ func (l *lineup) add(in *base, j *state.Job) {
 // newQueue orders the queue: jobs of one kind together, kinds by the claim of
 // their head. It picks those that this round asks about: of each kind as many as
 // could start if every device it may use were free, and of all kinds no more
-// than a decision can weigh in good time, the strongest first but each kind once
-// before any kind twice.
+// than a decision can weigh in good time. Each tenant has a share of those places,
+// and fills it with its strongest, but each kind once before any kind twice.
 func newQueue(in *base, waiting lineup, as *excluded, s *inventory) *queue {
 	q := &queue{base: in, kins: waiting.kins, topBid: waiting.topBid}
 	q.addGuarantees()
+	q.applyFairShare()
 	for i := range q.kins {
 		k := &q.kins[i]
 		for n := range k.members {
@@ -116,43 +118,48 @@ func newQueue(in *base, waiting lineup, as *excluded, s *inventory) *queue {
 
 func (q *queue) ask(as *excluded, s *inventory) {
 	q.kinAt, q.claims = map[workload.JobID]int{}, map[workload.JobID]claim{}
-	left := maxAsked
-	for i := range q.kins {
-		if left == 0 {
-			q.cut = true
-			break
-		}
-		q.kins[i].asked = 1
-		left--
+	wanted, wants := q.wanted(as, s)
+	left := workload.ShareOut(maxAsked, wants)
+	grant := func(k *kin, want int) {
+		more := min(want-k.asked, left[q.shareOf(k)])
+		k.asked += more
+		left[q.shareOf(k)] -= more
 	}
-	var open []int
 	for i := range q.kins {
-		k := &q.kins[i]
-		if k.asked == 0 {
-			break
-		}
-		if len(k.members) > 1 {
-			if open == nil {
-				open = q.openDevices(as, s)
-			}
-			more := min(q.couldStart(k, s, open)+kinSpare, len(k.members)) - k.asked
-			q.cut = q.cut || more > left
-			more = max(min(more, left), 0)
-			k.asked += more
-			left -= more
-		}
+		grant(&q.kins[i], 1)
+	}
+	for i := range q.kins {
+		grant(&q.kins[i], wanted[i])
+		q.cut = q.cut || q.kins[i].asked < wanted[i]
 	}
 	for i := range q.kins {
 		for _, m := range q.kins[i].members[:q.kins[i].asked] {
 			j := q.View.Jobs.At(m.id)
-			c := q.claimOf(&j)
-			c.level = m.level
-			q.claims[m.id] = c
+			q.claims[m.id] = m.claim(q.claimOf(&j))
 			q.kinAt[m.id] = i
 			q.asked = append(q.asked, m.id)
 		}
 	}
 	slices.Sort(q.asked)
+}
+
+// wanted returns how many places each kind and each share could use. It stops counting for a share that
+// wants more than there are.
+func (q *queue) wanted(as *excluded, s *inventory) (byKind []int, byShare map[workload.TenantName]int) {
+	byKind, byShare = make([]int, len(q.kins)), map[workload.TenantName]int{}
+	var open []int
+	for i := range q.kins {
+		k := &q.kins[i]
+		byKind[i] = 1
+		if len(k.members) > 1 && byShare[q.shareOf(k)] <= maxAsked {
+			if open == nil {
+				open = q.openDevices(as, s)
+			}
+			byKind[i] = min(q.couldStart(k, s, open)+kinSpare, len(k.members))
+		}
+		byShare[q.shareOf(k)] += byKind[i]
+	}
+	return byKind, byShare
 }
 
 // couldStart is how many of a kind the devices that no protected job holds
@@ -233,6 +240,8 @@ type Standing struct {
 	OfKind   int // position among the jobs of its kind, from 1
 	Kind     int // jobs of its kind
 	Asked    bool
+	// TenantsAhead counts the tenants whose equal jobs go first, because they have used less.
+	TenantsAhead int
 }
 
 // Standing tells a queued job's place, by the claims of this round; ok is false
@@ -247,6 +256,7 @@ func (q *queue) standing(id workload.JobID) (Standing, bool) {
 		s.Queue += len(q.kins[i].members)
 		if n := slices.IndexFunc(q.kins[i].members, func(m member) bool { return m.id == id }); n >= 0 {
 			own, found = q.kins[i].members[n], true
+			s.TenantsAhead = own.behind
 			s.OfKind, s.Kind, s.Asked = n+1, len(q.kins[i].members), n < q.kins[i].asked
 		}
 	}
@@ -286,6 +296,9 @@ func (q *queue) standingReason(id workload.JobID) (workload.Reason, bool) {
 		figures = append(figures, workload.Span("laxity", max(time.Duration(c.slack)*time.Millisecond, 0)))
 	case j.Spec.Value.Deadline != 0:
 		figures = append(figures, workload.When("too late for", j.Spec.Value.Deadline))
+	}
+	if s.TenantsAhead > 0 {
+		figures = append(figures, workload.Count("tenants ahead", int64(s.TenantsAhead)))
 	}
 	if q.owed[id] {
 		figures = append(figures, workload.Name("guarantee of", string(j.Spec.Tenant)))

@@ -36,7 +36,7 @@ func (rb *reservationBuilder) build() *reservations {
 }
 
 const (
-	maxHolds = 8 // reservations at a time
+	maxHolds = workload.MaxRoundHolds // reservations at a time
 	// maxLooks is how many waiting kinds are looked at for one.
 	maxLooks = 64
 	never    = workload.Instant(1) << 62
@@ -65,16 +65,14 @@ func (h hold) known() bool { return h.at < never }
 // is hold theirs even where they are free, or wider gangs, which bring more
 // together, could pass over them for ever. Only a gang that
 // could start there if they had ended holds any: one that its bid, its budget, a quota
-// or a cap keeps waiting keeps nobody else off.
+// or a cap keeps waiting keeps nobody else off. Each tenant has a share of the holds.
 func (rb *reservationBuilder) addHolds() {
 	var r *releases
-	for i := range rb.queue.kins {
-		if i == maxLooks || len(rb.holds) == maxHolds {
-			return
-		}
-		k := &rb.queue.kins[i]
+	candidates, wants := rb.holdCandidates()
+	left := workload.ShareOut(maxHolds, wants)
+	for _, k := range candidates {
 		width := narrowest(k.spec.Gang)
-		if k.asked == 0 || width < 2 && !rb.queue.claims[k.members[0].id].first() || !rb.withinLimit(k.key.tenant, width) {
+		if left[rb.shareOf(k)] == 0 || !rb.withinLimit(k.key.tenant, width) {
 			continue
 		}
 		if r == nil {
@@ -84,8 +82,31 @@ func (rb *reservationBuilder) addHolds() {
 			r.take(h)
 			h.kept = r.kept(h)
 			rb.holds = append(rb.holds, h.hold)
+			left[rb.shareOf(k)]--
 		}
 	}
+}
+
+// holdCandidates lists the kinds that may hold devices, the strongest first, and counts them by share.
+func (rb *reservationBuilder) holdCandidates() (candidates []*kin, byShare map[workload.TenantName]int) {
+	kinds := map[workload.TenantName]int{}
+	for i := range rb.queue.kins {
+		kinds[rb.shareOf(&rb.queue.kins[i])]++
+	}
+	looks, byShare := workload.ShareOut(maxLooks, kinds), map[workload.TenantName]int{}
+	for i := range rb.queue.kins {
+		k := &rb.queue.kins[i]
+		share := rb.shareOf(k)
+		if looks[share] == 0 {
+			continue
+		}
+		looks[share]--
+		if k.asked > 0 && (narrowest(k.spec.Gang) > 1 || rb.queue.claims[k.members[0].id].first()) {
+			candidates = append(candidates, k)
+			byShare[share]++
+		}
+	}
+	return candidates, byShare
 }
 
 // withinLimit reports whether a tenant may have so many devices beside those of

@@ -45,6 +45,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	ses := &session{node: workload.NodeID(hello.Node), instance: hello.Instance, sealTo: hello.SealingKey, supportsExec: hello.Attends, readsBulks: hello.ReadsBulks, cancel: cancel,
+		requests: make(chan *sluicev1.ServerMessage), ended: ctx.Done(),
 		out: make(chan *sluicev1.ServerMessage, 64), readers: map[uint64]func(*sluicev1.LogChunk){}, withheld: withheld{}}
 	if err := s.hub.join(ses); err != nil {
 		return err
@@ -88,8 +89,16 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	received := make(chan error, 1)
 	go func() { received <- s.receive(ctx, stream, ses) }()
 	for {
+		requests := ses.requests
+		if len(ses.out) > 0 {
+			requests = nil // The welcome and plans go first.
+		}
 		select {
 		case m := <-ses.out:
+			if err := stream.Send(m); err != nil {
+				return err
+			}
+		case m := <-requests:
 			if err := stream.Send(m); err != nil {
 				return err
 			}

@@ -59,7 +59,10 @@ func (s *Service) Visit(ctx context.Context, node workload.NodeID) (ExecStream, 
 		s.execs.mu.Unlock()
 		close(w.done)
 	})
-	ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Visit{Visit: ticket}})
+	if err := ses.request(ctx, &sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Visit{Visit: ticket}}); err != nil {
+		hangUp()
+		return nil, nil, err
+	}
 	late := time.NewTimer(callbackTimeout)
 	defer late.Stop()
 	select {

@@ -40,6 +40,8 @@ type session struct {
 	supportsExec bool
 	readsBulks   bool
 	out          chan *sluicev1.ServerMessage
+	requests     chan *sluicev1.ServerMessage // See request.
+	ended        <-chan struct{}
 	cancel       context.CancelCauseFunc
 	withheld     withheld
 
@@ -234,4 +236,21 @@ func (s *session) send(m *sluicev1.ServerMessage) {
 	default:
 		s.cancel(workload.Errorf(workload.Exhausted, "node %s does not read its messages", s.node))
 	}
+}
+
+// request sends a message for a caller, who waits for it. A burst of callers therefore never fills the
+// queue of send, which would end the session.
+func (s *session) request(ctx context.Context, m *sluicev1.ServerMessage) error {
+	select {
+	case s.requests <- m:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-s.ended:
+		return s.disconnected()
+	}
+}
+
+func (s *session) disconnected() error {
+	return workload.Errorf(workload.Unavailable, "node %s has disconnected", s.node)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -54,59 +55,119 @@ func (s *Service) JobLog(ctx context.Context, id workload.JobID, req *sluicev1.J
 	if err != nil {
 		return err
 	}
+	release, err := s.takeStream(ctx, "logs", j.Spec.Tenant, node)
+	if err != nil {
+		return err
+	}
+	defer release()
 	ses := s.awaitSession(ctx, node)
 	if ses == nil {
 		return workload.Errorf(workload.Unavailable, "node %s, which has the log, is not connected", node)
 	}
-	chunks := make(chan *sluicev1.LogChunk, 64)
-	ses.mu.Lock()
-	ses.nextRead++
-	read := ses.nextRead
-	done := make(chan struct{})
-	defer close(done)
-	ses.readers[read] = func(m *sluicev1.LogChunk) {
-		select {
-		case chunks <- m:
-		case <-done:
+	read := logRead{job: id, attempt: attempt, offset: offset, follow: follow, progress: progress}
+	if progress {
+		read.offset = 0 // A node sends progress whole.
+	}
+	fault, err := ses.readLog(ctx, read, send)
+	switch {
+	case fault == "":
+		return err
+	case fault == oldAgentIsBusy:
+		return workload.Errorf(workload.Exhausted, "node %s: %s", node, fault).Hint("its agent is older, and serves 64 logs for all tenants together; upgrade it")
+	case chosen.Reason.Code == workload.CodeStartFailed:
+		return workload.Errorf(workload.NotFound, "attempt %d of job %d could not be started, and has no log on node %s", attempt, id, node).Hint("sluice job show %d says why", id)
+	}
+	return workload.Errorf(workload.NotFound, "%s", fault)
+}
+
+// oldAgentIsBusy is the frozen wording with which agents up to release ae490730 refuse a further reader.
+const oldAgentIsBusy = "too many logs are being read"
+
+// logRead says what is left to read of a log.
+type logRead struct {
+	job              workload.JobID
+	attempt          int
+	offset           int64
+	follow, progress bool
+}
+
+const (
+	// logWindow is how many chunks of 32 KiB wait for a reader.
+	logWindow = 16
+	// logTimeout is how long a node may take for the next chunk of a log that is not followed.
+	logTimeout = 30 * time.Second
+)
+
+// readLog passes a log to send. fault is the node's own word why it has none.
+func (s *session) readLog(ctx context.Context, read logRead, send func([]byte, int64) error) (fault string, err error) {
+	for {
+		last, err := s.readWindow(ctx, &read, send)
+		if last != nil || err != nil {
+			return last.GetError(), err
 		}
 	}
-	ses.mu.Unlock()
-	request := func(cancel bool) {
-		ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Log{Log: &sluicev1.LogRequest{Id: read, Job: uint64(id), Attempt: int32(attempt),
-			Offset: offset, Follow: follow, Progress: progress, Cancel: cancel}}})
+}
+
+// readWindow asks the node for a log, and returns its last chunk. It returns nil if the reader fell behind,
+// and has to ask again. The session never waits for a reader, because it also carries the node's heartbeats.
+func (s *session) readWindow(ctx context.Context, read *logRead, send func([]byte, int64) error) (last *sluicev1.LogChunk, err error) {
+	s.mu.Lock()
+	s.nextRead++
+	id, from := s.nextRead, read.offset
+	s.mu.Unlock()
+	message := func(cancel bool) *sluicev1.ServerMessage {
+		return &sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Log{Log: &sluicev1.LogRequest{Id: id, Job: uint64(read.job), Attempt: int32(read.attempt),
+			Offset: from, Follow: read.follow, Progress: read.progress, Cancel: cancel}}}
 	}
-	defer func() {
-		ses.mu.Lock()
-		delete(ses.readers, read)
-		ses.mu.Unlock()
-		request(true)
-	}()
-	request(false)
+	stop := sync.OnceFunc(func() {
+		s.mu.Lock()
+		delete(s.readers, id)
+		s.mu.Unlock()
+		_ = s.request(context.WithoutCancel(ctx), message(true)) // A session that has ended reads no more.
+	})
+	defer stop()
+	chunks, behind := make(chan *sluicev1.LogChunk, logWindow), false
+	s.mu.Lock()
+	s.readers[id] = func(m *sluicev1.LogChunk) { // Only the session's receiver calls it.
+		if behind || (read.progress && m.Offset < from && !m.End) { // A node sends progress from its start.
+			return
+		}
+		select {
+		case chunks <- m:
+		default:
+			behind = true
+			close(chunks)
+			go stop()
+		}
+	}
+	s.mu.Unlock()
+	if err := s.request(ctx, message(false)); err != nil {
+		return nil, err
+	}
 	for {
+		var late <-chan time.Time
+		if !read.follow {
+			late = time.After(logTimeout)
+		}
 		select {
 		case <-ctx.Done():
-			return ctx.Err()
-		case m := <-chunks:
-			if m.Error != "" && chosen.Reason.Code == workload.CodeStartFailed {
-				return workload.Errorf(workload.NotFound, "attempt %d of job %d could not be started, and has no log on node %s", attempt, id, node).Hint("sluice job show %d says why", id)
-			}
-			if m.Error != "" {
-				return workload.Errorf(workload.NotFound, "%s", m.Error)
+			return nil, ctx.Err()
+		case <-s.ended:
+			return nil, s.disconnected()
+		case <-late:
+			return nil, workload.Errorf(workload.Unavailable, "node %s does not send the log", s.node)
+		case m, open := <-chunks:
+			if !open || m.Error != "" {
+				return m, nil
 			}
 			if len(m.Data) > 0 {
 				if err := send(m.Data, m.Offset); err != nil {
-					return err
+					return nil, err
 				}
+				read.offset = m.Offset + int64(len(m.Data))
 			}
 			if m.End {
-				return nil
-			}
-		case <-time.After(30 * time.Second):
-			if s.hub.session(node) != ses {
-				return workload.Errorf(workload.Unavailable, "node %s has disconnected", node)
-			}
-			if !follow {
-				return workload.Errorf(workload.Unavailable, "node %s does not send the log", node)
+				return m, nil
 			}
 		}
 	}

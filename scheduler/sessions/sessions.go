@@ -52,6 +52,8 @@ type Service struct {
 	hub         *hub
 	plans       plans
 	execs       execSessions
+	streams     identity.Limits
+	signals     identity.Turns
 	registering chan struct{} // This semaphore bounds concurrent registrations.
 	progress    progressStore
 	usage       usageStore

@@ -200,6 +200,9 @@ func (s *State) advanceEnd(id workload.JobID, a Attempt, node workload.NodeID, e
 		why = workload.Why(workload.CodeExit, workload.Count("exit code", int64(e.code)), s.nodeFigure(node))
 		switch e.cause {
 		case "", causeSelf:
+		case workload.CauseDisk:
+			why.Code = workload.CodeDiskFull
+			why.Figures = append(why.Figures, because(e.note))
 		case causeOOM:
 			why.Code = workload.CodeOOM
 			why.Figures = append(why.Figures, because(e.note))
@@ -289,6 +292,7 @@ func (s *State) finish(id workload.JobID, phase workload.AttemptPhase, why workl
 		a.Ran = a.RunTime(s.Wall)
 	}
 	booked := s.Jobs.At(id)
+	s.addPastUse(booked.Spec.Tenant, a)
 	s.bookLoss(&booked, &a)
 	s.putJob(booked)
 	s.attempt(id, a)
@@ -328,7 +332,7 @@ func (s *State) concludeJob(j *Job, a Attempt) {
 	switch {
 	case j.Spec.Replica != nil:
 		s.requeueReplica(j, a)
-	case a.Reason.Code == workload.CodeTimeLimit:
+	case a.Reason.Code == workload.CodeTimeLimit, a.Reason.Code == workload.CodeDiskFull: // Another attempt would fill the next node.
 		end(workload.Failed, a.Reason)
 	case a.Phase == workload.Exited && a.Code == 0:
 		end(workload.Succeeded, a.Reason)

@@ -187,7 +187,8 @@ func (s *State) finished(id workload.JobID) {
 	s.updateGroup(id)
 }
 
-// forget drops the jobs that ended longest ago, a tenth at a time. What a
+// forget drops the jobs that ended longest ago, a tenth at a time. Among several
+// tenants, only those that have more than their share lose any. What a
 // waiting job still needs stays, and so does a cancelled job whose processes
 // are still being stopped. Ids are never used again, and the history holds
 // every job for good.
@@ -195,6 +196,29 @@ func (s *State) forget() {
 	if len(s.Finished) <= FinishedKept+FinishedKept/10 {
 		return
 	}
+	needed := s.neededJobs()
+	shareOf := s.finishedShare()
+	have := map[workload.TenantName]int{}
+	for _, id := range s.Finished {
+		have[shareOf(id)]++
+	}
+	keep := workload.ShareOut(FinishedKept, have)
+	var kept []workload.JobID
+	for _, id := range s.Finished {
+		a, tried := s.Jobs.At(id).Current()
+		share := shareOf(id)
+		if have[share] > keep[share] && !needed[id.String()] && (!tried || a.Phase.Final()) {
+			s.Jobs.Delete(id)
+			have[share]--
+			continue
+		}
+		kept = append(kept, id)
+	}
+	s.Finished = kept
+}
+
+// neededJobs returns the ids of the jobs on which others still wait.
+func (s *State) neededJobs() map[string]bool {
 	needed := map[string]bool{}
 	for _, j := range s.Jobs.All() { // a set: order does not matter
 		if j.Phase == workload.Held {
@@ -208,18 +232,7 @@ func (s *State) forget() {
 			needed[after.Job] = true
 		}
 	}
-	drop := len(s.Finished) - FinishedKept
-	var kept []workload.JobID
-	for _, id := range s.Finished {
-		a, tried := s.Jobs.At(id).Current()
-		if drop > 0 && !needed[id.String()] && (!tried || a.Phase.Final()) {
-			s.Jobs.Delete(id)
-			drop--
-			continue
-		}
-		kept = append(kept, id)
-	}
-	s.Finished = kept
+	return needed
 }
 
 func (s *State) applyCancel(c JobCancelled) Result {

@@ -17,6 +17,8 @@ const (
 	// requestsKept bounds the memory; when it is full, the oldest go early and
 	// dated ids reach back less far.
 	requestsKept = 1_000_000
+	// requestFloorLag is how far dated ids reach back in any case.
+	requestFloorLag = 10 * 60_000
 )
 
 // NewRequestID makes a request id that carries its date by the real clock, so
@@ -77,6 +79,13 @@ func (old Request) repeatedBy(c Command) Result {
 		Hint("give each request an id of its own; an id is remembered for a day"))
 }
 
+// datedLately reports whether forgetting a request would raise RequestFloor so far that it refuses new
+// requests. A sender could bring that about by dating its ids ahead.
+func (s *State) datedLately(id string) bool {
+	at, _ := requestTime(id)
+	return s.Measures() && at > s.Wall-requestFloorLag
+}
+
 func (s *State) remember(c Command, r Result) {
 	s.Requests[c.Request] = Request{Index: s.Index, Wall: s.Wall, Result: r, Content: c.Content}
 	s.RequestOrder = append(s.RequestOrder, c.Request)
@@ -86,7 +95,7 @@ func (s *State) remember(c Command, r Result) {
 		at := s.Requests[oldest].Wall
 		switch {
 		case s.Wall-at > RequestMemory+requestSkew:
-		case len(s.RequestOrder)-n > requestsKept:
+		case len(s.RequestOrder)-n > requestsKept && !s.datedLately(oldest):
 			dated, _ := requestTime(oldest)
 			s.RequestFloor = max(s.RequestFloor, dated)
 		default:

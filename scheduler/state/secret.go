@@ -40,9 +40,13 @@ type SecretChanged struct {
 	// Over is the version that a resealed value replaces, so that it cannot overwrite a newer value. 0
 	// replaces any version.
 	Over int64 `json:"over,omitempty"`
+	// Limit is how many secrets its owner may have. It replaces SecretsKept as a bound of the whole cluster,
+	// which one owner could use up.
+	Limit int `json:"limit,omitempty" since:"12"`
 }
 
-// SecretsKept bounds how many secrets a cluster has, as each is in every snapshot.
+// SecretsKept bounds the secrets of an owner without a lower limit, as each is in every snapshot. Before
+// version 12 it bounds those of the cluster.
 const SecretsKept = 2000
 
 func (s *State) applySecret(c SecretChanged, by string) Result {
@@ -55,7 +59,10 @@ func (s *State) applySecret(c SecretChanged, by string) Result {
 		return refuse(workload.Errorf(workload.NotFound, "there is no secret %s", c.Name).Hint("sluice secret list"))
 	case c.Over != 0 && c.Over != old.Version:
 		return refuse(workload.Errorf(workload.Conflict, "secret %s was set anew meanwhile", c.Name))
-	case !known && len(s.Secrets) >= SecretsKept:
+	case !known && c.Limit > 0 && s.secretsBeside(n) >= c.Limit:
+		return refuse(workload.Errorf(workload.Exhausted, "%s may have %d secrets, and no more", n.owner(), c.Limit).
+			Hint("sluice secret delete NAME, or have an admin raise limits.secrets of the Tenant"))
+	case !known && c.Limit == 0 && len(s.Secrets) >= SecretsKept:
 		return refuse(workload.Errorf(workload.Exhausted, "the cluster has %d secrets, and keeps no more", SecretsKept).Hint("sluice secret delete NAME"))
 	}
 	secrets := maps.Clone(s.Secrets) // Views share the old map.
@@ -74,6 +81,26 @@ func (s *State) applySecret(c SecretChanged, by string) Result {
 	}
 	s.Secrets = secrets
 	return Result{}
+}
+
+// secretsBeside counts the secrets that have the same owner as one.
+func (s *State) secretsBeside(one Secret) (n int) {
+	for _, other := range s.Secrets { // The loop counts, so order does not matter.
+		if other.Tenant == one.Tenant && other.Person == one.Person {
+			n++
+		}
+	}
+	return n
+}
+
+func (s Secret) owner() string {
+	switch {
+	case s.Tenant != "":
+		return "tenant " + string(s.Tenant)
+	case s.Person != "":
+		return s.Person
+	}
+	return "the policy"
 }
 
 // SecretFor returns the secret that a job gets for a name: its submitter's own, or else its tenant's.

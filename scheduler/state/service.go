@@ -39,7 +39,7 @@ type ServiceChange struct {
 	Reason  workload.Reason  `json:"reason"`
 }
 
-// These limits keep snapshots small, and keep one tenant from using up the cluster's services.
+// These limits keep snapshots small. The first three hold for commands without ServiceLimits.
 const (
 	ServicesKept       = 2000
 	ServicesOfTenant   = 100
@@ -53,6 +53,14 @@ type ServiceApplied struct {
 	YAML string               `json:"yaml,omitempty"`
 	// Over is Service.Applied of the service against which the rights were checked; 0 if there was none.
 	Over uint64 `json:"over,omitempty"`
+	// Limits replace the bound of the whole cluster, which a few tenants could use up.
+	Limits *ServiceLimits `json:"limits,omitempty" since:"12"`
+}
+
+// ServiceLimits bound a tenant's services, and the sum of their replicas.max. Zero is no limit.
+type ServiceLimits struct {
+	Services int `json:"services,omitempty"`
+	Replicas int `json:"replicas,omitempty"`
 }
 
 // ServiceDeleted removes a service and cancels its replicas.
@@ -102,7 +110,7 @@ func (s *State) applyService(c ServiceApplied, actor string) Result {
 	if c.Over != svc.Applied {
 		return refuse(serviceChanged(spec.ID()))
 	}
-	if err := s.roomForService(spec); err != nil {
+	if err := s.roomForService(spec, c.Limits); err != nil {
 		return refuse(err)
 	}
 	if !known {
@@ -122,7 +130,7 @@ func serviceChanged(id workload.ServiceID) *workload.Error {
 }
 
 // roomForService refuses a service that would pass the limits of its tenant or the cluster.
-func (s *State) roomForService(spec workload.ServiceSpec) *workload.Error {
+func (s *State) roomForService(spec workload.ServiceSpec, limits *ServiceLimits) *workload.Error {
 	self, tenant := spec.ID(), spec.Default().Job.Tenant
 	others, own, replicas := 0, 0, 0
 	for id, svc := range s.Services { // The loop counts, so order does not matter.
@@ -134,6 +142,9 @@ func (s *State) roomForService(spec workload.ServiceSpec) *workload.Error {
 			own, replicas = own+1, replicas+svc.Spec.Replicas.Max
 		}
 	}
+	if limits != nil {
+		return limits.check(spec, s.Services[self], own, replicas)
+	}
 	switch {
 	case own >= ServicesOfTenant:
 		return workload.Errorf(workload.Exhausted, "tenant %s has %d services, and may have no more", tenant, own).Hint("sluice service delete NAME")
@@ -142,6 +153,21 @@ func (s *State) roomForService(spec workload.ServiceSpec) *workload.Error {
 	case replicas+spec.Replicas.Max > ReplicasOfTenant:
 		return workload.Errorf(workload.Exhausted, "the other services of tenant %s may have %d replicas, and all together at most %d", tenant, replicas, ReplicasOfTenant).
 			Hint("lower replicas.max here or there")
+	}
+	return nil
+}
+
+// check refuses a service that grows beyond the limits, given its tenant's other services and their
+// replicas. A tenant that is over a limit can still change what it has.
+func (l ServiceLimits) check(spec workload.ServiceSpec, old Service, services, replicas int) *workload.Error {
+	tenant, grows := spec.Job.Tenant, spec.Replicas.Max > old.Spec.Replicas.Max
+	switch {
+	case l.Services > 0 && old.Revision == 0 && services >= l.Services:
+		return workload.Errorf(workload.Exhausted, "tenant %s has %d services, and may have no more", tenant, services).
+			Hint("sluice service delete NAME, or have an admin raise limits.services of the Tenant")
+	case l.Replicas > 0 && grows && replicas+spec.Replicas.Max > l.Replicas:
+		return workload.Errorf(workload.Exhausted, "the other services of tenant %s may have %d replicas, and all together at most %d", tenant, replicas, l.Replicas).
+			Hint("lower replicas.max here or there, or have an admin raise limits.replicas of the Tenant")
 	}
 	return nil
 }

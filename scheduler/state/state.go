@@ -38,6 +38,8 @@ type State struct {
 	// DeletedTenants holds, for each Tenant that the policy has lost, NextJob at that time. The map is
 	// replaced, never edited.
 	DeletedTenants map[workload.TenantName]workload.JobID `json:"deleted_tenants,omitempty"`
+	// Used is each tenant's past use, which orders equal claims in the queue. The map is replaced, never edited.
+	Used map[workload.TenantName]PastUse `json:"used,omitempty"`
 	// Curves are the hourly prices of energy feeds, past and published; replaced, never edited.
 	Curves map[string]market.Curve `json:"curves,omitempty"`
 	// Readings are the steady figures of each model. The map is replaced, never edited.
@@ -332,7 +334,7 @@ const (
 	MaxLeap = 366 * 24 * workload.HourMillis
 	// FinishedKept is about how many ended jobs the state remembers (at most a
 	// tenth more), AttemptsKept how many attempts of one job.
-	FinishedKept = 10_000
+	FinishedKept = workload.MaxEndedJobs
 	AttemptsKept = 32
 	// lastInstant is the end of the year 9999.
 	lastInstant = 253_402_300_799_999

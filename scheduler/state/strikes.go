@@ -44,13 +44,15 @@ type Verdict struct {
 }
 
 // Verdict closes a node after several quick failures in a row, unless one person's mistake could
-// explain them. So a job must have run well elsewhere, or the jobs must have several owners.
+// explain them. So a job must have run well elsewhere, or the jobs must have several owners. A tenant
+// could stage either, so among several tenants it takes the jobs of two.
 func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 	if len(n.Strikes) < strikesToClose {
 		return Verdict{}
 	}
 	var v Verdict
 	owners := map[[3]string]bool{}
+	tenants, proving := map[workload.TenantName]bool{}, map[workload.TenantName]bool{}
 	for _, strike := range n.Strikes {
 		j, known := s.Jobs.Get(strike.Job)
 		well, ill := j.resultsElsewhere(n.ID, strike, wall)
@@ -58,8 +60,10 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 			continue
 		}
 		v.Strikes++
+		tenants[j.Spec.Tenant] = true
 		if well {
 			v.Proven++
+			proving[j.Spec.Tenant] = true
 		}
 		if !slices.Contains(v.Jobs, j.ID) {
 			v.Jobs = append(v.Jobs, j.ID)
@@ -67,9 +71,13 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 		owners[[3]string{j.Actor, string(j.Spec.Tenant), j.Spec.Run.User}] = true
 		v.Until = strike.At.Add(StrikeTTL)
 	}
+	witnesses := 1
+	if s.Limits().DefaultLimitsApply() {
+		witnesses = 2
+	}
 	switch {
-	case v.Strikes < strikesToClose:
-	case v.Proven >= provenToHold:
+	case v.Strikes < strikesToClose, len(tenants) < witnesses:
+	case v.Proven >= provenToHold && len(proving) >= witnesses:
 		v.Closed, v.Until = true, 0
 	default:
 		v.Closed = wall < v.Until && (v.Proven > 0 || (len(owners) > 1 && s.Nodes.Len() > 1))

@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
@@ -31,6 +32,7 @@ type Service struct {
 	source Source
 	log    *slog.Logger
 	wall   func() workload.Instant // It reads the real clock.
+	turns  identity.Turns
 
 	// slot is a semaphore that admits one computation at a time. It guards the fields below it.
 	slot    chan struct{}
@@ -44,12 +46,21 @@ func New(source Source, log *slog.Logger) *Service {
 	return &Service{source: source, log: log, wall: part.Wall, slot: make(chan struct{}, 1)}
 }
 
-// Acquire waits until no other computation runs, and locks the service. The caller must call release.
+// Acquire waits until no other computation runs, and locks the service. Each tenant has one place in the
+// line, however many of its requests wait. The caller must call release.
 func (w *Service) Acquire(ctx context.Context) (release func(), err error) {
+	leave, err := w.turns.Await(ctx, identity.CallerFrom(ctx).Share(), 1)
+	if err != nil {
+		return nil, err
+	}
 	select {
 	case w.slot <- struct{}{}:
-		return func() { <-w.slot }, nil
+		return func() {
+			<-w.slot
+			leave()
+		}, nil
 	case <-ctx.Done():
+		leave()
 		return nil, ctx.Err()
 	}
 }

@@ -170,13 +170,9 @@ func (f *fetch) ahead(parts []descriptor) error {
 			queue = append(queue, l)
 		}
 	}
-	used := map[string]bool{}
+	var used map[string]bool
 	if f.Used != nil {
-		for _, ref := range f.Used() {
-			if d, err := Digest(ref); err == nil {
-				used[d] = true
-			}
-		}
+		used = digestsOf(f.Used())
 	}
 	if err := f.Store.makeRoom(2*f.progress.Total, 3*f.progress.Total, used, f.Used != nil); err != nil {
 		return err

@@ -59,6 +59,21 @@ func (s Store) makeRoom(need, good int64, used map[string]bool, may bool) error 
 	return s.enough(need)
 }
 
+// RemoveIdle removes images that are not among those in use, the longest unused first, until Floor is free.
+func (s Store) RemoveIdle(inUse []string) {
+	_ = s.makeRoom(0, 0, digestsOf(inUse), true) // Something else may fill the disk.
+}
+
+func digestsOf(refs []string) map[string]bool {
+	digests := map[string]bool{}
+	for _, ref := range refs {
+		if d, err := Digest(ref); err == nil {
+			digests[d] = true
+		}
+	}
+	return digests
+}
+
 // idle lists the images that are not in use, the longest unused first.
 func (s Store) idle(used map[string]bool) []string {
 	digests, err := s.List()

@@ -1,0 +1,239 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/agent/runner"
+	"github.com/sluice-project/sluice/agent/runner/oci"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/training"
+)
+
+// The runner decides who gives way on the disk (runner/disk_shares.go). The agent ends the jobs that it
+// names, and reports them as failed by their own fault.
+
+const (
+	// diskCheckEvery is how often the agent reads the disk's free room, and pruneEvery how often it
+	// removes old runs in any case.
+	diskCheckEvery = time.Second
+	pruneEvery     = time.Minute
+	// diskPauseFactor keeps the measuring of directories below a tenth of the time.
+	diskPauseFactor = 10
+	// codeStartWindow protects a code archive between its download and its job's start.
+	codeStartWindow = time.Hour
+)
+
+// pruneLoop removes old runs, and ends the jobs that fill the disk.
+func (a *Agent) pruneLoop(ctx context.Context) {
+	tick := time.NewTicker(diskCheckEvery)
+	defer tick.Stop()
+	pruned, pause, wasFull := time.Now(), time.Duration(0), false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		jobs := make(chan []runner.DiskJob, 1)
+		a.call(ctx, func() { jobs <- a.diskJobs() })
+		var live []runner.DiskJob
+		select {
+		case <-ctx.Done():
+			return
+		case live = <-jobs:
+		}
+		began := time.Now()
+		_, full := a.runner.DiskReserve()
+		since := began.Sub(pruned)
+		urgent := full && !wasFull
+		wasFull = full
+		due := since >= pause && (since >= pruneEvery || a.runner.DiskAtRisk(began, live))
+		if !urgent && !due {
+			continue
+		}
+		excess := a.makeRoom(ctx, live)
+		a.call(ctx, func() { a.endForDisk(excess) })
+		pruned, pause = time.Now(), diskPauseFactor*time.Since(began)
+	}
+}
+
+// diskJobs lists the runs of jobs. The plan has the newest limits, and a run those of its start.
+func (a *Agent) diskJobs() (jobs []runner.DiskJob) {
+	planned := map[workload.TenantName]workload.DiskLimit{}
+	for _, as := range a.controller.State.Plan.Assignments {
+		if as.Train != nil {
+			planned[as.Train.Spec.Default().Tenant] = as.Train.Disk
+		}
+	}
+	for id, run := range a.controller.State.Runs { // The runner sorts the jobs.
+		if run.Train == nil {
+			continue
+		}
+		tenant := run.Train.Spec.Default().Tenant
+		limit, known := planned[tenant]
+		if !known {
+			limit = run.Train.Disk
+		}
+		jobs = append(jobs, runner.DiskJob{ID: string(id), Tenant: tenant, Limit: limit})
+	}
+	return jobs
+}
+
+// plansToKeepReserve reports whether the plan lets this node keep its disk's reserve.
+func (a *Agent) plansToKeepReserve() bool {
+	return slices.ContainsFunc(a.controller.State.Plan.Assignments, func(as workload.Assignment) bool { return as.Train != nil && as.Train.Disk.KeepReserve })
+}
+
+// makeRoom empties the caches of a disk that is nearly full, removes ended runs, and returns the jobs that
+// have to end. It must not be called from the loop.
+func (a *Agent) makeRoom(ctx context.Context, jobs []runner.DiskJob) map[string]runner.Excess {
+	keep := slices.ContainsFunc(jobs, func(job runner.DiskJob) bool { return job.Limit.KeepReserve })
+	if reserve, full := a.runner.DiskReserve(); full && keep {
+		folder := a.codeFolder()
+		for _, info := range folder.List() {
+			if time.Since(info.ModTime()) > codeStartWindow {
+				os.Remove(folder.Path(info.Name())) // The servers still have it.
+			}
+		}
+		images := a.runner.Images(oci.Login{})
+		images.Floor = reserve
+		if used := a.imagesInUse(ctx); ctx.Err() == nil {
+			images.RemoveIdle(used)
+		}
+	}
+	return a.runner.Prune(time.Now(), jobs...)
+}
+
+// endForDisk kills jobs. They get no time to save, as that would take more room.
+func (a *Agent) endForDisk(excess map[string]runner.Excess) {
+	for _, id := range slices.Sorted(maps.Keys(excess)) {
+		w := a.workers[reconcile.RunID(id)]
+		if w == nil || w.overDisk != "" {
+			continue
+		}
+		w.overDisk = excess[id].Note
+		a.config.Log.Warn("job fills the disk and is killed", "run", id, "why", w.overDisk)
+		w.do(func() {
+			if w.ok {
+				a.runner.Insist(w.ctx, id, 0, -1)
+			}
+		})
+	}
+}
+
+// diskSuspicion is what the loop knows when a job ends that may have filled the disk.
+type diskSuspicion struct {
+	jobs   []runner.DiskJob
+	killed string // It says why the agent has killed the job, if it has.
+}
+
+// suspectDisk returns nil if a run's end cannot be due to its files.
+func (a *Agent) suspectDisk(run reconcile.Run) *diskSuspicion {
+	now, known := a.controller.State.Runs[run.ID]
+	if run.Train == nil || !known {
+		return nil
+	}
+	s := &diskSuspicion{jobs: a.diskJobs()}
+	if w := a.workers[run.ID]; w != nil {
+		s.killed = w.overDisk
+	}
+	if s.killed == "" && (now.Phase == reconcile.RunStopping || !a.runner.DiskAtRisk(time.Now(), s.jobs)) {
+		return nil
+	}
+	return s
+}
+
+// killedExitCode is the exit code of a process that SIGKILL has ended.
+const killedExitCode = 137
+
+// blameDisk reports whether an ended job has filled the disk. If so, it removes the job's files, and
+// returns its end with that cause. It must not be called from the loop.
+func (a *Agent) blameDisk(s *diskSuspicion, run reconcile.Run, end runner.Ended) (runner.Ended, bool) {
+	if s == nil {
+		return end, false
+	}
+	excess := a.makeRoom(a.ctx, s.jobs)[end.ID]
+	note := cmp.Or(excess.Note, s.killed)
+	if note == "" {
+		return end, false
+	}
+	if left := excess.Bytes - a.runner.RemoveFiles(end.ID); left > 0 {
+		a.trimEpoch(run, left)
+	}
+	_ = a.checkDisk() // A full disk may have closed the node meanwhile.
+	end.Exit.Cause, end.Exit.Code, end.Exit.Note = workload.CauseDisk, cmp.Or(end.Exit.Code, killedExitCode), note
+	return end, true
+}
+
+// trimEpoch removes the newest files from a run's checkpoint directory, until so many bytes are free.
+func (a *Agent) trimEpoch(run reconcile.Run, bytes int64) {
+	dir := checkpointDirOf(*run.Train)
+	if dir.Dir == "" || path.IsAbs(dir.Dir) { // Only a relative path lies in the data directory.
+		return
+	}
+	saves, err := a.openSaves(dir)
+	if err == nil {
+		defer saves.Close()
+		err = inEpoch(saves, training.EpochDir(run.Epoch()), func(root *os.Root, markers training.Markers) error {
+			return removeNewest(root, reportedPaths(markers), bytes)
+		})
+	}
+	if err != nil {
+		a.config.Log.Warn("checkpoint directory not trimmed", "run", run.ID, "error", err)
+	}
+}
+
+// reportedPaths lists the paths of the checkpoints that a job has reported. One without paths may be anywhere.
+func reportedPaths(markers training.Markers) (paths []string) {
+	for _, marker := range markers { // The list is a set, so order does not matter.
+		for _, k := range marker.All() {
+			if len(k.Paths()) == 0 {
+				return []string{"."}
+			}
+			for _, name := range k.Paths() {
+				paths = append(paths, path.Clean(name))
+			}
+		}
+	}
+	return paths
+}
+
+// removeNewest removes files of so many bytes, the newest first. It keeps all at and below some paths.
+func removeNewest(root *os.Root, keep []string, bytes int64) error {
+	type file struct {
+		name string
+		info fs.FileInfo
+	}
+	var files []file
+	err := fs.WalkDir(root.FS(), ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return nil // The rest can still go.
+		}
+		kept := slices.Contains(keep, name) || strings.HasPrefix(name, runner.OwnPrefix)
+		if kept && d.IsDir() {
+			return fs.SkipDir
+		}
+		if info, err := d.Info(); err == nil && !kept && !d.IsDir() {
+			files = append(files, file{name, info})
+		}
+		return nil
+	})
+	slices.SortFunc(files, func(a, b file) int {
+		return cmp.Or(b.info.ModTime().Compare(a.info.ModTime()), cmp.Compare(a.name, b.name))
+	})
+	for _, f := range files {
+		if bytes > 0 && root.Remove(f.name) == nil {
+			bytes -= f.info.Size()
+		}
+	}
+	return err
+}

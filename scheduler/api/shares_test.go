@@ -1,0 +1,50 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/admission"
+	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func (f *fake) AdmitCommand(context.Context, workload.TenantName, workload.NodeID) (func(), error) {
+	return func() {}, nil
+}
+
+func (f *fake) AdmitSignal(context.Context, workload.NodeID) (func(), error) { return func() {}, nil }
+
+func TestOperatorsPassATenantsLimitsOnSecretsAndServices(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsEnforced, "limits: {secrets: 1, services: 1}")
+	for what, add := range map[string]func(who context.Context, tenant, name string) (any, error){
+		"a service": func(who context.Context, tenant, name string) (any, error) {
+			document := "{kind: Service, name: " + name + ", tenant: " + tenant + ", job: {gang: {gpus: 1}, run: {command: [x]}}, replicas: {min: 1, max: 1}}"
+			return c.op.ApplyService(who, &sluicev1.ApplyServiceRequest{Document: document})
+		},
+	} {
+		c.want(what, allowed)(add(c.lea, "red", "a"))
+		c.want(what+", one too many", workload.Exhausted)(add(c.lea, "red", "b"))
+		c.want(what+" of an operator", allowed)(add(c.olga, "red", "b"))
+	}
+}
+
+func TestThePreviewNamesJobsThatPastUseWouldPutBehind(t *testing.T) {
+	c := newSharedCluster(t, config.LimitsOff, "")
+	behind := c.submit(c.rita, "name: equal")
+	c.submit(c.rita, "name: dearer, value: {bid: 3 USD/GPU-h}")
+	c.submit(c.bob, "name: equal")
+	v := *c.View()
+	v.Used = map[workload.TenantName]state.PastUse{"red": {Millis: workload.HourMillis, Day: int64(v.At / (24 * workload.HourMillis))}}
+	got := admission.Preview(&v)
+	names := func(e admission.Effect, id string) bool {
+		return e.Job.String() == id && strings.Contains(e.Text, "blue")
+	}
+	if !slices.EqualFunc(got, []string{behind}, names) {
+		t.Errorf("got %v, want job %s behind blue's", got, behind)
+	}
+}
