@@ -23,7 +23,7 @@ func TestOperatorsPassATenantsLimitsOnSecretsAndServices(t *testing.T) {
 	c := newSharedCluster(t, config.LimitsEnforced, "limits: {secrets: 1, services: 1}")
 	for what, add := range map[string]func(who context.Context, tenant, name string) (any, error){
 		"a service": func(who context.Context, tenant, name string) (any, error) {
-			document := "{kind: Service, name: " + name + ", tenant: " + tenant + ", job: {gang: {gpus: 1}, run: {command: [x]}}, replicas: {min: 1, max: 1}}"
+			document := "{kind: Service, name: " + name + ", tenant: " + tenant + ", job: {gang: {gpus: 1}, run: {command: [x]}}, replicas: {min: 1, max: 2, each: 16}, serve: {ready: /, load: [requests]}}"
 			return c.op.ApplyService(who, &sluicev1.ApplyServiceRequest{Document: document})
 		},
 	} {
