@@ -190,6 +190,7 @@ type Agent struct {
 	health      watched
 	maintenance maintenanceState
 	lending     lending
+	removed     runner.Removed // It holds the removals of tenants that this process has seen to.
 	bench       benchmarks
 	minders     map[reconcile.RunID]*minder
 	lows        map[workload.DeviceID]int // times that a miner was started anew for doing too little

@@ -98,6 +98,10 @@ func TestBackupsBySchedule(t *testing.T) {
 	if err != nil || !slices.ContainsFunc(changes, func(e audit.Entry) bool { return e.Name == "ann" }) || changes[0].Name != "eve" {
 		t.Errorf("what bob changed: %+v, %v", changes, err)
 	}
+	changes, err = s.record.Changes().Query(t.Context(), trail.Query{Actor: "restore", Kind: "cluster"})
+	if err != nil || len(changes) != 1 || changes[0].What != "restored" || !strings.Contains(changes[0].Why, f.SHA256) {
+		t.Errorf("got %+v, %v; want the restore with the digest %s", changes, err, f.SHA256)
+	}
 }
 
 // damaging is a place that loses the end of what it is given.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net"
@@ -20,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/record"
 	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -82,7 +84,8 @@ func (d Disk) Recover(ctx context.Context, force bool) (self replica.Server, r R
 		return self, r, workload.Errorf(workload.Conflict, "servers run at %s: with this one they are a majority, and need no recovery", strings.Join(up, ", ")).
 			Hint("start this server; or stop them for good, and repeat the command; --force skips this check")
 	}
-	if r, err = (Restore{ID: self.ID, Dir: d.Dir, CADir: d.CADir, Raft: self.Address, EtcdLater: true}).stage(ctx, f); err != nil {
+	noted := state.DeedNoted{What: "rescued", Why: fmt.Sprintf("from the disk of server %s: %s", self.ID, lastKept(found.Last, f))}
+	if r, err = (Restore{ID: self.ID, Dir: d.Dir, CADir: d.CADir, Raft: self.Address, EtcdLater: true}).stage(ctx, f, noted); err != nil {
 		return self, r, err
 	}
 	r.From = found.Last

@@ -5,12 +5,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/books/trail"
 	"github.com/sluice-project/sluice/scheduler/cluster"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/identity"
@@ -126,6 +128,10 @@ func TestRecoveryFromOneDisk(t *testing.T) {
 		t.Error("the policy is gone")
 	}
 	g.proves(s3)
+	g.await("the audit tells of the rescue", func() bool {
+		changes, err := s3.record.Changes().Query(t.Context(), trail.Query{Actor: "restore", Kind: "cluster"})
+		return err == nil && len(changes) == 1 && changes[0].What == "rescued" && strings.Contains(changes[0].Why, strconv.FormatUint(last, 10))
+	})
 
 	g.store, g.mayEnd = former, true
 	g.endsOut(g.start("s2", s3.GRPCAddr()), "was rebuilt without it")

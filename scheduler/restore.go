@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -22,6 +23,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/policy"
 	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -80,15 +82,22 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 		return r, workload.Errorf(workload.Conflict, "servers of the old cluster run at %s, and would end when they meet the restored one", strings.Join(up, ", ")).
 			Hint("stop them first; or let this server join them again: docs/rescue.md#a-server-comes-back")
 	}
-	if r, err = o.stage(ctx, f); err != nil {
+	noted := state.DeedNoted{What: "restored", Why: fmt.Sprintf("%s; the backup's SHA-256 is %s", lastKept(f.Index, f), f.SHA256)}
+	if r, err = o.stage(ctx, f, noted); err != nil {
 		return r, errors.Join(err, os.RemoveAll(filepath.Join(o.Dir, "etcd")))
 	}
 	_, err = installStagedLog(o.Dir)
 	return r, errors.Join(err, giveToOwner(o.Dir))
 }
 
-// stage makes the new log beside whatever the directory holds. changeOver puts it in its place.
-func (o Restore) stage(ctx context.Context, f *backup.File) (r Restored, err error) {
+// lastKept tells the audit where the old cluster's log ends.
+func lastKept(index uint64, f *backup.File) string {
+	return fmt.Sprintf("the last entry kept is %d of %s, and any later change is lost", index, f.State.Wall.Time().UTC().Format(time.RFC3339))
+}
+
+// stage makes the new log beside whatever the directory holds. installStagedLog puts it in its place.
+// The audit gets the note.
+func (o Restore) stage(ctx context.Context, f *backup.File, note state.DeedNoted) (r Restored, err error) {
 	dir := filepath.Join(o.Dir, stagingDir)
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
 		return r, err
@@ -114,7 +123,8 @@ func (o Restore) stage(ctx context.Context, f *backup.File) (r Restored, err err
 		err = restoreHistory(h, f)
 	}
 	if err == nil {
-		first := firstEntries{state: f.State, history: h, term: f.Term, now: part.Wall()}
+		note.Kind, note.Name = "cluster", f.Cluster
+		first := firstEntries{note: note, state: f.State, history: h, term: f.Term, now: part.Wall()}
 		r.Revoked, err = first.write(admitted, known, r.Documents > 0, filepath.Join(o.Dir, AdminToken), filepath.Join(dir, AdminToken))
 	}
 	f.History, r.Index = h.Head(), f.State.Index

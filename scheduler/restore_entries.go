@@ -21,6 +21,7 @@ import (
 // ordinary commands, so the audit shows them and every program that reads the history gets the
 // same state.
 type firstEntries struct {
+	note    state.DeedNoted
 	state   *state.State
 	history *history.Log
 	term    uint64
@@ -38,6 +39,7 @@ func (e *firstEntries) write(admitted authority.Admitted, known uint64, filled b
 	s := e.state
 	policy := state.PolicyChanged{Revision: s.Revision, Batch: s.PolicyBatch, Documents: s.Stored()}
 	nodes, tokens := e.revokedSince(admitted)
+	notes := !s.AtVersion4() // Otherwise the audit tells of the restore when the cluster is raised.
 	s.Revive(e.now, max(known, admitted.Index))
 
 	// The policy stays in force, whatever became of etcd. The first release cannot follow an etcd
@@ -68,6 +70,9 @@ func (e *firstEntries) write(admitted authority.Admitted, known uint64, filled b
 			revoked = append(revoked, "token/"+b.Name)
 		}
 		e.apply(state.Command{Wall: wall, Revoke: &state.TokensRevoked{ID: id}})
+	}
+	if notes { // It comes last, as its date would move those of the revocations.
+		e.apply(state.Command{Wall: wall, Noted: &e.note})
 	}
 	slices.Sort(revoked)
 	return slices.Compact(revoked), e.err

@@ -153,6 +153,9 @@ type NodePlan struct {
 	// Payouts are whom the miners of this plan pay by the word of the wallets' owners; nil
 	// where the policy names no payout key.
 	Payouts *Payouts `json:"payouts,omitempty"`
+	// Removed names the tenants that were removed. The node deletes what it keeps of their jobs with
+	// an id below the value; later jobs belong to another tenant of that name.
+	Removed map[TenantName]JobID `json:"removed,omitempty"`
 }
 
 // Cap is a limit, within a window, on what the workloads of a node draw together

@@ -33,6 +33,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/sitecmd"
 	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/statuscmd"
+	"github.com/sluice-project/sluice/cmd/sluice/tenantcmd"
 )
 
 const introduction = `Sluice schedules the GPUs and ASICs of a data centre. Minute by minute it gives
@@ -66,7 +67,7 @@ var errands = []struct {
 	{"Steer power and policy:", []verb{sitecmd.Command, nodecmd.Command, policycmd.TargetCommand, policycmd.Command, policycmd.PlanCommand}},
 	{"Follow the money:", []verb{reportcmd.Command, reportcmd.PaymentCommand, reportcmd.WalletCommand, reportcmd.LedgerCommand, reportcmd.AuditCommand}},
 	{"Try things out:", []verb{demo.Command, simcmd.Command, policycmd.ExampleCommand, feedcmd.Command, minercmd.PoolCommand}},
-	{"Log in and share access:", []verb{accesscmd.LoginCommand, accesscmd.LogoutCommand, accesscmd.TokenCommand, accesscmd.SecretCommand}},
+	{"Log in and share access:", []verb{accesscmd.LoginCommand, accesscmd.LogoutCommand, accesscmd.TokenCommand, accesscmd.SecretCommand, tenantcmd.Command}},
 	{"Set up a cluster:", []verb{clustercmd.Command, servercmd.Command, agentcmd.Command, servercmd.NotifyCommand}},
 	{"For developers:", []verb{simcmd.DecideCommand, minercmd.Command, minercmd.PracticeCommand}},
 }

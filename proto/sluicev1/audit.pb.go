@@ -36,6 +36,7 @@ type Change struct {
 	Why           string                 `protobuf:"bytes,10,opt,name=why,proto3" json:"why,omitempty"`
 	Document      string                 `protobuf:"bytes,11,opt,name=document,proto3" json:"document,omitempty"` // of policy: as it was before, where one change was asked for
 	Outcome       *Outcome               `protobuf:"bytes,12,opt,name=outcome,proto3" json:"outcome,omitempty"`   // of a change of policy, once an hour has passed
+	Tenant        string                 `protobuf:"bytes,13,opt,name=tenant,proto3" json:"tenant,omitempty"`     // whose object it is; empty: nobody's
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -152,6 +153,13 @@ func (x *Change) GetOutcome() *Outcome {
 		return x.Outcome
 	}
 	return nil
+}
+
+func (x *Change) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
 }
 
 // Outcome is what the whole fleet earned less its energy, by the books, before a change and
@@ -293,6 +301,7 @@ type ListAuditRequest struct {
 	Limit         int64                  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`                 // default 100
 	Page          string                 `protobuf:"bytes,6,opt,name=page,proto3" json:"page,omitempty"`                    // next of the answer before
 	Id            string                 `protobuf:"bytes,7,opt,name=id,proto3" json:"id,omitempty"`                        // one change alone
+	Tenant        string                 `protobuf:"bytes,8,opt,name=tenant,proto3" json:"tenant,omitempty"`                // only the objects of this tenant
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -372,6 +381,13 @@ func (x *ListAuditRequest) GetPage() string {
 func (x *ListAuditRequest) GetId() string {
 	if x != nil {
 		return x.Id
+	}
+	return ""
+}
+
+func (x *ListAuditRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
 	}
 	return ""
 }
@@ -682,7 +698,7 @@ var File_sluice_v1_audit_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_audit_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/audit.proto\x12\tsluice.v1\"\xc5\x02\n" +
+	"\x15sluice/v1/audit.proto\x12\tsluice.v1\"\xdd\x02\n" +
 	"\x06Change\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\x12\x13\n" +
@@ -696,7 +712,8 @@ const file_sluice_v1_audit_proto_rawDesc = "" +
 	"\x03why\x18\n" +
 	" \x01(\tR\x03why\x12\x1a\n" +
 	"\bdocument\x18\v \x01(\tR\bdocument\x12,\n" +
-	"\aoutcome\x18\f \x01(\v2\x12.sluice.v1.OutcomeR\aoutcome\"\x9f\x01\n" +
+	"\aoutcome\x18\f \x01(\v2\x12.sluice.v1.OutcomeR\aoutcome\x12\x16\n" +
+	"\x06tenant\x18\r \x01(\tR\x06tenant\"\x9f\x01\n" +
 	"\aOutcome\x121\n" +
 	"\x15before_micro_per_hour\x18\x01 \x01(\x03R\x12beforeMicroPerHour\x12/\n" +
 	"\x14after_micro_per_hour\x18\x02 \x01(\x03R\x11afterMicroPerHour\x12\x14\n" +
@@ -705,7 +722,7 @@ const file_sluice_v1_audit_proto_rawDesc = "" +
 	"\fChangedField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\tR\x06before\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\tR\x05after\"\xa8\x01\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\"\xc0\x01\n" +
 	"\x10ListAuditRequest\x12\x14\n" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x16\n" +
 	"\x06object\x18\x02 \x01(\tR\x06object\x12\x17\n" +
@@ -713,7 +730,8 @@ const file_sluice_v1_audit_proto_rawDesc = "" +
 	"\x05to_ms\x18\x04 \x01(\x03R\x04toMs\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\x03R\x05limit\x12\x12\n" +
 	"\x04page\x18\x06 \x01(\tR\x04page\x12\x0e\n" +
-	"\x02id\x18\a \x01(\tR\x02id\"n\n" +
+	"\x02id\x18\a \x01(\tR\x02id\x12\x16\n" +
+	"\x06tenant\x18\b \x01(\tR\x06tenant\"n\n" +
 	"\x11ListAuditResponse\x12+\n" +
 	"\achanges\x18\x01 \x03(\v2\x11.sluice.v1.ChangeR\achanges\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x18\n" +

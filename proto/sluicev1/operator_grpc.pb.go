@@ -79,6 +79,7 @@ const (
 	Operator_ListSecrets_FullMethodName      = "/sluice.v1.Operator/ListSecrets"
 	Operator_DeleteSecret_FullMethodName     = "/sluice.v1.Operator/DeleteSecret"
 	Operator_RotateSecrets_FullMethodName    = "/sluice.v1.Operator/RotateSecrets"
+	Operator_RemoveTenant_FullMethodName     = "/sluice.v1.Operator/RemoveTenant"
 	Operator_ListIncidents_FullMethodName    = "/sluice.v1.Operator/ListIncidents"
 	Operator_TakeIncident_FullMethodName     = "/sluice.v1.Operator/TakeIncident"
 	Operator_DropIncident_FullMethodName     = "/sluice.v1.Operator/DropIncident"
@@ -205,6 +206,8 @@ type OperatorClient interface {
 	DeleteSecret(ctx context.Context, in *DeleteSecretRequest, opts ...grpc.CallOption) (*Secret, error)
 	// RotateSecrets gives every secret a new key; values stay.
 	RotateSecrets(ctx context.Context, in *RotateSecretsRequest, opts ...grpc.CallOption) (*RotateSecretsResponse, error)
+	// RemoveTenant removes a tenant with all that it has, and keeps its books. It may be repeated.
+	RemoveTenant(ctx context.Context, in *RemoveTenantRequest, opts ...grpc.CallOption) (*TenantRemoval, error)
 	// ListIncidents tells what is broken, what that costs and who sees to it.
 	ListIncidents(ctx context.Context, in *ListIncidentsRequest, opts ...grpc.CallOption) (*ListIncidentsResponse, error)
 	// TakeIncident says that the caller sees to an incident, until it is over.
@@ -852,6 +855,16 @@ func (c *operatorClient) RotateSecrets(ctx context.Context, in *RotateSecretsReq
 	return out, nil
 }
 
+func (c *operatorClient) RemoveTenant(ctx context.Context, in *RemoveTenantRequest, opts ...grpc.CallOption) (*TenantRemoval, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TenantRemoval)
+	err := c.cc.Invoke(ctx, Operator_RemoveTenant_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *operatorClient) ListIncidents(ctx context.Context, in *ListIncidentsRequest, opts ...grpc.CallOption) (*ListIncidentsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListIncidentsResponse)
@@ -1111,6 +1124,8 @@ type OperatorServer interface {
 	DeleteSecret(context.Context, *DeleteSecretRequest) (*Secret, error)
 	// RotateSecrets gives every secret a new key; values stay.
 	RotateSecrets(context.Context, *RotateSecretsRequest) (*RotateSecretsResponse, error)
+	// RemoveTenant removes a tenant with all that it has, and keeps its books. It may be repeated.
+	RemoveTenant(context.Context, *RemoveTenantRequest) (*TenantRemoval, error)
 	// ListIncidents tells what is broken, what that costs and who sees to it.
 	ListIncidents(context.Context, *ListIncidentsRequest) (*ListIncidentsResponse, error)
 	// TakeIncident says that the caller sees to an incident, until it is over.
@@ -1325,6 +1340,9 @@ func (UnimplementedOperatorServer) DeleteSecret(context.Context, *DeleteSecretRe
 }
 func (UnimplementedOperatorServer) RotateSecrets(context.Context, *RotateSecretsRequest) (*RotateSecretsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RotateSecrets not implemented")
+}
+func (UnimplementedOperatorServer) RemoveTenant(context.Context, *RemoveTenantRequest) (*TenantRemoval, error) {
+	return nil, status.Error(codes.Unimplemented, "method RemoveTenant not implemented")
 }
 func (UnimplementedOperatorServer) ListIncidents(context.Context, *ListIncidentsRequest) (*ListIncidentsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListIncidents not implemented")
@@ -2451,6 +2469,24 @@ func _Operator_RotateSecrets_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Operator_RemoveTenant_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RemoveTenantRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).RemoveTenant(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_RemoveTenant_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).RemoveTenant(ctx, req.(*RemoveTenantRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Operator_ListIncidents_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ListIncidentsRequest)
 	if err := dec(in); err != nil {
@@ -2934,6 +2970,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RotateSecrets",
 			Handler:    _Operator_RotateSecrets_Handler,
+		},
+		{
+			MethodName: "RemoveTenant",
+			Handler:    _Operator_RemoveTenant_Handler,
 		},
 		{
 			MethodName: "ListIncidents",

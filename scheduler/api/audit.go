@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
+	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -20,6 +21,8 @@ const (
 
 func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest) (*sluicev1.ListAuditResponse, error) {
 	q := trail.Query{Actor: req.GetActor(), From: workload.Instant(req.GetFromMs()), To: workload.Instant(req.GetToMs()), MaxRows: int(req.GetLimit())}
+	caller := identity.CallerFrom(ctx)
+	q.Tenant, q.Members = workload.TenantName(req.GetTenant()), caller.Tenants
 	q.Kind, q.Name, _ = strings.Cut(req.GetObject(), "/")
 	switch {
 	case req.GetLimit() < 0 || req.GetLimit() > maxChanges:
@@ -57,11 +60,16 @@ func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest
 		found = found[:most]
 		m.Next = idOf(found[most-1])
 	}
+	if caller.Confined() {
+		o.restrictEntries(ctx, found)
+	}
 	for _, e := range found {
 		m.Changes = append(m.Changes, changeOf(e))
 	}
-	if err := o.addOutcomes(ctx, m.Changes); err != nil {
-		return nil, err
+	if !caller.Confined() { // An outcome is what the whole fleet earned.
+		if err := o.addOutcomes(ctx, m.Changes); err != nil {
+			return nil, err
+		}
 	}
 	if req.GetId() == "" {
 		return m, nil
@@ -72,6 +80,19 @@ func (o *operator) ListAudit(ctx context.Context, req *sluicev1.ListAuditRequest
 	}
 	m.Changes[0].Document = found[0].Document
 	return m, nil
+}
+
+// restrictEntries removes from a tenant's entries what the caller, one of its members, may not know.
+func (o *operator) restrictEntries(ctx context.Context, entries []audit.Entry) {
+	v := o.core.View()
+	r := rights(ctx, v)
+	for i, e := range entries {
+		job := identity.Job{Tenant: e.Tenant} // A lead also reads the entries of forgotten jobs.
+		if id, err := workload.ParseJobID(e.Name); err == nil {
+			job.Owner = v.Jobs.At(id).Actor
+		}
+		entries[i] = e.ForMember(r.Actor(), r.Can(identity.Read, job))
+	}
 }
 
 func idOf(e audit.Entry) string { return fmt.Sprintf("%d.%d", e.Index, e.Part) }
@@ -87,7 +108,7 @@ func changeID(field, text string) (index uint64, part int, err error) {
 }
 
 func changeOf(e audit.Entry) *sluicev1.Change {
-	m := &sluicev1.Change{Id: idOf(e), LogIndex: e.Index, AtMs: int64(e.At), Actor: e.Actor, From: e.From, Client: e.Client, What: e.What, Object: e.Kind + "/" + e.Name, Why: e.Why}
+	m := &sluicev1.Change{Id: idOf(e), LogIndex: e.Index, AtMs: int64(e.At), Actor: e.Actor, From: e.From, Client: e.Client, What: e.What, Object: e.Kind + "/" + e.Name, Why: e.Why, Tenant: string(e.Tenant)}
 	for _, f := range e.Fields {
 		m.Fields = append(m.Fields, &sluicev1.ChangedField{Name: f.Name, Before: f.Before, After: f.After})
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -39,6 +40,9 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 	if q.Where, err = parseConditions(req.GetWhere()); err != nil {
 		return nil, err
 	}
+	if identity.CallerFrom(ctx).Confined() { // restrictRequest has named the tenant.
+		q.Since = sinceRemoval(v, workload.TenantName(q.Where["tenant"]))
+	}
 	rows, err := kept.Query(ctx, q)
 	if err != nil {
 		return nil, err
@@ -64,6 +68,15 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 		m.Later, err = correctedLater(ctx, kept, q)
 	}
 	return m, err
+}
+
+// sinceRemoval hides the rows of an earlier tenant of that name.
+func sinceRemoval(v *state.View, tenant workload.TenantName) books.Since {
+	r, removed := v.Removed[tenant]
+	if !removed {
+		return books.Since{}
+	}
+	return books.Since{Hour: r.NextHour(), Job: r.NextJob}
 }
 
 // internalTenants lists the tenants whose charges are transfers within the company.

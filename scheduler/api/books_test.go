@@ -59,7 +59,8 @@ func TestBooksOfDaysMonthsAndYears(t *testing.T) {
 	}{
 		{&sluicev1.GetBooksRequest{From: "November"}, `from: "November" is no day, month or year`}, {&sluicev1.GetBooksRequest{From: "2026-02-30"}, "is no day"},
 		{&sluicev1.GetBooksRequest{From: "2026-11", To: "2026-10"}, "to: 2026-10 lies before 2026-11"}, {&sluicev1.GetBooksRequest{To: "2026-10"}, "from when on"},
-		{&sluicev1.GetBooksRequest{By: []string{"weather"}}, `the books know no "weather"`}, {&sluicev1.GetBooksRequest{Where: []string{"site"}}, "is not KEY=VALUE"},
+		{&sluicev1.GetBooksRequest{By: []string{"weather"}}, `reports cannot be grouped or filtered by "weather"`}, {&sluicev1.GetBooksRequest{Where: []string{"site"}}, "is not KEY=VALUE"},
+		{&sluicev1.GetBooksRequest{By: []string{strings.Repeat("day,", 99) + "day"}}, "names 100 keys"},
 		{&sluicev1.GetBooksRequest{Where: []string{"site=a", "site=b"}}, `both "a" and "b"`},
 	} {
 		if _, err := op.GetBooks(t.Context(), c.req); workload.KindOf(wire.FromStatus(err)) != workload.Invalid || !strings.Contains(err.Error(), c.says) {

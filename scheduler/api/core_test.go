@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
+	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/books/power"
 	"github.com/sluice-project/sluice/scheduler/books/trail"
@@ -315,7 +316,11 @@ func (f *fake) Propose(_ context.Context, c state.Command) (uint64, state.Result
 	if c, err = state.Decode(data); err != nil {
 		return 0, state.Result{}, err
 	}
+	tell := audit.Watch(f.state, c)
 	r := f.state.Apply(f.state.Index+1, c)
+	if f.trail != nil {
+		f.trail.Applied(f.state.Index, tell(r))
+	}
 	close(f.changed)
 	f.changed = make(chan struct{})
 	return f.state.Index, r, r.Err()

@@ -397,6 +397,9 @@ func (o *operator) jobLogs(ctx context.Context, req *sluicev1.JobLogsRequest, se
 	case req.GetAttempt() > attempt(j):
 		return workload.Errorf(workload.NotFound, "job %s has no attempt %d, only %d", j.ID, req.GetAttempt(), attempt(j))
 	}
+	if err := o.auditLogRead(ctx, j); err != nil {
+		return err
+	}
 	o.while(ctx, identity.Read, j)
 	end := req.GetOffset()
 	err = o.core.JobLog(ctx, j.ID, req, func(data []byte, offset int64) error {

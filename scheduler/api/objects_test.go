@@ -80,6 +80,7 @@ var deeds = map[string][]deed{
 		{"of other", "{}", "stranger operator admin", "key-of-other"},
 	},
 	"RotateSecrets": {{}},
+	"RemoveTenant":  {{"other", `{"name":"other"}`, "admin", ""}},
 
 	"ApplyService": {
 		{"a new one of research", `{"document":"{kind: Service, name: new, tenant: research, job: {gang: {gpus: 1}, run: {command: [x]}}, serve: {load: [n]}}"}`, "mate lead both held operator admin", ""},

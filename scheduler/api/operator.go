@@ -26,6 +26,7 @@ type operator struct {
 	capacity capacity
 	previews previews
 	indices  indices
+	logReads logReads
 
 	pasts     cache[*fleetPast]
 	decisions cache[rounds.Info]

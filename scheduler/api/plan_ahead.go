@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
@@ -74,13 +75,21 @@ func (o *operator) priceJob(ctx context.Context, file, document string) (*sluice
 	if c := spec.Value.Currency; c != "" && c != currency {
 		return nil, workload.Errorf(workload.Invalid, "%s: value.bid is in %s but the cluster accounts in %s", file, c, currency)
 	}
+	if spec.Tenant, err = quotedTenant(ctx, v, spec.Tenant); err != nil {
+		return nil, placed(file, document, err)
+	}
 	spec, _ = o.capacity.resolvePart(v, spec)
 	if err := v.Fits(spec); err != nil {
 		return nil, placed(file, document, err)
 	}
 	p, err := o.core.WhatIf.QuoteJob(ctx, v, spec)
-	if err != nil {
+	switch customer := identity.CallerFrom(ctx).Confined(); {
+	case err != nil && customer:
+		return nil, placed(file, document, customerRefusal(err))
+	case err != nil:
 		return nil, placed(file, document, err)
+	case customer:
+		return customerQuote(p, spec, currency), nil
 	}
 	m := &sluicev1.JobPrice{Currency: currency, Devices: int64(p.Devices), Model: string(p.Model), RunMs: spec.Limits.Time.Milliseconds(), Pays: int64(p.Pays), StartsByMs: int64(p.StartsBy)}
 	if p.Waits.Code != "" {

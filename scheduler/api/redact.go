@@ -58,6 +58,10 @@ func restrictRequest(req any, caller identity.Caller) error {
 		if len(req.Tenants) == 0 {
 			req.Tenants = own
 		}
+	case *sluicev1.ListAuditRequest: // The handler chooses the entries, as it knows the jobs.
+		if req.Tenant != "" && !slices.Contains(own, req.Tenant) {
+			return foreign(req.Tenant)
+		}
 	case *sluicev1.ListPoliciesRequest: // the error about a missing document would name all others
 		if req.Name != "" && (!slices.Contains(own, req.Name) || (req.Kind != "" && !strings.EqualFold(req.Kind, string(config.KindTenant)))) {
 			return caller.CheckFleetAccess()
@@ -106,6 +110,12 @@ func restrictResponse(m any, caller identity.Caller) {
 	case *sluicev1.WatchResponse:
 		keepFields(m, "log_index", "plan", "market_ms", "resync", "jobs", "devices")
 		m.Jobs = slices.DeleteFunc(m.Jobs, func(j *sluicev1.JobEvent) bool { return foreign(j.Tenant) })
+	case *sluicev1.JobPrice:
+		keepFields(m, "currency", "devices", "model", "run_ms", "pays", "starts_by_ms", "waits")
+	case *sluicev1.SubmitJobResponse:
+		if j := m.Job; j.GetId() == "" && len(j.GetAttempts()) > 0 { // A dry run tells whose work it would stop.
+			j.ExpectedBy = "the devices that it could have now"
+		}
 	case *sluicev1.JobExplanation:
 		keepFields(m.Plan, "id", "at_ms", "stage", "gap_ppm")
 		m.Targets = nil

@@ -52,7 +52,8 @@ func (o *operator) ownSecret(ctx context.Context, name, tenant, person string, p
 	case policy:
 		return s, identity.MayApply(r.Caller, []string{"secret of the policy"})
 	case tenant != "":
-		if !o.knowsTenant(tenant) || !r.Sees(s.Tenant) {
+		_, stored := v.Secrets[s.Key()] // A secret can outlive its Tenant.
+		if (!stored && !o.knowsTenant(tenant)) || !r.Sees(s.Tenant) {
 			return s, workload.Errorf(workload.NotFound, "tenant: there is no tenant %.80q", tenant).Hint("sluice policy get tenant")
 		}
 		return s, r.CheckSecretAccess(s.Tenant)

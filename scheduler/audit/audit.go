@@ -6,6 +6,7 @@
 package audit
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/config"
@@ -27,6 +28,8 @@ type Entry struct {
 	Name   string  `json:"name"`             // It names the object.
 	Fields []Field `json:"fields,omitempty"`
 	Why    string  `json:"why,omitempty"`
+	// Tenant owns the object, and its members may read the entry. It is empty for the site's own objects.
+	Tenant workload.TenantName `json:"tenant,omitempty"`
 	// Document is the previous text of a policy document, for a revert. It is empty if there was none,
 	// or if it holds credentials.
 	Document string `json:"document,omitempty"`
@@ -66,6 +69,7 @@ func Watch(s *state.State, c state.Command) func(state.Result) []Entry {
 				e.Why = clip(e.Why)
 			}
 			e.Fields = limitFields(e.Fields)
+			e.Tenant = cmp.Or(e.Tenant, tenantOfObject(s, *e))
 		}
 		return out
 	}
@@ -100,7 +104,7 @@ func newEntry(what, kind, name, why string, fields ...Field) []Entry {
 	return []Entry{{What: what, Kind: kind, Name: name, Why: why, Fields: some}}
 }
 
-var opWords = map[config.Op]string{config.Added: "added", config.Changed: "changed", config.Removed: "removed"}
+var opWords = map[config.Op]string{config.Added: "added", config.Changed: "changed", config.Removed: Removed}
 
 // describeDocuments returns an entry for each document that differs between two policies.
 func describeDocuments(before, after *config.Set, words []config.Word, why string) []Entry {
@@ -120,10 +124,15 @@ func describeDocuments(before, after *config.Set, words []config.Word, why strin
 				}
 			}
 		}
-		if now, _ := after.Get(d.Key); e.Why == "" && now.Override != nil {
+		old, was := before.Get(d.Key)
+		now, is := after.Get(d.Key)
+		if from, to := tenantOfDocument(old), tenantOfDocument(now); from == to || !was || !is { // A binding that moves names two tenants.
+			e.Tenant = cmp.Or(from, to)
+		}
+		if e.Why == "" && now.Override != nil {
 			e.Why = now.Override.Reason
 		}
-		if old, was := before.Get(d.Key); was && !old.HasPassword() {
+		if was && !old.HasPassword() {
 			if text := string(config.Render(old)); workload.MaskURLSecrets(text) == text {
 				e.Document = text
 			}

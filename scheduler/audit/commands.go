@@ -35,6 +35,10 @@ func describer(s *state.State, c state.Command) func(state.Result) []Entry {
 		return describeCredentials(s, c)
 	case c.Service != nil, c.ServiceDeleted != nil:
 		return describeService(s, c)
+	case c.TenantRemoved != nil:
+		return describeRemoval(s, *c.TenantRemoved)
+	case c.Raise != nil:
+		return describeEarlierRestores(s, *c.Raise)
 	case c.Closed != nil:
 		return fixedEntries(newEntry("closed", "month", state.MonthName(c.Closed.Month), c.Closed.Note, Field{"digest", "", c.Closed.Digest}))
 	case c.Authority != nil && c.Authority.Step == state.AuthorityKept:
@@ -170,12 +174,12 @@ func describeCredentials(s *state.State, c state.Command) func(state.Result) []E
 	case c.Bearer != nil && c.Bearer.Login:
 		return fixedEntries(newEntry("logged in", "person", c.Bearer.Name, "", Field{"groups", "", strings.Join(c.Bearer.Groups, ", ")}, Field{"expires", "", formatTime(c.Bearer.Expires)}))
 	case c.Bearer != nil:
-		return fixedEntries(newEntry("issued", "token", c.Bearer.Name, "", bearerFields(*c.Bearer, false)...))
+		return fixedEntries(ofTenant(c.Bearer.Tenant, newEntry("issued", "token", c.Bearer.Name, "", bearerFields(*c.Bearer, false)...)))
 	case c.Revoke != nil:
 		var ended []Entry
 		for _, id := range slices.Sorted(maps.Keys(s.Bearers)) {
 			if b := s.Bearers[id]; c.Revoke.ID == id || (c.Revoke.Person != "" && c.Revoke.Person == b.Name) {
-				ended = append(ended, newEntry("revoked", "token", b.Name, "", bearerFields(b, true)...)...)
+				ended = append(ended, ofTenant(b.Tenant, newEntry("revoked", "token", b.Name, "", bearerFields(b, true)...))...)
 			}
 		}
 		if t, ok := s.Tokens.Get(c.Revoke.ID); ok {
@@ -197,7 +201,7 @@ func describeCredentials(s *state.State, c state.Command) func(state.Result) []E
 		if secret.Person != "" {
 			whose = Field{Name: "person", After: secret.Person}
 		}
-		return newEntry(what, "secret", secret.Name, "", whose, Field{"version", version(before), version(after)})
+		return ofTenant(secret.Tenant, newEntry(what, "secret", secret.Name, "", whose, Field{"version", version(before), version(after)}))
 	}
 }
 

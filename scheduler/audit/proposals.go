@@ -42,6 +42,12 @@ func describeProposals(s *state.State, c state.Command) func(state.Result) []Ent
 	return fixedEntries(newEntry(what, "change", strconv.FormatUint(c.Judged.ID, 10), c.Judged.Why, Field{Name: "proposed by", After: p.By}))
 }
 
+// These name the fields of a preview.
+const (
+	foreseenMoves = "moves (foreseen)"
+	foreseenCost  = "costs (foreseen)"
+)
+
 // previewFields returns the effects that a change's preview predicted.
 func previewFields(f config.Foreseen) []Field {
 	cost := workload.Decimal(f.Cost, 2) + " " + f.Currency + "/h"
@@ -52,5 +58,5 @@ func previewFields(f config.Foreseen) []Field {
 	if f.Devices == 1 {
 		moves = "1 device"
 	}
-	return []Field{{Name: "moves (foreseen)", After: moves}, {Name: "costs (foreseen)", After: cost}}
+	return []Field{{Name: foreseenMoves, After: moves}, {Name: foreseenCost, After: cost}}
 }

@@ -19,6 +19,9 @@ type Key string
 // keys lists all keys in the order in which users see them.
 var keys = []Key{"year", "month", "day", "hour", "site", "hall", "entity", "use", "coin", "model", "tenant", "person", "job", "kind", "corrects", "entry", "billing"}
 
+// FilterKeys lists the keys by which rows can be filtered.
+func FilterKeys() []Key { return slices.DeleteFunc(slices.Clone(keys), Key.isTime) }
+
 // isTime reports whether the key is a unit of time.
 func (k Key) isTime() bool { return slices.Contains([]Key{"year", "month", "day", "hour"}, k) }
 
@@ -34,6 +37,7 @@ type Question struct {
 	MaxRows int
 	// Until leaves out the hours from this instant on, unless it is 0.
 	Until workload.Instant
+	Since Since
 	// Internal lists the tenants whose charges are transfers within the company.
 	Internal []workload.TenantName
 }
@@ -60,20 +64,22 @@ type Totals struct {
 	EstimatedWattHours   int64 // This part of WattHours was not measured.
 }
 
+// has reports whether the question groups or filters by a key.
+func (q Question) has(k Key) bool {
+	_, asked := q.Where[k]
+	return asked || slices.Contains(q.By, k)
+}
+
 // grain returns the smallest table that has all keys of the query.
 func (q Question) grain() (grain, error) {
-	has := func(k Key) bool {
-		_, asked := q.Where[k]
-		return asked || slices.Contains(q.By, k)
-	}
 	switch {
-	case has("hour") && has("job"):
+	case q.has("hour") && q.has("job"):
 		return grain{}, workload.Errorf(workload.Invalid, "jobs are booked by the day, not by the hour").Hint("ask by job and day, or by hour and person")
-	case q.Until != 0 && (has("job") || q.Known):
+	case q.Until != 0 && (q.has("job") || q.Known):
 		return grain{}, workload.Errorf(workload.Invalid, "jobs and closed months are booked by the day, so they cannot be cut at an hour").Hint("ask for whole days")
-	case has("hour"):
+	case q.has("hour"):
 		return byHour, nil
-	case has("job"):
+	case q.has("job"):
 		return byJob, nil
 	}
 	return byDay, nil
@@ -81,6 +87,9 @@ func (q Question) grain() (grain, error) {
 
 // check refuses a query that the books cannot answer.
 func (q Question) check() error {
+	if len(q.By) > len(keys) { // Each row of the answer would repeat them.
+		return workload.Errorf(workload.Invalid, "by: names %d keys, and there are only %d", len(q.By), len(keys)).Hint("name each key once")
+	}
 	var unknown []string
 	for _, k := range q.By {
 		if !slices.Contains(keys, k) {
@@ -88,7 +97,7 @@ func (q Question) check() error {
 		}
 	}
 	for k := range q.Where {
-		if !slices.Contains(keys, k) || k.isTime() {
+		if !slices.Contains(FilterKeys(), k) {
 			unknown = append(unknown, string(k))
 		}
 	}
@@ -98,7 +107,7 @@ func (q Question) check() error {
 		for i, k := range keys {
 			names[i] = string(k)
 		}
-		return workload.Errorf(workload.Invalid, "the books know no %q", unknown[0]).Hint("they can be grouped by %s", strings.Join(names, ", "))
+		return workload.Errorf(workload.Invalid, "reports cannot be grouped or filtered by %.40q", unknown[0]).Hint("%s", workload.UnknownNameHint(unknown[0], "keys", names))
 	}
 	if q.Known && (slices.Contains(q.By, "day") || slices.Contains(q.By, "hour") || q.From%100 > 1 || midnight(q.To).AddDate(0, 0, 1).Day() != 1) {
 		return workload.Errorf(workload.Invalid, "a correction names its month, not its day").Hint("ask for whole months, and not by day or hour")
@@ -130,8 +139,12 @@ func (b *Books) Query(ctx context.Context, q Question) ([]Row, error) {
 		return nil, err
 	}
 	defer done()
+	read := q.read
+	if q.Since != (Since{}) {
+		read = q.readSince
+	}
 	if err = sums.loadOwners(ctx, tx, past); err == nil {
-		err = q.read(ctx, tx, grain, sums.add)
+		err = read(ctx, tx, grain, sums.add)
 	}
 	if workload.KindOf(err) == workload.Invalid {
 		return nil, err

@@ -133,7 +133,7 @@ func (a *aggregator) wants(values map[Key]string) bool {
 // add takes one row.
 func (a *aggregator) add(e *entry) error {
 	who, ours := a.owners[e.who]
-	if !ours || who.group < 0 || (a.job != 0 && e.at != a.job) {
+	if !ours || who.group < 0 || (a.job != 0 && e.at != a.job) || a.Since.corrects(who.fix) {
 		return nil
 	}
 	day := e.day

@@ -51,8 +51,11 @@ type Store struct {
 // New returns the store below the server's data directory.
 func New(env part.Env, cluster Cluster) *Store { return &Store{env: env, cluster: cluster} }
 
-// Run fetches the archives that open jobs need and this server lacks, and removes unused ones.
-func (s *Store) Run(ctx context.Context) error {
+// Run keeps this server's archives in step with the jobs.
+func (s *Store) Run(ctx context.Context) error { return part.Run(ctx, s.repairLoop, s.purgeLoop) }
+
+// repairLoop fetches the archives that open jobs need and this server lacks, and removes unused ones.
+func (s *Store) repairLoop(ctx context.Context) error {
 	for part.Wait(ctx, nil, repairInterval) {
 		for digest, owner := range neededBy(s.cluster.View()) {
 			if _, err := s.ensure(ctx, digest, owner); err != nil {

@@ -137,6 +137,8 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/DeleteSecret":  submitters,
 	"/sluice.v1.Operator/RotateSecrets": {Admin},
 
+	"/sluice.v1.Operator/RemoveTenant": {Admin},
+
 	"/sluice.v1.Operator/ListIncidents": readers,
 	"/sluice.v1.Operator/TakeIncident":  {Operator, Admin},
 	"/sluice.v1.Operator/DropIncident":  {Operator, Admin},
@@ -223,12 +225,15 @@ func Authorize(method string, c Caller) error {
 			return nil
 		}
 	}
+	if c.Confined() && c.Has(Viewer) && slices.Contains(memberMethods, name) {
+		return nil
+	}
 	if len(c.Sites) > 0 && slices.Contains(bySite, method) {
 		return nil
 	}
 	if c.Name == "" {
-		return workload.Errorf(workload.Denied, "%s needs a token or a certificate", name).
-			Hint("set SLUICE_TOKEN, or use the page's link with its token")
+		return workload.Errorf(workload.Denied, "you are not logged in: %s needs a token or a certificate", name).
+			Hint("run sluice login, set SLUICE_TOKEN, or use the page's link with its token")
 	}
 	if len(c.Roles) == 0 {
 		return c.unboundError()

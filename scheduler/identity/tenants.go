@@ -15,8 +15,12 @@ var tenantMethods = []string{
 	"ApplyService", "ListServices", "GetService", "DeleteService", "ListEndpoints",
 	"SetSecret", "ListSecrets", "DeleteSecret", "UploadCode",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",
-	"GetCaller",
+	"GetCaller", "PriceJob", "ListAudit",
 }
+
+// memberMethods need a higher role across the fleet. Every member of a tenant may call them, and gets
+// only that tenant's part.
+var memberMethods = []string{"ListAudit"}
 
 // Confined reports that the caller sees nothing of other tenants, and of the fleet's money.
 func (c Caller) Confined() bool { return len(c.Tenants) > 0 }

@@ -44,6 +44,7 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 		p.Ramp, p.RampRests = ahead.ramp(v, node), RestsUntil(v, node)
 	}
 	p.Probes = probes(v, node)
+	p.Removed = v.RemovedJobs()
 	p.Payouts = payouts(v.Policy, p.Assignments)
 	return p
 }

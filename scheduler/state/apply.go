@@ -31,6 +31,7 @@ func (s *State) Apply(index uint64, c Command) Result {
 		r.Field, r.Detail = "", ""
 	}
 	s.removeLeavingNodes()
+	s.forgetRemovedJobs()
 	if c.Request != "" {
 		s.remember(c, r)
 	}
@@ -162,6 +163,8 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyService(*c.Service, c.Actor)
 	case c.ServiceDeleted != nil:
 		return s.applyServiceDeleted(*c.ServiceDeleted, c.Actor)
+	case c.TenantRemoved != nil:
+		return s.applyTenantRemoved(*c.TenantRemoved, c.Actor)
 	case c.Scaled != nil:
 		return s.applyServiceScaled(*c.Scaled)
 	case c.Readiness != nil:

@@ -99,6 +99,8 @@ type Command struct {
 	Scaled         *ServiceScaled    `json:"scaled,omitempty" since:"12"`
 	Readiness      *ReadinessChanged `json:"readiness,omitempty" since:"12"`
 
+	TenantRemoved *TenantRemoved `json:"tenant_removed,omitempty" since:"12"`
+
 	Metered *PowerMetered `json:"metered,omitempty" since:"11"`
 	Turns   *RampStarts   `json:"turns,omitempty" since:"11"`
 

@@ -361,8 +361,13 @@ func (m *machine) after() {
 		m.epochs[id] = d.Epoch
 		m.reached["use "+string(d.Use.Kind)]++
 	}
+	steer := m.log[len(m.log)-1].Steer
 	for id, j := range m.s.Jobs.All() {
-		if was := m.phases[id]; was != j.Phase && !slices.Contains(legal[was], j.Phase) {
+		was := m.phases[id]
+		if was.Final() && steer != nil && steer.Requeue && steer.Job == id { // Only a requeue reopens an ended job.
+			was = workload.Queued
+		}
+		if was != j.Phase && !slices.Contains(legal[was], j.Phase) {
 			m.t.Fatalf("I7: job %d went from %q to %s", id, was, j.Phase)
 		}
 		m.phases[id] = j.Phase

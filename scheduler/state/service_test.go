@@ -39,6 +39,8 @@ func (m *machine) serviceCommand(c *Command) {
 	switch k := m.n(0, 9); {
 	case k < 3:
 		c.Service = &ServiceApplied{Spec: chatSpec(oneOf(m, []string{"v1", "v2", ""})), Over: svc.Applied}
+	case k < 4 && m.chance(30):
+		c.TenantRemoved = &TenantRemoved{Tenant: "default"}
 	case k < 4:
 		c.ServiceDeleted = &ServiceDeleted{Service: chat, Over: svc.Applied}
 	case k < 8:

@@ -73,6 +73,8 @@ type State struct {
 	// that are removed once nothing of them can run.
 	Shut    map[workload.NodeID]workload.Instant `json:"shut,omitempty"`
 	Leaving []workload.NodeID                    `json:"leaving,omitempty"`
+	// Removed are the tenants that were removed. The map is replaced, never edited.
+	Removed map[workload.TenantName]Removal `json:"removed,omitempty"`
 	// Revived are the restores from backups that this state went through, in order.
 	Revived []Revival `json:"revived,omitempty"`
 	// Requests remembers the results of a day of log time, RequestOrder their

@@ -52,7 +52,13 @@ func (s *State) spent() map[workload.TenantName]workload.Money {
 	for d := range s.Policy.OfKind(config.KindTenant) {
 		if d.Tenant.Budget != nil {
 			from, _ := s.Policy.Month(s.Book.At)
-			return s.Book.PaidSince(from)
+			paid := s.Book.PaidSince(from)
+			for tenant, r := range s.Removed { // Each stands alone, so order does not matter.
+				if r.NextHour() > from && s.Policy.Tenant(tenant) != nil { // A later tenant of that name starts afresh.
+					paid[tenant] = s.Book.PaidSince(r.NextHour())[tenant]
+				}
+			}
+			return paid
 		}
 	}
 	return nil

@@ -57,3 +57,17 @@ func (s Store) admit(digest string) error {
 	}
 	return os.WriteFile(filepath.Join(s.Dir, digest, tenantsDir, string(s.For.Tenant)), nil, 0o600)
 }
+
+// RevokeAll takes back every image that a registry has granted to the store's tenant.
+func (s Store) RevokeAll() error {
+	entries, _ := os.ReadDir(s.Dir) // The folder appears with the first image.
+	for _, e := range entries {
+		if !e.IsDir() {
+			continue
+		}
+		if err := os.Remove(filepath.Join(s.Dir, e.Name(), tenantsDir, string(s.For.Tenant))); err != nil && !os.IsNotExist(err) {
+			return err
+		}
+	}
+	return nil
+}

@@ -51,7 +51,7 @@ func vocabularies() map[string]vocabulary {
 	file := vocabulary{files: true}
 	return map[string]vocabulary{
 		"JOB": hinted(jobNames), "DEVICE": hinted(deviceNames), "NODE": nodes, "SERVER": hinted(serverNames),
-		"DEVICE|NODE": {fetch: nodeAndDeviceNames, hinted: true, nodes: true}, "TENANT/NAME": hinted(serviceNames),
+		"DEVICE|NODE": {fetch: nodeAndDeviceNames, hinted: true, nodes: true}, "TENANT/NAME": hinted(serviceNames), "TENANT": fetched(documentNames(config.KindTenant)),
 		"SITE": fetched(placeNames("site")), "TARGET": fetched(documentNames(config.KindTarget)), "CALENDAR": fetched(documentNames(config.KindCalendar)),
 		"KIND/NAME": {fixed: listed(config.Kinds).fixed, fetch: documentKeys}, "URL|POOL": fetched(documentNames(config.KindPool)),
 		"SIGNAL": oneOf("TERM INT HUP QUIT KILL USR1 USR2 STOP CONT"), "incident KEY": hinted(incidentKeys),

@@ -76,6 +76,7 @@ func auditListCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.Actor, "person", "", "author of the change: a person, node/NAME or server/NAME")
+	f.StringVar(&req.Tenant, "tenant", "", "only the jobs, services, secrets, tokens and documents of this tenant")
 	f.StringVar(&from, "from", "", "changes since then")
 	f.StringVar(&to, "to", "", "changes until then; a day is included")
 	f.Int64Var(&req.Limit, "limit", 100, "maximum number of entries")

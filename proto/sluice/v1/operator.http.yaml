@@ -66,6 +66,7 @@ http:
     - {selector: sluice.v1.Operator.ListSecrets, get: /api/v1/secrets}
     - {selector: sluice.v1.Operator.DeleteSecret, post: /api/v1/secrets/delete, body: "*"}
     - {selector: sluice.v1.Operator.RotateSecrets, post: /api/v1/secrets/rotate, body: "*"}
+    - {selector: sluice.v1.Operator.RemoveTenant, post: "/api/v1/tenants/{name}/remove", body: "*"}
     - {selector: sluice.v1.Operator.ListAudit, get: /api/v1/audit}
     - {selector: sluice.v1.Operator.GetAuditHead, get: /api/v1/audit/head}
     - {selector: sluice.v1.Operator.VerifyAudit, post: /api/v1/audit/verify, body: head}

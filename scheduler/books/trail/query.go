@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash"
+	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/audit"
@@ -16,22 +17,20 @@ import (
 // Query selects entries, newest first. A zero field does not filter.
 type Query struct {
 	Actor, Kind, Name string
-	From, To          workload.Instant // Both are wall-clock times, and To is exclusive.
+	Tenant            workload.TenantName
+	// Members selects what the members of these tenants may read: their entries, but none of an earlier
+	// tenant of the same name.
+	Members  []workload.TenantName
+	From, To workload.Instant // Both are wall-clock times, and To is exclusive.
 	// Before and Part name the last entry of the previous page. Only older entries are returned.
 	Before  uint64
 	Part    int
 	MaxRows int
 }
 
-// Query returns the entries that match a query.
-func (t *Trail) Query(ctx context.Context, q Query) ([]audit.Entry, error) {
-	if t.Pending() {
-		if err := t.Sync(); err != nil {
-			return nil, err
-		}
-	}
-	var where []string
-	var values []any
+// condition returns the query's WHERE clause with its values.
+func (q Query) condition() (text string, values []any) {
+	where := []string{"TRUE"}
 	and := func(condition string, value ...any) {
 		where, values = append(where, condition), append(values, value...)
 	}
@@ -44,6 +43,17 @@ func (t *Trail) Query(ctx context.Context, q Query) ([]audit.Entry, error) {
 	if q.Name != "" {
 		and("name = ?", q.Name)
 	}
+	if q.Tenant != "" {
+		and("tenant = ?", q.Tenant)
+	}
+	if len(q.Members) > 0 {
+		const own = "(tenant = ? AND entry > (SELECT coalesce(max(entry), 0) FROM entries WHERE kind = 'Tenant' AND name = ? AND what IN (?, ?)))"
+		var each []any
+		for _, tenant := range q.Members {
+			each = append(each, tenant, tenant, audit.Emptied, audit.Removed)
+		}
+		and("("+strings.Join(slices.Repeat([]string{own}, len(q.Members)), " OR ")+")", each...)
+	}
 	if q.From != 0 {
 		and("at >= ?", q.From)
 	}
@@ -53,11 +63,53 @@ func (t *Trail) Query(ctx context.Context, q Query) ([]audit.Entry, error) {
 	if q.Before != 0 {
 		and("(entry, part) < (?, ?)", q.Before, q.Part)
 	}
-	text := "SELECT " + columns + " FROM entries"
-	if len(where) > 0 {
-		text += " WHERE " + strings.Join(where, " AND ")
+	return " WHERE " + strings.Join(where, " AND "), values
+}
+
+func (t *Trail) syncPending() error {
+	if !t.Pending() {
+		return nil
 	}
-	text += " ORDER BY entry DESC, part DESC"
+	return t.Sync()
+}
+
+// Column is a column of which Distinct lists the values.
+type Column string
+
+// These hold who made a change, and the name of its object.
+const (
+	Actors Column = "actor"
+	Names  Column = "name"
+)
+
+// Distinct lists the values of a column in the entries that match a query.
+func (t *Trail) Distinct(ctx context.Context, column Column, q Query) (names []string, err error) {
+	if err := t.syncPending(); err != nil {
+		return nil, err
+	}
+	where, values := q.condition()
+	rows, err := t.DB.QueryContext(ctx, "SELECT DISTINCT "+string(column)+" FROM entries"+where, values...)
+	if err != nil {
+		return nil, fmt.Errorf("reading the trail of changes: %w", err)
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var name string
+		if err := rows.Scan(&name); err != nil {
+			return nil, fmt.Errorf("reading the trail of changes: %w", err)
+		}
+		names = append(names, name)
+	}
+	return names, rows.Err()
+}
+
+// Query returns the entries that match a query.
+func (t *Trail) Query(ctx context.Context, q Query) ([]audit.Entry, error) {
+	if err := t.syncPending(); err != nil {
+		return nil, err
+	}
+	where, values := q.condition()
+	text := "SELECT " + columns + " FROM entries" + where + " ORDER BY entry DESC, part DESC"
 	if q.MaxRows > 0 {
 		text += fmt.Sprintf(" LIMIT %d", q.MaxRows)
 	}
@@ -69,7 +121,7 @@ func (t *Trail) Query(ctx context.Context, q Query) ([]audit.Entry, error) {
 	return out, err
 }
 
-const columns = "entry, part, at, actor, origin, client, what, kind, name, fields, why, document"
+const columns = "entry, part, at, actor, origin, client, what, kind, name, fields, why, document, tenant"
 
 func (t *Trail) each(ctx context.Context, text string, values []any, do func(audit.Entry) error) error {
 	rows, err := t.DB.QueryContext(ctx, text, values...)
@@ -80,7 +132,7 @@ func (t *Trail) each(ctx context.Context, text string, values []any, do func(aud
 	for rows.Next() {
 		var e audit.Entry
 		var fields string
-		if err := rows.Scan(&e.Index, &e.Part, &e.At, &e.Actor, &e.From, &e.Client, &e.What, &e.Kind, &e.Name, &fields, &e.Why, &e.Document); err != nil {
+		if err := rows.Scan(&e.Index, &e.Part, &e.At, &e.Actor, &e.From, &e.Client, &e.What, &e.Kind, &e.Name, &fields, &e.Why, &e.Document, &e.Tenant); err != nil {
 			return fmt.Errorf("reading the trail of changes: %w", err)
 		}
 		if err := json.Unmarshal([]byte(fields), &e.Fields); err != nil {

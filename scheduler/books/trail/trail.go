@@ -14,14 +14,16 @@ import (
 )
 
 // version must be raised when the table or the output of package audit changes.
-const version = 1
+const version = 2
 
 const tables = books.JournalTables + `
 CREATE TABLE entries(entry INTEGER NOT NULL, part INTEGER NOT NULL, at INTEGER NOT NULL, actor TEXT NOT NULL, origin TEXT NOT NULL, client TEXT NOT NULL,
-	what TEXT NOT NULL, kind TEXT NOT NULL, name TEXT NOT NULL, fields TEXT NOT NULL, why TEXT NOT NULL, document TEXT NOT NULL, PRIMARY KEY(entry, part)) WITHOUT ROWID;
+	what TEXT NOT NULL, kind TEXT NOT NULL, name TEXT NOT NULL, fields TEXT NOT NULL, why TEXT NOT NULL, document TEXT NOT NULL, tenant TEXT NOT NULL,
+	PRIMARY KEY(entry, part)) WITHOUT ROWID;
 CREATE INDEX by_actor ON entries(actor, entry);
 CREATE INDEX by_object ON entries(kind, name, entry);
-PRAGMA user_version = 1;
+CREATE INDEX by_tenant ON entries(tenant, entry);
+PRAGMA user_version = 2;
 `
 
 const file = "trail.db"
@@ -44,8 +46,8 @@ func enter(tx *sql.Tx, entries []audit.Entry) error {
 		if err != nil {
 			return err
 		}
-		if _, err := tx.Exec("INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-			e.Index, e.Part, e.At, e.Actor, e.From, e.Client, e.What, e.Kind, e.Name, string(fields), e.Why, e.Document); err != nil {
+		if _, err := tx.Exec("INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			e.Index, e.Part, e.At, e.Actor, e.From, e.Client, e.What, e.Kind, e.Name, string(fields), e.Why, e.Document, e.Tenant); err != nil {
 			return err
 		}
 	}

@@ -67,6 +67,9 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 	c.After = v.Policy.With(c.Edits...)
 	c.Diff = config.Diff(v.Policy, c.After)
 	c.Notes = append(c.Notes, config.Unmatched(c.After, c.Edits)...)
+	if err := c.checkTenants(v); err != nil {
+		return c, err
+	}
 	if err := c.validatePolicy(v.Policy, file, document); err != nil {
 		return c, err
 	}

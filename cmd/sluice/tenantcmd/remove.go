@@ -1,0 +1,128 @@
+// Package tenantcmd holds the command `sluice tenant`.
+package tenantcmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// Command returns the command `sluice tenant`.
+func Command(a *command.App) *cobra.Command {
+	return a.WithClientFlags(command.Noun("tenant", "Remove a customer or a team that leaves", removeCommand(a)))
+}
+
+func removeCommand(a *command.App) *cobra.Command {
+	req := &sluicev1.RemoveTenantRequest{}
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "remove TENANT",
+		Short: "Remove a tenant with all that it has, and keep its books",
+		Long: "Remove a tenant with its jobs, services, reservations, secrets, snapshots of code,\n" +
+			"bindings, targets and tokens. The nodes delete its homes, logs and local checkpoints.\n" +
+			"A node that is away does so when it is back. The books and the audit stay.\n\n" +
+			"The command shows what it will remove, and asks. Without a terminal it needs --yes.\n" +
+			"Repeat it after an interruption.",
+		Example: "  sluice tenant remove red --dry-run\n  sluice tenant remove red -m \"the contract has ended\"",
+		Args:    command.Arguments("TENANT"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req.Name = args[0]
+			asks := !yes && !req.GetDryRun()
+			if asks && (!a.InTTY || !a.ErrTTY) {
+				return cli.Usagef("a removal cannot be undone, and there is no terminal to ask").
+					Hint("add --yes; --dry-run shows what it would remove")
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			if asks {
+				if err := confirm(cmd.Context(), a, c, req.GetName()); err != nil {
+					return err
+				}
+			}
+			m, err := c.RemoveTenant(cmd.Context(), req)
+			if err != nil {
+				return err
+			}
+			return output.ShowOne(&a.Printer, m, (*sluicev1.TenantRemoval).GetTenant, func(m *sluicev1.TenantRemoval) {
+				if !asks && !m.GetNothingLeft() {
+					showHoldings(&a.Printer, m)
+				}
+				showOutcome(a, m, req.GetDryRun())
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&req.DryRun, "dry-run", false, "only show what would be removed")
+	cmd.Flags().StringVarP(&req.Comment, "comment", "m", "", "why, for the record")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	return cmd
+}
+
+// confirm shows the holdings where the question appears, as standard output may go to a file.
+func confirm(ctx context.Context, a *command.App, c *client.Client, tenant string) error {
+	m, err := c.RemoveTenant(ctx, &sluicev1.RemoveTenantRequest{Name: tenant, DryRun: true})
+	if err != nil || m.GetNothingLeft() {
+		return err
+	}
+	screen := a.Printer
+	screen.Out, screen.OutTTY = a.Err, a.ErrTTY
+	showHoldings(&screen, m)
+	return a.Confirm(ctx, fmt.Sprintf("Remove tenant %s for good?", tenant))
+}
+
+func showHoldings(p *output.Printer, m *sluicev1.TenantRemoval) {
+	l := &output.Lines{Printer: p}
+	list := func(label string, names []string) {
+		if len(names) > 0 {
+			l.Add(label, "%s", strings.Join(names, ", "))
+		}
+	}
+	count := func(label string, n int64) {
+		if n > 0 {
+			l.Add(label, "%d", n)
+		}
+	}
+	l.Add("jobs", "%d open, %d ended", m.GetOpenJobs(), m.GetEndedJobs())
+	count("reservations", m.GetReservations())
+	list("services", m.GetServices())
+	list("secrets", m.GetSecrets())
+	count("snapshots", m.GetSnapshots())
+	list("people", m.GetPeople())
+	count("tokens", m.GetTokens())
+	list("documents", m.GetDocuments())
+	list("edits", m.GetEdited())
+	l.Add("on nodes", "%s", "its homes, logs and local checkpoints")
+	l.Add("keeps", "%s", "its books, its audit, and its files outside the nodes' data directories")
+	list("keeps files in", m.GetMounts())
+	l.Print()
+}
+
+func showOutcome(a *command.App, m *sluicev1.TenantRemoval, dryRun bool) {
+	switch {
+	case m.GetNothingLeft():
+		fmt.Fprintf(a.Out, "tenant %s is already removed\n", m.GetTenant())
+	case dryRun:
+		fmt.Fprintln(a.Out, "nothing was removed")
+		return
+	case m.GetProposal() != "":
+		fmt.Fprintf(a.Out, "tenant %s is empty; its documents wait for a second person: sluice policy approve %s\n", m.GetTenant(), m.GetProposal())
+	default:
+		fmt.Fprintf(a.Out, "tenant %s is removed; its books stay: sluice report pnl --where tenant=%[1]s\n", m.GetTenant())
+	}
+	if n := m.GetStoppingJobs(); n > 0 {
+		fmt.Fprintf(a.Out, "still stopping: %s; the name is free afterwards\n", display.Count(n, "job"))
+	}
+	if away := m.GetAwayNodes(); len(away) > 0 {
+		fmt.Fprintf(a.Out, "nodes that delete its files when they are back: %s\n", display.FirstFew(away))
+	}
+}

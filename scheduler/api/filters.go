@@ -1,0 +1,181 @@
+package api
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A filter for something that does not exist would answer with an empty list or a total of 0, which a
+// program takes for good news. The check goes by the names of fields, so it covers every call that reads.
+
+// filter is one value of a request, with the values that it may have.
+type filter struct {
+	field, value string
+	among        vocabulary
+}
+
+// filterFields turns a field's value into filters. TestEveryFilterIsChecked asks about each new field.
+var filterFields = map[protoreflect.Name]func(field, value string) []filter{
+	"phases": oneOf(phaseNames), "node": oneOf(nodeIDs), "site": oneOf(siteNames), "hall": oneOf(hallNames), "coin": oneOf(coinNames),
+	"tenant": oneOf(tenantNames), "tenants": oneOf(tenantNames), "users": userFilters, "actor": oneOf(authorNames),
+	"where": conditionFilters, "scope": scopeFilters, "object": objectFilters,
+}
+
+// bookKeys has the values of each key by which the books filter.
+var bookKeys = map[string]vocabulary{
+	"site": siteNames, "hall": hallNames, "entity": entityNames, "use": useNames, "coin": coinNames, "model": modelNames, "tenant": tenantNames,
+	"person": personNames, "job": jobNumbers, "corrects": closedMonths,
+	"kind": words("kind", "kinds", "real", "simulated"), "entry": words("entry", "entries", "booking", "correction"),
+	"billing": words("billing", "values", "customer", "internal"),
+}
+
+func oneOf(among vocabulary) func(field, value string) []filter {
+	return func(field, value string) []filter { return []filter{{field, value, among}} }
+}
+
+// userFilters checks each part between commas. REST cannot tell two people from "Doe, Jane", and sends
+// both readings.
+func userFilters(field, value string) (filters []filter) {
+	for _, part := range commaParts(value) {
+		filters = append(filters, filter{field, part, personNames})
+	}
+	return filters
+}
+
+func commaParts(text string) (parts []string) {
+	for part := range strings.SplitSeq(text, ",") {
+		parts = append(parts, strings.TrimSpace(part))
+	}
+	return parts
+}
+
+// conditionFilters reads KEY=VALUE. The books refuse an unknown key.
+func conditionFilters(field, condition string) []filter {
+	key, value, _ := strings.Cut(condition, "=")
+	if among, known := bookKeys[key]; known {
+		return []filter{{field, value, among}}
+	}
+	return nil
+}
+
+func scopeFilters(field, path string) (filters []filter) {
+	levels := []vocabulary{siteNames, hallNames, rackNames, nodeIDs}
+	for i, name := range scopeOf(path) {
+		if i < len(levels) && name != orDash("") {
+			filters = append(filters, filter{field, name, levels[i]})
+		}
+	}
+	return filters
+}
+
+func objectFilters(field, object string) []filter {
+	kind, name, _ := strings.Cut(object, "/")
+	return []filter{{field, kind, objectKinds}, {field, name, objectNames(kind)}}
+}
+
+// filtersOf lists the filters of a request.
+func filtersOf(req proto.Message) (filters []filter) {
+	if r, ok := req.(*sluicev1.ListJobsRequest); ok && r.GetSpecs() {
+		// Slurm's tools ask so. They name Unix accounts, which no server knows, and report unknown ones themselves.
+		req = &sluicev1.ListJobsRequest{Phases: r.GetPhases(), Tenants: r.GetTenants()}
+	}
+	m := req.ProtoReflect()
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		f := fields.Get(i)
+		read := filterFields[f.Name()]
+		if read == nil || f.Kind() != protoreflect.StringKind {
+			continue
+		}
+		if !f.IsList() {
+			filters = append(filters, read(string(f.Name()), m.Get(f).String())...)
+			continue
+		}
+		for list, n := m.Get(f).List(), 0; n < list.Len(); n++ {
+			filters = append(filters, read(string(f.Name()), list.Get(n).String())...)
+		}
+	}
+	return filters
+}
+
+// hasFilters reports whether a method only reads, so that the names in its request must exist.
+func hasFilters(method string) bool {
+	return slices.ContainsFunc([]string{"List", "Get", "Export"}, func(verb string) bool { return strings.HasPrefix(method, verb) })
+}
+
+// mayBeNew reports whether a filter asks for the jobs, services or changes of somebody or something
+// that may have none yet. Released programs get an empty list for it, and keep that answer until the
+// cluster's limits apply. From then on every tenant needs a document.
+func (f filter) mayBeNew() bool {
+	if f.field == "object" {
+		return !f.among.fixed
+	}
+	return slices.Contains([]string{"tenant", "tenants", "users", "actor"}, f.field)
+}
+
+// checkFilters refuses the first value that names nothing which the caller may know of.
+func (o *operator) checkFilters(ctx context.Context, req proto.Message) error {
+	l := &lookup{ctx: ctx, core: o.core, v: o.core.View(), caller: identity.CallerFrom(ctx)}
+	known := map[string]*knownNames{} // A list of any length reads each source once.
+	strict := sync.OnceValue(func() bool { return l.v.Limits().DefaultLimitsApply() })
+	for _, f := range filtersOf(req) {
+		if f.value == "" && f.field != "phases" { // It means no filter, or the rows without such a name.
+			continue
+		}
+		if f.mayBeNew() && !strict() {
+			continue
+		}
+		if known[f.among.noun] == nil {
+			known[f.among.noun] = &knownNames{vocabulary: f.among, names: map[string]bool{}}
+		}
+		if names := known[f.among.noun]; !names.has(l, f.value) {
+			if l.err != nil {
+				return l.err
+			}
+			return names.refusal(l, f)
+		}
+	}
+	return nil
+}
+
+// knownNames holds what the sources of a vocabulary have given so far.
+type knownNames struct {
+	vocabulary
+	read  int
+	names map[string]bool
+}
+
+func (k *knownNames) has(l *lookup, value string) bool {
+	if k.accepts != nil && k.accepts(l, value) {
+		return true
+	}
+	for !k.names[value] && k.read < len(k.sources) {
+		for _, name := range k.sources[k.read](l) {
+			k.names[name] = true
+		}
+		k.read++
+	}
+	return k.names[value]
+}
+
+func (k *knownNames) refusal(l *lookup, f filter) error {
+	kind, names := workload.NotFound, slices.DeleteFunc(slices.Sorted(maps.Keys(k.names)), func(name string) bool { return name == "" })
+	if k.fixed {
+		kind, names = workload.Invalid, k.sources[0](l) // Words keep their order.
+	}
+	hint := workload.UnknownNameHint(f.value, k.plural, names)
+	if k.hint != nil {
+		hint = k.hint(f.value, hint)
+	}
+	return workload.Errorf(kind, "%s: there is no %s %.80q", f.field, k.noun, f.value).Hint("%s", hint)
+}
