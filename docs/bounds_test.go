@@ -13,12 +13,14 @@ import (
 
 // rowOfConstant names the row of each constant in workload/bounds.go.
 var rowOfConstant = map[string]string{
-	"MaxRoundJobs":  "waiting jobs in a round",
-	"MaxRoundHolds": "gangs that hold GPUs in a round",
-	"MaxEndedJobs":  "ended jobs that the servers remember",
-	"MaxEndedRuns":  "logs that a node keeps",
-	"MaxSignals":    "signals under way to a node",
-	"MaxProcesses":  "processes of a job on a node",
+	"MaxRoundJobs":    "waiting jobs in a round",
+	"MaxRoundHolds":   "gangs that hold GPUs in a round",
+	"MaxEndedJobs":    "ended jobs that the servers remember",
+	"MaxEndedRuns":    "logs that a node keeps",
+	"MaxSignals":      "signals under way to a node",
+	"MaxCodeGiB":      "GiB of a person's code snapshots",
+	"MaxCodeArchives": "code snapshots of a person",
+	"MaxProcesses":    "processes of a job on a node",
 }
 
 // plain removes the marks by which a page and the code write one value differently.

@@ -13,6 +13,9 @@ const (
 	MaxEndedRuns = 50_000
 	// MaxSignals is how many of a tenant's signals a node sends at once. Further ones wait.
 	MaxSignals = 16
+	// MaxCodeGiB bounds the size of one person's code snapshots on a server, and MaxCodeArchives their number.
+	MaxCodeGiB      = 2
+	MaxCodeArchives = 2_000
 	// MaxProcesses bounds a job's processes and threads on a node. It is far above what data loaders
 	// and compilers start, and far below what fills a machine's table.
 	MaxProcesses = 32_768

@@ -70,7 +70,9 @@ func (o *operator) changeSecret(ctx context.Context, s state.Secret, sealed []by
 	if err != nil {
 		return nil, err
 	}
-	if _, _, err := o.commit(ctx, state.Command{Request: id, Secret: s.Changed(sealed)}); err != nil {
+	change := s.Changed(sealed)
+	change.Limit = secretLimit(ctx, o.core.View(), s)
+	if _, _, err := o.commit(ctx, state.Command{Request: id, Secret: change}); err != nil {
 		return nil, err
 	}
 	if now, ok := o.core.View().Secrets[s.Key()]; ok {

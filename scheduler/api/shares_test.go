@@ -22,6 +22,12 @@ func (f *fake) AdmitSignal(context.Context, workload.NodeID) (func(), error) { r
 func TestOperatorsPassATenantsLimitsOnSecretsAndServices(t *testing.T) {
 	c := newSharedCluster(t, config.LimitsEnforced, "limits: {secrets: 1, services: 1}")
 	for what, add := range map[string]func(who context.Context, tenant, name string) (any, error){
+		"a tenant's secret": func(who context.Context, tenant, name string) (any, error) {
+			return c.op.SetSecret(who, &sluicev1.SetSecretRequest{Name: name, Tenant: tenant, Value: []byte("x")})
+		},
+		"a person's secret": func(who context.Context, _, name string) (any, error) {
+			return c.op.SetSecret(who, &sluicev1.SetSecretRequest{Name: name, Value: []byte("x")})
+		},
 		"a service": func(who context.Context, tenant, name string) (any, error) {
 			document := "{kind: Service, name: " + name + ", tenant: " + tenant + ", job: {gang: {gpus: 1}, run: {command: [x]}}, replicas: {min: 1, max: 2, each: 16}, serve: {ready: /, load: [requests]}}"
 			return c.op.ApplyService(who, &sluicev1.ApplyServiceRequest{Document: document})

@@ -31,9 +31,9 @@ type Cluster interface {
 
 const (
 	// quota bounds the bytes of one person's archives, so that nobody fills a server's disk.
-	quota = 2 << 30
+	quota = workload.MaxCodeGiB << 30
 	// maxArchives bounds their number.
-	maxArchives = 2000
+	maxArchives = workload.MaxCodeArchives
 	// submitWindow protects a new archive until its job is in the log.
 	submitWindow    = 10 * time.Minute
 	repairInterval  = time.Minute

@@ -112,6 +112,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 			Devices: at.Devices, Master: v.Nodes.At(at.Devices[0].Node()).Address, Watts: trainingWatts(v.Policy, d), PowerCap: d.Work.PowerCap, Key: j.Key,
 			Isolation: isolation(v.Policy, spec)}
 		a.Train.Course = course(v, j, at, d.Assigned.Rank)
+		applyLimits(v, a.Train, d.Node)
 		if u, ok := v.Policy.Tenant(spec.Tenant).User(spec.Run.User); ok {
 			a.Train.Account, a.Train.Root = u.Account, u.Root
 		}
