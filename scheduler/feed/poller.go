@@ -31,6 +31,8 @@ type Poller struct {
 	Client *http.Client
 	// Secret opens a secret of the policy; nil where none can be opened.
 	Secret func(name string) ([]byte, error)
+	// Marks remembers the inputs that were being read when the server ended. It may be nil.
+	Marks *Marks
 
 	once sync.Once
 	web  web
@@ -318,7 +320,7 @@ func (p *Poller) file(ask tabular.Options) (tabular.Series, error) {
 		settled bool
 	}
 	version := stamp{info.ModTime(), info.Size(), time.Since(info.ModTime()) >= settleTime}
-	return p.keep(ask, version, func() (tabular.Series, error) {
+	return p.keep(ask, version, info.Size(), func() (tabular.Series, error) {
 		text, err := tabular.DecodeFile(ask.File)
 		if err != nil {
 			return tabular.Series{}, err
@@ -335,13 +337,13 @@ const settleTime = 2 * time.Second
 
 // answer reads the number or the series in an answer.
 func (p *Poller) answer(ask tabular.Options, r request, a answer) (tabular.Series, error) {
-	return p.keep(ask, [2]any{r, a.version}, func() (tabular.Series, error) {
+	return p.keep(ask, [2]any{r, a.version}, int64(len(a.text.Body)), func() (tabular.Series, error) {
 		return tabular.ParseResponse(redactURL(ask.URL), a.text, ask)
 	})
 }
 
 // keep returns the series of a source, which is read where its version is new.
-func (p *Poller) keep(ask tabular.Options, version any, read func() (tabular.Series, error)) (tabular.Series, error) {
+func (p *Poller) keep(ask tabular.Options, version any, size int64, read func() (tabular.Series, error)) (tabular.Series, error) {
 	key := fmt.Sprintf("%+v", ask) // maps are written in the order of their keys
 	p.mu.Lock()
 	k, ok := p.kept[key]
@@ -350,8 +352,13 @@ func (p *Poller) keep(ask tabular.Options, version any, read func() (tabular.Ser
 	}
 	p.mu.Unlock()
 	if !ok || k.version != version {
+		unmark, err := p.Marks.mark(key, size)
+		if err != nil {
+			return tabular.Series{}, err
+		}
 		k.version = version
 		k.series, k.err = read()
+		unmark()
 	}
 	p.mu.Lock()
 	p.kept[key] = k

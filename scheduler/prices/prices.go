@@ -5,6 +5,7 @@ package prices
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -53,7 +54,11 @@ type Service struct {
 // New makes the part. With replay, recorded feeds are shifted onto the market clock.
 func New(env part.Env, group Group, gaps Gaps, keys part.Keys, replay bool) *Service {
 	secret := func(name string) ([]byte, error) { return part.PolicySecret(group.View(), keys, name) }
-	poller := func() *feed.Poller { return &feed.Poller{Replay: replay, Secret: secret} }
+	var marks *feed.Marks
+	if env.Dir != "" {
+		marks = feed.OpenMarks(filepath.Join(env.Dir, "reading"))
+	}
+	poller := func() *feed.Poller { return &feed.Poller{Replay: replay, Secret: secret, Marks: marks} }
 	return &Service{Env: env, group: group, gaps: gaps, poller: poller(), ahead: poller()}
 }
 
