@@ -75,16 +75,26 @@ func (r *request) checkDependencies() error {
 		return nil
 	}
 	r.decision.After = slices.Clone(r.Spec.After)
+	kept := map[workload.After]bool{}
+	if r.isUpdate() {
+		for _, after := range r.Job.Spec.After {
+			kept[after] = true
+		}
+	}
+	found := map[string]workload.JobID{} // Each name costs a pass over all jobs.
 	for i, after := range r.Spec.After {
-		if r.isUpdate() && slices.Contains(r.Job.Spec.After, after) {
+		if kept[after] {
 			continue
 		}
-		other, err := r.caller.Find(after.Job)
-		if err != nil {
-			return atField(fmt.Sprintf("after[%d].job", i), err)
+		if found[after.Job] == 0 {
+			other, err := r.caller.Find(after.Job)
+			if err != nil {
+				return atField(fmt.Sprintf("after[%d].job", i), err)
+			}
+			found[after.Job] = other.ID
 		}
 		if r.caller.Confined() { // Another tenant may have a newer job of that name.
-			r.decision.After[i].Job = other.ID.String()
+			r.decision.After[i].Job = found[after.Job].String()
 		}
 	}
 	return nil

@@ -22,6 +22,9 @@ func (o *operator) admit(ctx context.Context, c admission.Change) (admission.Dec
 	if err == nil {
 		return d, v, nil
 	}
+	if ctx.Err() != nil {
+		return d, v, ctx.Err()
+	}
 	if err := o.core.CaughtUp(ctx); err != nil {
 		return d, v, err
 	}
@@ -71,6 +74,9 @@ func (a applicant) CheckSubmit(tenant workload.TenantName, user string) error {
 func (a applicant) CheckControl(j state.Job) error { return a.Check(identity.Control, subject(j)) }
 
 func (a applicant) Find(idOrName string) (state.Job, error) {
+	if err := a.ctx.Err(); err != nil { // A document may name thousands of jobs.
+		return state.Job{}, err
+	}
 	return permitted(a.ctx, a.view, identity.See, idOrName)
 }
 

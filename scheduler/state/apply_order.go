@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,22 +35,22 @@ const (
 )
 
 // checkDependency evaluates one dependency. from is the real time from which it is met, or 0 for no delay.
-func (s *State) checkDependency(after workload.After) (how dependencyStatus, from workload.Instant, other Job) {
+func (s *State) checkDependency(after workload.After, groups groupMemo) (how dependencyStatus, from workload.Instant, other *Job) {
 	on, err := s.FindJob(after.Job)
 	if err != nil {
-		return met, 0, other // The job ended so long ago that it was forgotten.
+		return met, 0, nil // The job ended so long ago that it was forgotten.
 	}
-	other = s.Jobs.At(on)
+	other = s.Jobs.Ref(on)
 	if after.Whole {
-		return s.checkGroupDependency(after, other)
+		return s.checkGroupDependency(after, other, groups)
 	}
 	switch {
-	case after.On == workload.OnStart && (other.Started != 0 || other.Phase.Final()):
+	case after.On == workload.OnStart && other.startedOrEnded():
 		if after.Delay > 0 {
 			from = s.startTime(other).Add(after.Delay)
 		}
 		return met, from, other
-	case !s.over(other):
+	case !s.over(*other):
 		return open, 0, other
 	case after.On != workload.OnEnd && after.On != workload.OnStart && (other.Phase == workload.Succeeded) == (after.On == workload.OnFailure):
 		return never, 0, other
@@ -57,33 +58,67 @@ func (s *State) checkDependency(after workload.After) (how dependencyStatus, fro
 	return met, 0, other
 }
 
+func (j *Job) startedOrEnded() bool { return j.Started != 0 || j.Phase.Final() }
+
 // checkGroupDependency evaluates a dependency on all jobs of a group. Once all have ended, the group has
 // succeeded if all did, and has failed otherwise.
-func (s *State) checkGroupDependency(after workload.After, first Job) (how dependencyStatus, from workload.Instant, other Job) {
-	succeeded := true
-	other = first
-	for _, id := range s.groupMembers(first.ID) {
-		j, known := s.Jobs.Get(id)
-		if !known {
-			continue
-		}
-		each := workload.After{Job: id.String(), On: workload.OnEnd}
-		if after.On == workload.OnStart {
-			each.On, each.Delay = after.On, after.Delay
-		}
-		h, at, _ := s.checkDependency(each)
-		if h != met {
-			return open, 0, j
-		}
-		from = max(from, at)
-		if j.Phase != workload.Succeeded && succeeded {
-			succeeded, other = false, j
-		}
+func (s *State) checkGroupDependency(after workload.After, first *Job, groups groupMemo) (how dependencyStatus, from workload.Instant, other *Job) {
+	p, known := groups[first.ID]
+	if !known {
+		p = s.progressOf(first.ID)
+		groups[first.ID] = p
 	}
-	if (after.On == workload.OnFailure && succeeded) || ((after.On == workload.OnSuccess || after.On == "") && !succeeded) {
+	succeeded := p.failed == nil
+	other = cmp.Or(p.failed, first)
+	switch {
+	case after.On == workload.OnStart && p.unstarted != nil:
+		return open, 0, p.unstarted
+	case after.On == workload.OnStart && after.Delay > 0 && p.lastStarted != nil:
+		return met, max(s.startTime(p.lastStarted).Add(after.Delay), 0), other
+	case after.On == workload.OnStart:
+		return met, 0, other
+	case p.unfinished != nil:
+		return open, 0, p.unfinished
+	case after.On == workload.OnFailure && succeeded:
+		return never, 0, other
+	case (after.On == workload.OnSuccess || after.On == "") && !succeeded:
 		return never, 0, other
 	}
-	return met, from, other
+	return met, 0, other
+}
+
+// groupProgress holds the jobs that decide the dependencies on a group. Each is nil if there is no such job.
+type groupProgress struct {
+	unstarted, unfinished, failed *Job // Each is the first of its kind.
+	lastStarted                   *Job
+}
+
+// groupMemo holds the progress of groups, by their first job. Thousands of jobs may wait for the thousands of an
+// array, which should be read only once.
+type groupMemo map[workload.JobID]groupProgress
+
+// progressOf reads a group up to its first job that has not started, which keeps every dependency open.
+func (s *State) progressOf(first workload.JobID) (p groupProgress) {
+	for _, id := range s.groupMembers(first) {
+		j := s.Jobs.Ref(id)
+		if j == nil {
+			continue
+		}
+		if p.unfinished == nil && !s.over(*j) {
+			p.unfinished = j
+		}
+		if !j.startedOrEnded() {
+			p.unstarted = j
+			break
+		}
+		if p.failed == nil && j.Phase != workload.Succeeded {
+			p.failed = j
+		}
+		if p.lastStarted == nil || s.startTime(j) > s.startTime(p.lastStarted) {
+			p.lastStarted = j
+		}
+	}
+	return p
 }
 
 // groupMembers lists the jobs of a group, and may include forgotten ones. It builds its index on first use.
@@ -106,7 +141,7 @@ func (s *State) groupMembers(first workload.JobID) []workload.JobID {
 }
 
 // startTime returns the real time at which a job first started, or ended without starting.
-func (s *State) startTime(j Job) workload.Instant {
+func (s *State) startTime(j *Job) workload.Instant {
 	if j.Started != 0 && len(j.Attempts) > 0 && j.Attempts[0].Began != 0 {
 		return j.Attempts[0].Began
 	}
@@ -121,17 +156,14 @@ type dependencyResult struct {
 	dependencyStatus
 	from  workload.Instant
 	by    workload.After
-	other Job
+	other *Job
 }
 
 // checkDependencies evaluates all dependencies of a job. One alternative (After.Way) that is met suffices.
-func (s *State) checkDependencies(j *Job) dependencyResult {
-	best := dependencyResult{dependencyStatus: met}
-	for i, after := range j.Spec.After {
-		if slices.ContainsFunc(j.Spec.After[:i], func(a workload.After) bool { return a.Way == after.Way }) {
-			continue // This alternative was evaluated already.
-		}
-		v := s.checkAlternative(j, after.Way)
+func (s *State) checkDependencies(j *Job, groups groupMemo) dependencyResult {
+	var best dependencyResult
+	for i, alternative := range alternatives(j.Spec.After) {
+		v := s.checkAlternative(j, alternative, groups)
 		if i == 0 || (v.dependencyStatus != never && best.dependencyStatus == never) || (v.dependencyStatus == met && (best.dependencyStatus != met || v.from < best.from)) {
 			best = v
 		}
@@ -139,14 +171,30 @@ func (s *State) checkDependencies(j *Job) dependencyResult {
 	return best
 }
 
-// checkAlternative evaluates the dependencies of one alternative, and names the first that blocks the job.
-func (s *State) checkAlternative(j *Job, n int) dependencyResult {
-	v := dependencyResult{dependencyStatus: met}
-	for _, after := range j.Spec.After {
-		if after.Way != n {
-			continue
+// alternatives groups dependencies by their Way, in the order of first mention. There is at least one.
+func alternatives(all []workload.After) [][]workload.After {
+	if !slices.ContainsFunc(all, func(a workload.After) bool { return a.Way != all[0].Way }) {
+		return [][]workload.After{all}
+	}
+	var ways [][]workload.After
+	position := map[int]int{}
+	for _, after := range all {
+		at, known := position[after.Way]
+		if !known {
+			at = len(ways)
+			position[after.Way] = at
+			ways = append(ways, nil)
 		}
-		switch how, from, other := s.checkDependency(after); {
+		ways[at] = append(ways[at], after)
+	}
+	return ways
+}
+
+// checkAlternative evaluates the dependencies of one alternative, and names the first that blocks the job.
+func (s *State) checkAlternative(j *Job, alternative []workload.After, groups groupMemo) dependencyResult {
+	v := dependencyResult{dependencyStatus: met}
+	for _, after := range alternative {
+		switch how, from, other := s.checkDependency(after, groups); {
 		case how == never || (how == open && j.Spec.Unmet != workload.UnmetWait):
 			return dependencyResult{dependencyStatus: how, by: after, other: other}
 		case how == open && v.dependencyStatus == met: // A later dependency may be impossible to meet.
@@ -161,8 +209,12 @@ func (s *State) checkAlternative(j *Job, n int) dependencyResult {
 // settleDependency moves a job between Waiting and Queued. It cancels a job whose dependencies can no
 // longer be met, unless the job asks to keep waiting.
 func (s *State) settleDependency(id workload.JobID) {
+	s.followDependencies(id, s.checkDependencies(s.Jobs.Ref(id), groupMemo{}))
+}
+
+// followDependencies is settleDependency for a job whose dependencies were evaluated already.
+func (s *State) followDependencies(id workload.JobID, v dependencyResult) {
 	j := s.Jobs.At(id)
-	v := s.checkDependencies(&j)
 	switch {
 	case v.dependencyStatus == never && j.Spec.Unmet != workload.UnmetWait:
 		j.Phase, j.Ended = workload.Cancelled, s.At
@@ -199,6 +251,7 @@ func (s *State) settleDependency(id workload.JobID) {
 // ascending pass propagates every end. A changed job may wait for a newer one, so in that case passes
 // repeat until no more jobs end.
 func (s *State) settleDependents() {
+	groups := groupMemo{}
 	for again := true; again; {
 		var still []workload.JobID
 		ended := false
@@ -209,8 +262,12 @@ func (s *State) settleDependents() {
 				continue
 			}
 			if j.Phase == workload.Waiting && j.Reason.Code != workload.CodeNever && (judged == nil || !waitsAlike(j, judged)) {
-				s.settleDependency(id)
+				s.followDependencies(id, s.checkDependencies(j, groups))
 				j, judged = s.Jobs.Ref(id), nil
+				if j.Phase.Final() {
+					delete(groups, j.ID)
+					delete(groups, j.Group)
+				}
 				if j.Phase == workload.Waiting && j.Reason.Code == workload.CodeWaitsOn {
 					judged = j
 				}

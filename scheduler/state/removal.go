@@ -187,7 +187,7 @@ func (s *State) dropJobs(ids []workload.JobID) {
 		if err != nil || !dropped(id) {
 			return false
 		}
-		how, _, _ := s.checkDependency(after)
+		how, _, _ := s.checkDependency(after, groupMemo{})
 		return how == never
 	}
 	for _, id := range s.JobIDs() {
