@@ -41,6 +41,7 @@ type Change struct {
 	Job   *state.Job
 	Spec  workload.Spec // It is the job after the change.
 	Tasks int           // It is the size of an array, or 0.
+	Text  string        // It is the document, if the state will keep it.
 	Steer *state.JobSteered
 	// NamesPriority marks an update that gives a priority, even if the job has it already.
 	NamesPriority bool
@@ -50,11 +51,12 @@ type Change struct {
 
 // Decision holds what the command of an admitted change has to carry.
 type Decision struct {
-	After       []workload.After // These are the spec's dependencies, as the command has to name them.
-	Waived      []string         // See state.Job.Waived.
-	MaxWaiting  int              // See state.JobSubmitted.MaxWaiting.
-	BudgetBasis uint64           // See state.JobChanged.BudgetBasis.
-	Steer       state.JobSteered // It is the change's Steer, with the caller's rank.
+	After        []workload.After // These are the spec's dependencies, as the command has to name them.
+	Waived       []string         // See state.Job.Waived.
+	MaxWaiting   int              // See state.JobSubmitted.MaxWaiting.
+	MaxDocuments int64            // See state.JobSubmitted.MaxDocuments.
+	BudgetBasis  uint64           // See state.JobChanged.BudgetBasis.
+	Steer        state.JobSteered // It is the change's Steer, with the caller's rank.
 	// Warnings name the keys that count for less or more than the job says.
 	Warnings []string
 }
@@ -81,6 +83,7 @@ var rules = []func(*request) error{
 	(*request).checkSecrets,
 	(*request).checkReachable,
 	(*request).checkFits,
+	(*request).checkDocuments,
 	(*request).checkDependencies,
 	(*request).checkGroup,
 	(*request).checkWaiting,

@@ -99,6 +99,26 @@ func (r *request) checkWaiting() error {
 	return nil
 }
 
+// checkDocuments refuses a document beyond the tenant's share, before it takes room in the log.
+func (r *request) checkDocuments() error {
+	limit := r.policy.LimitsOf(r.Spec.Tenant).Documents
+	if limit == 0 || r.Steer != nil || r.operates() {
+		return nil
+	}
+	r.decision.MaxDocuments = limit
+	var added int64
+	switch {
+	case r.isUpdate():
+		added = r.view.ChangeBytes(*r.Job, r.Spec, limit)
+	case !r.KeepsReplicas:
+		added = state.SubmissionBytes(r.Spec, r.Text, r.Tasks)
+	}
+	if err := r.view.CheckDocuments(r.Spec.Tenant, added, limit); err != nil {
+		return err
+	}
+	return nil
+}
+
 // checkBudget refuses to let a running job cost more than its tenant has left. The planner checks any
 // other job when it starts.
 func (r *request) checkBudget() error {

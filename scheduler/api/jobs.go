@@ -35,7 +35,7 @@ func subject(j state.Job) identity.Job {
 func (o *operator) job(r identity.Rights, v *state.View, j state.Job) *sluicev1.Job {
 	if !r.Can(identity.Read, subject(j)) {
 		m := outline(v, j, workload.Reason.Open)
-		m.SpecYaml, m.Withheld = config.Outline(j.Spec), true
+		m.SpecYaml, m.Withheld = config.Outline(config.Outlined(j.Spec).WithTask(j.Task)), true
 		o.addInterruptions(m, v, j)
 		return m
 	}
@@ -92,8 +92,9 @@ func lostWork(l state.Lost) *sluicev1.LostWork {
 // job is all that the log knows of a job.
 func job(v *state.View, j state.Job) *sluicev1.Job {
 	m := outline(v, j, func(why workload.Reason) workload.Reason { return why })
-	if m.SpecYaml = j.YAML.String(); m.SpecYaml == "" && (j.Spec.Group != nil || j.Spec.Replica != nil) { // The jobs of an array or a service have no document of their own.
-		m.SpecYaml = config.RenderJob(j.Spec)
+	m.SpecYaml = j.YAML.String()
+	if j.YAML.IsZero() && (j.Spec.Group != nil || j.Spec.Replica != nil || j.Changes > 0) { // Tasks, replicas and changed jobs keep no text.
+		m.SpecYaml = config.RenderJob(j.WholeSpec())
 	}
 	m.Lost, m.GraceMs = lostWork(j.Lost), j.Grace(v.Policy.Cluster().MaxGrace).Milliseconds()
 	if s, number, ok := j.Checkpoint(); ok {
@@ -165,9 +166,9 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	v := o.core.View()
 	spec, whole := o.capacity.resolvePart(v, spec)
 	spec.Tenant = ownTenant(ctx, v, spec.Tenant)
-	change := admission.Change{Spec: spec}
-	if array != nil {
-		change.Tasks = len(array.Indices)
+	change := admission.Change{Spec: spec, Text: req.GetDocument()}
+	if array != nil { // Each of its jobs is shown as one that was submitted by itself.
+		change.Tasks, change.Text = len(array.Indices), ""
 	}
 	admitted, v, err := o.admit(ctx, change)
 	if err != nil {
@@ -191,10 +192,9 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		}
 		return m, nil
 	}
-	submit := &state.JobSubmitted{Spec: downgradeSpec(v, spec), YAML: req.GetDocument(), From: submitter(ctx, v, req), Reserved: reserved,
-		Waived: admitted.Waived, MaxWaiting: admitted.MaxWaiting}
-	if array != nil { // each of its jobs is shown as one that was submitted by itself
-		submit.YAML = ""
+	submit := &state.JobSubmitted{Spec: downgradeSpec(v, spec), YAML: change.Text, From: submitter(ctx, v, req), Reserved: reserved,
+		Waived: admitted.Waived, MaxWaiting: admitted.MaxWaiting, MaxDocuments: admitted.MaxDocuments}
+	if array != nil {
 		for _, i := range array.Indices {
 			submit.Indices = append(submit.Indices, int32(i)) //nolint:gosec // ParseArray takes none that is larger
 		}
@@ -280,8 +280,8 @@ func permitted(ctx context.Context, v *state.View, do identity.Action, idOrName 
 		return j, denied
 	}
 	newest := workload.JobID(0)
-	for id, other := range v.Jobs.All() { // a maximum: order does not matter
-		if id > newest && other.Spec.Name == idOrName && r.Can(do, subject(other)) {
+	for id, other := range v.Jobs.Refs() { // a maximum: order does not matter
+		if id > newest && other.Spec.Name == idOrName && r.Can(do, subject(*other)) {
 			newest = id
 		}
 	}

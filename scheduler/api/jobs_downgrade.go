@@ -36,8 +36,8 @@ func downgradeSpec(v *state.View, s workload.Spec) workload.Spec {
 // lists that job.
 func arrayOf(v *state.View, first string) []workload.JobID {
 	var out []workload.JobID
-	for id, j := range v.Jobs.All() { // sorted below
-		if id.String() == first || j.Spec.Run.Env["SLURM_ARRAY_JOB_ID"] == first {
+	for id, j := range v.Jobs.Refs() { // sorted below
+		if id.String() == first || j.Task.Array == first {
 			out = append(out, id)
 		}
 	}

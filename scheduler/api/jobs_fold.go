@@ -1,7 +1,7 @@
 package api
 
 import (
-	"cmp"
+	"strconv"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -11,12 +11,9 @@ import (
 // folds merges the jobs of an array that wait alike, so that a list shows thousands of them as one
 // line.
 type folds struct {
-	indices *indices
-	page    *indicesPage // It is the page of the previous job.
-	of      workload.JobID
-	first   map[fold]*sluicev1.Job
-	last    fold          // indices of an array follow each other: most are like the one before
-	same    *sluicev1.Job // It is the line for last, or nil.
+	first map[fold]*sluicev1.Job
+	last  fold          // indices of an array follow each other: most are like the one before
+	same  *sluicev1.Job // It is the line for last, or nil.
 }
 
 // fold is the key that jobs of an array share when they wait alike.
@@ -34,25 +31,23 @@ type fold struct {
 
 // foldOf returns a job's key and array index. It returns false unless the job is a waiting member of an
 // array.
-func (a *folds) foldOf(j *state.Job) (f fold, index int32, ok bool) {
-	if j.Phase.Final() || j.Phase == workload.Active {
+func foldOf(j *state.Job) (f fold, index int32, ok bool) {
+	if j.Task.Index == "" || j.Phase.Final() || j.Phase == workload.Active {
 		return fold{}, 0, false
 	}
-	if n := j.ID / workload.JobID(len(a.page)); a.page == nil || n != a.of {
-		a.page, a.of = a.indices.page(j.ID), n
-	}
-	if index, ok = a.page.of(j); !ok {
+	n, err := strconv.ParseInt(j.Task.Index, 10, 32)
+	if err != nil {
 		return fold{}, 0, false
 	}
 	f = fold{group: j.Group, actor: j.Actor, tenant: j.Spec.Tenant, phase: j.Phase, why: j.Reason.Code, begin: j.Spec.NotBefore, priority: j.Spec.Value.Priority}
 	env := j.Spec.Run.Env
 	if j.Group == 0 {
-		f.array = cmp.Or(env["SLURM_ARRAY_JOB_ID"], j.ID.String())
+		f.array = j.Array()
 	}
 	if j.Group == 0 || j.Changes > 0 {
 		f.name, f.partition = env["SLURM_JOB_NAME"], env["SLURM_JOB_PARTITION"]
 	}
-	return f, index, true
+	return f, int32(n), true
 }
 
 // merge adds a job to the line that represents it, and reports whether there is one.
@@ -60,7 +55,7 @@ func (a *folds) merge(j *state.Job) bool {
 	if a == nil {
 		return false
 	}
-	f, index, ok := a.foldOf(j)
+	f, index, ok := foldOf(j)
 	if ok && f != a.last {
 		a.last, a.same = f, a.first[f]
 	}
@@ -76,7 +71,7 @@ func (a *folds) begin(j *state.Job, m *sluicev1.Job) {
 	if a == nil {
 		return
 	}
-	if f, index, ok := a.foldOf(j); ok {
+	if f, index, ok := foldOf(j); ok {
 		a.first[f], a.last, a.same, m.Tasks = m, f, m, []int32{index}
 	}
 }

@@ -25,6 +25,9 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 	if err != nil && req.GetAfter() != "" {
 		return nil, workload.Errorf(workload.Invalid, "after: %.40q is not the id of a job", req.GetAfter()).Hint("take it from next of the page before")
 	}
+	if err := checkListedIDs(req.GetIds()); err != nil {
+		return nil, err
+	}
 	v := o.core.View()
 	r := rights(ctx, v)
 	now, wall := o.clock(v)
@@ -32,7 +35,7 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 	m := &sluicev1.ListJobsResponse{Currency: v.Policy.Cluster().Currency, MarketMs: int64(now), MarketSpeed: speed, WallMs: int64(wall)}
 	var arrays *folds
 	if req.GetFold() && req.GetLimit() == 0 && !req.GetExpected() {
-		arrays = &folds{indices: &o.indices, first: map[fold]*sluicev1.Job{}}
+		arrays = &folds{first: map[fold]*sluicev1.Job{}}
 	}
 	chosen := selectJobs(v, req, resolveSweepNames(v, r, req.GetIds()), workload.JobID(after))
 	size := listSize{paged: req.GetPaged() || req.GetLimit() > 0, jobs: len(chosen.page)}
@@ -70,21 +73,66 @@ func (o *operator) ListJobs(ctx context.Context, req *sluicev1.ListJobsRequest) 
 	return m, nil
 }
 
-// jobsNamed lists in ascending order the jobs that ids name, all of them where there are none.
-func jobsNamed(v *state.View, named []string) []workload.JobID {
-	if len(named) == 0 {
-		return v.JobIDs()
+// maxListedIDs bounds the jobs and indices that a request names. Each task is compared with each range of indices.
+const maxListedIDs = 50_000
+
+func checkListedIDs(ids []string) error {
+	named := 0
+	for _, id := range ids {
+		named += 1 + strings.Count(id, ",")
 	}
+	if named > maxListedIDs {
+		return workload.Errorf(workload.Invalid, "ids: names %d jobs or indices, more than %d", named, maxListedIDs).Hint("ask in several calls")
+	}
+	return nil
+}
+
+// maxWalks is how many references are each followed from their first job. One pass over all jobs serves more.
+const maxWalks = 8
+
+// jobsNamed lists in ascending order the jobs that ids name.
+func jobsNamed(v *state.View, named []string) []workload.JobID {
+	refs := slurm.JobRefs(strings.Join(named, ","))
 	var ids []workload.JobID
-	for _, ref := range slurm.JobRefs(strings.Join(named, ",")) {
-		first, err := strconv.ParseUint(ref.Job(), 10, 64)
-		if err != nil {
-			continue
+	if len(refs) > maxWalks {
+		ids = jobsMatching(v, refs)
+	} else {
+		for _, ref := range refs {
+			if first, err := strconv.ParseUint(ref.Job(), 10, 64); err == nil {
+				ids = append(ids, jobsOf(v, ref, workload.JobID(first))...)
+			}
 		}
-		ids = append(ids, jobsOf(v, ref, workload.JobID(first))...)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// jobsMatching lists in no order the jobs that any of many references names.
+func jobsMatching(v *state.View, refs []slurm.JobRef) []workload.JobID {
+	exact := map[string]bool{}            // It holds the references to a job, an array, or one index.
+	ranged := map[string][]slurm.JobRef{} // It holds the others, by their array.
+	for _, ref := range refs {
+		index, single := strings.CutPrefix(ref.Text, ref.Job()+"_")
+		n, err := strconv.Atoi(index)
+		switch {
+		case ref.Job() == "":
+		case ref.Ranges() == 0:
+			exact[ref.Job()] = true
+		case single && err == nil:
+			exact[ref.Job()+"_"+strconv.Itoa(n)] = true
+		default:
+			ranged[ref.Job()] = append(ranged[ref.Job()], ref)
+		}
+	}
+	var ids []workload.JobID
+	for id, j := range v.Jobs.Refs() { // The caller sorts the result.
+		own, array := id.String(), j.Array()
+		matches := func(ref slurm.JobRef) bool { return ref.Matches(own, array, j.Task.Index) }
+		if exact[own] || exact[array] || exact[array+"_"+j.Task.Index] || slices.ContainsFunc(ranged[array], matches) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 // jobsOf lists what a reference names: a job, or jobs of the array that began with it. They
@@ -93,16 +141,11 @@ func jobsOf(v *state.View, ref slurm.JobRef, first workload.JobID) []workload.Jo
 	var ids []workload.JobID
 	left := -1 // jobs of the array that have not been seen; it is not known yet
 	see := func(id workload.JobID) (more bool) {
-		j, ok := v.Jobs.Get(id)
-		if !ok {
+		j := v.Jobs.Ref(id)
+		if j == nil {
 			return true
 		}
-		env := j.Spec.Run.Env
-		index := env["SLURM_ARRAY_TASK_ID"]
-		array := env["SLURM_ARRAY_JOB_ID"]
-		if array == "" && index != "" {
-			array = id.String()
-		}
+		array, index := j.Array(), j.Task.Index
 		if ref.Matches(id.String(), array, index) {
 			ids = append(ids, id)
 		}
@@ -112,7 +155,7 @@ func jobsOf(v *state.View, ref slurm.JobRef, first workload.JobID) []workload.Jo
 		case array != ref.Job():
 			return true
 		case left < 0:
-			if left, _ = strconv.Atoi(env["SLURM_ARRAY_TASK_COUNT"]); left == 0 {
+			if left, _ = strconv.Atoi(j.Spec.Run.Env["SLURM_ARRAY_TASK_COUNT"]); left == 0 {
 				left = -1
 			}
 		}
@@ -157,7 +200,7 @@ func (o *operator) listedJob(r identity.Rights, v *state.View, j state.Job, req 
 		s = trimSpec(j.Spec)
 	}
 	m.SpecYaml = ""
-	text, err := json.Marshal(s)
+	text, err := json.Marshal(s.WithTask(j.Task))
 	if err == nil { // of strings and numbers: it cannot fail
 		m.Spec = string(text)
 	}

@@ -21,8 +21,10 @@ import (
 func queue(t testing.TB) *fake {
 	f := newFake(t)
 	put := func(id workload.JobID, actor string, phase workload.Phase, env map[string]string) {
-		f.state.Jobs.Put(id, state.Job{ID: id, Actor: actor, Phase: phase, Reason: workload.Why(workload.CodeNew), YAML: state.TextOf("kind: Job\n"),
-			Spec: workload.Spec{Name: "train-" + id.String(), Tenant: "research", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"x"}, Script: "#!/bin/sh\ncanary\n", Env: env}}})
+		j := state.Job{ID: id, Actor: actor, Phase: phase, Reason: workload.Why(workload.CodeNew), YAML: state.TextOf("kind: Job\n"),
+			Spec: workload.Spec{Name: "train-" + id.String(), Tenant: "research", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"x"}, Script: "#!/bin/sh\ncanary\n", Env: env}}}
+		j.Spec, j.Task = j.Spec.WithoutTask()
+		f.state.Jobs.Put(id, j)
 	}
 	put(1, "sue", workload.Queued, nil)
 	for i, id := range []workload.JobID{2, 3, 4, 6} {
@@ -50,6 +52,8 @@ func TestJobsArePickedByTheServer(t *testing.T) {
 		"one":                       {&sluicev1.ListJobsRequest{Ids: []string{"5"}}, "5"},
 		"an array":                  {&sluicev1.ListJobsRequest{Ids: []string{"2"}}, "2 3 4 6"},
 		"some of it, and another":   {&sluicev1.ListJobsRequest{Ids: []string{"2_[1-2,3]", "1"}}, "1 3 4 6"},
+		"many references":           {&sluicev1.ListJobsRequest{Ids: []string{"2_1,2_[3-9],5,x,90,91,92,93,1_0"}}, "3 5 6"},
+		"many, and an array":        {&sluicev1.ListJobsRequest{Ids: []string{"2,x,90,91,92,93,94,95,96"}}, "2 3 4 6"},
 		"what is none":              {&sluicev1.ListJobsRequest{Ids: []string{"x", "99", "1_0"}}, ""},
 		"ended, and not asked for":  {&sluicev1.ListJobsRequest{Ids: []string{"7"}}, ""},
 		"by phase":                  {&sluicev1.ListJobsRequest{Phases: []string{"active", "failed"}, All: true}, "5 7"},
@@ -183,6 +187,7 @@ func TestOneJobOfManyIsFoundAtOnce(t *testing.T) {
 		j := state.Job{ID: id, Actor: "sue", Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Spec: workload.Spec{Name: "j", Tenant: "research", Gang: workload.Gang{GPUs: 1}}}
 		if id == 50_000 || id == 50_001 {
 			j.Spec.Run.Env = env
+			j.Spec, j.Task = j.Spec.WithoutTask()
 		}
 		f.state.Jobs.Put(id, j)
 	}

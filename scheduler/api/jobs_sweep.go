@@ -14,15 +14,14 @@ import (
 // sweepOf returns the id of the first job of a job's array, and the job's index. The id is empty for a job
 // of no array.
 func sweepOf(j *state.Job) (first string, index int) {
-	text := j.Spec.Run.Env["SLURM_ARRAY_TASK_ID"]
-	if text == "" || j.ID == 0 {
+	if j.Task.Index == "" || j.ID == 0 {
 		return "", 0
 	}
-	index, err := strconv.Atoi(text)
+	index, err := strconv.Atoi(j.Task.Index)
 	if err != nil {
 		return "", 0
 	}
-	return cmp.Or(j.Spec.Run.Env["SLURM_ARRAY_JOB_ID"], j.ID.String()), index
+	return j.Array(), index
 }
 
 // maxSweepNames bounds the names that one request resolves, because each costs a pass over all jobs.

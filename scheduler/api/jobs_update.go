@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"maps"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -25,19 +24,27 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 	if err != nil {
 		return nil, err
 	}
-	spec, err := updatedSpec(j.Spec, req)
+	spec, err := updatedSpec(j.WholeSpec(), req)
 	if err != nil {
 		return nil, err
+	}
+	if size := spec.Bulk().Bytes(); size > maxUpdatedBulk && size > j.WholeSpec().Bulk().Bytes() {
+		return nil, workload.Errorf(workload.Invalid, "the job's variables and dependencies would take more than %d MiB", maxUpdatedBulk>>20).Hint("put large settings into a file")
 	}
 	if ps := spec.Validate(); len(ps) > 0 {
 		return nil, workload.Errorf(workload.Invalid, "%s: %s", ps[0].Path, ps[0].Text)
 	}
-	admitted, _, err := o.admit(ctx, admission.Change{Job: &j, Spec: spec, NamesPriority: req.Priority != nil})
+	admitted, v, err := o.admit(ctx, admission.Change{Job: &j, Spec: spec, NamesPriority: req.Priority != nil})
 	if err != nil {
 		return nil, err
 	}
 	spec.After = admitted.After
-	c := state.JobChanged{Job: j.ID, Over: j.Changes, Spec: spec, YAML: config.RenderJob(spec), Waived: admitted.Waived, BudgetBasis: admitted.BudgetBasis}
+	c := state.JobChanged{Job: j.ID, Over: j.Changes, Spec: spec, Waived: admitted.Waived, BudgetBasis: admitted.BudgetBasis, MaxDocuments: admitted.MaxDocuments}
+	if v.Measures() {
+		c = c.Abridged(j)
+	} else { // Older servers show only the text that they have stored.
+		c.YAML = config.RenderJob(spec)
+	}
 	if _, _, err := o.commit(ctx, state.Command{Request: id, Changed: &c}); err != nil {
 		return nil, err
 	}
@@ -99,20 +106,11 @@ func updatedSpec(s workload.Spec, req *sluicev1.UpdateJobRequest) (workload.Spec
 				Whole: c.GetWhole(), Way: int(c.GetWay())})
 		}
 	}
-	if env := req.GetEnv(); len(env) > 0 {
-		s.Run.Env = maps.Clone(s.Run.Env)
-		if s.Run.Env == nil {
-			s.Run.Env = map[string]string{}
-		}
-		for name, value := range env { // each stands alone: order does not matter
-			if value == "" {
-				delete(s.Run.Env, name)
-			} else {
-				s.Run.Env[name] = value
-			}
-		}
-	}
+	s.Run.Env = state.PatchEnv(s.Run.Env, req.GetEnv())
 	return s, nil
 }
+
+// maxUpdatedBulk keeps a job from growing by updates beyond what a document can hold.
+const maxUpdatedBulk = 2 << 20
 
 const maxLimit = 10 * 366 * 24 * time.Hour

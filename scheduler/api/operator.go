@@ -25,7 +25,6 @@ type operator struct {
 
 	capacity capacity
 	previews previews
-	indices  indices
 	logReads logReads
 
 	pasts     cache[*fleetPast]

@@ -65,7 +65,7 @@ func (o *operator) ApplyService(ctx context.Context, req *sluicev1.ApplyServiceR
 		m.Service = &sluicev1.Service{Name: job.Name, Tenant: string(job.Default().Tenant)}
 		return m, nil
 	}
-	applied := &state.ServiceApplied{Spec: spec, YAML: req.GetDocument(), Over: old.Applied, Limits: serviceLimits(ctx, v, job.Default().Tenant)}
+	applied := &state.ServiceApplied{Spec: spec, YAML: req.GetDocument(), Over: old.Applied, MaxDocuments: admitted.MaxDocuments, Limits: serviceLimits(ctx, v, job.Default().Tenant)}
 	if _, _, err := o.commit(ctx, state.Command{Request: id, Service: applied}); err != nil {
 		return nil, err
 	}

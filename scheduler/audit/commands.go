@@ -126,7 +126,7 @@ func describeJobs(s *state.State, c state.Command) func(state.Result) []Entry {
 	return func(state.Result) []Entry {
 		var fields []Field
 		run := false
-		for _, f := range config.DiffJob(before.Spec.Default(), c.Changed.Spec.Default()) {
+		for _, f := range config.DiffJob(before.WholeSpec().Default(), c.Changed.SpecFor(before).Default()) {
 			// A job's command is private to its owners, and may contain credentials.
 			if strings.HasPrefix(f.Path, "run") {
 				run = true

@@ -104,7 +104,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 			a.Use = workload.Use{Kind: workload.Parked}
 			return a
 		}
-		spec := j.Spec
+		spec := j.WholeSpec()
 		spec.Checkpoint.Grace = j.StopGrace(at, v.Policy.Cluster().MaxGrace)
 		a.Hold = at.Phase == workload.Reserved
 		a.Lease, a.StopGrace = spec.Limits.Lease, spec.Checkpoint.Grace

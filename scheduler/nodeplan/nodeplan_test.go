@@ -2,6 +2,7 @@ package nodeplan
 
 import (
 	"fmt"
+	"maps"
 	"testing"
 	"time"
 
@@ -102,6 +103,19 @@ func newOrdering(t *testing.T, more string) *ordering {
 func (o *ordering) plan(node workload.NodeID) workload.NodePlan {
 	v := o.s.View()
 	return For(v, NewOutlook(v, o.s.At), "c", node, o.s.Wall)
+}
+
+func TestATaskGetsItsVariablesBesideTheSharedOnes(t *testing.T) {
+	o := newOrdering(t, "")
+	spec := workload.Spec{Name: "sweep", Gang: workload.Gang{GPUs: 1}, Group: &workload.Group{},
+		Run: workload.Run{Command: []string{"x"}, Env: map[string]string{"RATE": "0.1"}}}
+	first := o.do(state.Command{Actor: "ann", Submit: &state.JobSubmitted{Spec: spec, Indices: []int32{3, 7}}}).Job
+	seat := state.Seat{Device: "n1/0", Epoch: o.s.Devices.At("n1/0").Epoch}
+	o.do(state.Command{Plan: &state.Plan{Starts: []state.Start{{Group: 1, Job: first + 1, Devices: []state.Seat{seat}, Reason: workload.Why(workload.CodeJob)}}}})
+	want := map[string]string{"RATE": "0.1", "SLURM_ARRAY_TASK_ID": "7", "SLURM_ARRAY_JOB_ID": first.String()}
+	if got := o.plan("n1").Assignments[0].Train.Spec.Run.Env; !maps.Equal(got, want) {
+		t.Errorf("the task has the variables %v, want %v", got, want)
+	}
 }
 
 func TestOrdersOfAGang(t *testing.T) {

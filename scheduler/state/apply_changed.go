@@ -11,7 +11,7 @@ import (
 // time. A running job keeps the settings that it started with, and pays its new bid.
 func (s *State) applyChanged(c JobChanged) Result {
 	j, ok := s.Jobs.Get(c.Job)
-	spec := c.Spec.Default()
+	spec := c.SpecFor(j).Default()
 	switch {
 	case !ok:
 		return refuse(workload.Errorf(workload.NotFound, "there is no job %d", c.Job).Hint("sluice job list --all"))
@@ -62,7 +62,11 @@ func (s *State) applyChanged(c JobChanged) Result {
 		j.NotBefore = spec.NotBefore
 	}
 	old := j.Spec
-	j.Spec, j.YAML, j.Changes, j.Waived = spec, TextOf(c.YAML), j.Changes+1, c.Waived
+	j, added := s.withSpec(j, spec, c.YAML, c.MaxDocuments)
+	if err := s.CheckDocuments(spec.Tenant, added, c.MaxDocuments); err != nil {
+		return refuse(err)
+	}
+	j.Changes, j.Waived = j.Changes+1, c.Waived
 	if ChangesCost(old, spec) && s.Measures() {
 		j.CostChanged = s.Index
 	}
@@ -84,6 +88,7 @@ func (s *State) applyChanged(c JobChanged) Result {
 		s.setGroupLimit(j.Group, g.Parallel)
 	}
 	s.settleDependents()
+	s.countDocuments(spec.Tenant, added, c.MaxDocuments)
 	return Result{Job: c.Job}
 }
 

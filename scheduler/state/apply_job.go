@@ -40,8 +40,13 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 		after = afterEndOf(after, elder.ID)
 	}
 	spec.After = after
-	job := Job{ID: s.NextJob, Spec: internSpec(spec), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
+	added := SubmissionBytes(spec, c.YAML, len(c.Indices))
+	if err := s.CheckDocuments(spec.Tenant, added, c.MaxDocuments); err != nil {
+		return refuse(err)
+	}
+	job := Job{ID: s.NextJob, Document: s.newDocument(spec, c.YAML, c.MaxDocuments), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
 		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved, Waived: c.Waived}
+	job.setSpec(spec)
 	if len(c.Indices) == 0 {
 		s.queue(job)
 	} else {
@@ -50,16 +55,22 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 	if chained {
 		s.recordSuccessor(elder, job.ID)
 	}
+	s.countDocuments(spec.Tenant, added, c.MaxDocuments)
 	s.forget()
 	return Result{Job: job.ID}
 }
 
 // queue enters a new job, which has the next number.
 func (s *State) queue(job Job) {
+	s.addJob(job)
+	s.settleDependency(job.ID)
+}
+
+// addJob stores a new job, and leaves its dependencies to the caller.
+func (s *State) addJob(job Job) {
 	s.NextJob++
 	s.joinGroup(&job)
 	s.putJob(job)
-	s.settleDependency(job.ID)
 }
 
 // taskKey is the secret of the keepers of one job of an array: none of them finds that of
@@ -119,7 +130,7 @@ func Eligible(spec workload.Spec, d Device) bool {
 // FindJob resolves an id, an index of an array, or the name of the newest job that bears it.
 func (s *State) FindJob(idOrName string) (workload.JobID, *workload.Error) {
 	if n, err := strconv.ParseUint(idOrName, 10, 64); err == nil {
-		if _, ok := s.Jobs.Get(workload.JobID(n)); ok {
+		if s.Jobs.Has(workload.JobID(n)) {
 			return workload.JobID(n), nil
 		}
 		return 0, workload.Errorf(workload.NotFound, "there is no job %s", idOrName).Hint("sluice job list --all")
@@ -128,7 +139,7 @@ func (s *State) FindJob(idOrName string) (workload.JobID, *workload.Error) {
 		return s.findIndex(idOrName)
 	}
 	newest := workload.JobID(0)
-	for id, j := range s.Jobs.All() { // a maximum: order does not matter
+	for id, j := range s.Jobs.Refs() { // a maximum: order does not matter
 		if id > newest && j.Spec.Name == idOrName {
 			newest = id
 		}
@@ -220,7 +231,7 @@ func (s *State) forget() {
 // neededJobs returns the ids of the jobs on which others still wait.
 func (s *State) neededJobs() map[string]bool {
 	needed := map[string]bool{}
-	for _, j := range s.Jobs.All() { // a set: order does not matter
+	for _, j := range s.Jobs.Refs() { // a set: order does not matter
 		if j.Phase == workload.Held {
 			for _, after := range j.Spec.After {
 				needed[after.Job] = true

@@ -19,23 +19,31 @@ func (s *State) maxArray() int {
 	return olderMaxArray
 }
 
-// queueArray queues a job for each index. Once one has to wait for the group, all later ones do. They
-// join the group's list in one step, because each change copies it.
+// queueArray queues a job for each index. The tasks share one bulk, and one verdict on their dependencies. Once
+// one has to wait for the group, all later ones do. They join the group's list in one step, because each change
+// copies it.
 func (s *State) queueArray(job Job, indices []int32) {
-	first, like := "", job
+	first, like, whole := "", job, job.WholeSpec()
+	dependencies := s.checkDependencies(&job, groupMemo{})
 	var behind []workload.JobID
-	for _, index := range indices {
+	var shared workload.Bulk
+	for i, index := range indices {
 		task := like
-		task.ID, task.Spec, task.Key = s.NextJob, slurm.Task(job.Spec, int(index), first), taskKey(job.Key, index)
+		task.ID, task.Key = s.NextJob, taskKey(job.Key, index)
+		task.Spec, task.Task = slurm.SplitTask(whole, int(index), first)
+		if i < 2 { // The first task keeps a SLURM_ARRAY_JOB_ID of the document, and all others replace it.
+			task.setSpec(task.WholeSpec(), &job)
+			shared = task.Spec.Bulk()
+		}
+		task.Spec = task.Spec.WithBulk(shared)
 		first = job.ID.String()
 		if like.Reason.Code == workload.CodeGroup {
-			s.NextJob++
-			s.joinGroup(&task)
-			s.putJob(task)
+			s.addJob(task)
 			behind = append(behind, task.ID)
 			continue
 		}
-		s.queue(task)
+		s.addJob(task)
+		s.followDependencies(task.ID, dependencies)
 		if entered := s.Jobs.Ref(task.ID); entered.Reason.Code == workload.CodeGroup {
 			like = *entered
 		}
@@ -64,7 +72,7 @@ func (s *State) findIndex(text string) (workload.JobID, *workload.Error) {
 		if err != nil || id < array || (j.Group != 0 && j.Group != array) || (found != 0 && id > found) {
 			continue
 		}
-		if env := j.Spec.Run.Env; index != "" && env["SLURM_ARRAY_TASK_ID"] == index && cmp.Or(env["SLURM_ARRAY_JOB_ID"], id.String()) == first {
+		if index != "" && j.Task.Index == index && j.Array() == first {
 			found = id
 		}
 	}

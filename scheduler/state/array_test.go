@@ -29,7 +29,7 @@ func TestAnArrayIsItsJobs(t *testing.T) {
 		a.Submitted, b.Submitted = 0, 0
 		one, err1 := json.Marshal(a)
 		other, err2 := json.Marshal(b)
-		if err1 != nil || err2 != nil || string(one) != string(other) || a.Spec.Run.Env["SLURM_ARRAY_TASK_ID"] == "" {
+		if err1 != nil || err2 != nil || string(one) != string(other) || a.WholeSpec().Run.Env["SLURM_ARRAY_TASK_ID"] == "" {
 			t.Errorf("job %d, %v %v:\n%s\n%s", id, err1, err2, one, other)
 		}
 	}

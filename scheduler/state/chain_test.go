@@ -110,8 +110,9 @@ func TestNoSuccessorComesTooLate(t *testing.T) {
 func (c *cluster) change(job workload.JobID, edit func(*workload.Spec)) Result {
 	c.t.Helper()
 	j := c.s.Jobs.At(job)
-	edit(&j.Spec)
-	return c.try(Command{Changed: &JobChanged{Job: job, Over: j.Changes, Spec: j.Spec}})
+	spec := j.WholeSpec()
+	edit(&spec)
+	return c.try(Command{Changed: &JobChanged{Job: job, Over: j.Changes, Spec: spec}})
 }
 
 func TestAJobThatLeavesTakesChangesForItsNextStart(t *testing.T) {
@@ -188,7 +189,7 @@ func TestTheStrongerIndexGoesFirst(t *testing.T) {
 	order := ""
 	for range 5 {
 		going := c.s.Groups.At(first).Going[0]
-		index := c.s.Jobs.At(going).Spec.Run.Env["SLURM_ARRAY_TASK_ID"]
+		index := c.s.Jobs.At(going).Task.Index
 		if id, err := c.s.FindJob(first.String() + "_" + index); err != nil || id != going {
 			t.Errorf("index %s is job %d, %v; want %d", index, id, err, going)
 		}

@@ -309,6 +309,8 @@ type JobSubmitted struct {
 	Waived []string `json:"waived,omitempty" since:"12"`
 	// MaxWaiting limits the waiting jobs of the tenant, these included; 0 stands for no limit.
 	MaxWaiting int `json:"max_waiting,omitempty" since:"12"`
+	// MaxDocuments limits the bytes of the tenant's documents, this one included; 0 stands for no limit.
+	MaxDocuments int64 `json:"max_documents,omitempty" since:"12"`
 }
 
 // JobCancelled ends a job.
@@ -356,6 +358,10 @@ type JobChanged struct {
 	Waived []string `json:"waived,omitempty" since:"12"`
 	// BudgetBasis is the log index at which the change fitted the tenant's budget; 0 if it needs none.
 	BudgetBasis uint64 `json:"budget_basis,omitempty" since:"12"`
+	// Delta is set if Spec leaves out the job's bulk. SpecFor returns the whole spec.
+	Delta *BulkDelta `json:"delta,omitempty" since:"12"`
+	// MaxDocuments is as in JobSubmitted.
+	MaxDocuments int64 `json:"max_documents,omitempty" since:"12"`
 }
 
 // CheckpointsSaved tells what has been acknowledged on nodes since the last

@@ -474,6 +474,16 @@ func TestStateMachine(t *testing.T) {
 		if err := json.NewEncoder(&whole).Encode(m.s); err != nil {
 			t.Fatal(err)
 		}
+		if m.s.Measures() { // The snapshot has a shared document once, and must read back as the whole state.
+			loaded, err := Load(&b)
+			if err != nil {
+				t.Fatal(err)
+			}
+			a.Reset()
+			if err := json.NewEncoder(&a).Encode(loaded); err != nil {
+				t.Fatal(err)
+			}
+		}
 		if !bytes.Equal(a.Bytes(), whole.Bytes()) {
 			t.Fatalf("in pieces the state is another document:\n%s\n%s", a.Bytes(), whole.Bytes())
 		}

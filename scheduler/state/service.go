@@ -12,6 +12,8 @@ import (
 type Service struct {
 	Spec workload.ServiceSpec `json:"spec"` // It has its defaults.
 	YAML Text                 `json:"yaml,omitzero"`
+	// Document is what it counts against its tenant's limit. The replicas that it starts share it.
+	Document Document `json:"document,omitzero"`
 	// Actor wrote the newest revision. The replicas are this person's jobs, and get their secrets.
 	Actor    string           `json:"actor"`
 	Revision int              `json:"revision"`
@@ -53,6 +55,8 @@ type ServiceApplied struct {
 	YAML string               `json:"yaml,omitempty"`
 	// Over is Service.Applied of the service against which the rights were checked; 0 if there was none.
 	Over uint64 `json:"over,omitempty"`
+	// MaxDocuments is as in JobSubmitted.
+	MaxDocuments int64 `json:"max_documents,omitempty" since:"12"`
 	// Limits replace the bound of the whole cluster, which a few tenants could use up.
 	Limits *ServiceLimits `json:"limits,omitempty" since:"12"`
 }
@@ -113,6 +117,14 @@ func (s *State) applyService(c ServiceApplied, actor string) Result {
 	if err := s.roomForService(spec, c.Limits); err != nil {
 		return refuse(err)
 	}
+	var added int64
+	if svc.Replaces(spec) || svc.YAML.String() != c.YAML {
+		svc.Document = s.newDocument(spec.ReplicaSpec(0), c.YAML, c.MaxDocuments)
+		added = svc.Document.Bytes
+	}
+	if err := s.CheckDocuments(spec.Job.Tenant, added, c.MaxDocuments); err != nil {
+		return refuse(err)
+	}
 	if !known {
 		svc.Created = s.At
 	}
@@ -122,6 +134,7 @@ func (s *State) applyService(c ServiceApplied, actor string) Result {
 	svc.Spec, svc.YAML, svc.Applied = spec, TextOf(c.YAML), s.Index
 	s.updateReplicas(svc)
 	s.putService(svc)
+	s.countDocuments(spec.Job.Tenant, added, c.MaxDocuments)
 	return Result{}
 }
 
@@ -224,7 +237,7 @@ func (s *State) applyServiceScaled(c ServiceScaled) Result {
 	spec := internSpec(svc.Spec.ReplicaSpec(svc.Revision))
 	for range c.Start {
 		ids = append(ids, s.NextJob)
-		s.queue(Job{ID: s.NextJob, Spec: spec, Actor: svc.Actor, Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: s.At})
+		s.queue(Job{ID: s.NextJob, Spec: spec, Document: svc.Document, Actor: svc.Actor, Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: s.At})
 	}
 	svc.Wanted, svc.Replicas, svc.MadeRoom = c.Wanted, ids, svc.MadeRoom || c.MakesRoom
 	svc.Changes = append(slices.Clone(svc.Changes[max(len(svc.Changes)-ServiceChangesKept+1, 0):]), change)

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"encoding/json"
-	"io"
 	"slices"
 	"time"
 
@@ -101,7 +99,10 @@ type State struct {
 	Targets map[string]TargetRecord `json:"targets,omitempty"`
 
 	newestOrder uint64 // derived from Orders, see setOrders
-	memo        *memo  // derived, never saved; nil in a View
+	// documentsAtMost is derived, and never saved. It holds an upper bound of some tenants' documents, which
+	// spares most commands a count. The map is replaced, never edited.
+	documentsAtMost map[workload.TenantName]int64
+	memo            *memo // derived, never saved; nil in a View
 }
 
 // Node is one machine.
@@ -206,6 +207,10 @@ type Job struct {
 	Phase     workload.Phase   `json:"phase"`
 	Reason    workload.Reason  `json:"reason"`
 	Submitted workload.Instant `json:"submitted"` // market clock
+	// Task is its place in an array. Spec lacks these variables, so that the tasks share one environment.
+	Task workload.Task `json:"task,omitzero"`
+	// Document is what it counts against its tenant's limit, together with the jobs that share it.
+	Document Document `json:"document,omitzero"`
 	// Queued is when a job that waited on others joined the queue; 0 = when it
 	// was submitted.
 	Queued  workload.Instant `json:"queued,omitempty"`
@@ -376,18 +381,4 @@ func (s *State) EnergyPrice(site workload.SiteName) (microPerKWh int64, known bo
 	}
 	e := s.Book.Energy[site]
 	return e.Now.MicroPerKWh, e.Now.Known
-}
-
-// Load reads what Save wrote.
-func Load(r io.Reader) (*State, error) {
-	s := New()
-	if err := json.NewDecoder(r).Decode(s); err != nil {
-		return nil, workload.Errorf(workload.Internal, "cannot read a snapshot of the state: %w", err)
-	}
-	for _, j := range s.Jobs.All() { // each by itself: order does not matter
-		j.Spec = internSpec(j.Spec)
-		s.putJob(j)
-	}
-	s.setOrders(s.Orders)
-	return s, nil
 }
