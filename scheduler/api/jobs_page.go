@@ -17,8 +17,11 @@ type jobPage struct {
 	search string // in small letters, as names are
 	after  workload.JobID
 
+	wantedUsers, wantedPhases, wantedTenants wanted
+
 	page  []picked
-	more  bool // there is another page
+	more  bool   // there is another page
+	last  picked // With more, no job behind this one can be on the page.
 	total int64
 	// phases and tenants count those that another choice of phase or tenant would show.
 	phases, tenants map[string]int64
@@ -38,7 +41,8 @@ type phaseCount struct {
 
 // selectJobs chooses the jobs of a request. refs takes the place of its ids.
 func selectJobs(v *state.View, req *sluicev1.ListJobsRequest, refs []string, after workload.JobID) *jobPage {
-	c := &jobPage{req: req, search: strings.ToLower(req.GetSearch()), after: after}
+	c := &jobPage{req: req, search: strings.ToLower(req.GetSearch()), after: after,
+		wantedUsers: newWanted(req.GetUsers()), wantedPhases: newWanted(req.GetPhases()), wantedTenants: newWanted(req.GetTenants())}
 	if req.GetCounts() {
 		c.phases, c.tenants = map[string]int64{}, map[string]int64{}
 	}
@@ -56,14 +60,16 @@ func selectJobs(v *state.View, req *sluicev1.ListJobsRequest, refs []string, aft
 	for _, p := range c.counted {
 		c.phases[string(p.phase)] = p.n
 	}
-	limit := int(req.GetLimit())
-	switch {
-	case limit == 0:
-		slices.SortFunc(c.page, c.order)
-	case len(c.page) > limit:
-		c.page, c.more = c.page[:limit], true
-	}
+	c.trim()
 	return c
+}
+
+// trim sorts the candidates, and drops those beyond the page.
+func (c *jobPage) trim() {
+	slices.SortFunc(c.page, c.order)
+	if limit := int(c.req.GetLimit()); limit > 0 && len(c.page) > limit {
+		c.page, c.more, c.last = c.page[:limit], true, c.page[limit-1]
+	}
 }
 
 // order is that of the pages.
@@ -74,13 +80,12 @@ func (c *jobPage) order(a, b picked) int {
 	return cmp.Compare(a.id, b.id)
 }
 
-// consider adds a job if it matches. It keeps only the candidates for this page and for the first job
-// of the next.
+// consider adds a job if it matches. It keeps at most two pages of candidates.
 func (c *jobPage) consider(j *state.Job) {
 	if !c.matchesUserAndName(j) {
 		return
 	}
-	phase, tenant := wants(c.req.GetPhases(), string(j.Phase)), wants(c.req.GetTenants(), string(j.Spec.Tenant))
+	phase, tenant := c.wantedPhases.passes(string(j.Phase)), c.wantedTenants.passes(string(j.Spec.Tenant))
 	current := c.req.GetAll() || !j.Phase.Final() || j.Completing() || len(c.req.GetPhases()) > 0 // who asks for failed jobs means finished ones
 	if c.phases != nil {
 		if tenant {
@@ -98,19 +103,13 @@ func (c *jobPage) consider(j *state.Job) {
 	if c.req.GetAfter() != "" && c.order(it, picked{id: c.after}) <= 0 { // on a page before
 		return
 	}
-	most := int(c.req.GetLimit()) + 1
-	if most == 1 {
-		c.page = append(c.page, it)
+	if c.more && c.order(it, c.last) > 0 { // It is on a later page.
 		return
 	}
-	if len(c.page) == most {
-		if c.order(it, c.page[most-1]) > 0 {
-			return
-		}
-		c.page = c.page[:most-1]
+	c.page = append(c.page, it)
+	if limit := int(c.req.GetLimit()); limit > 0 && len(c.page) > 2*limit {
+		c.trim()
 	}
-	at, _ := slices.BinarySearchFunc(c.page, it, c.order)
-	c.page = slices.Insert(c.page, at, it)
 }
 
 func (c *jobPage) tally(p workload.Phase) {
@@ -123,13 +122,23 @@ func (c *jobPage) tally(p workload.Phase) {
 	c.counted = append(c.counted, phaseCount{p, 1})
 }
 
-// wants reports whether a value is one of those that are asked for.
-func wants(wanted []string, has string) bool { return len(wanted) == 0 || slices.Contains(wanted, has) }
+// wanted holds the sorted values that a request asks for. If it is empty, every value passes.
+type wanted []string
+
+func newWanted(values []string) wanted { return slices.Sorted(slices.Values(values)) }
+
+func (f wanted) passes(value string) bool {
+	if len(f) <= 1 {
+		return len(f) == 0 || f[0] == value
+	}
+	_, found := slices.BinarySearch(f, value)
+	return found
+}
 
 // matchesUserAndName reports whether a job matches the requested users and name. It reads only the job's outline,
 // which everybody may see.
 func (c *jobPage) matchesUserAndName(j *state.Job) bool {
-	if u := c.req.GetUsers(); len(u) > 0 && !slices.Contains(u, j.Actor) && !slices.Contains(u, j.Spec.Run.Env["SLURM_JOB_USER"]) {
+	if !c.wantedUsers.passes(j.Actor) && !c.wantedUsers.passes(j.Spec.Run.Env["SLURM_JOB_USER"]) {
 		return false
 	}
 	return c.search == "" || strings.Contains(j.Spec.Name, c.search) || strings.Contains(j.Spec.Run.Env["SLURM_JOB_NAME"], c.req.GetSearch()) || j.ID.String() == c.search

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/policy/change"
@@ -26,6 +27,7 @@ type operator struct {
 	capacity capacity
 	previews previews
 	logReads logReads
+	turns    identity.Turns
 
 	pasts     cache[*fleetPast]
 	decisions cache[rounds.Info]

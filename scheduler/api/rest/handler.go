@@ -77,6 +77,7 @@ type Handler struct {
 	assets   *assets
 	probing  atomic.Bool // This is true while a health check waits for the state.
 	deltas   deltaCache
+	turns    identity.Turns
 	patterns []string // These are the patterns of all routes.
 }
 
@@ -133,7 +134,7 @@ func NewHandler(o Options) (*Handler, error) {
 	}
 	route("GET /healthz", http.HandlerFunc(h.serveHealth))
 	route("GET /readyz", http.HandlerFunc(h.serveReady))
-	route("/api/", h.requireToken(withCompression(compress, h.deltas.withDeltas(gatewayMux))))
+	route("/api/", h.requireToken(h.takeTurns(withCompression(compress, h.deltas.withDeltas(gatewayMux)))))
 	docs := &openAPI{core: o.Core, path: o.Path}
 	route("GET /api/openapi.json", h.limitByAddress(withCompression(compress, withValidation(docs.serve(&docs.v3)))))
 	route("GET /api/swagger.json", h.limitByAddress(withCompression(compress, withValidation(docs.serve(&docs.v2)))))
