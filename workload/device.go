@@ -38,6 +38,7 @@ const (
 	DriverMismatch     DriverState = "mismatch"     // kernel and library are of different versions
 	DriverDenied       DriverState = "denied"       // the agent lacks the right
 	DriverIsolated     DriverState = "isolated"     // the container or cgroup has lost its devices
+	DriverWaking       DriverState = "waking"       // it is still starting its devices
 	DriverUnresponsive DriverState = "unresponsive" // calls do not return
 	DriverFailed       DriverState = "failed"       // anything else
 )
@@ -99,6 +100,17 @@ type Device struct {
 	Defies Defiance `json:"defies,omitzero"`
 	// Seat is where it stands, if its node reaches it over a network.
 	Seat Seat `json:"seat,omitzero"`
+	// Card names the hardware of a GPU. The parts of one GPU have the same Card.
+	Card Card `json:"card,omitzero" since:"12"`
+}
+
+// Card is a GPU as its vendor's tools show it. It is unknown if BusID is empty.
+type Card struct {
+	// Index is the GPU's number in those tools. It may change at a reboot.
+	Index int    `json:"index"`
+	BusID string `json:"bus_id"`
+	// Serial is printed on the board. Most consumer cards report none.
+	Serial string `json:"serial,omitempty"`
 }
 
 // Seat is the place and the address of a device that stands apart from its node. What is

@@ -49,6 +49,9 @@ const (
 	FaultDriver = "driver" // The driver does not work.
 )
 
+// FaultFabric marks a failing GPU that has not joined its NVLink fabric, so that no CUDA program starts on it.
+const FaultFabric = "fabric"
+
 // These codes mark degraded GPUs that are slower than others of their model.
 const (
 	FaultPowerBrake  = "power-brake"

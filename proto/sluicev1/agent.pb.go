@@ -729,7 +729,7 @@ func (x *Hello) GetReadsBulks() bool {
 type DriverStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Driver        string                 `protobuf:"bytes,1,opt,name=driver,proto3" json:"driver,omitempty"`
-	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // ok | partial | absent | not-built | not-loaded | mismatch | denied | isolated | unresponsive | failed
+	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // ok | partial | absent | not-built | not-loaded | mismatch | denied | isolated | waking | unresponsive | failed
 	Devices       int32                  `protobuf:"varint,3,opt,name=devices,proto3" json:"devices,omitempty"`
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	Next          string                 `protobuf:"bytes,5,opt,name=next,proto3" json:"next,omitempty"`           // what a person may do
@@ -899,6 +899,7 @@ type Device struct {
 	Version       string                 `protobuf:"bytes,70,opt,name=version,proto3" json:"version,omitempty"`                 // of a GPU's driver or an ASIC's firmware; empty = not known
 	Algorithm     string                 `protobuf:"bytes,71,opt,name=algorithm,proto3" json:"algorithm,omitempty"`             // of an ASIC; empty = not known
 	Partitioned   bool                   `protobuf:"varint,72,opt,name=partitioned,proto3" json:"partitioned,omitempty"`        // a GPU whose MIG instances work in its place
+	Card          *Card                  `protobuf:"bytes,73,opt,name=card,proto3" json:"card,omitempty"`                       // absent if not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1059,6 +1060,74 @@ func (x *Device) GetPartitioned() bool {
 	return false
 }
 
+func (x *Device) GetCard() *Card {
+	if x != nil {
+		return x.Card
+	}
+	return nil
+}
+
+// Card is a GPU as its vendor's tools show it. The parts of one GPU have the same Card.
+type Card struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         int32                  `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`             // may change at a reboot
+	BusId         string                 `protobuf:"bytes,2,opt,name=bus_id,json=busId,proto3" json:"bus_id,omitempty"` // PCI address
+	Serial        string                 `protobuf:"bytes,3,opt,name=serial,proto3" json:"serial,omitempty"`            // empty on most consumer cards
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Card) Reset() {
+	*x = Card{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Card) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Card) ProtoMessage() {}
+
+func (x *Card) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Card.ProtoReflect.Descriptor instead.
+func (*Card) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Card) GetIndex() int32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *Card) GetBusId() string {
+	if x != nil {
+		return x.BusId
+	}
+	return ""
+}
+
+func (x *Card) GetSerial() string {
+	if x != nil {
+		return x.Serial
+	}
+	return ""
+}
+
 // Seat is where a device stands that its node reaches over a network.
 type Seat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1073,7 +1142,7 @@ type Seat struct {
 
 func (x *Seat) Reset() {
 	*x = Seat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1085,7 +1154,7 @@ func (x *Seat) String() string {
 func (*Seat) ProtoMessage() {}
 
 func (x *Seat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1098,7 +1167,7 @@ func (x *Seat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seat.ProtoReflect.Descriptor instead.
 func (*Seat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Seat) GetAddress() string {
@@ -1147,7 +1216,7 @@ type Defiance struct {
 
 func (x *Defiance) Reset() {
 	*x = Defiance{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1159,7 +1228,7 @@ func (x *Defiance) String() string {
 func (*Defiance) ProtoMessage() {}
 
 func (x *Defiance) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1172,7 +1241,7 @@ func (x *Defiance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defiance.ProtoReflect.Descriptor instead.
 func (*Defiance) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Defiance) GetCause() string {
@@ -1206,7 +1275,7 @@ type Running struct {
 
 func (x *Running) Reset() {
 	*x = Running{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1287,7 @@ func (x *Running) String() string {
 func (*Running) ProtoMessage() {}
 
 func (x *Running) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1300,7 @@ func (x *Running) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Running.ProtoReflect.Descriptor instead.
 func (*Running) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Running) GetDevices() []string {
@@ -1309,7 +1378,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1321,7 +1390,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1334,7 +1403,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Report) GetSamples() []*Sample {
@@ -1417,7 +1486,7 @@ type Probes struct {
 
 func (x *Probes) Reset() {
 	*x = Probes{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1429,7 +1498,7 @@ func (x *Probes) String() string {
 func (*Probes) ProtoMessage() {}
 
 func (x *Probes) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1442,7 +1511,7 @@ func (x *Probes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probes.ProtoReflect.Descriptor instead.
 func (*Probes) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Probes) GetResults() []*ProbeResult {
@@ -1464,7 +1533,7 @@ type ProbeResult struct {
 
 func (x *ProbeResult) Reset() {
 	*x = ProbeResult{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1476,7 +1545,7 @@ func (x *ProbeResult) String() string {
 func (*ProbeResult) ProtoMessage() {}
 
 func (x *ProbeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1489,7 +1558,7 @@ func (x *ProbeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
 func (*ProbeResult) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProbeResult) GetPool() string {
@@ -1525,7 +1594,7 @@ type WorkReport struct {
 
 func (x *WorkReport) Reset() {
 	*x = WorkReport{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1606,7 @@ func (x *WorkReport) String() string {
 func (*WorkReport) ProtoMessage() {}
 
 func (x *WorkReport) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1619,7 @@ func (x *WorkReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkReport.ProtoReflect.Descriptor instead.
 func (*WorkReport) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WorkReport) GetUntilMs() int64 {
@@ -1578,7 +1647,7 @@ type DeviceWork struct {
 
 func (x *DeviceWork) Reset() {
 	*x = DeviceWork{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1590,7 +1659,7 @@ func (x *DeviceWork) String() string {
 func (*DeviceWork) ProtoMessage() {}
 
 func (x *DeviceWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1603,7 +1672,7 @@ func (x *DeviceWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceWork.ProtoReflect.Descriptor instead.
 func (*DeviceWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeviceWork) GetDevice() string {
@@ -1634,7 +1703,7 @@ type WorkSpan struct {
 
 func (x *WorkSpan) Reset() {
 	*x = WorkSpan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1646,7 +1715,7 @@ func (x *WorkSpan) String() string {
 func (*WorkSpan) ProtoMessage() {}
 
 func (x *WorkSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1659,7 +1728,7 @@ func (x *WorkSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkSpan.ProtoReflect.Descriptor instead.
 func (*WorkSpan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WorkSpan) GetFromMs() int64 {
@@ -1724,7 +1793,7 @@ type Benchmark struct {
 
 func (x *Benchmark) Reset() {
 	*x = Benchmark{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1805,7 @@ func (x *Benchmark) String() string {
 func (*Benchmark) ProtoMessage() {}
 
 func (x *Benchmark) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1818,7 @@ func (x *Benchmark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Benchmark.ProtoReflect.Descriptor instead.
 func (*Benchmark) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Benchmark) GetDevice() string {
@@ -1892,7 +1961,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +1973,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +1986,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RunProgress) GetJob() uint64 {
@@ -1959,7 +2028,7 @@ type ImageProgress struct {
 
 func (x *ImageProgress) Reset() {
 	*x = ImageProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2040,7 @@ func (x *ImageProgress) String() string {
 func (*ImageProgress) ProtoMessage() {}
 
 func (x *ImageProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2053,7 @@ func (x *ImageProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImageProgress.ProtoReflect.Descriptor instead.
 func (*ImageProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ImageProgress) GetDone() int64 {
@@ -2021,7 +2090,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2102,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2115,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobProgress) GetStep() int64 {
@@ -2137,7 +2206,7 @@ type SavedCheckpoint struct {
 
 func (x *SavedCheckpoint) Reset() {
 	*x = SavedCheckpoint{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2218,7 @@ func (x *SavedCheckpoint) String() string {
 func (*SavedCheckpoint) ProtoMessage() {}
 
 func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2231,7 @@ func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedCheckpoint.ProtoReflect.Descriptor instead.
 func (*SavedCheckpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SavedCheckpoint) GetStep() int64 {
@@ -2258,7 +2327,7 @@ type Sample struct {
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2270,7 +2339,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2283,7 +2352,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Sample) GetDevice() string {
@@ -2439,7 +2508,7 @@ type WorkloadEvent struct {
 
 func (x *WorkloadEvent) Reset() {
 	*x = WorkloadEvent{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2451,7 +2520,7 @@ func (x *WorkloadEvent) String() string {
 func (*WorkloadEvent) ProtoMessage() {}
 
 func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2464,7 +2533,7 @@ func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadEvent.ProtoReflect.Descriptor instead.
 func (*WorkloadEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WorkloadEvent) GetSeq() uint64 {
@@ -2593,7 +2662,7 @@ type Quit struct {
 
 func (x *Quit) Reset() {
 	*x = Quit{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2605,7 +2674,7 @@ func (x *Quit) String() string {
 func (*Quit) ProtoMessage() {}
 
 func (x *Quit) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2687,7 @@ func (x *Quit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quit.ProtoReflect.Descriptor instead.
 func (*Quit) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Quit) GetMiner() string {
@@ -2673,7 +2742,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2754,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2698,7 +2767,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Heartbeat) GetSeq() uint64 {
@@ -2748,7 +2817,7 @@ type RunUsage struct {
 
 func (x *RunUsage) Reset() {
 	*x = RunUsage{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2760,7 +2829,7 @@ func (x *RunUsage) String() string {
 func (*RunUsage) ProtoMessage() {}
 
 func (x *RunUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2842,7 @@ func (x *RunUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunUsage.ProtoReflect.Descriptor instead.
 func (*RunUsage) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RunUsage) GetJob() uint64 {
@@ -2813,7 +2882,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2825,7 +2894,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2838,7 +2907,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HeartbeatAck) GetSeq() uint64 {
@@ -2885,7 +2954,7 @@ type EventAck struct {
 
 func (x *EventAck) Reset() {
 	*x = EventAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +2966,7 @@ func (x *EventAck) String() string {
 func (*EventAck) ProtoMessage() {}
 
 func (x *EventAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +2979,7 @@ func (x *EventAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventAck.ProtoReflect.Descriptor instead.
 func (*EventAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *EventAck) GetSeq() uint64 {
@@ -2940,7 +3009,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +3021,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +3034,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Welcome) GetServer() string {
@@ -3035,7 +3104,7 @@ type SignedPlan struct {
 
 func (x *SignedPlan) Reset() {
 	*x = SignedPlan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3047,7 +3116,7 @@ func (x *SignedPlan) String() string {
 func (*SignedPlan) ProtoMessage() {}
 
 func (x *SignedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3060,7 +3129,7 @@ func (x *SignedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedPlan.ProtoReflect.Descriptor instead.
 func (*SignedPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SignedPlan) GetBody() []byte {
@@ -3086,7 +3155,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3098,7 +3167,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3111,7 +3180,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Redirect) GetLeader() string {
@@ -3136,7 +3205,7 @@ type LogRequest struct {
 
 func (x *LogRequest) Reset() {
 	*x = LogRequest{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[33]
+	mi := &file_sluice_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3217,7 @@ func (x *LogRequest) String() string {
 func (*LogRequest) ProtoMessage() {}
 
 func (x *LogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[33]
+	mi := &file_sluice_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3230,7 @@ func (x *LogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRequest.ProtoReflect.Descriptor instead.
 func (*LogRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LogRequest) GetId() uint64 {
@@ -3226,7 +3295,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[34]
+	mi := &file_sluice_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3238,7 +3307,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[34]
+	mi := &file_sluice_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3251,7 +3320,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LogChunk) GetId() uint64 {
@@ -3363,7 +3432,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\fown_accounts\x18\x01 \x01(\bR\vownAccounts\x12#\n" +
 	"\rpid_namespace\x18\x02 \x01(\bR\fpidNamespace\x12'\n" +
 	"\x0fmount_namespace\x18\x03 \x01(\bR\x0emountNamespace\x12%\n" +
-	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xd1\x03\n" +
+	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xf6\x03\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -3382,7 +3451,12 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x04seat\x18\x1f \x01(\v2\x0f.sluice.v1.SeatR\x04seat\x12\x18\n" +
 	"\aversion\x18F \x01(\tR\aversion\x12\x1c\n" +
 	"\talgorithm\x18G \x01(\tR\talgorithm\x12 \n" +
-	"\vpartitioned\x18H \x01(\bR\vpartitioned\"p\n" +
+	"\vpartitioned\x18H \x01(\bR\vpartitioned\x12#\n" +
+	"\x04card\x18I \x01(\v2\x0f.sluice.v1.CardR\x04card\"K\n" +
+	"\x04Card\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x15\n" +
+	"\x06bus_id\x18\x02 \x01(\tR\x05busId\x12\x16\n" +
+	"\x06serial\x18\x03 \x01(\tR\x06serial\"p\n" +
 	"\x04Seat\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03mac\x18\x02 \x01(\tR\x03mac\x12\x12\n" +
@@ -3601,7 +3675,7 @@ func file_sluice_v1_agent_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_agent_proto_rawDescData
 }
 
-var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_sluice_v1_agent_proto_goTypes = []any{
 	(*AwaitLeaderRequest)(nil), // 0: sluice.v1.AwaitLeaderRequest
 	(*EnrollRequest)(nil),      // 1: sluice.v1.EnrollRequest
@@ -3612,97 +3686,99 @@ var file_sluice_v1_agent_proto_goTypes = []any{
 	(*DriverStatus)(nil),       // 6: sluice.v1.DriverStatus
 	(*Isolation)(nil),          // 7: sluice.v1.Isolation
 	(*Device)(nil),             // 8: sluice.v1.Device
-	(*Seat)(nil),               // 9: sluice.v1.Seat
-	(*Defiance)(nil),           // 10: sluice.v1.Defiance
-	(*Running)(nil),            // 11: sluice.v1.Running
-	(*Report)(nil),             // 12: sluice.v1.Report
-	(*Probes)(nil),             // 13: sluice.v1.Probes
-	(*ProbeResult)(nil),        // 14: sluice.v1.ProbeResult
-	(*WorkReport)(nil),         // 15: sluice.v1.WorkReport
-	(*DeviceWork)(nil),         // 16: sluice.v1.DeviceWork
-	(*WorkSpan)(nil),           // 17: sluice.v1.WorkSpan
-	(*Benchmark)(nil),          // 18: sluice.v1.Benchmark
-	(*RunProgress)(nil),        // 19: sluice.v1.RunProgress
-	(*ImageProgress)(nil),      // 20: sluice.v1.ImageProgress
-	(*JobProgress)(nil),        // 21: sluice.v1.JobProgress
-	(*SavedCheckpoint)(nil),    // 22: sluice.v1.SavedCheckpoint
-	(*Sample)(nil),             // 23: sluice.v1.Sample
-	(*WorkloadEvent)(nil),      // 24: sluice.v1.WorkloadEvent
-	(*Quit)(nil),               // 25: sluice.v1.Quit
-	(*Heartbeat)(nil),          // 26: sluice.v1.Heartbeat
-	(*RunUsage)(nil),           // 27: sluice.v1.RunUsage
-	(*HeartbeatAck)(nil),       // 28: sluice.v1.HeartbeatAck
-	(*EventAck)(nil),           // 29: sluice.v1.EventAck
-	(*Welcome)(nil),            // 30: sluice.v1.Welcome
-	(*SignedPlan)(nil),         // 31: sluice.v1.SignedPlan
-	(*Redirect)(nil),           // 32: sluice.v1.Redirect
-	(*LogRequest)(nil),         // 33: sluice.v1.LogRequest
-	(*LogChunk)(nil),           // 34: sluice.v1.LogChunk
-	(*ServiceReport)(nil),      // 35: sluice.v1.ServiceReport
-	(*ReplicaReport)(nil),      // 36: sluice.v1.ReplicaReport
-	(*GuestReport)(nil),        // 37: sluice.v1.GuestReport
-	(*Vitals)(nil),             // 38: sluice.v1.Vitals
-	(*Usage)(nil),              // 39: sluice.v1.Usage
-	(*VisitReply)(nil),         // 40: sluice.v1.VisitReply
-	(*CheckpointRead)(nil),     // 41: sluice.v1.CheckpointRead
-	(*Visit)(nil),              // 42: sluice.v1.Visit
+	(*Card)(nil),               // 9: sluice.v1.Card
+	(*Seat)(nil),               // 10: sluice.v1.Seat
+	(*Defiance)(nil),           // 11: sluice.v1.Defiance
+	(*Running)(nil),            // 12: sluice.v1.Running
+	(*Report)(nil),             // 13: sluice.v1.Report
+	(*Probes)(nil),             // 14: sluice.v1.Probes
+	(*ProbeResult)(nil),        // 15: sluice.v1.ProbeResult
+	(*WorkReport)(nil),         // 16: sluice.v1.WorkReport
+	(*DeviceWork)(nil),         // 17: sluice.v1.DeviceWork
+	(*WorkSpan)(nil),           // 18: sluice.v1.WorkSpan
+	(*Benchmark)(nil),          // 19: sluice.v1.Benchmark
+	(*RunProgress)(nil),        // 20: sluice.v1.RunProgress
+	(*ImageProgress)(nil),      // 21: sluice.v1.ImageProgress
+	(*JobProgress)(nil),        // 22: sluice.v1.JobProgress
+	(*SavedCheckpoint)(nil),    // 23: sluice.v1.SavedCheckpoint
+	(*Sample)(nil),             // 24: sluice.v1.Sample
+	(*WorkloadEvent)(nil),      // 25: sluice.v1.WorkloadEvent
+	(*Quit)(nil),               // 26: sluice.v1.Quit
+	(*Heartbeat)(nil),          // 27: sluice.v1.Heartbeat
+	(*RunUsage)(nil),           // 28: sluice.v1.RunUsage
+	(*HeartbeatAck)(nil),       // 29: sluice.v1.HeartbeatAck
+	(*EventAck)(nil),           // 30: sluice.v1.EventAck
+	(*Welcome)(nil),            // 31: sluice.v1.Welcome
+	(*SignedPlan)(nil),         // 32: sluice.v1.SignedPlan
+	(*Redirect)(nil),           // 33: sluice.v1.Redirect
+	(*LogRequest)(nil),         // 34: sluice.v1.LogRequest
+	(*LogChunk)(nil),           // 35: sluice.v1.LogChunk
+	(*ServiceReport)(nil),      // 36: sluice.v1.ServiceReport
+	(*ReplicaReport)(nil),      // 37: sluice.v1.ReplicaReport
+	(*GuestReport)(nil),        // 38: sluice.v1.GuestReport
+	(*Vitals)(nil),             // 39: sluice.v1.Vitals
+	(*Usage)(nil),              // 40: sluice.v1.Usage
+	(*VisitReply)(nil),         // 41: sluice.v1.VisitReply
+	(*CheckpointRead)(nil),     // 42: sluice.v1.CheckpointRead
+	(*Visit)(nil),              // 43: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
 	5,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
-	12, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
-	24, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
-	26, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
-	34, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
-	30, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
-	31, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
-	28, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
-	29, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
-	33, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
-	32, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
+	13, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
+	25, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
+	27, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
+	35, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
+	31, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
+	32, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
+	29, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
+	30, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
+	34, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
+	33, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
 	8,  // 11: sluice.v1.Hello.devices:type_name -> sluice.v1.Device
-	11, // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
+	12, // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
 	6,  // 13: sluice.v1.Hello.drivers:type_name -> sluice.v1.DriverStatus
 	7,  // 14: sluice.v1.DriverStatus.isolation:type_name -> sluice.v1.Isolation
-	10, // 15: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
-	9,  // 16: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
-	23, // 17: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
-	8,  // 18: sluice.v1.Report.devices:type_name -> sluice.v1.Device
-	6,  // 19: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
-	35, // 20: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
-	18, // 21: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
-	19, // 22: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
-	13, // 23: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
-	15, // 24: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
-	36, // 25: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
-	37, // 26: sluice.v1.Report.guest:type_name -> sluice.v1.GuestReport
-	14, // 27: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
-	16, // 28: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
-	17, // 29: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
-	21, // 30: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
-	20, // 31: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
-	22, // 32: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
-	38, // 33: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
-	21, // 34: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
-	39, // 35: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
-	25, // 36: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
-	23, // 37: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
-	27, // 38: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
-	39, // 39: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
-	1,  // 40: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
-	3,  // 41: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
-	40, // 42: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	41, // 43: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
-	0,  // 44: sluice.v1.AgentService.AwaitLeader:input_type -> sluice.v1.AwaitLeaderRequest
-	2,  // 45: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	4,  // 46: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	42, // 47: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	40, // 48: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
-	32, // 49: sluice.v1.AgentService.AwaitLeader:output_type -> sluice.v1.Redirect
-	45, // [45:50] is the sub-list for method output_type
-	40, // [40:45] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	11, // 15: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
+	10, // 16: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
+	9,  // 17: sluice.v1.Device.card:type_name -> sluice.v1.Card
+	24, // 18: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
+	8,  // 19: sluice.v1.Report.devices:type_name -> sluice.v1.Device
+	6,  // 20: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
+	36, // 21: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
+	19, // 22: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
+	20, // 23: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
+	14, // 24: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
+	16, // 25: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
+	37, // 26: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
+	38, // 27: sluice.v1.Report.guest:type_name -> sluice.v1.GuestReport
+	15, // 28: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
+	17, // 29: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
+	18, // 30: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
+	22, // 31: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
+	21, // 32: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
+	23, // 33: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
+	39, // 34: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
+	22, // 35: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
+	40, // 36: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
+	26, // 37: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
+	24, // 38: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
+	28, // 39: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
+	40, // 40: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
+	1,  // 41: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
+	3,  // 42: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
+	41, // 43: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
+	42, // 44: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
+	0,  // 45: sluice.v1.AgentService.AwaitLeader:input_type -> sluice.v1.AwaitLeaderRequest
+	2,  // 46: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	4,  // 47: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	43, // 48: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	41, // 49: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
+	33, // 50: sluice.v1.AgentService.AwaitLeader:output_type -> sluice.v1.Redirect
+	46, // [46:51] is the sub-list for method output_type
+	41, // [41:46] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_agent_proto_init() }
@@ -3731,14 +3807,14 @@ func file_sluice_v1_agent_proto_init() {
 		(*ServerMessage_Redirect)(nil),
 		(*ServerMessage_Visit)(nil),
 	}
-	file_sluice_v1_agent_proto_msgTypes[21].OneofWrappers = []any{}
+	file_sluice_v1_agent_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_agent_proto_rawDesc), len(file_sluice_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -11,7 +11,7 @@ import (
 func DeviceToProto(d workload.Device) *pb.Device {
 	return &pb.Device{Id: string(d.ID), Uuid: d.UUID, Kind: string(d.Kind), Model: string(d.Model), Memory: d.Memory, Driver: d.Driver, Sim: d.Sim,
 		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
-		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned}
+		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card)}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -20,7 +20,19 @@ func DeviceFromProto(d *pb.Device) workload.Device {
 	return workload.Device{ID: workload.DeviceID(d.GetId()), UUID: d.GetUuid(), Kind: workload.DeviceKind(d.GetKind()), Model: workload.ModelName(d.GetModel()),
 		Memory: d.GetMemory(), Driver: d.GetDriver(), Sim: d.GetSim(), Health: workload.Health(d.GetHealth()), Note: d.GetNote(), Code: d.GetCode(), Pace: paceFromProto(d.GetPacePpm()), Foreign: d.GetForeign(), Island: d.GetIsland(),
 		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat()),
-		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned()}
+		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned(), Card: cardFromProto(d.GetCard())}
+}
+
+// CardToProto converts a card. It returns nil for an unknown one.
+func CardToProto(c workload.Card) *pb.Card {
+	if c.BusID == "" {
+		return nil
+	}
+	return &pb.Card{Index: int32(c.Index), BusId: c.BusID, Serial: c.Serial}
+}
+
+func cardFromProto(c *pb.Card) workload.Card {
+	return workload.Card{Index: int(c.GetIndex()), BusID: clip(c.GetBusId()), Serial: clip(c.GetSerial())}
 }
 
 func seatToProto(s workload.Seat) *pb.Seat {

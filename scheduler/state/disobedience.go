@@ -31,6 +31,7 @@ func (s *State) LoggableDevices(devices []workload.Device) []workload.Device {
 	out := slices.Clone(devices)
 	for i := range out {
 		out[i].Version, out[i].Algorithm, out[i].Partitioned = "", "", false
+		out[i].Card = workload.Card{}
 		if s.Agreed() < Version11 {
 			out[i].Pace = 0
 		}

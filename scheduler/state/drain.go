@@ -233,10 +233,16 @@ func (s *State) startWaitingDrains() {
 		}
 		for _, dev := range n.Devices {
 			g := s.Devices.At(dev)
-			if d.Serviced() && g.Kind == workload.GPU && g.Use.Kind != workload.Offline && (g.Health == workload.Healthy || g.Code == workload.FaultDriver) {
+			if d.Serviced() && g.Kind == workload.GPU && g.Use.Kind != workload.Offline && s.mustPassTest(g) {
 				d.GPUs = append(d.GPUs, dev)
 			}
 		}
 		s.setDrain(id, &d)
 	}
+}
+
+// mustPassTest reports whether a GPU must work after its node's maintenance. A card that was broken before
+// need not. A fault of the driver or the fabric manager is no excuse, because an update should mend it.
+func (s *State) mustPassTest(g Device) bool {
+	return g.Health == workload.Healthy || g.Code == workload.FaultDriver || (g.Code == workload.FaultFabric && s.Agreed() >= Version12)
 }

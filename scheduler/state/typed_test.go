@@ -29,6 +29,7 @@ func TestTypedFieldsWaitForVersion12(t *testing.T) {
 			"the node of a failure":   attempt.FailedOn() == "n1",
 			"the isolation of a node": drivers[0].Isolation.OwnAccounts,
 			"the partition of a GPU":  c.s.LoggableDevices([]workload.Device{{Partitioned: true}})[0].Partitioned,
+			"the card of a GPU":       c.s.LoggableDevices([]workload.Device{{Card: workload.Card{BusID: "00000000:18:00.0"}}})[0].Card.BusID != "",
 		} {
 			if got != want {
 				t.Errorf("version %d: %s is typed: got %t, want %t", version, name, got, want)
