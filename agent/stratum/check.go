@@ -102,7 +102,7 @@ func (cfg *CheckConfig) ours(ctx context.Context) (Checked, error) {
 		return cfg.failed(name, f(ctx))
 	}
 	if err := stage(StageSubscribe, func(ctx context.Context) error {
-		if err := s.configure(ctx); err != nil {
+		if err := s.configure(); err != nil {
 			return err
 		}
 		_, err := s.call(ctx, "mining.subscribe", s.acceptSubscribe, c.cfg.Agent)
@@ -138,34 +138,29 @@ func (cfg *CheckConfig) ours(ctx context.Context) (Checked, error) {
 	return got, stage("round trip", func(ctx context.Context) error { return got.measure(ctx, s, cfg.Samples) })
 }
 
-// configure asks for version rolling; a pool that does not know it refuses the
-// call, and mining without is then what it offers.
-func (s *session) configure(ctx context.Context) error {
-	cfg := &s.c.cfg
-	_, err := s.call(ctx, "mining.configure", s.acceptConfigure, []string{"version-rolling"},
-		map[string]any{"version-rolling.mask": hex32(cfg.VersionMask), "version-rolling.min-bit-count": 2})
-	if refused := (*Error)(nil); errors.As(err, &refused) {
-		return nil
-	}
-	return err
-}
+// maxRoundTrip is how long measure waits for an answer. Some pools ignore the call that it times.
+const maxRoundTrip = 3 * time.Second
 
 // measure times a call that asks for nothing new; a refusal takes as long.
 func (g *Checked) measure(ctx context.Context, s *session, n int) error {
 	var spans []time.Duration
 	for range n {
 		began := time.Now()
-		_, err := s.call(ctx, "mining.extranonce.subscribe", nil)
+		trip, cancel := context.WithTimeout(ctx, maxRoundTrip)
+		_, err := s.call(trip, "mining.extranonce.subscribe", nil)
+		cancel()
 		if refused := (*Error)(nil); err != nil && !errors.As(err, &refused) {
-			if len(spans) == 0 && ctx.Err() != nil {
-				return nil // it does not answer what it does not know
+			if errors.Is(err, context.DeadlineExceeded) {
+				break // The pool works, but does not answer this call.
 			}
 			return err
 		}
 		spans = append(spans, time.Since(began))
 	}
-	slices.Sort(spans)
-	g.Samples, g.LatencyMin, g.Latency = n, spans[0], spans[n/2]
+	if len(spans) > 0 {
+		slices.Sort(spans)
+		g.Samples, g.LatencyMin, g.Latency = len(spans), spans[0], spans[len(spans)/2]
+	}
 	return nil
 }
 

@@ -82,7 +82,7 @@ func (c *Client) open(ctx context.Context, ep Endpoint, publish func(Assignment)
 func (s *session) handshake(ctx context.Context) error {
 	cfg := &s.c.cfg
 	if cfg.VersionMask != 0 {
-		if err := s.configure(ctx); err != nil {
+		if err := s.configure(); err != nil {
 			return fmt.Errorf("configure: %w", err)
 		}
 	}
@@ -96,23 +96,37 @@ func (s *session) handshake(ctx context.Context) error {
 	return s.send(s.newCall("mining.extranonce.subscribe", nil, false))
 }
 
+// configure asks for version rolling, and does not wait for the answer. The extension is optional: a pool that
+// does not know it refuses the call or ignores it.
+func (s *session) configure() error {
+	req := &request{reply: make(chan Message, 1), accept: s.acceptConfigure}
+	return s.send(s.newCall("mining.configure", req, true, []string{"version-rolling"},
+		map[string]any{"version-rolling.mask": hex32(s.c.cfg.VersionMask), "version-rolling.min-bit-count": 2}))
+}
+
 func (s *session) acceptConfigure(raw json.RawMessage) error {
 	var r struct {
 		Rolling json.RawMessage `json:"version-rolling"`
 		Mask    json.RawMessage `json:"version-rolling.mask"`
 	}
-	if err := json.Unmarshal(raw, &r); err != nil {
-		return badf("configure result: %v", err)
-	}
-	if string(r.Rolling) != "true" {
-		return nil
+	if json.Unmarshal(raw, &r) != nil || string(r.Rolling) != "true" {
+		return nil // Some pools answer every unknown call with true or false.
 	}
 	mask, err := word(r.Mask)
 	if err != nil {
 		return badf("configure mask: %v", err)
 	}
-	s.mask = mask & s.c.cfg.VersionMask
+	s.setMask(mask)
 	return nil
+}
+
+// setMask sets the version bits that may be rolled. Unlike the other terms, it applies to the current job too.
+func (s *session) setMask(mask uint32) {
+	s.mask = mask & s.c.cfg.VersionMask
+	if s.cur != nil {
+		s.cur.Mask = s.mask
+	}
+	s.announce()
 }
 
 func (s *session) acceptSubscribe(raw json.RawMessage) error {
@@ -214,12 +228,7 @@ func (s *session) handle(m Message) error {
 		if err != nil {
 			return badf("set_version_mask: %v", err)
 		}
-		// Unlike the rest the mask counts at once.
-		s.mask = mask & s.c.cfg.VersionMask
-		if s.cur != nil {
-			s.cur.Mask = s.mask
-		}
-		s.announce()
+		s.setMask(mask)
 	case "client.reconnect":
 		return s.reconnect(p)
 	case "client.show_message":
