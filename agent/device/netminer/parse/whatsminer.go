@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // readBtminerSummary reads the summary fields that only Whatsminers have, such as power, fans and error codes.
@@ -79,24 +80,38 @@ func (b *reportBuilder) addBtminerFault(code, source string) {
 	b.addFault(code, describeBtminerError(code), source)
 }
 
-// readErrorList reads error codes, which may be strings, numbers, or keys with a timestamp as their
-// value.
+// readErrorList reads error codes. A code may be a key with its time as the value, or a string or number that its
+// time may follow.
 func (b *reportBuilder) readErrorList(v lenient.Value, source string) {
-	for _, item := range v.List() {
+	items := v.List()
+	for i, item := range items {
 		switch item.Kind {
+		case lenient.Array:
+			b.readErrorList(item, source)
 		case lenient.Object:
 			for _, m := range item.Members {
-				if m.Key != "reason" && m.Key != "time" {
-					b.addDatedFault(m.Key, cmp.Or(describeBtminerError(m.Key), item.Get("reason").Str()), source, cmp.Or(item.Get("time").Str(), m.Value.Str()))
+				code, at := m.Key, m.Value.Str()
+				if code == "code" || code == "error_code" {
+					code, at = at, ""
+				}
+				if code != "reason" && code != "time" {
+					b.addDatedFault(code, cmp.Or(describeBtminerError(code), item.Get("reason").Str()), source, cmp.Or(item.Get("time").Str(), at))
 				}
 			}
 		case lenient.String, lenient.Number:
-			if code := item.Str(); code != "" && code != "0" {
-				b.addBtminerFault(code, source)
+			code, at := item.Str(), ""
+			if i+1 < len(items) && errorTime.MatchString(items[i+1].Str()) {
+				at = items[i+1].Str()
+			}
+			if code != "" && code != "0" && !errorTime.MatchString(code) {
+				b.addDatedFault(code, describeBtminerError(code), source, at)
 			}
 		}
 	}
 }
+
+// errorTime matches a date or Unix seconds. No error code has so many digits.
+var errorTime = pattern.New(`^(\d{4}[-/]\d\d?[-/]\d\d?|\d{10}$)`)
 
 // readBtminerMessage reads the field Msg of a Whatsminer's reply. That is a status text, or an object with the result
 // of a command such as get_psu, get_version, get_miner_info, status, get_error_code or summary.
