@@ -97,6 +97,12 @@ func startMinerDrivers(targets []string, flags MinerFlags, config fleet.Config) 
 	}
 	config.Targets, config.Expected = named.all, named.expected
 	config.Places = named.places.With(config.Places)
+	for _, file := range slices.Compact(config.Places.Files) {
+		config.Log.Info("list of miners read", "file", file.Name, "columns", file.Columns)
+		if file.Doubt != "" {
+			config.Log.Warn(file.Doubt, "file", file.Name)
+		}
+	}
 	if config.Ports, config.Logins, err = flags.Parse(); err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package fleet
 import (
 	"maps"
 	"net/netip"
+	"slices"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -12,11 +13,19 @@ import (
 type Places struct {
 	ByAddress map[netip.Addr]workload.Seat
 	ByMAC     map[string]workload.Seat // The keys are in lower case, with colons.
+	Files     []PlacesFile
+}
+
+// PlacesFile says how the columns of one list were read.
+type PlacesFile struct {
+	Name    string
+	Columns string // Columns names each column that counts and its meaning, as in "Container: hall".
+	Doubt   string // Doubt is set if the columns allow another reading.
 }
 
 // With merges two lists. If both have a miner, the second wins.
 func (p Places) With(more Places) Places {
-	out := Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}}
+	out := Places{ByAddress: map[netip.Addr]workload.Seat{}, ByMAC: map[string]workload.Seat{}, Files: slices.Concat(p.Files, more.Files)}
 	for _, list := range []Places{p, more} {
 		maps.Copy(out.ByAddress, list.ByAddress)
 		maps.Copy(out.ByMAC, list.ByMAC)

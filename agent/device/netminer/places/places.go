@@ -3,6 +3,7 @@ package places
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -13,16 +14,20 @@ import (
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
-// placeColumns matches the usual column names of a list of miners.
+// placeColumns matches the usual column names of a list of miners. The first match counts, so "rack group" and
+// "rack slot" come before "rack".
 var placeColumns = []struct {
 	what string
 	name *pattern.Pattern
 }{
 	{"mac", pattern.New(`\bmac\b`)},
 	{"address", pattern.New(`\b(ip|ipv4|ip ?address|address|host|adresse)\b`)},
+	{"rack group", pattern.New(`\brack ?group\b`)},
+	{"place", pattern.New(`\brack (position|pos|slot|shelf|row|column|col|level|unit|index)\b`)},
 	{"hall", pattern.New(`\b(hall|halle|building|container|room|shed|warehouse)\b`)},
 	{"rack", pattern.New(`\b(rack|cabinet|regal)\b`)},
 	{"place", pattern.New(`\b(place|position|pos|slot|shelf|row|column|col|level|spot|location|bay|unit|platz|fach)\b`)},
+	{"index", pattern.New(`^(miner )?index$`)},
 }
 
 // Parse reads a table with a row for each miner. The file's name and lines, the line number of each row,
@@ -33,6 +38,8 @@ func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 	if top < 0 {
 		return p, workload.Errorf(workload.Invalid, "%s: no line names a column of addresses or MACs", name).Hint("write a line such as address,hall,rack,place above the rows")
 	}
+	resolveColumns(columns)
+	p.Files = []fleet.PlacesFile{describeColumns(name, rows[top], columns)}
 	seen := map[string]int{}
 	for i, row := range rows[top+1:] {
 		line := lines[top+1+i]
@@ -43,7 +50,7 @@ func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 				texts[what] = append(texts[what], strings.Join(strings.Fields(cell), " "))
 			}
 		}
-		seat := workload.Seat{Hall: workload.HallName(Name(texts["hall"])), Rack: workload.RackName(Name(texts["rack"])), Place: strings.Join(texts["place"], " / ")}
+		seat := workload.Seat{Hall: workload.HallName(Name(texts["hall"])), Rack: workload.RackName(Name(texts["rack"])), Place: strings.Join(append(texts["place"], texts["index"]...), " / ")}
 		for _, text := range texts["address"] {
 			addr, err := netip.ParseAddr(text)
 			if err != nil {
@@ -68,6 +75,46 @@ func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 	return p, nil
 }
 
+// resolveColumns settles the columns whose meaning depends on the others. A rack group, as Foreman calls a container,
+// is the hall. In a list that has halls too, it is part of the rack's name. An index counts only within a row or
+// shelf, because otherwise it may just number the lines.
+func resolveColumns(columns map[int]string) {
+	meanings := slices.Collect(maps.Values(columns)) // Their order does not matter.
+	for c, what := range columns {
+		switch {
+		case what == "rack group" && slices.Contains(meanings, "hall"):
+			columns[c] = "rack"
+		case what == "rack group":
+			columns[c] = "hall"
+		case what == "index" && !slices.Contains(meanings, "place"):
+			delete(columns, c)
+		}
+	}
+}
+
+// describeColumns says how each column of a header is read.
+func describeColumns(name string, header []string, columns map[int]string) fleet.PlacesFile {
+	var read, doubts []string
+	titles := map[string][]string{}
+	for c, title := range header {
+		title = strings.TrimSpace(title)
+		what := columns[c]
+		if what == "index" {
+			what = "place"
+		}
+		if what != "" {
+			read = append(read, title+": "+what)
+			titles[what] = append(titles[what], title)
+		}
+	}
+	for _, what := range []string{"hall", "rack"} {
+		if len(titles[what]) > 1 {
+			doubts = append(doubts, fmt.Sprintf("the columns %s are joined into the %s's name; if only one of them names the %[2]s, rename the rest", strings.Join(titles[what], " and "), what))
+		}
+	}
+	return fleet.PlacesFile{Name: name, Columns: strings.Join(read, ", "), Doubt: strings.Join(doubts, "; ")}
+}
+
 // placedOnce refuses a miner that the list has in two places.
 func placedOnce(seen map[string]int, what, at string, line int) error {
 	if before := seen[what]; before > 0 {
@@ -86,7 +133,7 @@ func placeHeader(rows [][]string) (top int, columns map[int]string) {
 			if strings.TrimSpace(cell) != "" {
 				cells++
 			}
-			text := strings.ToLower(strings.NewReplacer("_", " ", "-", " ").Replace(cell))
+			text := strings.ToLower(strings.Join(strings.Fields(strings.NewReplacer("_", " ", "-", " ").Replace(cell)), " "))
 			for _, known := range placeColumns {
 				if known.name.MatchString(text) {
 					columns[c], found[known.what] = known.what, true

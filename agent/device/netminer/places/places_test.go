@@ -50,3 +50,29 @@ func TestPlaces(t *testing.T) {
 		}
 	}
 }
+
+func TestColumnsThatMentionARack(t *testing.T) {
+	for _, c := range []struct {
+		header, cells string
+		want          workload.Seat
+		doubt         bool
+	}{
+		{"miner_row,miner_index,miner_rack,miner_rack_group", "3,4,Rack 2,Pod B", workload.Seat{Hall: "pod-b", Rack: "rack-2", Place: "3 / 4"}, false},
+		{"RackGroup,Rack,Index,Row", "Pod B,Rack 2,4,3", workload.Seat{Hall: "pod-b", Rack: "rack-2", Place: "3 / 4"}, false},
+		{"Rack,Rack Slot", "R2,4", workload.Seat{Rack: "r2", Place: "4"}, false},
+		{"Index,Rack", "17,R2", workload.Seat{Rack: "r2"}, false},
+		{"Hall,Rack Group,Rack", "H1,A,2", workload.Seat{Hall: "h1", Rack: "a-2"}, true},
+		{"Rack ID,Rack Name", "71,R2", workload.Seat{Rack: "71-r2"}, true},
+	} {
+		p, err := parseText("miner_ip," + c.header + "\n10.0.3.17," + c.cells + "\n")
+		if err != nil {
+			t.Fatalf("%s: %v", c.header, err)
+		}
+		if got := p.ByAddress[netip.MustParseAddr("10.0.3.17")]; got != c.want {
+			t.Errorf("%s: got %+v, want %+v", c.header, got, c.want)
+		}
+		if file := p.Files[0]; !strings.HasPrefix(file.Columns, "miner_ip: address, ") || (file.Doubt != "") != c.doubt {
+			t.Errorf("%s: got %+v, want the columns and doubt %v", c.header, file, c.doubt)
+		}
+	}
+}
