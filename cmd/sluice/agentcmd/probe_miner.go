@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
@@ -28,7 +29,8 @@ type ProbeResult struct {
 	Device  *workload.Device  `json:"device,omitempty"`
 	Sample  *workload.Sample  `json:"sample,omitempty"`
 	Report  *parse.Report     `json:"report,omitempty"`
-	Control bool              `json:"control"` // Control says that Sluice can control this firmware.
+	Control bool              `json:"control"`          // Control says that the device has confirmed control. Of a recorded reply it says that Sluice controls the family.
+	Access  *control.Access   `json:"access,omitempty"` // Access is what the device has shown of its readiness to take orders.
 	Error   string            `json:"error,omitempty"`
 	// Unused lists the fields of the replies that Sluice does not know. Newer firmware adds such fields.
 	Unused []parse.Unused `json:"unused,omitempty"`
@@ -150,6 +152,35 @@ func (p ProbeResult) withReport(r parse.Report, address string, at workload.Inst
 	return p
 }
 
+// examine reads a miner, and checks whether it would take orders.
+func (p ProbeResult) examine(ctx context.Context, miner *control.Miner) ProbeResult {
+	r, unused, err := miner.Examine(ctx)
+	if err != nil {
+		p.Error = err.Error()
+		return p
+	}
+	p = p.withReport(r, p.Address, workload.Instant(time.Now().UnixMilli()))
+	access := miner.CheckAccess(ctx)
+	p.Unused, p.Access, p.Control = unused, &access, access.Status == control.Confirmed
+	return p
+}
+
+// controlText says whether Sluice can control the device.
+func (p ProbeResult) controlText() string {
+	switch {
+	case p.Access != nil:
+		return string(p.Access.Status)
+	case p.Control:
+		return "yes, by its family"
+	case p.Report == nil:
+		return ""
+	}
+	return "no"
+}
+
+// parallelProbes is how many miners are examined at once.
+const parallelProbes = 32
+
 // ProbeAddresses identifies and reads the miners at the addresses that args name.
 func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, logins control.Logins) ([]ProbeResult, error) {
 	named, err := parseMinerAddresses(args)
@@ -162,6 +193,8 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 	}
 	silent := 0
 	list := make([]ProbeResult, len(found))
+	var probes errgroup.Group
+	probes.SetLimit(parallelProbes)
 	for i, f := range found {
 		list[i] = ProbeResult{Address: f.Addr.String()}
 		if f.Err != nil {
@@ -172,13 +205,13 @@ func ProbeAddresses(ctx context.Context, args []string, ports control.Ports, log
 			continue
 		}
 		list[i].Found = &f.Identity
-		r, unused, err := control.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)).Examine(ctx)
-		if err != nil {
-			list[i].Error = err.Error()
-			continue
-		}
-		list[i].Unused = unused
-		list[i] = list[i].withReport(r, f.Addr.String(), workload.Instant(time.Now().UnixMilli()))
+		probes.Go(func() error {
+			list[i] = list[i].examine(ctx, control.NewMiner(f.Addr.String(), ports, f.Identity, logins.For(f.Addr, f.Family)))
+			return nil
+		})
+	}
+	if err := probes.Wait(); err != nil {
+		return nil, err
 	}
 	if len(list) == silent {
 		return nil, workload.Errorf(workload.NotFound, "nothing answers at %s", strings.Join(args, ", "))
@@ -218,7 +251,7 @@ func printProbeTable(a *command.App, list []ProbeResult) error {
 			continue
 		}
 		r := p.Report
-		hash, watts, temp, control := "-", "-", "-", "no"
+		hash, watts, temp := "-", "-", "-"
 		if r.Hashrate != nil {
 			hash = workload.FormatHashrate(r.Hashrate.Milli)
 			if strings.Contains(r.Hashrate.Unit, "Sol") {
@@ -234,10 +267,7 @@ func printProbeTable(a *command.App, list []ProbeResult) error {
 		if t, ok := r.Hottest(); ok {
 			temp = fmt.Sprintf("%d.%d", t/1000, t%1000/100)
 		}
-		if p.Control {
-			control = "yes"
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%s\n", where, r.Family, cmp.Or(r.Model, "-"), strings.TrimSpace(r.Firmware+" "+r.Version), cmp.Or(string(r.State), "-"), hash, watts, temp, len(r.Errors), control)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%s\n", where, r.Family, cmp.Or(r.Model, "-"), strings.TrimSpace(r.Firmware+" "+r.Version), cmp.Or(string(r.State), "-"), hash, watts, temp, len(r.Errors), p.controlText())
 	}
 	if err := w.Flush(); err != nil {
 		return err
@@ -245,6 +275,9 @@ func printProbeTable(a *command.App, list []ProbeResult) error {
 	for _, p := range list {
 		if p.Report == nil {
 			continue
+		}
+		if p.Access != nil && p.Access.Note != "" {
+			fmt.Fprintf(a.Err, "%s: control: %s\n", p.Address, strings.TrimPrefix(p.Access.Note, p.Address+" "))
 		}
 		for _, x := range p.Report.Warnings {
 			fmt.Fprintf(a.Err, "%s: %s %s: %s\n", cmp.Or(p.Address, p.File), x.Field, x.Value, x.Reason)

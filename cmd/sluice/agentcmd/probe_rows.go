@@ -101,6 +101,7 @@ var probeColumns = []recordColumn[ProbeResult]{
 	reportColumn("worker", false, func(r *parse.Report) string { return r.Sample(0).User }),
 	{"control", false, func(p ProbeResult) string { return strconv.FormatBool(p.Control) }},
 	{"error", false, func(p ProbeResult) string { return p.Error }},
+	{"access", false, ProbeResult.controlText},
 }
 
 var abilityColumns = []recordColumn[parse.Ability]{

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -276,10 +275,6 @@ func (r *rigAnswers) parseASICPowerFlags(models [][]agentcmd.ProbeResult) (map[w
 func (r *rigAnswers) addASICModel(v setupDialogue, machines []agentcmd.ProbeResult, draws map[workload.ModelName]string) error {
 	model := machines[0].Device.Model
 	asic := config.RigASIC{Model: string(model)}
-	logins, err := control.ParseLogins(r.logins)
-	if err != nil {
-		return err
-	}
 	metered, readOnly := true, 0
 	for _, p := range machines {
 		asic.Algorithm = cmp.Or(asic.Algorithm, p.Report.Algorithm)
@@ -288,11 +283,7 @@ func (r *rigAnswers) addASICModel(v setupDialogue, machines []agentcmd.ProbeResu
 			asic.Hashrate = max(asic.Hashrate, p.Report.Nominal.Milli)
 		}
 		metered = metered && p.Sample.Watts >= 0
-		addr, err := netip.ParseAddr(p.Address)
-		if err != nil {
-			return err
-		}
-		if family := p.Found.Family; !family.Controllable() || (family.NeedsLogin() && logins.For(addr, family).Password == "") {
+		if p.Access.Status.Fails() {
 			readOnly++
 		}
 	}
@@ -309,7 +300,7 @@ func (r *rigAnswers) addASICModel(v setupDialogue, machines []agentcmd.ProbeResu
 		return nil
 	}
 	ask := fmt.Sprintf("They report no draw. Watts of one %s, such as 3250W (Enter: unknown)", cli.Clean(string(model)))
-	err = v.resolveAnswer(setupQuestion{"asic-power", ask, "", &draw, func() (err error) {
+	err := v.resolveAnswer(setupQuestion{"asic-power", ask, "", &draw, func() (err error) {
 		asic.Power, err = parseASICPower(draw)
 		return err
 	}})

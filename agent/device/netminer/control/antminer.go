@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
+	"maps"
 	"net/http"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
@@ -32,8 +32,9 @@ func (a antminerController) settings(ctx context.Context) (Settings, error) {
 	if err != nil {
 		return Settings{}, err
 	}
-	if mode := cmp.Or(r.Value.Get("bitmain-work-mode").Str(), r.Value.Get("miner-mode").Str()); mode != "" {
-		s.Asleep = new(mode == "1")
+	s.mode = cmp.Or(r.Value.Get(workModeKey).Str(), r.Value.Get(minerModeKey).Str())
+	if s.mode != "" {
+		s.Asleep = new(s.mode == "1")
 	}
 	for _, p := range r.Value.Get("pools").List() {
 		if url := p.Get("url").Str(); url != "" {
@@ -43,27 +44,49 @@ func (a antminerController) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
+// Releases of the firmware obey one of these two keys, and not always the one that they report.
+const minerModeKey, workModeKey = "miner-mode", "bitmain-work-mode"
+
+// modeForms lists the JSON types in which releases take the mode, the most common first.
+var modeForms = []struct{ minerModeText, workModeText bool }{{false, true}, {true, true}, {false, false}}
+
+// checkSleepMode returns Denied if the configuration has no mode, as on the S9 and its contemporaries.
+func (a antminerController) checkSleepMode(s Settings) error {
+	_, hasMinerMode := s.raw[minerModeKey]
+	_, hasWorkMode := s.raw[workModeKey]
+	if !hasMinerMode && !hasWorkMode {
+		return refusef("%s cannot sleep: the configuration of its firmware has no work mode", a.m.Host)
+	}
+	return nil
+}
+
+func (a antminerController) check(ctx context.Context) (Access, error) {
+	s, err := a.settings(ctx)
+	if err != nil {
+		return Access{}, err
+	}
+	return Access{Status: Confirmed}, a.checkSleepMode(s)
+}
+
 func (a antminerController) write(ctx context.Context, from, to Settings) error {
 	out := map[string]any{}
-	for k, v := range from.raw {
-		switch k { // These keys are read under one name and written under another.
-		case "bitmain-work-mode":
-			k = "miner-mode"
-		case "bitmain-freq-level":
-			k = "freq-level"
-		}
-		out[k] = v
+	maps.Copy(out, from.raw)
+	if level, ok := out["bitmain-freq-level"]; ok { // This key is read under one name and written under another.
+		delete(out, "bitmain-freq-level")
+		out["freq-level"] = level
 	}
-	mode := fmt.Sprint(out["miner-mode"]) // The mode may be a string or a number.
+	mode := from.mode
 	if IsAwakeMode(mode) {
 		a.m.Remember(ModeFact, mode) // The current mode is saved for waking, because sleep replaces it on the miner.
 	} else {
 		mode, _ = a.m.wakeMode()
 	}
 	if to.Asleep != nil && *to.Asleep {
+		if err := a.checkSleepMode(from); err != nil {
+			return err
+		}
 		mode = "1"
 	}
-	out["miner-mode"] = json.Number(mode)
 	var pools []map[string]string
 	for i := range 3 {
 		p := map[string]string{"url": "", "user": "", "pass": ""}
@@ -75,12 +98,31 @@ func (a antminerController) write(ctx context.Context, from, to Settings) error 
 	if !samePools(from.Pools, to.Pools) {
 		out["pools"] = pools
 	}
-	body, err := json.Marshal(out)
+	typed := map[bool]any{true: mode, false: json.Number(mode)}
+	var err error
+	for _, form := range modeForms {
+		out[minerModeKey], out[workModeKey] = typed[form.minerModeText], typed[form.workModeText]
+		if err = a.post(ctx, out); !isRefusedRequest(err) {
+			break
+		}
+	}
+	return err
+}
+
+// post writes a configuration. The firmware may refuse it in the body of a successful reply.
+func (a antminerController) post(ctx context.Context, configuration map[string]any) error {
+	body, err := json.Marshal(configuration)
 	if err != nil {
 		return workload.Errorf(workload.Internal, "configuration: %w", err)
 	}
-	_, err = a.m.web.request(ctx, http.MethodPost, "/cgi-bin/set_miner_conf.cgi", body)
-	return err
+	reply, err := a.m.web.request(ctx, http.MethodPost, "/cgi-bin/set_miner_conf.cgi", body)
+	if err != nil {
+		return err
+	}
+	if r, err := lenient.Parse(reply); err == nil && r.Value.Get("stats").Str() == "error" {
+		return refusef("%s refuses the configuration: %s", a.m.Host, a.m.Login.quote(reasonIn(reply)))
+	}
+	return nil
 }
 
 func (a antminerController) reboot(ctx context.Context) error {

@@ -3,56 +3,113 @@ package control
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// avalonController is the controller for Avalon miners, which it configures through the cgminer API.
+// avalonController is the controller for Avalon miners, which it configures through the cgminer API. It sends the
+// orders of the newest firmware first, and those of older generations if the miner refuses.
 type avalonController struct{ m *Miner }
 
 func (a avalonController) settings(ctx context.Context) (Settings, error) {
-	return a.m.readSettings(ctx)
+	s, err := a.m.readSettings(ctx)
+	s.Pools = a.m.withinSlots(s.Pools)
+	return s, err
+}
+
+// check asks for the state of the light, which needs the same access as a sleep.
+func (a avalonController) check(ctx context.Context) (Access, error) {
+	_, err := a.m.sendCGMinerCommand(ctx, "ascset", "0,led,1-255")
+	return Access{Status: LoginUntested, Note: "it takes orders, and checks the password only when its pools change"}, err
 }
 
 func (a avalonController) write(ctx context.Context, from, to Settings) error {
-	if !samePools(from.Pools, to.Pools) && len(to.Pools) > 0 {
+	restarted := !samePools(from.Pools, to.Pools) && len(to.Pools) > 0
+	if restarted {
 		if err := a.setPools(ctx, to.Pools); err != nil {
 			return err
 		}
-	}
-	if needsChange(from.Asleep, to.Asleep) {
-		return a.setSleep(ctx, *to.Asleep)
-	}
-	return nil
-}
-
-// setPools writes every slot and fills the spare ones with the first pool, so that the miner never
-// falls back to a former owner's pool. It then reboots the miner, which reads its pools at startup.
-func (a avalonController) setPools(ctx context.Context, pools []PoolSetting) error {
-	user := cmp.Or(a.m.Login.User, "admin")
-	if err := rejectCommas(append([]PoolSetting{{User: user, Password: a.m.Login.Password}}, pools...)); err != nil {
-		return err
-	}
-	for i := range protocols[parse.Avalon].poolSlots {
-		p := pools[0]
-		if i < len(pools) {
-			p = pools[i]
-		}
-		if _, err := a.m.sendCGMinerCommand(ctx, "setpool", strings.Join([]string{user, a.m.Login.Password, strconv.Itoa(i), p.URL, p.User, passwordOrDefault(p)}, ",")); err != nil {
+		if err := a.reboot(ctx); err != nil { // The miner reads its pools at startup.
 			return err
 		}
 	}
-	return a.reboot(ctx)
+	switch {
+	case !needsChange(from.Asleep, to.Asleep):
+		return nil
+	case *to.Asleep:
+		return firstAccepted(
+			func() error { return a.schedule(ctx, "softoff") },
+			func() error { return a.send(ctx, "ascset", "0", "hashpower", "0") })
+	}
+	return firstAccepted(
+		func() error { return a.schedule(ctx, "softon") },
+		func() error {
+			if restarted {
+				return nil
+			}
+			return a.reboot(ctx) // Only a restart ends the sleep of an A10.
+		})
 }
 
-// setSleep puts the miner to sleep or wakes it. The command needs a start time by the miner's own clock, which
-// may be wrong, so that clock is read first.
-func (a avalonController) setSleep(ctx context.Context, asleep bool) error {
+// firstAccepted tries the forms of an order until the miner does not refuse one. If it refuses all, the error
+// has each of its answers.
+func firstAccepted(forms ...func() error) error {
+	var refusals []string
+	for _, try := range forms {
+		err := try()
+		if workload.KindOf(err) != workload.Denied || IsLoginError(MarkLoginError(err)) {
+			return err
+		}
+		refusals = append(refusals, err.Error())
+	}
+	return workload.Errorf(workload.Denied, "%s", strings.Join(slices.Compact(refusals), "; "))
+}
+
+// setPools writes every slot and fills the spare ones with the first pool, so that the miner never
+// falls back to a former owner's pool. The API of an A10 has no slots, and takes one pool.
+func (a avalonController) setPools(ctx context.Context, pools []PoolSetting) error {
+	user, password := cmp.Or(a.m.Login.User, "admin"), a.m.Login.Password
+	if err := rejectCommas(append([]PoolSetting{{User: user, Password: password}}, pools...)); err != nil {
+		return err
+	}
+	fillSlots := func(command string, prefix ...string) error {
+		for i := range protocols[parse.Avalon].poolSlots {
+			p := pools[0]
+			if i < len(pools) {
+				p = pools[i]
+			}
+			if err := a.send(ctx, command, append(prefix, user, password, strconv.Itoa(i), p.URL, p.User, passwordOrDefault(p))...); err != nil {
+				return err
+			}
+		}
+		if a.m.Recall(onePoolFact, new(bool)) {
+			a.m.Remember(onePoolFact, nil) // The firmware has been updated.
+		}
+		return nil
+	}
+	setOnlyPool := func() error {
+		p := pools[0]
+		err := a.send(ctx, "ascset", "0", "setpool", user, password, p.URL, p.User, passwordOrDefault(p))
+		if err == nil {
+			a.m.Remember(onePoolFact, true)
+		}
+		return err
+	}
+	// The form without a slot comes second, because an A10 could take a slot's number for the pool's address.
+	return firstAccepted(
+		func() error { return fillSlots("setpool") },
+		setOnlyPool,
+		func() error { return fillSlots("ascset", "0", "setpool") })
+}
+
+// schedule orders "softoff" or "softon". Both need a start time by the miner's own clock, which may be wrong, so
+// that clock is read first.
+func (a avalonController) schedule(ctx context.Context, order string) error {
 	v, err := a.m.sendCGMinerCommand(ctx, "version", "")
 	if err != nil {
 		return err
@@ -61,31 +118,35 @@ func (a avalonController) setSleep(ctx context.Context, asleep bool) error {
 	if !ok || at <= 0 {
 		at = time.Now().Unix()
 	}
-	v, err = a.m.sendCGMinerCommand(ctx, "ascset", "0,"+map[bool]string{true: "softoff", false: "softon"}[asleep]+",1:"+strconv.FormatInt(at+2, 10))
-	if workload.KindOf(err) == workload.Unavailable && !asleep {
-		return nil // A waking miner starts at once and does not answer.
+	err = a.send(ctx, "ascset", "0", order, "1:"+strconv.FormatInt(at+2, 10))
+	if order == "softon" {
+		return ignoreNoAnswer(err) // A waking miner starts at once and does not answer.
 	}
-	return a.checkReply(v, err)
+	return err
 }
 
-// checkReply returns an error unless the reply has status "S" or its message confirms the order.
-func (a avalonController) checkReply(v lenient.Value, err error) error {
+// avalonConfirmations occur in the messages with status "I" that confirm an order. Refusals have that status too.
+var avalonConfirmations = []string{"success", "reboot", "power off"}
+
+// send sends an order. It returns Denied unless the reply has status "S" or its message confirms the order.
+func (a avalonController) send(ctx context.Context, command string, parameters ...string) error {
+	v, err := a.m.sendCGMinerCommand(ctx, command, strings.Join(parameters, ","))
 	if err != nil {
 		return err
 	}
-	text := strings.ToLower(v.Path("STATUS", "Msg").Str())
-	if v.Path("STATUS", "STATUS").Str() != "S" && !strings.Contains(text, "success") && !strings.Contains(text, "reboot") {
-		return workload.Errorf(workload.Denied, "%s refuses: %s", a.m.Host, parse.Sanitize(text, parse.MaxTextBytes))
+	message := v.Path("STATUS", "Msg").Str()
+	confirms := func(words string) bool { return strings.Contains(strings.ToLower(message), words) }
+	status := cmp.Or(v.Path("STATUS", "STATUS").Str(), v.Get("STATUS").Str())
+	if status == "S" || status == "RESTART" || slices.ContainsFunc(avalonConfirmations, confirms) {
+		return nil
 	}
-	return nil
+	return workload.Errorf(workload.Denied, "%s refuses %s: %s", a.m.Host, command, a.m.Login.quote(message))
 }
 
 func (a avalonController) reboot(ctx context.Context) error {
-	v, err := a.m.sendCGMinerCommand(ctx, "ascset", "0,reboot,0")
-	return a.checkReply(v, ignoreNoAnswer(err))
+	return ignoreNoAnswer(a.send(ctx, "ascset", "0", "reboot", "0"))
 }
 
 func (a avalonController) locate(ctx context.Context, on bool) error {
-	v, err := a.m.sendCGMinerCommand(ctx, "ascset", "0,led,"+map[bool]string{true: "1-1", false: "1-0"}[on])
-	return a.checkReply(v, err)
+	return a.send(ctx, "ascset", "0", "led", map[bool]string{true: "1-1", false: "1-0"}[on])
 }

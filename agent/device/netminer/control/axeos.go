@@ -116,3 +116,12 @@ func (a axeOSController) locate(ctx context.Context, on bool) error {
 	_, err := a.m.web.request(ctx, http.MethodPost, "/api/system/identify", nil)
 	return err
 }
+
+// check looks for the state that only releases with a pause report.
+func (a axeOSController) check(ctx context.Context) (Access, error) {
+	info, err := a.fetchSystemInfo(ctx)
+	if err == nil && !info.Has("miningPaused") {
+		return Access{Status: Unsupported, Note: "it cannot pause: AxeOS can from 2.14 on"}, nil
+	}
+	return Access{Status: Confirmed}, err
+}

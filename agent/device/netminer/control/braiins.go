@@ -1,6 +1,7 @@
 package control
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -10,7 +11,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// braiinsLogin logs in to Braiins OS unless the current token is still valid. A token lasts an hour.
+// braiinsLogin logs in to Braiins OS unless the current token is still valid. A token lasts an hour. It
+// returns NotFound if the release has no REST API.
 func (m *Miner) braiinsLogin(ctx context.Context) error {
 	if m.web.token != "" {
 		if a, err := m.web.do(ctx, http.MethodGet, "/api/v1/miner/details", nil); err == nil && a.status != http.StatusUnauthorized && a.status != http.StatusForbidden {
@@ -26,6 +28,9 @@ func (m *Miner) braiinsLogin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if isPage(reply) {
+		return workload.Errorf(workload.NotFound, "%s has no REST API", m.Host)
+	}
 	r, err := lenient.Parse(reply)
 	if err != nil {
 		return err
@@ -36,7 +41,11 @@ func (m *Miner) braiinsLogin(ctx context.Context) error {
 	return nil
 }
 
-// braiinsController is the controller for miners with Braiins OS, which it configures through the REST API.
+// isPage reports whether a reply is HTML. A web app may answer every unknown path with its home page.
+func isPage(reply []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(reply), []byte("<")) }
+
+// braiinsController is the controller for miners with Braiins OS, which it configures through the REST API. For
+// releases without it, braiinsGraphQL takes over.
 type braiinsController struct{ m *Miner }
 
 func (b braiinsController) settings(ctx context.Context) (Settings, error) {
@@ -45,10 +54,10 @@ func (b braiinsController) settings(ctx context.Context) (Settings, error) {
 		return s, err
 	}
 	// A busy miner may have skipped the login during that reading, so it is tried again.
-	if err := b.m.braiinsLogin(ctx); err != nil {
-		return s, err
+	body, err := b.request(ctx, http.MethodGet, "/api/v1/pools", nil)
+	if workload.KindOf(err) == workload.NotFound {
+		return s, nil // The pools of the reading must do.
 	}
-	body, err := b.m.web.get(ctx, "/api/v1/pools")
 	if err != nil {
 		return s, err
 	}
@@ -65,7 +74,31 @@ func (b braiinsController) settings(ctx context.Context) (Settings, error) {
 	return s, nil
 }
 
+// request logs in and sends one request.
+func (b braiinsController) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
+	if err := b.m.braiinsLogin(ctx); err != nil {
+		return nil, err
+	}
+	return b.m.web.request(ctx, method, path, body)
+}
+
+func (b braiinsController) check(ctx context.Context) (Access, error) {
+	_, err := b.request(ctx, http.MethodGet, "/api/v1/pools", nil)
+	if workload.KindOf(err) == workload.NotFound {
+		return braiinsGraphQL(b).check(ctx)
+	}
+	return Access{Status: Confirmed}, err
+}
+
 func (b braiinsController) write(ctx context.Context, from, to Settings) error {
+	err := b.writeREST(ctx, from, to)
+	if workload.KindOf(err) == workload.NotFound {
+		return braiinsGraphQL(b).write(ctx, from, to)
+	}
+	return err
+}
+
+func (b braiinsController) writeREST(ctx context.Context, from, to Settings) error {
 	if err := b.m.braiinsLogin(ctx); err != nil {
 		return err
 	}
@@ -95,7 +128,9 @@ func (b braiinsController) write(ctx context.Context, from, to Settings) error {
 }
 
 func (b braiinsController) reboot(ctx context.Context) error {
-	if err := b.m.braiinsLogin(ctx); err != nil {
+	if err := b.m.braiinsLogin(ctx); workload.KindOf(err) == workload.NotFound {
+		return braiinsGraphQL(b).reboot(ctx)
+	} else if err != nil {
 		return err
 	}
 	_, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/actions/reboot", nil)
@@ -103,9 +138,9 @@ func (b braiinsController) reboot(ctx context.Context) error {
 }
 
 func (b braiinsController) locate(ctx context.Context, on bool) error {
-	if err := b.m.braiinsLogin(ctx); err != nil {
-		return err
+	_, err := b.request(ctx, http.MethodPut, "/api/v1/actions/locate", []byte(strconv.FormatBool(on)))
+	if workload.KindOf(err) == workload.NotFound {
+		return braiinsGraphQL(b).locate(ctx, on)
 	}
-	_, err := b.m.web.request(ctx, http.MethodPut, "/api/v1/actions/locate", []byte(map[bool]string{true: "true", false: "false"}[on]))
 	return err
 }

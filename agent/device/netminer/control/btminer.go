@@ -127,22 +127,70 @@ func V2Open(key [32]byte, text string) ([]byte, error) {
 	return []byte(strings.TrimRight(string(plain), "\x00")), err
 }
 
-// sendV2Command sends an encrypted write command through Whatsminer API 2. It returns Denied if the password is
-// wrong or the miner's write API is off.
-func (m *Miner) sendV2Command(ctx context.Context, cmd string, params map[string]any) error {
+// v2Token is a Whatsminer's answer to get_token. It is useless without the password.
+type v2Token struct {
+	Time    string    `json:"time"`
+	Salt    string    `json:"salt"`
+	NewSalt string    `json:"newsalt"`
+	Issued  time.Time `json:"issued"`
+}
+
+// v2TokenLife is a little less than the 30 minutes for which a token is valid. A client may hold only 32 tokens,
+// so all processes share one through the miner's Memory.
+const v2TokenLife = 29 * time.Minute
+
+// These are codes in the replies of Whatsminer API 2.
+const (
+	v2CodeBadToken      = "135"
+	v2CodeTooManyTokens = "136"
+)
+
+// newV2Token gets a token and saves it. It returns Exhausted if the miner issues no more tokens.
+func (m *Miner) newV2Token(ctx context.Context) (v2Token, error) {
 	body, err := cgminerRoundTrip(ctx, m.Host, m.Ports.RPC, []byte(`{"cmd":"get_token"}`))
 	if err != nil {
-		return err
+		return v2Token{}, err
 	}
 	r, err := lenient.Parse(body)
 	if err != nil {
-		return err
+		return v2Token{}, err
 	}
 	msg := r.Value.Get("Msg")
-	if msg.Get("salt").Str() == "" {
-		return workload.Errorf(workload.Denied, "%s gives no token: %s", m.Host, parse.Sanitize(msg.Str(), 64)).Hint("switch the API on with the maker's tool, and change the password")
+	token := v2Token{Time: msg.Get("time").Str(), Salt: msg.Get("salt").Str(), NewSalt: msg.Get("newsalt").Str(), Issued: time.Now()}
+	switch {
+	case token.Salt != "":
+		m.Remember(tokenFact, token)
+		return token, nil
+	case r.Value.Get("Code").Str() == v2CodeTooManyTokens, msg.Str() == "over max connect":
+		return token, workload.Errorf(workload.Exhausted, "%s gives no more tokens: %s", m.Host, m.v2Reason(r.Value)).Hint("stop other programs that log in to it; its tokens expire within 30 minutes")
 	}
-	key, sign := V2Keys(m.Login.Password, msg.Get("time").Str(), msg.Get("salt").Str(), msg.Get("newsalt").Str())
+	return token, workload.Errorf(workload.Denied, "%s gives no token: %s", m.Host, m.v2Reason(r.Value)).Hint("switch the API on with the maker's tool, and change the password")
+}
+
+func (m *Miner) v2Reason(reply lenient.Value) string {
+	return m.Login.quote(cmp.Or(reply.Get("Msg").Str(), reply.Path("STATUS", "Msg").Str(), reply.Get("STATUS").Str()))
+}
+
+// sendV2Command sends an encrypted command through Whatsminer API 2. It returns Denied if the password is
+// wrong or the miner's write API is off.
+func (m *Miner) sendV2Command(ctx context.Context, cmd string, params map[string]any) error {
+	var token v2Token
+	if m.Recall(tokenFact, &token) && time.Since(token.Issued).Abs() < v2TokenLife {
+		err := m.sendWithV2Token(ctx, token, cmd, params)
+		if workload.KindOf(err) != workload.Denied || isRefusedRequest(err) {
+			return err
+		}
+		// The miner forgets its tokens when it restarts.
+	}
+	token, err := m.newV2Token(ctx)
+	if err != nil {
+		return err
+	}
+	return m.sendWithV2Token(ctx, token, cmd, params)
+}
+
+func (m *Miner) sendWithV2Token(ctx context.Context, token v2Token, cmd string, params map[string]any) error {
+	key, sign := V2Keys(m.Login.Password, token.Time, token.Salt, token.NewSalt)
 	order := map[string]any{"cmd": cmd, "token": sign}
 	maps.Copy(order, params)
 	plain, err := json.Marshal(order)
@@ -157,10 +205,13 @@ func (m *Miner) sendV2Command(ctx context.Context, cmd string, params map[string
 	if err != nil {
 		return err
 	}
-	if r, err = lenient.Parse(reply); err != nil {
+	r, err := lenient.Parse(reply)
+	if err != nil {
 		return err
 	}
-	if enc := r.Value.Get("enc"); enc.Kind == lenient.String {
+	enc := r.Value.Get("enc")
+	encrypted := enc.Kind == lenient.String
+	if encrypted {
 		plain, err := V2Open(key, enc.Str())
 		if err != nil {
 			return err
@@ -169,10 +220,14 @@ func (m *Miner) sendV2Command(ctx context.Context, cmd string, params map[string
 			return workload.Errorf(workload.Denied, "%s answers in a cipher that is not ours: the password is wrong", m.Host)
 		}
 	}
-	if s := r.Value.Get("STATUS").Str(); s != "S" {
-		return workload.Errorf(workload.Denied, "%s refuses %s: %s", m.Host, cmd, parse.Sanitize(cmp.Or(r.Value.Get("Msg").Str(), r.Value.Path("STATUS", "Msg").Str(), s), 64))
+	const format = "%s refuses %s: %s"
+	switch {
+	case r.Value.Get("STATUS").Str() == "S":
+		return nil
+	case encrypted && r.Value.Get("Code").Str() != v2CodeBadToken: // The miner has the same key, so the password is right.
+		return refusef(format, m.Host, cmd, m.v2Reason(r.Value))
 	}
-	return nil
+	return workload.Errorf(workload.Denied, format, m.Host, cmd, m.v2Reason(r.Value))
 }
 
 // v3Query sends a read-only command through Whatsminer API 3, without a login, and returns the reply.
@@ -243,6 +298,6 @@ func (m *Miner) sendV3Command(ctx context.Context, cmd string, param any, encryp
 	case "-2":
 		return workload.Errorf(workload.NotFound, "%s does not know %s", m.Host, cmd)
 	default:
-		return workload.Errorf(workload.Denied, "%s refuses %s: code %s %s", m.Host, cmd, code, parse.Sanitize(cmp.Or(r.Value.Get("desc").Str(), parse.StringValue(r.Value.Get("msg"))), 64))
+		return workload.Errorf(workload.Denied, "%s refuses %s: code %s %s", m.Host, cmd, code, m.Login.quote(cmp.Or(parse.StringValue(r.Value.Get("msg")), r.Value.Get("desc").Str())))
 	}
 }

@@ -29,7 +29,7 @@ func (e epicController) post(ctx context.Context, path string, param any) error 
 		return err
 	}
 	if !r.Value.Get("result").True() {
-		return workload.Errorf(workload.Denied, "%s refuses %s: %s", e.m.Host, path, parse.Sanitize(cmp.Or(r.Value.Get("error").Str(), "no reason"), parse.MaxTextBytes))
+		return workload.Errorf(workload.Denied, "%s refuses %s: %s", e.m.Host, path, e.m.Login.quote(r.Value.Get("error").Str()))
 	}
 	return nil
 }
@@ -107,4 +107,12 @@ func (e epicController) reboot(ctx context.Context) error {
 
 func (e epicController) locate(ctx context.Context, on bool) error {
 	return e.post(ctx, "identify", on)
+}
+
+func (e epicController) check(ctx context.Context) (Access, error) {
+	err := e.post(ctx, "authenticate", nil)
+	if workload.KindOf(err) == workload.NotFound {
+		return Access{Status: LoginUntested, Note: "only an order tests its password; " + tryLocate}, nil
+	}
+	return Access{Status: Confirmed}, err
 }

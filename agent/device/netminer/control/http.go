@@ -145,19 +145,15 @@ func (w *httpClient) get(ctx context.Context, path string) ([]byte, error) {
 	return w.request(ctx, http.MethodGet, path, nil)
 }
 
-// request returns the body of a successful response, and an error for any other status. It returns
-// Denied if the login is wrong or missing.
+// request returns the body of a successful response, and an error for any other status. See
+// statusError.
 func (w *httpClient) request(ctx context.Context, method, path string, body []byte) ([]byte, error) {
 	a, err := w.do(ctx, method, path, body)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case a.status == http.StatusUnauthorized || a.status == http.StatusForbidden:
-		return nil, workload.Errorf(workload.Denied, "%s %s: the miner refuses the login", method, path).Hint("give the miner's password with --miner-logins")
-	case a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed:
-		return nil, workload.Errorf(workload.NotFound, "%s %s: the miner does not offer it", method, path)
-	case a.status/100 != 2:
-		return nil, workload.Errorf(workload.Unavailable, "%s %s: the miner answers %d", method, path, a.status)
+	}
+	if err := w.statusError(method, path, a); err != nil {
+		return nil, err
 	}
 	return a.body, nil
 }

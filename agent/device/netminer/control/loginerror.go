@@ -14,7 +14,7 @@ var loginRefusalPhrases = []string{"enc json load err", "cipher that is not ours
 // MarkLoginError marks err as a refused login if the miner's message indicates one, and adds a hint.
 // It returns other errors unchanged.
 func MarkLoginError(err error) error {
-	if workload.KindOf(err) != workload.Denied || IsLoginError(err) {
+	if workload.KindOf(err) != workload.Denied || IsLoginError(err) || isRefusedRequest(err) {
 		return err
 	}
 	text := strings.ToLower(err.Error())

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // Logins assigns logins to miners. A miner without a login is only read, because Sluice never guesses
@@ -25,17 +26,16 @@ type LoginRule struct {
 	Login    Login
 }
 
-// ParseLogins reads lines of "FAMILY|ADDRESS|RANGE USER PASSWORD". A # begins a comment.
+// ParseLogins reads lines of "FAMILY|ADDRESS|RANGE USER PASSWORD". See loginWords.
 func ParseLogins(text string) (Logins, error) {
 	var out Logins
-	for i, line := range strings.Split(text, "\n") {
-		line, _, _ = strings.Cut(line, "#")
-		words := strings.Fields(line)
+	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+		words := loginWords(line)
 		if len(words) == 0 {
 			continue
 		}
-		if len(words) != 3 {
-			return nil, workload.Errorf(workload.Invalid, "line %d: want a family, address or range, then a user and a password", i+1)
+		if len(words) != 3 || words[2] == "" {
+			return nil, workload.Errorf(workload.Invalid, "line %d: want a family, address or range, then a user and a password", i+1).Hint("put a password in quotes if it has a blank or begins with #")
 		}
 		rule := LoginRule{Login: Login{words[1], words[2]}}
 		if addr, err := netip.ParseAddr(words[0]); err == nil {
@@ -52,6 +52,21 @@ func ParseLogins(text string) (Logins, error) {
 		out = append(out, rule)
 	}
 	return out, nil
+}
+
+// loginWord matches a word in double quotes, in single quotes or without any, and the blank that ends it.
+var loginWord = pattern.New(`(?:"([^"]*)"|'([^']*)'|(\S+))(?:\s|$)`)
+
+// loginWords splits a line at blanks. A word may stand in quotes, and an unquoted word that begins with # starts a
+// comment.
+func loginWords(line string) (words []string) {
+	for _, match := range loginWord.FindAllStringSubmatch(line, -1) {
+		if strings.HasPrefix(match[3], "#") {
+			break
+		}
+		words = append(words, match[1]+match[2]+match[3])
+	}
+	return words
 }
 
 // For returns the login of a miner, or an empty one if no rule matches. The rule with the fewest

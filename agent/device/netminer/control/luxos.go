@@ -131,9 +131,16 @@ func (l luxOSController) setPools(ctx context.Context, pools []PoolSetting) erro
 // minute.
 const luxOSSessionTimeout = 5 * time.Second
 
-// sendInSession opens a LuxOS session, sends one command in it and closes it. The miner allows one session at a
-// time.
+// sendInSession sends one command in a session of its own.
 func (l luxOSController) sendInSession(ctx context.Context, command string, parameters ...string) error {
+	return l.inSession(ctx, func(id string) error {
+		_, err := l.m.sendCGMinerCommand(ctx, command, strings.Join(append([]string{id}, parameters...), ","))
+		return err
+	})
+}
+
+// inSession opens a LuxOS session, calls use with its ID and closes it. The miner allows one session at a time.
+func (l luxOSController) inSession(ctx context.Context, use func(id string) error) error {
 	if confirm := identityCheckFrom(ctx); confirm != nil {
 		if err := confirm(withoutOrder(ctx)); err != nil {
 			return err
@@ -153,7 +160,7 @@ func (l luxOSController) sendInSession(ctx context.Context, command string, para
 			return workload.Errorf(workload.Unavailable, "%s is being changed by somebody else: %w", l.m.Host, err).Hint("try again in a minute")
 		}
 	}
-	_, err := l.m.sendCGMinerCommand(ctx, command, strings.Join(append([]string{id}, parameters...), ","))
+	err := use(id)
 	_, _ = l.m.sendCGMinerCommand(uncancelled, "logoff", id) // If this fails, the session expires.
 	return err
 }
@@ -164,4 +171,9 @@ func (l luxOSController) reboot(ctx context.Context) error {
 
 func (l luxOSController) locate(ctx context.Context, on bool) error {
 	return l.sendInSession(ctx, "ledset", "red", map[bool]string{true: "blink", false: "auto"}[on])
+}
+
+// check opens a session and closes it.
+func (l luxOSController) check(ctx context.Context) (Access, error) {
+	return Access{Status: Confirmed}, l.inSession(ctx, func(string) error { return nil })
 }

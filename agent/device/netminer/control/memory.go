@@ -34,6 +34,9 @@ const (
 	powerFact = "power" // It holds a savedPower.
 	poolsFact = "pools" // It holds a savedPools.
 
+	tokenFact   = "token"    // It holds the v2Token that a Whatsminer issued last.
+	onePoolFact = "one-pool" // It is true if an Avalon's API sets only one pool.
+
 	FirmwareFact = "firmware" // It holds the firmware's version and algorithm.
 	SleptFact    = "slept"    // It is true if the agent has put the miner to sleep.
 )

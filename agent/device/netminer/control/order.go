@@ -97,7 +97,7 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 		return out, err
 	}
 	from = m.withKnownPasswords(from, order)
-	to, err := order.targetSettings(orderCtx, ctrl, from, m.Identity.Family)
+	to, err := m.targetSettings(orderCtx, ctrl, order, from)
 	if err != nil {
 		return out, err
 	}
@@ -109,11 +109,16 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 	current, tries, written := from, 0, time.Now()
 	deadline := time.NewTimer(watch.Within)
 	defer deadline.Stop()
+	var writeErr error
 	for write := !sameSettings(from, to); ; {
 		if write {
 			out.Changed, tries = true, tries+1
-			if err := m.writeSettings(orderCtx, ctrl, current, to); err != nil && !isAnswerLost(err) {
-				return out, err
+			writeErr = m.writeSettings(orderCtx, ctrl, current, to)
+			if writeErr != nil && !isAnswerLost(writeErr) {
+				return out, writeErr
+			}
+			if !samePools(from.Pools, to.Pools) {
+				to.Pools = m.withinSlots(to.Pools) // The write may have shown that the firmware has fewer slots.
 			}
 			write, written = false, time.Now()
 		}
@@ -136,6 +141,9 @@ func (m *Miner) Apply(ctx context.Context, order Order, watch Watch) (Outcome, e
 				m.recordSuccess(order)
 				return out, nil
 			}
+		}
+		if writeErr != nil && ctx.Err() == nil {
+			missing += " (the order ended with: " + writeErr.Error() + ")"
 		}
 		done()
 		select {
@@ -257,7 +265,7 @@ func (m *Miner) Send(ctx context.Context, order Order) error {
 			return err
 		}
 	}
-	to, err := order.targetSettings(ctx, ctrl, from, m.Identity.Family)
+	to, err := m.targetSettings(ctx, ctrl, order, from)
 	if err != nil {
 		return err
 	}
@@ -269,14 +277,14 @@ func (m *Miner) Send(ctx context.Context, order Order) error {
 }
 
 // writeSettings writes settings. If the answer is lost, it reads them back to see whether they
-// arrived.
+// arrived. It does so after a refusal too, since a miner may refuse to enter the state that it is in.
 func (m *Miner) writeSettings(ctx context.Context, ctrl controller, from, to Settings) error {
 	err := ctrl.write(ctx, from, to)
 	if errors.Is(err, ErrAnother) {
 		return workload.Errorf(workload.Conflict, "%s: %w", m.Host, ErrAnother)
 	}
 	m.answerLost = isAnswerLost(err)
-	if !m.answerLost {
+	if !m.answerLost && !isRefusedRequest(err) {
 		return err
 	}
 	if now, readErr := ctrl.settings(ctx); readErr == nil && settingsApplied(now, changedSettings(from, to)) && !needsChange(now.Asleep, to.Asleep) {
@@ -336,16 +344,13 @@ func (m *Miner) rollBackPower(ctx context.Context, ctrl controller, from, to Set
 
 // targetSettings returns the settings that result from an order. It returns Invalid if the family does
 // not support them.
-func (o Order) targetSettings(ctx context.Context, ctrl controller, from Settings, family parse.Family) (Settings, error) {
-	to := from
+func (m *Miner) targetSettings(ctx context.Context, ctrl controller, o Order, from Settings) (Settings, error) {
+	to, family := from, m.Identity.Family
 	if o.Asleep != nil {
 		to.Asleep = o.Asleep
 	}
 	if len(o.Pools) > 0 {
-		to.Pools = slices.Clone(o.Pools)
-		if slots := protocols[family].poolSlots; len(to.Pools) > slots {
-			to.Pools = to.Pools[:slots]
-		}
+		to.Pools = slices.Clone(m.withinSlots(o.Pools))
 		if hasExactlyPools(from.Pools, to.Pools) {
 			to.Pools = from.Pools // Writing equal pools would restart some miners.
 		}
@@ -364,6 +369,15 @@ func (o Order) targetSettings(ctx context.Context, ctrl controller, from Setting
 		}
 	}
 	return to, nil
+}
+
+// withinSlots drops the pools for which the miner has no slot.
+func (m *Miner) withinSlots(pools []PoolSetting) []PoolSetting {
+	slots := protocols[m.Identity.Family].poolSlots
+	if m.Identity.Family == parse.Avalon && m.Recall(onePoolFact, new(bool)) {
+		slots = 1
+	}
+	return pools[:min(len(pools), slots)]
 }
 
 // settingsApplied reports whether the miner has the wanted settings. It ignores spare pool slots, and

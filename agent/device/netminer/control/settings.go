@@ -23,7 +23,8 @@ type Settings struct {
 	Pools  []PoolSetting
 	Power  *int64 // Power is the target in watts.
 
-	raw map[string]any // This is the full configuration, for firmware that writes it whole.
+	raw  map[string]any // This is the full configuration, for firmware that writes it whole.
+	mode string         // This is a stock Antminer's work mode.
 }
 
 // samePools reports whether two lists name the same pools. It ignores a password or scheme that a
@@ -61,6 +62,8 @@ func SameEndpoint(a, b string) bool { return parse.Endpoint(a) == parse.Endpoint
 type controller interface {
 	settings(ctx context.Context) (Settings, error)
 	write(ctx context.Context, from, to Settings) error
+	// check finds out whether the miner would take orders, and changes nothing.
+	check(ctx context.Context) (Access, error)
 }
 
 // controller returns the controller of the miner's family, or Denied if the family is read-only.

@@ -175,3 +175,8 @@ func (v vnishController) locate(ctx context.Context, on bool) error {
 	_, err = v.request(ctx, http.MethodPost, "find-miner", map[string]bool{"on": on})
 	return err
 }
+
+func (v vnishController) check(ctx context.Context) (Access, error) {
+	_, err := v.request(ctx, http.MethodGet, "settings", nil)
+	return Access{Status: Confirmed}, err
+}

@@ -3,6 +3,8 @@ package control
 import (
 	"context"
 	"strconv"
+
+	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
 )
 
 // whatsminerV2Controller is the controller for Whatsminers that speak API 2.
@@ -93,4 +95,42 @@ func (w whatsminerV3Controller) locate(ctx context.Context, on bool) error {
 		return w.m.sendV3Command(ctx, "set.system.led", "auto", false)
 	}
 	return w.m.sendV3Command(ctx, "set.system.led", []any{blinkPattern()}, false)
+}
+
+// Only an order shows whether a Whatsminer's write API is on. The checks therefore order an automatic light to be
+// automatic, which changes nothing.
+const lightIsAutomatic = "auto"
+
+func (w whatsminerV2Controller) check(ctx context.Context) (Access, error) {
+	body, err := w.m.query(ctx, "get_miner_info")
+	if err != nil {
+		return Access{}, err
+	}
+	if r, err := lenient.Parse(body); err == nil && r.Value.Path("Msg", "ledstat").Str() == lightIsAutomatic {
+		return Access{Status: Confirmed}, w.locate(ctx, false)
+	}
+	// An encrypted query tests at least the password. An encrypted refusal of it does so too.
+	if err := w.m.sendV2Command(ctx, "status", nil); err != nil && !isRefusedRequest(err) {
+		return Access{}, err
+	}
+	return Access{Status: LoginAccepted, Note: "only an order shows whether its write API is on; " + tryLocate}, nil
+}
+
+func (w whatsminerV3Controller) check(ctx context.Context) (Access, error) {
+	body, err := w.m.v3Query(ctx, "get.device.info", "")
+	if err != nil {
+		return Access{}, err
+	}
+	r, err := lenient.Parse(body)
+	if err != nil {
+		return Access{}, err
+	}
+	system := r.Value.Path("msg", "system")
+	switch {
+	case system.Get("apiswitch").Str() == "0":
+		return Access{Status: Unsupported, Note: "its write API is off; switch it on with the maker's tool"}, nil
+	case system.Get("ledstatus").Str() == lightIsAutomatic:
+		return Access{Status: Confirmed}, w.locate(ctx, false)
+	}
+	return Access{Status: LoginUntested, Note: "only an order tests its password; " + tryLocate}, nil
 }

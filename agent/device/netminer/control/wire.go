@@ -2,7 +2,6 @@ package control
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -11,11 +10,9 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/lenient"
-	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -231,11 +228,7 @@ func (m *Miner) sendCGMinerCommand(ctx context.Context, name, parameter string) 
 		status = r.Value.Get("STATUS").Str()
 	}
 	if status == "E" || status == "F" || status == "" {
-		why := cmp.Or(r.Value.Path("STATUS", "Msg").Str(), "no reason")
-		if m.Login.Password != "" { // Some miners echo the password in the message.
-			why = strings.ReplaceAll(why, m.Login.Password, "***")
-		}
-		return r.Value, workload.Errorf(workload.Denied, "%s refuses %s: %s", m.Host, name, parse.Sanitize(why, parse.MaxTextBytes))
+		return r.Value, workload.Errorf(workload.Denied, "%s refuses %s: %s", m.Host, name, m.Login.quote(r.Value.Path("STATUS", "Msg").Str()))
 	}
 	return r.Value, nil
 }

@@ -28,6 +28,10 @@ func (m *Model) RPC() func([]byte) []byte {
 		return joined(m.btminer)
 	case m.Kind == parse.LuxOS:
 		return joined(m.luxos)
+	case m.Kind == parse.Braiins:
+		return joined(m.bosminer)
+	case m.Kind == parse.Avalon && (m.Dialect == AvalonA10 || m.Dialect == AvalonSlots):
+		return joined(m.olderAvalon)
 	case m.Kind == parse.Avalon:
 		return joined(m.avalon)
 	}
@@ -40,6 +44,9 @@ func (m *Model) Web() http.Handler {
 	case parse.Antminer:
 		return http.HandlerFunc(m.cgi)
 	case parse.Braiins:
+		if m.Dialect == BraiinsGraphQL {
+			return http.HandlerFunc(m.braiinsGraphQL)
+		}
 		return http.HandlerFunc(m.braiins)
 	case parse.AxeOS:
 		return http.HandlerFunc(m.axe)
@@ -143,24 +150,33 @@ func (m *Model) cgi(w http.ResponseWriter, r *http.Request) {
 			}
 			pools = append(pools, p)
 		}
-		json.NewEncoder(w).Encode(map[string]any{"pools": pools, "api-listen": true, "bitmain-fan-ctrl": false, "bitmain-fan-pwm": "100", "miner-mode": mode, "bitmain-freq-level": "100"})
+		json.NewEncoder(w).Encode(map[string]any{"pools": pools, "api-listen": true, "bitmain-fan-ctrl": false, "bitmain-fan-pwm": "100", "bitmain-work-mode": mode, "bitmain-freq-level": "100"})
 	case "/cgi-bin/reboot.cgi", "/cgi-bin/blink.cgi":
 		m.note(r.Method + " " + r.URL.Path)
 		io.WriteString(w, `{"code":"B000"}`)
 	case "/cgi-bin/set_miner_conf.cgi":
 		var conf struct {
-			Pools []struct{ URL, User, Pass string }
-			Mode  json.Number `json:"miner-mode"`
-			PWM   string      `json:"bitmain-fan-pwm"`
-			Level string      `json:"freq-level"`
+			Pools     []struct{ URL, User, Pass string }
+			MinerMode json.RawMessage `json:"miner-mode"`
+			WorkMode  json.RawMessage `json:"bitmain-work-mode"`
+			PWM       string          `json:"bitmain-fan-pwm"`
+			Level     string          `json:"freq-level"`
 		}
 		if err := json.NewDecoder(io.LimitReader(r.Body, 1<<20)).Decode(&conf); err != nil || conf.PWM != "100" || conf.Level != "100" {
 			http.Error(w, "what was not to be changed is gone", http.StatusBadRequest)
 			return
 		}
-		m.order("set_miner_conf "+conf.Mode.String(), func() {
-			m.thrifty = m.Low || m.Efficient || m.asleep && m.thrifty
-			m.asleep, m.Efficient, m.Low, m.pools = conf.Mode == "1", conf.Mode == "2", conf.Mode == "3", nil
+		mode, ok := m.Dialect.antminerMode(conf.MinerMode, conf.WorkMode)
+		if !ok {
+			http.Error(w, `{"error": "Invalid request body"}`, http.StatusBadRequest)
+			return
+		}
+		m.order("set_miner_conf "+mode, func() {
+			if mode != "" {
+				m.thrifty = m.Low || m.Efficient || (m.asleep && m.thrifty)
+				m.asleep, m.Efficient, m.Low = mode == "1", mode == "2", mode == "3"
+			}
+			m.pools = nil
 			for _, p := range conf.Pools {
 				if p.URL != "" {
 					m.pools = append(m.pools, control.PoolSetting{URL: p.URL, User: p.User, Password: p.Pass})
@@ -286,6 +302,9 @@ func (m *Model) axeInfo(w http.ResponseWriter, r *http.Request, s state) {
 		}
 		slots = append(slots, map[string]any{"id": i + 2, "stratumURL": host, "stratumPort": number, "stratumUser": p.User, "stratumPassword": "*****", "stratumTLS": map[bool]int{true: 1}[tls], "stratumProtocol": "SV1"})
 	}
+	if m.before(2, 14) {
+		delete(info, "miningPaused")
+	}
 	if !m.before(2, 15) {
 		info["pools"], info["primaryPoolIndex"], info["secondaryPoolIndex"] = slots, 2, 3
 	}
@@ -349,7 +368,7 @@ func (m *Model) axePatch(w http.ResponseWriter, r *http.Request) {
 	m.order("patch", func() { m.staged = pools })
 }
 
-const salt, newsalt, clock = "BQ5hoXV9", "jbzkfQls", "5626"
+const salt, clock = "BQ5hoXV9", "5626"
 
 // btminer is API 2 of a Whatsminer.
 func (m *Model) btminer(request []byte) []byte {
@@ -362,7 +381,7 @@ func (m *Model) btminer(request []byte) []byte {
 	}
 	s := m.state()
 	if r.Enc == 1 {
-		key, sign := control.V2Keys(m.Login.Password, clock, salt, newsalt)
+		key, _ := control.V2Keys(m.Login.Password, clock, salt, "")
 		plain, err := control.V2Open(key, r.Data)
 		fields, order := map[string]any{}, map[string]string{}
 		if err == nil {
@@ -371,8 +390,11 @@ func (m *Model) btminer(request []byte) []byte {
 		for key, value := range fields {
 			order[key] = fmt.Sprint(value)
 		}
-		if err != nil || order["token"] != sign {
+		if err != nil {
 			return []byte(`{"STATUS":"E","When":1,"Code":135,"Msg":"enc json load err","Description":""}`)
+		}
+		if !m.hasIssued(order["token"]) {
+			return []byte(`{"STATUS":"E","When":1,"Code":135,"Msg":"check token err","Description":""}`)
 		}
 		reply := `{"STATUS":"S","When":1,"Code":131,"Msg":"API command OK","Description":""}`
 		if !m.v2Order(order) {
@@ -382,7 +404,13 @@ func (m *Model) btminer(request []byte) []byte {
 		return []byte(`{"enc":"` + sealed + `"}`)
 	}
 	switch name := r.Cmd + r.Command; name {
+	case "get_miner_info":
+		return []byte(`{"STATUS":"S","When":1,"Code":131,"Msg":{"ledstat":"auto"},"Description":""}`)
 	case "get_token":
+		newsalt, ok := m.issueToken()
+		if !ok {
+			return []byte(`{"STATUS":"E","When":1,"Code":136,"Msg":"over max connect","Description":""}`)
+		}
 		return fmt.Appendf(nil, `{"STATUS":"S","When":1,"Code":134,"Msg":{"time":%q,"salt":%q,"newsalt":%q},"Description":""}`, clock, salt, newsalt)
 	case "summary":
 		return envelope("SUMMARY", "cgminer 4.9.2", fmt.Sprintf(`[{"Elapsed":%d,"HS RT":%d,"MHS av":%d,"Power":%d,"Power Limit":%d,"Power Mode":"Normal","Factory GHS":%d,"Chip Temp Max":80.5,"Fan Speed In":5000,"MAC":%q,"Accepted":%d}]`,
@@ -403,8 +431,11 @@ func (m *Model) btminer(request []byte) []byte {
 
 func (m *Model) v2Order(order map[string]string) bool {
 	switch cmd := order["cmd"]; cmd {
-	case "reboot", "set_led":
+	case "set_led":
 		m.note(cmd)
+	case "reboot":
+		m.note(cmd)
+		m.forgetTokens()
 	case "power_off":
 		m.order(cmd, func() { m.asleep = true })
 	case "power_on":
@@ -449,7 +480,7 @@ func (m *Model) v3(request []byte) []byte {
 	}
 	s := m.state()
 	if r.Cmd == "get.device.info" {
-		return fmt.Appendf(nil, `{"code":0,"when":1,"msg":{"salt":%q,"miner":{"type":%q,"working":"%t"},"network":{"mac":%q},"system":{"api":"3.0.1","fwversion":"20250101.1"}},"desc":"get.device.info"}`,
+		return fmt.Appendf(nil, `{"code":0,"when":1,"msg":{"salt":%q,"miner":{"type":%q,"working":"%t"},"network":{"mac":%q},"system":{"api":"3.0.1","apiswitch":"1","ledstatus":"auto","fwversion":"20250101.1"}},"desc":"get.device.info"}`,
 			salt, m.Name, !s.asleep, m.mac())
 	}
 	if r.Cmd == "get.miner.status" {

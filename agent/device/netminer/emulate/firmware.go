@@ -151,11 +151,13 @@ func (m *Model) avalon(request []byte) []byte {
 	return refusal("Invalid command")
 }
 
-// ascset answers with status "I" and a message, as the device does.
+// ascInfo is the reply with status "I", by which an Avalon both confirms and refuses.
+func ascInfo(text string) []byte {
+	return fmt.Appendf(nil, `{"STATUS":[{"STATUS":"I","When":%d,"Code":118,"Msg":"ASC 0 set info: %s","Description":"cgminer 4.11.1"}],"id":1}`, deviceClock, text)
+}
+
+// ascset carries out an Avalon's orders.
 func (m *Model) ascset(fields []string) []byte {
-	answer := func(text string) []byte {
-		return fmt.Appendf(nil, `{"STATUS":[{"STATUS":"I","When":%d,"Code":118,"Msg":"ASC 0 set info: %s","Description":"cgminer 4.11.1"}],"id":1}`, deviceClock, text)
-	}
 	if len(fields) < 2 || fields[0] != "0" {
 		return refusal("Missing device")
 	}
@@ -164,22 +166,25 @@ func (m *Model) ascset(fields []string) []byte {
 	case "softoff", "softon":
 		at, err := strconv.ParseInt(strings.TrimPrefix(value, "1:"), 10, 64)
 		if err != nil || at < deviceClock || at > deviceClock+60 { // The time must be soon by the device's own clock.
-			return answer("time err")
+			return ascInfo("time err")
 		}
 		m.order(name, func() { m.asleep = name == "softoff" })
-		return answer(fmt.Sprintf("success %s:%d", name, at))
+		return ascInfo(fmt.Sprintf("success %s:%d", name, at))
 	case "reboot":
 		m.order(name, func() {
 			if len(m.staged) > 0 {
 				m.pools, m.staged = m.staged, nil
 			}
 		})
-		return answer("reboot")
+		return ascInfo("reboot")
 	case "led":
+		if value == "1-255" {
+			return ascInfo("LED[0]")
+		}
 		m.order(name+" "+value, func() {})
 		return done("cgminer 4.11.1", "ASC 0 set OK")
 	}
-	return answer("unknown")
+	return ascInfo("unknown")
 }
 
 // vnish is the web server of Vnish.
@@ -333,6 +338,7 @@ func (m *Model) epic(w http.ResponseWriter, r *http.Request) {
 		m.order(what, func() { m.target = t.Target })
 	case "POST /miner":
 		m.order(what, func() { m.asleep = string(in.Param) == `"Stop"` })
+	case "POST /authenticate":
 	case "POST /reboot", "POST /identify":
 		m.note(what + " " + string(in.Param))
 	default:

@@ -33,6 +33,7 @@ type Model struct {
 	Low       bool   // an Antminer at low power
 	Efficient bool   // an Antminer in its high-efficiency mode
 	Release   string // of AxeOS
+	Dialect   Dialect
 	// Unnamed devices do not tell their MAC; it may be changed at any time.
 	Unnamed atomic.Bool
 	Now     func() time.Time
@@ -45,6 +46,7 @@ type Model struct {
 	first   int                   // the pool that is preferred
 	session atomic.Int64          // of LuxOS: when it was last used, 0 where there is none
 	light   atomic.Bool           // of Vnish
+	tokens  []v2Token             // These are the tokens that a Whatsminer of API 2 has issued.
 	target  int64
 	since   time.Time   // of the newest change
 	told    []time.Time // of every order, heeded or not

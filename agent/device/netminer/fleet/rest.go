@@ -150,7 +150,7 @@ func (f *Fleet) sendSleep(ctx context.Context, addr netip.Addr, k *minerEntry, n
 		if err == nil || context.Cause(ctx) == context.Canceled { // A cancellation means that a workload has taken the miner, or that the fleet is closing.
 			return
 		}
-		if workload.KindOf(err) == workload.Denied && !k.sleep.loginDenied {
+		if control.IsLoginError(control.MarkLoginError(err)) && !k.sleep.loginDenied {
 			k.sleep.loginDenied = true
 			notify(f.settled)
 		}

@@ -59,14 +59,16 @@ func (a Ability) Controllable() bool { return a.Sleep != "" }
 // an ability that Sluice does not use, though the miner may have it.
 func Abilities() []Ability {
 	return []Ability{
-		{Antminer, "Antminer", "stock", "4028 stats summary pools version; CGI", "CGI miner-mode 1/0", "", "CGI pools", "reboot, light", "digest, root"},
+		{Antminer, "Antminer", "stock", "4028 stats summary pools version; CGI", "CGI work mode 1/0", "", "CGI pools", "reboot, light", "digest, root"},
 		{Whatsminer, "Whatsminer", "stock, API 2", "4028 summary devs pools get_version get_error_code", "power_off/power_on", "adjust_power_limit", "update_pools", "reboot, light", "admin password, API switch on"},
 		{Whatsminer, "Whatsminer", "stock, API 3", "4433 get.miner.status get.device.info", "set.miner.service", "set.miner.power_limit", "set.miner.pools", "reboot, light", "super password"},
-		{Braiins, "Antminer, Braiins", "Braiins OS 25", "4028 summary devs temps fans pools; REST", "REST actions pause/resume", "REST power-target", "REST pools", "reboot, light", "root password"},
+		{Braiins, "Antminer, Braiins", "Braiins OS 25.07 and later", "4028 summary devs temps fans pools; REST", "REST actions pause/resume", "REST power-target", "REST pools", "reboot, light", "root password"},
+		{Braiins, "Antminer, Braiins", "Braiins OS 21.09 to 25.05", "4028 summary devs temps fans pools", "4028 pause/resume", "GraphQL updateAutotuning", "GraphQL updateGroups, restart", "reboot, light", "root password"},
 		{AxeOS, "Bitaxe", "AxeOS", "HTTP system/info", "pause/resume (2.14 and later)", "", "PATCH system, restart", "reboot, light", "none"},
 		{LuxOS, "Antminer", "LuxOS", "4028 stats summary power pools temps events", "curtail sleep/wakeup", "powertargetset", "addpool switchpool removepool", "reboot, light", "any: a line that allows it"},
 		{Vnish, "Antminer", "Vnish", "4028 stats summary pools; HTTP summary", "HTTP mining/stop, start", "HTTP settings, by presets", "HTTP settings", "reboot, light", "password"},
 		{Avalon, "Avalon", "stock", "4028 stats litestats summary pools version", "ascset softoff/softon", "", "setpool, restart", "reboot, light", "admin password"},
+		{Avalon, "Avalon", "stock, A10 API", "4028 stats summary pools version", "ascset hashpower/reboot", "", "ascset setpool, restart", "reboot, light", "root password"},
 		{EPIC, "Antminer", "ePIC", "HTTP on 4028: summary capabilities network", "HTTP miner Stop/Autostart", "HTTP perpetualtune, where it tunes by watts", "HTTP coin", "reboot, light", "password"},
 		{IceRiver, "IceRiver", "stock", "HTTP user/userpanel", "", "", "", "", "that of its page, where it asks"},
 		{CGMiner, "any", "cgminer and its descendants", "4028 stats summary devs pools version", "", "", "", "", ""},
