@@ -1,11 +1,13 @@
 # More miners, as entries alone. Put the program where `program` says and its SHA-256
 # into `sha256`, then: sluice policy apply -f more.yaml
+#
+# Source: the README of GMiner 3.43, April 2025.
 kind: Miner
 name: gminer
 program: /opt/miners/gminer
-algorithms: [kawpow, autolykos2, equihash125_4]
+algorithms: [kawpow, autolykos2, etchash]
 devices: [cuda]
-args: [--algo, "{algorithm equihash125_4=125_4}", --server, "{pool.host}:{pool.port}", --ssl, "{pool.tls yes=1 no=0}", --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}",
+args: [--algo, "{algorithm}", --server, "{pool.host}:{pool.port}", --ssl, "{pool.tls yes=1 no=0}", --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}",
   --watchdog, "0", --pec, "0", --nvml, "1", --color, "0", --api, "127.0.0.1:{api.port}"]
 api:
   path: /stat
@@ -17,10 +19,11 @@ api:
   uptime: uptime s
 devFee: 2%
 ---
+# Source: the README of Rigel 1.23.2, April 2026.
 kind: Miner
 name: rigel
 program: /opt/miners/rigel
-algorithms: [kawpow, kheavyhash, autolykos2, nexapow]
+algorithms: [kawpow, autolykos2, etchash, nexapow]
 devices: [cuda]
 args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}", -w, "{node}-{device.slot}", -p, "{pool.password}", -d, "{device.index}",
   --no-tui, --no-watchdog, --no-colour, --api-bind, "127.0.0.1:{api.port}"]
@@ -32,15 +35,17 @@ api:
   rejected: solution_stat[*].rejected + solution_stat[*].invalid | solution_stat[*].rejected
   power: power_usage W
   uptime: uptime s
-devFee: 2%
+devFee: 1%
+devFees: [{algorithm: etchash, fee: 0.7%}, {algorithm: nexapow, fee: 2%}]
 ---
+# Source: the README of BzMiner 24.0.1, April 2026.
 kind: Miner
 name: bzminer
 program: /opt/miners/bzminer
-algorithms: [kawpow, kheavyhash, etchash]
+algorithms: [kawpow, etchash]
 devices: [cuda]
-args: [-a, "{algorithm kheavyhash=kaspa}", -p, "{pool.endpoint}", -w, "{wallet.address}", -r, "{node}-{device.slot}", --pool_password, "{pool.password}", --nvidia, "1", --amd, "0", --nc, "1",
-  --http_enabled, "1", --http_address, 127.0.0.1, --http_port, "{api.port}"]
+args: [-a, "{algorithm}", -p, "{pool.endpoint}", -w, "{wallet.address}", -r, "{node}-{device.slot}", --pool_password, "{pool.password}", --nvidia, "1", --amd, "0", --intel, "0",
+  --nc, "1", --no_watchdog, --http_enabled, "1", --http_address, 127.0.0.1, --http_port, "{api.port}"]
 # Each device has lists: what it mines first, and what it mines beside it.
 api:
   path: /status
@@ -51,32 +56,17 @@ api:
   power: devices[*].power W
   uptime: uptime_s s
 devFee: 1%
+devFees: [{algorithm: etchash, fee: 0.5%}]
 ---
+# Source: the Readme and Parameters of SRBMiner-MULTI 3.3, June 2026.
 # It cannot be told on which address to answer: keep its port off the network.
-kind: Miner
-name: srbminer-multi
-program: /opt/miners/SRBMiner-MULTI
-algorithms: [randomx, verushash]
-devices: [cpu]
-args: [--algorithm, "{algorithm}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, "{pool.password}",
-  --disable-gpu, --api-enable, --api-port, "{api.port}", --api-rig-name, "{node}"]
-api:
-  path: /
-  hashrate: algorithms[0].hashrate.gpu.total + algorithms[0].hashrate.cpu.total | algorithms[0].hashrate.gpu.total | algorithms[0].hashrate.cpu.total H/s
-  accepted: algorithms[0].shares.accepted
-  rejected: algorithms[0].shares.rejected
-  power: gpu_devices[*].asic_power W
-  uptime: mining_time s
-devFee: 0.85%
----
-# The same on a graphics card.
 kind: Miner
 name: srbminer-gpu
 program: /opt/miners/SRBMiner-MULTI
 algorithms: [autolykos2, etchash, kawpow]
 devices: [cuda]
 args: [--algorithm, "{algorithm}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, "{pool.password}",
-  --disable-cpu, --api-enable, --api-port, "{api.port}", --api-rig-name, "{node}"]
+  --disable-cpu, --disable-gpu-amd, --disable-gpu-intel, --disable-worker-watchdog, --api-enable, --api-port, "{api.port}", --api-rig-name, "{node}"]
 api:
   path: /
   hashrate: algorithms[0].hashrate.gpu.total + algorithms[0].hashrate.cpu.total | algorithms[0].hashrate.gpu.total | algorithms[0].hashrate.cpu.total H/s
@@ -85,19 +75,4 @@ api:
   power: gpu_devices[*].asic_power W
   uptime: mining_time s
 devFee: 0.85%
----
-# It answers in lines of KEY=VALUE, and tells kH/s beside H/s.
-kind: Miner
-name: cpuminer-opt
-program: /opt/miners/cpuminer
-algorithms: [sha256d, yespower, verus]
-devices: [cpu]
-args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}", -p, "{pool.password}", --no-color, -b, "127.0.0.1:{api.port}"]
-api:
-  transport: tcp
-  send: summary
-  format: pairs
-  hashrate: "[0].HS H/s"
-  accepted: "[0].ACC"
-  rejected: "[0].REJ"
-  uptime: "[0].UPTIME s"
+devFees: [{algorithm: autolykos2, fee: 1%}, {algorithm: etchash, fee: 0.65%}]

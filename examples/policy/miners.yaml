@@ -34,18 +34,8 @@ api: {kind: xmrig}
 # into `sha256`, and the node starts that file and no other.
 # Each device has a process of its own, which sees that device alone: {device.index}.
 # Where a miner has its own word for an algorithm, or for TLS, {algorithm ours=THEIRS} has it.
-kind: Miner
-name: xmrig
-program: /opt/miners/xmrig
-version: 6.26.0
-algorithms: [rx/0]
-devices: [cpu]
-args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, "{pool.password}", --rig-id, "{node}-{device.slot}", --keepalive, --no-color,
-  --donate-level=1, --http-enabled, --http-host=127.0.0.1, "--http-port={api.port}", "--http-access-token={api.token}"]
-api: {kind: xmrig}
-devFee: 1%
----
-# The same on a graphics card: needs the library xmrig-cuda beside the program.
+#
+# Source: the options of XMRig 6.26.0. It needs the library xmrig-cuda beside the program.
 kind: Miner
 name: xmrig-cuda
 program: /opt/miners/xmrig
@@ -57,6 +47,7 @@ args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{d
 api: {kind: xmrig}
 devFee: 1%
 ---
+# Source: the README of T-Rex 0.26.8, October 2022.
 kind: Miner
 name: trex
 program: /opt/miners/t-rex
@@ -75,13 +66,15 @@ api:
   uptime: uptime s
   pool: active_pool.uptime s
 devFee: 1%
+devFees: [{algorithm: autolykos2, fee: 2%}]
 ---
+# Source: the README of lolMiner 1.97, June 2025.
 kind: Miner
 name: lolminer
 program: /opt/miners/lolMiner
-algorithms: [kheavyhash, autolykos2, etchash]
+algorithms: [autolykos2, etchash]
 devices: [cuda]
-args: [--algo, "{algorithm kheavyhash=KASPA autolykos2=AUTOLYKOS2 etchash=ETCHASH}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=on no=off}",
+args: [--algo, "{algorithm autolykos2=AUTOLYKOS2 etchash=ETCHASH}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=on no=off}",
   --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}", --watchdog, exit, --nocolor, "on", --apihost, 127.0.0.1, --apiport, "{api.port}"]
 api:
   path: /summary
@@ -92,26 +85,10 @@ api:
   stale: Algorithms[0].Total_Stales
   power: Workers[*].Power W
   uptime: Session.Uptime s
-devFee: 1%
+devFee: 1.5%
+devFees: [{algorithm: etchash, fee: 0.7%}]
 ---
-# Its API is sgminer's, on a port of its own; without an address it would listen
-# to everybody.
-kind: Miner
-name: teamredminer
-program: /opt/miners/teamredminer
-algorithms: [kawpow, kheavyhash, etchash]
-devices: [opencl]
-args: [-a, "{algorithm kheavyhash=kas}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{device.slot}", -p, "{pool.password}", --bus_reorder, -d, "{device.slot}", "--api_listen=127.0.0.1:{api.port}"]
-api:
-  transport: tcp
-  send: '{"command":"summary"}'
-  hashrate: SUMMARY[0]."KHS 30s" * 0.001 | SUMMARY[0]."MHS av" MH/s
-  accepted: SUMMARY[0].Accepted
-  rejected: SUMMARY[0].Rejected
-  stale: SUMMARY[0].Stale
-  uptime: SUMMARY[0].Elapsed s
-devFee: 1%
----
+# Source: the README and API-README of cgminer 4.13.
 kind: Miner
 name: cgminer
 program: /opt/miners/cgminer

@@ -304,6 +304,19 @@ func (m *Miner) check(bad report) {
 		}
 		seen[a] = true
 	}
+	priced := map[string]bool{}
+	for i, f := range m.DevFees {
+		at := fmt.Sprintf("devFees[%d]", i)
+		switch {
+		case !seen[f.Algorithm]:
+			bad(at+".algorithm", "%q is not one of the miner's algorithms", f.Algorithm)
+		case priced[f.Algorithm]:
+			bad(at+".algorithm", "%q is given twice", f.Algorithm)
+		case f.Fee > 0 && m.DevFee == 0: // Only devFee tells a node to expect connections to the developer's pool.
+			bad(at+".fee", "needs a devFee above 0%%: give the usual fee there, and list the algorithms without a fee here")
+		}
+		priced[f.Algorithm] = true
+	}
 }
 
 func (p *DeviceProfile) check(bad report) {

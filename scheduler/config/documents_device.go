@@ -17,6 +17,24 @@ type Miner struct {
 	API        *MinerAPI        `json:"api,omitempty" doc:"api,,as xmrig,how the agent reads its statistics"`
 	DevFee     workload.PPM     `json:"dev_fee,omitempty" doc:"devFee,share,=0%,the share that it mines for its developer; Sluice uses the miner that delivers most after this fee"`
 	Isolation  workload.Profile `json:"isolation,omitempty" doc:"isolation,enum:open|sealed|strict|training,strict,the isolation profile of its process"`
+
+	DevFees []AlgorithmFee `json:"dev_fees,omitempty" since:"12" doc:"devFees,,none,the algorithms whose fee differs from devFee"`
+}
+
+// AlgorithmFee is a miner's developer fee for one algorithm.
+type AlgorithmFee struct {
+	Algorithm string       `json:"algorithm" doc:"algorithm,word,required,one of its algorithms"`
+	Fee       workload.PPM `json:"fee" doc:"fee,share,required,the share that it mines for its developer"`
+}
+
+// FeeFor returns the share that the miner takes for its developer when it mines an algorithm.
+func (m *Miner) FeeFor(algorithm string) workload.PPM {
+	for _, f := range m.DevFees {
+		if f.Algorithm == algorithm {
+			return f.Fee
+		}
+	}
+	return m.DevFee
 }
 
 // MinerAPI says how to read a miner's statistics: by a known kind of API, or by a mapping of its

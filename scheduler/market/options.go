@@ -78,7 +78,9 @@ func (r Rating) miners(pools Pools, algorithm string) []string {
 			names = append(names, doc.Name)
 		}
 	}
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(r.Policy.Miner(a).DevFee, r.Policy.Miner(b).DevFee) })
+	slices.SortStableFunc(names, func(a, b string) int {
+		return cmp.Compare(r.Policy.Miner(a).FeeFor(algorithm), r.Policy.Miner(b).FeeFor(algorithm))
+	})
 	return names
 }
 
@@ -171,11 +173,15 @@ func (r Rating) SettingOf(o Option) (Setting, string) {
 
 // AfterFees returns the part of a hashrate that neither the pool nor the miner's developer takes.
 func AfterFees(set *config.Set, pool workload.PoolName, miner string, hashrate int64) int64 {
+	var algorithm string
 	if p := set.Pool(pool); p != nil {
 		hashrate = (workload.One - p.Fee).Of(hashrate, workload.Down)
+		if coin := set.Coin(p.Coin); coin != nil {
+			algorithm = coin.Algorithm
+		}
 	}
 	if m := set.Miner(miner); m != nil {
-		hashrate = (workload.One - m.DevFee).Of(hashrate, workload.Down)
+		hashrate = (workload.One - m.FeeFor(algorithm)).Of(hashrate, workload.Down)
 	}
 	return hashrate
 }

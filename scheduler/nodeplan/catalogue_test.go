@@ -73,7 +73,7 @@ func TestCatalogueCommandLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b.String() != string(want) {
-		t.Errorf("command lines have changed; go test ./scheduler/orders -run Catalogue -update\n%s", b.String())
+		t.Errorf("command lines have changed; go test ./scheduler/nodeplan -run Catalogue -update\n%s", b.String())
 	}
 }
 
@@ -85,10 +85,9 @@ func TestCatalogueSpeaksAsEachMiner(t *testing.T) {
 		miner, algorithm, device string
 		tls, plain               string // what its command line has, each for its pool
 	}{
-		{"lolminer", "kheavyhash", "cuda", "--algo KASPA --pool a.example:3333 --tls on", "--algo KASPA --pool a.example:3333 --tls off"},
+		{"lolminer", "etchash", "cuda", "--algo ETCHASH --pool a.example:3333 --tls on", "--algo ETCHASH --pool a.example:3333 --tls off"},
 		{"lolminer", "autolykos2", "cuda", "--algo AUTOLYKOS2", "--tls off"},
-		{"teamredminer", "kheavyhash", "opencl", "-a kas -o stratum+ssl://a.example:3333", "-a kas -o stratum+tcp://a.example:3333"},
-		{"bzminer", "kheavyhash", "cuda", "-a kaspa", "-a kaspa"},
+		{"bzminer", "kawpow", "cuda", "--no_watchdog", "--no_watchdog"},
 		{"gminer", "kawpow", "cuda", "--ssl 1", "--ssl 0"},
 		{"xmrig-cuda", "kawpow", "cuda", "--no-cpu --cuda", "--no-cpu --cuda"},
 	} {
@@ -105,13 +104,20 @@ func TestCatalogueSpeaksAsEachMiner(t *testing.T) {
 			}
 		}
 	}
-	never := map[string][]string{"cpu": {"kawpow", "etchash", "autolykos2"}, "cuda": {"rx/0", "randomx", "verushash"}, "opencl": {"rx/0", "randomx", "verushash"}}
+}
+
+// The agent must find a device for each entry, and graphics cards get only algorithms that still pay on them.
+func TestCatalogueHasOnlyWhatCanRun(t *testing.T) {
+	_, miners := catalogue(t)
+	found := []string{"cuda", "serial", "netminer", "sim"}
+	onCards := []string{"autolykos2", "etchash", "kawpow", "nexapow"}
 	for name, m := range miners {
-		for _, kind := range m.Devices {
-			for _, a := range m.Algorithms {
-				if name != "practice" && slices.Contains(never[kind], a) {
-					t.Errorf("%s has no code for %s on %s", name, a, kind)
-				}
+		if !slices.ContainsFunc(m.Devices, func(kind string) bool { return slices.Contains(found, kind) }) {
+			t.Errorf("%s needs one of %v, but the drivers find only %v", name, m.Devices, found)
+		}
+		for _, a := range m.Algorithms {
+			if slices.Contains(m.Devices, "cuda") && !slices.Contains(onCards, a) {
+				t.Errorf("%s mines %s, want only %v on a graphics card", name, a, onCards)
 			}
 		}
 	}
@@ -126,10 +132,10 @@ func TestCatalogueReadsAnswers(t *testing.T) {
 		miner, name, body string
 		want              mining.Stats
 	}{
-		{"xmrig", "steady", `{"uptime":95,"hashrate":{"total":[1234.5,1200.1,null],"highest":1300},"results":{"diff_current":75000,"shares_good":7,"shares_total":9,"hashes_total":525000},
+		{"xmrig-cuda", "with rejected shares", `{"uptime":95,"hashrate":{"total":[1234.5,1200.1,null],"highest":1300},"results":{"diff_current":75000,"shares_good":7,"shares_total":9,"hashes_total":525000},
 			"connection":{"pool":"a.example:3333","uptime":90,"ping":20,"failures":0,"accepted":7,"rejected":2},"paused":false,"restricted":true}`,
 			mining.Stats{Hashrate: 1_234_500, Accepted: 7, Rejected: 2, Stale: -1, Work: 525, Power: -1, Uptime: 95}},
-		{"xmrig", "young", `{"uptime":3,"hashrate":{"total":[null,null,null]},"results":{"shares_good":0,"shares_total":0,"hashes_total":0},"connection":{"pool":"a.example:3333","uptime":0}}`,
+		{"xmrig-cuda", "young", `{"uptime":3,"hashrate":{"total":[null,null,null]},"results":{"shares_good":0,"shares_total":0,"hashes_total":0},"connection":{"pool":"a.example:3333","uptime":0}}`,
 			mining.Stats{Hashrate: -1, Accepted: 0, Rejected: 0, Stale: -1, Work: 0, Power: -1, Uptime: 3, Idle: true}},
 		{"xmrig-cuda", "steady", `{"uptime":95,"hashrate":{"total":[46400000,null,null]},"results":{"shares_good":7,"shares_total":7,"hashes_total":525000},"connection":{"uptime":90}}`,
 			mining.Stats{Hashrate: 46_400_000_000, Accepted: 7, Rejected: 0, Stale: -1, Work: 525, Power: -1, Uptime: 95}},
@@ -145,22 +151,14 @@ func TestCatalogueReadsAnswers(t *testing.T) {
 			mining.Stats{Hashrate: 170_250_000_000, Accepted: 4, Rejected: 3, Stale: 2, Work: -1, Power: 121_400, Uptime: 120}},
 		{"lolminer", "in sol/s", `{"Session":{"Uptime":120},"Workers":[{"Power":90}],"Algorithms":[{"Performance_Unit":"sol/s","Performance_Factor":1,"Total_Performance":33.5,"Total_Accepted":4,"Total_Rejected":0,"Total_Stales":0}]}`,
 			mining.Stats{Hashrate: 33_500, Accepted: 4, Rejected: 0, Stale: 0, Work: -1, Power: 90_000, Uptime: 120}},
-		{"teamredminer", "kH/s", "{\"STATUS\":[{\"STATUS\":\"S\",\"When\":1,\"Code\":11,\"Msg\":\"Summary\"}],\"SUMMARY\":[{\"Elapsed\":100,\"MHS av\":29.9,\"KHS 30s\":30500.0,\"Accepted\":5,\"Rejected\":0,\"Stale\":1}],\"id\":1}\x00",
-			mining.Stats{Hashrate: 30_500_000_000, Accepted: 5, Rejected: 0, Stale: 1, Work: -1, Power: -1, Uptime: 100}},
-		{"teamredminer", "only MH/s", `{"SUMMARY":[{"Elapsed":100,"MHS av":29.9,"Accepted":5,"Rejected":0}]}`,
-			mining.Stats{Hashrate: 29_900_000_000, Accepted: 5, Rejected: 0, Stale: -1, Work: -1, Power: -1, Uptime: 100}},
 		{"cgminer", "strings, and a missing comma", `{"STATUS":[{"STATUS":"S"}],"SUMMARY":[{"Elapsed":900,"MHS av":"1100000.5","MHS 5s":"1071000.00","Accepted":30,"Rejected":2,"Stale":1,"Difficulty Accepted":15360.00000000}],"x":[{}{}]}`,
 			mining.Stats{Hashrate: 1_071_000_000_000_000, Accepted: 30, Rejected: 2, Stale: 1, Work: 65_970_697_666, Power: -1, Uptime: 900}},
 		{"gminer", "speeds of one card", `{"uptime":50,"devices":[{"gpu_id":0,"speed":48000000,"speed2":0,"power_usage":230,"accepted_shares":3,"rejected_shares":1,"stale_shares":1}]}`,
 			mining.Stats{Hashrate: 48_000_000_000, Accepted: 3, Rejected: 1, Stale: 1, Work: -1, Power: 230_000, Uptime: 50}},
-		{"rigel", "by algorithm", `{"algorithm":"kheavyhash","uptime":70,"hashrate":{"kheavyhash":950000000},"power_usage":151.2,"solution_stat":{"kheavyhash":{"accepted":9,"rejected":1,"invalid":2}}}`,
+		{"rigel", "by algorithm", `{"algorithm":"kawpow","uptime":70,"hashrate":{"kawpow":950000000},"power_usage":151.2,"solution_stat":{"kawpow":{"accepted":9,"rejected":1,"invalid":2}}}`,
 			mining.Stats{Hashrate: 950_000_000_000, Accepted: 9, Rejected: 3, Stale: -1, Work: -1, Power: 151_200, Uptime: 70}},
 		{"bzminer", "lists of two", `{"uptime_s":33,"devices":[{"status":[3,0],"hashrate":[61000000,0],"power":180,"valid_solutions":[2,0],"rejected_solutions":[0,0],"stale_solutions":[1,0]}],"pools":[{"algorithm":"kawpow"}]}`,
 			mining.Stats{Hashrate: 61_000_000_000, Accepted: 2, Rejected: 0, Stale: 1, Work: -1, Power: 180_000, Uptime: 33}},
-		{"srbminer-multi", "on a processor", `{"mining_time":25,"algorithms":[{"name":"randomx","hashrate":{"cpu":{"total":9100.25}},"pool":{"difficulty":120001},"shares":{"accepted":6,"rejected":0}}],"gpu_devices":[]}`,
-			mining.Stats{Hashrate: 9_100_250, Accepted: 6, Rejected: 0, Stale: -1, Work: -1, Power: -1, Uptime: 25}},
-		{"cpuminer-opt", "lines", "NAME=cpuminer-opt;VER=3.24;API=1.0;ALGO=sha256d;CPUS=2;URL=a.example:3333;HS=1250000.12;KHS=1250.00;ACC=11;REJ=1;SOL=0;UPTIME=61;TS=1700000000|\x00",
-			mining.Stats{Hashrate: 1_250_000_120, Accepted: 11, Rejected: 1, Stale: -1, Work: -1, Power: -1, Uptime: 61}},
 	}
 	names, miners := catalogue(t)
 	seen := map[string]bool{}
