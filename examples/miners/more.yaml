@@ -35,8 +35,8 @@ api:
   rejected: solution_stat[*].rejected + solution_stat[*].invalid | solution_stat[*].rejected
   power: power_usage W
   uptime: uptime s
-devFee: 1%
-devFees: [{algorithm: etchash, fee: 0.7%}, {algorithm: nexapow, fee: 2%}]
+devFee: 2%
+devFees: [{algorithm: kawpow, fee: 1%}, {algorithm: autolykos2, fee: 1%}, {algorithm: etchash, fee: 0.7%}]
 ---
 # Source: the README of BzMiner 24.0.1, April 2026.
 kind: Miner
@@ -74,5 +74,5 @@ api:
   rejected: algorithms[0].shares.rejected
   power: gpu_devices[*].asic_power W
   uptime: mining_time s
-devFee: 0.85%
-devFees: [{algorithm: autolykos2, fee: 1%}, {algorithm: etchash, fee: 0.65%}]
+devFee: 1%
+devFees: [{algorithm: etchash, fee: 0.65%}, {algorithm: kawpow, fee: 0.85%}]

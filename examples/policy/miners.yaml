@@ -65,8 +65,8 @@ api:
   power: gpus[*].power W
   uptime: uptime s
   pool: active_pool.uptime s
-devFee: 1%
-devFees: [{algorithm: autolykos2, fee: 2%}]
+devFee: 2%
+devFees: [{algorithm: kawpow, fee: 1%}, {algorithm: etchash, fee: 1%}]
 ---
 # Source: the README of lolMiner 1.97, June 2025.
 kind: Miner
