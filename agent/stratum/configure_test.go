@@ -15,6 +15,7 @@ func TestAPoolNeedNotAnswerConfigureFirst(t *testing.T) {
 	for name, c := range map[string]struct{ result, mask string }{
 		"never":            {},
 		"late with a mask": {`{"version-rolling":true,"version-rolling.mask":"00ffe000"}`, "00ffe000"},
+		"a short mask":     {`{"version-rolling":true,"version-rolling.mask":"0xffe000"}`, "00ffe000"},
 		"late with false":  {"false", ""},
 	} {
 		pool := listen(t, func(conn net.Conn) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -112,12 +113,22 @@ func (s *session) acceptConfigure(raw json.RawMessage) error {
 	if json.Unmarshal(raw, &r) != nil || string(r.Rolling) != "true" {
 		return nil // Some pools answer every unknown call with true or false.
 	}
-	mask, err := word(r.Mask)
+	mask, err := parseMask(r.Mask)
 	if err != nil {
 		return badf("configure mask: %v", err)
 	}
 	s.setMask(mask)
 	return nil
+}
+
+// parseMask reads a version mask. Some pools drop its leading zeros, or begin it with 0x.
+func parseMask(raw json.RawMessage) (uint32, error) {
+	s, err := text(raw, len("0x1fffe000"))
+	if err != nil {
+		return 0, err
+	}
+	mask, err := strconv.ParseUint(strings.TrimPrefix(s, "0x"), 16, 32)
+	return uint32(mask), err
 }
 
 // setMask sets the version bits that may be rolled. Unlike the other terms, it applies to the current job too.
@@ -224,7 +235,7 @@ func (s *session) handle(m Message) error {
 		if len(p) < 1 {
 			return badf("set_version_mask without a value")
 		}
-		mask, err := word(p[0])
+		mask, err := parseMask(p[0])
 		if err != nil {
 			return badf("set_version_mask: %v", err)
 		}
