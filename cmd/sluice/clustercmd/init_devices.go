@@ -242,9 +242,14 @@ func (r *rigAnswers) askLogins(v setupDialogue) error {
 	return r.probeASICs(v.ctx)
 }
 
+// checkLoginWord refuses a user or password that the file of logins would not give back as typed.
 func checkLoginWord(word string) error {
-	if strings.ContainsAny(word, " \t#") {
-		return cli.Usagef("a login cannot contain spaces or #")
+	if word == "" {
+		return nil
+	}
+	logins, err := control.ParseLogins("antminer root " + word)
+	if err != nil || logins[0].Login.Password != word {
+		return cli.Usagef("a typed login cannot contain spaces, begin with # or stand in quotes").Hint("put it in quotes in a file, and give that file to --miner-logins")
 	}
 	return nil
 }
@@ -289,7 +294,7 @@ func (r *rigAnswers) addASICModel(v setupDialogue, machines []agentcmd.ProbeResu
 	}
 	v.printLine("Found %d x %s (%s).", len(machines), model, cmp.Or(asic.Algorithm, "unknown algorithm"))
 	if readOnly > 0 {
-		v.printLine("Sluice will only watch %d of them: a login is missing, or their firmware takes no orders.", readOnly)
+		v.printLine("Sluice will only watch %d of them: a login is missing or refused, or their firmware takes no orders.", readOnly)
 	}
 	draw, given := draws[model]
 	if metered && !given && asic.Algorithm != "" {
