@@ -20,7 +20,7 @@ type Places struct {
 type PlacesFile struct {
 	Name    string
 	Columns string // Columns names each column that counts and its meaning, as in "Container: hall".
-	Doubt   string // Doubt is set if the columns allow another reading.
+	Doubt   string // Doubt is set if the columns allow another reading, or if a name is lost.
 }
 
 // With merges two lists. If both have a miner, the second wins.

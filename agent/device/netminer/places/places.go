@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
@@ -51,6 +52,9 @@ func Parse(name string, rows [][]string, lines []int) (fleet.Places, error) {
 			}
 		}
 		seat := workload.Seat{Hall: workload.HallName(Name(texts["hall"])), Rack: workload.RackName(Name(texts["rack"])), Place: strings.Join(append(texts["place"], texts["index"]...), " / ")}
+		if p.Files[0].Doubt == "" {
+			p.Files[0].Doubt = lostName(line, texts)
+		}
 		for _, text := range texts["address"] {
 			addr, err := netip.ParseAddr(text)
 			if err != nil {
@@ -113,6 +117,17 @@ func describeColumns(name string, header []string, columns map[int]string) fleet
 		}
 	}
 	return fleet.PlacesFile{Name: name, Columns: strings.Join(read, ", "), Doubt: strings.Join(doubts, "; ")}
+}
+
+// lostName returns a warning if a row has a hall or rack of which no letter fits into a name.
+func lostName(line int, texts map[string][]string) string {
+	for _, what := range []string{"hall", "rack"} {
+		text := strings.Join(texts[what], " ")
+		if strings.ContainsFunc(text, unicode.IsLetter) && Name(texts[what]) == "" {
+			return fmt.Sprintf("line %d: the %s %q is ignored; name it with Latin letters or digits", line, what, text)
+		}
+	}
+	return ""
 }
 
 // placedOnce refuses a miner that the list has in two places.

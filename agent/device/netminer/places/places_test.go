@@ -62,6 +62,7 @@ func TestColumnsThatMentionARack(t *testing.T) {
 		{"Rack,Rack Slot", "R2,4", workload.Seat{Rack: "r2", Place: "4"}, false},
 		{"Index,Rack", "17,R2", workload.Seat{Rack: "r2"}, false},
 		{"Hall,Rack Group,Rack", "H1,A,2", workload.Seat{Hall: "h1", Rack: "a-2"}, true},
+		{"Hall,Rack", "Север,R2", workload.Seat{Rack: "r2"}, true},
 		{"Rack ID,Rack Name", "71,R2", workload.Seat{Rack: "71-r2"}, true},
 	} {
 		p, err := parseText("miner_ip," + c.header + "\n10.0.3.17," + c.cells + "\n")
