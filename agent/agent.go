@@ -264,6 +264,7 @@ func (a *Agent) open() error {
 		return err
 	}
 	a.openBenchmarks()
+	a.openRestorers()
 	a.devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, 0)
 	a.devices.Divide(a.gpuDivision())
 	a.tuning = openTuning(a.config.DataDir, a.devices, a.config.Log)
@@ -425,6 +426,9 @@ func moveKey[T any](m map[string]T, from, to string) {
 func (a *Agent) judged(status []device.DriverStatus) {
 	if len(a.devices.Devices()) >= runner.ManyDevices {
 		runner.ReduceGC()
+	}
+	if device.Waking(status) {
+		time.AfterFunc(device.WakePoll, a.requestDiscovery)
 	}
 	a.health.drivers = slices.Clone(a.health.isolation)
 	for i, s := range status {

@@ -46,6 +46,19 @@ func openTuning(dir string, devices *device.Set, log *slog.Logger) *tuning {
 	return t
 }
 
+// openRestorers lets drivers keep the settings that they overwrite in the data directory.
+func (a *Agent) openRestorers() {
+	for _, d := range a.config.Drivers {
+		r, restores := d.(device.Restorer)
+		if !restores {
+			continue
+		}
+		if err := r.KeepSettingsIn(a.config.DataDir, a.boot); err != nil {
+			a.config.Log.Error("the settings that devices had before cannot be read; the present ones stay", "error", err)
+		}
+	}
+}
+
 // set applies the clocks of a run that is about to start; zero restores the device's own. If they cannot
 // be set, the miner runs without them, as it does without a power cap.
 func (t *tuning) set(ctx context.Context, dev workload.Device, run reconcile.RunID, want workload.Clocks) {

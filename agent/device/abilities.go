@@ -18,9 +18,9 @@ import (
 
 // PowerCapper is a driver that can limit a device's power draw.
 type PowerCapper interface {
-	// SetPowerCap limits the draw in watts at the board, 0 meaning the default,
-	// and returns the limit read back. A limit outside what the device accepts
-	// is Invalid.
+	// SetPowerCap limits the draw in watts at the board, and returns the limit read
+	// back. It never raises the limit that it found, and 0 restores that. A limit
+	// below what the device accepts is Invalid.
 	SetPowerCap(ctx context.Context, uuid string, watts int64) (int64, error)
 }
 

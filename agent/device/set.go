@@ -1,6 +1,7 @@
 package device
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -258,12 +259,12 @@ func (s *Set) Find(driver, uuid string) (found []workload.Device) {
 	return found
 }
 
-// hardware counts devices, and all shares of a card as one.
+// hardware counts devices, and all parts of a card as one.
 func hardware(devices []workload.Device) int {
 	cards := map[string]bool{}
 	for _, d := range devices {
 		card, _ := workload.CardOf(d.UUID)
-		cards[card] = true
+		cards[cmp.Or(d.Card.BusID, card)] = true
 	}
 	return len(cards)
 }

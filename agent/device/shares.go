@@ -18,6 +18,19 @@ type Meter interface {
 	Held(ctx context.Context, uuid string) (map[int]int64, error)
 }
 
+// Excluder is a driver whose devices can be set to admit only one process.
+type Excluder interface {
+	// Exclusive says why a device admits only one process. It is empty if the device admits several.
+	Exclusive(uuid string) string
+}
+
+func exclusive(d Driver, uuid string) string {
+	if e, can := d.(Excluder); can {
+		return e.Exclusive(uuid)
+	}
+	return ""
+}
+
 // MinPowerCapper is a driver whose devices have a minimum power cap.
 type MinPowerCapper interface {
 	PowerCapper
@@ -52,7 +65,7 @@ type card struct {
 }
 
 // search asks a driver for its devices and replaces divided GPUs with their shares. A card in MIG mode and
-// its instances stay as they are.
+// its instances stay as they are. So does a card that admits only one process, unless it has had shares.
 func (s *Set) search(ctx context.Context, d Driver) ([]workload.Device, error) {
 	found, err := d.Discover(ctx)
 	if err != nil || len(s.cut) == 0 {
@@ -61,18 +74,24 @@ func (s *Set) search(ctx context.Context, d Driver) ([]workload.Device, error) {
 	var out []workload.Device
 	for _, dev := range found {
 		n := s.cut.Of(dev.UUID)
+		divisible := n > 1 && dev.Kind == workload.GPU && dev.Code != health.CodeMIG && !dev.Partitioned && !strings.HasPrefix(dev.UUID, "MIG-")
+		refusal := exclusive(d, dev.UUID)
 		s.mu.Lock()
 		c, known := s.cards[dev.UUID]
-		if !known && n > 1 && dev.Kind == workload.GPU && dev.Code != health.CodeMIG && !strings.HasPrefix(dev.UUID, "MIG-") {
+		_, hadShares := s.slots[workload.ShareUUID(dev.UUID, 0, n)]
+		if !known && divisible && (refusal == "" || hadShares) {
 			c = &card{Driver: d, uuid: dev.UUID, uses: map[string]Activity{}}
 		}
 		s.cards[dev.UUID] = c // The choice is final, because a job may hold the card as it is.
 		s.mu.Unlock()
-		if c == nil {
-			out = append(out, dev)
-		} else {
+		if c != nil {
 			out = append(out, c.shares(ctx, dev, n)...)
+			continue
 		}
+		if divisible && refusal != "" && dev.Health == workload.Healthy {
+			dev.Note = "it has no shares, because " + refusal
+		}
+		out = append(out, dev)
 	}
 	return out, nil
 }
@@ -87,6 +106,9 @@ func (s *Set) driverOf(d Driver, uuid string) Driver {
 
 // shares describes the n shares of the card. A share whose memory limit nobody can watch takes no job.
 func (c *card) shares(ctx context.Context, whole workload.Device, n int) []workload.Device {
+	if why := exclusive(c.Driver, c.uuid); why != "" && whole.Health.Usable() {
+		whole.Health, whole.Code, whole.Note = workload.Failing, "share-exclusive", why
+	}
 	if m, meters := c.Driver.(Meter); meters && whole.Health.Usable() {
 		if _, err := m.Held(ctx, c.uuid); err != nil {
 			whole.Health, whole.Code, whole.Note = workload.Failing, "share-unwatched", "the memory of a share cannot be limited: "+err.Error()

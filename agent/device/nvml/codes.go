@@ -34,6 +34,16 @@ const (
 	notBuilt         = maxReturn + 1 // this program has no NVML
 )
 
+// Fabric states and compute modes of nvml.h.
+const (
+	fabricNotStarted = 1
+	fabricInProgress = 2
+	fabricCompleted  = 3
+
+	computeProhibited = 2
+	computeExclusive  = 3
+)
+
 // What the kernel says of the device node, where the library could not open.
 const (
 	accessOK      = ""

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,7 +38,7 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	}
 	for _, f := range found {
 		if g, ok := d.gpus[f.UUID]; ok {
-			g.facts.PCI, g.facts.Parent, g.facts.Instance = f.PCI, f.Parent, f.Instance // it may have moved
+			g.facts.PCI, g.facts.Index, g.facts.Parent, g.facts.Instance = f.PCI, f.Index, f.Parent, f.Instance // it may have moved
 		} else {
 			d.gpus[f.UUID] = &gpu{facts: f}
 		}
@@ -76,6 +77,7 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	}
 	d.mu.Unlock()
 	d.markDegraded(devices)
+	d.noteLimits(devices)
 	d.place(devices)
 	slices.SortFunc(devices, func(a, b workload.Device) int { return strings.Compare(a.UUID, b.UUID) })
 	return devices, nil
@@ -96,6 +98,9 @@ func (d *Driver) counted(ctx context.Context) (n int, old bool, err error) {
 	if err := d.ready(ctx); err != nil {
 		return 0, false, err
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	maps.DeleteFunc(d.stuck, func(index int, _ bool) bool { return index >= d.count })
 	return d.count, old, nil
 }
 
@@ -108,7 +113,7 @@ func (d *Driver) suspects() bool {
 			return true
 		}
 	}
-	return false
+	return len(d.stuck) > 0
 }
 
 // identify asks every index for its name. While a device hangs this is done by
@@ -116,7 +121,7 @@ func (d *Driver) suspects() bool {
 func (d *Driver) identify(ctx context.Context, n int) (found []facts, unnamed int, err error) {
 	ask := d.do
 	if d.suspects() {
-		scout := &scout{driver: d}
+		scout := &scout{driver: d, openLimit: d.config.OpenLimit, limit: d.config.Limit}
 		defer scout.end()
 		ask = scout.do
 	}
@@ -124,6 +129,7 @@ func (d *Driver) identify(ctx context.Context, n int) (found []facts, unnamed in
 		r, err := ask(ctx, request{Op: opIdentify, Index: i})
 		switch {
 		case err == nil && r.Ret == success:
+			d.setStuck(i, false)
 			if !slices.ContainsFunc(found, func(f facts) bool { return f.UUID == r.Facts.UUID }) {
 				found = append(found, *r.Facts)
 				found = append(found, r.Parts...)
@@ -237,7 +243,7 @@ func (d *Driver) probe(ctx context.Context, uuid string, g gpu) error {
 	if err != nil {
 		return err
 	}
-	s := &scout{driver: d}
+	s := &scout{driver: d, openLimit: d.config.OpenLimit, limit: d.config.Limit}
 	defer s.end()
 	r, err := s.do(ctx, request{Op: opSample, UUID: uuid, PCI: g.facts.PCI, Parent: g.facts.Parent})
 	switch {
@@ -254,8 +260,9 @@ func (d *Driver) probe(ctx context.Context, uuid string, g gpu) error {
 
 // scout is a helper for calls that may hang.
 type scout struct {
-	driver *Driver
-	h      *process
+	driver           *Driver
+	openLimit, limit time.Duration
+	h                *process
 }
 
 func (s *scout) do(ctx context.Context, q request) (reply, error) {
@@ -265,11 +272,11 @@ func (s *scout) do(ctx context.Context, q request) (reply, error) {
 			return reply{}, err
 		}
 		s.h = h
-		if r, err := h.opening(ctx, s.driver.config.OpenLimit); err != nil {
+		if r, err := h.opening(ctx, s.openLimit); err != nil {
 			return r, err
 		}
 	}
-	return s.h.call(ctx, q, s.driver.config.Limit)
+	return s.h.call(ctx, q, s.limit)
 }
 
 func (s *scout) end() {

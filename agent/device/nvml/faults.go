@@ -51,7 +51,7 @@ func (d *Driver) listen(ctx context.Context) {
 	d.mu.Lock()
 	inUse, persistent, uuids := false, true, []string{}
 	for uuid, g := range d.gpus {
-		inUse = inUse || g.use == workload.Mining || g.use == workload.Training || g.cap > 0
+		inUse = inUse || g.works() || g.cap > 0
 		persistent = persistent && g.facts.Persistence
 		// Events come by the whole GPU; they name the instance.
 		if !g.deaf && g.suspect == nil && g.listened != d.openings && g.facts.Parent == "" {
@@ -119,15 +119,18 @@ func (d *Driver) xid(uuid string, code, count int, text string) {
 	d.faults.add(device.Fault{UUID: uuid, Class: device.FaultXid, Code: code, Count: count, Text: text, At: workload.Instant(d.config.Now().UnixMilli())}, d.config.Now())
 }
 
-// grave tells once what the driver itself concluded of a device.
+// grave tells once what the driver itself concluded of a device, and so of its MIG instances.
 func (d *Driver) grave(uuid string, j judgement) {
 	fresh := false
 	d.edit(uuid, func(g *gpu) {
 		fresh = g.told != j.code
 		g.told = j.code
 	})
-	if fresh {
-		d.faults.add(device.Fault{UUID: uuid, Class: device.FaultState, State: j.code, Count: 1, Text: j.note, At: workload.Instant(d.config.Now().UnixMilli())}, d.config.Now())
+	if !fresh {
+		return
+	}
+	for _, id := range d.struck(uuid, wholeDevice) {
+		d.faults.add(device.Fault{UUID: id, Class: device.FaultState, State: j.code, Count: 1, Text: j.note, At: workload.Instant(d.config.Now().UnixMilli())}, d.config.Now())
 	}
 }
 

@@ -93,17 +93,22 @@ func (h *helper) serve(q request) reply {
 		r := h.read(dev)
 		h.extras(dev, &r)
 		r.Worst = worse(r.Worst, f.worst)
-		return reply{Facts: &f.facts, Reading: &r}
+		answer := reply{Facts: &f.facts, Reading: &r}
+		h.addCard(q, &answer)
+		return answer
 	case opSample:
 		r := h.read(dev)
 		h.extras(dev, &r)
-		return reply{Reading: &r}
+		answer := reply{Reading: &r}
+		h.addCard(q, &answer)
+		return answer
 	case opLimit:
 		return reply{Ret: int(dev.SetPowerManagementLimit(q.Limit))}
 	case opOffsets:
 		return h.offsets(dev, q.Offsets)
 	case opClocks:
-		return reply{Ret: int(h.clocks(dev, q))}
+		steps := nearestClocks(q.Index, clocks{Core: q.Core, Memory: q.Memory})
+		return reply{Ret: int(h.clocks(dev, steps)), Clocks: steps}
 	case opListen:
 		h.names[dev] = q.UUID
 		return reply{Ret: int(h.listen(dev, q.PCI))}
@@ -153,7 +158,7 @@ func (h *helper) identify(index int) reply {
 	if ret != nvml.SUCCESS {
 		return reply{Ret: int(ret)}
 	}
-	f := facts{UUID: uuid, PCI: text(pci.BusId[:])}
+	f := facts{UUID: uuid, PCI: text(pci.BusId[:]), Index: index}
 	return reply{Facts: &f, Parts: h.parts(dev, f)}
 }
 
@@ -162,7 +167,7 @@ func (h *helper) identify(index int) reply {
 func (h *helper) parts(dev nvml.Device, whole facts) []facts {
 	var list []facts
 	h.instances(dev, func(_ nvml.Device, f facts) bool {
-		f.PCI, f.Parent = whole.PCI, whole.UUID
+		f.PCI, f.Index, f.Parent = whole.PCI, whole.Index, whole.UUID
 		list = append(list, f)
 		return true
 	})
@@ -238,7 +243,7 @@ func (h *helper) device(q request) (nvml.Device, nvml.Return) {
 	return dev, nvml.SUCCESS
 }
 
-func (h *helper) clocks(dev nvml.Device, q request) nvml.Return {
+func (h *helper) clocks(dev nvml.Device, q clocks) nvml.Return {
 	ret := nvml.ERROR_NOT_SUPPORTED
 	if h.has("nvmlDeviceSetGpuLockedClocks") {
 		if q.Core > 0 {

@@ -16,29 +16,47 @@ const (
 	maxCelsius    = 150 // 255 is what some drivers say for "cannot read"
 )
 
-// describe turns what the helper read into a device.
+// describe turns what the helper read into a device. A MIG instance has every fault of its card.
 func describe(f facts, r reading) workload.Device {
 	d := workload.Device{UUID: f.UUID, Kind: workload.GPU, Driver: Name, Model: model(f.Name), Memory: int64(min(f.Memory, 1<<62)), Health: workload.Healthy}
+	d.Partitioned = f.MIG && f.MIGPending && len(f.Instances) > 0
+	card := f
+	if f.Card != nil {
+		card = *f.Card
+	}
+	d.Card = workload.Card{Index: f.Index, BusID: f.PCI, Serial: card.Serial}
 	worst := judge(r.Worst)
 	bad := func(h workload.Health, code, note string) { d.Health, d.Code, d.Note = h, code, note }
 	switch {
 	case worst.health == workload.Failing:
 		bad(worst.health, worst.code, worst.note)
-	case f.Rows != nil && f.Rows.Failed:
+	case card.Rows != nil && card.Rows.Failed:
 		bad(workload.Failing, health.CodeRows, "a memory row could not be remapped; the card needs service")
-	case f.ECC != nil && f.ECC.Uncorrected > 0:
-		bad(workload.Failing, health.CodeMemory, fmt.Sprintf("%d uncorrectable memory errors since the driver was loaded", f.ECC.Uncorrected))
+	case card.ECC != nil && card.ECC.Uncorrected > 0:
+		bad(workload.Failing, health.CodeMemory, fmt.Sprintf("%d uncorrectable memory errors since the driver was loaded", card.ECC.Uncorrected))
 	case f.MIG || f.MIGPending:
 		bad(workload.Failing, health.CodeMIG, migWords(f))
-		d.Partitioned = f.MIG && f.MIGPending && len(f.Instances) > 0
-	case f.Rows != nil && f.Rows.Pending:
+	case card.Fabric.fault() != "":
+		bad(workload.Failing, workload.FaultFabric, card.Fabric.fault()+", so no CUDA program starts; nvidia-fabricmanager must run, in the driver's version")
+	case card.ComputeMode == computeProhibited:
+		bad(workload.Failing, "compute-prohibited", "its compute mode forbids any program; nvidia-smi -c DEFAULT")
+	case card.Rows != nil && card.Rows.Pending:
 		bad(workload.Degraded, health.CodeRowsPending, "memory rows are remapped at the next reset")
 	case worst.health == workload.Degraded:
 		bad(worst.health, worst.code, worst.note)
-	case f.ComputeMode == 2: // NVML_COMPUTEMODE_PROHIBITED
-		bad(workload.Failing, "compute-prohibited", "its compute mode forbids any program; nvidia-smi -c DEFAULT")
 	}
 	return d
+}
+
+// fault says why a GPU has not joined its fabric. It is empty if the GPU has, or needs none.
+func (f fabric) fault() string {
+	switch {
+	case f.State == fabricNotStarted || f.State == fabricInProgress:
+		return "the fabric manager has not registered it"
+	case f.State == fabricCompleted && f.Status != success:
+		return fmt.Sprintf("its registration with the fabric manager failed with code %d", f.Status)
+	}
+	return ""
 }
 
 // migWords says what became of a GPU that is cut: its parts are the devices.
@@ -97,6 +115,7 @@ func traits(f facts, r reading, numa int, driver string) []device.Trait {
 		}
 	}
 	text("driver", driver)
+	add("index", "%d", f.Index)
 	text("pci", f.PCI)
 	text("part of", f.Parent)
 	text("serial", f.Serial)
@@ -134,6 +153,11 @@ func traits(f facts, r reading, numa int, driver string) []device.Trait {
 	if f.Links > 0 {
 		add("nvlink", "%d links up: %s", f.Links, strings.Join(f.Peers, " "))
 	}
+	if fault := f.Fabric.fault(); fault != "" {
+		text("fabric", fault)
+	} else if f.Fabric.State == fabricCompleted {
+		add("fabric", "registered in clique %d", f.Fabric.Clique)
+	}
 	if f.MIG {
 		add("mig", "%d instances: %s", len(f.Instances), strings.Join(f.Instances, " "))
 	}
@@ -155,5 +179,5 @@ func Supports() []device.Support {
 	return []device.Support{{Hardware: "any NVIDIA GPU that NVML shows (driver 450 or later; GeForce, RTX, Tesla, data centre)",
 		Reads:     []string{"power", "limits", "energy", "temperature", "clocks", "utilisation", "memory", "fan", "throttling", "ecc", "rows", "nvlink", "numa", "mig", "processes", "xid"},
 		Abilities: []string{"cap-power", "set-clocks", "reset", "self-test", "faults", "tenants"},
-		Note:      "each figure where the card has it; limits, clocks and resets need root; of a GPU cut by MIG the instances are the devices, without power or temperature of their own"}}
+		Note:      "each figure where the card has it; limits, clocks and resets need root; of a GPU cut by MIG the instances are the devices, with the temperature and faults of their card"}}
 }

@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
@@ -28,9 +27,12 @@ type Config struct {
 	Helper []string
 	// Env is added to the helper's environment.
 	Env []string
-	// Limit bounds one call into the library, OpenLimit one that may have to
-	// load it and wake the devices. Defaults 1.5 s and 10 s.
+	// Limit bounds one call into the library, and OpenLimit the wait for it to open.
+	// Defaults 1.5 s and 10 s.
 	Limit, OpenLimit time.Duration
+	// WakeLimit bounds an opening that goes on in the background because the GPUs
+	// have to start; default 5 min.
+	WakeLimit time.Duration
 	// RetryAfter is after how long a device that hung is tried again, doubling
 	// to ten times as much; default 30 s.
 	RetryAfter time.Duration
@@ -50,11 +52,13 @@ type Config struct {
 
 // Driver speaks to NVIDIA GPUs.
 type Driver struct {
-	config Config
-	pool   pool
-	turn   chan struct{} // held by whoever uses the main helper
-	fresh  device.Probe  // see opens
-	main   *process      // under turn; nil when there is none
+	config  Config
+	pool    pool
+	turn    chan struct{} // held by whoever uses the main helper
+	fresh   device.Probe  // see opens
+	main    *process      // under turn; nil when there is none
+	waking  *wakeup       // under turn; it brings the next main helper
+	capping sync.Mutex    // held while a power limit changes
 
 	mu     sync.Mutex
 	closed bool
@@ -65,8 +69,11 @@ type Driver struct {
 	count  int             // devices at the last opening
 	// openings counts how often the library was opened: after each, what the
 	// driver was told before may be forgotten.
-	openings int
-	faults   coalescer
+	openings   int
+	faults     coalescer
+	stuck      map[int]bool // indexes of GPUs that a wakeup leaves out, until they give their name again
+	limits     savedLimits
+	limitsPath string // empty if limits are kept in memory only
 }
 
 // gpu is what is known of one device, under Driver.mu.
@@ -77,7 +84,6 @@ type gpu struct {
 	suspect  *suspect
 	use      workload.UseKind
 	cap      uint32    // mW that a use asked for; 0 = none
-	before   *uint32   // the limit found before the first cap, in mW
 	lift     bool      // the use that had asked for the cap is over
 	capped   time.Time // when the cap was last written
 	deaf     bool      // events cannot be had
@@ -87,7 +93,11 @@ type gpu struct {
 	pace     pace
 	xid      int // the newest
 	xids     int64
+	// idleWatts is the lowest draw of a card in MIG mode since it was first seen at rest.
+	idleWatts int64
 }
+
+func (g *gpu) works() bool { return g.use == workload.Mining || g.use == workload.Training }
 
 // suspect is a device whose call did not return.
 type suspect struct {
@@ -119,7 +129,8 @@ func New(config Config) *Driver {
 			config.Helper = []string{self, "nvml-helper"}
 		}
 	}
-	for d, standard := range map[*time.Duration]time.Duration{&config.Limit: 1500 * time.Millisecond, &config.OpenLimit: 10 * time.Second, &config.RetryAfter: 30 * time.Second, &config.SlowAfter: time.Minute} {
+	for d, standard := range map[*time.Duration]time.Duration{&config.Limit: 1500 * time.Millisecond, &config.OpenLimit: 10 * time.Second, &config.WakeLimit: 5 * time.Minute,
+		&config.RetryAfter: 30 * time.Second, &config.SlowAfter: time.Minute} {
 		if *d <= 0 {
 			*d = standard
 		}
@@ -135,7 +146,8 @@ func New(config Config) *Driver {
 	if config.Now == nil {
 		config.Now = time.Now
 	}
-	d := &Driver{config: config, turn: make(chan struct{}, 1), gpus: map[string]*gpu{}}
+	d := &Driver{config: config, turn: make(chan struct{}, 1), gpus: map[string]*gpu{}, stuck: map[int]bool{}}
+	d.limits.GPUs = map[string]savedLimit{}
 	d.pool.argv, d.pool.env = config.Helper, config.Env
 	if own && !Built { // this program would be no help to itself
 		d.absent, d.again = openState(notBuilt, accessOK), config.Now().Add(100*365*24*time.Hour)
@@ -192,6 +204,7 @@ func (d *Driver) do(ctx context.Context, q request) (reply, error) {
 		return reply{}, err
 	}
 	r, err := d.main.call(ctx, q, d.config.Limit)
+	d.noteHang(q, err)
 	if err == nil && lapsed(r.Ret) {
 		d.main.kill() // the next call begins with a fresh library
 	}
@@ -212,14 +225,10 @@ func (d *Driver) ready(ctx context.Context) error {
 	case d.main != nil && !d.main.gone && d.main.open:
 		return nil
 	}
-	if d.main == nil || d.main.gone {
-		h, err := d.pool.start()
-		if err != nil {
-			return err
-		}
-		d.main = h
+	r, err := d.open(ctx)
+	if errors.Is(err, errWaking) {
+		return err
 	}
-	r, err := d.main.opening(ctx, d.config.OpenLimit)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.absent = err; err != nil {
@@ -256,7 +265,7 @@ func (d *Driver) asked(ctx context.Context, uuid string, q request, what string)
 	if err != nil {
 		return reply{}, err
 	}
-	q.UUID, q.PCI, q.Parent = uuid, g.facts.PCI, g.facts.Parent
+	q.UUID, q.PCI, q.Index, q.Parent = uuid, g.facts.PCI, g.facts.Index, g.facts.Parent
 	r, err := d.do(ctx, q)
 	switch {
 	case errors.Is(err, errHung):
@@ -318,6 +327,9 @@ func (d *Driver) Sample(ctx context.Context, uuid string) (workload.Sample, erro
 	}
 	d.upkeep(ctx, uuid)
 	s = measure(g.facts, *r.Reading, s.At)
+	if g.facts.MIG || g.facts.Parent != "" {
+		s.Watts = d.divideDraw(g.facts, s.Watts)
+	}
 	s.Vitals = vitals(g, *r.Reading)
 	return s, nil
 }
@@ -326,7 +338,8 @@ func (d *Driver) Sample(ctx context.Context, uuid string) (workload.Sample, erro
 // that asking costs no call.
 func (d *Driver) Processes(ctx context.Context, uuid string) ([]int, error) {
 	r, err := d.listed(ctx, uuid)
-	return slices.Clone(r.Processes), err
+	g, _ := d.find(uuid) // listed has reported an unknown GPU.
+	return tenants(g.facts, r), err
 }
 
 // listed returns a recent reading that lists the processes of a device.
@@ -372,8 +385,6 @@ func (d *Driver) Close() error {
 	// Whoever holds the turn is bounded by its own limit.
 	d.turn <- struct{}{}
 	defer func() { <-d.turn }()
-	if d.main != nil {
-		d.main.kill()
-	}
+	d.dropHelper()
 	return nil
 }

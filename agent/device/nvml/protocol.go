@@ -42,6 +42,12 @@ type request struct {
 	Offsets *offsets `json:"offsets,omitempty"`
 }
 
+// clocks are locks in MHz; 0 means unlocked.
+type clocks struct {
+	Core   uint32 `json:"core"`
+	Memory uint32 `json:"memory"`
+}
+
 // offsets of the clocks, in MHz.
 type offsets struct {
 	Core   int `json:"core"`
@@ -62,6 +68,7 @@ type reply struct {
 	Parts   []facts  `json:"parts,omitempty"` // MIG instances of an identified GPU
 	Reading *reading `json:"reading,omitempty"`
 	Events  []event  `json:"events,omitempty"`
+	Clocks  clocks   `json:"clocks,omitzero"` // the steps that were locked
 	Offsets *offsets `json:"offsets,omitempty"`
 }
 
@@ -69,6 +76,7 @@ type reply struct {
 type facts struct {
 	UUID        string   `json:"uuid"`
 	PCI         string   `json:"pci"`
+	Index       int      `json:"index"` // of the card, as nvidia-smi numbers it
 	Name        string   `json:"name,omitempty"`
 	Serial      string   `json:"serial,omitempty"`
 	Minor       int      `json:"minor"`
@@ -91,6 +99,16 @@ type facts struct {
 	Peers    []string `json:"peers,omitempty"` // bus addresses at their other ends
 	ECC      *ecc     `json:"ecc,omitempty"`
 	Rows     *rows    `json:"rows,omitempty"`
+	Fabric   fabric   `json:"fabric,omitzero"`
+	// Card describes the GPU that a MIG instance is part of.
+	Card *facts `json:"card,omitempty"`
+}
+
+// fabric is a GPU's registration with the fabric manager. It is zero if the GPU needs none.
+type fabric struct {
+	State  int    `json:"state"`
+	Status int    `json:"status"` // NVML's return code, once the state is fabricCompleted
+	Clique uint32 `json:"clique"` // common to the GPUs that NVLink joins, across nodes
 }
 
 // ecc counts memory errors since the driver was loaded, and ever.
@@ -104,7 +122,8 @@ type rows struct {
 	Pending, Failed        bool
 }
 
-// reading is one measurement. What is nil the device did not tell.
+// reading is one measurement. What is nil the device did not tell. A MIG instance has the power and
+// temperature of its card.
 type reading struct {
 	PowerMW    *uint32       `json:"power_mw,omitempty"`
 	LimitMW    *uint32       `json:"limit_mw,omitempty"`
@@ -120,6 +139,8 @@ type reading struct {
 	Processes  []int         `json:"processes,omitempty"`
 	Listed     bool          `json:"listed,omitempty"` // Processes is known
 	Held       map[int]int64 `json:"held,omitempty"`   // bytes, of each process for which the driver tells them
+	// GraphicsOnly lists those of Processes that have no compute context.
+	GraphicsOnly []int `json:"graphics_only,omitempty"`
 	// Worst is the gravest return code of all calls behind the reading.
 	Worst int `json:"worst,omitempty"`
 }

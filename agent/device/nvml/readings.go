@@ -45,25 +45,15 @@ func (h *helper) read(dev nvml.Device) reading {
 	get(&r.Worst, &r.CoreMHz, v, ret)
 	v, ret = dev.GetClockInfo(nvml.CLOCK_MEM)
 	get(&r.Worst, &r.MemoryMHz, v, ret)
-	if list, ret := dev.GetComputeRunningProcesses(); ret == nvml.SUCCESS {
-		r.Listed, r.Held = true, map[int]int64{}
+	h.readProcesses(dev, &r)
+	// Where the GPU's memory is a part of the machine's, the system keeps its own pages
+	// there: what counts is what programs hold.
+	if r.Listed && r.MemoryUsed != nil && h.numa(dev) {
 		held := uint64(0)
-		for _, p := range list {
-			r.Processes = append(r.Processes, int(p.Pid))
-			if p.UsedGpuMemory != notTold {
-				held += p.UsedGpuMemory
-				r.Held[int(p.Pid)] = int64(min(p.UsedGpuMemory, 1<<50))
-			}
+		for _, bytes := range r.Held { // This is a sum, so order does not matter.
+			held += uint64(bytes)
 		}
-		// Where the GPU's memory is a part of the machine's, the system keeps its own pages
-		// there: what counts is what programs hold.
-		if r.MemoryUsed != nil && h.numa(dev) {
-			r.MemoryUsed = &held
-		}
-		slices.Sort(r.Processes)
-		r.Processes = slices.Compact(r.Processes)
-	} else {
-		r.Worst = worse(r.Worst, int(ret))
+		r.MemoryUsed = &held
 	}
 	return r
 }
@@ -87,7 +77,7 @@ type described struct {
 
 // describe asks for what seldom changes, and for the rarer figures of people.
 func (h *helper) describe(dev nvml.Device, q request) described {
-	d := described{facts: facts{UUID: q.UUID, PCI: q.PCI, Parent: q.Parent, Minor: -1}}
+	d := described{facts: facts{UUID: q.UUID, PCI: q.PCI, Index: q.Index, Parent: q.Parent, Minor: -1}}
 	ok := func(ret nvml.Return) bool {
 		d.worst = worse(d.worst, int(ret))
 		return ret == nvml.SUCCESS
@@ -125,6 +115,7 @@ func (h *helper) describe(dev nvml.Device, q request) described {
 	h.describeMIG(dev, &d)
 	h.describeLinks(dev, &d)
 	h.describeMemory(dev, &d)
+	h.describeFabric(dev, &d)
 	return d
 }
 

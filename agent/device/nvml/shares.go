@@ -3,6 +3,7 @@ package nvml
 import (
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/workload"
@@ -10,6 +11,7 @@ import (
 
 var (
 	_ device.Meter          = (*Driver)(nil)
+	_ device.Excluder       = (*Driver)(nil)
 	_ device.MinPowerCapper = (*Driver)(nil)
 )
 
@@ -19,12 +21,22 @@ func (d *Driver) Held(ctx context.Context, uuid string) (map[int]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(r.Held) < len(r.Processes) {
-		return nil, workload.Errorf(workload.Unavailable, "nvml: %s does not report the memory of its processes", uuid)
+	for _, pid := range r.Processes {
+		if _, told := r.Held[pid]; !told && !slices.Contains(r.GraphicsOnly, pid) {
+			return nil, workload.Errorf(workload.Unavailable, "nvml: %s does not report the memory of its processes", uuid)
+		}
 	}
 	held := map[int]int64{}
 	maps.Copy(held, r.Held)
 	return held, nil
+}
+
+// Exclusive implements device.Excluder.
+func (d *Driver) Exclusive(uuid string) string {
+	if g, _ := d.find(uuid); g.facts.ComputeMode == computeExclusive {
+		return "its compute mode admits only one CUDA process; nvidia-smi -c DEFAULT"
+	}
+	return ""
 }
 
 // LowestCap implements device.Floored.

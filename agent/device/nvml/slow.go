@@ -122,24 +122,28 @@ func (d *Driver) expectedLinks(g *gpu) int {
 	return most
 }
 
-// markDegraded marks otherwise healthy GPUs as degraded if they are throttled or lack NVLinks.
+// markDegraded marks otherwise healthy GPUs as degraded if they are throttled or lack NVLinks. A MIG
+// instance is as slow as its card.
 func (d *Driver) markDegraded(devices []workload.Device) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i := range devices {
 		dev := &devices[i]
 		g, known := d.gpus[dev.UUID]
-		if !known || g.facts.Parent != "" {
+		if !known {
 			continue
 		}
-		g.pace.due = d.expectedLinks(g)
-		if dev.Health != workload.Healthy {
+		if g.facts.Parent == "" {
+			g.pace.due = d.expectedLinks(g)
+		}
+		card, known := d.gpus[g.facts.cardUUID()]
+		if !known || dev.Health != workload.Healthy {
 			continue
 		}
 		if due := g.pace.due; g.facts.Links < due {
 			dev.Health, dev.Code, dev.Note = workload.Degraded, workload.FaultNVLink, fmt.Sprintf("%d of %d NVLinks are up", g.facts.Links, due)
 		}
-		if p := g.pace; p.code != "" {
+		if p := card.pace; p.code != "" {
 			if dev.Note != "" {
 				p.note += "; " + dev.Note
 			}

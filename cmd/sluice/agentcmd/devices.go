@@ -103,7 +103,7 @@ func SampleDevices(ctx context.Context, drivers []device.Driver) (Machine, error
 	if self, err := os.Executable(); err == nil {
 		m.Drivers = append(m.Drivers, agent.IsolationStatus(shim.Survey([]string{self, "shim"}), true))
 	}
-	for _, s := range set.Discover(ctx) {
+	for _, s := range set.DiscoverAwake(ctx) {
 		m.Drivers = append(m.Drivers, s.Report())
 	}
 	for _, d := range set.Devices() {

@@ -159,7 +159,7 @@ func buildBenchmarkOrder(a *command.App, b benchmarkFlags) (order workload.MineO
 func firstFreeGPU(ctx context.Context) (uuid string) {
 	set := device.NewSet("benchmark", agentcmd.HardwareDrivers(), nil, 0)
 	defer set.Close()
-	set.Discover(ctx)
+	set.DiscoverAwake(ctx)
 	for _, d := range set.Devices() {
 		if d.Kind != workload.GPU {
 			continue
@@ -180,7 +180,7 @@ func findBenchmarkDevice(ctx context.Context, b benchmarkFlags) (*device.Set, wo
 		return nil, workload.Device{}, err
 	}
 	set := device.NewSet("benchmark", agentcmd.HardwareDrivers(ports...), nil, 0)
-	status := set.Discover(ctx)
+	status := set.DiscoverAwake(ctx)
 	for _, d := range set.Devices() {
 		if d.UUID != b.uuid && !(b.uuid == "" && d.Driver == "serial") {
 			continue

@@ -6,6 +6,10 @@
 //   [gpu]                begins a device, in index order; keys below
 //   ret.FUNCTION=CODE    that call of this device (or of the library) fails
 //   hang=FUNCTION        that call never returns; hang=* any call
+//   wait.FUNCTION=1      that call returns once the script has lost this line
+//   steps_memory=MHZ,... its memory clocks; steps.MHZ are the core clocks at one
+//   fabric, fabric_status  its registration with the fabric manager
+//   graphics_pids, mps_pids  the other two lists of processes, written as pids
 //   pids=PID[:BYTES],... the processes on it; -1 bytes is NVML_VALUE_NOT_AVAILABLE
 //   mig, mig_instances   whether it is cut, and into how many; an instance tells
 //                        name (with mig_profile), mig_memory and mig_pids only
@@ -96,6 +100,8 @@ static int scripted(int n, const char *function) {
         pthread_mutex_unlock(&lock);
         for (;;) pause();
     }
+    snprintf(key, sizeof key, "wait.%s", function);
+    while (value(n, key, text, sizeof text)) usleep(10000), load();
     snprintf(key, sizeof key, "ret.%s", function);
     if (value(n, key, text, sizeof text) || value(n, "ret.*", text, sizeof text)) return atoi(text);
     return OK;
@@ -340,7 +346,9 @@ static int lock_clock(struct handle *d, int kind, u32 mhz, const char *function)
     pthread_mutex_lock(&lock);
     load();
     int i = initialised ? index_of(d) : -1, ret = i < 0 ? 15 : scripted(i, function);
-    if (!ret) locked[i][kind] = mhz;
+    u64 step = 1; // With clock_step, a lock goes to the closest multiple.
+    if (!ret) number(i, "clock_step", &step);
+    if (!ret) locked[i][kind] = (mhz + step / 2) / step * step;
     END(ret);
 }
 EXPORT int nvmlDeviceSetGpuLockedClocks(struct handle *d, u32 low, u32 high) { (void)low; return lock_clock(d, 0, high, __func__); }
@@ -356,11 +364,10 @@ static int offset[DEVICES][2];
 OFFSET(GpcClkVfOffset, 0)
 OFFSET(MemClkVfOffset, 1)
 
-EXPORT int nvmlDeviceGetComputeRunningProcesses_v3(struct handle *d, u32 *n, struct process *out) {
-    BEGIN(d);
+static int processes(int ret, int i, const char *key, u32 *n, struct process *out) {
     char text[256] = "";
     u32 found = 0;
-    if (!ret && value(i, d->mig ? "mig_pids" : "pids", text, sizeof text))
+    if (!ret && value(i, key, text, sizeof text))
         for (char *at = text, *end; ; at = end + 1) {
             u32 pid = strtoul(at, &end, 10);
             if (end == at) break;
@@ -371,6 +378,47 @@ EXPORT int nvmlDeviceGetComputeRunningProcesses_v3(struct handle *d, u32 *n, str
         }
     if (!ret && found > *n) ret = SMALL;
     *n = found;
+    return ret;
+}
+#define PROCESSES(function, key)                                           \
+    EXPORT int function(struct handle *d, u32 *n, struct process *out) {   \
+        BEGIN(d);                                                          \
+        END(processes(ret, i, d->mig ? "mig_" key : key, n, out));         \
+    }
+PROCESSES(nvmlDeviceGetComputeRunningProcesses_v3, "pids")
+PROCESSES(nvmlDeviceGetGraphicsRunningProcesses_v3, "graphics_pids")
+PROCESSES(nvmlDeviceGetMPSComputeRunningProcesses_v3, "mps_pids")
+
+static int steps(int i, const char *key, u32 *n, u32 *out) {
+    char text[256], *rest;
+    u32 found = 0;
+    if (!value(i, key, text, sizeof text)) return UNSUPPORTED;
+    for (char *word = strtok_r(text, ",", &rest); word; word = strtok_r(NULL, ",", &rest), found++)
+        if (found < *n) out[found] = atoi(word);
+    int ret = found > *n ? SMALL : OK;
+    *n = found;
+    return ret;
+}
+EXPORT int nvmlDeviceGetSupportedMemoryClocks(struct handle *d, u32 *n, u32 *out) {
+    BEGIN(d);
+    END(ret ? ret : steps(i, "steps_memory", n, out));
+}
+EXPORT int nvmlDeviceGetSupportedGraphicsClocks(struct handle *d, u32 memory, u32 *n, u32 *out) {
+    BEGIN(d);
+    char key[32];
+    snprintf(key, sizeof key, "steps.%u", memory);
+    END(ret ? ret : steps(i, key, n, out));
+}
+
+struct fabric { u32 version; unsigned char cluster[16]; u32 status, clique; unsigned char state; u32 health; };
+EXPORT int nvmlDeviceGetGpuFabricInfoV(struct handle *d, struct fabric *out) {
+    BEGIN(d);
+    WHOLE(d);
+    u64 state = 0, status = 0;
+    if (!ret && out->version != (sizeof *out | 2 << 24)) ret = INVALID;
+    if (!ret) ret = number(i, "fabric", &state);
+    if (!ret) number(i, "fabric_status", &status);
+    out->state = state, out->status = status;
     END(ret);
 }
 EXPORT int nvmlDeviceGetMigMode(struct handle *d, u32 *current, u32 *pending) {

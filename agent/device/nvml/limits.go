@@ -1,0 +1,224 @@
+package nvml
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
+)
+
+var _ device.Restorer = (*Driver)(nil)
+
+const (
+	// limitsFile holds the power limits that the driver has overwritten, because they outlive the agent.
+	limitsFile = "power-limits.json"
+	// keepCap is how long a cap that someone else changed is left before it is written again.
+	keepCap = 30 * time.Second
+)
+
+// savedLimits is the content of limitsFile.
+type savedLimits struct {
+	// Boot is the boot in which the file was written. A reboot resets every limit.
+	Boot workload.BootID       `json:"boot"`
+	GPUs map[string]savedLimit `json:"gpus"` // The key is the UUID.
+}
+
+// savedLimit describes a power limit that the driver has to restore.
+type savedLimit struct {
+	// AdminMW is the limit that the GPU had before.
+	AdminMW uint32 `json:"admin_mw"`
+	// OwnMW lists the values that the driver may have written: two during a change, otherwise one.
+	OwnMW []uint32 `json:"own_mw"`
+}
+
+// adminLimit returns the administrator's limit for a GPU that now shows current.
+func (s savedLimit) adminLimit(current, defaultMW uint32) uint32 {
+	switch {
+	case slices.Contains(s.OwnMW, current):
+		return s.AdminMW
+	case s.AdminMW > 0 && current == defaultMW: // A reset or a reload of the driver also leads here.
+		return min(s.AdminMW, current)
+	}
+	return current
+}
+
+// KeepSettingsIn implements device.Restorer.
+func (d *Driver) KeepSettingsIn(dir string, boot workload.BootID) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.limitsPath, d.limits.Boot = filepath.Join(dir, limitsFile), boot
+	data, err := os.ReadFile(d.limitsPath)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	var saved savedLimits
+	if err == nil {
+		err = json.Unmarshal(data, &saved)
+	}
+	if err != nil {
+		return fmt.Errorf("nvml: %s: %w", d.limitsPath, err)
+	}
+	if saved.Boot == boot && saved.GPUs != nil {
+		d.limits = saved
+	}
+	return nil
+}
+
+func (d *Driver) savedLimit(uuid string) (savedLimit, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s, saved := d.limits.GPUs[uuid]
+	return s, saved
+}
+
+// saveLimit stores a GPU's entry, or removes it if it is zero. The caller holds d.capping.
+func (d *Driver) saveLimit(uuid string, s savedLimit) {
+	d.mu.Lock()
+	d.limits.GPUs[uuid] = s
+	if s.AdminMW == 0 {
+		delete(d.limits.GPUs, uuid)
+	}
+	path := d.limitsPath
+	data, err := json.Marshal(d.limits)
+	d.mu.Unlock()
+	if path != "" && err == nil {
+		// A full disk must not prevent a cap. The next agent then takes the cap for the administrator's
+		// limit, which errs on the safe side.
+		_ = atomicfile.Write(path, data, atomicfile.Options{Mode: 0o600, Temp: path + ".tmp"})
+	}
+}
+
+// SetPowerCap implements device.PowerCapper. A cap above the administrator's limit becomes that limit. A cap
+// below the device's minimum cannot be kept, and is refused.
+func (d *Driver) SetPowerCap(ctx context.Context, uuid string, watts int64) (int64, error) {
+	g, err := d.find(uuid)
+	if err != nil {
+		return 0, err
+	}
+	switch f := g.facts; {
+	case f.Parent != "" && watts == 0:
+		return 0, nil // There is nothing to lift.
+	case f.Parent != "":
+		return 0, workload.Errorf(workload.Invalid, "nvml: %s is part of a GPU, whose draw cannot be limited for one part", uuid)
+	case watts < 0 || watts > maxMilliwatts/1000:
+		return 0, workload.Errorf(workload.Invalid, "a cap of %d W", watts)
+	case watts > 0 && watts*1000 < int64(f.MinMW):
+		return 0, workload.Errorf(workload.Invalid, "a cap of %d W is below the %d W that the device can be held to", watts, f.MinMW/1000)
+	}
+	d.capping.Lock()
+	defer d.capping.Unlock()
+	got, err := d.applyCap(ctx, g.facts, uint32(watts*1000))
+	return int64(got) / 1000, err
+}
+
+// applyCap lowers a GPU's limit to capMW, or restores the administrator's if capMW is 0. It returns the new
+// limit. The caller holds d.capping.
+func (d *Driver) applyCap(ctx context.Context, f facts, capMW uint32) (uint32, error) {
+	setting := d.limit(f.UUID)
+	current, err := setting.Read(ctx)
+	if err != nil {
+		return 0, err
+	}
+	before, wasSaved := d.savedLimit(f.UUID)
+	admin := before.adminLimit(current, f.DefaultMW)
+	want, after := admin, savedLimit{}
+	if capMW > 0 {
+		want = min(capMW, admin)
+		after = savedLimit{AdminMW: admin, OwnMW: []uint32{want}}
+	}
+	if want != current {
+		d.saveLimit(f.UUID, savedLimit{AdminMW: admin, OwnMW: []uint32{current, want}})
+		if _, err := device.Change(ctx, setting, want); err != nil {
+			return 0, err
+		}
+	}
+	if wasSaved || capMW > 0 {
+		d.saveLimit(f.UUID, after)
+	}
+	d.edit(f.UUID, func(g *gpu) {
+		g.cap, g.lift, g.capped = capMW, false, d.config.Now()
+		g.last.LimitMW = &want
+	})
+	return want, nil
+}
+
+func (d *Driver) limit(uuid string) device.Setting[uint32] {
+	return device.Setting[uint32]{Name: "the power limit of " + uuid,
+		Read: func(ctx context.Context) (uint32, error) {
+			r, err := d.asked(ctx, uuid, request{Op: opSample}, "power limit of")
+			if err != nil {
+				return 0, err
+			}
+			if r.Reading.LimitMW == nil {
+				return 0, workload.Errorf(workload.Invalid, "nvml: %s has no power limit", uuid)
+			}
+			return *r.Reading.LimitMW, nil
+		},
+		Write: func(ctx context.Context, mw uint32) error {
+			_, err := d.asked(ctx, uuid, request{Op: opLimit, Limit: mw}, "set the power limit of")
+			return err
+		},
+		Equal: func(a, b uint32) bool { return a == b }}
+}
+
+// upkeep restores the administrator's limit after a use, also after one that ended while no agent ran. During
+// a use it sets a cap again that somebody has changed. A later sample retries whatever fails.
+func (d *Driver) upkeep(ctx context.Context, uuid string) {
+	if _, saved := d.savedLimit(uuid); !saved {
+		return
+	}
+	d.capping.Lock()
+	defer d.capping.Unlock()
+	g, err := d.find(uuid)
+	s, saved := d.savedLimit(uuid)
+	if err != nil || !saved || g.last.LimitMW == nil {
+		return
+	}
+	switch {
+	case g.lift || (g.cap == 0 && !g.works()):
+		_, _ = d.applyCap(ctx, g.facts, 0)
+	case g.cap > 0 && *g.last.LimitMW != min(g.cap, s.AdminMW) && d.config.Now().Sub(g.capped) >= keepCap:
+		d.edit(uuid, func(g *gpu) { g.capped = d.config.Now() })
+		_, _ = d.applyCap(ctx, g.facts, g.cap)
+	}
+}
+
+// adminLimit returns the administrator's limit by a GPU's last reading, or 0 if it has none.
+func (d *Driver) adminLimit(g gpu) uint32 {
+	if g.last.LimitMW == nil {
+		return 0
+	}
+	s, _ := d.savedLimit(g.facts.UUID)
+	return s.adminLimit(*g.last.LimitMW, g.facts.DefaultMW)
+}
+
+// restoreLater has upkeep restore a limit that a reset may have cleared.
+func (d *Driver) restoreLater(uuid string, adminMW uint32) {
+	d.capping.Lock()
+	defer d.capping.Unlock()
+	if _, saved := d.savedLimit(uuid); !saved {
+		d.saveLimit(uuid, savedLimit{AdminMW: adminMW})
+	}
+}
+
+// noteLimits tells people of each healthy GPU that the administrator has limited.
+func (d *Driver) noteLimits(devices []workload.Device) {
+	for i, dev := range devices {
+		g, err := d.find(dev.UUID)
+		if err != nil || dev.Health != workload.Healthy {
+			continue
+		}
+		if admin := d.adminLimit(g); admin > 0 && admin < g.facts.DefaultMW {
+			devices[i].Note = fmt.Sprintf("its node limits it to %d of %d W", admin/1000, g.facts.DefaultMW/1000)
+		}
+	}
+}
