@@ -194,10 +194,25 @@ func pour(ctx context.Context, h hash.Hash, f *os.File) error {
 	}
 }
 
+// releasedMarkerBytes is how much of a marker the released agents read. One of them may come back.
+const releasedMarkerBytes = 16 << 10
+
+// encodeMarker leaves out the oldest checkpoints of a long marker. The two before the newest stay,
+// because the nodes of a gang may be a step apart.
+func encodeMarker(s checkpoint.Saved) ([]byte, error) {
+	for {
+		data, err := json.Marshal(s)
+		if err != nil || len(data) <= releasedMarkerBytes || len(s.Earlier) <= 2 {
+			return data, err
+		}
+		s.Earlier = s.Earlier[1:]
+	}
+}
+
 // Mark puts the marker into the epoch's directory, durably and in one piece. A
 // later attempt resumes from the newest epoch that has one.
 func Mark(root *os.Root, rank int, s checkpoint.Saved) error {
-	data, err := json.Marshal(s)
+	data, err := encodeMarker(s)
 	if err != nil {
 		return err
 	}
