@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"crypto/ed25519"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -27,6 +26,7 @@ import (
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -212,7 +212,7 @@ func (l *leader) send(key ed25519.PrivateKey, edit func(*workload.NodePlan), as 
 	if edit != nil {
 		edit(&p)
 	}
-	body, err := json.Marshal(p)
+	body, err := wire.EncodePlan(p, true)
 	if err == nil {
 		signed := &pb.SignedPlan{Body: body, Signature: ed25519.Sign(key, body)}
 		send := func() error { return l.stream.Send(&pb.ServerMessage{Body: &pb.ServerMessage_Plan{Plan: signed}}) }

@@ -1,6 +1,11 @@
 package workload
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/workload/legacy"
+)
 
 // Course is what the leader knows of an attempt beyond its job's spec. Every node of the gang gets the
 // same values, so none has to trust its own memory.
@@ -21,7 +26,12 @@ type Course struct {
 	// limit is extended.
 	Suspended bool          `json:"suspended,omitempty"`
 	Paused    time.Duration `json:"paused,omitempty"`
+	// Legacy lists the behaviours of earlier releases that the node keeps for this job.
+	Legacy []legacy.Behaviour `json:"legacy,omitempty"`
 }
+
+// Keeps reports whether the node keeps a behaviour of an earlier release for this job.
+func (c Course) Keeps(b legacy.Behaviour) bool { return slices.Contains(c.Legacy, b) }
 
 // Resume names one step of one earlier attempt.
 type Resume struct {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sluice-project/sluice/workload/legacy"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -217,6 +218,7 @@ func NewLaunch(s slurm.Step, env func(string) string) Launch {
 			l := newLaunch(one, func(name string) string { return env(name + suffix) })
 			// A step within a step, or from outside, would wait for the very step that it belongs to or looks at.
 			l.Inherits = l.Inherits && env("SLURM_STEP_ID") == "" && (env(execVar) == "" || env(AllocationVar) != "")
+			l.Inherits = l.Inherits && !legacy.SharedSteps.In(env(legacy.Variable))
 			l.Group, l.Section, l.KillBad, l.MPI, l.Wait = group, section, s.KillBad, s.MPI, s.Wait
 			all = append(all, l)
 		}

@@ -205,6 +205,10 @@ func (f *fakeServer) GetStatus(context.Context, *sluicev1.GetStatusRequest) (*sl
 	}, nil
 }
 
+func (f *fakeServer) ListLegacy(context.Context, *sluicev1.ListLegacyRequest) (*sluicev1.ListLegacyResponse, error) {
+	return &sluicev1.ListLegacyResponse{}, nil
+}
+
 func (f *fakeServer) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*sluicev1.ListNodesResponse, error) {
 	nodes := fakeNodes()
 	if strings.HasPrefix(f.mode, "slurm") {

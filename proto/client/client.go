@@ -70,6 +70,8 @@ type Config struct {
 	// Stale is called when an answer comes from an old state, because no server that was reached
 	// has a leader. It gets the server's address and the state's age, and may be nil.
 	Stale func(server string, age time.Duration)
+	// Warn receives a sentence for each deprecated behaviour that a call depends on; it may be nil.
+	Warn func(string)
 
 	envErr error // FromEnvironment sets it, and Dial returns it.
 }

@@ -56,6 +56,11 @@ func (s *servers) Invoke(ctx context.Context, method string, req, reply any, opt
 	if err := s.each(ctx, func(conn grpc.ClientConnInterface) error { return conn.Invoke(ctx, method, req, reply, opts...) }); err != nil {
 		return s.convertError(err)
 	}
+	for _, text := range header.Get(wire.WarningHeader) {
+		if s.Warn != nil {
+			s.Warn(text)
+		}
+	}
 	if age := wire.AgeFromHeader(header); age > 0 {
 		s.refresh(ctx, method, req, reply.(proto.Message), age)
 	}

@@ -10695,7 +10695,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -11736,7 +11736,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xa9)\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xf4)\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -11823,7 +11823,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"BeginLogin\x12\x1c.sluice.v1.BeginLoginRequest\x1a\x1d.sluice.v1.BeginLoginResponse\x12L\n" +
 	"\vFinishLogin\x12\x1d.sluice.v1.FinishLoginRequest\x1a\x1e.sluice.v1.FinishLoginResponse\x12C\n" +
 	"\bEndLogin\x12\x1a.sluice.v1.EndLoginRequest\x1a\x1b.sluice.v1.EndLoginResponse\x12;\n" +
-	"\tGetCaller\x12\x1b.sluice.v1.GetCallerRequest\x1a\x11.sluice.v1.Caller\x12<\n" +
+	"\tGetCaller\x12\x1b.sluice.v1.GetCallerRequest\x1a\x11.sluice.v1.Caller\x12I\n" +
+	"\n" +
+	"ListLegacy\x12\x1c.sluice.v1.ListLegacyRequest\x1a\x1d.sluice.v1.ListLegacyResponse\x12<\n" +
 	"\x05Watch\x12\x17.sluice.v1.WatchRequest\x1a\x18.sluice.v1.WatchResponse0\x01B:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
@@ -12011,47 +12013,49 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*FinishLoginRequest)(nil),      // 168: sluice.v1.FinishLoginRequest
 	(*EndLoginRequest)(nil),         // 169: sluice.v1.EndLoginRequest
 	(*GetCallerRequest)(nil),        // 170: sluice.v1.GetCallerRequest
-	(*TendDevicesResponse)(nil),     // 171: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 172: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 173: sluice.v1.VisitReply
-	(*ApplyServiceResponse)(nil),    // 174: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 175: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 176: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 177: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 178: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 179: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 180: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 181: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 182: sluice.v1.RentPrices
-	(*Books)(nil),                   // 183: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 184: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 185: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 186: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 187: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 188: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 189: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 190: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 191: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 192: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 193: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 194: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 195: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 196: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 197: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 198: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),           // 199: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),   // 200: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 201: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 202: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 203: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 204: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 205: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 206: sluice.v1.Proof
-	(*Quarters)(nil),                // 207: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 208: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 209: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 210: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 211: sluice.v1.Caller
+	(*ListLegacyRequest)(nil),       // 171: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),     // 172: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 173: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 174: sluice.v1.VisitReply
+	(*ApplyServiceResponse)(nil),    // 175: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 176: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 177: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 178: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 179: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 180: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 181: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 182: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 183: sluice.v1.RentPrices
+	(*Books)(nil),                   // 184: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 185: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 186: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 187: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 188: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 189: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 190: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 191: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 192: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 193: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 194: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 195: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 196: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 197: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 198: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 199: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),           // 200: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),   // 201: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 202: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 203: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 204: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 205: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 206: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 207: sluice.v1.Proof
+	(*Quarters)(nil),                // 208: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 209: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 210: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 211: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 212: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),      // 213: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12240,84 +12244,86 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	168, // 183: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
 	169, // 184: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
 	170, // 185: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	110, // 186: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 187: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 188: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 189: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	171, // 190: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 191: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 192: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 193: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 194: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 195: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 196: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 197: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 198: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 199: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	172, // 200: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	173, // 201: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	174, // 202: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	175, // 203: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	176, // 204: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	176, // 205: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	177, // 206: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	63,  // 207: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 208: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 209: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 210: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 211: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 212: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	80,  // 213: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	178, // 214: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	179, // 215: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	180, // 216: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	181, // 217: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	182, // 218: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	74,  // 219: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	77,  // 220: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	74,  // 221: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	83,  // 222: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	88,  // 223: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	91,  // 224: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	97,  // 225: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	183, // 226: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	184, // 227: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	185, // 228: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	186, // 229: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	187, // 230: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	188, // 231: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	189, // 232: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	190, // 233: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	191, // 234: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	192, // 235: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	193, // 236: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	102, // 237: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	107, // 238: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 239: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	109, // 240: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	194, // 241: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	195, // 242: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	196, // 243: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	197, // 244: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	196, // 245: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	198, // 246: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	199, // 247: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	200, // 248: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	201, // 249: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	201, // 250: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	202, // 251: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	203, // 252: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	204, // 253: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	205, // 254: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	206, // 255: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	207, // 256: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	208, // 257: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	209, // 258: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	210, // 259: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	211, // 260: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	111, // 261: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	187, // [187:262] is the sub-list for method output_type
-	112, // [112:187] is the sub-list for method input_type
+	171, // 186: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	110, // 187: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 188: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 189: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 190: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	172, // 191: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 192: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 193: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 194: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 195: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 196: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 197: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 198: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 199: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 200: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	173, // 201: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	174, // 202: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	175, // 203: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	176, // 204: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	177, // 205: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	177, // 206: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	178, // 207: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	63,  // 208: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 209: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 210: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 211: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 212: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 213: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	80,  // 214: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	179, // 215: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	180, // 216: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	181, // 217: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	182, // 218: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	183, // 219: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	74,  // 220: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	77,  // 221: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	74,  // 222: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	83,  // 223: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	88,  // 224: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	91,  // 225: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	97,  // 226: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	184, // 227: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	185, // 228: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	186, // 229: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	187, // 230: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	188, // 231: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	189, // 232: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	190, // 233: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	191, // 234: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	192, // 235: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	193, // 236: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	194, // 237: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	102, // 238: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	107, // 239: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 240: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	109, // 241: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	195, // 242: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	196, // 243: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	197, // 244: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	198, // 245: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	197, // 246: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	199, // 247: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	200, // 248: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	201, // 249: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	202, // 250: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	202, // 251: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	203, // 252: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	204, // 253: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	205, // 254: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	206, // 255: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	207, // 256: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	208, // 257: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	209, // 258: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	210, // 259: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	211, // 260: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	212, // 261: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	213, // 262: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	111, // 263: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	188, // [188:264] is the sub-list for method output_type
+	112, // [112:188] is the sub-list for method input_type
 	112, // [112:112] is the sub-list for extension type_name
 	112, // [112:112] is the sub-list for extension extendee
 	0,   // [0:112] is the sub-list for field type_name
@@ -12335,6 +12341,7 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_condition_proto_init()
 	file_sluice_v1_exec_proto_init()
 	file_sluice_v1_incident_proto_init()
+	file_sluice_v1_legacy_proto_init()
 	file_sluice_v1_login_proto_init()
 	file_sluice_v1_maintenance_proto_init()
 	file_sluice_v1_obligation_proto_init()

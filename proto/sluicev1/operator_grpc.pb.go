@@ -93,6 +93,7 @@ const (
 	Operator_FinishLogin_FullMethodName      = "/sluice.v1.Operator/FinishLogin"
 	Operator_EndLogin_FullMethodName         = "/sluice.v1.Operator/EndLogin"
 	Operator_GetCaller_FullMethodName        = "/sluice.v1.Operator/GetCaller"
+	Operator_ListLegacy_FullMethodName       = "/sluice.v1.Operator/ListLegacy"
 	Operator_Watch_FullMethodName            = "/sluice.v1.Operator/Watch"
 )
 
@@ -230,6 +231,8 @@ type OperatorClient interface {
 	FinishLogin(ctx context.Context, in *FinishLoginRequest, opts ...grpc.CallOption) (*FinishLoginResponse, error)
 	EndLogin(ctx context.Context, in *EndLoginRequest, opts ...grpc.CallOption) (*EndLoginResponse, error)
 	GetCaller(ctx context.Context, in *GetCallerRequest, opts ...grpc.CallOption) (*Caller, error)
+	// ListLegacy lists the behaviours of earlier releases that an upgraded cluster keeps.
+	ListLegacy(ctx context.Context, in *ListLegacyRequest, opts ...grpc.CallOption) (*ListLegacyResponse, error)
 	// Watch tells which jobs, devices and documents changed, as one JSON object a line, at
 	// most four a second.
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error)
@@ -995,6 +998,16 @@ func (c *operatorClient) GetCaller(ctx context.Context, in *GetCallerRequest, op
 	return out, nil
 }
 
+func (c *operatorClient) ListLegacy(ctx context.Context, in *ListLegacyRequest, opts ...grpc.CallOption) (*ListLegacyResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListLegacyResponse)
+	err := c.cc.Invoke(ctx, Operator_ListLegacy_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *operatorClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[2], Operator_Watch_FullMethodName, cOpts...)
@@ -1148,6 +1161,8 @@ type OperatorServer interface {
 	FinishLogin(context.Context, *FinishLoginRequest) (*FinishLoginResponse, error)
 	EndLogin(context.Context, *EndLoginRequest) (*EndLoginResponse, error)
 	GetCaller(context.Context, *GetCallerRequest) (*Caller, error)
+	// ListLegacy lists the behaviours of earlier releases that an upgraded cluster keeps.
+	ListLegacy(context.Context, *ListLegacyRequest) (*ListLegacyResponse, error)
 	// Watch tells which jobs, devices and documents changed, as one JSON object a line, at
 	// most four a second.
 	Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error
@@ -1382,6 +1397,9 @@ func (UnimplementedOperatorServer) EndLogin(context.Context, *EndLoginRequest) (
 }
 func (UnimplementedOperatorServer) GetCaller(context.Context, *GetCallerRequest) (*Caller, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetCaller not implemented")
+}
+func (UnimplementedOperatorServer) ListLegacy(context.Context, *ListLegacyRequest) (*ListLegacyResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListLegacy not implemented")
 }
 func (UnimplementedOperatorServer) Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error {
 	return status.Error(codes.Unimplemented, "method Watch not implemented")
@@ -2721,6 +2739,24 @@ func _Operator_GetCaller_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Operator_ListLegacy_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListLegacyRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).ListLegacy(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_ListLegacy_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).ListLegacy(ctx, req.(*ListLegacyRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Operator_Watch_Handler(srv interface{}, stream grpc.ServerStream) error {
 	m := new(WatchRequest)
 	if err := stream.RecvMsg(m); err != nil {
@@ -3026,6 +3062,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetCaller",
 			Handler:    _Operator_GetCaller_Handler,
+		},
+		{
+			MethodName: "ListLegacy",
+			Handler:    _Operator_ListLegacy_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -17,11 +17,13 @@ const (
 	largeBulk = 64 << 10
 )
 
-// packedPlan is the body of a signed plan. Without large jobs it is the plan itself.
+// packedPlan is the body of a signed plan. Older agents ignore what it adds to the plan.
 type packedPlan struct {
 	workload.NodePlan
 	Bulks []workload.Bulk `json:"bulks,omitempty"`
 	Uses  []bulkUse       `json:"bulk_uses,omitempty"`
+	// NamesLegacy says that each job lists the earlier behaviours that it keeps. Released servers list none.
+	NamesLegacy bool `json:"names_legacy,omitempty"`
 }
 
 // bulkUse completes the spec of one assignment. Assignment and Bulk are positions in their lists.
@@ -45,7 +47,7 @@ func EncodePlan(plan workload.NodePlan, readsBulks bool) ([]byte, error) {
 }
 
 func pack(plan workload.NodePlan) packedPlan {
-	p := packedPlan{NodePlan: plan}
+	p := packedPlan{NodePlan: plan, NamesLegacy: true}
 	p.Assignments = slices.Clone(plan.Assignments)
 	for i, a := range plan.Assignments {
 		if a.Train == nil || a.Train.Spec.Bulk().Bytes() < largeBulk {
@@ -77,6 +79,9 @@ func decodePlan(body []byte) (workload.NodePlan, error) {
 		}
 		order := p.Assignments[use.Assignment].Train
 		order.Spec = order.Spec.WithBulk(p.Bulks[use.Bulk]).WithTask(use.Task)
+	}
+	if !p.NamesLegacy {
+		addReleasedLegacy(p.NodePlan)
 	}
 	return p.NodePlan, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // A filter for something that does not exist would answer with an empty list or a total of 0, which a
@@ -123,8 +124,19 @@ func (f filter) mayBeNew() bool {
 	return slices.Contains([]string{"tenant", "tenants", "users", "actor"}, f.field)
 }
 
-// checkFilters refuses the first value that names nothing which the caller may know of.
-func (o *operator) checkFilters(ctx context.Context, req proto.Message) error {
+// excuse returns the earlier behaviour that accepts an unknown value of the filter. The release ae490730
+// began to refuse phases, nodes and sites, except in an export.
+func (f filter) excuse(req proto.Message) legacy.Behaviour {
+	_, export := req.(*sluicev1.ExportBooksRequest)
+	if !export && (f.field == "phases" || f.field == "node" || f.among.noun == siteNames.noun) {
+		return legacy.LenientRequests
+	}
+	return legacy.LenientFilters
+}
+
+// checkFilters refuses the first value that names nothing which the caller may know of. An upgraded cluster
+// may accept it, by the behaviours that checkFilters returns.
+func (o *operator) checkFilters(ctx context.Context, req proto.Message) (excused []legacy.Behaviour, err error) {
 	l := &lookup{ctx: ctx, core: o.core, v: o.core.View(), caller: identity.CallerFrom(ctx)}
 	known := map[string]*knownNames{} // A list of any length reads each source once.
 	strict := sync.OnceValue(func() bool { return l.v.Limits().DefaultLimitsApply() })
@@ -138,14 +150,22 @@ func (o *operator) checkFilters(ctx context.Context, req proto.Message) error {
 		if known[f.among.noun] == nil {
 			known[f.among.noun] = &knownNames{vocabulary: f.among, names: map[string]bool{}}
 		}
-		if names := known[f.among.noun]; !names.has(l, f.value) {
-			if l.err != nil {
-				return l.err
-			}
-			return names.refusal(l, f)
+		names := known[f.among.noun]
+		if names.has(l, f.value) {
+			continue
+		}
+		if l.err != nil {
+			return nil, l.err
+		}
+		excuse := f.excuse(req)
+		if !l.v.Keeps(excuse) {
+			return nil, names.refusal(l, f)
+		}
+		if !slices.Contains(excused, excuse) {
+			excused = append(excused, excuse)
 		}
 	}
-	return nil
+	return excused, nil
 }
 
 // knownNames holds what the sources of a vocabulary have given so far.

@@ -16,7 +16,7 @@ import (
 func TestEveryFilterIsChecked(t *testing.T) {
 	others := map[string][]protoreflect.Name{
 		"the handler parses it":           {"from", "to", "against_from", "against_to", "after", "page", "by", "form"},
-		"the handler looks it up":         {"id", "ids", "name", "kind", "import_id"},
+		"the handler looks it up":         {"id", "ids", "name", "kind", "import_id", "use"},
 		"it unfolds rows, and hides none": {"nodes", "open"},
 		"it is free text":                 {"search"},
 	}

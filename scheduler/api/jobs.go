@@ -175,6 +175,7 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		return nil, placed(file, req.GetDocument(), err)
 	}
 	spec.After = admitted.After
+	o.warnOfJob(ctx, v, spec)
 	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole)
 	if array != nil && v.AtVersion4() {
 		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster know none").Hint("submit one job for each index, or upgrade them: sluice cluster status")

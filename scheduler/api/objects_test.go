@@ -139,7 +139,7 @@ var deeds = map[string][]deed{
 	"ListMonths": {{}}, "CloseMonth": {{}}, "ListPayments": {{}}, "ImportPayments": {{}}, "VerifyLedger": {{}}, "CheckFeed": {{request: `{"name":"kas"}`}},
 	"ListImports": {{}}, "UndoImport": {{request: `{"id":"x"}`}}, "Reprice": {{}}, "GetBridge": {{}}, "GetTenantCosts": {{}}, "ExportBooks": {{}},
 	"ListCalls": {{}}, "GetProof": {{request: `{"id":"call"}`}}, "GetQuarters": {{}},
-	"ListIncidents": {{}}, "ListAudit": {{}}, "GetAuditHead": {{}}, "VerifyAudit": {{}}, "BeginLogin": {{}}, "FinishLogin": {{}}, "EndLogin": {{}}, "Watch": {{}},
+	"ListIncidents": {{}}, "ListLegacy": {{}}, "ListAudit": {{}}, "GetAuditHead": {{}}, "VerifyAudit": {{}}, "BeginLogin": {{}}, "FinishLogin": {{}}, "EndLogin": {{}}, "Watch": {{}},
 }
 
 // deedsOf are those of a method of the contract.

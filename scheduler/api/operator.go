@@ -22,7 +22,8 @@ type operator struct {
 
 	policies change.Store
 
-	authors authors
+	authors       authors
+	legacyCallers legacyCallers
 
 	capacity capacity
 	previews previews

@@ -33,12 +33,15 @@ func rejectUnknownNames(ctx context.Context, req any, info *grpc.UnaryServerInfo
 		return next(ctx, req)
 	}
 	if m, ok := req.(proto.Message); ok && hasFilters(path.Base(info.FullMethod)) {
-		err := o.checkFilters(ctx, m)
+		excused, err := o.checkFilters(ctx, m)
 		if workload.KindOf(err) == workload.NotFound && o.core.CaughtUp(ctx) == nil { // this server may have been behind
-			err = o.checkFilters(ctx, m)
+			excused, err = o.checkFilters(ctx, m)
 		}
 		if err != nil {
 			return nil, wire.ToStatus(err)
+		}
+		for _, b := range excused {
+			o.warnOf(ctx, b)
 		}
 	}
 	m, err := next(ctx, req)

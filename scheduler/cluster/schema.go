@@ -74,7 +74,9 @@ func (s *Service) raiseSchema(ctx context.Context) error {
 // raise is the point of no return: from now on no older server can follow. joining is held.
 func (s *Service) raise(ctx context.Context, actor string) error {
 	to := int(s.schema)
-	_, _, err := s.Propose(ctx, state.Command{Actor: actor, Raise: &state.SchemaRaised{To: to, New: s.View().Schema == 0 && to >= state.Version11}})
+	upgraded := s.View().Schema != 0
+	raised := &state.SchemaRaised{To: to, New: !upgraded && to >= state.Version11, Keep: upgraded && !s.Demo && to >= state.Version12}
+	_, _, err := s.Propose(ctx, state.Command{Actor: actor, Raise: raised})
 	return err
 }
 

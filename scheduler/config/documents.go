@@ -33,6 +33,8 @@ type Cluster struct {
 	Payout         *Payout  `json:"payout,omitempty" doc:"payout,,nobody signs,the key that signs the miners' wallets; nodes then mine for no other wallet, whatever a server says"`
 	Bindings       string   `json:"bindings,omitempty" since:"11" doc:"bindings,enum:required|optional,required in a new cluster and optional in an upgraded one,required: a token has no right without a RoleBinding, unless its role is admin or metrics, and a tenant's people see their tenant alone"`
 	TenantLimits   string   `json:"tenant_limits,omitempty" since:"12" doc:"tenantLimits,enum:enforced|off,enforced in a new cluster and off in an upgraded one,enforced: with two or more Tenants besides default each gets the default limits, and past use counts in the queue; limits that a Tenant sets hold in any case"`
+	// Retire takes the names of package legacy.
+	Retire []string `json:"retire,omitempty" since:"12" doc:"retire,enum:all|root-checkpoint-dirs|cancel-signal|eager-deadlines|shared-steps|no-default-ramp|free-node-moves|operator-finance|orders-in-etcd|lenient-requests|swagger-2|unknown-places|lenient-filters|resume-by-name|first-of-array|plain-torchrun|all-attempts|no-trials|no-price-hold,none,the behaviours of earlier releases that this upgraded cluster gives up; sluice doctor names what depends on each"`
 }
 
 // Payout is the key of those who own the wallets. No server has its private half.

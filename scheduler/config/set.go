@@ -18,6 +18,7 @@ type Set struct {
 	requires bool       // see RequiringBindings
 	holds    bool       // see HoldingPrices
 	limits   bool       // see LimitingTenants
+	from     int        // see UpgradedFrom
 }
 
 // clone returns a copy that shares the documents.

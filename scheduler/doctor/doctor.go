@@ -91,6 +91,9 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 	}
 	if !forNode {
 		c.checkJobsAndTokens(ctx, cl)
+		if m, err := cl.ListLegacy(ctx, &sluicev1.ListLegacyRequest{}); err == nil { // Released servers lack the call.
+			c.checkLegacy(m.GetKept())
+		}
 	}
 	if m, err := cl.ListIncidents(ctx, &sluicev1.ListIncidentsRequest{}); status.Code(err) == codes.Unimplemented {
 		c.Warn("incidents", "upgrade the servers: they are older than this program", "%s", display.FirstLine(err.Error()))

@@ -18,6 +18,7 @@ type Source interface {
 	ListPolicies(context.Context, *sluicev1.ListPoliciesRequest) (*sluicev1.ListPoliciesResponse, error)
 	ListJobs(context.Context, *sluicev1.ListJobsRequest) (*sluicev1.ListJobsResponse, error)
 	ListTokens(context.Context, *sluicev1.ListTokensRequest) (*sluicev1.ListTokensResponse, error)
+	ListLegacy(context.Context, *sluicev1.ListLegacyRequest) (*sluicev1.ListLegacyResponse, error)
 	ListIncidents(context.Context, *sluicev1.ListIncidentsRequest) (*sluicev1.ListIncidentsResponse, error)
 }
 

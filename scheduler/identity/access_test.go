@@ -82,7 +82,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 		"Operator/SubmitJob": submit, "Operator/CancelJob": submit, "Operator/HoldJob": submit, "Operator/ReleaseJob": submit, "Operator/RequeueJob": submit, "Operator/UpdateJob": submit, "Operator/SignalJob": submit, "Operator/ExecJob": submit, "Operator/ApplyPolicy": apply, "Operator/ListProposals": apply, "Operator/JudgeProposal": apply,
 	}
 	for _, reads := range []string{"GetFleet", "GetFleetPast", "GetStatus", "ListNodes", "ListGpus", "ListJobs", "GetJob", "JobLogs", "ExplainGpu", "ExplainJob", "ListPolicies", "ExplainTarget", "ListTargets", "GetTargetHistory", "GetObligations",
-		"PlanPolicy", "ComparePolicies", "GetPlanAhead", "PriceJob", "PriceRent", "GetTimeline", "GetMoney", "GetBooks", "ListMonths", "GetPower", "ListPayments", "GetBridge", "GetTenantCosts", "ExportBooks", "VerifyLedger", "CheckFeed", "Watch", "ListIncidents", "GetCaller"} {
+		"PlanPolicy", "ComparePolicies", "GetPlanAhead", "PriceJob", "PriceRent", "GetTimeline", "GetMoney", "GetBooks", "ListMonths", "GetPower", "ListPayments", "GetBridge", "GetTenantCosts", "ExportBooks", "VerifyLedger", "CheckFeed", "Watch", "ListIncidents", "GetCaller", "ListLegacy"} {
 		want["Operator/"+reads] = people
 	}
 	callers := map[string]Caller{"nobody": {}}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Action is an action on a job.
@@ -69,7 +70,7 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 	case c.shown == nil:
 		c.shown = c.Roles
 	}
-	c.Sites, c.Tenants, c.Roles = nil, nil, c.shown // Reset them, so that a second evaluation gives the same result.
+	c.Sites, c.Tenants, c.Roles, c.operatorFinance = nil, nil, c.shown, false // Reset them, so that a second evaluation gives the same result.
 	r := Rights{Caller: c, grants: map[workload.TenantName]tenantGrant{}, staffed: map[workload.TenantName]bool{}}
 	if c.TokenID == "" {
 		return r
@@ -126,11 +127,20 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 	}
 	if r.named && !keepsBooks && slices.Contains(r.Roles, Operator) { // An operator closes no month, with or without a binding.
 		r.Roles = slices.DeleteFunc(r.Roles, func(role Role) bool { return role == Finance })
+		r.operatorFinance = policy.Keeps(legacy.OperatorFinance)
 	}
 	if c.Login && !r.named {
 		r.Roles = nil
 	}
 	return r.confineTo(c.Tenant)
+}
+
+// operatorFinanceMethods are the calls of finance that an operator's binding allowed in the first releases.
+var operatorFinanceMethods = []string{"/sluice.v1.Operator/CloseMonth", "/sluice.v1.Operator/ImportPayments"}
+
+// UsesOperatorFinance reports whether only legacy.OperatorFinance lets the caller call a method.
+func (c Caller) UsesOperatorFinance(method string) bool {
+	return c.operatorFinance && c.Has(Operator) && slices.Contains(operatorFinanceMethods, method)
 }
 
 // GroupPrefix marks a binding's subject as a group of the login provider.

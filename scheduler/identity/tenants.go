@@ -15,7 +15,7 @@ var tenantMethods = []string{
 	"ApplyService", "ListServices", "GetService", "DeleteService", "ListEndpoints",
 	"SetSecret", "ListSecrets", "DeleteSecret", "UploadCode",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",
-	"GetCaller", "PriceJob", "ListAudit",
+	"GetCaller", "PriceJob", "ListAudit", "ListLegacy",
 }
 
 // memberMethods need a higher role across the fleet. Every member of a tenant may call them, and gets

@@ -15,6 +15,8 @@ type Rating struct {
 
 	// Measures says that the cluster decides by readings.
 	Measures bool
+	// NoTrials keeps a GPU without a profile from measuring itself, as in earlier releases.
+	NoTrials bool
 	// Model holds the readings of the device's model, and Own those of an ASIC itself.
 	Model, Own Readings
 	// Shares holds the rates that pools have accepted from the device.
@@ -29,6 +31,9 @@ func (r Rating) Learns() bool {
 	}
 	if r.Profile != nil {
 		return r.Profile.Measure
+	}
+	if r.NoTrials && r.Device.Kind == workload.GPU {
+		return false
 	}
 	_, part := workload.PartOf(r.Device.Model)
 	return !part

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // endingAttempts lists the attempts that leave a node and will not resume.
@@ -17,6 +18,9 @@ func endingAttempts(v *state.View, node state.Node) []workload.AttemptID {
 			continue
 		}
 		j := v.Jobs.At(id)
+		if j.Spec.Run.Script == "" && j.Spec.Replica == nil && v.Keeps(legacy.CancelSignal) {
+			continue
+		}
 		a, _ := j.Current()
 		// A script had its --signal before the time limit. Other jobs get theirs now, to save.
 		late := a.Reason.Code == workload.CodeTimeLimit && j.Spec.Run.Script != ""
@@ -30,6 +34,7 @@ func endingAttempts(v *state.View, node state.Node) []workload.AttemptID {
 // course returns the state of an attempt that is sent to the device with the given rank.
 func course(v *state.View, j state.Job, a state.Attempt, rank int) workload.Course {
 	c := workload.Course{Resume: j.Resume(), Saved: j.Saved(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
+	c.Legacy = legacyOnNodes(v, j.Spec)
 	if v.Founded >= state.Version12 { // An upgrade must not begin to delete what its users expect to stay.
 		c.Retention = workload.CheckpointRetention
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // A site without a configured ramp may add half of its miners' maximum draw per minute, and at least a kilowatt
@@ -28,6 +29,10 @@ type nodeRamp struct {
 
 // RampsOf computes the start slots of a site.
 func RampsOf(v *state.View, site workload.SiteName) Ramps {
+	return rampsOf(v, site, !v.Keeps(legacy.NoDefaultRamp))
+}
+
+func rampsOf(v *state.View, site workload.SiteName, withDefault bool) Ramps {
 	most := map[workload.ModelName]int64{}
 	var nodes []workload.NodeID
 	var loads []workload.Load
@@ -73,7 +78,7 @@ func RampsOf(v *state.View, site workload.SiteName) Ramps {
 	}
 	if doc != nil && doc.Power.Ramp > 0 {
 		limits[0] = doc.Power.Ramp
-	} else if total > smallSite {
+	} else if withDefault && total > smallSite {
 		limits[0] = max(total/2, minRamp)
 	}
 	for i := 0; limits[0] > 0 && i < len(under); i++ {

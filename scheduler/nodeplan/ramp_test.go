@@ -39,5 +39,11 @@ func TestASiteSharesItsRamp(t *testing.T) {
 		if perMinute < c.least || perMinute > c.most {
 			t.Errorf("%d nodes of 1.6 kW%s start %d W a minute", c.nodes, c.ramp, perMinute)
 		}
+		o.s.Schema = state.Version10 // That release had no default.
+		byDefault := c.ramp == "" && perMinute > 0
+		ramped, named := RampsOf(o.s.View(), "north").Takes("n1") > 0, StartsAtOnce(o.s.View(), "north")
+		if want := perMinute > 0 && !byDefault; ramped != want || named != byDefault {
+			t.Errorf("%d nodes%s after an upgrade: got a ramp %t and a warning %t, want %t and %t", c.nodes, c.ramp, ramped, named, want, byDefault)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 const (
@@ -37,7 +38,7 @@ type later struct {
 // room later, and takes none from another.
 func newLater(in *base, s *inventory, ps *paces, q *queue, v *values) *later {
 	l := &later{base: in, inventory: s, paces: ps, values: v}
-	if len(in.terms.forecasts) == 0 || in.terms.later {
+	if len(in.terms.forecasts) == 0 || in.terms.later || in.View.Keeps(legacy.EagerDeadlines) {
 		return l
 	}
 	for d := range in.Policy.OfKind(config.KindTarget) {

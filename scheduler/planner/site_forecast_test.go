@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -17,6 +18,16 @@ func TestAQuotaNamesItsPrice(t *testing.T) {
 	w.run()
 	w.wantReason("parked", workload.CodeEnergyQuota)
 	w.settled()
+}
+
+func TestAnUpgradedClusterStartsAJobWithSlackAtOnce(t *testing.T) {
+	w := newWorld(t, dearAfternoon)
+	w.s.Upgrade.From = state.Version10
+	w.node("n1", "north", "g1", 8)
+	w.run()
+	job := w.submit("patient", 1, "0.5", func(s *workload.Spec) { s.Limits.Time, s.Value.Deadline = 2*time.Hour, start.Add(12*time.Hour) })
+	w.run()
+	w.wantJob(job, workload.Active, workload.CodeJob)
 }
 
 func TestAJobWithSlackWaitsForCheapHours(t *testing.T) {

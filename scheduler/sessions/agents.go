@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Agents answers the agents.
@@ -60,6 +61,9 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	if err := told.CheckLocation(*cmd); err != nil {
 		s.Logger.Warn("a node was refused", "err", err)
 		return err
+	}
+	if told.MovesUnasked(*cmd) {
+		s.Logger.Warn(legacy.FreeNodeMoves.Warning(), "node", cmd.Node)
 	}
 	reported := told.CompleteDevices(cmd)
 	cmd.Devices = told.LoggableDevices(reported)

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // NodePlaced is an admin's permission for a node to register at a site and hall. An empty hall allows
@@ -43,12 +44,12 @@ func (s *State) clearMovePermission(c NodeRegistered) {
 // allowed. The location decides the node's tariff, bans and jobs. A node whose token named no location
 // chooses one at its first registration.
 func (s *State) CheckLocation(c NodeRegistered) error {
-	old, known := s.Nodes.Get(c.Node)
 	p, told := s.Placed[c.Node]
-	if s.Agreed() < Version11 || (!known && !told) || (known && old.Site == c.Site && old.Hall == c.Hall) || (told && p.covers(c)) {
+	if !s.MovesUnasked(c) || (!told && s.Keeps(legacy.FreeNodeMoves)) || s.Agreed() < Version11 {
 		return nil
 	}
 	if !told {
+		old := s.Nodes.At(c.Node)
 		p = NodePlaced{Site: old.Site, Hall: old.Hall}
 	}
 	move := "sluice node move " + string(c.Node) + " --site " + string(c.Site)
@@ -57,6 +58,15 @@ func (s *State) CheckLocation(c NodeRegistered) error {
 	}
 	return workload.Errorf(workload.Conflict, "node %s belongs in %s, and its agent says %s", c.Node, formatLocation(p.Site, p.Hall), formatLocation(c.Site, c.Hall)).
 		Hint("correct --site and --hall of the agent; if the node has moved, an admin types: %s", move)
+}
+
+// MovesUnasked reports whether a node names a location that is neither its last nor one that an admin allowed.
+func (s *State) MovesUnasked(c NodeRegistered) bool {
+	old, known := s.Nodes.Get(c.Node)
+	p, told := s.Placed[c.Node]
+	stays := known && old.Site == c.Site && old.Hall == c.Hall
+	allowed := told && p.covers(c)
+	return (known || told) && !stays && !allowed
 }
 
 func formatLocation(site workload.SiteName, hall workload.HallName) string {

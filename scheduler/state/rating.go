@@ -6,6 +6,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Rating is the single source of a device's draw and hashrate. It adds the device's order and current
@@ -27,6 +28,7 @@ func (s *State) rateModel(policy *config.Set, d *Device) market.Rating {
 		Profile:  policy.Profile(d.Model),
 		PUE:      market.PUE(policy, d.Site, d.Hall),
 		Measures: s.Measures(),
+		NoTrials: s.Keeps(legacy.NoTrials),
 		Model:    s.Readings[d.Model],
 	}
 }

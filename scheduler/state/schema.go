@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Versions of the commands in the log. A server stops at a command that it cannot read, so
@@ -123,6 +124,8 @@ type SchemaRaised struct {
 	To int `json:"to"`
 	// New says that the cluster begins with this version.
 	New bool `json:"new,omitempty" since:"11"`
+	// Keep says that the cluster keeps the behaviours of the version that it leaves.
+	Keep bool `json:"keep,omitempty" since:"12"`
 }
 
 // Agreed is the version up to which commands may be proposed.
@@ -149,7 +152,7 @@ func (s *State) Acting(policy *config.Set) *config.Set {
 	if s.AtVersion4() {
 		return policy.ForVersion4()
 	}
-	if s.Measures() {
+	if s.Measures() && (!s.Keeps(legacy.NoPriceHold) || policy.Cluster().PriceHold != nil) {
 		policy = policy.HoldingPrices()
 	}
 	return market.Converted(s.limiting(policy), s.Quotes)
@@ -169,9 +172,9 @@ func (s *State) Rules() *config.Set { return s.Ruling(s.Policy) }
 // Ruling is the same of any policy: a cluster that began with version 11 requires bindings.
 func (s *State) Ruling(policy *config.Set) *config.Set {
 	if s.Founded >= Version11 {
-		return s.limiting(policy).RequiringBindings()
+		return s.limiting(policy).RequiringBindings().UpgradedFrom(s.upgradedFrom())
 	}
-	return s.Acting(policy)
+	return s.Acting(policy).UpgradedFrom(s.upgradedFrom())
 }
 
 func (s *State) applyRaise(c SchemaRaised) Result {
@@ -180,6 +183,9 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	}
 	if c.New && s.Schema == 0 {
 		s.Founded = c.To
+	}
+	if c.Keep && s.Upgrade.From == 0 {
+		s.Upgrade = Upgrade{From: s.Agreed(), Revision: s.Revision}
 	}
 	was4 := s.AtVersion4()
 	s.Schema = max(s.Schema, c.To)

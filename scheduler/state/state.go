@@ -67,6 +67,8 @@ type State struct {
 	Placed map[workload.NodeID]NodePlaced `json:"placed,omitempty"`
 	// Founded is the version of the commands at which the cluster began; 0 before version 11.
 	Founded int `json:"founded,omitempty"`
+	// Upgrade is the zero value before the raise to version 12, and in a cluster that began there.
+	Upgrade Upgrade `json:"upgrade,omitzero"`
 	// Shut are the nodes that were shut out, and when by the real clock; Leaving those
 	// that are removed once nothing of them can run.
 	Shut    map[workload.NodeID]workload.Instant `json:"shut,omitempty"`

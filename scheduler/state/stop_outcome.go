@@ -1,6 +1,9 @@
 package state
 
-import "github.com/sluice-project/sluice/workload"
+import (
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
+)
 
 // StopOutcome records how the nodes of an attempt have ended, so that a job which completes its work during
 // a stop is not run again. Exit code 0 alone proves nothing, as many programs exit so on SIGTERM.
@@ -73,6 +76,9 @@ func (s *State) applyStalled(j Job, attempt int) Result {
 // missing program, or for its own lack of memory. Such a job gets one more attempt, if there is another node.
 func (s *State) wouldRepeat(j Job, a Attempt) bool {
 	if !s.Measures() || len(a.Saves) > 0 || j.Spec.Run.Script != "" { // A job that has saved goes on from another step.
+		return false
+	}
+	if s.Keeps(legacy.AllAttempts) {
 		return false
 	}
 	const killed = 137

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-project/sluice/workload/legacy"
 	"github.com/sluice-project/sluice/workload/pattern"
 )
 
@@ -22,6 +23,9 @@ var singleNode = pattern.New(`--standalone|--nnodes[= ]1(:1)?( |$)`)
 // SetDefaults adds the variables from which torchrun takes the defaults of its flags, so that a bare
 // "torchrun train.py" finds its nodes and GPUs. A variable that is already set stays.
 func (t Torchrun) SetDefaults(env map[string]string, argv []string) {
+	if legacy.PlainTorchrun.In(env[legacy.Variable]) {
+		return
+	}
 	defaults := map[string]string{VarTorchrunProcesses: strconv.Itoa(t.GPUs), "PET_MASTER_PORT": t.MasterPort}
 	if t.Nodes > 1 && !singleNode.MatchString(strings.Join(argv, " ")) {
 		defaults["PET_NNODES"] = strconv.Itoa(t.Nodes)

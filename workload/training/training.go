@@ -21,6 +21,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Local is what only the node knows.
@@ -132,6 +133,11 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 	torchrun := Torchrun{Nodes: len(nodes), NodeRank: rank, GPUs: len(uuids), MasterAddr: order.Master, MasterPort: env["MASTER_PORT"]}
 	if spec.Run.Script != "" {
 		torchrun.Nodes = 1 // The script runs on one node, and its keeper tells each step the rest.
+	}
+	if len(order.Legacy) > 0 {
+		env[legacy.Variable] = legacy.Join(order.Legacy)
+	} else {
+		delete(env, legacy.Variable) // sbatch copies it from a job that submits its successor.
 	}
 	torchrun.SetDefaults(env, spec.Run.Command)
 	addShare(env, order, local)

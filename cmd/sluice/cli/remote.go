@@ -35,6 +35,12 @@ func (r Remote) Dial(env func(string) string, version string, stderr io.Writer, 
 	if terminal {
 		config.Notice = func(text string) { fmt.Fprintln(stderr, Clean(text)) }
 	}
+	var printed sync.Map
+	config.Warn = func(text string) {
+		if _, again := printed.LoadOrStore(text, true); !again {
+			fmt.Fprintln(stderr, "warning: "+Clean(text))
+		}
+	}
 	var warned sync.Once
 	config.Stale = func(server string, age time.Duration) {
 		warned.Do(func() {

@@ -72,12 +72,13 @@ func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Comma
 
 // checkOrder completes the selection of an order, and checks it against the fleet.
 func (g *deviceSelector) checkOrder(ctx context.Context, fleet *place.Fleet, inAdvance bool) error {
-	check := g.resolve
-	if inAdvance {
-		check = g.complete
-	}
-	if err := check(ctx, fleet); err != nil {
+	if err := g.complete(ctx, fleet); err != nil {
 		return err
+	}
+	if !inAdvance {
+		if err := fleet.CheckUnlessUpgraded(ctx, g.scopes...); err != nil {
+			return err
+		}
 	}
 	return g.checkKind(ctx, fleet)
 }

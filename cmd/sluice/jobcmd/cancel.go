@@ -43,7 +43,7 @@ func cancelJobs(ctx context.Context, a *command.App, ids []string) error {
 		return err
 	}
 	for _, id := range ids {
-		sweep, err := listSweep(ctx, c, id, ids...)
+		sweep, err := selectSweep(ctx, c, id, ids...)
 		if err != nil {
 			return err
 		}

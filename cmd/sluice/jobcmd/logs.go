@@ -46,7 +46,7 @@ func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest
 	if err != nil {
 		return err
 	}
-	sweep, err := listSweep(ctx, c, req.GetId())
+	sweep, err := selectSweep(ctx, c, req.GetId())
 	if err != nil {
 		return err
 	}

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // sweepHelp is appended to the help text of the commands that accept a whole job array.
@@ -31,6 +33,19 @@ func listSweep(ctx context.Context, c *client.Client, ref string, allRefs ...str
 		return nil, err
 	}
 	return sweep, err
+}
+
+// selectSweep is listSweep for a command that acts on the jobs. It returns none in an upgraded cluster whose
+// scripts expect ref to mean one job.
+func selectSweep(ctx context.Context, c *client.Client, ref string, allRefs ...string) ([]*sluicev1.Job, error) {
+	sweep, err := listSweep(ctx, c, ref, allRefs...)
+	if err != nil || len(sweep) < 2 {
+		return sweep, err
+	}
+	if one, err := cli.UseLegacy(ctx, c, legacy.FirstOfArray); one || err != nil {
+		return nil, err
+	}
+	return sweep, nil
 }
 
 // arrayJobName returns a job's name in the form ARRAY_INDEX, such as 437_1, as Slurm's squeue prints it.
@@ -66,7 +81,7 @@ func describePhaseCounts(jobs []*sluicev1.Job) string {
 // explains why.
 func expandSweeps(ctx context.Context, c *client.Client, refs []string, onlyRunning bool) (ids []string, err error) {
 	for _, ref := range refs {
-		sweep, err := listSweep(ctx, c, ref, refs...)
+		sweep, err := selectSweep(ctx, c, ref, refs...)
 		if err != nil {
 			return nil, err
 		}

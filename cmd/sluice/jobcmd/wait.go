@@ -73,7 +73,7 @@ func waitAndReport(ctx context.Context, a *command.App, id string, limit time.Du
 
 // awaitAll waits for the end of a job, or of all jobs of an array.
 func awaitAll(ctx context.Context, c *client.Client, id string) ([]*sluicev1.Job, error) {
-	jobs, err := listSweep(ctx, c, id)
+	jobs, err := selectSweep(ctx, c, id)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/doctor"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Fleet knows the names of a cluster's places, nodes and devices. It asks for each list once, and for the
@@ -122,6 +123,19 @@ func (f *Fleet) Check(ctx context.Context, scopes ...config.Scope) error {
 	return errors.Join(errs...)
 }
 
+// CheckUnlessUpgraded is Check for a command that accepted any name in earlier releases. In a cluster that keeps
+// this, it passes with a warning.
+func (f *Fleet) CheckUnlessUpgraded(ctx context.Context, scopes ...config.Scope) error {
+	unknown := f.Check(ctx, scopes...)
+	if workload.KindOf(unknown) != workload.NotFound {
+		return unknown
+	}
+	if kept, _ := cli.UseLegacy(ctx, f.client, legacy.UnknownPlaces); kept { // If the call fails, the refusal says more.
+		return nil
+	}
+	return unknown
+}
+
 // WarnIfUnknown prints a warning about a place that may be new, but is more likely mistyped.
 func WarnIfUnknown(ctx context.Context, out io.Writer, c *client.Client, s config.Scope) {
 	if s == (config.Scope{}) {
@@ -210,7 +224,7 @@ func Filter[T any](ctx context.Context, f *Fleet, scope config.Scope, items []T,
 	}
 	items = slices.DeleteFunc(items, func(item T) bool { return !inScope(item) })
 	if len(items) == 0 {
-		return items, f.Check(ctx, scope)
+		return items, f.CheckUnlessUpgraded(ctx, scope)
 	}
 	return items, nil
 }

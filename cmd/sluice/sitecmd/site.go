@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Command returns the command `sluice site`.
@@ -165,7 +166,7 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 				if within > 0 {
 					return cli.Usagef("--within can be measured for whole sites only").Hint("sluice node list shows each node's draw")
 				}
-				if err := fleet.Check(ctx, where); err != nil {
+				if err := fleet.CheckUnlessUpgraded(ctx, where); err != nil {
 					return err
 				}
 			}
@@ -268,7 +269,17 @@ func siteResumeCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			docs, _ := place.Documents(ctx, c, config.KindOverride) // Without them, the usual name is tried.
-			err = policycmd.RemoveOverrides(ctx, a, curtailmentsToEnd(docs, where, workload.Instant(status.GetMarketMs())), o, "Resume "+where.Describe()+"?")
+			names := curtailmentsToEnd(docs, where, workload.Instant(status.GetMarketMs()))
+			if usual := []string{overrideName(where)}; !slices.Equal(names, usual) {
+				byName, err := cli.UseLegacy(ctx, c, legacy.ResumeByName)
+				if err != nil {
+					return err
+				}
+				if byName {
+					names = usual
+				}
+			}
+			err = policycmd.RemoveOverrides(ctx, a, names, o, "Resume "+where.Describe()+"?")
 			if workload.KindOf(err) == workload.NotFound {
 				how := policycmd.Resumption{Command: "sluice site resume", Missing: "is not curtailed", NameOf: overrideName, Power: true}
 				return policycmd.ExplainMissingOverride(ctx, c, fleet, []config.Scope{where}, how, err)

@@ -55,6 +55,7 @@ http:
     - {selector: sluice.v1.Operator.TakeIncident, post: /api/v1/incidents/take, body: "*"}
     - {selector: sluice.v1.Operator.DropIncident, post: /api/v1/incidents/drop, body: "*"}
     - {selector: sluice.v1.Operator.GetCaller, get: /api/v1/caller}
+    - {selector: sluice.v1.Operator.ListLegacy, get: /api/v1/legacy}
     - {selector: sluice.v1.Operator.ListTokens, get: /api/v1/tokens}
     - {selector: sluice.v1.Operator.RevokeToken, post: /api/v1/tokens/revoke, body: "*"}
     - {selector: sluice.v1.Operator.ApplyService, post: /api/v1/services, body: document}

@@ -65,7 +65,7 @@ func (o allowedOrigins) withCORS(next http.Handler) http.Handler {
 			w.WriteHeader(http.StatusNoContent)
 			return
 		}
-		header.Set("Access-Control-Expose-Headers", "Retry-After, ETag, IM, Link, Content-Disposition, Sluice-State-Age")
+		header.Set("Access-Control-Expose-Headers", "Retry-After, Warning, ETag, IM, Link, Content-Disposition, Sluice-State-Age")
 		r.Header.Del("Cookie")
 		next.ServeHTTP(w, r)
 	})

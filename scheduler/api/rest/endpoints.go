@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // endpoint is one operation of the OpenAPI document. Requests are checked against that document, so the
@@ -69,7 +70,7 @@ var wildcardReplacer = strings.NewReplacer("=**}", "}", "=*}", "}")
 func (h *Handler) gatewayMiddleware(next runtime.HandlerFunc) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, pathParams map[string]string) {
 		pattern, _ := runtime.HTTPPattern(r.Context())
-		e, ok := validateRequest(w, r, r.Method+" "+wildcardReplacer.Replace(pattern.String()))
+		e, ok := h.validateRequest(w, r, r.Method+" "+wildcardReplacer.Replace(pattern.String()))
 		if !ok {
 			return
 		}
@@ -91,9 +92,9 @@ func (h *Handler) gatewayMiddleware(next runtime.HandlerFunc) runtime.HandlerFun
 }
 
 // withValidation validates the parameters of a route that bypasses the gateway.
-func withValidation(next http.HandlerFunc) http.HandlerFunc {
+func (h *Handler) withValidation(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if _, ok := validateRequest(w, r, r.Pattern); ok {
+		if _, ok := h.validateRequest(w, r, r.Pattern); ok {
 			next(w, r)
 		}
 	}
@@ -101,14 +102,14 @@ func withValidation(next http.HandlerFunc) http.HandlerFunc {
 
 // validateRequest finds the request's endpoint and normalises its query. If that fails, it sends the error
 // and returns false.
-func validateRequest(w http.ResponseWriter, r *http.Request, key string) (endpoint, bool) {
+func (h *Handler) validateRequest(w http.ResponseWriter, r *http.Request, key string) (endpoint, bool) {
 	table, err := endpoints()
 	e, found := table[key]
 	if err == nil && !found {
 		err = workload.Errorf(workload.Internal, "%s is served and not described", key)
 	}
 	if err == nil {
-		err = e.normalizeQuery(r)
+		err = e.normalizeQuery(r, sync.OnceValue(func() bool { return h.useLegacy(w, r, legacy.LenientRequests) }))
 	}
 	if err != nil {
 		writeError(w, gateway.HTTPStatus(err), err)

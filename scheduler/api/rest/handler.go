@@ -120,6 +120,7 @@ func NewHandler(o Options) (*Handler, error) {
 		runtime.WithErrorHandler(func(_ context.Context, _ *runtime.ServeMux, _ runtime.Marshaler, w http.ResponseWriter, _ *http.Request, err error) {
 			writeError(w, gateway.HTTPStatus(err), explainParseError(err))
 		}),
+		runtime.WithForwardResponseOption(forwardWarnings),
 		runtime.WithRoutingErrorHandler(writeRoutingError),
 		runtime.WithDisablePathLengthFallback(),
 		runtime.WithMiddlewares(h.gatewayMiddleware),
@@ -136,13 +137,13 @@ func NewHandler(o Options) (*Handler, error) {
 	route("GET /readyz", http.HandlerFunc(h.serveReady))
 	route("/api/", h.requireToken(h.takeTurns(withCompression(compress, h.deltas.withDeltas(gatewayMux)))))
 	docs := &openAPI{core: o.Core, path: o.Path}
-	route("GET /api/openapi.json", h.limitByAddress(withCompression(compress, withValidation(docs.serve(&docs.v3)))))
-	route("GET /api/swagger.json", h.limitByAddress(withCompression(compress, withValidation(docs.serve(&docs.v2)))))
-	route("GET /api/v1/events", h.requireToken(withValidation(h.serveEvents)))
-	route("GET /api/v1/cluster/snapshot", h.requireToken(withValidation(h.serveSnapshot)))
-	route("GET "+traefikPath, h.requireToken(withValidation(h.serveTraefik)))
-	route("GET /allocation", h.requireToken(withValidation(h.serveAllocation)))
-	route("GET /allocation/compute", h.requireToken(withValidation(h.serveAllocation)))
+	route("GET /api/openapi.json", h.limitByAddress(withCompression(compress, h.withValidation(h.serveOpenAPI(docs)))))
+	route("GET /api/swagger.json", h.limitByAddress(withCompression(compress, h.withValidation(docs.serve(&docs.v2)))))
+	route("GET /api/v1/events", h.requireToken(h.withValidation(h.serveEvents)))
+	route("GET /api/v1/cluster/snapshot", h.requireToken(h.withValidation(h.serveSnapshot)))
+	route("GET "+traefikPath, h.requireToken(h.withValidation(h.serveTraefik)))
+	route("GET /allocation", h.requireToken(h.withValidation(h.serveAllocation)))
+	route("GET /allocation/compute", h.requireToken(h.withValidation(h.serveAllocation)))
 	if o.Metrics != nil {
 		route("GET /metrics", h.requireToken(h.requireFleetAccess(o.Metrics)))
 		route("GET /metrics/devices", h.requireToken(h.requireFleetAccess(compress(o.DeviceMetrics))))

@@ -22,14 +22,15 @@ func foldName(name string) string { return strings.ToLower(separatorRemover.Repl
 var separatorRemover = strings.NewReplacer("_", "", "-", "")
 
 // normalizeQuery rewrites a request's query to the endpoint's own parameter names, and splits lists into
-// single values. It refuses unknown parameters, which the gateway would ignore.
-func (e endpoint) normalizeQuery(r *http.Request) error {
+// single values. It refuses unknown parameters, which the gateway would ignore. If lenient returns true, it
+// drops them instead, unless they ask for a dry run: ignoring that would carry the change out.
+func (e endpoint) normalizeQuery(r *http.Request, lenient func() bool) error {
 	given, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
 		return workload.Errorf(workload.Invalid, "the parameters cannot be read: %v", err).Hint("put & between them, and escape %% and ; in values")
 	}
 	if r.Method == http.MethodPost && !e.takesBody() {
-		if err := e.addForm(given, r); err != nil {
+		if err := e.addForm(given, r); err != nil && !lenient() {
 			return err
 		}
 	}
@@ -41,6 +42,9 @@ func (e endpoint) normalizeQuery(r *http.Request) error {
 		at := slices.IndexFunc(e.Parameters, func(p parameter) bool {
 			return p.In == "query" && foldName(p.Name) == foldName(strings.TrimSuffix(name, "[]")) // The axios library writes lists as name[].
 		})
+		if at < 0 && foldName(name) != "dryrun" && lenient() {
+			continue
+		}
 		if at < 0 {
 			return e.unknownParameterError(name)
 		}

@@ -36,7 +36,7 @@ func FuzzParameters(f *testing.F) {
 	e := table["GET /api/v1/jobs"]
 	f.Fuzz(func(t *testing.T, query string) {
 		r := &http.Request{Method: "GET", URL: &url.URL{RawQuery: query}}
-		if err := e.normalizeQuery(r); err != nil {
+		if err := e.normalizeQuery(r, func() bool { return false }); err != nil {
 			if workload.KindOf(err) != workload.Invalid {
 				t.Fatal(err)
 			}

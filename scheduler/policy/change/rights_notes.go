@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // maxRightsNotes limits the notes about rights for one change.
@@ -19,6 +20,7 @@ const maxRightsNotes = 200
 // ChangesRights reports whether a change touches the rights of people.
 func (c Change) ChangesRights(v *state.View) bool {
 	return v.Rules().RequiresBindings() != v.Ruling(c.After).RequiresBindings() ||
+		v.Rules().Keeps(legacy.OperatorFinance) != v.Ruling(c.After).Keeps(legacy.OperatorFinance) ||
 		slices.ContainsFunc(c.Diff, func(d config.Change) bool { return d.Key.Kind == config.KindRoleBinding })
 }
 

@@ -1,0 +1,114 @@
+// Package legacy lists the behaviours of earlier releases that an upgraded cluster keeps. Each one holds
+// until an admin names it under retire in the Cluster document. A new cluster has none of them.
+package legacy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Behaviour names something that a release did, and a new cluster does not.
+type Behaviour string
+
+// Admins write these names into documents, so they never change.
+const (
+	RootCheckpointDirs Behaviour = "root-checkpoint-dirs"
+	CancelSignal       Behaviour = "cancel-signal"
+	EagerDeadlines     Behaviour = "eager-deadlines"
+	SharedSteps        Behaviour = "shared-steps"
+	NoDefaultRamp      Behaviour = "no-default-ramp"
+	FreeNodeMoves      Behaviour = "free-node-moves"
+	OperatorFinance    Behaviour = "operator-finance"
+	OrdersInEtcd       Behaviour = "orders-in-etcd"
+	LenientRequests    Behaviour = "lenient-requests"
+	Swagger2           Behaviour = "swagger-2"
+
+	UnknownPlaces  Behaviour = "unknown-places"
+	LenientFilters Behaviour = "lenient-filters"
+	ResumeByName   Behaviour = "resume-by-name"
+	FirstOfArray   Behaviour = "first-of-array"
+	PlainTorchrun  Behaviour = "plain-torchrun"
+	AllAttempts    Behaviour = "all-attempts"
+	NoTrials       Behaviour = "no-trials"
+	NoPriceHold    Behaviour = "no-price-hold"
+)
+
+// Everything retires all behaviours at once.
+const Everything = "all"
+
+// Entry describes a behaviour. Its sentences travel in headers, so they are ASCII without quotes.
+type Entry struct {
+	Name Behaviour
+	// Last is the newest version of the log's commands whose release behaved this way.
+	Last int
+	// Text says what the cluster does, and Next what frees a user from depending on it.
+	Text, Next string
+}
+
+// Entries is the whole list, in the order of the manual.
+var Entries = []Entry{
+	{RootCheckpointDirs, 10, "agents create a checkpoint.dir as root where the job's account may not", "let the account write that directory"},
+	{CancelSignal, 10, "a cancelled job gets its checkpoint.signal instead of SIGTERM", "handle SIGTERM too"},
+	{EagerDeadlines, 10, "a job with a deadline and limits.time never waits for cheaper hours", "give it priority high if it must start at once"},
+	{SharedSteps, 10, "steps that name no GPUs share all of the job's GPUs", "give concurrent steps --overlap"},
+	{NoDefaultRamp, 10, "a site without power.ramp starts all its miners at once", "set power.ramp"},
+	{FreeNodeMoves, 10, "a node changes its site or hall by its agent's flags alone", "run sluice node move first"},
+	{OperatorFinance, 10, "an operator's binding allows closing months and importing payments", "add a finance binding"},
+	{OrdersInEtcd, 10, "etcd keeps the Overrides from before the raise, for the way back", "read Overrides with sluice policy get"},
+	{LenientRequests, 10, "unknown parameters are ignored, and unknown sites and phases give empty lists", "correct the request"},
+	{Swagger2, 10, "/api/openapi.json is Swagger 2 instead of OpenAPI 3", "read Swagger 2 from /api/swagger.json"},
+
+	{UnknownPlaces, 11, "a command accepts a device, node or place that the fleet lacks", "check the name, or use --in-advance"},
+	{LenientFilters, 11, "an unknown value in a filter gives an empty list or a total of 0", "correct the filter"},
+	{ResumeByName, 11, "site resume ends only the curtailment that site curtail made", "end others with sluice policy delete"},
+	{FirstOfArray, 11, "an array's id or name means one of its jobs instead of all", "write ID_INDEX for one job, and use scancel or scontrol for all"},
+	{PlainTorchrun, 11, "torchrun starts one process on one node unless its flags say more", "pass --nproc-per-node and --nnodes"},
+	{AllAttempts, 11, "a job uses all its attempts even if its failure would repeat", "lower limits.attempts"},
+	{NoTrials, 11, "GPUs without a DeviceProfile rest instead of measuring themselves and mining", "give them a profile, or park them"},
+	{NoPriceHold, 11, "mining stops as soon as a coin's price is stale", "set priceHold in the Cluster"},
+}
+
+// Kept reports whether a cluster keeps a behaviour. from is the version of the commands from which it
+// was upgraded, or 0. retired is the list of its Cluster document.
+func Kept(b Behaviour, from int, retired []string) bool {
+	if from == 0 || from > b.entry().Last {
+		return false
+	}
+	return !slices.Contains(retired, string(b)) && !slices.Contains(retired, Everything)
+}
+
+func (b Behaviour) entry() Entry {
+	for _, e := range Entries {
+		if e.Name == b {
+			return e
+		}
+	}
+	return Entry{}
+}
+
+// Warning is the sentence for somebody who has just depended on the behaviour.
+func (b Behaviour) Warning() string {
+	e := b.entry()
+	return fmt.Sprintf("deprecated (%s): %s; %s", e.Name, e.Text, e.Next)
+}
+
+// OnNodes are the behaviours that agents carry out. A job's order lists those that hold.
+var OnNodes = []Behaviour{RootCheckpointDirs, SharedSteps, PlainTorchrun}
+
+// Variable passes them on to a batch script's keeper and steps, separated by commas.
+const Variable = "SLUICE_LEGACY"
+
+// Join returns the value of Variable.
+func Join(list []Behaviour) string {
+	names := make([]string, len(list))
+	for i, b := range list {
+		names[i] = string(b)
+	}
+	return strings.Join(names, ",")
+}
+
+// In reports whether a value of Variable names the behaviour.
+func (b Behaviour) In(value string) bool {
+	return slices.Contains(strings.Split(value, ","), string(b))
+}
