@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/legacy"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
@@ -23,10 +24,16 @@ type checkpointDir struct {
 	Dir     string              `json:"dir"`
 	Account string              `json:"account,omitempty"`
 	Root    bool                `json:"root,omitempty"`
+	// Legacy lets the agent create the directory as root, where the first releases look for it.
+	Legacy bool `json:"legacy,omitempty"`
 }
 
 func checkpointDirOf(order workload.TrainOrder) checkpointDir {
-	return checkpointDir{Job: order.Job, Tenant: order.Spec.Default().Tenant, Dir: training.CheckpointDir(order), Account: order.Account, Root: order.Root}
+	dir := order.Spec.Checkpoint.Dir
+	// Those releases had no default directory. A limit on the disk counts only the tenant's own directory.
+	asReleased := filepath.IsAbs(dir) || (dir != "" && order.Disk == workload.DiskLimit{})
+	return checkpointDir{Job: order.Job, Tenant: order.Spec.Default().Tenant, Dir: training.CheckpointDir(order), Account: order.Account, Root: order.Root,
+		Legacy: asReleased && order.Keeps(legacy.RootCheckpointDirs)}
 }
 
 func (a *Agent) openSaves(d checkpointDir) (*runner.Saves, error) {
@@ -34,7 +41,7 @@ func (a *Agent) openSaves(d checkpointDir) (*runner.Saves, error) {
 	if a.config.OwnAccounts {
 		spec.UID = d.Tenant.Account()
 	}
-	return a.runner.OpenSaves(spec, d.Dir, d.Tenant, d.Job)
+	return a.runner.OpenSaves(spec, d.Dir, d.Tenant, d.Job, d.Legacy)
 }
 
 // inEpoch runs f as the job's account in the directory of one of its epochs. It does nothing if the

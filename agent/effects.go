@@ -336,12 +336,12 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 	order := *run.Train
 	spec.User, spec.Root = order.Account, order.Root
 	w.isolate(spec, false)
-	if dir := training.CheckpointDir(order); dir != "" {
+	if training.CheckpointDir(order) != "" {
 		if order.Spec.Checkpoint.Dir == "" {
 			a.defaultDirs.RLock()
 			defer a.defaultDirs.RUnlock()
 		}
-		saves, err := a.runner.OpenSaves(*spec, dir, spec.Tenant, order.Job)
+		saves, err := a.openSaves(checkpointDirOf(order))
 		if err != nil {
 			return err
 		}

@@ -25,6 +25,7 @@ type border struct {
 	shared string   // everybody may write here
 	places []string // folders with blue's file "notes"
 	runs   int
+	asRoot bool // The cluster was upgraded from a release whose agents created checkpoint folders as root.
 }
 
 func newBorder(t *testing.T) *border {
@@ -85,7 +86,7 @@ func (b *border) run(s Spec) string {
 
 // saving gives a job the folder of an epoch, as the agent does, and returns its earlier epochs.
 func (b *border) saving(s *Spec, dir string, job workload.JobID, epoch string) (earlier []string, err error) {
-	saves, err := b.OpenSaves(*s, dir, s.Tenant, job)
+	saves, err := b.OpenSaves(*s, dir, s.Tenant, job, b.asRoot)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +94,7 @@ func (b *border) saving(s *Spec, dir string, job workload.JobID, epoch string) (
 	if err := saves.Read(func(_ string, epochs []string) { earlier = epochs }); err != nil {
 		return nil, err
 	}
-	s.Checkpoints, s.Doors = filepath.Join(saves.Dir, epoch), saves.Doors([]string{epoch})
+	s.Checkpoints, s.Doors = filepath.Join(saves.Dir, epoch), saves.Doors(append(slices.Clip(earlier), epoch))
 	return earlier, saves.Begin(epoch)
 }
 

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 
@@ -29,7 +28,7 @@ type Saves struct {
 	dir   *os.File
 	job   string // This is the content of the hidden files.
 	owner uint32 // The account's new files get this owner; a file server may map it to another.
-	// rootOwned is set if an agent of an earlier release created the folder as root for this account.
+	// rootOwned is set if root owns the folder, and the account only its epochs. saves_root.go explains why.
 	rootOwned bool
 }
 
@@ -37,8 +36,9 @@ type Saves struct {
 const savesDir = "checkpoints"
 
 // OpenSaves opens the folder that a job names, and makes it as the job's account. A relative path
-// lies in a folder that the agent keeps for this tenant and account.
-func (r *Runner) OpenSaves(spec Spec, dir string, tenant workload.TenantName, job workload.JobID) (*Saves, error) {
+// lies in a folder that the agent keeps for this tenant and account. With asRoot, root creates the
+// folder where the first releases did.
+func (r *Runner) OpenSaves(spec Spec, dir string, tenant workload.TenantName, job workload.JobID, asRoot bool) (*Saves, error) {
 	account, err := r.accountOf(spec)
 	if err != nil {
 		return nil, err
@@ -50,11 +50,14 @@ func (r *Runner) OpenSaves(spec Spec, dir string, tenant workload.TenantName, jo
 	if s.reach.Switch {
 		s.reach.Closed = r.config.Hide
 		if filepath.IsLocal(dir) {
-			err = s.chooseDir(r.config.Data, filepath.Clean(dir), tenant)
+			err = s.chooseDir(r.config.Data, filepath.Clean(dir), tenant, asRoot)
 		}
 	}
 	if err == nil {
 		err = s.open()
+	}
+	if asRoot && s.reach.Switch && filepath.IsAbs(dir) && errors.Is(err, fs.ErrPermission) {
+		err = s.openAsRoot()
 	}
 	if err != nil {
 		s.Close()
@@ -67,13 +70,20 @@ func (r *Runner) OpenSaves(spec Spec, dir string, tenant workload.TenantName, jo
 	return s, nil
 }
 
-// chooseDir chooses the folder for a relative path.
-func (s *Saves) chooseDir(data, dir string, tenant workload.TenantName) error {
-	if ownedByRoot(data, dir) && s.isLegacyDir(s.Dir) {
+// chooseDir chooses the folder for a relative path: the one with the account's newest epoch, if there is any.
+func (s *Saves) chooseDir(data, dir string, tenant workload.TenantName, asRoot bool) error {
+	door := filepath.Join(data, savesDir, fmt.Sprintf("%s.%d", tenant, s.reach.UID))
+	private := filepath.Join(door, strings.TrimPrefix(dir, savesDir+"/"))
+	var newest uint64
+	if ownedByRoot(data, dir) {
+		newest = s.newestRootEpoch(s.Dir)
+	}
+	newestPrivate := s.newestEpoch(private)
+	s.rootOwned = newest > newestPrivate || (asRoot && newestPrivate == 0 && createInData(data, dir))
+	if s.rootOwned {
 		s.door = s.Dir
 	} else {
-		s.door = filepath.Join(data, savesDir, fmt.Sprintf("%s.%d", tenant, s.reach.UID))
-		s.Dir = filepath.Join(s.door, strings.TrimPrefix(dir, savesDir+"/"))
+		s.door, s.Dir = door, private
 		if err := os.MkdirAll(filepath.Dir(s.door), 0o711); err != nil {
 			return err
 		}
@@ -99,21 +109,6 @@ func ownedByRoot(from, path string) bool {
 	return true
 }
 
-// isLegacyDir reports whether a folder is as earlier releases left it: owned by root, with epochs of this
-// account alone. The job continues there.
-func (s *Saves) isLegacyDir(dir string) bool {
-	info, err := os.Stat(dir)
-	if err != nil || ownerOf(info) != 0 || info.Mode()&0o022 != 0 {
-		return false
-	}
-	entries, _ := os.ReadDir(dir)
-	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return strings.HasSuffix(e.Name(), recordSuffix) })
-	return len(entries) > 0 && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		info, err := e.Info()
-		return err != nil || !info.IsDir() || !training.IsEpochDir(e.Name()) || ownerOf(info) != s.reach.UID
-	})
-}
-
 func (s *Saves) open() error {
 	strangers, err := s.createPath()
 	if err != nil {
@@ -122,7 +117,8 @@ func (s *Saves) open() error {
 	if s.dir, err = s.reach.Open(s.Dir, unix.O_PATH|unix.O_DIRECTORY); err != nil {
 		return err
 	}
-	if s.rootOwned = s.reach.Switch && s.isLegacyDir(shim.Via(s.dir)); s.rootOwned {
+	s.rootOwned = s.rootOwned || (s.reach.Switch && s.newestRootEpoch(shim.Via(s.dir)) > 0)
+	if s.rootOwned {
 		return nil
 	}
 	err = s.reach.As(func() error {
@@ -257,17 +253,23 @@ func (s *Saves) Begin(epoch string) error {
 		}
 		return nil
 	}
-	as := s.reach
-	as.Switch = as.Switch && !s.rootOwned
-	if err := as.As(begin); err != nil {
+	if err := s.asOwner(begin); err != nil {
 		return fmt.Errorf("checkpoint.dir: %s: %w", filepath.Join(s.Dir, epoch), err)
 	}
 	return nil
 }
 
+// asOwner runs f with the rights that change the folder.
+func (s *Saves) asOwner(f func() error) error {
+	if s.rootOwned {
+		return f()
+	}
+	return s.reach.As(f)
+}
+
 // RemoveIfEmpty removes one of the job's epochs if nothing is left in it.
 func (s *Saves) RemoveIfEmpty(epoch string) error {
-	return s.reach.As(func() error {
+	return s.asOwner(func() error {
 		if !training.IsEpochDir(epoch) || !s.ownsEpoch(epoch) || unix.Rmdir(filepath.Join(shim.Via(s.dir), epoch)) != nil {
 			return nil
 		}
@@ -290,7 +292,7 @@ func (s *Saves) RemoveDirIfEmpty() {
 
 // Doors lists the folders through which the workload reaches the given epochs.
 func (s *Saves) Doors(epochs []string) (doors []string) {
-	if s.reach.Switch {
+	if s.reach.Switch && (!s.rootOwned || s.door == "") {
 		return s.reach.Doors
 	}
 	for _, epoch := range epochs { // The folder may hold epochs of other tenants too.
