@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Orders live in the log. An Override in etcd is only in transit: it was applied with the other
@@ -34,7 +35,19 @@ func ProcessedOrders(v *state.View, s config.Snapshot) []config.PostedOrder {
 	if !v.HoldsOrders() || s.Regressed {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.Orders), func(o config.PostedOrder) bool { return o.Unreadable || isPending(v, o) })
+	return slices.DeleteFunc(slices.Clone(s.Orders), func(o config.PostedOrder) bool { return o.Unreadable || isPending(v, o) || servesTheWayBack(v, o) })
+}
+
+// servesTheWayBack reports whether an Override stays in the store for the release from which the cluster was
+// upgraded. That release reads its orders there, and its restore leaves a filled store as it is. So an order of
+// the backup stays until its end, even if somebody has withdrawn it since. A later version that has taken its
+// place stays while it is in force.
+func servesTheWayBack(v *state.View, o config.PostedOrder) bool {
+	if !v.Keeps(legacy.OrdersInEtcd) || o.Override == nil || (o.Override.Until != 0 && o.Override.Until <= v.At) {
+		return false
+	}
+	_, inForce := v.Policy.Get(o.Key())
+	return inForce || o.Revision <= v.Upgrade.Revision
 }
 
 // withdrawnKept is the minimum number of withdrawn orders that the log remembers.

@@ -41,6 +41,9 @@ func changeNotes(v *state.View, s config.Snapshot) []config.Word {
 	var out []config.Word
 	after := s.Set()
 	for _, w := range s.Words {
+		if slices.ContainsFunc(s.Orders, func(o config.PostedOrder) bool { return o.Key() == w.Key && v.HoldsOrders() && !isPending(v, o) }) {
+			continue // The log has dealt with this copy.
+		}
 		old, was := v.Policy.Get(w.Key)
 		now, is := after.Get(w.Key)
 		if (is && (!was || !old.Equal(now))) || (was && !is && s.Batch > v.Revision) {

@@ -36,7 +36,7 @@ func (h *homes) View() *state.View        { return h.state.View() }
 func (h *homes) Changed() <-chan struct{} { return nil }
 
 func (h *homes) Propose(_ context.Context, c state.Command) (uint64, state.Result, error) {
-	if c.Version = c.Needs(); c.Version > h.state.Agreed() {
+	if c.Version = c.Needs(); c.Version > h.state.Agreed() && c.Raise == nil {
 		h.t.Fatalf("a cluster at version %d is sent %+v", h.state.Agreed(), c)
 	}
 	r := h.state.Apply(h.state.Index+1, c)

@@ -50,7 +50,7 @@ func (s *Source) Apply(ctx context.Context, batch config.Batch, check int64) (in
 		if now.Regressed {
 			return 0, errOlder(s.prefix)
 		}
-		if err := admit(now.Set(), batch.Edits); err != nil {
+		if err := admit(at.logged.withoutOrders(now.Set()), batch.Edits); err != nil {
 			return 0, err
 		}
 		against := check

@@ -129,7 +129,7 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 		}
 	}
 	slices.SortFunc(snap.Documents, func(a, b config.Document) int { return a.Key().Compare(b.Key()) })
-	snap.Invalid = append(snap.Invalid, config.Validate(snap.Set())...)
+	snap.Invalid = append(snap.Invalid, config.Validate(at.logged.withoutOrders(snap.Set()))...)
 	snap.Revision, snap.Batch, snap.Index, snap.Regressed = at.raw+at.offset, at.batch, at.known, at.older()
 	return snap, at, nil
 }
