@@ -87,6 +87,7 @@ faults: deps
 	play ./scheduler/replica -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)) || failed=1; \
 	wait $$! || failed=1; \
 	play ./scheduler/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
+	play ./test/e2e -run 'TestReleasedUsersGoOn$$' -args -every-leg || failed=1; \
 	play ./scheduler/alarms -run 'EveryAlarm' -args -schedules 1000 || failed=1; \
 	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
 	play ./agent -run 'TestHallCampaign$$' -args -hall-day || failed=1; \
