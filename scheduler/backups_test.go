@@ -47,7 +47,11 @@ func TestBackupsBySchedule(t *testing.T) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{prefix + "20250101T000000Z.backup", prefix + "20250102T000000Z.backup", prefix + "20250103T000000Z.backup", prefix + "before-the-move", "notes"} {
+	own := "T000000Z-" + s.env.ClusterID + ".backup"
+	// They are of an earlier release, of a restored copy of this cluster, and of a namesake whose backup is fresh.
+	others := []string{prefix + "20240101T000000Z.backup", prefix + "20240102T000000Z-" + s.env.ClusterID + "-r1700000000.backup",
+		prefix + time.Now().UTC().Add(-time.Minute).Format("20060102T150405Z") + "-0123456789ab.backup"}
+	for _, name := range append([]string{prefix + "20250101" + own, prefix + "20250102" + own, prefix + "20250103" + own, prefix + "before-the-move", "notes"}, others...) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("old"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -56,10 +60,11 @@ func TestBackupsBySchedule(t *testing.T) {
 	var names []string
 	g.await("the old ones but one are gone", func() bool {
 		names, err = to.List(t.Context(), "")
-		return err == nil && len(names) == 4
+		return err == nil && len(names) == 7
 	})
-	if names[0] != "notes" || names[1] != prefix+"20250103T000000Z.backup" || names[3] != prefix+"before-the-move" {
-		t.Fatalf("there are %q", names)
+	taken := names[5]
+	if want := []string{"notes", others[0], others[1], prefix + "20250103" + own, others[2], taken, prefix + "before-the-move"}; !slices.Equal(names, want) {
+		t.Fatalf("got the files %q, want %q", names, want)
 	}
 	if last := s.described().Backups; time.Since(time.UnixMilli(last.NewestMs)) > time.Hour || last.Index == 0 || s.described().Backups.GetTrouble() != "" {
 		t.Errorf("its backup: %v", s.described().Backups)
@@ -74,7 +79,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	entries := s.machine.Recorded()
 	g.stop["s1"]()
 
-	f, err := backup.Open(filepath.Join(dir, names[2]))
+	f, err := backup.Open(filepath.Join(dir, taken))
 	if err != nil {
 		t.Fatal(err)
 	}

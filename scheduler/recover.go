@@ -41,8 +41,12 @@ func (d Disk) Save(w io.Writer) (_ replica.Found, err error) {
 	if err != nil {
 		return replica.Found{}, workload.Errorf(workload.KindOf(err), "the cluster's authority: %w", err).Hint("--ca-dir names its directory, as for the server")
 	}
+	id, err := ca.ClusterID()
+	if err != nil {
+		return replica.Found{}, err
+	}
 	defer func() { err = errors.Join(err, giveToOwner(d.Dir)) }() // opening a log may make files
-	return record.Salvage(w, backup.Header{Cluster: ca.Cluster, Version: d.Version}, d.Dir, func(m replica.Machine) (replica.Found, error) {
+	return record.Salvage(w, backup.Header{Cluster: ca.Cluster, ClusterID: id, Version: d.Version}, d.Dir, func(m replica.Machine) (replica.Found, error) {
 		return replica.ReplayDir(cluster.Dir(d.Dir), m)
 	})
 }

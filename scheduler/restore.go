@@ -69,6 +69,10 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 				Hint("choose another directory; only ca, a copy of the cluster's authority, may be there already")
 		}
 	}
+	former, err := o.checkAuthority(f)
+	if err != nil {
+		return r, err
+	}
 	var others []string
 	inPlace := false
 	for _, s := range f.State.Servers { // they are counted alone: order does not matter
@@ -87,6 +91,9 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 		return r, errors.Join(err, os.RemoveAll(filepath.Join(o.Dir, "etcd")))
 	}
 	_, err = installStagedLog(o.Dir)
+	if err == nil && former != "" {
+		err = os.WriteFile(filepath.Join(o.Dir, formerIDFile), []byte(former), 0o600)
+	}
 	return r, errors.Join(err, giveToOwner(o.Dir))
 }
 
@@ -110,7 +117,7 @@ func (o Restore) stage(ctx context.Context, f *backup.File, note state.DeedNoted
 	r = Restored{From: f.Index, Last: f.State.Wall, History: f.HistorySize() > 0}
 	var known uint64
 	if !o.EtcdLater {
-		o.Etcd.Logged = func() etcd.Logged { return etcd.Logged{Cluster: f.Cluster} }
+		o.Etcd.Logged = func() etcd.Logged { return etcd.Logged{Cluster: f.Cluster, ClusterID: f.ClusterID} }
 		if r.Documents, known, err = o.restorePolicy(ctx, slices.Collect(f.State.Stored().All())); err != nil { // orders stay in the state
 			return r, err
 		}

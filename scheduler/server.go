@@ -58,6 +58,8 @@ type Config struct {
 	// <Dir>/ca, made where Bootstrap is set and there is none.
 	CADir     string
 	Bootstrap bool
+	// ClusterID names the cluster for which this server was set up. Bootstrap then founds no other.
+	ClusterID string
 	Join      []string // gRPC addresses of servers to join
 	JoinToken string   // for which one of them gives the authority, where there is none yet
 
@@ -225,19 +227,26 @@ func (s *Server) openKeys() (err error) {
 	if _, err := installStagedLog(conf.Dir); err != nil { // a recovery was cut short
 		return err
 	}
+	if conf.founds() {
+		if err := conf.checkFounding(); err != nil {
+			return err
+		}
+	}
 	s.keys, err = authority.OpenKeys(authority.Config{ID: conf.ID, Dir: conf.Dir, CADir: conf.CADir,
 		Bootstrap: conf.Bootstrap, Join: conf.Join, JoinToken: conf.JoinToken, GRPC: conf.GRPC, Advertise: conf.Advertise})
-	if err == nil {
-		s.env.Cluster = s.keys.Trust().Cluster
+	if err != nil {
+		return err
 	}
+	s.env.Cluster = s.keys.Trust().Cluster
+	s.env.ClusterID, err = s.keys.ClusterID()
 	return err
 }
 
 // openStoreAndLog opens both side by side: an embedded etcd takes longest to start.
 func (s *Server) openStoreAndLog() error {
-	opts := s.conf.Etcd
+	opts, founds := s.conf.Etcd, s.conf.founds()
 	opts.Own = s.keys.OwnsEtcd(opts.CACert)
-	opts.Logged = func() etcd.Logged { return policy.Logged(s.env.Cluster, s.machine.View()) }
+	opts.Logged = func() etcd.Logged { return policy.Logged(s.env, s.machine.View()) }
 	opened := make(chan error, 1)
 	go func() {
 		var err error
@@ -247,6 +256,11 @@ func (s *Server) openStoreAndLog() error {
 	err := s.openLog()
 	if err = errors.Join(err, <-opened); s.store != nil {
 		s.undo = append(s.undo, s.store.Close)
+	}
+	if err == nil && founds && len(opts.Endpoints) > 0 {
+		if err := s.store.Claim(context.Background(), ""); err != nil {
+			s.conf.Log.Warn("etcd gets this cluster's mark with the first policy", "err", err)
+		}
 	}
 	return err
 }
@@ -282,7 +296,7 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run, s.inheritStore)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

@@ -53,6 +53,9 @@ func OpenKeys(conf Config) (*Keys, error) {
 // Trust returns the authorities that the cluster trusts. The value follows their changes.
 func (k *Keys) Trust() identity.Trust { return k.trust }
 
+// ClusterID returns the id of the cluster.
+func (k *Keys) ClusterID() (string, error) { return k.ca.ClusterID() }
+
 // Credential is this server's certificate; it follows renewals.
 func (k *Keys) Credential() *identity.Credential { return k.cred }
 

@@ -38,12 +38,13 @@ const (
 // Header says where a backup comes from. Index and Term are those of the newest
 // entry that the state holds.
 type Header struct {
-	Cluster string           `json:"cluster"`
-	Server  string           `json:"server"`
-	Version string           `json:"version"` // of the program that wrote it
-	Index   uint64           `json:"index"`
-	Term    uint64           `json:"term"`
-	Wall    workload.Instant `json:"wall_ms"` // real clock of the writer
+	Cluster   string           `json:"cluster"`
+	ClusterID string           `json:"cluster_id,omitempty"` // Earlier releases wrote none.
+	Server    string           `json:"server"`
+	Version   string           `json:"version"` // of the program that wrote it
+	Index     uint64           `json:"index"`
+	Term      uint64           `json:"term"`
+	Wall      workload.Instant `json:"wall_ms"` // real clock of the writer
 	// Stale is set where no server led: what other servers had acknowledged may
 	// be missing.
 	Stale bool `json:"stale,omitempty"`

@@ -178,6 +178,9 @@ func (t Trust) Verify(cert *x509.Certificate, now time.Time, roles ...Role) (Ide
 		roots.AddCert(ca)
 	}
 	if _, err := cert.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
+		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
+			return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s is of another cluster, or of an authority that this machine has not learned: %w", id, err)
+		}
 		return Identity{}, workload.Errorf(workload.Denied, "the certificate of %s: %w", id, err)
 	}
 	if id.Cluster != t.Cluster {

@@ -34,14 +34,15 @@ type Accounts interface {
 
 // Env tells every part in which server it runs.
 type Env struct {
-	Self    string // Self is the server's name.
-	Cluster string
-	Version string // Version is the program's version.
-	Dir     string // Dir is the data directory.
-	Demo    bool   // A demo needs neither downgrades nor backups.
-	Clock   *Clock
-	Logger  *slog.Logger
-	Traces  *tracing.Tracer // Traces is nil if tracing is off.
+	Self      string // Self is the server's name.
+	Cluster   string // Cluster is a name, which other clusters may have too.
+	ClusterID string // ClusterID marks what belongs to this cluster.
+	Version   string // Version is the program's version.
+	Dir       string // Dir is the data directory.
+	Demo      bool   // A demo needs neither downgrades nor backups.
+	Clock     *Clock
+	Logger    *slog.Logger
+	Traces    *tracing.Tracer // Traces is nil if tracing is off.
 }
 
 // Loop is work that goes on until its context ends. A loop with nothing left to do returns nil.

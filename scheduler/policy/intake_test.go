@@ -54,7 +54,7 @@ func (h *homes) raise(version int) { h.must(state.Command{Raise: &state.SchemaRa
 
 // elect makes a leader that has not read the store yet.
 func (h *homes) elect() {
-	source := h.store.Source(func(ctx context.Context, _ string) error { return ctx.Err() }, etcd.Options{Logged: func() etcd.Logged { return Logged("c", h.View()) }})
+	source := h.store.Source(func(ctx context.Context, _ string) error { return ctx.Err() }, etcd.Options{Logged: func() etcd.Logged { return Logged(part.Env{Cluster: "c"}, h.View()) }})
 	h.keeper = New(part.Env{Logger: slog.New(slog.DiscardHandler)}, h, &Store{Source: source})
 }
 

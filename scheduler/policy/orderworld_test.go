@@ -121,7 +121,7 @@ func newOrderWorld(ctx context.Context, seed uint64, trace func(string)) *orderW
 	for i := range 3 {
 		s := &orderServer{w: w, id: fmt.Sprintf("s%d", i+1), view: w.state.View(), changed: make(chan struct{})}
 		s.skew = cluster.WallLead - time.Duration(w.draw("skew "+s.id)%uint64(10*time.Second)) // it may lag far, and lead a little
-		source := w.store.Source(s.way, etcd.Options{Timeout: storeTimeout, Logged: func() etcd.Logged { return Logged("c-1", s.View()) }})
+		source := w.store.Source(s.way, etcd.Options{Timeout: storeTimeout, Logged: func() etcd.Logged { return Logged(part.Env{Cluster: "c-1"}, s.View()) }})
 		s.policy = New(part.Env{Logger: slog.New(slog.DiscardHandler)}, orderGroup{s: s}, &Store{Source: source})
 		s.operator = api.NewOperator(api.Core{Log: orderGroup{s: s}, Policies: s.policy, Members: alone{}, Prices: alone{}}, slog.New(slog.DiscardHandler))
 		w.servers = append(w.servers, s)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
@@ -56,6 +57,7 @@ func (s *Store) Close() (err error) {
 }
 
 // Logged returns what the log knows of the store, which reveals a store that holds an older copy.
-func Logged(cluster string, v *state.View) etcd.Logged {
-	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Cluster: cluster, Index: v.Index, HoldsOrders: v.HoldsOrders()}
+func Logged(env part.Env, v *state.View) etcd.Logged {
+	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Index: v.Index, HoldsOrders: v.HoldsOrders(),
+		Cluster: env.Cluster, ClusterID: env.ClusterID, AlwaysMarks: v.Founded >= state.Version12}
 }

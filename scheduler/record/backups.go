@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -31,7 +30,6 @@ type BackupPlan struct {
 const (
 	backupCheckInterval = time.Hour // Files that others add or remove are noticed within this time.
 	backupRetry         = 10 * time.Minute
-	backupStamp         = "20060102T150405Z"
 )
 
 // BackupChunkSize is how much of a backup is written or sent at once.
@@ -81,22 +79,21 @@ type backupFault struct {
 
 // backUpWhenDue takes a backup if one is due, and returns how long to wait before the next check.
 func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
-	plan, prefix := s.conf.Backup, "sluice-"+s.Cluster+"-"
-	there, err := plan.To.List(ctx, prefix)
+	plan, owner := s.conf.Backup, backup.OwnerOf(s.ClusterID, s.group.View())
+	files, err := plan.To.List(ctx, backup.NamePrefix+s.Cluster+"-")
 	if err != nil {
 		return 0, err
 	}
-	there = scheduledBackups(there, prefix)
-	for _, name := range slices.Backward(there) {
-		last, _ := parseBackupTime(name, prefix) // scheduledBackups has checked the name.
-		if since := time.Since(last); since < 0 {
+	there := slices.DeleteFunc(backup.Scheduled(files), func(n backup.Name) bool { return n.Owner != owner })
+	for _, last := range slices.Backward(there) {
+		if since := time.Since(last.Taken); since < 0 {
 			continue // A wrong clock dated this backup.
 		} else if since < plan.Every {
 			return min(plan.Every-since, backupCheckInterval), nil
 		}
 		break
 	}
-	name := prefix + time.Now().UTC().Format(backupStamp) + ".backup"
+	name := backup.Name{Cluster: s.Cluster, Taken: time.Now(), Owner: owner}.String()
 	began := time.Now()
 	index, size, err := s.backUp(ctx, name)
 	if err != nil {
@@ -106,26 +103,11 @@ func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
 	s.Logger.Info("a backup was taken and read back", "to", plan.To.String(), "name", name, "index", index, "bytes", size, "took", time.Since(began))
 	// Old backups are removed last, because a failed backup must not cost an older one.
 	for _, old := range there[:max(0, len(there)+1-plan.Keep)] {
-		if err := plan.To.Remove(ctx, old); err != nil {
+		if err := plan.To.Remove(ctx, old.String()); err != nil {
 			return 0, fmt.Errorf("removing the old backup %s: %w", old, err)
 		}
 	}
 	return min(plan.Every, backupCheckInterval), nil
-}
-
-// scheduledBackups returns the names that the schedule produced. Other files belong to people, and stay.
-func scheduledBackups(names []string, prefix string) (out []string) {
-	for _, n := range names {
-		if _, ok := parseBackupTime(n, prefix); ok {
-			out = append(out, n)
-		}
-	}
-	return out
-}
-
-func parseBackupTime(name, prefix string) (time.Time, bool) {
-	at, err := time.Parse(backupStamp, strings.TrimSuffix(strings.TrimPrefix(name, prefix), ".backup"))
-	return at, err == nil && strings.HasSuffix(name, ".backup")
 }
 
 // backUp stores a backup, reads it back and checks it by a restore in memory.
@@ -182,7 +164,7 @@ func (s *Service) WriteBackup(w io.Writer, whole bool) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	h := backup.Header{Cluster: s.Cluster, Server: s.Self, Version: s.Version, Wall: part.Wall(), Index: index, Term: s.group.Stats().Term}
+	h := backup.Header{Cluster: s.Cluster, ClusterID: s.ClusterID, Server: s.Self, Version: s.Version, Wall: part.Wall(), Index: index, Term: s.group.Stats().Term}
 	var lines iter.Seq2[[]byte, error]
 	if whole && s.historyComplete() {
 		lines = s.machine.history.LinesTo(body.head.Index)

@@ -24,7 +24,7 @@ func (s *Service) WriteAll(w io.Writer, whole bool, replay Replay) (uint64, erro
 	if whole {
 		past = s.machine.history
 	}
-	h, _, err := salvage(w, backup.Header{Cluster: s.Cluster, Version: s.Version}, s.Dir, replay, func() *history.Log { return past })
+	h, _, err := salvage(w, backup.Header{Cluster: s.Cluster, ClusterID: s.ClusterID, Version: s.Version}, s.Dir, replay, func() *history.Log { return past })
 	return h.Index, err
 }
 

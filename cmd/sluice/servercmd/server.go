@@ -78,6 +78,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Advertise, "advertise", "", "host by which others reach this server")
 	f.StringVar(&conf.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
 	f.BoolVar(&conf.Bootstrap, "bootstrap", false, "make a new cluster if the data directory has none")
+	f.StringVar(&conf.ClusterID, "cluster-id", "", "id of the cluster for which this server was set up; --bootstrap then makes no other")
 	f.StringSliceVar(&conf.Join, "join", nil, "gRPC address of a server to join; repeat for more")
 	f.StringVar(&conf.JoinToken, "join-token", "", "token for the first start of a server that joins; better in SLUICE_JOIN_TOKEN")
 	f.StringSliceVar(&conf.Etcd.Endpoints, "etcd-endpoints", nil, "etcd to keep the policy in; required for a server with peers")

@@ -66,7 +66,11 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(data, "ca")), scheduler.First{}.Save(data))
 		}
 	}()
-	set := []setting{{"SLUICE_ID", me.ID}, {"SLUICE_BOOTSTRAP", "true"}}
+	id, err := ca.ClusterID()
+	if err != nil {
+		return Tokens{}, err
+	}
+	set := []setting{{"SLUICE_ID", me.ID}, {"SLUICE_BOOTSTRAP", "true"}, {clusterIDKey, id}}
 	var files []file
 	var more []setting
 	switch {
@@ -117,10 +121,18 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 func (m Machine) checkNotServer() error {
 	if _, err := os.Stat(filepath.Join(m.rooted(ServerData), "ca")); err == nil {
 		return workload.Errorf(workload.Conflict, "this machine is a server already: %s contains an authority", ServerData).
-			Hint("sluice cluster status; to start over, move that directory away")
+			Hint("sluice cluster status; to start over, move that directory away, and take %s out of %s", clusterIDKey, ServerSettings)
 	}
-	return nil
+	set, err := m.Settings(ServerSettings)
+	if id := set[clusterIDKey]; id != "" {
+		return workload.Errorf(workload.Conflict, "this machine was set up for the cluster with id %s, and %s has none of its data", id, ServerData).
+			Hint("mount that directory, or join the other servers: docs/rescue.md#a-server-comes-back; for a new cluster, take %s out of %s", clusterIDKey, ServerSettings)
+	}
+	return err
 }
+
+// clusterIDKey marks the settings of a cluster's first server, so that an empty disk founds no second cluster.
+const clusterIDKey = "SLUICE_CLUSTER_ID"
 
 // startTimeout is how long a server that has just been started may take to answer.
 const startTimeout = 20 * time.Second
@@ -140,7 +152,7 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 		return "", err
 	}
 	edit := m.addSettings
-	if have["SLUICE_ID"] == me.ID && have["SLUICE_JOIN"]+have["SLUICE_BOOTSTRAP"] != "" {
+	if have["SLUICE_ID"] == me.ID && have["SLUICE_JOIN"]+have["SLUICE_BOOTSTRAP"]+have[clusterIDKey] != "" {
 		edit, set = m.replaceSettings, append(set, setting{"SLUICE_BOOTSTRAP", ""}, setting{"SLUICE_JOIN_TOKEN", ""})
 	}
 	if _, err := edit(ServerSettings, set...); err != nil { // Find conflicts before the token is spent.

@@ -181,6 +181,7 @@ func (s *Source) unchanged(ctx context.Context, check int64, now config.Snapshot
 func (s *Source) commit(ctx context.Context, ops []clientv3.Op, m mark, against, meta int64) (int64, bool, error) {
 	call, cancel := s.call(ctx)
 	defer cancel()
+	m.ClusterID = s.logged().ClusterID
 	unchanged := clientv3.Compare(clientv3.ModRevision(s.prefix), "<", against+1).WithPrefix()
 	same := clientv3.Compare(clientv3.ModRevision(s.prefix+metaKey), "=", meta)
 	resp, err := s.client.Txn(call).If(unchanged, same).Then(append(ops[:len(ops):len(ops)], clientv3.OpPut(s.prefix+metaKey, m.line()))...).Commit()

@@ -25,8 +25,12 @@ type Logged struct {
 	Policy   *config.Set
 	Revision int64
 	Batch    int64
-	Cluster  string // Cluster identifies the cluster that owns the log.
-	Index    uint64 // Index is the index of the log's newest entry.
+	Cluster  string // Cluster is the name of the cluster that owns the log.
+	// ClusterID marks the prefix as that cluster's. If it is empty, marks are neither written nor checked.
+	ClusterID string
+	// AlwaysMarks is true if no release without marks has served the cluster.
+	AlwaysMarks bool
+	Index       uint64 // Index is the index of the log's newest entry.
 	// HoldsOrders is true if the log stores the Overrides, which then only pass through etcd.
 	HoldsOrders bool
 }
@@ -37,6 +41,8 @@ const accepted = "accept"
 // mark is the value of the key meta: the last batch's note and the offset of the policy's revisions.
 type mark struct {
 	note
+	// ClusterID is the id of the cluster that owns the prefix.
+	ClusterID string `json:"cluster_id,omitempty"`
 	// Ahead is the offset of the policy's revisions from etcd's. If At is set, the offset is instead the
 	// one that gives this batch the revision At, because a batch cannot know its etcd revision in advance.
 	Ahead int64 `json:"ahead,omitempty"`
@@ -65,6 +71,7 @@ type position struct {
 	known    uint64 // known is the highest log index that any batch has recorded.
 	gone     []config.Word
 	accepted bool
+	owner    Owner
 	live     map[config.Key]bool // live has all stored documents, even invalid ones.
 	logged   Logged              // logged is the log's copy from before the read.
 }
@@ -76,7 +83,7 @@ func (p *position) readMeta(value string, modified int64) {
 	if json.Unmarshal([]byte(value), &m) != nil {
 		m = mark{}
 	}
-	p.meta, p.offset = modified, m.Ahead
+	p.meta, p.offset, p.owner = modified, m.Ahead, Owner{m.Log, m.ClusterID}
 	if m.Log == p.logged.Cluster {
 		p.known = m.Known
 	}

@@ -6,7 +6,8 @@
 // a header of comments that says who wrote it, when and why, so that what
 // etcdctl shows can be read and, in need, written by hand without a header. The
 // key <prefix>meta is rewritten with every batch; its revision lets a deletion
-// be noticed by compare-and-swap and keeps the name of who deleted.
+// be noticed by compare-and-swap and keeps the name of who deleted. It also names
+// the cluster that owns the prefix.
 package etcd
 
 import (
@@ -91,6 +92,9 @@ func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
 		name := strings.TrimPrefix(string(kv.Key), s.prefix)
 		if name == metaKey {
 			at.readMeta(string(kv.Value), kv.ModRevision)
+			if at.logged.foreign(at.owner) {
+				return config.Snapshot{}, at, s.errForeign(at.owner, at.logged)
+			}
 			continue
 		}
 		key, err := config.ParseKey(name)

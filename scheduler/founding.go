@@ -1,0 +1,116 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/cluster"
+	"github.com/sluice-project/sluice/scheduler/config/etcd"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// The first server keeps --bootstrap for good, and one day it starts with an empty disk. The marks that
+// stop it from founding a second cluster therefore lie elsewhere: in its settings and in etcd.
+
+const (
+	foundingWait  = 30 * time.Second // A founding server waits this long for etcd.
+	foundingRetry = 250 * time.Millisecond
+)
+
+// founds reports whether this start would begin a new cluster.
+func (c Config) founds() bool { return c.Bootstrap && !replica.HasState(cluster.Dir(c.Dir)) }
+
+// checkFounding refuses to found a cluster over the marks of another. It writes nothing.
+func (c Config) checkFounding() error {
+	const wayBack = "mount the data directory; if it is lost, join the other servers (docs/rescue.md#a-server-comes-back) or restore a backup (docs/all-servers-gone.md)"
+	id, err := clusterIDIn(cmp.Or(c.CADir, filepath.Join(c.Dir, "ca")))
+	if err != nil {
+		return err
+	}
+	if c.ClusterID != "" && c.ClusterID != id {
+		return workload.Errorf(workload.Conflict, "server %s was set up for the cluster with id %s, and %s has none of its data: --bootstrap would make a second cluster", c.ID, c.ClusterID, c.Dir).
+			Hint("%s; for a new cluster, remove SLUICE_CLUSTER_ID from the server's settings", wayBack)
+	}
+	if len(c.Etcd.Endpoints) == 0 {
+		return nil
+	}
+	source, err := etcd.Dial(c.Etcd)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	for deadline := time.Now().Add(foundingWait); ; time.Sleep(foundingRetry) {
+		owner, used, err := source.Owner(context.Background())
+		switch {
+		case used:
+			return workload.Errorf(workload.Conflict, "etcd holds the policy of %s, and %s has no log: --bootstrap would make a second cluster", owner, c.Dir).
+				Hint("%s; for a new cluster, use another etcd, or free this one: %s", wayBack, source.Release())
+		case err == nil:
+			return nil
+		case id != "": // A person has just made this authority. The cluster will not follow another's etcd.
+			return nil
+		case time.Now().After(deadline):
+			return workload.Errorf(workload.Unavailable, "no cluster is founded before etcd shows that it belongs to no other: %w", err).
+				Hint("start etcd, check the server's --etcd-* settings, and start the server again")
+		}
+	}
+}
+
+// clusterIDIn returns the id of the cluster whose authority lies in a directory, or "" if none does.
+func clusterIDIn(caDir string) (string, error) {
+	ca, err := identity.LoadCA(caDir)
+	if workload.KindOf(err) == workload.NotFound {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	return ca.ClusterID()
+}
+
+// formerIDFile holds the id of a backup's cluster, after a restore without its authority. The new
+// cluster has another id, and inherits the old one's etcd.
+const formerIDFile = "former-cluster-id"
+
+// checkAuthority refuses the authority of another cluster than the backup's. It returns the id that
+// the restored cluster inherits from, or "" if it keeps its id.
+func (o Restore) checkAuthority(f *backup.File) (former string, err error) {
+	id, err := clusterIDIn(o.caDir())
+	switch {
+	case err != nil:
+		return "", err
+	case id == "":
+		return f.ClusterID, nil
+	case f.ClusterID != "" && id != f.ClusterID:
+		return "", workload.Errorf(workload.Conflict, "the backup is of the cluster with id %s, and the authority in %s is of %s", f.ClusterID, o.caDir(), id).
+			Hint("take a backup and a ca directory of the same cluster")
+	}
+	return "", nil
+}
+
+// inheritStore takes over the etcd of the cluster that this one was restored from without its authority.
+func (s *Server) inheritStore(ctx context.Context) error {
+	file := filepath.Join(s.conf.Dir, formerIDFile)
+	former, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for s.store.Claim(ctx, string(former)) != nil { // The part policy reports an etcd that does not answer.
+		if !part.Wait(ctx, nil, time.Second) {
+			return ctx.Err()
+		}
+	}
+	return os.Remove(file)
+}
