@@ -440,11 +440,12 @@ type Member struct {
 	Commands           int32    `protobuf:"varint,18,opt,name=commands,proto3" json:"commands,omitempty"` // newest version of commands that it reads
 	Backups            *Backups `protobuf:"bytes,19,opt,name=backups,proto3" json:"backups,omitempty"`
 	// books_copy is how the copy of the books in PostgreSQL fares: ok, or why not; empty: it makes none.
-	BooksCopy      string     `protobuf:"bytes,20,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`
-	Keyless        bool       `protobuf:"varint,21,opt,name=keyless,proto3" json:"keyless,omitempty"`                                    // it does not hold the authority's key: others sign for it
-	StoreTrouble   string     `protobuf:"bytes,22,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`       // why it has not read the policy store for a while; empty: it has
-	BooksCondition *Condition `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"` // books_copy for programs; absent: it makes no copy
-	StoreCondition *Condition `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"` // store_trouble for programs; absent: it reads the store
+	BooksCopy      string           `protobuf:"bytes,20,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`
+	Keyless        bool             `protobuf:"varint,21,opt,name=keyless,proto3" json:"keyless,omitempty"`                                    // it does not hold the authority's key: others sign for it
+	StoreTrouble   string           `protobuf:"bytes,22,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`       // why it has not read the policy store for a while; empty: it has
+	BooksCondition *Condition       `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"` // books_copy for programs; absent: it makes no copy
+	StoreCondition *Condition       `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"` // store_trouble for programs; absent: it reads the store
+	Settings       []*ServerSetting `protobuf:"bytes,30,rep,name=settings,proto3" json:"settings,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -647,21 +648,99 @@ func (x *Member) GetStoreCondition() *Condition {
 	return nil
 }
 
+func (x *Member) GetSettings() []*ServerSetting {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+// ServerSetting compares a server's flags with a setting of the whole cluster. Digests stand for secret values.
+type ServerSetting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`       // backups | notifications | login | election-timeout
+	Flags         string                 `protobuf:"bytes,2,opt,name=flags,proto3" json:"flags,omitempty"`     // the server's own value; empty: it has none
+	Kept          string                 `protobuf:"bytes,3,opt,name=kept,proto3" json:"kept,omitempty"`       // the cluster's value, which overrules the flags; empty: the cluster keeps none
+	Trouble       string                 `protobuf:"bytes,4,opt,name=trouble,proto3" json:"trouble,omitempty"` // why the server cannot use the cluster's value
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServerSetting) Reset() {
+	*x = ServerSetting{}
+	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServerSetting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServerSetting) ProtoMessage() {}
+
+func (x *ServerSetting) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServerSetting.ProtoReflect.Descriptor instead.
+func (*ServerSetting) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ServerSetting) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ServerSetting) GetFlags() string {
+	if x != nil {
+		return x.Flags
+	}
+	return ""
+}
+
+func (x *ServerSetting) GetKept() string {
+	if x != nil {
+		return x.Kept
+	}
+	return ""
+}
+
+func (x *ServerSetting) GetTrouble() string {
+	if x != nil {
+		return x.Trouble
+	}
+	return ""
+}
+
 // StoreMember is one etcd that keeps the policy.
 type StoreMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Endpoint      string                 `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
 	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // empty: it does not answer
 	Leads         bool                   `protobuf:"varint,3,opt,name=leads,proto3" json:"leads,omitempty"`
-	Trouble       string                 `protobuf:"bytes,4,opt,name=trouble,proto3" json:"trouble,omitempty"` // empty: nothing is wrong with it
-	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`    // of its database
+	Trouble       string                 `protobuf:"bytes,4,opt,name=trouble,proto3" json:"trouble,omitempty"`  // empty: nothing is wrong with it
+	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`     // of its database
+	Server        string                 `protobuf:"bytes,6,opt,name=server,proto3" json:"server,omitempty"`    // the server beside which it belongs, in the cluster's own etcd
+	Missing       bool                   `protobuf:"varint,7,opt,name=missing,proto3" json:"missing,omitempty"` // that server has no member
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoreMember) Reset() {
 	*x = StoreMember{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +752,7 @@ func (x *StoreMember) String() string {
 func (*StoreMember) ProtoMessage() {}
 
 func (x *StoreMember) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[7]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +765,7 @@ func (x *StoreMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreMember.ProtoReflect.Descriptor instead.
 func (*StoreMember) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StoreMember) GetEndpoint() string {
@@ -724,6 +803,20 @@ func (x *StoreMember) GetBytes() int64 {
 	return 0
 }
 
+func (x *StoreMember) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *StoreMember) GetMissing() bool {
+	if x != nil {
+		return x.Missing
+	}
+	return false
+}
+
 // Backups is what a server knows of the backups that were taken through it.
 type Backups struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -740,7 +833,7 @@ type Backups struct {
 
 func (x *Backups) Reset() {
 	*x = Backups{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +845,7 @@ func (x *Backups) String() string {
 func (*Backups) ProtoMessage() {}
 
 func (x *Backups) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[8]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +858,7 @@ func (x *Backups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backups.ProtoReflect.Descriptor instead.
 func (*Backups) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Backups) GetNewestMs() int64 {
@@ -826,7 +919,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -838,7 +931,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[9]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -851,7 +944,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TransferLeadershipRequest) GetServer() string {
@@ -873,7 +966,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +978,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[10]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +991,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TransferLeadershipResponse) GetFrom() string {
@@ -939,7 +1032,7 @@ type RemoveServerRequest struct {
 
 func (x *RemoveServerRequest) Reset() {
 	*x = RemoveServerRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -951,7 +1044,7 @@ func (x *RemoveServerRequest) String() string {
 func (*RemoveServerRequest) ProtoMessage() {}
 
 func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[11]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -964,7 +1057,7 @@ func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveServerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RemoveServerRequest) GetServer() string {
@@ -991,7 +1084,7 @@ type RemoveServerResponse struct {
 
 func (x *RemoveServerResponse) Reset() {
 	*x = RemoveServerResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1096,7 @@ func (x *RemoveServerResponse) String() string {
 func (*RemoveServerResponse) ProtoMessage() {}
 
 func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[12]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1109,7 @@ func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveServerResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveServerResponse) GetServer() string {
@@ -1042,7 +1135,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1147,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[13]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1160,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SaveSnapshotRequest) GetHistory() bool {
@@ -1086,7 +1179,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1098,7 +1191,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[14]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1111,7 +1204,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SaveSnapshotResponse) GetData() []byte {
@@ -1130,7 +1223,7 @@ type RaiseCommandsRequest struct {
 
 func (x *RaiseCommandsRequest) Reset() {
 	*x = RaiseCommandsRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1235,7 @@ func (x *RaiseCommandsRequest) String() string {
 func (*RaiseCommandsRequest) ProtoMessage() {}
 
 func (x *RaiseCommandsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[15]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1248,7 @@ func (x *RaiseCommandsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseCommandsRequest.ProtoReflect.Descriptor instead.
 func (*RaiseCommandsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RaiseCommandsRequest) GetWithoutBackup() bool {
@@ -1176,7 +1269,7 @@ type RaiseCommandsResponse struct {
 
 func (x *RaiseCommandsResponse) Reset() {
 	*x = RaiseCommandsResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1281,7 @@ func (x *RaiseCommandsResponse) String() string {
 func (*RaiseCommandsResponse) ProtoMessage() {}
 
 func (x *RaiseCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[16]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1294,7 @@ func (x *RaiseCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseCommandsResponse.ProtoReflect.Descriptor instead.
 func (*RaiseCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RaiseCommandsResponse) GetFrom() int32 {
@@ -1239,7 +1332,7 @@ type FenceNodeRequest struct {
 
 func (x *FenceNodeRequest) Reset() {
 	*x = FenceNodeRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1251,7 +1344,7 @@ func (x *FenceNodeRequest) String() string {
 func (*FenceNodeRequest) ProtoMessage() {}
 
 func (x *FenceNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[17]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1264,7 +1357,7 @@ func (x *FenceNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceNodeRequest.ProtoReflect.Descriptor instead.
 func (*FenceNodeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FenceNodeRequest) GetNode() string {
@@ -1309,7 +1402,7 @@ type FenceNodeResponse struct {
 
 func (x *FenceNodeResponse) Reset() {
 	*x = FenceNodeResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1321,7 +1414,7 @@ func (x *FenceNodeResponse) String() string {
 func (*FenceNodeResponse) ProtoMessage() {}
 
 func (x *FenceNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[18]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1334,7 +1427,7 @@ func (x *FenceNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FenceNodeResponse.ProtoReflect.Descriptor instead.
 func (*FenceNodeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FenceNodeResponse) GetNode() string {
@@ -1392,7 +1485,7 @@ type FencedRank struct {
 
 func (x *FencedRank) Reset() {
 	*x = FencedRank{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1497,7 @@ func (x *FencedRank) String() string {
 func (*FencedRank) ProtoMessage() {}
 
 func (x *FencedRank) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[19]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1510,7 @@ func (x *FencedRank) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FencedRank.ProtoReflect.Descriptor instead.
 func (*FencedRank) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FencedRank) GetJob() string {
@@ -1459,7 +1552,7 @@ type ReleaseDeviceRequest struct {
 
 func (x *ReleaseDeviceRequest) Reset() {
 	*x = ReleaseDeviceRequest{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1564,7 @@ func (x *ReleaseDeviceRequest) String() string {
 func (*ReleaseDeviceRequest) ProtoMessage() {}
 
 func (x *ReleaseDeviceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[20]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1577,7 @@ func (x *ReleaseDeviceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseDeviceRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseDeviceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReleaseDeviceRequest) GetDevice() string {
@@ -1520,7 +1613,7 @@ type ReleaseDeviceResponse struct {
 
 func (x *ReleaseDeviceResponse) Reset() {
 	*x = ReleaseDeviceResponse{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1625,7 @@ func (x *ReleaseDeviceResponse) String() string {
 func (*ReleaseDeviceResponse) ProtoMessage() {}
 
 func (x *ReleaseDeviceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[21]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1638,7 @@ func (x *ReleaseDeviceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseDeviceResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseDeviceResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReleaseDeviceResponse) GetDevice() string {
@@ -1598,13 +1691,14 @@ type SnapshotInfo struct {
 	Jobs          map[string]int64       `protobuf:"bytes,17,rep,name=jobs,proto3" json:"jobs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by phase
 	HistorySize   int64                  `protobuf:"varint,18,opt,name=history_size,json=historySize,proto3" json:"history_size,omitempty"`                                          // bytes of the history that it has; 0 = none
 	Commands      int32                  `protobuf:"varint,19,opt,name=commands,proto3" json:"commands,omitempty"`                                                                   // version of commands that the cluster used
+	ClusterId     string                 `protobuf:"bytes,20,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`                                                 // empty in a backup of an earlier release
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotInfo) Reset() {
 	*x = SnapshotInfo{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1616,7 +1710,7 @@ func (x *SnapshotInfo) String() string {
 func (*SnapshotInfo) ProtoMessage() {}
 
 func (x *SnapshotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[22]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1629,7 +1723,7 @@ func (x *SnapshotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotInfo.ProtoReflect.Descriptor instead.
 func (*SnapshotInfo) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SnapshotInfo) GetFile() string {
@@ -1765,6 +1859,82 @@ func (x *SnapshotInfo) GetCommands() int32 {
 	return 0
 }
 
+func (x *SnapshotInfo) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+// ListedSnapshot is a scheduled backup, as its name describes it.
+type ListedSnapshot struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	File          string                 `protobuf:"bytes,1,opt,name=file,proto3" json:"file,omitempty"` // its address, as inspect and restore take it
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	ClusterId     string                 `protobuf:"bytes,3,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"` // empty for a backup of an earlier release
+	TakenMs       int64                  `protobuf:"varint,4,opt,name=taken_ms,json=takenMs,proto3" json:"taken_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListedSnapshot) Reset() {
+	*x = ListedSnapshot{}
+	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListedSnapshot) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListedSnapshot) ProtoMessage() {}
+
+func (x *ListedSnapshot) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListedSnapshot.ProtoReflect.Descriptor instead.
+func (*ListedSnapshot) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ListedSnapshot) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *ListedSnapshot) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *ListedSnapshot) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *ListedSnapshot) GetTakenMs() int64 {
+	if x != nil {
+		return x.TakenMs
+	}
+	return 0
+}
+
 // SnapshotRestored is what the command line made of a backup.
 type SnapshotRestored struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1784,7 +1954,7 @@ type SnapshotRestored struct {
 
 func (x *SnapshotRestored) Reset() {
 	*x = SnapshotRestored{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1966,7 @@ func (x *SnapshotRestored) String() string {
 func (*SnapshotRestored) ProtoMessage() {}
 
 func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[23]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1979,7 @@ func (x *SnapshotRestored) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRestored.ProtoReflect.Descriptor instead.
 func (*SnapshotRestored) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SnapshotRestored) GetDirectory() string {
@@ -1892,7 +2062,7 @@ type Checkup struct {
 
 func (x *Checkup) Reset() {
 	*x = Checkup{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +2074,7 @@ func (x *Checkup) String() string {
 func (*Checkup) ProtoMessage() {}
 
 func (x *Checkup) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[24]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +2087,7 @@ func (x *Checkup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkup.ProtoReflect.Descriptor instead.
 func (*Checkup) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Checkup) GetFindings() []*Finding {
@@ -1933,14 +2103,15 @@ type Finding struct {
 	Check         string                 `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
 	Verdict       string                 `protobuf:"bytes,2,opt,name=verdict,proto3" json:"verdict,omitempty"` // ok | warn | fail
 	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	Next          string                 `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"` // what to do
+	Next          string                 `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`      // what to do
+	Advice        bool                   `protobuf:"varint,5,opt,name=advice,proto3" json:"advice,omitempty"` // the warning describes no fault, and becomes no incident
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2123,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_cluster_proto_msgTypes[25]
+	mi := &file_sluice_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2136,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Finding) GetCheck() string {
@@ -1994,6 +2165,13 @@ func (x *Finding) GetNext() string {
 		return x.Next
 	}
 	return ""
+}
+
+func (x *Finding) GetAdvice() bool {
+	if x != nil {
+		return x.Advice
+	}
+	return false
 }
 
 var File_sluice_v1_cluster_proto protoreflect.FileDescriptor
@@ -2029,7 +2207,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\bcommands\x18\n" +
 	" \x01(\x05R\bcommands\x12%\n" +
 	"\x0ecommands_ready\x18\v \x01(\x05R\rcommandsReady\x12,\n" +
-	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\xac\x06\n" +
+	"\x05store\x18\f \x03(\v2\x16.sluice.v1.StoreMemberR\x05store\"\xe2\x06\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x14\n" +
@@ -2057,13 +2235,21 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\akeyless\x18\x15 \x01(\bR\akeyless\x12#\n" +
 	"\rstore_trouble\x18\x16 \x01(\tR\fstoreTrouble\x12=\n" +
 	"\x0fbooks_condition\x18\x17 \x01(\v2\x14.sluice.v1.ConditionR\x0ebooksCondition\x12=\n" +
-	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\"\x89\x01\n" +
+	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x124\n" +
+	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\"g\n" +
+	"\rServerSetting\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05flags\x18\x02 \x01(\tR\x05flags\x12\x12\n" +
+	"\x04kept\x18\x03 \x01(\tR\x04kept\x12\x18\n" +
+	"\atrouble\x18\x04 \x01(\tR\atrouble\"\xbb\x01\n" +
 	"\vStoreMember\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x14\n" +
 	"\x05leads\x18\x03 \x01(\bR\x05leads\x12\x18\n" +
 	"\atrouble\x18\x04 \x01(\tR\atrouble\x12\x14\n" +
-	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\"\xdf\x01\n" +
+	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
+	"\x06server\x18\x06 \x01(\tR\x06server\x12\x18\n" +
+	"\amissing\x18\a \x01(\bR\amissing\"\xdf\x01\n" +
 	"\aBackups\x12\x1b\n" +
 	"\tnewest_ms\x18\x01 \x01(\x03R\bnewestMs\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x0e\n" +
@@ -2123,7 +2309,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x16\n" +
 	"\x06health\x18\x02 \x01(\tR\x06health\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\tR\x04code\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index\"\xd2\x04\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index\"\xf1\x04\n" +
 	"\fSnapshotInfo\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x16\n" +
@@ -2144,10 +2330,18 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\tdocuments\x18\x10 \x01(\x03R\tdocuments\x125\n" +
 	"\x04jobs\x18\x11 \x03(\v2!.sluice.v1.SnapshotInfo.JobsEntryR\x04jobs\x12!\n" +
 	"\fhistory_size\x18\x12 \x01(\x03R\vhistorySize\x12\x1a\n" +
-	"\bcommands\x18\x13 \x01(\x05R\bcommands\x1a7\n" +
+	"\bcommands\x18\x13 \x01(\x05R\bcommands\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x14 \x01(\tR\tclusterId\x1a7\n" +
 	"\tJobsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x90\x02\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"x\n" +
+	"\x0eListedSnapshot\x12\x12\n" +
+	"\x04file\x18\x01 \x01(\tR\x04file\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x03 \x01(\tR\tclusterId\x12\x19\n" +
+	"\btaken_ms\x18\x04 \x01(\x03R\atakenMs\"\x90\x02\n" +
 	"\x10SnapshotRestored\x12\x1c\n" +
 	"\tdirectory\x18\x01 \x01(\tR\tdirectory\x12\x16\n" +
 	"\x06server\x18\x02 \x01(\tR\x06server\x12\x12\n" +
@@ -2162,12 +2356,13 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\alast_ms\x18\n" +
 	" \x01(\x03R\x06lastMs\"9\n" +
 	"\aCheckup\x12.\n" +
-	"\bfindings\x18\x01 \x03(\v2\x12.sluice.v1.FindingR\bfindings\"a\n" +
+	"\bfindings\x18\x01 \x03(\v2\x12.sluice.v1.FindingR\bfindings\"y\n" +
 	"\aFinding\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12\x18\n" +
 	"\averdict\x18\x02 \x01(\tR\averdict\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x12\n" +
-	"\x04next\x18\x04 \x01(\tR\x04next2\xa4\t\n" +
+	"\x04next\x18\x04 \x01(\tR\x04next\x12\x16\n" +
+	"\x06advice\x18\x05 \x01(\bR\x06advice2\xa4\t\n" +
 	"\aCluster\x12I\n" +
 	"\n" +
 	"GetMembers\x12\x1c.sluice.v1.GetMembersRequest\x1a\x1d.sluice.v1.GetMembersResponse\x12a\n" +
@@ -2200,7 +2395,7 @@ func file_sluice_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_cluster_proto_rawDescData
 }
 
-var file_sluice_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_sluice_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_sluice_v1_cluster_proto_goTypes = []any{
 	(*KeepAuthorityRequest)(nil),       // 0: sluice.v1.KeepAuthorityRequest
 	(*GetAuthorityRequest)(nil),        // 1: sluice.v1.GetAuthorityRequest
@@ -2209,83 +2404,86 @@ var file_sluice_v1_cluster_proto_goTypes = []any{
 	(*GetMembersRequest)(nil),          // 4: sluice.v1.GetMembersRequest
 	(*GetMembersResponse)(nil),         // 5: sluice.v1.GetMembersResponse
 	(*Member)(nil),                     // 6: sluice.v1.Member
-	(*StoreMember)(nil),                // 7: sluice.v1.StoreMember
-	(*Backups)(nil),                    // 8: sluice.v1.Backups
-	(*TransferLeadershipRequest)(nil),  // 9: sluice.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 10: sluice.v1.TransferLeadershipResponse
-	(*RemoveServerRequest)(nil),        // 11: sluice.v1.RemoveServerRequest
-	(*RemoveServerResponse)(nil),       // 12: sluice.v1.RemoveServerResponse
-	(*SaveSnapshotRequest)(nil),        // 13: sluice.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),       // 14: sluice.v1.SaveSnapshotResponse
-	(*RaiseCommandsRequest)(nil),       // 15: sluice.v1.RaiseCommandsRequest
-	(*RaiseCommandsResponse)(nil),      // 16: sluice.v1.RaiseCommandsResponse
-	(*FenceNodeRequest)(nil),           // 17: sluice.v1.FenceNodeRequest
-	(*FenceNodeResponse)(nil),          // 18: sluice.v1.FenceNodeResponse
-	(*FencedRank)(nil),                 // 19: sluice.v1.FencedRank
-	(*ReleaseDeviceRequest)(nil),       // 20: sluice.v1.ReleaseDeviceRequest
-	(*ReleaseDeviceResponse)(nil),      // 21: sluice.v1.ReleaseDeviceResponse
-	(*SnapshotInfo)(nil),               // 22: sluice.v1.SnapshotInfo
-	(*SnapshotRestored)(nil),           // 23: sluice.v1.SnapshotRestored
-	(*Checkup)(nil),                    // 24: sluice.v1.Checkup
-	(*Finding)(nil),                    // 25: sluice.v1.Finding
-	nil,                                // 26: sluice.v1.SnapshotInfo.JobsEntry
-	(*Condition)(nil),                  // 27: sluice.v1.Condition
-	(*MoveNodeRequest)(nil),            // 28: sluice.v1.MoveNodeRequest
-	(*ForgetDevicesRequest)(nil),       // 29: sluice.v1.ForgetDevicesRequest
-	(*DrainNodesRequest)(nil),          // 30: sluice.v1.DrainNodesRequest
-	(*ResumeNodesRequest)(nil),         // 31: sluice.v1.ResumeNodesRequest
-	(*RemoveNodeRequest)(nil),          // 32: sluice.v1.RemoveNodeRequest
-	(*MoveNodeResponse)(nil),           // 33: sluice.v1.MoveNodeResponse
-	(*ForgetDevicesResponse)(nil),      // 34: sluice.v1.ForgetDevicesResponse
-	(*DrainNodesResponse)(nil),         // 35: sluice.v1.DrainNodesResponse
-	(*ResumeNodesResponse)(nil),        // 36: sluice.v1.ResumeNodesResponse
-	(*RemoveNodeResponse)(nil),         // 37: sluice.v1.RemoveNodeResponse
+	(*ServerSetting)(nil),              // 7: sluice.v1.ServerSetting
+	(*StoreMember)(nil),                // 8: sluice.v1.StoreMember
+	(*Backups)(nil),                    // 9: sluice.v1.Backups
+	(*TransferLeadershipRequest)(nil),  // 10: sluice.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 11: sluice.v1.TransferLeadershipResponse
+	(*RemoveServerRequest)(nil),        // 12: sluice.v1.RemoveServerRequest
+	(*RemoveServerResponse)(nil),       // 13: sluice.v1.RemoveServerResponse
+	(*SaveSnapshotRequest)(nil),        // 14: sluice.v1.SaveSnapshotRequest
+	(*SaveSnapshotResponse)(nil),       // 15: sluice.v1.SaveSnapshotResponse
+	(*RaiseCommandsRequest)(nil),       // 16: sluice.v1.RaiseCommandsRequest
+	(*RaiseCommandsResponse)(nil),      // 17: sluice.v1.RaiseCommandsResponse
+	(*FenceNodeRequest)(nil),           // 18: sluice.v1.FenceNodeRequest
+	(*FenceNodeResponse)(nil),          // 19: sluice.v1.FenceNodeResponse
+	(*FencedRank)(nil),                 // 20: sluice.v1.FencedRank
+	(*ReleaseDeviceRequest)(nil),       // 21: sluice.v1.ReleaseDeviceRequest
+	(*ReleaseDeviceResponse)(nil),      // 22: sluice.v1.ReleaseDeviceResponse
+	(*SnapshotInfo)(nil),               // 23: sluice.v1.SnapshotInfo
+	(*ListedSnapshot)(nil),             // 24: sluice.v1.ListedSnapshot
+	(*SnapshotRestored)(nil),           // 25: sluice.v1.SnapshotRestored
+	(*Checkup)(nil),                    // 26: sluice.v1.Checkup
+	(*Finding)(nil),                    // 27: sluice.v1.Finding
+	nil,                                // 28: sluice.v1.SnapshotInfo.JobsEntry
+	(*Condition)(nil),                  // 29: sluice.v1.Condition
+	(*MoveNodeRequest)(nil),            // 30: sluice.v1.MoveNodeRequest
+	(*ForgetDevicesRequest)(nil),       // 31: sluice.v1.ForgetDevicesRequest
+	(*DrainNodesRequest)(nil),          // 32: sluice.v1.DrainNodesRequest
+	(*ResumeNodesRequest)(nil),         // 33: sluice.v1.ResumeNodesRequest
+	(*RemoveNodeRequest)(nil),          // 34: sluice.v1.RemoveNodeRequest
+	(*MoveNodeResponse)(nil),           // 35: sluice.v1.MoveNodeResponse
+	(*ForgetDevicesResponse)(nil),      // 36: sluice.v1.ForgetDevicesResponse
+	(*DrainNodesResponse)(nil),         // 37: sluice.v1.DrainNodesResponse
+	(*ResumeNodesResponse)(nil),        // 38: sluice.v1.ResumeNodesResponse
+	(*RemoveNodeResponse)(nil),         // 39: sluice.v1.RemoveNodeResponse
 }
 var file_sluice_v1_cluster_proto_depIdxs = []int32{
 	6,  // 0: sluice.v1.GetMembersResponse.members:type_name -> sluice.v1.Member
-	7,  // 1: sluice.v1.GetMembersResponse.store:type_name -> sluice.v1.StoreMember
-	8,  // 2: sluice.v1.Member.backups:type_name -> sluice.v1.Backups
-	27, // 3: sluice.v1.Member.books_condition:type_name -> sluice.v1.Condition
-	27, // 4: sluice.v1.Member.store_condition:type_name -> sluice.v1.Condition
-	27, // 5: sluice.v1.Backups.condition:type_name -> sluice.v1.Condition
-	19, // 6: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
-	26, // 7: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
-	25, // 8: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
-	4,  // 9: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
-	9,  // 10: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
-	11, // 11: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
-	13, // 12: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
-	15, // 13: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
-	17, // 14: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
-	28, // 15: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
-	20, // 16: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
-	29, // 17: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
-	30, // 18: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
-	31, // 19: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
-	32, // 20: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
-	1,  // 21: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
-	2,  // 22: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
-	0,  // 23: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
-	5,  // 24: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
-	10, // 25: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
-	12, // 26: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
-	14, // 27: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
-	16, // 28: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
-	18, // 29: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
-	33, // 30: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
-	21, // 31: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
-	34, // 32: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
-	35, // 33: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
-	36, // 34: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
-	37, // 35: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
-	3,  // 36: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
-	3,  // 37: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
-	3,  // 38: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
-	24, // [24:39] is the sub-list for method output_type
-	9,  // [9:24] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	8,  // 1: sluice.v1.GetMembersResponse.store:type_name -> sluice.v1.StoreMember
+	9,  // 2: sluice.v1.Member.backups:type_name -> sluice.v1.Backups
+	29, // 3: sluice.v1.Member.books_condition:type_name -> sluice.v1.Condition
+	29, // 4: sluice.v1.Member.store_condition:type_name -> sluice.v1.Condition
+	7,  // 5: sluice.v1.Member.settings:type_name -> sluice.v1.ServerSetting
+	29, // 6: sluice.v1.Backups.condition:type_name -> sluice.v1.Condition
+	20, // 7: sluice.v1.FenceNodeResponse.ranks:type_name -> sluice.v1.FencedRank
+	28, // 8: sluice.v1.SnapshotInfo.jobs:type_name -> sluice.v1.SnapshotInfo.JobsEntry
+	27, // 9: sluice.v1.Checkup.findings:type_name -> sluice.v1.Finding
+	4,  // 10: sluice.v1.Cluster.GetMembers:input_type -> sluice.v1.GetMembersRequest
+	10, // 11: sluice.v1.Cluster.TransferLeadership:input_type -> sluice.v1.TransferLeadershipRequest
+	12, // 12: sluice.v1.Cluster.RemoveServer:input_type -> sluice.v1.RemoveServerRequest
+	14, // 13: sluice.v1.Cluster.SaveSnapshot:input_type -> sluice.v1.SaveSnapshotRequest
+	16, // 14: sluice.v1.Cluster.RaiseCommands:input_type -> sluice.v1.RaiseCommandsRequest
+	18, // 15: sluice.v1.Cluster.FenceNode:input_type -> sluice.v1.FenceNodeRequest
+	30, // 16: sluice.v1.Cluster.MoveNode:input_type -> sluice.v1.MoveNodeRequest
+	21, // 17: sluice.v1.Cluster.ReleaseDevice:input_type -> sluice.v1.ReleaseDeviceRequest
+	31, // 18: sluice.v1.Cluster.ForgetDevices:input_type -> sluice.v1.ForgetDevicesRequest
+	32, // 19: sluice.v1.Cluster.DrainNodes:input_type -> sluice.v1.DrainNodesRequest
+	33, // 20: sluice.v1.Cluster.ResumeNodes:input_type -> sluice.v1.ResumeNodesRequest
+	34, // 21: sluice.v1.Cluster.RemoveNode:input_type -> sluice.v1.RemoveNodeRequest
+	1,  // 22: sluice.v1.Cluster.GetAuthority:input_type -> sluice.v1.GetAuthorityRequest
+	2,  // 23: sluice.v1.Cluster.ReplaceAuthority:input_type -> sluice.v1.ReplaceAuthorityRequest
+	0,  // 24: sluice.v1.Cluster.KeepAuthority:input_type -> sluice.v1.KeepAuthorityRequest
+	5,  // 25: sluice.v1.Cluster.GetMembers:output_type -> sluice.v1.GetMembersResponse
+	11, // 26: sluice.v1.Cluster.TransferLeadership:output_type -> sluice.v1.TransferLeadershipResponse
+	13, // 27: sluice.v1.Cluster.RemoveServer:output_type -> sluice.v1.RemoveServerResponse
+	15, // 28: sluice.v1.Cluster.SaveSnapshot:output_type -> sluice.v1.SaveSnapshotResponse
+	17, // 29: sluice.v1.Cluster.RaiseCommands:output_type -> sluice.v1.RaiseCommandsResponse
+	19, // 30: sluice.v1.Cluster.FenceNode:output_type -> sluice.v1.FenceNodeResponse
+	35, // 31: sluice.v1.Cluster.MoveNode:output_type -> sluice.v1.MoveNodeResponse
+	22, // 32: sluice.v1.Cluster.ReleaseDevice:output_type -> sluice.v1.ReleaseDeviceResponse
+	36, // 33: sluice.v1.Cluster.ForgetDevices:output_type -> sluice.v1.ForgetDevicesResponse
+	37, // 34: sluice.v1.Cluster.DrainNodes:output_type -> sluice.v1.DrainNodesResponse
+	38, // 35: sluice.v1.Cluster.ResumeNodes:output_type -> sluice.v1.ResumeNodesResponse
+	39, // 36: sluice.v1.Cluster.RemoveNode:output_type -> sluice.v1.RemoveNodeResponse
+	3,  // 37: sluice.v1.Cluster.GetAuthority:output_type -> sluice.v1.Authority
+	3,  // 38: sluice.v1.Cluster.ReplaceAuthority:output_type -> sluice.v1.Authority
+	3,  // 39: sluice.v1.Cluster.KeepAuthority:output_type -> sluice.v1.Authority
+	25, // [25:40] is the sub-list for method output_type
+	10, // [10:25] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_cluster_proto_init() }
@@ -2302,7 +2500,7 @@ func file_sluice_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_cluster_proto_rawDesc), len(file_sluice_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

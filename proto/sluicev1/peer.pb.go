@@ -981,16 +981,18 @@ type DescribeResponse struct {
 	Backups *Backups `protobuf:"bytes,16,opt,name=backups,proto3" json:"backups,omitempty"`
 	Trusts  []byte   `protobuf:"bytes,17,opt,name=trusts,proto3" json:"trusts,omitempty"` // digest of the authorities that this server goes by
 	// feeds_failing are the feeds that this server, where it leads, cannot read.
-	FeedsFailing     []*FeedFault `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
-	Live             *Live        `protobuf:"bytes,50,opt,name=live,proto3" json:"live,omitempty"`                                                 // as it was asked for; of a leader alone
-	BooksCopy        string       `protobuf:"bytes,18,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`                      // see Member
-	Keyless          bool         `protobuf:"varint,19,opt,name=keyless,proto3" json:"keyless,omitempty"`                                          // it does not hold the authority's key
-	DiskLow          bool         `protobuf:"varint,20,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`                           // its trouble is a disk that is nearly full
-	StoreTrouble     string       `protobuf:"bytes,21,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`             // see Member
-	NoticesTrouble   string       `protobuf:"bytes,22,opt,name=notices_trouble,json=noticesTrouble,proto3" json:"notices_trouble,omitempty"`       // why people are not told, where it leads
-	BooksCondition   *Condition   `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"`       // see Member
-	StoreCondition   *Condition   `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"`       // see Member
-	NoticesCondition *Condition   `protobuf:"bytes,25,opt,name=notices_condition,json=noticesCondition,proto3" json:"notices_condition,omitempty"` // notices_trouble for programs
+	FeedsFailing     []*FeedFault     `protobuf:"bytes,40,rep,name=feeds_failing,json=feedsFailing,proto3" json:"feeds_failing,omitempty"`
+	Live             *Live            `protobuf:"bytes,50,opt,name=live,proto3" json:"live,omitempty"`                                                 // as it was asked for; of a leader alone
+	BooksCopy        string           `protobuf:"bytes,18,opt,name=books_copy,json=booksCopy,proto3" json:"books_copy,omitempty"`                      // see Member
+	Keyless          bool             `protobuf:"varint,19,opt,name=keyless,proto3" json:"keyless,omitempty"`                                          // it does not hold the authority's key
+	DiskLow          bool             `protobuf:"varint,20,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`                           // its trouble is a disk that is nearly full
+	StoreTrouble     string           `protobuf:"bytes,21,opt,name=store_trouble,json=storeTrouble,proto3" json:"store_trouble,omitempty"`             // see Member
+	NoticesTrouble   string           `protobuf:"bytes,22,opt,name=notices_trouble,json=noticesTrouble,proto3" json:"notices_trouble,omitempty"`       // why people are not told, where it leads
+	BooksCondition   *Condition       `protobuf:"bytes,23,opt,name=books_condition,json=booksCondition,proto3" json:"books_condition,omitempty"`       // see Member
+	StoreCondition   *Condition       `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"`       // see Member
+	NoticesCondition *Condition       `protobuf:"bytes,25,opt,name=notices_condition,json=noticesCondition,proto3" json:"notices_condition,omitempty"` // notices_trouble for programs
+	Settings         []*ServerSetting `protobuf:"bytes,30,rep,name=settings,proto3" json:"settings,omitempty"`
+	Faults           []*Finding       `protobuf:"bytes,31,rep,name=faults,proto3" json:"faults,omitempty"` // lasting findings of doctor without an incident of their own, where it leads
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1214,6 +1216,20 @@ func (x *DescribeResponse) GetNoticesCondition() *Condition {
 	return nil
 }
 
+func (x *DescribeResponse) GetSettings() []*ServerSetting {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *DescribeResponse) GetFaults() []*Finding {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
 var File_sluice_v1_peer_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_peer_proto_rawDesc = "" +
@@ -1272,7 +1288,7 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\bprogress\x18) \x03(\v2\x16.sluice.v1.RunProgressR\bprogress\"8\n" +
 	"\tNodeHeard\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
-	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xc5\a\n" +
+	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xa7\b\n" +
 	"\x10DescribeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
@@ -1303,7 +1319,9 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x0fnotices_trouble\x18\x16 \x01(\tR\x0enoticesTrouble\x12=\n" +
 	"\x0fbooks_condition\x18\x17 \x01(\v2\x14.sluice.v1.ConditionR\x0ebooksCondition\x12=\n" +
 	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x12A\n" +
-	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition2\xa6\x05\n" +
+	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition\x124\n" +
+	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\x12*\n" +
+	"\x06faults\x18\x1f \x03(\v2\x12.sluice.v1.FindingR\x06faults2\xa6\x05\n" +
 	"\x04Peer\x12@\n" +
 	"\aPropose\x12\x19.sluice.v1.ProposeRequest\x1a\x1a.sluice.v1.ProposeResponse\x127\n" +
 	"\x04Join\x12\x16.sluice.v1.JoinRequest\x1a\x17.sluice.v1.JoinResponse\x12I\n" +
@@ -1356,8 +1374,10 @@ var file_sluice_v1_peer_proto_goTypes = []any{
 	(*Backups)(nil),                // 23: sluice.v1.Backups
 	(*FeedFault)(nil),              // 24: sluice.v1.FeedFault
 	(*Condition)(nil),              // 25: sluice.v1.Condition
-	(*EnrollRequest)(nil),          // 26: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),         // 27: sluice.v1.EnrollResponse
+	(*ServerSetting)(nil),          // 26: sluice.v1.ServerSetting
+	(*Finding)(nil),                // 27: sluice.v1.Finding
+	(*EnrollRequest)(nil),          // 28: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),         // 29: sluice.v1.EnrollResponse
 }
 var file_sluice_v1_peer_proto_depIdxs = []int32{
 	19, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
@@ -1371,31 +1391,33 @@ var file_sluice_v1_peer_proto_depIdxs = []int32{
 	25, // 8: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
 	25, // 9: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
 	25, // 10: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
-	9,  // 11: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
-	11, // 12: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
-	13, // 13: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
-	15, // 14: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
-	26, // 15: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
-	7,  // 16: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
-	11, // 17: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
-	3,  // 18: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
-	5,  // 19: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
-	0,  // 20: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
-	10, // 21: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
-	12, // 22: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
-	14, // 23: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
-	18, // 24: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
-	27, // 25: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
-	8,  // 26: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
-	2,  // 27: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
-	4,  // 28: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
-	6,  // 29: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
-	1,  // 30: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
-	21, // [21:31] is the sub-list for method output_type
-	11, // [11:21] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	26, // 11: sluice.v1.DescribeResponse.settings:type_name -> sluice.v1.ServerSetting
+	27, // 12: sluice.v1.DescribeResponse.faults:type_name -> sluice.v1.Finding
+	9,  // 13: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
+	11, // 14: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
+	13, // 15: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
+	15, // 16: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
+	28, // 17: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
+	7,  // 18: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
+	11, // 19: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
+	3,  // 20: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
+	5,  // 21: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
+	0,  // 22: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
+	10, // 23: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
+	12, // 24: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
+	14, // 25: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
+	18, // 26: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
+	29, // 27: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
+	8,  // 28: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
+	2,  // 29: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
+	4,  // 30: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
+	6,  // 31: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
+	1,  // 32: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
+	23, // [23:33] is the sub-list for method output_type
+	13, // [13:23] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_peer_proto_init() }

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"net/url"
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -15,7 +16,11 @@ func (c Checkup) checkEtcd(serverID string, members []*sluicev1.StoreMember) {
 	}
 	var down, unhealthy []string
 	for _, m := range members {
-		switch name := strings.TrimPrefix(strings.TrimPrefix(m.GetEndpoint(), "https://"), "http://"); {
+		name := strings.TrimPrefix(strings.TrimPrefix(m.GetEndpoint(), "https://"), "http://")
+		if m.GetServer() != "" {
+			name += " on " + m.GetServer()
+		}
+		switch {
 		case m.GetVersion() == "":
 			down = append(down, name+": "+m.GetTrouble())
 		case m.GetTrouble() != "":
@@ -23,7 +28,11 @@ func (c Checkup) checkEtcd(serverID string, members []*sluicev1.StoreMember) {
 		}
 	}
 	if len(down) > 0 {
-		c.Warn("etcd", "check that they run, and that "+serverID+" reaches them: with fewer than a majority no policy can be changed", "%d of %d cannot be used: %s", len(down), len(members), display.FirstFew(down))
+		next := "check that they run, and that " + serverID + " reaches them: with fewer than a majority no policy can be changed"
+		if servers := ownEtcdServers(members); servers != "" {
+			next = "systemctl restart etcd there; if that member is missing or has lost its data, first: sluice cluster replace-etcd --servers " + servers
+		}
+		c.Warn("etcd", next, "%d of %d cannot be used: %s", len(down), len(members), display.FirstFew(down))
 	}
 	for _, text := range unhealthy {
 		next := "see its log"
@@ -35,4 +44,15 @@ func (c Checkup) checkEtcd(serverID string, members []*sluicev1.StoreMember) {
 	if len(down)+len(unhealthy) == 0 {
 		c.OK("etcd", "all %d answer, version %s", len(members), members[0].GetVersion())
 	}
+}
+
+// ownEtcdServers lists the servers as --servers takes them. It is empty unless Sluice has set etcd up.
+func ownEtcdServers(members []*sluicev1.StoreMember) string {
+	var servers []string
+	for _, m := range members {
+		if u, err := url.Parse(m.GetEndpoint()); err == nil && m.GetServer() != "" {
+			servers = append(servers, m.GetServer()+"="+u.Hostname())
+		}
+	}
+	return strings.Join(servers, ",")
 }

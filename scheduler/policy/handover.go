@@ -30,6 +30,9 @@ func (s *Service) Run(ctx context.Context) error {
 	var backoff handoverBackoff
 	for {
 		now := time.Now()
+		if s.storeFailing(now) {
+			s.tryOtherMembers()
+		}
 		switch leads := s.group.Leads(); {
 		case !leads && now.Sub(probed) >= followerProbe:
 			probed = now

@@ -70,14 +70,3 @@ func (s *Service) Dismiss(ctx context.Context, server string) error {
 	}
 	return s.source.RemoveMember(ctx, server)
 }
-
-// StoreMembers asks the members of etcd about themselves. An embedded etcd has none to show.
-func (s *Service) StoreMembers(ctx context.Context) (out []*sluicev1.StoreMember) {
-	if s.source.embedded != nil {
-		return nil
-	}
-	for _, m := range s.source.Members(ctx) {
-		out = append(out, &sluicev1.StoreMember{Endpoint: m.Endpoint, Version: m.Version, Leads: m.Leads, Trouble: m.Trouble, Bytes: m.Bytes})
-	}
-	return out
-}

@@ -157,6 +157,12 @@ func withAnyHost(addr string) string {
 // as the etcd of a server that has moved or come back may be a leftover without a majority. fresh is
 // true if this machine's etcd must start without data.
 func (m Machine) joinEtcd(ctx context.Context, ca *identity.CA, s Server, ask []Server) (_ etcdStart, fresh bool, err error) {
+	_, blank := m.etcdDir()
+	return m.joinEtcdAs(ctx, ca, s, ask, blank)
+}
+
+// joinEtcdAs is joinEtcd for a member whose data counts as lost if blank is set.
+func (m Machine) joinEtcdAs(ctx context.Context, ca *identity.CA, s Server, ask []Server, blank bool) (_ etcdStart, fresh bool, err error) {
 	authority, err := ca.Etcd()
 	if err != nil {
 		return etcdStart{}, false, err
@@ -165,7 +171,7 @@ func (m Machine) joinEtcd(ctx context.Context, ca *identity.CA, s Server, ask []
 	if err != nil {
 		return etcdStart{}, false, err
 	}
-	dir, blank := m.etcdDir()
+	dir, _ := m.etcdDir()
 	at := etcdStart{state: "existing", token: ca.Cluster, dir: dir}
 	for _, o := range ask {
 		if at.cluster, fresh, err = etcd.Join(ctx, []string{clientURL(o)}, conf, etcd.Membership{Name: s.ID, Peer: peerURL(s), Blank: blank}); !errors.Is(err, etcd.ErrNoMajority) {

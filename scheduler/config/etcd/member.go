@@ -111,6 +111,22 @@ func Join(ctx context.Context, endpoints []string, conf *tls.Config, seat Member
 	return strings.Join(parts, ","), fresh, nil
 }
 
+// majorityTimeout is longer than an election of etcd takes.
+const majorityTimeout = 3 * time.Second
+
+// HasMajority reports whether the member at an endpoint belongs to an etcd that works.
+func HasMajority(ctx context.Context, endpoint string, conf *tls.Config) bool {
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, TLS: conf, Logger: zap.NewNop()})
+	if err != nil {
+		return false
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, majorityTimeout)
+	defer cancel()
+	_, err = client.Get(ctx, DefaultPrefix+metaKey)
+	return err == nil
+}
+
 // isStillStarting reports whether etcd refuses another member only because one has just started.
 func isStillStarting(err error) bool {
 	err = rpctypes.Error(err)

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"context"
+	"slices"
 	"sync"
 )
 
@@ -12,6 +13,17 @@ type Member struct {
 	Leads    bool
 	Trouble  string // Trouble says why it does not answer or what is wrong, if anything.
 	Bytes    int64  // Bytes is the size of its database.
+}
+
+// AddEndpoints lets the client try further endpoints, until it next lists the members.
+func (s *Source) AddEndpoints(more []string) {
+	if len(more) == 0 {
+		return
+	}
+	known := s.client.Endpoints()
+	if added := slices.DeleteFunc(slices.Clone(more), func(e string) bool { return slices.Contains(known, e) }); len(added) > 0 {
+		s.client.SetEndpoints(append(known, added...)...)
+	}
 }
 
 // Members queries each endpoint separately. Otherwise the loss of one member in three would go
