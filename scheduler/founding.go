@@ -32,7 +32,7 @@ func (c Config) founds() bool { return c.Bootstrap && !replica.HasState(cluster.
 // checkFounding refuses to found a cluster over the marks of another. It writes nothing.
 func (c Config) checkFounding() error {
 	const wayBack = "mount the data directory; if it is lost, join the other servers (docs/rescue.md#a-server-comes-back) or restore a backup (docs/all-servers-gone.md)"
-	id, err := clusterIDIn(cmp.Or(c.CADir, filepath.Join(c.Dir, "ca")))
+	id, err := identity.ClusterIDIn(cmp.Or(c.CADir, filepath.Join(c.Dir, "ca")))
 	if err != nil {
 		return err
 	}
@@ -65,18 +65,6 @@ func (c Config) checkFounding() error {
 	}
 }
 
-// clusterIDIn returns the id of the cluster whose authority lies in a directory, or "" if none does.
-func clusterIDIn(caDir string) (string, error) {
-	ca, err := identity.LoadCA(caDir)
-	if workload.KindOf(err) == workload.NotFound {
-		return "", nil
-	}
-	if err != nil {
-		return "", err
-	}
-	return ca.ClusterID()
-}
-
 // formerIDFile holds the id of a backup's cluster, after a restore without its authority. The new
 // cluster has another id, and inherits the old one's etcd.
 const formerIDFile = "former-cluster-id"
@@ -84,7 +72,7 @@ const formerIDFile = "former-cluster-id"
 // checkAuthority refuses the authority of another cluster than the backup's. It returns the id that
 // the restored cluster inherits from, or "" if it keeps its id.
 func (o Restore) checkAuthority(f *backup.File) (former string, err error) {
-	id, err := clusterIDIn(o.caDir())
+	id, err := identity.ClusterIDIn(o.caDir())
 	switch {
 	case err != nil:
 		return "", err

@@ -33,6 +33,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/rounds"
 	"github.com/sluice-project/sluice/scheduler/services"
 	"github.com/sluice-project/sluice/scheduler/sessions"
+	"github.com/sluice-project/sluice/scheduler/settings"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/tracing"
 	"github.com/sluice-project/sluice/scheduler/whatif"
@@ -84,6 +85,8 @@ type Config struct {
 
 	Notify *notify.Config    // who is told what happens; nil: nobody
 	Backup record.BackupPlan // where the leader puts backups by itself; zero: nowhere
+	// Off names the settings that this server turns off for the whole cluster, such as SettingLogin.
+	Off []string
 
 	// Demo says that nobody will go back to an older program or miss a backup: the newest
 	// commands are used without a person's word.
@@ -119,6 +122,7 @@ type Server struct {
 
 	// The parts, each made of those above it.
 	cluster   *cluster.Service
+	settings  *settings.Service
 	record    *record.Service
 	code      *codestore.Store
 	policy    *policy.Service
@@ -178,7 +182,7 @@ func (s *Server) make() error {
 	if err := s.openKeys(); err != nil {
 		return err
 	}
-	copies := record.Config{Backup: conf.Backup}
+	var copies record.Config
 	if conf.Postgres != "" {
 		if copies.Postgres, err = postgres.New(postgres.Config{Address: conf.Postgres, Password: conf.PostgresPassword, Cluster: s.env.Cluster}); err != nil {
 			return err
@@ -187,6 +191,11 @@ func (s *Server) make() error {
 	if err := s.openStoreAndLog(); err != nil {
 		return err
 	}
+	shared, err := s.shareSettings(provider)
+	if err != nil {
+		return err
+	}
+	copies.Backup = shared.backups
 
 	// Metrics read from all parts, and are made last: two parts get functions that reach them later.
 	observe := func(stage string, took time.Duration) { s.metrics.ObserveDecision(stage, took) }
@@ -199,22 +208,22 @@ func (s *Server) make() error {
 	s.rounds = rounds.New(s.env, s.cluster, observe)
 	s.sessions = sessions.New(s.env, sessions.Config{Keys: s.keys, Touched: s.machine.Touched, Count: count}, s.cluster)
 	s.services = services.New(s.env, s.cluster, s.sessions)
-	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, provider)
+	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, shared.login)
 	s.whatIf = whatif.New(s.core(), conf.Log)
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
 	s.grid = grid.New(s.env, s.cluster, s.keys, s.draws.GridSamples)
 	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
 	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected, Host: s.host})
-	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, conf.Notify)
+	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, shared.notifications)
 	s.admin = admin.New(s.env, s.cluster, s.record, s.authority, s.policy)
 	if err := s.listen(); err != nil {
 		return err
 	}
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
-		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms},
-		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.services.Lead, s.alarms.Lead, s.record.Lead, s.grid.Lead, s.whatIf.RunShadow},
+		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings},
+		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.services.Lead, s.alarms.Lead, s.alarms.RunChecks(s.checkRegularly), s.settings.After(s.record.Lead), s.grid.Lead, s.whatIf.RunShadow},
 	})
 	return nil
 }
@@ -296,7 +305,7 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run, s.inheritStore)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run, s.inheritStore)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

@@ -225,7 +225,7 @@ func TestImportRule(t *testing.T) {
 func TestPartsKnowNoOtherPart(t *testing.T) {
 	t.Parallel()
 	var parts []string
-	for _, name := range strings.Fields("admin alarms authority cluster codestore grid listeners policy prices record rounds services sessions") {
+	for _, name := range strings.Fields("admin alarms authority cluster codestore grid listeners policy prices record rounds services sessions settings") {
 		parts = append(parts, module+"scheduler/"+name)
 	}
 	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts[1:]...)...).Output()

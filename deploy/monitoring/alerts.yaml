@@ -182,6 +182,14 @@ groups:
           summary: 'The servers cannot deliver a message'
           description: '`sluice doctor` says why.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/monitoring.md#notifications
+      - alert: SluiceCheckFailing
+        expr: 'max(last_over_time(sluice_incidents{kind="check-failing"}[1m])) > 0'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} checks of sluice doctor find a fault, such as a lost member of etcd'
+          description: '`sluice incident list` names each fault and its remedy.'
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#what-is-broken-now
       - alert: SluiceNodesSilent
         expr: 'max(last_over_time(sluice_nodes{state="silent"}[1m])) > 0'
         for: 10m

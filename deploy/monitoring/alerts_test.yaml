@@ -328,6 +328,14 @@ tests:
       - expr: 'ALERTS{alertname="SluiceNotifyFailing",alertstate="firing"}'
         eval_time: 20m
         exp_samples: [{labels: 'ALERTS{alertname="SluiceNotifyFailing",alertstate="firing",severity="warning"}', value: 1}]
+  - name: SluiceCheckFailing
+    interval: 1m
+    input_series:
+      - {series: 'sluice_incidents{kind="check-failing",instance="s1"}', values: '0x5 1x20'}
+    promql_expr_test:
+      - expr: 'ALERTS{alertname="SluiceCheckFailing",alertstate="firing"}'
+        eval_time: 20m
+        exp_samples: [{labels: 'ALERTS{alertname="SluiceCheckFailing",alertstate="firing",severity="warning"}', value: 1}]
   - name: a change of leader does not begin the wait anew
     interval: 15s
     input_series:

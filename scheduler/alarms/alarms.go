@@ -24,29 +24,33 @@ type Group interface {
 // Service notes incidents and sends notices.
 type Service struct {
 	part.Env
-	log    Group
-	find   func(context.Context) []incident.Incident
-	routes []notify.Route
-	owners *notify.Route                                             // nil where owners get no mail
-	send   func(context.Context, notify.Route, notify.Message) error // It sends from this server.
+	log  Group
+	find func(context.Context) []incident.Incident
+	conf part.Setting[*notify.Config]
+	send func(context.Context, notify.Route, notify.Message) error // It sends from this server.
 
-	trouble atomic.Pointer[workload.Condition] // It says why a route fails, while this server leads.
+	trouble atomic.Pointer[workload.Condition]  // It says why a route fails, while this server leads.
+	faults  atomic.Pointer[[]*sluicev1.Finding] // RunChecks has found them.
 }
 
-// New creates the service. find lists the current incidents; conf is nil if notifications are off.
-func New(env part.Env, group Group, find func(context.Context) []incident.Incident, conf *notify.Config) *Service {
-	s := &Service{Env: env, log: group, find: find}
-	if conf != nil {
-		s.routes, s.owners, s.send = conf.Routes(), conf.Owners(), notify.Sender{Cluster: env.Cluster, Page: conf.Page}.Send
+// New creates the service. find lists the current incidents.
+func New(env part.Env, group Group, find func(context.Context) []incident.Incident, conf part.Setting[*notify.Config]) *Service {
+	send := func(ctx context.Context, r notify.Route, m notify.Message) error {
+		return notify.Sender{Cluster: env.Cluster, Page: conf.Get().Page}.Send(ctx, r, m)
 	}
-	return s
+	return &Service{Env: env, log: group, find: find, conf: conf, send: send}
 }
 
 // Lead records incidents and sends notifications during a term.
-func (s *Service) Lead(ctx context.Context) error { return part.Run(ctx, s.recordIncidents, s.notify) }
+func (s *Service) Lead(ctx context.Context) error {
+	return part.Run(ctx, s.recordIncidents, func(ctx context.Context) error { return s.conf.Follow(ctx, s.notify) })
+}
 
-// AddStatus adds any delivery failure to a server's description.
+// AddStatus adds any delivery failure and the checks' faults to a server's description.
 func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+	if faults := s.faults.Load(); faults != nil {
+		d.Faults = *faults
+	}
 	if c := s.trouble.Load(); c != nil {
 		d.NoticesTrouble, d.NoticesCondition = c.String(), wire.ConditionToProto(*c)
 	}

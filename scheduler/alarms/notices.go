@@ -18,14 +18,14 @@ import (
 const noticesEvery = 5 * time.Second
 
 // notify is a duty of the leader. It goes on from the outbox in the log, and keeps that up to date.
-func (s *Service) notify(ctx context.Context) error {
-	if len(s.routes) == 0 && s.owners == nil {
+func (s *Service) notify(ctx context.Context, conf *notify.Config) error {
+	if len(conf.To) == 0 {
 		return nil
 	}
 	defer s.trouble.Store(nil)
 	v := s.log.View()
-	box := newOutbox(s.routes, v)
-	box.owners = s.owners
+	box := newOutbox(conf.Routes(), v)
+	box.owners = conf.Owners()
 	if v.Agreed() < state.Version11 {
 		box.assumeSent(v, s.activeNotices(ctx, v), part.Wall())
 	}
@@ -40,12 +40,15 @@ func (s *Service) notify(ctx context.Context) error {
 }
 
 // Run makes a server that finds no leader report that itself, since no leader can.
-func (s *Service) Run(ctx context.Context) error {
-	if len(s.routes) == 0 {
+func (s *Service) Run(ctx context.Context) error { return s.conf.Follow(ctx, s.reportNoLeader) }
+
+func (s *Service) reportNoLeader(ctx context.Context, conf *notify.Config) error {
+	routes := conf.Routes()
+	if len(routes) == 0 {
 		return nil
 	}
 	none := state.New().View()
-	box := newOutbox(s.routes, none)
+	box := newOutbox(routes, none)
 	return s.sendLoop(ctx, box, func() []delivery {
 		var now []notify.Notice
 		if s.log.Headless(ctx) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/notify"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -71,11 +72,12 @@ func TestOwnersHearOfTheirIdleJobs(t *testing.T) {
 
 func TestAnotherServerWritesToAnOwner(t *testing.T) {
 	var wrote []string
-	s := &Service{owners: &notify.Route{Owners: true, Domain: "example.org"}, send: func(_ context.Context, r notify.Route, _ notify.Message) error {
+	owners := notify.Route{Owners: true, Domain: "example.org"}
+	s := &Service{conf: part.Fixed(&notify.Config{To: []notify.Route{owners}}), send: func(_ context.Context, r notify.Route, _ notify.Message) error {
 		wrote = append(wrote, r.Name())
 		return nil
 	}}
-	ann, _ := s.owners.For("ann")
+	ann, _ := owners.For("ann")
 	for owner, known := range map[string]bool{"ann": true, "bob": false} {
 		_, err := s.Relay().Notify(t.Context(), &sluicev1.NotifyRequest{Route: ann.Digest(), Message: fmt.Appendf(nil, `{"notices":[{"owner":%q}]}`, owner)})
 		if (err == nil) != known {

@@ -45,13 +45,14 @@ type Relay struct{ s *Service }
 // Relay is this part's share of the Peer service.
 func (s *Service) Relay() Relay { return Relay{s} }
 
-// Notify sends only to routes in this server's own configuration, and never relays further.
+// Notify sends only to routes that this server knows, and never relays further.
 func (p Relay) Notify(ctx context.Context, r *sluicev1.NotifyRequest) (*sluicev1.NotifyResponse, error) {
 	var m notify.Message
-	readable, routes := json.Unmarshal(r.Message, &m) == nil && len(m.Notices) > 0, p.s.routes
-	if readable && p.s.owners != nil {
-		if owner, has := p.s.owners.For(m.Notices[0].Owner); has {
-			routes = append(slices.Clip(routes), owner)
+	conf := p.s.conf.Get()
+	readable, routes := json.Unmarshal(r.Message, &m) == nil && len(m.Notices) > 0, conf.Routes()
+	if owners := conf.Owners(); readable && owners != nil {
+		if owner, has := owners.For(m.Notices[0].Owner); has {
+			routes = append(routes, owner)
 		}
 	}
 	i := slices.IndexFunc(routes, func(own notify.Route) bool { return own.Digest() == r.Route })

@@ -167,7 +167,7 @@ func play(t *testing.T, seed uint64) (longest time.Duration, alarms, repeats int
 		conf.To = append(conf.To, notify.Route{Webhook: hook, About: []notify.Category{notify.Critical}, Every: time.Hour})
 	}
 	for i := range 3 {
-		s := New(part.Env{Clock: part.NewClock(1, 1), Logger: slog.New(slog.DiscardHandler)}, member{world: w, self: i}, w.find, conf)
+		s := New(part.Env{Clock: part.NewClock(1, 1), Logger: slog.New(slog.DiscardHandler)}, member{world: w, self: i}, w.find, part.Fixed(conf))
 		s.send = func(ctx context.Context, r notify.Route, m notify.Message) error {
 			return w.send(ctx, i, int(r.Webhook[0]-'0'), m)
 		}
@@ -187,7 +187,7 @@ func play(t *testing.T, seed uint64) (longest time.Duration, alarms, repeats int
 				w.leader = rnd.IntN(3)
 				ctx, cancel := context.WithCancel(t.Context())
 				leader := w.servers[w.leader]
-				term.Go(func() { _ = leader.notify(ctx) })
+				term.Go(func() { _ = leader.notify(ctx, conf) })
 				depose = cancel
 			}
 		case n < troubled && rnd.IntN(10+int(seed%8)*20) == 0:

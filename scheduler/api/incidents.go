@@ -60,6 +60,7 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 	}
 	g := o.core.Group(ctx)
 	facts.Leader, facts.Backup, facts.Notices, facts.Clocks = g.Leader, g.Backup, g.Notices, g.Clocks
+	facts.Faults = g.Faults
 	for _, s := range g.Servers {
 		if s.State == "unreachable" && s.Trouble == "" { // A wrong clock can make a server unreachable.
 			facts.Lost = append(facts.Lost, s.ID)

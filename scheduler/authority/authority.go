@@ -44,13 +44,13 @@ type Service struct {
 	group       Group
 	nodes       Nodes
 	keys        *Keys
-	login       *login.Provider // It is nil without a login provider.
+	login       part.Setting[*login.Provider] // Its value is nil without a login provider.
 	guard       *identity.Guard
 	droppingKey atomic.Bool // It is set while this server is about to drop the authority's key.
 }
 
 // New returns the service and sets up its guard.
-func New(env part.Env, group Group, nodes Nodes, keys *Keys, login *login.Provider) *Service {
+func New(env part.Env, group Group, nodes Nodes, keys *Keys, login part.Setting[*login.Provider]) *Service {
 	return &Service{Env: env, group: group, nodes: nodes, keys: keys, login: login, guard: &identity.Guard{Trust: keys.trust, Tokens: tokenStore{group}}}
 }
 

@@ -15,12 +15,15 @@ import (
 )
 
 // Login returns the login provider, or nil if there is none.
-func (s *Service) Login() *login.Provider { return s.login }
+func (s *Service) Login() *login.Provider { return s.login.Get() }
 
 // IssueLogin gives a token to somebody who has logged in. It goes through the log, so that
 // it is good on every server and can be revoked like others.
 func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, workload.Instant, error) {
-	now, v := part.Wall(), s.group.View()
+	now, v, provider := part.Wall(), s.group.View(), s.Login()
+	if provider == nil {
+		return "", 0, workload.Errorf(workload.Denied, "the cluster's login has just been turned off").Hint("an admin makes a token with `sluice token person NAME --role ROLE`")
+	}
 	for _, b := range v.Bearers { // Order does not matter, as any match refuses.
 		if !b.Login && b.Name != who.Name && identity.SameName(b.Name, who.Name) { // The log itself refuses the same spelling.
 			return "", 0, workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", b.Name).
@@ -35,7 +38,7 @@ func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, wor
 		return "", 0, workload.Errorf(workload.Denied, "%s may do nothing here: no RoleBinding names them or a group of theirs (%s)", who.Name, cmp.Or(shortList(who.Groups), "they have none")).
 			Hint("an admin lets people in by a RoleBinding with role: viewer and subjects: [%s] or [%sNAME]", who.Name, identity.GroupPrefix)
 	}
-	expires := now.Add(s.login.Life)
+	expires := now.Add(provider.Life)
 	token, rec := identity.NewLogin(who.Name, groupsToStore(v, who.Groups), int64(now), int64(expires))
 	if s.group.View().AtVersion4() {
 		return "", 0, part.NotRaisedError(state.Version10, state.Version4)

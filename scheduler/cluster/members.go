@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
 	"github.com/sluice-project/sluice/workload"
@@ -49,7 +50,7 @@ func (s *Service) describeMember(ctx context.Context, m replica.Server, grpc str
 	out.ClockMs, out.ClockErrorMs = d.WallMs-int64(middle)+s.wall.lead().Milliseconds(), (took/2).Milliseconds()+1
 	out.CertificateUntilMs, out.DiskFree, out.DiskSize, out.HistoryComplete = d.CertificateUntilMs, d.DiskFree, d.DiskSize, d.HistoryComplete
 	out.BooksCopy, out.Commands, out.Backups = d.BooksCopy, max(d.Schema, 1), d.Backups
-	out.Keyless, out.StoreTrouble = d.Keyless, d.StoreTrouble
+	out.Keyless, out.StoreTrouble, out.Settings = d.Keyless, d.StoreTrouble, d.Settings
 	out.BooksCondition, out.StoreCondition = d.BooksCondition, d.StoreCondition
 	return out, d.CommitIndex
 }
@@ -166,6 +167,9 @@ func (s *Service) Group(ctx context.Context) part.Group {
 		Servers: make([]part.GroupServer, len(st.Servers))}
 	if s.Leads() {
 		g.Clocks = s.wall.wrongNodes()
+	}
+	for _, f := range own.Faults {
+		g.Faults = append(g.Faults, incident.Fault{Check: f.Check, Text: f.Text, Next: f.Next})
 	}
 	ctx, cancel := context.WithTimeout(ctx, groupWait)
 	defer cancel()

@@ -42,11 +42,13 @@ func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 	switch {
 	case !reported:
 	case newest == 0 && destination == "":
-		c.Warn("backups", backupAdvice, "none was taken yet")
+		c.Advise("backups", backupAdvice, "none was taken yet")
 	case newest == 0:
 		c.OK("backups", "the first goes to %s", destination)
+	case age > maxAge && destination == "":
+		c.Advise("backups", backupAdvice, "the newest is %s old", display.Duration(age.Milliseconds()))
 	case age > maxAge:
-		c.Warn("backups", backupAdvice, "the newest is %s old", display.Duration(age.Milliseconds()))
+		c.Warn("backups", "read the leader's log, and check "+destination, "the newest is %s old", display.Duration(age.Milliseconds()))
 	case destination == "":
 		c.OK("backups", "the newest is %s old; no automatic backups are set up", display.Duration(age.Milliseconds()))
 	default:

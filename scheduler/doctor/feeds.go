@@ -9,6 +9,9 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
+// energyCheck and the name of a site make the name of a check.
+const energyCheck = "energy at "
+
 func (c Checkup) checkFeeds(st *sluicev1.Status) {
 	var stale []string
 	for _, q := range st.GetQuotes() {
@@ -26,7 +29,7 @@ func (c Checkup) checkFeeds(st *sluicev1.Status) {
 	}
 	for _, s := range st.GetSites() {
 		if assumed := s.GetEnergyAssumedMicroPerKwh(); !s.GetEnergyKnown() && assumed > 0 {
-			c.Warn("energy at "+s.GetName(), "check the feed of its tariff; its hours are priced when the price comes", "price not known: work starts only if it pays at %s, the highest price of the last day",
+			c.Warn(energyCheck+s.GetName(), "check the feed of its tariff; its hours are priced when the price comes", "price not known: work starts only if it pays at %s, the highest price of the last day",
 				display.PerKWh(assumed, st.GetCurrency()))
 		}
 	}

@@ -43,5 +43,5 @@ func (c Checkup) checkIncidents(list []*sluicev1.Incident) {
 		c.OK("incidents", "none")
 		return
 	}
-	c.Warn("incidents", "sluice incident list", "%s", strings.Join(kinds, ", "))
+	c.Advise("incidents", "sluice incident list", "%s", strings.Join(kinds, ", "))
 }

@@ -25,10 +25,10 @@ func (c Checkup) checkLimits(docs *sluicev1.ListPoliciesResponse) {
 	named, more := preview.GetEffects(), int(preview.GetJobs())-len(preview.GetEffects())
 	switch {
 	case len(named) == 0:
-		c.Warn("limits", next, "%s; enforcing them would affect no present job", off)
+		c.Advise("limits", next, "%s; enforcing them would affect no present job", off)
 	case more == 0:
-		c.Warn("limits", next, "%s; if they were enforced: %s", off, strings.Join(named, "; "))
+		c.Advise("limits", next, "%s; if they were enforced: %s", off, strings.Join(named, "; "))
 	default:
-		c.Warn("limits", next, "%s; if they were enforced: %s; and %d more", off, strings.Join(named, "; "), more)
+		c.Advise("limits", next, "%s; if they were enforced: %s; and %d more", off, strings.Join(named, "; "), more)
 	}
 }

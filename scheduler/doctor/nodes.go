@@ -2,12 +2,14 @@ package doctor
 
 import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
 
 func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 	var silent, fenced, degraded []string
+	reportDrivers := c.Advise // Weak isolation alone is a matter of setup.
 	for _, n := range nodes {
 		switch n.GetState() {
 		case "unknown":
@@ -18,6 +20,9 @@ func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 		for _, d := range n.GetDrivers() {
 			if s := workload.DriverState(d.GetState()); s != workload.DriverOK && s != workload.DriverAbsent && s != workload.DriverNotBuilt {
 				degraded = append(degraded, n.GetId()+" ("+display.Driver(d.GetDriver(), d.GetState(), d.GetDevices(), d.GetText(), d.GetNext())+")")
+				if d.GetDriver() != incident.Isolation {
+					reportDrivers = c.Warn
+				}
 			}
 		}
 	}
@@ -28,7 +33,7 @@ func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 		c.Warn("nodes", "boot them, or reboot those that still run", "fenced: %s", display.FirstFew(fenced))
 	}
 	if len(degraded) > 0 {
-		c.Warn("drivers", "sluice node show NODE", "%s", display.FirstFew(degraded))
+		reportDrivers("drivers", "sluice node show NODE", "%s", display.FirstFew(degraded))
 	}
 	if len(silent)+len(fenced)+len(degraded) == 0 {
 		c.OK("nodes", "all %d answer, and their drivers work", len(nodes))

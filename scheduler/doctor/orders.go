@@ -19,7 +19,7 @@ func (c Checkup) checkOrders(policies []*sluicev1.Policy, devices []*sluicev1.Gp
 		}
 	}
 	if notes := config.IdleOrders(orders, DeviceScopes(devices), now); len(notes) > 0 {
-		c.Warn("orders", "sluice policy delete Override/NAME, unless its devices have yet to join", "%s", display.FirstFew(notes))
+		c.Advise("orders", "sluice policy delete Override/NAME, unless its devices have yet to join", "%s", display.FirstFew(notes))
 	}
 }
 

@@ -28,12 +28,12 @@ func (c Checkup) checkProfiles(gpus []*sluicev1.Gpu) {
 	}
 	names := func(models map[string]bool) string { return display.FirstFew(slices.Sorted(maps.Keys(models))) }
 	if len(unmetered) > 0 {
-		c.Warn("profiles", "give its power in a DeviceProfile; sluice example profiles shows examples", "%s reports no power, so it mines at any price", names(unmetered))
+		c.Advise("profiles", "give its power in a DeviceProfile; sluice example profiles shows examples", "%s reports no power, so it mines at any price", names(unmetered))
 	}
 	if len(unminable) > 0 {
-		c.Warn("profiles", "for mining, a Coin with a Pool and a Miner has to name the algorithm of one of the profile's modes", "nothing is there to mine for %s", names(unminable))
+		c.Advise("profiles", "for mining, a Coin with a Pool and a Miner has to name the algorithm of one of the profile's modes", "nothing is there to mine for %s", names(unminable))
 	}
 	if n > 0 {
-		c.Warn("profiles", "sluice example profiles shows examples; sluice policy apply -f FILE", "%s no work: no DeviceProfile names %s", display.Count(n, "device")+" can be given", names(unknown))
+		c.Advise("profiles", "sluice example profiles shows examples; sluice policy apply -f FILE", "%s no work: no DeviceProfile names %s", display.Count(n, "device")+" can be given", names(unknown))
 	}
 }

@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -69,18 +70,19 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 		c.OK("leader", "%s in term %d; all %d voters can be reached", m.GetLeader(), m.GetTerm(), voters)
 	}
 	if voters == 2 {
-		c.Warn("voters", "add a third server", "two voters stop when either does")
+		c.Advise("voters", "add a third server", "two voters stop when either does")
 	}
 	if m.GetFrozen() {
 		next := "sluice cluster thaw, once its reason has passed"
 		if m.GetFrozenBy() == state.RestoreFreeze {
 			next = "sluice cluster thaw, once sluice node list shows the nodes ready: no device gets work until then"
 		}
-		c.Warn("decisions", next, "frozen by Override/%s: %s", m.GetFrozenBy(), m.GetFrozenBecause())
+		c.Advise("decisions", next, "frozen by Override/%s: %s", m.GetFrozenBy(), m.GetFrozenBecause())
 	} else {
 		c.OK("decisions", "not frozen")
 	}
 	versions := map[string]bool{}
+	historyExists := slices.ContainsFunc(m.GetMembers(), (*sluicev1.Member).GetHistoryComplete)
 	for _, s := range m.GetMembers() {
 		if s.GetState() == "unreachable" && s.GetTrouble() != "" { // Only its clock could be read.
 			c.Fail(s.GetId(), "set the clock and repair NTP there", "is unreachable: %s", s.GetTrouble())
@@ -95,19 +97,20 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 			continue
 		}
 		versions[s.GetVersion()] = true
-		c.checkServer(s)
+		c.checkServer(s, historyExists)
 	}
 	if len(versions) > 1 {
-		c.Warn("versions", "finish the upgrade", "the servers run %d versions", len(versions))
+		c.Advise("versions", "finish the upgrade", "the servers run %d versions", len(versions))
 	}
 	if text, next := UnfinishedUpgrade(m); text != "" {
-		c.Warn("commands", next, "%s", text)
+		c.Advise("commands", next, "%s", text)
 	}
+	c.checkSettings(m)
 	c.checkBackups(m, time.Now())
 	c.checkEtcd(m.GetSelf(), m.GetStore())
 }
 
-func (c Checkup) checkServer(s *sluicev1.Member) {
+func (c Checkup) checkServer(s *sluicev1.Member, historyExists bool) {
 	before := len(c.Findings)
 	if s.GetTrouble() != "" {
 		c.Fail(s.GetId(), "see its checks below; docs/operations.md", "%s", s.GetTrouble())
@@ -131,7 +134,7 @@ func (c Checkup) checkServer(s *sluicev1.Member) {
 		case free < diskFreeFailBytes:
 			c.Fail(s.GetId()+" disk", "make room below its data directory", "has %s left", display.Bytes(free))
 		case free < size/100*diskFreeWarnPercent:
-			c.Warn(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.Bytes(free), display.Bytes(size))
+			c.Advise(s.GetId()+" disk", "make room below its data directory", "has %s left of %s", display.Bytes(free), display.Bytes(size))
 		}
 	}
 	if store := wire.ConditionFromProto(s.GetStoreCondition(), s.GetStoreTrouble()); store.Fails() {
@@ -141,7 +144,11 @@ func (c Checkup) checkServer(s *sluicev1.Member) {
 		c.Warn(s.GetId()+" log", "look at its disk and network", "is %d entries behind", s.GetBehind())
 	}
 	if !s.GetHistoryComplete() {
-		c.Warn(s.GetId()+" history", "the server fetches it from the others; after a restore from a backup no server has it", "has a gap: the ledger cannot be verified there")
+		report := c.Advise // Nobody can close a gap that all servers have.
+		if historyExists {
+			report = c.Warn
+		}
+		report(s.GetId()+" history", "the server fetches it from the others; after a restore from a backup no server has it", "has a gap: the ledger cannot be verified there")
 	}
 	if books := wire.ConditionFromProto(s.GetBooksCondition(), s.GetBooksCopy()); books.Fails() {
 		c.Warn(s.GetId()+" books", books.Next, "are not copied: %s", books.Text)

@@ -31,7 +31,7 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 		return
 	}
 	if !docs.GetBindingsRequired() {
-		c.Warn("tenants", "bind every person, then set bindings: required in the Cluster document; "+tenantsDocPath, "a token without a binding has rights")
+		c.Advise("tenants", "bind every person, then set bindings: required in the Cluster document; "+tenantsDocPath, "a token without a binding has rights")
 	}
 	var open, unlisted []string
 	for _, d := range tenants {
@@ -52,7 +52,7 @@ func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*slui
 		{poorlyIsolatedNodes(nodes), "nodes cannot keep tenants apart", "run this version of the agent as root, with cgroups of version 2, on Linux 5.10 or later"},
 	} {
 		if len(f.names) > 0 {
-			c.Warn("tenants", f.next+"; "+tenantsDocPath, "%s: %s", f.text, display.FirstFew(f.names))
+			c.Advise("tenants", f.next+"; "+tenantsDocPath, "%s: %s", f.text, display.FirstFew(f.names))
 		}
 	}
 	if len(c.Findings) == before {
@@ -69,7 +69,7 @@ func (c Checkup) checkMinerSignatures(set *config.Set) {
 		}
 	}
 	if len(wallets) > 0 {
-		c.Warn("payout", "upgrade every agent, then sluice wallet sign", "the signature does not cover the miners of wallet %s", display.FirstFew(wallets))
+		c.Advise("payout", "upgrade every agent, then sluice wallet sign", "the signature does not cover the miners of wallet %s", display.FirstFew(wallets))
 	}
 }
 

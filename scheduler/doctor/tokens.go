@@ -18,7 +18,7 @@ func (c Checkup) checkTokens(all []*sluicev1.Token) {
 	}
 	// One admin token without expiry is allowed, so that access remains when all others have expired.
 	if len(endless) > 1 {
-		c.Warn("tokens", "sluice token person NAME --role admin --life 2160h, then sluice token revoke the old one", "%d admin tokens never expire: %s", len(endless), display.FirstFew(endless))
+		c.Advise("tokens", "sluice token person NAME --role admin --life 2160h, then sluice token revoke the old one", "%d admin tokens never expire: %s", len(endless), display.FirstFew(endless))
 		return
 	}
 	c.OK("tokens", "%d; at most one admin token has no expiry", len(all))

@@ -341,10 +341,10 @@ func (l *list) standsStill(d state.Device) bool {
 	return d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.marketSpan(nodeplan.PlanLife.Milliseconds())
 }
 
-// isolation is the entry among a node's drivers that describes how it isolates workloads. Weak
+// Isolation is the entry among a node's drivers that describes how it isolates workloads. Weak
 // isolation is a matter of setup, which doctor reports.
-const isolation = "isolation"
+const Isolation = "isolation"
 
 func driverFails(s workload.DriverStatus) bool {
-	return s.Driver != isolation && s.State != workload.DriverOK && s.State != workload.DriverAbsent && s.State != workload.DriverNotBuilt && s.State != ""
+	return s.Driver != Isolation && s.State != workload.DriverOK && s.State != workload.DriverAbsent && s.State != workload.DriverNotBuilt && s.State != ""
 }

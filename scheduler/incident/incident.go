@@ -63,13 +63,14 @@ const (
 	StoreUnreached Kind = "store-unreached" // one server cannot read the policy store
 	NodeClock      Kind = "node-clock"
 	NotifyFailing  Kind = "notify-failing"
+	CheckFailing   Kind = "check-failing" // A check of doctor finds a fault that has no kind of its own.
 )
 
 // Kinds lists them all.
 var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, PolicyStore, PolicyInvalid, CrashLoop, PoolDown, MinerMissing, UnknownModel,
 	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
-	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CostUnusual, BudgetLow}
+	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow}
 
 // Critical reports whether a limit or a person's order is violated, or nothing is being decided.
 func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }
@@ -144,6 +145,7 @@ type Facts struct {
 	Backup   workload.Condition // It fails while the backup that is due cannot be taken.
 	Notices  workload.Condition // It fails while notifications cannot be delivered.
 	Servers  []Server
+	Faults   []Fault
 	Clocks   map[workload.NodeID]time.Duration // It says how far each wrong node clock is ahead of the leader's.
 	Spending Spending
 }
@@ -178,6 +180,7 @@ func List(f Facts) []Incident {
 	l.worth.list = l
 	l.findLostServers()
 	l.findMachineFaults()
+	l.findFailingChecks()
 	l.findPolicyFaults()
 	l.findAvoided()      // first: a miner that is avoided needs no second incident
 	l.findDeviceFaults() // The later steps use its result for their prices.

@@ -173,7 +173,7 @@ func TestWhatIsBroken(t *testing.T) {
 		}, "foreign/n1 410 n1/0|python3 (41)|, offline/n1 410 n1/1|no longer lists it|node show n1, stuck/n1 410 n1/2|switching to mining BTC|"},
 		"a driver": {func(f *Facts) {
 			n := f.View.Nodes.At("n1")
-			n.Drivers = []workload.DriverStatus{{Driver: "nvml", State: workload.DriverMismatch, Text: "of two versions", Next: "reboot"}, {Driver: "serial", State: workload.DriverAbsent}, {Driver: isolation, State: workload.DriverPartial}}
+			n.Drivers = []workload.DriverStatus{{Driver: "nvml", State: workload.DriverMismatch, Text: "of two versions", Next: "reboot"}, {Driver: "serial", State: workload.DriverAbsent}, {Driver: Isolation, State: workload.DriverPartial}}
 			f.View.Nodes.Put("n1", n)
 		}, "driver/n1/nvml -1 n1 nvml|nvml on n1 is mismatch: of two versions|node show n1"},
 		"caps": {func(f *Facts) {
@@ -209,6 +209,7 @@ func TestWhatIsBroken(t *testing.T) {
 		}, "policy-invalid/Override/x -1 Override/x|not in force: Override/x: unknown field|policy get Override/x, policy-store -1 policy store|revision 0 stays in force: etcd does not answer|doctor, " +
 			"target-missed/ai 70 ai|Target ai is missed: 1 %|policy get Target/ai"},
 		"backups": {func(f *Facts) { f.Backup = failing("there is no folder /backup", "mount it") }, "backup-failing 0 backups|backup fails: there is no folder /backup|doctor"},
+		"checks":  {func(f *Facts) { f.Faults = []Fault{{Check: "s2 certificate", Text: "has ended"}} }, "check-failing/s2/certificate 0 s2 certificate|has ended|doctor"},
 		"machines": {func(f *Facts) {
 			f.Notices = failing("webhook at chat: refused", "")
 			f.Servers = []Server{{ID: "s1"}, {ID: "s2", Trouble: "20 MiB left", DiskLow: true}, {ID: "s3", Trouble: "its clock leads", Store: failing("no answer", "start it")}}

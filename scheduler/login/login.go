@@ -31,18 +31,20 @@ import (
 
 // Config names the provider. Without an Issuer there is none.
 type Config struct {
-	Issuer string
-	Client string // Client is this cluster's ID at the provider.
-	Secret string // Secret belongs to a confidential client. Empty means PKCE alone.
-	CA     string // This file holds the provider's CA. Empty means the system's.
+	Issuer string `json:"issuer,omitempty"`
+	Client string `json:"client,omitempty"` // Client is this cluster's ID at the provider.
+	Secret string `json:"secret,omitempty"` // Secret belongs to a confidential client. Empty means PKCE alone.
+	CA     string `json:"-"`                // This file holds the provider's CA.
+	CAPEM  string `json:"ca,omitempty"`     // New reads it from CA. Empty means the system's authorities.
 	// Name and Groups are the claims with the person's name and their groups.
-	Name, Groups string
+	Name   string `json:"name,omitempty"`
+	Groups string `json:"groups,omitempty"`
 	// Scopes are requested beside openid. If it is empty, Provider.scopes chooses them.
-	Scopes []string
+	Scopes []string `json:"scopes,omitempty"`
 	// Unverified accepts addresses that the provider marks as unverified. Authentik marks all of them so.
-	Unverified bool
-	Life       time.Duration // A login lasts this long.
-	URL        string        // URL is the page's public address. If empty, a loopback request's is used.
+	Unverified bool          `json:"unverified,omitempty"`
+	Life       time.Duration `json:"life,omitempty"` // A login lasts this long.
+	URL        string        `json:"url,omitempty"`  // URL is the page's public address. If empty, a loopback request's is used.
 }
 
 // Person describes somebody who has logged in.
@@ -93,8 +95,11 @@ func New(c Config) (*Provider, error) {
 		if err != nil {
 			return nil, workload.Errorf(workload.Invalid, "--oidc-cacert: %w", err)
 		}
+		c.CAPEM = string(pem)
+	}
+	if c.CA != "" || c.CAPEM != "" {
 		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM(pem) {
+		if !pool.AppendCertsFromPEM([]byte(c.CAPEM)) {
 			return nil, workload.Errorf(workload.Invalid, "--oidc-cacert: %s holds no certificate", c.CA)
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}

@@ -123,7 +123,12 @@ func (r Route) Name() string {
 type Config struct {
 	Page string  `yaml:"page"` // Page is the dashboard's address, for links.
 	To   []Route `yaml:"to"`
+
+	text string
 }
+
+// Text returns the text that the configuration was parsed from.
+func (c *Config) Text() string { return c.text }
 
 // Routes lists the receivers. Each recipient of mail is one, so that a refused address neither
 // silences the others nor has them told twice.
@@ -166,10 +171,16 @@ func Read(file string) (*Config, error) {
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "notifications: %w", err)
 	}
+	return Parse(file, raw)
+}
+
+// Parse validates the text of a notification file. Errors name the file.
+func Parse(file string, raw []byte) (*Config, error) {
 	c := new(Config)
 	if err := yaml.UnmarshalWithOptions(raw, c, yaml.Strict()); err != nil {
 		return nil, workload.Errorf(workload.Invalid, "%s: %s", file, yaml.FormatError(err, false, true))
 	}
+	c.text = string(raw)
 	if len(c.To) == 0 {
 		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: docs/monitoring.md#notifications")
 	}

@@ -3,6 +3,7 @@ package part
 import (
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -17,6 +18,7 @@ type Group struct {
 	Backup   workload.Condition // It fails while this server cannot take the backup that is due.
 	Notices  workload.Condition // It fails while this server cannot deliver notifications.
 	Servers  []GroupServer
+	Faults   []incident.Fault // Only the leader runs the checks that find them.
 	// Clocks holds the offset from the right time of each node whose clock is wrong. Only the leader knows it.
 	Clocks map[workload.NodeID]time.Duration
 }

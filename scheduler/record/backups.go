@@ -22,9 +22,11 @@ import (
 
 // BackupPlan says where the leader stores scheduled backups, how often, and how many it keeps.
 type BackupPlan struct {
-	To    place.Place // Nil turns scheduled backups off.
-	Every time.Duration
-	Keep  int
+	To      place.Place // Nil turns scheduled backups off.
+	Address string      // To was opened from Address and Access.
+	Access  place.Access
+	Every   time.Duration
+	Keep    int
 }
 
 const (
@@ -37,15 +39,18 @@ const BackupChunkSize = 64 << 10
 
 // Lead takes scheduled backups. The files at the destination determine when the next is due, so a
 // change of leader does not disturb the schedule.
-func (s *Service) Lead(ctx context.Context) error {
-	if s.conf.Backup.To == nil {
+func (s *Service) Lead(ctx context.Context) error { return s.conf.Backup.Follow(ctx, s.followSchedule) }
+
+func (s *Service) followSchedule(ctx context.Context, plan BackupPlan) error {
+	if plan.To == nil {
 		return nil
 	}
+	defer s.setBackupError(nil) // The next leader, or the next plan, reports its own.
 	for {
-		wait, err := s.backUpWhenDue(ctx)
+		wait, err := s.backUpWhenDue(ctx, plan)
 		if err != nil && ctx.Err() == nil {
-			wait = min(backupRetry, s.conf.Backup.Every)
-			s.Logger.Error("no backup could be taken; trying again", "to", s.conf.Backup.To.String(), "err", err, "next", workload.NextOf(err))
+			wait = min(backupRetry, plan.Every)
+			s.Logger.Error("no backup could be taken; trying again", "to", plan.To.String(), "err", err, "next", workload.NextOf(err))
 		}
 		if ctx.Err() == nil {
 			s.setBackupError(err)
@@ -78,8 +83,8 @@ type backupFault struct {
 }
 
 // backUpWhenDue takes a backup if one is due, and returns how long to wait before the next check.
-func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
-	plan, owner := s.conf.Backup, backup.OwnerOf(s.ClusterID, s.group.View())
+func (s *Service) backUpWhenDue(ctx context.Context, plan BackupPlan) (time.Duration, error) {
+	owner := backup.OwnerOf(s.ClusterID, s.group.View())
 	files, err := plan.To.List(ctx, backup.NamePrefix+s.Cluster+"-")
 	if err != nil {
 		return 0, err
@@ -95,7 +100,7 @@ func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
 	}
 	name := backup.Name{Cluster: s.Cluster, Taken: time.Now(), Owner: owner}.String()
 	began := time.Now()
-	index, size, err := s.backUp(ctx, name)
+	index, size, err := s.backUp(ctx, plan.To, name)
 	if err != nil {
 		return 0, err
 	}
@@ -111,7 +116,7 @@ func (s *Service) backUpWhenDue(ctx context.Context) (time.Duration, error) {
 }
 
 // backUp stores a backup, reads it back and checks it by a restore in memory.
-func (s *Service) backUp(ctx context.Context, name string) (index uint64, size int64, err error) {
+func (s *Service) backUp(ctx context.Context, to place.Place, name string) (index uint64, size int64, err error) {
 	temp := filepath.Join(s.Dir, "backup.tmp")
 	defer func() {
 		if gone := os.Remove(temp); gone != nil && !errors.Is(gone, os.ErrNotExist) {
@@ -127,7 +132,6 @@ func (s *Service) backUp(ctx context.Context, name string) (index uint64, size i
 	}); err != nil {
 		return 0, 0, err
 	}
-	to := s.conf.Backup.To
 	if err := to.Put(ctx, name, temp); err != nil {
 		return 0, 0, err
 	}
@@ -182,8 +186,8 @@ func (s *Service) backups() *sluicev1.Backups {
 	if !last.at.IsZero() {
 		m.NewestMs = last.at.UnixMilli()
 	}
-	if s.conf.Backup.To != nil {
-		m.To, m.EveryMs = s.conf.Backup.To.String(), s.conf.Backup.Every.Milliseconds()
+	if plan := s.conf.Backup.Get(); plan.To != nil {
+		m.To, m.EveryMs = plan.To.String(), plan.Every.Milliseconds()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

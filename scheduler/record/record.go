@@ -35,8 +35,8 @@ type Signer interface {
 
 // Config says where copies of the record go.
 type Config struct {
-	Backup   BackupPlan       // The zero value turns scheduled backups off.
-	Postgres *postgres.Copier // Nil turns the database copy of the books off.
+	Backup   part.Setting[BackupPlan] // The zero plan turns scheduled backups off.
+	Postgres *postgres.Copier         // Nil turns the database copy of the books off.
 }
 
 // Service completes, writes and backs up the record of a Machine.

@@ -171,6 +171,8 @@ func (s *State) dispatch(c Command) Result {
 		return s.applyReadiness(*c.Readiness)
 	case c.Secret != nil:
 		return s.applySecret(*c.Secret, c.Actor)
+	case c.Setting != nil:
+		return s.applySetting(*c.Setting)
 	case c.Revoke != nil:
 		return s.applyRevoke(*c.Revoke)
 	case c.Remove != nil:

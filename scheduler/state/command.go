@@ -101,6 +101,8 @@ type Command struct {
 
 	TenantRemoved *TenantRemoved `json:"tenant_removed,omitempty" since:"12"`
 
+	Setting *SettingChanged `json:"setting,omitempty" since:"12"`
+
 	Metered *PowerMetered `json:"metered,omitempty" since:"11"`
 	Turns   *RampStarts   `json:"turns,omitempty" since:"11"`
 

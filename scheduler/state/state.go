@@ -63,6 +63,8 @@ type State struct {
 	Tokens   *Table[string, Token]      `json:"tokens"`
 	Bearers  map[string]BearerIssued    `json:"bearers"`
 	Secrets  map[string]Secret          `json:"secrets,omitempty"` // by Key; replaced, never edited
+	// Settings hold for all servers, by name. The map is replaced, never edited.
+	Settings map[string]Setting `json:"settings,omitempty"`
 	// Placed are the nodes that may register at a new place; replaced, never edited.
 	Placed map[workload.NodeID]NodePlaced `json:"placed,omitempty"`
 	// Founded is the version of the commands at which the cluster began; 0 before version 11.

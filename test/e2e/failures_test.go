@@ -189,9 +189,13 @@ var plays = []struct {
 		f.s1.shows("sluice doctor", "fail +"+f.quoted("policy store"))
 		f.s1.shows(`printf 'kind: Tenant\nname: refused\n' | sluice policy apply --yes -f -; echo exit $?`, "exit 6")
 		f.s1.run("sluice gpu pin n07/1 --reason test --yes && sluice gpu resume n07/1 --yes")
-		start := f.fix(1)[0]
-		f.s2.types(start)
-		f.s3.types(start)
+		fix := f.fix(2)
+		f.s2.types(fix[0])
+		f.s3.types(fix[0])
+		f.s1.shows("sluice doctor", "etcd +all 3 answer")
+		f.s1.run("systemctl kill etcd; rm -r /var/lib/etcd/sluice")
+		f.s1.shows("sluice doctor", "warn +etcd .*replace-etcd")
+		f.s1.types(fix[1])
 	}},
 	{"etcd was restored from a copy", func(f *failure) {
 		withEtcdStopped := func(command string) {

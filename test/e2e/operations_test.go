@@ -16,7 +16,7 @@ var carried = map[string]string{
 	"gpu mine": "TestOrdersByHand", "gpu train": "TestOrdersByHand", "gpu pin": "TestOrdersByHand", "gpu resume": "TestOrdersByHand",
 	"incident list": "TestBrowserShowsTheDemo and incident.txt", "incident take": "incident.txt", "incident drop": "incident.txt",
 	"audit list": "TestWhoDidWhat and audit.txt", "audit head": "TestWhoDidWhat and audit.txt", "audit verify": "TestWhoDidWhat and audit.txt",
-	"policy restore": "TestTheFailuresOfThePage", "explain gpu": "TestTheFailuresOfThePage", "feed check": "TestTheFailuresOfThePage",
+	"cluster replace-etcd": "TestTheFailuresOfThePage", "policy restore": "TestTheFailuresOfThePage", "explain gpu": "TestTheFailuresOfThePage", "feed check": "TestTheFailuresOfThePage",
 }
 
 // The commands of the operator's page are spelled as the program takes them, flags

@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
@@ -21,13 +20,12 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/backup"
-	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
 	"github.com/sluice-project/sluice/workload/display"
 )
 
 func snapshotCommand(a *command.App) *cobra.Command {
-	return command.Noun("snapshot", "Save, look into and restore backups of the cluster's state", snapshotSaveCommand(a), snapshotInspectCommand(a), snapshotRestoreCommand(a))
+	return command.Noun("snapshot", "Save, list, look into and restore backups of the cluster's state", snapshotSaveCommand(a), snapshotListCommand(a), snapshotInspectCommand(a), snapshotRestoreCommand(a))
 }
 
 func snapshotSaveCommand(a *command.App) *cobra.Command {
@@ -40,8 +38,8 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 			"secret, but it lists every job and its submitter. Also keep a copy of the\n" +
 			"authority, which is a server's ca directory. Without it, every node must enrol\n" +
 			"again after a restore.\n\n" +
-			"With --history the file is larger, and a restored cluster can show and prove its\n" +
-			"earlier accounts and changes. Scheduled backups always include the history.\n\n" +
+			"The file includes the history, so a restored cluster can show and prove its\n" +
+			"earlier accounts and changes. --history=false makes a smaller file without it.\n\n" +
 			"If no server leads, the file contains the state of the answering server.\n" +
 			"--data-dir reads the directory of a stopped server instead.",
 		Args: command.Arguments("FILE"),
@@ -55,10 +53,10 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 			if err := writeSnapshotFile(args[0], write); err != nil {
 				return err
 			}
-			return showSnapshot(a, args[0])
+			return inspectSnapshot(cmd.Context(), a, args[0])
 		},
 	}
-	cmd.Flags().BoolVar(&withHistory, "history", false, "include the whole history")
+	cmd.Flags().BoolVar(&withHistory, "history", true, "include the whole history")
 	cmd.Flags().StringVar(&disk.Dir, "data-dir", "", "read this directory of a stopped server instead; always includes the history")
 	cmd.Flags().StringVar(&disk.CADir, "ca-dir", "", "directory of that server's authority; default <data-dir>/ca")
 	return cmd
@@ -106,18 +104,19 @@ func snapshotInspectCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "inspect FILE",
 		Short: "Check a backup and show its contents; needs no server",
+		Long:  "Check a backup and show its contents. No server needs to run.\n\nFILE may be a place, for the newest backup there.\n" + placeHelp,
 		Args:  command.Arguments("FILE"),
-		RunE:  func(_ *cobra.Command, args []string) error { return showSnapshot(a, args[0]) },
+		RunE:  func(cmd *cobra.Command, args []string) error { return inspectSnapshot(cmd.Context(), a, args[0]) },
 	}
 }
 
-func showSnapshot(a *command.App, file string) error {
-	f, err := backup.Open(file)
-	if err != nil {
-		return err
-	}
+func inspectSnapshot(ctx context.Context, a *command.App, address string) error {
+	return withBackup(ctx, a, address, "", func(f *backup.File, file string) error { return showSnapshot(a, f, file) })
+}
+
+func showSnapshot(a *command.App, f *backup.File, file string) error {
 	c := f.State.Census()
-	m := &sluicev1.SnapshotInfo{File: file, Size: f.Size, Sha256: f.SHA256, Cluster: f.Cluster, Server: f.Server, Version: f.Version, Index: f.Index, Term: f.Term,
+	m := &sluicev1.SnapshotInfo{File: file, Size: f.Size, Sha256: f.SHA256, Cluster: f.Cluster, ClusterId: f.ClusterID, Server: f.Server, Version: f.Version, Index: f.Index, Term: f.Term,
 		WallMs: int64(f.Wall), Stale: f.Stale, HistoryIndex: f.History.Index, HistoryHash: f.History.Hash.String(), Nodes: int64(c.Nodes), Devices: int64(c.Devices),
 		Servers: int64(c.Servers), Documents: int64(c.Documents), Jobs: map[string]int64{}, HistorySize: f.HistorySize(), Commands: int32(f.State.Agreed())}
 	for phase, n := range c.Jobs {
@@ -128,6 +127,9 @@ func showSnapshot(a *command.App, file string) error {
 		l.Add("file", "%s  %d bytes, whole", m.GetFile(), m.GetSize())
 		l.Add("sha256", "%s", m.GetSha256())
 		l.Add("cluster", "%s, by %s %s", m.GetCluster(), m.GetServer(), m.GetVersion())
+		if m.GetClusterId() != "" {
+			l.Add("id", "%s", m.GetClusterId())
+		}
 		l.Add("taken", "%s at log index %d in term %d", a.Time(m.GetWallMs()), m.GetIndex(), m.GetTerm())
 		if m.GetStale() {
 			l.Add("warning", "no server led: changes that other servers had acknowledged may be missing")
@@ -151,74 +153,4 @@ func describeJobCounts(jobs map[string]int64) string {
 	}
 	slices.Sort(words)
 	return display.OrUnknown(strings.Join(words, ", "))
-}
-
-func snapshotRestoreCommand(a *command.App) *cobra.Command {
-	var o scheduler.Restore
-	cmd := &cobra.Command{
-		Use:   "restore FILE --data-dir DIR",
-		Short: "Make the data directory of a lone server that begins a new cluster",
-		Long: "Create the data directory of a lone server from a backup. No server needs to run.\n" +
-			"The next start begins a new cluster of one, and other servers then join with empty\n" +
-			"directories. The old servers must never run again.\n\n" +
-			"The cluster starts frozen. Every node is unknown until it registers. Running work\n" +
-			"is stopped, and jobs are queued again. Thaw the cluster when the nodes are back,\n" +
-			"or when the longest lease of a job has passed. Changes after the backup are lost.\n" +
-			"Job ids continue far beyond the last one.\n\n" +
-			"Put the old cluster's ca directory into DIR first, or every node must enrol again.\n" +
-			"Tokens and nodes that were revoked after the backup stay revoked, if that ca\n" +
-			"directory records them.\n\n" +
-			"If DIR belongs to this machine's server, that server's settings give the name and\n" +
-			"address, and the cluster's own etcd is recreated.",
-		Args: command.Arguments("FILE"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if o.Dir == "" {
-				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("%s", cmd.UseLine())
-			}
-			f, err := backup.Open(args[0])
-			if err != nil {
-				return err
-			}
-			var machine setup.Machine
-			in, installed := installedServer(machine, o.Dir)
-			if installed {
-				if !cmd.Flags().Changed("id") {
-					o.ID = in.ID
-				}
-				if !cmd.Flags().Changed("raft") {
-					o.Raft = in.Raft
-				}
-				if o.ID != in.ID {
-					return cli.Usagef("--id is %s, and %s calls this server %s", cli.Clean(o.ID), setup.ServerSettings, in.ID)
-				}
-				o.CADir, o.EtcdLater = cmp.Or(o.CADir, in.CADir), in.Etcd && len(o.Etcd.Endpoints) == 0
-			}
-			if !workload.ValidName(o.ID) {
-				return cli.Usagef("--id %q is not a name of a-z, 0-9 and hyphen", o.ID)
-			}
-			o.Etcd.Password = a.Env("SLUICE_ETCD_PASSWORD")
-			r, err := o.Restore(cmd.Context(), f)
-			if err != nil {
-				return err
-			}
-			return finishRestore(a, o, r, machine, in, installed, func(m *sluicev1.SnapshotRestored) {
-				policy := display.Count(m.GetDocuments(), "document") + " written to etcd"
-				if o.EtcdLater {
-					policy = "the server brings the policy into etcd"
-				}
-				fmt.Fprintf(a.Out, "restored entry %d into %s, as entry %d of a new cluster; %s\n", m.GetFrom(), m.GetDirectory(), m.GetIndex(), policy)
-			})
-		},
-	}
-	f := cmd.Flags()
-	f.StringVar(&o.ID, "id", "s1", "name of the server")
-	f.StringVar(&o.Dir, "data-dir", "", "data directory to create; it may contain only ca")
-	f.StringVar(&o.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
-	f.StringVar(&o.Raft, "raft", "127.0.0.1:7071", "address by which other servers will reach its Raft")
-	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default the embedded one")
-	f.StringVar(&o.Etcd.CACert, "etcd-cacert", "", "CA certificate of etcd")
-	f.StringVar(&o.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
-	f.StringVar(&o.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
-	f.StringVar(&o.Etcd.Username, "etcd-username", "", "user of etcd; the password comes from SLUICE_ETCD_PASSWORD")
-	return cmd
 }

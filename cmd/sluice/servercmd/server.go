@@ -47,12 +47,18 @@ func Command(a *command.App) *cobra.Command {
 			if election < minElectionTimeout || election > maxElectionTimeout {
 				return cli.Usagef("--election-timeout must be from %s to %s, not %s", minElectionTimeout, maxElectionTimeout, election)
 			}
+			for name, flag := range map[string]*string{scheduler.SettingNotifications: &notices, scheduler.SettingBackups: &backups, scheduler.SettingLogin: &conf.Login.Issuer} {
+				if *flag == "none" { // The order does not matter.
+					*flag, conf.Off = "", append(conf.Off, name)
+				}
+			}
 			if notices != "" {
 				if conf.Notify, err = notify.Read(notices); err != nil {
 					return err
 				}
 			}
-			if conf.Backup.To, err = openBackupLocation(a, backups, conf.Backup); err != nil {
+			conf.Backup.Address, conf.Backup.Access = backups, backupplace.AccessTo(backups, a.Env)
+			if conf.Backup.To, err = openBackupLocation(conf.Backup); err != nil {
 				return err
 			}
 			conf.Log, conf.Version, conf.Timers = log, release.Version(), replica.TimersFor(election)
@@ -69,8 +75,8 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Raft, "raft", "127.0.0.1:7071", "address for the other servers' Raft")
 	f.StringVar(&conf.Path, "base-path", "", "path below which a proxy offers the dashboard, such as /sluice/")
 	f.StringSliceVar(&conf.Origins, "origins", nil, "origins whose pages may call REST with a token, such as https://dash.example.org; * for all")
-	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, orders and jobs; the same on all servers")
-	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups; the same on all servers")
+	f.StringVar(&notices, "notify", "", "file with the receivers of notifications about incidents, orders and jobs, or none; the cluster keeps it")
+	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups, or none; the cluster keeps it")
 	command.DurationVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "interval between automatic backups")
 	f.IntVar(&conf.Backup.Keep, "backup-keep", 14, "number of automatic backups to keep")
 	f.StringVar(&conf.Metrics, "metrics", "", "one more address for metrics and health, over TLS, such as 0.0.0.0:7090")
@@ -86,7 +92,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
 	f.StringVar(&conf.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
 	f.StringVar(&conf.Etcd.Username, "etcd-username", "", "user of etcd; the password comes from SLUICE_ETCD_PASSWORD")
-	f.StringVar(&conf.Login.Issuer, "oidc-issuer", "", "OpenID Connect provider at which people log in; put a client secret into SLUICE_OIDC_SECRET")
+	f.StringVar(&conf.Login.Issuer, "oidc-issuer", "", "OpenID Connect provider at which people log in, or none; the cluster keeps it; put a client secret into SLUICE_OIDC_SECRET")
 	f.StringVar(&conf.Login.Client, "oidc-client", "", "id of this cluster at the provider")
 	f.StringVar(&conf.Login.CA, "oidc-cacert", "", "CA certificate of the provider; default the system's")
 	f.StringVar(&conf.Login.Name, "oidc-name", "email", "claim with a person's name")
@@ -101,19 +107,17 @@ func Command(a *command.App) *cobra.Command {
 	return cmd
 }
 
-// openBackupLocation opens the destination of backups. A bucket's credentials come from the
-// environment variables that Amazon's own tools use.
-func openBackupLocation(a *command.App, address string, plan record.BackupPlan) (backupplace.Place, error) {
+// openBackupLocation opens the destination of backups.
+func openBackupLocation(plan record.BackupPlan) (backupplace.Place, error) {
 	switch {
-	case address == "":
+	case plan.Address == "":
 		return nil, nil
 	case plan.Every < time.Minute:
 		return nil, cli.Usagef("--backup-every %s is less than a minute", plan.Every)
 	case plan.Keep < 1:
 		return nil, cli.Usagef("--backup-keep %d would keep none", plan.Keep)
 	}
-	return backupplace.Open(address, backupplace.Access{Key: a.Env("AWS_ACCESS_KEY_ID"), Secret: a.Env("AWS_SECRET_ACCESS_KEY"), Token: a.Env("AWS_SESSION_TOKEN"),
-		File: a.Env("AWS_SHARED_CREDENTIALS_FILE"), Profile: a.Env("AWS_PROFILE"), Region: a.Env("AWS_REGION")})
+	return backupplace.Open(plan.Address, plan.Access)
 }
 
 // These are the limits of --election-timeout. With a shorter timeout, servers would replace healthy

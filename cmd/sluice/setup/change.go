@@ -32,6 +32,11 @@ func (m Machine) Installed() (in Installed, ok bool, err error) {
 	if err != nil || len(set) == 0 {
 		return in, false, err
 	}
+	return m.installedBy(set), true, nil
+}
+
+// installedBy returns the server that some settings describe.
+func (m Machine) installedBy(set map[string]string) (in Installed) {
 	reached := func(key, usual string) (host, addr string) {
 		host, port, _ := net.SplitHostPort(cmp.Or(set[key], usual)) // The server reports a bad address itself.
 		if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() {
@@ -48,7 +53,7 @@ func (m Machine) Installed() (in Installed, ok bool, err error) {
 	if set["SLUICE_CA_DIR"] != "" {
 		in.CADir = m.rooted(set["SLUICE_CA_DIR"])
 	}
-	return in, true, nil
+	return in
 }
 
 func splitList(text string) []string {

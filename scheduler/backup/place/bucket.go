@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/md5"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/xml"
@@ -83,7 +84,11 @@ func (s *store) do(ctx context.Context, method, address string, body *content) (
 		if u, ok := errors.AsType[*url.Error](err); ok {
 			err = u.Err
 		}
-		return nil, workload.Errorf(workload.Unavailable, "%s: %w", s, err)
+		failure := workload.Errorf(workload.Unavailable, "%s: %w", s, err)
+		if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
+			return nil, failure.Hint("set SSL_CERT_FILE to the file of the bucket's CA")
+		}
+		return nil, failure
 	}
 	if res.StatusCode/100 == 2 {
 		return res, nil
@@ -103,10 +108,12 @@ func (s *store) responseError(res *http.Response) error {
 		return err.Hint("make NTP work on this server")
 	case why.Code == "ExpiredToken" || why.Code == "InvalidToken":
 		return err.Hint("renew the temporary key; a server reads AWS_SHARED_CREDENTIALS_FILE again for each request")
+	case why.Code == "NoSuchKey":
+		return workload.Errorf(workload.NotFound, "%s has no such file", s).Hint("sluice cluster snapshot list shows its backups")
 	case res.StatusCode == http.StatusForbidden:
 		return err.Hint("the key needs to list the bucket, and to put, get and delete below %s%s", s.bucket, "/"+s.prefix)
 	case res.StatusCode == http.StatusNotFound:
-		return err.Hint("make the bucket %s", s.bucket)
+		return err.Hint("check the name, or make the bucket %s", s.bucket)
 	case res.StatusCode/100 == 3:
 		return err.Hint("set AWS_REGION to the bucket's region, or name its own host")
 	}

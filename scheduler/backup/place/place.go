@@ -32,9 +32,25 @@ type Place interface {
 // Access holds the credentials for a bucket: a Key, with a Token if it is temporary, or a File in the
 // format of Amazon's tools. Region may be empty.
 type Access struct {
-	Key, Secret, Token string
-	File, Profile      string
-	Region             string
+	Key     string `json:"key,omitempty"`
+	Secret  string `json:"secret,omitempty"`
+	Token   string `json:"token,omitempty"`
+	File    string `json:"file,omitempty"`
+	Profile string `json:"profile,omitempty"`
+	Region  string `json:"region,omitempty"`
+}
+
+// IsBucket reports whether an address names a bucket.
+func IsBucket(address string) bool { return strings.HasPrefix(address, "s3:") }
+
+// AccessTo returns the credentials for an address, from the environment variables that Amazon's own tools
+// use. A folder needs none.
+func AccessTo(address string, env func(string) string) Access {
+	if !IsBucket(address) {
+		return Access{}
+	}
+	return Access{Key: env("AWS_ACCESS_KEY_ID"), Secret: env("AWS_SECRET_ACCESS_KEY"), Token: env("AWS_SESSION_TOKEN"),
+		File: env("AWS_SHARED_CREDENTIALS_FILE"), Profile: env("AWS_PROFILE"), Region: env("AWS_REGION")}
 }
 
 // current returns the current credentials. It rereads the file, because temporary keys expire within hours
@@ -96,7 +112,7 @@ func Open(address string, access Access) (Place, error) {
 		return nil, bad("the name of the bucket is missing")
 	}
 	if (access.Key == "") != (access.Secret == "") || access.Key+access.File == "" {
-		return nil, workload.Errorf(workload.Invalid, "the bucket %s needs a key", bucket).Hint("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the server's environment, or AWS_SHARED_CREDENTIALS_FILE")
+		return nil, workload.Errorf(workload.Invalid, "the bucket %s needs a key", bucket).Hint("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, or AWS_SHARED_CREDENTIALS_FILE")
 	}
 	if prefix != "" {
 		prefix += "/"

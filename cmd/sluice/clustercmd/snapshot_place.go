@@ -1,0 +1,141 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/backup/place"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+const placeHelp = "A place is a folder or a bucket, written as for --backup-to. A bucket's key comes\n" +
+	"from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."
+
+func snapshotListCommand(a *command.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "list PLACE",
+		Aliases: []string{"ls"},
+		Short:   "List the scheduled backups in a folder or bucket; needs no server",
+		Long:    "List the scheduled backups in a place, the oldest first. No server needs to run.\n\n" + placeHelp,
+		Args:    command.Arguments("PLACE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			names, err := listBackups(cmd.Context(), a, args[0])
+			if err != nil {
+				return err
+			}
+			slices.SortStableFunc(names, func(x, y backup.Name) int { return x.Taken.Compare(y.Taken) })
+			var rows []*sluicev1.ListedSnapshot
+			for _, n := range names {
+				rows = append(rows, &sluicev1.ListedSnapshot{File: addressIn(args[0], n), Cluster: n.Cluster, ClusterId: n.ClusterID, TakenMs: n.Taken.UnixMilli()})
+			}
+			return snapshotList(a).Show(&a.Printer, rows)
+		},
+	}
+	a.AddListFlags(cmd)
+	return cmd
+}
+
+func snapshotList(a *command.App) output.List[*sluicev1.ListedSnapshot] {
+	type row = *sluicev1.ListedSnapshot
+	return output.List[row]{
+		Name: row.GetFile,
+		Noun: "backups",
+		Columns: []output.Column[row]{
+			{Name: "taken", Header: "TAKEN", Cell: func(m row) string { return a.Time(m.GetTakenMs()) }},
+			{Name: "cluster", Header: "CLUSTER", Cell: row.GetCluster},
+			{Name: "id", Header: "ID", Cell: func(m row) string { return display.OrUnknown(m.GetClusterId()) }},
+			{Name: "file", Header: "FILE", Cell: row.GetFile},
+		},
+	}
+}
+
+func addressIn(where string, n backup.Name) string {
+	return strings.TrimRight(where, "/") + "/" + n.String()
+}
+
+func openPlace(a *command.App, address string) (_ place.Place, err error) {
+	if !place.IsBucket(address) {
+		if address, err = filepath.Abs(address); err != nil {
+			return nil, err
+		}
+	}
+	return place.Open(address, place.AccessTo(address, a.Env))
+}
+
+func listBackups(ctx context.Context, a *command.App, address string) ([]backup.Name, error) {
+	from, err := openPlace(a, address)
+	if err != nil {
+		return nil, err
+	}
+	files, err := from.List(ctx, backup.NamePrefix)
+	return backup.Scheduled(files), err
+}
+
+// isPlace tells the address of a folder or bucket from that of one backup.
+func isPlace(address string) bool {
+	if place.IsBucket(address) {
+		return !strings.HasSuffix(address, ".backup")
+	}
+	info, err := os.Stat(address)
+	return err == nil && info.IsDir()
+}
+
+// withBackup opens a backup, and passes it on with its full address. For a place, it opens the newest
+// backup of the cluster with the id, or of the only cluster if the id is empty.
+func withBackup(ctx context.Context, a *command.App, address, clusterID string, use func(f *backup.File, address string) error) error {
+	if isPlace(address) {
+		names, err := listBackups(ctx, a, address)
+		if err != nil {
+			return err
+		}
+		newest, err := backup.Newest(names, clusterID, time.Now())
+		if err != nil {
+			return workload.Errorf(workload.KindOf(err), "no backup was chosen in %s: %w", address, err).
+				Hint("name one file; sluice cluster snapshot list %s shows them", output.QuoteArg(address))
+		}
+		address = addressIn(address, newest)
+	}
+	file := address
+	if place.IsBucket(address) {
+		dir, err := os.MkdirTemp("", "sluice-backup-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+		if file, err = downloadBackup(ctx, a, address, dir); err != nil {
+			return err
+		}
+	}
+	f, err := backup.Open(file)
+	if err != nil {
+		return err
+	}
+	return use(f, address)
+}
+
+// downloadBackup copies a backup from a bucket into a directory, and returns the copy's path.
+func downloadBackup(ctx context.Context, a *command.App, address, dir string) (string, error) {
+	bucket, name := path.Split(address)
+	from, err := openPlace(a, bucket)
+	if err != nil {
+		return "", err
+	}
+	file, err := os.Create(filepath.Join(dir, name))
+	if err != nil {
+		return "", err
+	}
+	return file.Name(), errors.Join(from.Get(ctx, name, file), file.Close())
+}

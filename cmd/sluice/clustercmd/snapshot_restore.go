@@ -1,0 +1,171 @@
+package clustercmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler"
+	"github.com/sluice-project/sluice/scheduler/backup"
+	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// restoreRequest holds the flags of `sluice cluster snapshot restore`.
+type restoreRequest struct {
+	scheduler.Restore
+	machine      setup.Machine
+	servers      string
+	newAuthority bool
+}
+
+func snapshotRestoreCommand(a *command.App) *cobra.Command {
+	var o restoreRequest
+	cmd := &cobra.Command{
+		Use:   "restore FILE --servers HOST,HOST... | --data-dir DIR",
+		Short: "Restore a backup as a lone server that begins a new cluster",
+		Long: "Restore a backup as a lone server. No server needs to run. The next start begins\n" +
+			"a new cluster of one, and other servers then join with empty directories. The old\n" +
+			"servers must never run again.\n\n" +
+			"FILE may be a place, for the newest backup of the authority's cluster there.\n" + placeHelp + "\n\n" +
+			"--servers sets up a blank machine as the first server of that list, and copies\n" +
+			"the authority from --ca-dir. See docs/all-servers-gone.md.\n\n" +
+			"--data-dir only makes that directory. Put the old cluster's ca directory into it\n" +
+			"first, or every node must enrol again. If DIR belongs to this machine's server,\n" +
+			"that server's settings give the name and address, and the cluster's own etcd is\n" +
+			"recreated.\n\n" +
+			"The cluster starts frozen. Every node is unknown until it registers. Running work\n" +
+			"is stopped, and jobs are queued again. Thaw the cluster when the nodes are back,\n" +
+			"or when the longest lease of a job has passed. Changes after the backup are lost.\n" +
+			"Job ids continue far beyond the last one. Tokens and nodes that were revoked after\n" +
+			"the backup stay revoked, if the ca directory records them.",
+		Args: command.Arguments("FILE"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.Etcd.Password = a.Env("SLUICE_ETCD_PASSWORD")
+			switch {
+			case o.servers != "":
+				return o.onBlankMachine(cmd, a, args[0])
+			case o.newAuthority:
+				return cli.Usagef("--new-authority needs --servers").Hint("after a restore with --data-dir, the server's --bootstrap makes one")
+			case o.Dir == "":
+				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("on a blank machine, give --servers instead: docs/all-servers-gone.md")
+			}
+			return o.intoDirectory(cmd, a, args[0])
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.servers, "servers", "", "set up this blank machine as the first of these servers")
+	f.BoolVar(&o.newAuthority, "new-authority", false, "with --servers: the ca directory is lost; secrets are lost too, and every node must enrol again")
+	f.StringVar(&o.ID, "id", "s1", "name of the server")
+	f.StringVar(&o.Dir, "data-dir", "", "data directory to create; it may contain only ca")
+	f.StringVar(&o.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
+	f.StringVar(&o.Raft, "raft", "127.0.0.1:7071", "address by which other servers will reach its Raft")
+	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default the embedded one, or the cluster's own for several --servers")
+	f.StringVar(&o.Etcd.CACert, "etcd-cacert", "", "CA certificate of etcd")
+	f.StringVar(&o.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
+	f.StringVar(&o.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
+	f.StringVar(&o.Etcd.Username, "etcd-username", "", "user of etcd; the password comes from SLUICE_ETCD_PASSWORD")
+	return cmd
+}
+
+func (o restoreRequest) intoDirectory(cmd *cobra.Command, a *command.App, address string) error {
+	in, installed := installedServer(o.machine, o.Dir)
+	if installed {
+		if !cmd.Flags().Changed("id") {
+			o.ID = in.ID
+		}
+		if !cmd.Flags().Changed("raft") {
+			o.Raft = in.Raft
+		}
+		if o.ID != in.ID {
+			return cli.Usagef("--id is %s, and %s calls this server %s", cli.Clean(o.ID), setup.ServerSettings, in.ID)
+		}
+		o.CADir, o.EtcdLater = cmp.Or(o.CADir, in.CADir), in.Etcd && len(o.Etcd.Endpoints) == 0
+	}
+	if !workload.ValidName(o.ID) {
+		return cli.Usagef("--id %q is not a name of a-z, 0-9 and hyphen", o.ID)
+	}
+	id, err := identity.ClusterIDIn(cmp.Or(o.CADir, filepath.Join(o.Dir, "ca")))
+	if err != nil {
+		return err
+	}
+	return withBackup(cmd.Context(), a, address, id, func(f *backup.File, address string) error {
+		r, err := o.Restore.Restore(cmd.Context(), f)
+		if err != nil {
+			return err
+		}
+		return finishRestore(a, o.Restore, r, o.machine, in, installed, o.summary(a, f, address))
+	})
+}
+
+func (o restoreRequest) onBlankMachine(cmd *cobra.Command, a *command.App, address string) error {
+	for _, name := range []string{"id", "raft", "data-dir"} {
+		if cmd.Flags().Changed(name) {
+			return cli.Usagef("--%s does not go with --servers", name).Hint("the first of the list gives the name and address, and SLUICE_DATA_DIR in %s another directory", setup.ServerSettings)
+		}
+	}
+	if o.newAuthority == (o.CADir != "") {
+		return cli.Usagef("--servers needs either --ca-dir or --new-authority").Hint("--ca-dir names your copy of a server's ca directory")
+	}
+	all, err := parseServers(o.servers)
+	if err != nil {
+		return err
+	}
+	store := etcdFlags{cmp.Or(strings.Join(o.Etcd.Endpoints, ","), ownEtcd), o.Etcd.CACert, o.Etcd.Cert, o.Etcd.Key}
+	if err := store.validate(); err != nil {
+		return err
+	}
+	if err := o.machine.CheckWritable(); err != nil {
+		return err
+	}
+	id := ""
+	if !o.newAuthority {
+		if id, err = identity.ClusterIDIn(o.CADir); err != nil {
+			return err
+		}
+		if id == "" {
+			return workload.Errorf(workload.NotFound, "%s holds no authority", o.CADir).Hint("--ca-dir names the directory with ca.pem and ca.key")
+		}
+	}
+	return withBackup(cmd.Context(), a, address, id, func(f *backup.File, address string) error {
+		return o.rebuild(cmd.Context(), a, setup.Rebuilding{Servers: all, Etcd: store.config(a), CACopy: o.CADir, Cluster: f.Cluster}, f, address)
+	})
+}
+
+func (o restoreRequest) rebuild(ctx context.Context, a *command.App, plan setup.Rebuilding, f *backup.File, address string) error {
+	var restored scheduler.Restored
+	plan.Restore = func(in setup.Installed) (err error) {
+		o.ID, o.Dir, o.Raft = in.ID, in.Dir, in.Raft
+		o.EtcdLater = in.Etcd && len(o.Etcd.Endpoints) == 0
+		restored, err = o.Restore.Restore(ctx, f)
+		return err
+	}
+	in, err := o.machine.Rebuild(plan, time.Now())
+	if err != nil {
+		return err
+	}
+	o.CADir = in.CADir
+	return finishRestore(a, o.Restore, restored, o.machine, in, true, o.summary(a, f, address))
+}
+
+// summary returns the function that prints what was restored.
+func (o restoreRequest) summary(a *command.App, f *backup.File, address string) func(*sluicev1.SnapshotRestored) {
+	return func(m *sluicev1.SnapshotRestored) {
+		policy := display.Count(m.GetDocuments(), "document") + " written to etcd"
+		if o.EtcdLater {
+			policy = "the server brings the policy into etcd"
+		}
+		fmt.Fprintf(a.Out, "restored entry %d into %s, as entry %d of a new cluster; %s\n", m.GetFrom(), m.GetDirectory(), m.GetIndex(), policy)
+		fmt.Fprintf(a.Out, "the backup is %s, taken %s\n", cli.Clean(address), a.Time(int64(f.Wall)))
+	}
+}

@@ -1,0 +1,116 @@
+package scheduler
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/backup/place"
+	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/notify"
+	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/settings"
+)
+
+// These are the settings that the cluster keeps. Their names and the JSON of their values are stored data.
+const (
+	SettingBackups       = "backups"
+	SettingNotifications = "notifications"
+	SettingLogin         = "login"
+)
+
+// sharedSettings are the settings as the parts read them.
+type sharedSettings struct {
+	backups       part.Setting[record.BackupPlan]
+	notifications part.Setting[*notify.Config]
+	login         part.Setting[*login.Provider]
+}
+
+// shareSettings hands this server's flags to the part settings.
+func (s *Server) shareSettings(provider *login.Provider) (shared sharedSettings, err error) {
+	var errs [3]error
+	s.settings = settings.New(s.env, s.cluster, s.keys)
+	shared.backups, errs[0] = settings.Add(s.settings, s.conf.backupFlags())
+	shared.notifications, errs[1] = settings.Add(s.settings, s.conf.notifyFlags())
+	shared.login, errs[2] = settings.Add(s.settings, s.conf.loginFlags(provider))
+	s.settings.Compare("election-timeout", s.conf.Timers.Election.String())
+	return shared, errors.Join(errs[:]...)
+}
+
+// keptIf returns the value of flags that were given, and the zero value for a setting that was turned off.
+func keptIf[K any](c Config, name string, given bool, value K) *K {
+	switch {
+	case slices.Contains(c.Off, name):
+		return new(K)
+	case given:
+		return &value
+	}
+	return nil
+}
+
+type keptBackups struct {
+	To     string        `json:"to"`
+	Every  time.Duration `json:"every"`
+	Keep   int           `json:"keep"`
+	Access place.Access  `json:"access,omitzero"`
+}
+
+func (c Config) backupFlags() settings.Flags[record.BackupPlan, keptBackups] {
+	own := c.Backup
+	return settings.Flags[record.BackupPlan, keptBackups]{
+		Name: SettingBackups,
+		Own:  own,
+		Kept: keptIf(c, SettingBackups, own.Address != "", keptBackups{own.Address, own.Every, own.Keep, own.Access}),
+		Shared: func(k keptBackups) any {
+			k.Access = place.Access{}
+			return k
+		},
+		Open: func(k keptBackups) (record.BackupPlan, error) {
+			if k.To == "" {
+				return record.BackupPlan{}, nil
+			}
+			to, err := place.Open(k.To, k.Access)
+			return record.BackupPlan{To: to, Address: k.To, Access: k.Access, Every: k.Every, Keep: k.Keep}, err
+		},
+	}
+}
+
+// notifyFlags keeps the text of the file. Servers compare its meaning, so that comments may differ.
+func (c Config) notifyFlags() settings.Flags[*notify.Config, string] {
+	own := cmp.Or(c.Notify, &notify.Config{})
+	open := func(text string) (*notify.Config, error) {
+		if text == "" {
+			return &notify.Config{}, nil
+		}
+		return notify.Parse("the cluster's notifications", []byte(text))
+	}
+	return settings.Flags[*notify.Config, string]{
+		Name:   SettingNotifications,
+		Own:    own,
+		Kept:   keptIf(c, SettingNotifications, own.Text() != "", own.Text()),
+		Shared: func(string) any { return own },
+		Open:   open,
+	}
+}
+
+func (c Config) loginFlags(provider *login.Provider) settings.Flags[*login.Provider, login.Config] {
+	var own login.Config
+	if provider != nil {
+		own = provider.Config
+	}
+	return settings.Flags[*login.Provider, login.Config]{
+		Name: SettingLogin,
+		Own:  provider,
+		Kept: keptIf(c, SettingLogin, provider != nil, own),
+		Shared: func(k login.Config) any {
+			k.URL = ""
+			return k
+		},
+		Open: func(k login.Config) (*login.Provider, error) {
+			k.URL = cmp.Or(c.Login.URL, k.URL)
+			return login.New(k)
+		},
+	}
+}

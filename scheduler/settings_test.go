@@ -1,0 +1,53 @@
+package scheduler
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/backup/place"
+	"github.com/sluice-project/sluice/scheduler/login"
+	"github.com/sluice-project/sluice/scheduler/notify"
+	"github.com/sluice-project/sluice/scheduler/record"
+)
+
+// A server without flags takes the cluster's backups and offers its login.
+func TestAServerWithoutFlagsHasTheClustersSettings(t *testing.T) {
+	t.Parallel()
+	g := newTestGroup(t)
+	dir := filepath.Join(t.TempDir(), "unmounted")
+	to, err := place.Open(dir, place.Access{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.backup = record.BackupPlan{To: to, Address: dir, Every: time.Hour, Keep: 2}
+	g.login = login.Config{Issuer: "http://127.0.0.1:1", Client: "sluice", Secret: "s3cret", Life: time.Hour}
+	s1 := g.start("s1")
+	g.await("s1 leads", s1.leads)
+	g.backup, g.login = record.BackupPlan{}, login.Config{}
+	s2 := g.start("s2", s1.GRPCAddr())
+	g.await("s2 has the settings", func() bool { return s2.announced() && s2.authority.Login() != nil })
+	if got := s2.authority.Login().Secret; got != "s3cret" {
+		t.Errorf("got the client secret %q, want s3cret", got)
+	}
+	g.elect(s2, s1)
+	g.await("s2 tries the backup", func() bool { return s2.described().GetBackups().GetTrouble() != "" })
+	if got := s2.described().GetBackups().GetTo(); got != dir {
+		t.Errorf("got backups to %q, want %q", got, dir)
+	}
+}
+
+func TestNotificationsAreKeptByTheirText(t *testing.T) {
+	t.Parallel()
+	own, err := notify.Parse("notify.yaml", []byte("# ours\nto: [{webhook: 'https://chat.example.org/x'}]\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	kept, err := Config{}.notifyFlags().Open(*Config{Notify: own}.notifyFlags().Kept)
+	if err != nil || len(kept.Routes()) != 1 || kept.Routes()[0].Digest() != own.Routes()[0].Digest() {
+		t.Errorf("got %+v and %v, want the route of %+v", kept, err, own)
+	}
+	if off := (Config{Off: []string{SettingNotifications}}).notifyFlags().Kept; off == nil || *off != "" {
+		t.Errorf("turned off: got %v, want an empty text", off)
+	}
+}
