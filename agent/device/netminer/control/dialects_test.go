@@ -199,7 +199,7 @@ func TestAPasswordIsReadWhole(t *testing.T) {
 		"Hall#7x": "Hall#7x", "a#b # a comment": "a#b", `"#two words"`: "#two words", `'a"b' #c`: `a"b`, "it's\r": "it's", `"a"b`: `"a"b`,
 		"#first": "", `""`: "", "two words": "",
 	} {
-		logins, err := control.ParseLogins("\ufeff# The hall\nantminer root " + written)
+		logins, err := control.ParseLogins("\ufeff# The hall\rantminer root " + written)
 		switch {
 		case want == "" && workload.KindOf(err) != workload.Invalid:
 			t.Errorf("%s: got %v, %v, want Invalid", written, logins, err)

@@ -29,7 +29,8 @@ type LoginRule struct {
 // ParseLogins reads lines of "FAMILY|ADDRESS|RANGE USER PASSWORD". See loginWords.
 func ParseLogins(text string) (Logins, error) {
 	var out Logins
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	text = strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text)
+	for i, line := range strings.Split(text, "\n") {
 		words := loginWords(line)
 		if len(words) == 0 {
 			continue
