@@ -51,7 +51,7 @@ generators: $(GENERATORS)/node_modules/.package-lock.json
 	  .tmp/generators/bin/pip install -q --retries 0 -r $(GENERATORS)/requirements.txt && cp $(GENERATORS)/requirements.txt .tmp/generators/; } || \
 	  echo "generators: openapi-python-client is not installed; its test will skip"
 
-## test-real: real PyTorch, Slurm clients and others on Sluice (needs micromamba; ARGS="-all -stops 100" for every program and more stops)
+## test-real: real PyTorch, Slurm clients and others on Sluice (needs micromamba and Node.js; ARGS="-all -stops 100" for every program and more stops)
 test-real:
 	@$(PRIVATE) TMPDIR=/tmp $(GO) test -tags real -count=1 -timeout 0 -v $(TESTFLAGS) ./test/real -args $(ARGS)
 
