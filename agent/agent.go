@@ -74,6 +74,8 @@ type Config struct {
 	// is cut off without asking anybody; default 95 and 105 degrees, negative =
 	// never.
 	HotGPU, HotASIC int64
+	// NodePower says what the node draws besides its devices, and how that is measured.
+	NodePower NodePower
 	// OwnAccounts gives miners, and jobs that name no user, accounts of their
 	// own where the agent is root; else they run as the agent does.
 	OwnAccounts bool
@@ -197,6 +199,7 @@ type Agent struct {
 	payouts     payouts
 	pulls       []*pull
 	heat        heat
+	power       nodePower
 	tuning      *tuning
 	spread      atomic.Int64 // nanoseconds, of the newest welcome: see reconcile.BackOff
 	wg          sync.WaitGroup
@@ -265,6 +268,7 @@ func (a *Agent) open() error {
 	}
 	a.openBenchmarks()
 	a.openRestorers()
+	a.openNodePower()
 	a.devices = device.NewSet(a.config.Node, a.config.Drivers, rec.Slots, 0)
 	a.devices.Divide(a.gpuDivision())
 	a.tuning = openTuning(a.config.DataDir, a.devices, a.config.Log)
@@ -301,6 +305,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.wg.Go(func() { a.connectLoop(ctx) })
 	a.wg.Go(func() { a.sampleLoop(ctx) })
 	a.wg.Go(func() { a.pollLoop(ctx) })
+	a.wg.Go(func() { a.meterLoop(ctx) })
 	a.wg.Go(func() { a.progressLoop(ctx) })
 	a.wg.Go(func() { a.discoverLoop(ctx) })
 	a.wg.Go(func() { a.maintenanceLoop(ctx) })

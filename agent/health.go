@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/nodepower"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
@@ -249,6 +250,7 @@ func (a *Agent) inventory() []workload.Device {
 		d.Defies = a.defianceOf(d)
 		devices[i] = d
 	}
+	nodepower.Divide(a.power.draw, devices)
 	return devices
 }
 
@@ -271,7 +273,7 @@ func (a *Agent) tellDevices() {
 			report.Devices = append(report.Devices, wire.DeviceToProto(d))
 		}
 	}
-	if drivers := a.statuses(); !slices.Equal(drivers, a.health.toldDrivers) {
+	if drivers := append(a.statuses(), a.power.faults...); !slices.Equal(drivers, a.health.toldDrivers) {
 		a.health.toldDrivers = drivers
 		report.Drivers = wire.DriversToProto(drivers)
 	}

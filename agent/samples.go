@@ -175,7 +175,7 @@ func (a *Agent) takeSamples(fresh []workload.Sample, tenants []tenants) {
 	a.yieldToHeat(fresh)
 	a.enforceCuts()
 
-	a.queueSamples(a.repeatLost(fresh))
+	a.queueSamples(a.addNodeWatts(a.repeatLost(fresh)))
 	a.heartbeatIfDue()
 	a.tellBenchmarks()
 	a.keepBenchmarks(false)
@@ -262,7 +262,7 @@ func (s *samples) due() []*pb.Sample {
 
 // changed reports whether a sample differs by more than ripple.
 func changed(a, b workload.Sample) bool {
-	return beyond(a.Watts, b.Watts, 2) || beyond(a.Hashrate, b.Hashrate, 2) || beyond(a.MemoryUsed, b.MemoryUsed, 5) || beyond(a.ProcessHashrate, b.ProcessHashrate, 20) ||
+	return beyond(a.Watts, b.Watts, 2) || beyond(a.NodeWatts, b.NodeWatts, 2) || beyond(a.Hashrate, b.Hashrate, 2) || beyond(a.MemoryUsed, b.MemoryUsed, 5) || beyond(a.ProcessHashrate, b.ProcessHashrate, 20) ||
 		(a.MilliC-b.MilliC)/2000 != 0 || (a.Utilisation-b.Utilisation)/50_000 != 0 || a.Accepted != b.Accepted || a.Rejected != b.Rejected || (a.Age > 0) != (b.Age > 0) || a.Pool != b.Pool || a.NoPool != b.NoPool ||
 		a.Shortfall.Since != b.Shortfall.Since || beyond(a.Shortfall.Missing, b.Shortfall.Missing, 2)
 }

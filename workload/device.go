@@ -102,6 +102,8 @@ type Device struct {
 	Seat Seat `json:"seat,omitzero"`
 	// Card names the hardware of a GPU. The parts of one GPU have the same Card.
 	Card Card `json:"card,omitzero" since:"12"`
+	// NodeDraw is its share of its node's own draw. It is zero unless the node states or measures that draw.
+	NodeDraw NodeDraw `json:"node_draw,omitzero" since:"12"`
 }
 
 // Card is a GPU as its vendor's tools show it. It is unknown if BusID is empty.
@@ -144,6 +146,8 @@ type Sample struct {
 	Rejected        int64 `json:"rejected"`         // shares
 	ProcessHashrate int64 `json:"process_hashrate"` // milli-hashes/s really computed
 	Sim             bool  `json:"sim,omitempty"`
+	// NodeWatts is the device's share of its node's own draw. It is 0 unless a meter has just read it.
+	NodeWatts int64 `json:"node_watts,omitempty"`
 	// Vitals are nil where the driver has none.
 	Vitals *Vitals `json:"vitals,omitempty"`
 	// Pool is the host and port that a device works for by its own account; empty

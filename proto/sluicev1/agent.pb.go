@@ -890,16 +890,17 @@ type Device struct {
 	Sim           bool                   `protobuf:"varint,7,opt,name=sim,proto3" json:"sim,omitempty"`
 	Health        string                 `protobuf:"bytes,8,opt,name=health,proto3" json:"health,omitempty"` // healthy | degraded | probation | failing | quarantined
 	Note          string                 `protobuf:"bytes,9,opt,name=note,proto3" json:"note,omitempty"`
-	Code          string                 `protobuf:"bytes,20,opt,name=code,proto3" json:"code,omitempty"`                       // names the fault behind the health
-	Foreign       string                 `protobuf:"bytes,21,opt,name=foreign,proto3" json:"foreign,omitempty"`                 // processes on the device that are not ours
-	Island        string                 `protobuf:"bytes,22,opt,name=island,proto3" json:"island,omitempty"`                   // common to closely linked devices of the node
-	PacePpm       int64                  `protobuf:"varint,60,opt,name=pace_ppm,json=pacePpm,proto3" json:"pace_ppm,omitempty"` // of a slow GPU, beside its equals; 0 = not known
-	Defies        *Defiance              `protobuf:"bytes,30,opt,name=defies,proto3" json:"defies,omitempty"`                   // absent where it obeys
-	Seat          *Seat                  `protobuf:"bytes,31,opt,name=seat,proto3" json:"seat,omitempty"`                       // absent where it stands in its node
-	Version       string                 `protobuf:"bytes,70,opt,name=version,proto3" json:"version,omitempty"`                 // of a GPU's driver or an ASIC's firmware; empty = not known
-	Algorithm     string                 `protobuf:"bytes,71,opt,name=algorithm,proto3" json:"algorithm,omitempty"`             // of an ASIC; empty = not known
-	Partitioned   bool                   `protobuf:"varint,72,opt,name=partitioned,proto3" json:"partitioned,omitempty"`        // a GPU whose MIG instances work in its place
-	Card          *Card                  `protobuf:"bytes,73,opt,name=card,proto3" json:"card,omitempty"`                       // absent if not known
+	Code          string                 `protobuf:"bytes,20,opt,name=code,proto3" json:"code,omitempty"`                         // names the fault behind the health
+	Foreign       string                 `protobuf:"bytes,21,opt,name=foreign,proto3" json:"foreign,omitempty"`                   // processes on the device that are not ours
+	Island        string                 `protobuf:"bytes,22,opt,name=island,proto3" json:"island,omitempty"`                     // common to closely linked devices of the node
+	PacePpm       int64                  `protobuf:"varint,60,opt,name=pace_ppm,json=pacePpm,proto3" json:"pace_ppm,omitempty"`   // of a slow GPU, beside its equals; 0 = not known
+	Defies        *Defiance              `protobuf:"bytes,30,opt,name=defies,proto3" json:"defies,omitempty"`                     // absent where it obeys
+	Seat          *Seat                  `protobuf:"bytes,31,opt,name=seat,proto3" json:"seat,omitempty"`                         // absent where it stands in its node
+	Version       string                 `protobuf:"bytes,70,opt,name=version,proto3" json:"version,omitempty"`                   // of a GPU's driver or an ASIC's firmware; empty = not known
+	Algorithm     string                 `protobuf:"bytes,71,opt,name=algorithm,proto3" json:"algorithm,omitempty"`               // of an ASIC; empty = not known
+	Partitioned   bool                   `protobuf:"varint,72,opt,name=partitioned,proto3" json:"partitioned,omitempty"`          // a GPU whose MIG instances work in its place
+	Card          *Card                  `protobuf:"bytes,73,opt,name=card,proto3" json:"card,omitempty"`                         // absent if not known
+	NodeDraw      *NodeDraw              `protobuf:"bytes,90,opt,name=node_draw,json=nodeDraw,proto3" json:"node_draw,omitempty"` // absent unless the node states or measures its own draw
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1067,6 +1068,66 @@ func (x *Device) GetCard() *Card {
 	return nil
 }
 
+func (x *Device) GetNodeDraw() *NodeDraw {
+	if x != nil {
+		return x.NodeDraw
+	}
+	return nil
+}
+
+// NodeDraw is one device's share of what its node draws besides its devices.
+type NodeDraw struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	IdleWatts     int64                  `protobuf:"varint,1,opt,name=idle_watts,json=idleWatts,proto3" json:"idle_watts,omitempty"` // while the device rests
+	BusyWatts     int64                  `protobuf:"varint,2,opt,name=busy_watts,json=busyWatts,proto3" json:"busy_watts,omitempty"` // while it works
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeDraw) Reset() {
+	*x = NodeDraw{}
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeDraw) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeDraw) ProtoMessage() {}
+
+func (x *NodeDraw) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeDraw.ProtoReflect.Descriptor instead.
+func (*NodeDraw) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *NodeDraw) GetIdleWatts() int64 {
+	if x != nil {
+		return x.IdleWatts
+	}
+	return 0
+}
+
+func (x *NodeDraw) GetBusyWatts() int64 {
+	if x != nil {
+		return x.BusyWatts
+	}
+	return 0
+}
+
 // Card is a GPU as its vendor's tools show it. The parts of one GPU have the same Card.
 type Card struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1079,7 +1140,7 @@ type Card struct {
 
 func (x *Card) Reset() {
 	*x = Card{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1091,7 +1152,7 @@ func (x *Card) String() string {
 func (*Card) ProtoMessage() {}
 
 func (x *Card) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[9]
+	mi := &file_sluice_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1104,7 +1165,7 @@ func (x *Card) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Card.ProtoReflect.Descriptor instead.
 func (*Card) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Card) GetIndex() int32 {
@@ -1142,7 +1203,7 @@ type Seat struct {
 
 func (x *Seat) Reset() {
 	*x = Seat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1154,7 +1215,7 @@ func (x *Seat) String() string {
 func (*Seat) ProtoMessage() {}
 
 func (x *Seat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[10]
+	mi := &file_sluice_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1167,7 +1228,7 @@ func (x *Seat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seat.ProtoReflect.Descriptor instead.
 func (*Seat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Seat) GetAddress() string {
@@ -1216,7 +1277,7 @@ type Defiance struct {
 
 func (x *Defiance) Reset() {
 	*x = Defiance{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1228,7 +1289,7 @@ func (x *Defiance) String() string {
 func (*Defiance) ProtoMessage() {}
 
 func (x *Defiance) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[11]
+	mi := &file_sluice_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1241,7 +1302,7 @@ func (x *Defiance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defiance.ProtoReflect.Descriptor instead.
 func (*Defiance) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Defiance) GetCause() string {
@@ -1275,7 +1336,7 @@ type Running struct {
 
 func (x *Running) Reset() {
 	*x = Running{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1287,7 +1348,7 @@ func (x *Running) String() string {
 func (*Running) ProtoMessage() {}
 
 func (x *Running) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[12]
+	mi := &file_sluice_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1300,7 +1361,7 @@ func (x *Running) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Running.ProtoReflect.Descriptor instead.
 func (*Running) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Running) GetDevices() []string {
@@ -1378,7 +1439,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1451,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[13]
+	mi := &file_sluice_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1464,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Report) GetSamples() []*Sample {
@@ -1486,7 +1547,7 @@ type Probes struct {
 
 func (x *Probes) Reset() {
 	*x = Probes{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1559,7 @@ func (x *Probes) String() string {
 func (*Probes) ProtoMessage() {}
 
 func (x *Probes) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[14]
+	mi := &file_sluice_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1572,7 @@ func (x *Probes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probes.ProtoReflect.Descriptor instead.
 func (*Probes) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Probes) GetResults() []*ProbeResult {
@@ -1533,7 +1594,7 @@ type ProbeResult struct {
 
 func (x *ProbeResult) Reset() {
 	*x = ProbeResult{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1606,7 @@ func (x *ProbeResult) String() string {
 func (*ProbeResult) ProtoMessage() {}
 
 func (x *ProbeResult) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[15]
+	mi := &file_sluice_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1619,7 @@ func (x *ProbeResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeResult.ProtoReflect.Descriptor instead.
 func (*ProbeResult) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProbeResult) GetPool() string {
@@ -1594,7 +1655,7 @@ type WorkReport struct {
 
 func (x *WorkReport) Reset() {
 	*x = WorkReport{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1667,7 @@ func (x *WorkReport) String() string {
 func (*WorkReport) ProtoMessage() {}
 
 func (x *WorkReport) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[16]
+	mi := &file_sluice_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1680,7 @@ func (x *WorkReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkReport.ProtoReflect.Descriptor instead.
 func (*WorkReport) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *WorkReport) GetUntilMs() int64 {
@@ -1647,7 +1708,7 @@ type DeviceWork struct {
 
 func (x *DeviceWork) Reset() {
 	*x = DeviceWork{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +1720,7 @@ func (x *DeviceWork) String() string {
 func (*DeviceWork) ProtoMessage() {}
 
 func (x *DeviceWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[17]
+	mi := &file_sluice_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1733,7 @@ func (x *DeviceWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceWork.ProtoReflect.Descriptor instead.
 func (*DeviceWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeviceWork) GetDevice() string {
@@ -1703,7 +1764,7 @@ type WorkSpan struct {
 
 func (x *WorkSpan) Reset() {
 	*x = WorkSpan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1776,7 @@ func (x *WorkSpan) String() string {
 func (*WorkSpan) ProtoMessage() {}
 
 func (x *WorkSpan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[18]
+	mi := &file_sluice_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1789,7 @@ func (x *WorkSpan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkSpan.ProtoReflect.Descriptor instead.
 func (*WorkSpan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WorkSpan) GetFromMs() int64 {
@@ -1793,7 +1854,7 @@ type Benchmark struct {
 
 func (x *Benchmark) Reset() {
 	*x = Benchmark{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1866,7 @@ func (x *Benchmark) String() string {
 func (*Benchmark) ProtoMessage() {}
 
 func (x *Benchmark) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[19]
+	mi := &file_sluice_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1879,7 @@ func (x *Benchmark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Benchmark.ProtoReflect.Descriptor instead.
 func (*Benchmark) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Benchmark) GetDevice() string {
@@ -1961,7 +2022,7 @@ type RunProgress struct {
 
 func (x *RunProgress) Reset() {
 	*x = RunProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2034,7 @@ func (x *RunProgress) String() string {
 func (*RunProgress) ProtoMessage() {}
 
 func (x *RunProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[20]
+	mi := &file_sluice_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2047,7 @@ func (x *RunProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunProgress.ProtoReflect.Descriptor instead.
 func (*RunProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RunProgress) GetJob() uint64 {
@@ -2028,7 +2089,7 @@ type ImageProgress struct {
 
 func (x *ImageProgress) Reset() {
 	*x = ImageProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +2101,7 @@ func (x *ImageProgress) String() string {
 func (*ImageProgress) ProtoMessage() {}
 
 func (x *ImageProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[21]
+	mi := &file_sluice_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +2114,7 @@ func (x *ImageProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImageProgress.ProtoReflect.Descriptor instead.
 func (*ImageProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ImageProgress) GetDone() int64 {
@@ -2090,7 +2151,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2163,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[22]
+	mi := &file_sluice_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2176,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobProgress) GetStep() int64 {
@@ -2206,7 +2267,7 @@ type SavedCheckpoint struct {
 
 func (x *SavedCheckpoint) Reset() {
 	*x = SavedCheckpoint{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2218,7 +2279,7 @@ func (x *SavedCheckpoint) String() string {
 func (*SavedCheckpoint) ProtoMessage() {}
 
 func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[23]
+	mi := &file_sluice_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2292,7 @@ func (x *SavedCheckpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SavedCheckpoint.ProtoReflect.Descriptor instead.
 func (*SavedCheckpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SavedCheckpoint) GetStep() int64 {
@@ -2320,14 +2381,15 @@ type Sample struct {
 	UsualHashrate   int64 `protobuf:"varint,31,opt,name=usual_hashrate,json=usualHashrate,proto3" json:"usual_hashrate,omitempty"`
 	MissingHashrate int64 `protobuf:"varint,32,opt,name=missing_hashrate,json=missingHashrate,proto3" json:"missing_hashrate,omitempty"`
 	LowSinceMs      int64 `protobuf:"varint,33,opt,name=low_since_ms,json=lowSinceMs,proto3" json:"low_since_ms,omitempty"`
-	NoPool          bool  `protobuf:"varint,70,opt,name=no_pool,json=noPool,proto3" json:"no_pool,omitempty"` // the miner or the machine says that it has no pool
+	NoPool          bool  `protobuf:"varint,70,opt,name=no_pool,json=noPool,proto3" json:"no_pool,omitempty"`          // the miner or the machine says that it has no pool
+	NodeWatts       int64 `protobuf:"varint,90,opt,name=node_watts,json=nodeWatts,proto3" json:"node_watts,omitempty"` // the device's share of its node's own draw; 0 = not measured
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Sample) Reset() {
 	*x = Sample{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2339,7 +2401,7 @@ func (x *Sample) String() string {
 func (*Sample) ProtoMessage() {}
 
 func (x *Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[24]
+	mi := &file_sluice_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2352,7 +2414,7 @@ func (x *Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sample.ProtoReflect.Descriptor instead.
 func (*Sample) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Sample) GetDevice() string {
@@ -2481,6 +2543,13 @@ func (x *Sample) GetNoPool() bool {
 	return false
 }
 
+func (x *Sample) GetNodeWatts() int64 {
+	if x != nil {
+		return x.NodeWatts
+	}
+	return 0
+}
+
 // WorkloadEvent is repeated until acknowledged; seq grows for the life of the
 // node's journal, so that each is taken exactly once.
 type WorkloadEvent struct {
@@ -2508,7 +2577,7 @@ type WorkloadEvent struct {
 
 func (x *WorkloadEvent) Reset() {
 	*x = WorkloadEvent{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2589,7 @@ func (x *WorkloadEvent) String() string {
 func (*WorkloadEvent) ProtoMessage() {}
 
 func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[25]
+	mi := &file_sluice_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2602,7 @@ func (x *WorkloadEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkloadEvent.ProtoReflect.Descriptor instead.
 func (*WorkloadEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WorkloadEvent) GetSeq() uint64 {
@@ -2662,7 +2731,7 @@ type Quit struct {
 
 func (x *Quit) Reset() {
 	*x = Quit{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2674,7 +2743,7 @@ func (x *Quit) String() string {
 func (*Quit) ProtoMessage() {}
 
 func (x *Quit) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[26]
+	mi := &file_sluice_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2687,7 +2756,7 @@ func (x *Quit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quit.ProtoReflect.Descriptor instead.
 func (*Quit) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Quit) GetMiner() string {
@@ -2742,7 +2811,7 @@ type Heartbeat struct {
 
 func (x *Heartbeat) Reset() {
 	*x = Heartbeat{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2823,7 @@ func (x *Heartbeat) String() string {
 func (*Heartbeat) ProtoMessage() {}
 
 func (x *Heartbeat) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[27]
+	mi := &file_sluice_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2836,7 @@ func (x *Heartbeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Heartbeat.ProtoReflect.Descriptor instead.
 func (*Heartbeat) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Heartbeat) GetSeq() uint64 {
@@ -2817,7 +2886,7 @@ type RunUsage struct {
 
 func (x *RunUsage) Reset() {
 	*x = RunUsage{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2898,7 @@ func (x *RunUsage) String() string {
 func (*RunUsage) ProtoMessage() {}
 
 func (x *RunUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[28]
+	mi := &file_sluice_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2911,7 @@ func (x *RunUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunUsage.ProtoReflect.Descriptor instead.
 func (*RunUsage) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RunUsage) GetJob() uint64 {
@@ -2882,7 +2951,7 @@ type HeartbeatAck struct {
 
 func (x *HeartbeatAck) Reset() {
 	*x = HeartbeatAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +2963,7 @@ func (x *HeartbeatAck) String() string {
 func (*HeartbeatAck) ProtoMessage() {}
 
 func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[29]
+	mi := &file_sluice_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +2976,7 @@ func (x *HeartbeatAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeartbeatAck.ProtoReflect.Descriptor instead.
 func (*HeartbeatAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *HeartbeatAck) GetSeq() uint64 {
@@ -2954,7 +3023,7 @@ type EventAck struct {
 
 func (x *EventAck) Reset() {
 	*x = EventAck{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2966,7 +3035,7 @@ func (x *EventAck) String() string {
 func (*EventAck) ProtoMessage() {}
 
 func (x *EventAck) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[30]
+	mi := &file_sluice_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2979,7 +3048,7 @@ func (x *EventAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventAck.ProtoReflect.Descriptor instead.
 func (*EventAck) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *EventAck) GetSeq() uint64 {
@@ -3009,7 +3078,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3021,7 +3090,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[31]
+	mi := &file_sluice_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3034,7 +3103,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Welcome) GetServer() string {
@@ -3104,7 +3173,7 @@ type SignedPlan struct {
 
 func (x *SignedPlan) Reset() {
 	*x = SignedPlan{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3116,7 +3185,7 @@ func (x *SignedPlan) String() string {
 func (*SignedPlan) ProtoMessage() {}
 
 func (x *SignedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[32]
+	mi := &file_sluice_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3129,7 +3198,7 @@ func (x *SignedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedPlan.ProtoReflect.Descriptor instead.
 func (*SignedPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SignedPlan) GetBody() []byte {
@@ -3155,7 +3224,7 @@ type Redirect struct {
 
 func (x *Redirect) Reset() {
 	*x = Redirect{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[33]
+	mi := &file_sluice_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3167,7 +3236,7 @@ func (x *Redirect) String() string {
 func (*Redirect) ProtoMessage() {}
 
 func (x *Redirect) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[33]
+	mi := &file_sluice_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3180,7 +3249,7 @@ func (x *Redirect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redirect.ProtoReflect.Descriptor instead.
 func (*Redirect) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Redirect) GetLeader() string {
@@ -3205,7 +3274,7 @@ type LogRequest struct {
 
 func (x *LogRequest) Reset() {
 	*x = LogRequest{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[34]
+	mi := &file_sluice_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3217,7 +3286,7 @@ func (x *LogRequest) String() string {
 func (*LogRequest) ProtoMessage() {}
 
 func (x *LogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[34]
+	mi := &file_sluice_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3230,7 +3299,7 @@ func (x *LogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRequest.ProtoReflect.Descriptor instead.
 func (*LogRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LogRequest) GetId() uint64 {
@@ -3295,7 +3364,7 @@ type LogChunk struct {
 
 func (x *LogChunk) Reset() {
 	*x = LogChunk{}
-	mi := &file_sluice_v1_agent_proto_msgTypes[35]
+	mi := &file_sluice_v1_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3307,7 +3376,7 @@ func (x *LogChunk) String() string {
 func (*LogChunk) ProtoMessage() {}
 
 func (x *LogChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_agent_proto_msgTypes[35]
+	mi := &file_sluice_v1_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3320,7 +3389,7 @@ func (x *LogChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogChunk.ProtoReflect.Descriptor instead.
 func (*LogChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{35}
+	return file_sluice_v1_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LogChunk) GetId() uint64 {
@@ -3432,7 +3501,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\fown_accounts\x18\x01 \x01(\bR\vownAccounts\x12#\n" +
 	"\rpid_namespace\x18\x02 \x01(\bR\fpidNamespace\x12'\n" +
 	"\x0fmount_namespace\x18\x03 \x01(\bR\x0emountNamespace\x12%\n" +
-	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xf6\x03\n" +
+	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xa8\x04\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -3452,7 +3521,13 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\aversion\x18F \x01(\tR\aversion\x12\x1c\n" +
 	"\talgorithm\x18G \x01(\tR\talgorithm\x12 \n" +
 	"\vpartitioned\x18H \x01(\bR\vpartitioned\x12#\n" +
-	"\x04card\x18I \x01(\v2\x0f.sluice.v1.CardR\x04card\"K\n" +
+	"\x04card\x18I \x01(\v2\x0f.sluice.v1.CardR\x04card\x120\n" +
+	"\tnode_draw\x18Z \x01(\v2\x13.sluice.v1.NodeDrawR\bnodeDraw\"H\n" +
+	"\bNodeDraw\x12\x1d\n" +
+	"\n" +
+	"idle_watts\x18\x01 \x01(\x03R\tidleWatts\x12\x1d\n" +
+	"\n" +
+	"busy_watts\x18\x02 \x01(\x03R\tbusyWatts\"K\n" +
 	"\x04Card\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x15\n" +
 	"\x06bus_id\x18\x02 \x01(\tR\x05busId\x12\x16\n" +
@@ -3560,7 +3635,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\asave_ms\x18\x06 \x01(\x03R\x06saveMs\x12\x14\n" +
 	"\x05parts\x18\a \x01(\x05R\x05parts\x12\x12\n" +
 	"\x04held\x18\b \x03(\x05R\x04held\x12\x16\n" +
-	"\x06answer\x18\t \x01(\bR\x06answer\"\xa2\x04\n" +
+	"\x06answer\x18\t \x01(\bR\x06answer\"\xc1\x04\n" +
 	"\x06Sample\x12\x16\n" +
 	"\x06device\x18\x01 \x01(\tR\x06device\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x14\n" +
@@ -3582,7 +3657,9 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x10missing_hashrate\x18  \x01(\x03R\x0fmissingHashrate\x12 \n" +
 	"\flow_since_ms\x18! \x01(\x03R\n" +
 	"lowSinceMs\x12\x17\n" +
-	"\ano_pool\x18F \x01(\bR\x06noPool\"\xbe\x03\n" +
+	"\ano_pool\x18F \x01(\bR\x06noPool\x12\x1d\n" +
+	"\n" +
+	"node_watts\x18Z \x01(\x03R\tnodeWatts\"\xbe\x03\n" +
 	"\rWorkloadEvent\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -3675,7 +3752,7 @@ func file_sluice_v1_agent_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_agent_proto_rawDescData
 }
 
-var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_sluice_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_sluice_v1_agent_proto_goTypes = []any{
 	(*AwaitLeaderRequest)(nil), // 0: sluice.v1.AwaitLeaderRequest
 	(*EnrollRequest)(nil),      // 1: sluice.v1.EnrollRequest
@@ -3686,99 +3763,101 @@ var file_sluice_v1_agent_proto_goTypes = []any{
 	(*DriverStatus)(nil),       // 6: sluice.v1.DriverStatus
 	(*Isolation)(nil),          // 7: sluice.v1.Isolation
 	(*Device)(nil),             // 8: sluice.v1.Device
-	(*Card)(nil),               // 9: sluice.v1.Card
-	(*Seat)(nil),               // 10: sluice.v1.Seat
-	(*Defiance)(nil),           // 11: sluice.v1.Defiance
-	(*Running)(nil),            // 12: sluice.v1.Running
-	(*Report)(nil),             // 13: sluice.v1.Report
-	(*Probes)(nil),             // 14: sluice.v1.Probes
-	(*ProbeResult)(nil),        // 15: sluice.v1.ProbeResult
-	(*WorkReport)(nil),         // 16: sluice.v1.WorkReport
-	(*DeviceWork)(nil),         // 17: sluice.v1.DeviceWork
-	(*WorkSpan)(nil),           // 18: sluice.v1.WorkSpan
-	(*Benchmark)(nil),          // 19: sluice.v1.Benchmark
-	(*RunProgress)(nil),        // 20: sluice.v1.RunProgress
-	(*ImageProgress)(nil),      // 21: sluice.v1.ImageProgress
-	(*JobProgress)(nil),        // 22: sluice.v1.JobProgress
-	(*SavedCheckpoint)(nil),    // 23: sluice.v1.SavedCheckpoint
-	(*Sample)(nil),             // 24: sluice.v1.Sample
-	(*WorkloadEvent)(nil),      // 25: sluice.v1.WorkloadEvent
-	(*Quit)(nil),               // 26: sluice.v1.Quit
-	(*Heartbeat)(nil),          // 27: sluice.v1.Heartbeat
-	(*RunUsage)(nil),           // 28: sluice.v1.RunUsage
-	(*HeartbeatAck)(nil),       // 29: sluice.v1.HeartbeatAck
-	(*EventAck)(nil),           // 30: sluice.v1.EventAck
-	(*Welcome)(nil),            // 31: sluice.v1.Welcome
-	(*SignedPlan)(nil),         // 32: sluice.v1.SignedPlan
-	(*Redirect)(nil),           // 33: sluice.v1.Redirect
-	(*LogRequest)(nil),         // 34: sluice.v1.LogRequest
-	(*LogChunk)(nil),           // 35: sluice.v1.LogChunk
-	(*ServiceReport)(nil),      // 36: sluice.v1.ServiceReport
-	(*ReplicaReport)(nil),      // 37: sluice.v1.ReplicaReport
-	(*GuestReport)(nil),        // 38: sluice.v1.GuestReport
-	(*Vitals)(nil),             // 39: sluice.v1.Vitals
-	(*Usage)(nil),              // 40: sluice.v1.Usage
-	(*VisitReply)(nil),         // 41: sluice.v1.VisitReply
-	(*CheckpointRead)(nil),     // 42: sluice.v1.CheckpointRead
-	(*Visit)(nil),              // 43: sluice.v1.Visit
+	(*NodeDraw)(nil),           // 9: sluice.v1.NodeDraw
+	(*Card)(nil),               // 10: sluice.v1.Card
+	(*Seat)(nil),               // 11: sluice.v1.Seat
+	(*Defiance)(nil),           // 12: sluice.v1.Defiance
+	(*Running)(nil),            // 13: sluice.v1.Running
+	(*Report)(nil),             // 14: sluice.v1.Report
+	(*Probes)(nil),             // 15: sluice.v1.Probes
+	(*ProbeResult)(nil),        // 16: sluice.v1.ProbeResult
+	(*WorkReport)(nil),         // 17: sluice.v1.WorkReport
+	(*DeviceWork)(nil),         // 18: sluice.v1.DeviceWork
+	(*WorkSpan)(nil),           // 19: sluice.v1.WorkSpan
+	(*Benchmark)(nil),          // 20: sluice.v1.Benchmark
+	(*RunProgress)(nil),        // 21: sluice.v1.RunProgress
+	(*ImageProgress)(nil),      // 22: sluice.v1.ImageProgress
+	(*JobProgress)(nil),        // 23: sluice.v1.JobProgress
+	(*SavedCheckpoint)(nil),    // 24: sluice.v1.SavedCheckpoint
+	(*Sample)(nil),             // 25: sluice.v1.Sample
+	(*WorkloadEvent)(nil),      // 26: sluice.v1.WorkloadEvent
+	(*Quit)(nil),               // 27: sluice.v1.Quit
+	(*Heartbeat)(nil),          // 28: sluice.v1.Heartbeat
+	(*RunUsage)(nil),           // 29: sluice.v1.RunUsage
+	(*HeartbeatAck)(nil),       // 30: sluice.v1.HeartbeatAck
+	(*EventAck)(nil),           // 31: sluice.v1.EventAck
+	(*Welcome)(nil),            // 32: sluice.v1.Welcome
+	(*SignedPlan)(nil),         // 33: sluice.v1.SignedPlan
+	(*Redirect)(nil),           // 34: sluice.v1.Redirect
+	(*LogRequest)(nil),         // 35: sluice.v1.LogRequest
+	(*LogChunk)(nil),           // 36: sluice.v1.LogChunk
+	(*ServiceReport)(nil),      // 37: sluice.v1.ServiceReport
+	(*ReplicaReport)(nil),      // 38: sluice.v1.ReplicaReport
+	(*GuestReport)(nil),        // 39: sluice.v1.GuestReport
+	(*Vitals)(nil),             // 40: sluice.v1.Vitals
+	(*Usage)(nil),              // 41: sluice.v1.Usage
+	(*VisitReply)(nil),         // 42: sluice.v1.VisitReply
+	(*CheckpointRead)(nil),     // 43: sluice.v1.CheckpointRead
+	(*Visit)(nil),              // 44: sluice.v1.Visit
 }
 var file_sluice_v1_agent_proto_depIdxs = []int32{
 	5,  // 0: sluice.v1.AgentMessage.hello:type_name -> sluice.v1.Hello
-	13, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
-	25, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
-	27, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
-	35, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
-	31, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
-	32, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
-	29, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
-	30, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
-	34, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
-	33, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
+	14, // 1: sluice.v1.AgentMessage.report:type_name -> sluice.v1.Report
+	26, // 2: sluice.v1.AgentMessage.event:type_name -> sluice.v1.WorkloadEvent
+	28, // 3: sluice.v1.AgentMessage.heartbeat:type_name -> sluice.v1.Heartbeat
+	36, // 4: sluice.v1.AgentMessage.log:type_name -> sluice.v1.LogChunk
+	32, // 5: sluice.v1.ServerMessage.welcome:type_name -> sluice.v1.Welcome
+	33, // 6: sluice.v1.ServerMessage.plan:type_name -> sluice.v1.SignedPlan
+	30, // 7: sluice.v1.ServerMessage.heartbeat:type_name -> sluice.v1.HeartbeatAck
+	31, // 8: sluice.v1.ServerMessage.event:type_name -> sluice.v1.EventAck
+	35, // 9: sluice.v1.ServerMessage.log:type_name -> sluice.v1.LogRequest
+	34, // 10: sluice.v1.ServerMessage.redirect:type_name -> sluice.v1.Redirect
 	8,  // 11: sluice.v1.Hello.devices:type_name -> sluice.v1.Device
-	12, // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
+	13, // 12: sluice.v1.Hello.running:type_name -> sluice.v1.Running
 	6,  // 13: sluice.v1.Hello.drivers:type_name -> sluice.v1.DriverStatus
 	7,  // 14: sluice.v1.DriverStatus.isolation:type_name -> sluice.v1.Isolation
-	11, // 15: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
-	10, // 16: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
-	9,  // 17: sluice.v1.Device.card:type_name -> sluice.v1.Card
-	24, // 18: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
-	8,  // 19: sluice.v1.Report.devices:type_name -> sluice.v1.Device
-	6,  // 20: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
-	36, // 21: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
-	19, // 22: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
-	20, // 23: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
-	14, // 24: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
-	16, // 25: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
-	37, // 26: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
-	38, // 27: sluice.v1.Report.guest:type_name -> sluice.v1.GuestReport
-	15, // 28: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
-	17, // 29: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
-	18, // 30: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
-	22, // 31: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
-	21, // 32: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
-	23, // 33: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
-	39, // 34: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
-	22, // 35: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
-	40, // 36: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
-	26, // 37: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
-	24, // 38: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
-	28, // 39: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
-	40, // 40: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
-	1,  // 41: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
-	3,  // 42: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
-	41, // 43: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
-	42, // 44: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
-	0,  // 45: sluice.v1.AgentService.AwaitLeader:input_type -> sluice.v1.AwaitLeaderRequest
-	2,  // 46: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
-	4,  // 47: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
-	43, // 48: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
-	41, // 49: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
-	33, // 50: sluice.v1.AgentService.AwaitLeader:output_type -> sluice.v1.Redirect
-	46, // [46:51] is the sub-list for method output_type
-	41, // [41:46] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	12, // 15: sluice.v1.Device.defies:type_name -> sluice.v1.Defiance
+	11, // 16: sluice.v1.Device.seat:type_name -> sluice.v1.Seat
+	10, // 17: sluice.v1.Device.card:type_name -> sluice.v1.Card
+	9,  // 18: sluice.v1.Device.node_draw:type_name -> sluice.v1.NodeDraw
+	25, // 19: sluice.v1.Report.samples:type_name -> sluice.v1.Sample
+	8,  // 20: sluice.v1.Report.devices:type_name -> sluice.v1.Device
+	6,  // 21: sluice.v1.Report.drivers:type_name -> sluice.v1.DriverStatus
+	37, // 22: sluice.v1.Report.service:type_name -> sluice.v1.ServiceReport
+	20, // 23: sluice.v1.Report.benchmarks:type_name -> sluice.v1.Benchmark
+	21, // 24: sluice.v1.Report.runs:type_name -> sluice.v1.RunProgress
+	15, // 25: sluice.v1.Report.probes:type_name -> sluice.v1.Probes
+	17, // 26: sluice.v1.Report.work:type_name -> sluice.v1.WorkReport
+	38, // 27: sluice.v1.Report.replicas:type_name -> sluice.v1.ReplicaReport
+	39, // 28: sluice.v1.Report.guest:type_name -> sluice.v1.GuestReport
+	16, // 29: sluice.v1.Probes.results:type_name -> sluice.v1.ProbeResult
+	18, // 30: sluice.v1.WorkReport.devices:type_name -> sluice.v1.DeviceWork
+	19, // 31: sluice.v1.DeviceWork.spans:type_name -> sluice.v1.WorkSpan
+	23, // 32: sluice.v1.RunProgress.progress:type_name -> sluice.v1.JobProgress
+	22, // 33: sluice.v1.RunProgress.image:type_name -> sluice.v1.ImageProgress
+	24, // 34: sluice.v1.JobProgress.saved:type_name -> sluice.v1.SavedCheckpoint
+	40, // 35: sluice.v1.Sample.vitals:type_name -> sluice.v1.Vitals
+	23, // 36: sluice.v1.WorkloadEvent.progress:type_name -> sluice.v1.JobProgress
+	41, // 37: sluice.v1.WorkloadEvent.usage:type_name -> sluice.v1.Usage
+	27, // 38: sluice.v1.WorkloadEvent.quit:type_name -> sluice.v1.Quit
+	25, // 39: sluice.v1.Heartbeat.samples:type_name -> sluice.v1.Sample
+	29, // 40: sluice.v1.Heartbeat.usage:type_name -> sluice.v1.RunUsage
+	41, // 41: sluice.v1.RunUsage.usage:type_name -> sluice.v1.Usage
+	1,  // 42: sluice.v1.AgentService.Enroll:input_type -> sluice.v1.EnrollRequest
+	3,  // 43: sluice.v1.AgentService.Session:input_type -> sluice.v1.AgentMessage
+	42, // 44: sluice.v1.AgentService.Attend:input_type -> sluice.v1.VisitReply
+	43, // 45: sluice.v1.AgentService.ReadCheckpoint:input_type -> sluice.v1.CheckpointRead
+	0,  // 46: sluice.v1.AgentService.AwaitLeader:input_type -> sluice.v1.AwaitLeaderRequest
+	2,  // 47: sluice.v1.AgentService.Enroll:output_type -> sluice.v1.EnrollResponse
+	4,  // 48: sluice.v1.AgentService.Session:output_type -> sluice.v1.ServerMessage
+	44, // 49: sluice.v1.AgentService.Attend:output_type -> sluice.v1.Visit
+	42, // 50: sluice.v1.AgentService.ReadCheckpoint:output_type -> sluice.v1.VisitReply
+	34, // 51: sluice.v1.AgentService.AwaitLeader:output_type -> sluice.v1.Redirect
+	47, // [47:52] is the sub-list for method output_type
+	42, // [42:47] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_agent_proto_init() }
@@ -3807,14 +3886,14 @@ func file_sluice_v1_agent_proto_init() {
 		(*ServerMessage_Redirect)(nil),
 		(*ServerMessage_Visit)(nil),
 	}
-	file_sluice_v1_agent_proto_msgTypes[22].OneofWrappers = []any{}
+	file_sluice_v1_agent_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_agent_proto_rawDesc), len(file_sluice_v1_agent_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   36,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

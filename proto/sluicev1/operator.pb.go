@@ -6195,7 +6195,8 @@ type Breakdown struct {
 	Watts             int64                  `protobuf:"varint,5,opt,name=watts,proto3" json:"watts,omitempty"` // at the meter
 	EnergyMicroPerKwh int64                  `protobuf:"varint,6,opt,name=energy_micro_per_kwh,json=energyMicroPerKwh,proto3" json:"energy_micro_per_kwh,omitempty"`
 	PuePpm            int64                  `protobuf:"varint,7,opt,name=pue_ppm,json=puePpm,proto3" json:"pue_ppm,omitempty"`
-	BoardWatts        int64                  `protobuf:"varint,8,opt,name=board_watts,json=boardWatts,proto3" json:"board_watts,omitempty"` // what the device itself draws; watts = board_watts x PUE
+	BoardWatts        int64                  `protobuf:"varint,8,opt,name=board_watts,json=boardWatts,proto3" json:"board_watts,omitempty"` // what the device itself draws; watts = (board_watts + node_watts) x PUE
+	NodeWatts         int64                  `protobuf:"varint,12,opt,name=node_watts,json=nodeWatts,proto3" json:"node_watts,omitempty"`   // its share of its node's own draw
 	Hashrate          int64                  `protobuf:"varint,9,opt,name=hashrate,proto3" json:"hashrate,omitempty"`                       // milli-hashes/s before fees; 0 for any use but mining
 	// Each figure was measured, or else is the profile's.
 	HashrateMeasured bool `protobuf:"varint,10,opt,name=hashrate_measured,json=hashrateMeasured,proto3" json:"hashrate_measured,omitempty"`
@@ -6286,6 +6287,13 @@ func (x *Breakdown) GetPuePpm() int64 {
 func (x *Breakdown) GetBoardWatts() int64 {
 	if x != nil {
 		return x.BoardWatts
+	}
+	return 0
+}
+
+func (x *Breakdown) GetNodeWatts() int64 {
+	if x != nil {
+		return x.NodeWatts
 	}
 	return 0
 }
@@ -11320,7 +11328,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06quotes\x18\x16 \x03(\v2\x10.sluice.v1.QuoteR\x06quotes\x128\n" +
 	"\n" +
 	"hashprices\x18< \x03(\v2\x18.sluice.v1.CoinHashpriceR\n" +
-	"hashprices\"\xd0\x02\n" +
+	"hashprices\"\xef\x02\n" +
 	"\tBreakdown\x12\x14\n" +
 	"\x05gross\x18\x01 \x01(\x03R\x05gross\x12\x12\n" +
 	"\x04risk\x18\x02 \x01(\x03R\x04risk\x12\x16\n" +
@@ -11330,7 +11338,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x14energy_micro_per_kwh\x18\x06 \x01(\x03R\x11energyMicroPerKwh\x12\x17\n" +
 	"\apue_ppm\x18\a \x01(\x03R\x06puePpm\x12\x1f\n" +
 	"\vboard_watts\x18\b \x01(\x03R\n" +
-	"boardWatts\x12\x1a\n" +
+	"boardWatts\x12\x1d\n" +
+	"\n" +
+	"node_watts\x18\f \x01(\x03R\tnodeWatts\x12\x1a\n" +
 	"\bhashrate\x18\t \x01(\x03R\bhashrate\x12+\n" +
 	"\x11hashrate_measured\x18\n" +
 	" \x01(\bR\x10hashrateMeasured\x12%\n" +

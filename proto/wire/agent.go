@@ -11,7 +11,7 @@ import (
 func DeviceToProto(d workload.Device) *pb.Device {
 	return &pb.Device{Id: string(d.ID), Uuid: d.UUID, Kind: string(d.Kind), Model: string(d.Model), Memory: d.Memory, Driver: d.Driver, Sim: d.Sim,
 		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
-		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card)}
+		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card), NodeDraw: nodeDrawToProto(d.NodeDraw)}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -20,7 +20,7 @@ func DeviceFromProto(d *pb.Device) workload.Device {
 	return workload.Device{ID: workload.DeviceID(d.GetId()), UUID: d.GetUuid(), Kind: workload.DeviceKind(d.GetKind()), Model: workload.ModelName(d.GetModel()),
 		Memory: d.GetMemory(), Driver: d.GetDriver(), Sim: d.GetSim(), Health: workload.Health(d.GetHealth()), Note: d.GetNote(), Code: d.GetCode(), Pace: paceFromProto(d.GetPacePpm()), Foreign: d.GetForeign(), Island: d.GetIsland(),
 		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat()),
-		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned(), Card: cardFromProto(d.GetCard())}
+		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned(), Card: cardFromProto(d.GetCard()), NodeDraw: nodeDrawFromProto(d.GetNodeDraw())}
 }
 
 // CardToProto converts a card. It returns nil for an unknown one.
@@ -99,7 +99,7 @@ func clip(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxDriver
 func SampleToProto(s workload.Sample) *pb.Sample {
 	return &pb.Sample{Device: string(s.Device), AtMs: int64(s.At), Watts: s.Watts, MilliC: s.MilliC, UtilisationPpm: int64(s.Utilisation), MemoryUsed: s.MemoryUsed, Vitals: vitalsToProto(s.Vitals),
 		Hashrate: s.Hashrate, Accepted: s.Accepted, Rejected: s.Rejected, ProcessHashrate: s.ProcessHashrate, Sim: s.Sim, AgeMs: s.Age, Pool: s.Pool, NoPool: s.NoPool,
-		UsualHashrate: s.Shortfall.Usual, MissingHashrate: s.Shortfall.Missing, LowSinceMs: int64(s.Shortfall.Since)}
+		UsualHashrate: s.Shortfall.Usual, MissingHashrate: s.Shortfall.Missing, LowSinceMs: int64(s.Shortfall.Since), NodeWatts: s.NodeWatts}
 }
 
 // SampleFromProto converts a sample.
@@ -107,6 +107,7 @@ func SampleFromProto(s *pb.Sample) workload.Sample {
 	return workload.Sample{Device: workload.DeviceID(s.GetDevice()), At: workload.Instant(s.GetAtMs()), Watts: s.GetWatts(), MilliC: s.GetMilliC(), Vitals: vitalsFromProto(s.GetVitals()),
 		Utilisation: workload.PPM(s.GetUtilisationPpm()), MemoryUsed: s.GetMemoryUsed(), Hashrate: s.GetHashrate(), Accepted: s.GetAccepted(),
 		Rejected: s.GetRejected(), ProcessHashrate: s.GetProcessHashrate(), Sim: s.GetSim(), Age: max(s.GetAgeMs(), 0), Pool: clip(s.GetPool()), NoPool: s.GetNoPool(),
+		NodeWatts: clampNodeWatts(s.GetNodeWatts()),
 		Shortfall: workload.Shortfall{Usual: max(s.GetUsualHashrate(), 0), Missing: max(min(s.GetMissingHashrate(), s.GetUsualHashrate()), 0), Since: workload.Instant(s.GetLowSinceMs())}}
 }
 

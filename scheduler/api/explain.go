@@ -113,9 +113,10 @@ func convertedFor(v *state.View, x planner.DeviceExplanation, d state.Device, no
 func breakdown(x planner.DeviceExplanation, alt planner.Alternative) *sluicev1.Breakdown {
 	money := alt.Money
 	// The meter shows board x PUE rounded up, so this finds the board's again.
-	board := workload.MulDiv(money.Watts, int64(workload.One), int64(max(x.PUE, 1)), workload.Down)
+	board := workload.MulDiv(money.DeviceWatts(), int64(workload.One), int64(max(x.PUE, 1)), workload.Down)
+	node := workload.MulDiv(money.Node, int64(workload.One), int64(max(x.PUE, 1)), workload.Down)
 	return &sluicev1.Breakdown{Gross: int64(money.Gross), Risk: int64(money.Risk), Energy: int64(money.Energy), Net: int64(money.Net()),
-		Watts: money.Watts, BoardWatts: board, EnergyMicroPerKwh: x.Micro + money.Levy, PuePpm: int64(x.PUE),
+		Watts: money.Watts, BoardWatts: board, NodeWatts: node, EnergyMicroPerKwh: x.Micro + money.Levy, PuePpm: int64(x.PUE),
 		Hashrate: alt.Hashrate, HashrateMeasured: alt.HashrateMeasured, WattsMeasured: alt.WattsMeasured}
 }
 

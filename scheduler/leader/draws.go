@@ -33,6 +33,7 @@ type usage struct {
 	since       workload.Instant
 	round       int
 	watts, hash tracker
+	node        tracker // It follows the share of the node's own draw.
 	// pool is the last address that the device named. It is foreign if the policy lacks it.
 	pool    string
 	foreign bool
@@ -91,18 +92,14 @@ func freshSample(sample Sampler, id workload.DeviceID) workload.Sample {
 // observe returns the device's figures, and reports whether they differ from the booked ones.
 func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (state.DeviceDrew, bool) {
 	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: d.Draw, Hashing: d.Hashing}
-	booked, watts := d.Draw, s.Watts
-	if booked == 0 {
-		booked = unknown
+	drew.Watts = u.watts.addWatts(s.Watts, d.Draw)
+	if v.Measures() {
+		drew.NodeWatts = u.node.addWatts(s.NodeWatts, d.NodeWatts)
 	}
-	if watts == 0 { // No running board draws nothing.
-		watts = unknown
-	}
-	drew.Watts = max(u.watts.add(watts, booked), 0)
 	if v.Measures() && d.Use.Kind == workload.Mining {
 		drew.Hashing = u.hashing(v, d, s)
 	}
-	return drew, drew.Watts != d.Draw || drew.Hashing != d.Hashing
+	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || drew.Hashing != d.Hashing
 }
 
 // hashing returns what the books should hold of a device's mining. It returns the device's own

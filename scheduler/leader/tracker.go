@@ -1,6 +1,10 @@
 package leader
 
-import "github.com/sluice-project/sluice/workload"
+import (
+	"cmp"
+
+	"github.com/sluice-project/sluice/workload"
+)
 
 // unknown stands for a figure that nobody measured.
 const unknown = -1
@@ -58,6 +62,11 @@ func (t *tracker) add(sample, booked int64) int64 {
 		return t.reset(t.since.value)
 	}
 	return booked
+}
+
+// addWatts is add for a draw. Nothing that runs draws nothing, so 0 stands for an unknown figure.
+func (t *tracker) addWatts(sample, booked int64) int64 {
+	return max(t.add(cmp.Or(sample, unknown), cmp.Or(booked, unknown)), 0)
 }
 
 func (t *tracker) reset(figure int64) int64 {

@@ -302,8 +302,8 @@ func (b *Book) value(iv *Interval) Booked {
 	span := int64(b.At - iv.MarkAt)
 	e, y := b.Energy[iv.Site], b.Yields[iv.Coin]
 	got := Booked{WattMillis: workload.MulDiv(iv.Watts, span, 1, workload.Up)}
-	if iv.Estimated {
-		got.EstimatedWattMillis = got.WattMillis
+	if watts := iv.estimatedWatts(); watts != 0 {
+		got.EstimatedWattMillis = workload.MulDiv(watts, span, 1, workload.Up)
 	}
 	// watts x micro x ms / kWh: 1000 W in a kW and 3.6e6 ms in an hour.
 	got.Energy = workload.Money(workload.MulDiv(iv.Watts, e.Integral-iv.MarkEnergy, 1000*workload.HourMillis, workload.Up))

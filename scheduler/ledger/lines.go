@@ -37,6 +37,8 @@ type Doing struct {
 	Plan   uint64              `json:"plan,omitempty"` // log index of the plan that decided
 	// Estimated: nobody measures the watts, they are reckoned by model and use.
 	Estimated bool `json:"estimated,omitempty"`
+	// Assumed is the part of Watts that stands for a node's own draw without a measurement.
+	Assumed int64 `json:"assumed,omitempty"`
 	// Defies: it worked, or may have, though it was to rest.
 	Defies bool `json:"defies,omitempty"`
 	Sim    bool `json:"sim,omitempty"`
@@ -46,7 +48,15 @@ type Doing struct {
 // a reason do not split: they change with every price.
 func (d Doing) same(o Doing) bool {
 	return d.Site == o.Site && d.Use == o.Use && d.Watts == o.Watts && d.Hash == o.Hash && d.Coin == o.Coin &&
-		d.Rate == o.Rate && d.Tenant == o.Tenant && d.Reason.Code == o.Reason.Code && d.Sim == o.Sim && d.Estimated == o.Estimated && d.Defies == o.Defies
+		d.Rate == o.Rate && d.Tenant == o.Tenant && d.Reason.Code == o.Reason.Code && d.Sim == o.Sim && d.Estimated == o.Estimated && d.Assumed == o.Assumed && d.Defies == o.Defies
+}
+
+// estimatedWatts returns the part of Watts that nobody measured.
+func (d *Doing) estimatedWatts() int64 {
+	if d.Estimated {
+		return d.Watts
+	}
+	return d.Assumed
 }
 
 // Booked is what time came to, as it is stored. Accounts adds its money up.

@@ -136,9 +136,7 @@ func (b *Book) replaceClosed(id workload.DeviceID, recovered Interval) {
 func (b *Book) valuePast(hour int, from, to workload.Instant, do Doing) Booked {
 	span := int64(to - from)
 	got := Booked{WattMillis: workload.MulDiv(do.Watts, span, 1, workload.Up), Revenue: do.Rate.Over(span, workload.Down)}
-	if do.Estimated {
-		got.EstimatedWattMillis = got.WattMillis
-	}
+	got.EstimatedWattMillis = workload.MulDiv(do.estimatedWatts(), span, 1, workload.Up)
 	price, levy, unpriced := b.Energy[do.Site].integralOver(from, to)
 	if mean, noted := b.Hours[hour].mean(Mean{Site: do.Site}); noted { // A correction changes only the mean.
 		price, unpriced = mean.Micro*span, 0

@@ -15,7 +15,18 @@ type Money struct {
 	PerHour
 	Watts int64
 	Levy  int64 // the part of the price of a kWh that falls on this use alone
+	Node  int64 // the part of Watts that the device's node draws itself
 }
+
+// WithNode adds a share of a node's own draw, in watts at the meter, and its cost.
+func (m Money) WithNode(watts, microPerKWh int64) Money {
+	m.Energy += EnergyRate(m.Watts+watts, microPerKWh) - EnergyRate(m.Watts, microPerKWh)
+	m.Watts, m.Node = m.Watts+watts, m.Node+watts
+	return m
+}
+
+// DeviceWatts returns Watts without the node's share.
+func (m Money) DeviceWatts() int64 { return m.Watts - m.Node }
 
 // MeterWatts converts board watts by the hall's PUE, rounded up.
 func MeterWatts(board int64, pue workload.PPM) int64 {

@@ -48,9 +48,9 @@ func (snap *Snapshot) sampleGroupDraw(group state.Place, belongs func(*state.Dev
 	for _, d := range snap.View.Devices.Refs() { // The order does not matter for sums.
 		if belongs(d) {
 			s := snap.Sample(d)
-			watts, estimated := snap.Watts(d, s)
-			l.Watts += watts
-			parts.add(snap.classifyDraw(d, &s, watts, estimated))
+			draw := observeDraw(snap.Rater.Rate(d), &s)
+			l.Watts += draw.watts
+			parts.add(snap.classifyDraw(d, &s, draw))
 		}
 	}
 	l.Estimated, l.Mining, l.Pooled = parts.estimated, parts.mining, parts.pooled
@@ -69,9 +69,10 @@ type drawBreakdown struct {
 
 // classifyDraw classifies a device's power draw. A device that hashes is classed as mining, whatever it was told to
 // do. The draw of a device that has stopped reporting is classed only as estimated.
-func (snap *Snapshot) classifyDraw(d *state.Device, s *workload.Sample, watts int64, estimated bool) drawBreakdown {
-	p := drawBreakdown{sim: d.Sim}
-	if estimated || d.Use.Kind == workload.Unknown {
+func (snap *Snapshot) classifyDraw(d *state.Device, s *workload.Sample, draw deviceDraw) drawBreakdown {
+	watts := draw.watts
+	p := drawBreakdown{sim: d.Sim, estimated: draw.estimatedWatts}
+	if d.Use.Kind == workload.Unknown {
 		p.estimated = watts
 	}
 	if d.Use.Kind != workload.Mining && s.Hashrate <= 0 && !d.Unstopped() {

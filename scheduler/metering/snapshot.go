@@ -49,17 +49,32 @@ func (snap *Snapshot) Sample(d *state.Device) workload.Sample {
 	return s
 }
 
-// Watts returns a device's draw at the meter. estimated is true if the sample has no draw.
+// Watts returns a device's draw at the meter, with its share of its node's own draw. estimated is true
+// unless all of it is measured.
 func (snap *Snapshot) Watts(d *state.Device, s workload.Sample) (watts int64, estimated bool) {
-	return observedWatts(snap.Rater.Rate(d), &s)
+	draw := observeDraw(snap.Rater.Rate(d), &s)
+	return draw.watts, draw.estimated
 }
 
-func observedWatts(rating state.Rating, s *workload.Sample) (watts int64, estimated bool) {
+// deviceDraw is the draw of one device at the meter, with its share of its node's own draw.
+type deviceDraw struct {
+	watts          int64
+	estimatedWatts int64
+	estimated      bool // It may be set where the estimate is 0 W.
+}
+
+func observeDraw(rating state.Rating, s *workload.Sample) deviceDraw {
 	hashrate := s.Hashrate
 	if s.Age > 0 && hashrate == 0 { // The reading is old, and the device may have resumed hashing.
 		hashrate = -1
 	}
-	return rating.Observed(s.Watts, hashrate)
+	watts, estimated := rating.Observed(s.Watts, hashrate)
+	node, assumed := rating.NodeObserved(s.NodeWatts)
+	draw := deviceDraw{watts: watts + node, estimatedWatts: assumed, estimated: estimated || assumed > 0}
+	if estimated {
+		draw.estimatedWatts += watts
+	}
+	return draw
 }
 
 // Mismatch describes how a device's observed activity differs from its assigned use, or returns "" if they

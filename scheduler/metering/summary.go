@@ -166,17 +166,15 @@ func (snap *Snapshot) sumNode(devices []*state.Device) nodeSummary {
 
 func (snap *Snapshot) addDevice(g *Group, d *state.Device, s *workload.Sample) {
 	rating := snap.Rater.Rate(d)
-	watts, estimated := observedWatts(rating, s)
+	draw := observeDraw(rating, s)
 	g.Devices = append(g.Devices, d)
 	g.FirstID = min(g.FirstID, d.ID)
-	g.Watts += watts
-	g.Ordered += rating.Ordered()
+	g.Watts += draw.watts
+	g.Ordered += rating.Ordered() + rating.NodeOrdered()
 	if d.Use.Kind == workload.Mining {
-		g.Sheddable += max(watts-rating.Rest(), 0)
+		g.Sheddable += max(draw.watts-rating.Rest()-rating.NodeIdle(), 0)
 	}
-	if estimated {
-		g.EstimatedWatts += watts
-		g.Estimated = true
-	}
-	g.parts.add(snap.classifyDraw(d, s, watts, estimated))
+	g.EstimatedWatts += draw.estimatedWatts
+	g.Estimated = g.Estimated || draw.estimated
+	g.parts.add(snap.classifyDraw(d, s, draw))
 }

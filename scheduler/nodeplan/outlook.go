@@ -189,10 +189,12 @@ func (o *Outlook) draw(z zone) (fixed, mining, idle int64) {
 		rating := o.view.Rate(o.view.Policy, &d)
 		yields := d.Assigned.Kind == workload.Mining || (d.Defies.Cause == "" && rating.Unmanaged())
 		if !yields {
-			fixed += max(rating.Ordered(), rating.Disobedient())
+			node, _ := rating.NodeObserved(0)
+			fixed += max(rating.Ordered(), rating.Disobedient()) + max(rating.NodeOrdered(), node)
 			continue
 		}
-		mining += rating.Ordered()
+		fixed += rating.NodeIdle()
+		mining += rating.Ordered() + rating.NodeRise()
 		idle += rating.Rest()
 	}
 	return fixed, mining, idle

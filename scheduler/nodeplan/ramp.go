@@ -50,6 +50,7 @@ func rampsOf(v *state.View, site workload.SiteName, withDefault bool) Ramps {
 		}
 		load := workload.Load{PUE: market.PUE(v.Policy, site, node.Hall)}
 		var behind []int
+		var rise int64 // Mining adds this much to the node's own draw.
 		for _, dev := range node.Devices {
 			d := v.Devices.At(dev)
 			for i, t := range inner {
@@ -68,9 +69,15 @@ func rampsOf(v *state.View, site workload.SiteName, withDefault bool) Ramps {
 			}
 			most[d.Model] = watts
 			load.Watts, load.Largest = load.Watts+watts, max(load.Largest, watts)
+			if watts > 0 {
+				rise += d.NodeDraw.Busy - d.NodeDraw.Idle
+			}
 			if d.Hall != node.Hall {
 				load.PUE = max(load.PUE, market.PUE(v.Policy, site, d.Hall))
 			}
+		}
+		if rise > 0 { // The node paces its boards alone, so its own rise counts as cooling does.
+			load.PUE = workload.PPM(workload.MulDiv(int64(load.PUE), load.Watts+rise, load.Watts, workload.Up))
 		}
 		slices.Sort(behind)
 		under = append(under, behind)

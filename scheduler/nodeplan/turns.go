@@ -63,7 +63,7 @@ func Turns(v *state.View, site workload.SiteName, now, late workload.Instant) (s
 func (g rampState) rise(v *state.View, a state.Attempt) (watts int64) {
 	for _, id := range a.Devices {
 		if d := v.Devices.Ref(id); g.Covers(d.Hall, d.Rack) {
-			watts += d.Work.Watts
+			watts += v.OrderedWatts(d)
 		}
 	}
 	return watts

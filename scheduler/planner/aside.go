@@ -229,6 +229,11 @@ func ranFor(j state.Job, wall workload.Instant) workload.Instant {
 
 // draw is what a device outside the decision takes from its zone.
 func (as *excluded) draw(id workload.DeviceID) int64 {
+	return as.deviceDraw(id) + as.nodeDraw(as.View.Devices.Ref(id))
+}
+
+// deviceDraw is draw without the share of the node's own draw.
+func (as *excluded) deviceDraw(id workload.DeviceID) int64 {
 	d := as.View.Devices.At(id)
 	rating := as.View.Rate(as.Policy, &d)
 	watts := rating.Ordered()
@@ -257,7 +262,7 @@ func (as *excluded) watts(site workload.SiteName) int64 {
 		case as.has(id):
 			watts += as.draw(id)
 		default:
-			watts += as.sites.excessWatts(d)
+			watts += as.sites.excessWatts(d) + as.nodeIdle(&d)
 		}
 	}
 	return watts

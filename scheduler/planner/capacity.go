@@ -68,7 +68,8 @@ func CapacityOf(v *state.View, policy *config.Set) *Capacity {
 
 // add counts a device's idle draw in its capped zones, and returns the smallest of them.
 func (c *Capacity) add(d state.Device) zoneKey {
-	idle := c.view.Rate(c.policy, &d).Rest()
+	rating := c.view.Rate(c.policy, &d)
+	idle := rating.Rest() + rating.NodeIdle()
 	lowest := zoneKey{site: d.Site}
 	for _, z := range c.cappedZones(d) {
 		p := c.zones[z.key]
@@ -160,7 +161,7 @@ func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, b
 		board = min(board, step.Cap)
 	}
 	rating := c.view.Rate(c.policy, &g.kind)
-	watts, rest := rating.AtMeter(board), rating.Rest()
+	watts, rest := rating.AtMeter(board)+rating.NodeRise(), rating.Rest()
 	for _, z := range c.cappedZones(g.kind) {
 		left := z.capW - c.zones[z.key].idle
 		if more := watts - rest; more > 0 && int64(width)*more > left {

@@ -53,18 +53,19 @@ type classKey struct {
 }
 
 type class struct {
-	key     classKey
-	site    workload.SiteName
-	pue     workload.PPM
-	kind    workload.DeviceKind
-	options []market.Option
-	pools   market.Pools // The options are those of its first device, which has these pools.
-	idle    market.Money
-	devices []int // positions in inventory.devices
-	banned  string
-	priced  bool            // the energy price of its site is known, or one is assumed
-	blind   bool            // there is nothing to price its energy by
-	by      workload.Reason // what narrows it, if anything does
+	key      classKey
+	site     workload.SiteName
+	pue      workload.PPM
+	kind     workload.DeviceKind
+	options  []market.Option
+	pools    market.Pools // The options are those of its first device, which has these pools.
+	idle     market.Money
+	nodeRise int64 // Work on one device adds this much to its node's own draw; see node_draw.go.
+	devices  []int // positions in inventory.devices
+	banned   string
+	priced   bool            // the energy price of its site is known, or one is assumed
+	blind    bool            // there is nothing to price its energy by
+	by       workload.Reason // what narrows it, if anything does
 }
 
 // classKey says what a device in a zone is interchangeable with, and how it can mine.
@@ -170,7 +171,7 @@ func findings(sites *sites, zs *zones, as *excluded) []finding {
 				last = new(k)
 			}
 			dwells := sites.dwells(d) && !menus.remeasured(sites.refs[at], menu)
-			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.excessWatts(d), dwells: dwells}
+			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.excessWatts(d) + sites.nodeIdle(sites.refs[at]), dwells: dwells}
 		}
 	})
 	return out
@@ -205,6 +206,7 @@ func newInventory(in *base, sites *sites, zs *zones, as *excluded) *inventory {
 			last = st.key
 		}
 		s.classes[class].devices = append(s.classes[class].devices, len(s.devices))
+		s.classes[class].nodeRise = max(s.classes[class].nodeRise, in.nodeRise(d))
 		s.place[id] = len(s.devices)
 		s.devices, s.states = append(s.devices, id), append(s.states, d)
 		if len(s.nodes) == 0 || s.nodes[node] != d.Node { // the devices of a node follow one another

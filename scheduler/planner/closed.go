@@ -83,7 +83,7 @@ func (s *sites) whyUnprofitable(d state.Device) (workload.Reason, bool) {
 	if d.Use.Kind != workload.Mining { // It has yet to start.
 		watts = rating.Ordered()
 	}
-	loss := market.EnergyRate(watts, site.priceOf(workload.Mining)) - price.Gross(hash) - s.atRest(d).Energy
+	loss := market.EnergyRate(watts+rating.NodeRise(), site.priceOf(workload.Mining)) - price.Gross(hash) - s.atRest(d).Energy
 	return workload.Why(workload.CodeUnprofit, workload.RateOf("loses", loss)), known && site.known && loss > 0
 }
 

@@ -61,7 +61,7 @@ func (b *base) failingOption(d state.Device) workload.OptionID {
 // failedMoney values an option that a class fails at: no revenue, and the energy cost of rest. It keeps the watts,
 // as the next attempt may succeed.
 func (c *class) failedMoney(money market.Money) market.Money {
-	return market.Money{Watts: money.Watts, PerHour: market.PerHour{Energy: c.idle.Energy}}
+	return market.Money{Watts: money.Watts, Node: money.Node, PerHour: market.PerHour{Energy: c.idle.Energy}}
 }
 
 // withoutFailing removes the classes whose mining fails from a target's list, in which nil means all. Their

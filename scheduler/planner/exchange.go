@@ -100,7 +100,7 @@ func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) 
 			loss += v.loss
 		}
 		for _, i := range devices {
-			watts += xb.View.Devices.At(xb.inventory.devices[i]).Work.Watts
+			watts += xb.View.OrderedWatts(xb.inventory.states[i])
 		}
 		if m.level != guaranteed && gain <= loss || xb.headroom.capped(ci) && money.Watts*int64(width) > watts {
 			continue

@@ -67,6 +67,8 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 		if d.Hashing != nil {
 			x.Now.Hashrate, x.Now.HashrateMeasured = d.Hashing.Hashrate, !d.Hashing.Lost
 		}
+		node, _ := b.rate(d).NodeObserved(d.NodeWatts)
+		x.Now.Money = x.Now.Money.WithNode(node, site.micro+x.Now.Money.Levy)
 		x.Alternatives = []Alternative{x.Now}
 		return x, nil
 	}
@@ -87,6 +89,10 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 	}
 	x.Alternatives = append(x.Alternatives, r.jobAlternatives(ci, id, d.Assigned)...)
 	r.settleNow(&x, i, d.Assigned, d.Reason)
+	x.Now.Money = x.Now.Money.WithNode(rating.NodeIdle(), site.micro)
+	for k, alt := range x.Alternatives { // Every use bears the idle share alike.
+		x.Alternatives[k].Money = alt.Money.WithNode(rating.NodeIdle(), site.micro)
+	}
 	slices.SortStableFunc(x.Alternatives, func(p, q Alternative) int {
 		if p.Now != q.Now {
 			if p.Now {

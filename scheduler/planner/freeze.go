@@ -59,7 +59,7 @@ func (as *excluded) yieldToCaps() {
 		if as.has(id) {
 			add(as.zones.of(d), as.draw(id))
 		} else {
-			add(as.zones.of(d), as.sites.atRest(d).Watts+as.sites.excessWatts(d))
+			add(as.zones.of(d), as.sites.atRest(d).Watts+as.sites.excessWatts(d)+as.nodeIdle(&d))
 		}
 	}
 	var order []stoppable
@@ -105,7 +105,7 @@ func (as *excluded) stoppables() []stoppable {
 		if _, fixed := as.fixed[id]; !fixed || (!as.frozen[id] && !as.asFound[id]) {
 			continue
 		}
-		frees := as.draw(id) - max(as.disobedientWatts(d), as.rate(d).Rest())
+		frees := as.draw(id) - as.nodeIdle(&d) - max(as.disobedientWatts(d), as.rate(d).Rest())
 		switch d.Assigned.Kind {
 		case workload.Mining, workload.Parked:
 			if frees > 0 {

@@ -58,7 +58,7 @@ func (mb *miningBuilder) addClass(ci int) {
 			continue
 		}
 		if !ok {
-			money = market.MiningMoney(o, workload.Hashprice{}, 0, c.pue, mb.sites.byName[c.site].priceOf(workload.Mining))
+			money = c.miningMoney(o, workload.Hashprice{}, 0, mb.sites.byName[c.site].priceOf(workload.Mining))
 		}
 		runs = append(runs, o)
 		mb.addCell(ci, o, money, current[o.ID], locked[o.ID], !open)
@@ -144,7 +144,7 @@ func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.Optio
 // a price is missing or stale.
 func (mb *miningBuilder) miningMoney(c *class, o market.Option) (market.Money, bool) {
 	price, _, ok := market.Yield(mb.Policy, o.Coin, mb.View.Quotes, mb.Now)
-	return market.MiningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), c.pue, mb.sites.byName[c.site].priceOf(workload.Mining)), ok
+	return c.miningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), mb.sites.byName[c.site].priceOf(workload.Mining)), ok
 }
 
 // Baseline is what two simpler rules would net now with the same devices: mine
@@ -174,6 +174,8 @@ func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
 		allMining.Gross += on * best[i].Gross
 		allMining.Energy += on*best[i].Energy + (n-on)*c.idle.Energy
 	}
+	nodes := b.nodeIdleCost()
+	allMining.Energy, allParked.Energy = allMining.Energy+nodes, allParked.Energy+nodes
 	rest := func(i int) int64 {
 		return int64(len(b.inventory.classes[i].devices)) * b.inventory.classes[i].idle.Watts
 	}

@@ -35,7 +35,8 @@ func (r *Round) moneyOf(id workload.DeviceID) (revenue, energy workload.Rate) {
 		money = b.offering.offers[use.Index].money
 	}
 	// Caps count what a device may draw; money is counted on what it draws.
-	return money.Gross, market.EnergyRate(money.Watts, b.sites.byName[b.View.Devices.At(id).Site].micro+money.Levy)
+	watts := money.Watts + b.nodeIdle(b.inventory.states[i])
+	return money.Gross, market.EnergyRate(watts, b.sites.byName[b.View.Devices.At(id).Site].micro+money.Levy)
 }
 
 func (as *excluded) money(id workload.DeviceID) (revenue, energy workload.Rate) {

@@ -84,7 +84,8 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 		}
 		if d := inserted[b.inventory.devices[i]]; d != nil {
 			o.held[d.Work.Tenant]++
-			zone, more := b.inventory.classes[dev.Class].key.zone, d.Work.Watts-r.watts(i)
+			c := &b.inventory.classes[dev.Class]
+			zone, more := c.key.zone, d.Work.Watts+c.nodeRise-r.watts(i)
 			fits = fits && o.carries(zone, more) && o.held[d.Work.Tenant] <= b.limit(d.Work.Tenant)
 			o.add(zone, more)
 			continue
@@ -244,7 +245,7 @@ func (o *Openings) leave(spec workload.Spec) {
 	for ci, c := range b.inventory.classes {
 		if p := b.Policy.Profile(c.key.model); p != nil && p.Training != nil && b.inventory.suits(spec, c) {
 			o.classes[ci].kept += n
-			o.add(c.key.zone, int64(n)*max(market.MeterWatts(p.Training.Power, c.pue)-c.idle.Watts, 0))
+			o.add(c.key.zone, int64(n)*max(market.MeterWatts(p.Training.Power, c.pue)+c.nodeRise-c.idle.Watts, 0))
 		}
 	}
 }

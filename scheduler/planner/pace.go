@@ -99,12 +99,14 @@ func (ps *paces) standingPaces() map[workload.SiteName]pace {
 // training returns the revenue and cost of one device of a class for a bid, at the pace of its site.
 func (ps *paces) training(ci int, bid workload.Rate, flex workload.PPM) (market.Money, bool) {
 	c := ps.inventory.classes[ci]
-	return market.SlowedMoney(ps.Policy.Profile(c.key.model), ps.step(ci, flex), bid, c.pue, ps.sites.byName[c.site].micro)
+	micro := ps.sites.byName[c.site].micro
+	money, ok := market.SlowedMoney(ps.Policy.Profile(c.key.model), ps.step(ci, flex), bid, c.pue, micro)
+	return money.WithNode(c.nodeRise, micro), ok
 }
 
 // work is what a device of an offer draws and earns, for the ledger and its node.
 func (ps *paces) work(o offer, tenant workload.TenantName) state.Work {
-	return state.Work{Watts: o.money.Watts, Rate: o.money.Gross, Tenant: tenant, PowerCap: ps.step(o.class, o.flex).Cap}
+	return state.Work{Watts: o.money.DeviceWatts(), Rate: o.money.Gross, Tenant: tenant, PowerCap: ps.step(o.class, o.flex).Cap}
 }
 
 // choosePaces solves at other paces where those may be better, and returns the best round.

@@ -247,7 +247,7 @@ func (as *excluded) addForced(p *state.Plan) {
 		}
 		if d := as.View.Devices.Ref(id); d.Assigned.Kind != workload.Parked {
 			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: workload.Use{Kind: workload.Parked},
-				Work: state.Work{Watts: as.draw(id)}, Reason: why})
+				Work: state.Work{Watts: as.deviceDraw(id)}, Reason: why})
 		}
 	}
 }
@@ -276,7 +276,7 @@ func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
 			option.Hash = market.AfterFees(b.Policy, own.Pool, own.Miner, option.Hashrate)
 		}
 	}
-	work := state.Work{Watts: cell.money.Watts, Hash: option.Hash, Coin: option.Coin}
+	work := state.Work{Watts: cell.money.DeviceWatts(), Hash: option.Hash, Coin: option.Coin}
 	if b.View.Measures() {
 		work.Miner, work.Pool = option.Miner, option.Pool
 	}

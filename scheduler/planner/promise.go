@@ -174,7 +174,7 @@ func (cs *calls) unstoppableWatts(site workload.SiteName, c call) int64 {
 		a, _ := j.Current()
 		for _, dev := range a.Devices {
 			if d := cs.View.Devices.At(dev); d.Site == site && d.Assigned.Job == id {
-				sum += max(d.Work.Watts-cs.rate(d).Rest(), 0)
+				sum += max(d.Work.Watts-cs.rate(d).Rest(), 0) + cs.nodeRise(&d)
 			}
 		}
 	}

@@ -177,7 +177,7 @@ func (s *inventory) modesOf(ci int) lookahead.Device {
 	d := lookahead.Device{Idle: c.idle.Watts}
 	for _, o := range c.options {
 		price, _, ok := market.Yield(s.Policy, o.Coin, s.View.Quotes, s.Now)
-		m := market.MiningMoney(o, price, market.Haircut(s.Policy, o.Coin, s.View.Quotes), c.pue, s.levy(c.site))
+		m := c.miningMoney(o, price, market.Haircut(s.Policy, o.Coin, s.View.Quotes), s.levy(c.site))
 		if ok && !o.Trial && o.ID != c.key.fails && m.Watts > d.Idle {
 			d.Modes = append(d.Modes, lookahead.Mode{Watts: m.Watts, Gross: min(int64(m.Net()), maxMiningMicro)})
 		}

@@ -39,7 +39,7 @@ func (h *headroom) keepSpare() {
 		c := &h.inventory.classes[h.inventory.units[i].class]
 		s := sum{drawn: c.idle.Watts}
 		if d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training {
-			s.drawn = d.Work.Watts
+			s.drawn = d.Work.Watts + c.nodeRise
 		}
 		if gives := s.drawn - c.idle.Watts; gives > 0 && d.Assigned.Kind == workload.Mining && controlsItself(d.Device) {
 			s.gives, s.miners = gives, 1

@@ -94,7 +94,7 @@ func (p *play) traceStep() {
 			price, _ := p.s.EnergyPrice(d.Site)
 			run.Devices++
 			run.Pay += d.Work.Rate
-			run.Energy += market.EnergyRate(d.Work.Watts, price)
+			run.Energy += market.EnergyRate(p.s.OrderedWatts(d), price)
 		}
 		running[p.originOf(id)] = run
 	}

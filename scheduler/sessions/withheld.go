@@ -15,7 +15,8 @@ type withheld map[workload.DeviceID]workload.Device
 // update compares the devices that a node reported with those that may enter the log.
 func (w withheld) update(node workload.NodeID, reported, logged []workload.Device) {
 	for i, d := range reported {
-		stripped := d.Version != logged[i].Version || d.Algorithm != logged[i].Algorithm || d.Partitioned != logged[i].Partitioned || d.Card != logged[i].Card
+		stripped := d.Version != logged[i].Version || d.Algorithm != logged[i].Algorithm || d.Partitioned != logged[i].Partitioned || d.Card != logged[i].Card ||
+			d.NodeDraw != logged[i].NodeDraw
 		if stripped && d.ID.Node() == node {
 			w[d.ID] = d
 		} else {

@@ -31,7 +31,7 @@ func (s *State) LoggableDevices(devices []workload.Device) []workload.Device {
 	out := slices.Clone(devices)
 	for i := range out {
 		out[i].Version, out[i].Algorithm, out[i].Partitioned = "", "", false
-		out[i].Card = workload.Card{}
+		out[i].Card, out[i].NodeDraw = workload.Card{}, workload.NodeDraw{}
 		if s.Agreed() < Version11 {
 			out[i].Pace = 0
 		}

@@ -17,6 +17,8 @@ type DeviceDrew struct {
 	Since   workload.Instant  `json:"since"`
 	Watts   int64             `json:"watts"`
 	Hashing *Hashing          `json:"hashing,omitempty" since:"12"`
+	// NodeWatts is the mean share of its node's own draw, or 0 if no meter reads that.
+	NodeWatts int64 `json:"node_watts,omitempty" since:"12"`
 }
 
 // Hashing is what a device reports of its mining.
@@ -32,9 +34,9 @@ type Hashing struct {
 func (s *State) applyDrew(c DevicesDrew) Result {
 	for _, m := range c.Devices {
 		d, there := s.Devices.Get(m.Device)
-		negative := m.Watts < 0 || (m.Hashing != nil && m.Hashing.Hashrate < 0)
+		negative := m.Watts < 0 || m.NodeWatts < 0 || (m.Hashing != nil && m.Hashing.Hashrate < 0)
 		if there && d.Since == m.Since && !negative {
-			d.Draw, d.Hashing = m.Watts, m.Hashing
+			d.Draw, d.Hashing, d.NodeWatts = m.Watts, m.Hashing, m.NodeWatts
 			s.put(d)
 		}
 	}
@@ -48,6 +50,18 @@ func (s *State) fillMeasured(d Device, do *ledger.Doing) {
 		d.Draw, d.Busy = 0, false
 	}
 	rating := s.Rate(s.Policy, &d)
+	s.fillDevice(&d, rating, do)
+	addNodeDraw(do, rating, d.NodeWatts)
+}
+
+// addNodeDraw adds a device's share of its node's own draw to an activity.
+func addNodeDraw(do *ledger.Doing, rating Rating, measured int64) {
+	watts, assumed := rating.NodeObserved(measured)
+	do.Watts, do.Assumed = do.Watts+watts, assumed
+}
+
+// fillDevice fills in the figures of the device itself.
+func (s *State) fillDevice(d *Device, rating Rating, do *ledger.Doing) {
 	if !s.Measures() || d.Sim {
 		do.Watts = rating.Expected()
 		do.Estimated = !s.AtVersion4() && !d.Sim && d.Draw == 0 && do.Watts > 0

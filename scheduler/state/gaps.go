@@ -151,5 +151,6 @@ func (s *State) accountUnseen(d Device) {
 		do.Site = d.Gaps[len(d.Gaps)-1].Site
 	}
 	do.Defies = d.Unstopped() || d.Defies.Cause != ""
-	s.Book.SetUnseen(d.ID, do, max(d.Work.Watts, s.Rate(s.Policy, &d).Working()))
+	rating := s.Rate(s.Policy, &d)
+	s.Book.SetUnseen(d.ID, do, max(d.Work.Watts, rating.Working())+rating.nodeShare(true))
 }

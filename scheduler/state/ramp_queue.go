@@ -45,7 +45,7 @@ func (s *State) joinRampQueue(id workload.JobID, a Attempt) bool {
 		var rise int64
 		for _, dev := range a.Devices {
 			if d := s.Devices.At(dev); r.Covers(d.Hall, d.Rack) {
-				rise += d.Work.Watts
+				rise += s.OrderedWatts(&d)
 			}
 		}
 		if rise > 0 && (limit == 0 || r.Limit < limit) {

@@ -153,6 +153,8 @@ type Device struct {
 	Draw  int64            `json:"draw,omitempty"` // watts at the board, as measured since then; 0 = nobody does
 	// Hashing is what it has reported of its mining since then. It is nil until the first report.
 	Hashing *Hashing `json:"hashing,omitempty"`
+	// NodeWatts is its share of its node's own draw, as measured since then. It is 0 without a meter.
+	NodeWatts int64 `json:"node_watts,omitempty"`
 
 	Assigned   workload.Use     `json:"assigned"`
 	Epoch      workload.Epoch   `json:"epoch"`

@@ -102,7 +102,9 @@ func (s *State) unpaidActivity(d Device, gap Gap, span workload.WorkSpan) ledger
 func (s *State) reportedActivity(d Device, gap Gap, span workload.WorkSpan, grant Grant) ledger.Doing {
 	d.Site, d.Use, d.Assigned, d.Work, d.Defies = gap.Site, grant.Use, grant.Use, grant.Work, workload.Defiance{}
 	do := ledger.Doing{Site: gap.Site, Use: grant.Use, Reason: grant.Reason, Plan: grant.Plan, Sim: d.Sim}
-	do.Watts, do.Estimated = s.Rate(s.Policy, &d).Observed(min(span.Watts, maxReportedWatts), span.Hashrate)
+	rating := s.Rate(s.Policy, &d)
+	do.Watts, do.Estimated = rating.Observed(min(span.Watts, maxReportedWatts), span.Hashrate)
+	addNodeDraw(&do, rating, 0)
 	return do
 }
 

@@ -103,8 +103,12 @@ func addMoneyLines(l *output.Lines, e *sluicev1.GpuExplanation) {
 		}
 		l.Add(label, "%s = revenue %s - risk %s - energy %s", display.PerHour(now.GetNet(), cur),
 			workload.Decimal(now.GetGross(), 4), workload.Decimal(now.GetRisk(), 4), workload.Decimal(now.GetEnergy(), 4))
-		if now.GetBoardWatts() > 0 {
-			l.Add("energy", "%s x PUE %s x %s", display.Watts(now.GetBoardWatts()), workload.Decimal(now.GetPuePpm(), 2), display.PerKWh(now.GetEnergyMicroPerKwh(), cur))
+		if now.GetBoardWatts()+now.GetNodeWatts() > 0 {
+			watts := display.Watts(now.GetBoardWatts())
+			if now.GetNodeWatts() > 0 {
+				watts = "(" + watts + " + " + display.Watts(now.GetNodeWatts()) + " of the node)"
+			}
+			l.Add("energy", "%s x PUE %s x %s", watts, workload.Decimal(now.GetPuePpm(), 2), display.PerKWh(now.GetEnergyMicroPerKwh(), cur))
 		}
 		if figures := describeHashrateAndPower(now); figures != "" && !g.GetSim() {
 			l.Add("figures", "%s", figures)

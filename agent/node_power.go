@@ -1,0 +1,151 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/nodepower"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
+)
+
+// NodePower says what a node draws besides its devices. The zero value counts nothing.
+type NodePower struct {
+	Stated workload.NodeDraw
+	Meter  nodepower.Meter // It is nil if the node is not to measure.
+	Every  time.Duration   // It is the time between two readings; default 5 s.
+}
+
+const (
+	// nodeMeterDriver is the name under which a failing meter is reported.
+	nodeMeterDriver = "node-meter"
+	// nodePeaksFile keeps the measured peaks across restarts.
+	nodePeaksFile = "node-power.json"
+	// maxMeterFailures is the number of failed readings in a row that are reported as a fault.
+	maxMeterFailures = 6
+	meterTimeout     = 10 * time.Second
+)
+
+// nodePower is what the agent knows of its node's own draw.
+type nodePower struct {
+	draw  workload.NodeDraw // Decisions count with it.
+	peaks nodepower.Peaks
+	watts map[workload.DeviceID]int64 // It holds the newest reading of each device.
+
+	own      int64         // It is the newest measured own draw, or 0.
+	ownAt    time.Duration // CLOCK_BOOTTIME
+	failures int
+	faults   []workload.DriverStatus // It has one entry while the meter fails.
+}
+
+func (a *Agent) openNodePower() {
+	a.power = nodePower{draw: a.config.NodePower.Stated, watts: map[workload.DeviceID]int64{}}
+	if a.config.NodePower.Meter == nil {
+		return
+	}
+	var peaks nodepower.Peaks
+	data, err := os.ReadFile(filepath.Join(a.config.DataDir, nodePeaksFile))
+	if err == nil {
+		err = json.Unmarshal(data, &peaks)
+	}
+	if err == nil {
+		a.power.peaks, a.power.draw = peaks, peaks.Draw(a.config.NodePower.Stated)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		a.config.Log.Warn("the peaks of the node's own draw are measured anew", "error", err)
+	}
+}
+
+// meterLoop reads the node's meter. It runs apart from the samples, as a management controller may be slow.
+func (a *Agent) meterLoop(ctx context.Context) {
+	meter := a.config.NodePower.Meter
+	if meter == nil {
+		return
+	}
+	ticker := time.NewTicker(positiveOr(a.config.NodePower.Every, 5*time.Second))
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+		limited, cancel := context.WithTimeout(ctx, meterTimeout)
+		watts, err := meter(limited)
+		cancel()
+		a.call(ctx, func() {
+			a.takeMeterReading(watts, err)
+			a.tellDevices()
+		})
+	}
+}
+
+// takeMeterReading takes the draw of the whole machine, or the meter's error.
+func (a *Agent) takeMeterReading(machine int64, err error) {
+	p, load := &a.power, a.nodeLoad()
+	gpus, known := load.GPUWatts()
+	switch {
+	case err != nil:
+	case !known:
+		err = workload.Errorf(workload.Unavailable, "a GPU reports no draw, so the node's own draw is unknown").Hint("sluice agent devices")
+	case machine <= gpus:
+		err = workload.Errorf(workload.Unavailable, "the meter reads %d W, and the GPUs alone draw %d W", machine, gpus).
+			Hint("if the meter does not cover the GPUs, give only --node-power")
+	}
+	if err != nil {
+		p.failures++
+		if p.failures == maxMeterFailures {
+			p.faults = []workload.DriverStatus{{Driver: nodeMeterDriver, State: workload.DriverFailed, Text: err.Error(), Next: workload.NextOf(err)}}
+			a.config.Log.Warn("the node's own draw is not measured", "error", err)
+		}
+		return
+	}
+	p.own, p.ownAt, p.failures, p.faults = min(machine-gpus, workload.MaxNodeWatts), a.config.Boottime(), 0, nil
+	if p.peaks.Observe(p.own, load.Level(), a.config.Now()) {
+		a.saveNodePeaks()
+	}
+	// Without a stated figure or a peak, the first reading serves.
+	first := cmp.Or(p.draw, workload.NodeDraw{Idle: p.own, Busy: p.own})
+	p.draw = cmp.Or(p.peaks.Draw(a.config.NodePower.Stated), first)
+}
+
+func (a *Agent) saveNodePeaks() {
+	data, err := json.Marshal(a.power.peaks)
+	if err == nil {
+		err = atomicfile.Write(filepath.Join(a.config.DataDir, nodePeaksFile), data, atomicfile.Options{Mode: 0o600})
+	}
+	if err != nil {
+		a.config.Log.Warn("the peaks of the node's own draw were not saved", "error", err)
+	}
+}
+
+func (a *Agent) nodeLoad() nodepower.Load {
+	load := nodepower.Load{Devices: a.devices.Devices(), Working: map[workload.DeviceID]bool{}, Watts: a.power.watts}
+	for _, run := range a.controller.State.Runs { // The order does not matter for a set.
+		for _, id := range run.Devices {
+			load.Working[id] = true
+		}
+	}
+	return load
+}
+
+// addNodeWatts notes the devices' draw, and adds to each sample its share of the measured own draw.
+func (a *Agent) addNodeWatts(samples []workload.Sample) []workload.Sample {
+	if a.config.NodePower.Meter == nil {
+		return samples
+	}
+	p := &a.power
+	var shares map[workload.DeviceID]int64
+	if p.own > 0 && a.config.Boottime()-p.ownAt <= staleFor {
+		shares = a.nodeLoad().Shares(p.own, p.draw)
+	}
+	for i, s := range samples {
+		p.watts[s.Device], samples[i].NodeWatts = s.Watts, shares[s.Device]
+	}
+	return samples
+}
