@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
-	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -66,7 +65,7 @@ func (a *Agent) checkLoop(ctx context.Context) {
 	for round := 0; ; round++ {
 		if round%10 == 0 || a.checkFails(ctx) {
 			_ = a.checkSite("periodic") // checkSite reports its result to the loop.
-			a.recordCheck(workload.CheckCDI, oci.Host{}.Stale())
+			a.recordCheck(workload.CheckCDI, a.devices.CheckFiles())
 		}
 		_ = a.checkDisk()
 		select {

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
@@ -248,7 +249,10 @@ var signals = map[string]unix.Signal{"SIGTERM": unix.SIGTERM, "SIGINT": unix.SIG
 func (w *worker) compile() (runner.Spec, error) {
 	run := w.meta.Run
 	spec := runner.Spec{ID: string(run.ID), Devices: run.Devices, Epoch: run.Epoch(), Deadline: run.Deadline, Signal: unix.SIGTERM, Grace: run.StopGrace}
-	var err error
+	err := w.grantDevices(&spec)
+	if err != nil {
+		return spec, err
+	}
 	switch {
 	case lends(run):
 		err = w.compileLoan(&spec)
@@ -302,9 +306,8 @@ func (w *worker) compileMining(spec *runner.Spec) error {
 		return err
 	}
 	spec.SHA256 = run.Mine.SHA256
-	card, _ := workload.CardOf(dev.UUID)
-	spec.Env = []string{"SLUICE_MINER_TOKEN=" + w.meta.Token, "SLUICE_DEVICE=" + string(dev.ID), "CUDA_VISIBLE_DEVICES=" + card, "NVIDIA_VISIBLE_DEVICES=" + card,
-		"CUDA_DEVICE_ORDER=PCI_BUS_ID"}
+	spec.Env = []string{"SLUICE_MINER_TOKEN=" + w.meta.Token, "SLUICE_DEVICE=" + string(dev.ID)}
+	spec.Env = append(spec.Env, cuda.Env(spec.UUIDs...)...)
 	equipment, own, err := a.devices.Equip(dev.ID)
 	if err != nil {
 		return err

@@ -16,20 +16,26 @@ func minerAccount(d workload.DeviceID) uint32 {
 	return workload.MinerAccounts + uint32(d.Slot())%(1<<16)
 }
 
+// grantDevices fills in what the drivers say that the run needs, and what it must not reach.
+func (w *worker) grantDevices(spec *runner.Spec) (err error) {
+	devices := w.agent.devices
+	for _, id := range spec.Devices {
+		if d, ok := devices.Device(id); ok {
+			card, _ := workload.CardOf(d.UUID)
+			spec.UUIDs = append(spec.UUIDs, card)
+		}
+	}
+	if spec.Access, err = devices.Access(w.ctx, spec.Devices); err != nil {
+		w.agent.requestDiscovery()
+		return nodeFault{err}
+	}
+	return nil
+}
+
 // isolate fills in what sets a run apart. own says that the device is opened by
 // nodes of the agent's account, such as a serial port.
 func (w *worker) isolate(spec *runner.Spec, own bool) {
 	a, run := w.agent, w.meta.Run
-	spec.NodeOf = map[string]string{}
-	for _, id := range run.Devices {
-		if d, ok := a.devices.Device(id); ok {
-			card, _ := workload.CardOf(d.UUID)
-			spec.UUIDs = append(spec.UUIDs, card)
-			if node := a.runner.GPUNode(card); node != "" {
-				spec.NodeOf[card] = node
-			}
-		}
-	}
 	accounts := a.config.OwnAccounts && !own
 	if run.Train != nil {
 		spec.Profile = run.Train.Isolation

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
@@ -93,7 +94,8 @@ func Measure(ctx context.Context, m Measurement) (e rate.Trial, end string, err 
 	if path := os.Getenv("LD_LIBRARY_PATH"); path != "" { // where the drivers' libraries lie
 		env = append(env, "LD_LIBRARY_PATH="+path)
 	}
-	env = append(env, minerapi.TokenEnv+"="+about.Token, "SLUICE_DEVICE="+string(m.Device.ID), "CUDA_VISIBLE_DEVICES="+m.Device.UUID, "NVIDIA_VISIBLE_DEVICES="+m.Device.UUID)
+	env = append(env, minerapi.TokenEnv+"="+about.Token, "SLUICE_DEVICE="+string(m.Device.ID))
+	env = append(env, cuda.Env(m.Device.UUID)...)
 	if m.Device.ID != "" {
 		more, _, err := m.Devices.Equip(m.Device.ID)
 		if err != nil {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/slurm"
 	"github.com/sluice-project/sluice/workload/training"
 )
@@ -143,7 +143,7 @@ func gang(t *testing.T, run workload.Run, nodes, gpus int) (all []map[string]str
 			t.Fatal(err)
 		}
 		env := map[string]string{}
-		for _, kv := range shim.NumberGPUs(append(p.Env, "PATH=/bin"), nil) {
+		for _, kv := range cuda.Number(append(p.Env, "PATH=/bin")) {
 			name, v, _ := strings.Cut(kv, "=")
 			env[name] = v
 		}

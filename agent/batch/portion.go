@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -130,7 +131,7 @@ func (k *keeper) restrictToPart(env map[string]string) {
 
 // restrictGPUs limits an environment to the node's GPUs at the given indexes.
 func restrictGPUs(env map[string]string, places []int) {
-	for _, name := range []string{"CUDA_VISIBLE_DEVICES", "NVIDIA_VISIBLE_DEVICES", "SLURM_JOB_GPUS"} {
+	for _, name := range []string{cuda.VarVisible, cuda.VarUUIDs, "SLURM_JOB_GPUS"} {
 		env[name] = pick(env[name], places)
 	}
 	env["SLURM_GPUS_ON_NODE"] = strconv.Itoa(len(places))

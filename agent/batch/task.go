@@ -12,6 +12,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/slurm"
 	"github.com/sluice-project/sluice/workload/training"
 )
@@ -32,7 +33,7 @@ type tasks struct {
 }
 
 // ofNode are the variables that a task takes from its node, whatever srun had.
-var ofNode = []string{"CUDA_VISIBLE_DEVICES", "NVIDIA_VISIBLE_DEVICES", "SLUICE_NODE", "SLUICE_PROGRESS", "SLUICE_ORDERS", "SLUICE_HOSTFILE", "SLUICE_CHECKPOINT_DIR",
+var ofNode = []string{cuda.VarVisible, cuda.VarUUIDs, "SLUICE_NODE", "SLUICE_PROGRESS", "SLUICE_ORDERS", "SLUICE_HOSTFILE", "SLUICE_CHECKPOINT_DIR",
 	"SLUICE_RESUME_DIR", "SLUICE_RESUME_PATH", "SLUICE_RESUME_STEP",
 	"SLURMD_NODENAME", "SLURM_TOPOLOGY_ADDR", "SLURM_TMPDIR", "HOSTNAME", "SLURM_JOB_GPUS", "SLURM_GPUS_ON_NODE", dirVar, binVar}
 
@@ -196,9 +197,9 @@ func (t *tasks) environ(step int, l Launch, local int) map[string]string {
 	}
 	env["SLURM_LAUNCH_NODE_IPADDR"], env["SLURM_SRUN_COMM_HOST"] = t.own["MASTER_ADDR"], t.own["MASTER_ADDR"]
 	env["SLURM_STEP_GPUS"] = env["SLURM_JOB_GPUS"]
-	if all := env["CUDA_VISIBLE_DEVICES"]; all != "" {
+	if all := env[cuda.VarVisible]; all != "" {
 		places := l.Bind.Visible(local, strings.Count(all, ",")+1, l.GPUs)
-		env["CUDA_VISIBLE_DEVICES"], env["NVIDIA_VISIBLE_DEVICES"] = pick(all, places), pick(env["NVIDIA_VISIBLE_DEVICES"], places)
+		env[cuda.VarVisible], env[cuda.VarUUIDs] = pick(all, places), pick(env[cuda.VarUUIDs], places)
 	}
 	t.setTorchrunDefaults(env, l)
 	return env
@@ -207,7 +208,7 @@ func (t *tasks) environ(step int, l Launch, local int) map[string]string {
 // setTorchrunDefaults lets a step of one task per node run a bare torchrun. Only the address of the job's
 // first node is known, so a step of several nodes must begin there.
 func (t *tasks) setTorchrunDefaults(env map[string]string, l Launch) {
-	gpus := env["CUDA_VISIBLE_DEVICES"]
+	gpus := env[cuda.VarVisible]
 	if gpus == "" || slices.ContainsFunc(l.Counts, func(n int) bool { return n != 1 }) {
 		return
 	}

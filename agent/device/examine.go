@@ -20,13 +20,7 @@ func (s *Set) Examine(ctx context.Context, ids []workload.DeviceID) error {
 	ctx, cancel := context.WithTimeout(ctx, discoverLimits*s.limit)
 	defer cancel()
 	for _, d := range s.drivers {
-		var uuids []string
-		for _, id := range ids {
-			if e, err := s.entry(id); err == nil && e.device.Driver == d.Name() {
-				card, _ := workload.CardOf(e.device.UUID)
-				uuids = append(uuids, card)
-			}
-		}
+		uuids := s.cardsOf(d, ids)
 		if x, can := d.(Examiner); can && len(uuids) > 0 {
 			if err := x.Examine(ctx, uuids); err != nil && ctx.Err() == nil {
 				return err

@@ -25,6 +25,7 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	file := shim.Spec{ID: strings.ReplaceAll(r.scope()+"-"+spec.ID, "/", "-"), Argv: spec.Argv, SHA256: spec.SHA256, Dir: spec.Dir, Epoch: uint64(spec.Epoch), Deadline: int64(spec.Deadline),
 		Signal: int(spec.Signal), Grace: spec.Grace, Contain: r.config.Contain, Progress: spec.Progress, Orders: spec.Orders, Checkpoints: spec.Checkpoints,
 		NodeRank: spec.NodeRank, Nodes: spec.Nodes, Log: r.config.Logs, Sweep: r.config.Sweep, Tenant: string(spec.Tenant), Meta: spec.Meta, Serve: spec.Serve}
+	file.NumberGPUs, file.Foreign = true, spec.Access.Foreign
 	for _, d := range spec.Devices {
 		file.Devices = append(file.Devices, string(d))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 )
 
 // Runtime is the OCI runtime of this node, or Unavailable. It is crun: runc
@@ -74,12 +75,12 @@ func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file sh
 			c.Env = append(c.Env, kv)
 		}
 	}
-	c.Env = append(c.Env, shim.NumberGPUs(spec.Env, nil)...) // it has no others
+	c.Env = append(c.Env, cuda.Number(spec.Env)...) // it has no others
 	c.Binds, c.asked = binds(spec, file.Reach, work, image.Root)
-	if c.Edits, err = oci.GPUs(r.config.Host.Current(), spec.UUIDs, spec.NodeOf); err != nil {
+	if c.Edits, err = oci.DeviceEdits(image, r.config.Dev, spec.Access, spec.UUIDs); err != nil {
 		return c, err
 	}
-	if len(spec.NodeOf) > 0 && !p.net {
+	if len(spec.Access.Nodes) > 0 && !p.net {
 		if err := c.Edits.RDMA(r.config.Dev); err != nil {
 			return c, err
 		}

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+	cdi "tags.cncf.io/container-device-interface/specs-go"
 
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/agent/runner/oci/ocitest"
 	"github.com/sluice-project/sluice/agent/runner/shim"
@@ -112,6 +114,11 @@ func TestContainerSavesIsAdoptedAndSwept(t *testing.T) {
 	}
 }
 
+// withFiles is what a driver says of a GPU with one node.
+func withFiles(node string, files device.Files) device.Access {
+	return device.Access{Nodes: []string{node}, Files: func([]string) (device.Files, error) { return files, nil }}
+}
+
 func TestContainerHasOnlyItsGPUs(t *testing.T) {
 	dev := t.TempDir()
 	for name, minor := range map[string]uint32{"nvidia0": 11, "nvidia1": 5, "nvidiactl": 7} { // the first is denied by number
@@ -119,9 +126,11 @@ func TestContainerHasOnlyItsGPUs(t *testing.T) {
 			t.Skipf("no device node can be made: %v", err)
 		}
 	}
-	r, image := containers(t, Config{Dev: dev, Host: oci.Host{CDI: []string{t.TempDir()}, Dev: dev, Libs: []string{t.TempDir()}, Bin: t.TempDir()}})
+	r, image := containers(t, Config{Dev: dev})
 	s := inImage(image, "ls /dev; echo x > /dev/nvidia1 && echo usable")
-	s.UUIDs, s.NodeOf = []string{"GPU-b"}, map[string]string{"GPU-b": filepath.Join(dev, "nvidia1")}
+	shared := cdi.ContainerEdits{DeviceNodes: []*cdi.DeviceNode{{Path: "/dev/nvidiactl", HostPath: filepath.Join(dev, "nvidiactl")}}}
+	s.Access = withFiles(filepath.Join(dev, "nvidia1"), device.Files{Edits: shared})
+	s.Access.Foreign = []string{filepath.Join(dev, "nvidia0")}
 	start(t, r, s)
 	end(t, r)
 	got := logOf(t, r, "w1")
@@ -152,22 +161,18 @@ func TestContainerThatCannotStartSaysWhy(t *testing.T) {
 // The toolkit's hooks write links and the loader's cache into the root, which
 // others run from too.
 func TestContainerRunsTheToolkitsHooks(t *testing.T) {
-	dev, cdi := t.TempDir(), t.TempDir()
+	dev := t.TempDir()
 	if err := unix.Mknod(filepath.Join(dev, "nvidia0"), unix.S_IFCHR|0o666, int(unix.Mkdev(1, 5))); err != nil {
 		t.Skipf("no device node can be made: %v", err)
 	}
-	r, image := containers(t, Config{Dev: dev, Host: oci.Host{CDI: []string{cdi}, Dev: dev}})
+	r, image := containers(t, Config{Dev: dev})
 	i, err := r.Images(oci.Login{}).Open(image)
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := `{cdiVersion: 0.5.0, kind: nvidia.com/gpu, devices: [{name: GPU-a, containerEdits: {deviceNodes: [{path: /dev/nvidia0, hostPath: ` + dev + `/nvidia0}],
-		hooks: [{hookName: createContainer, path: /bin/sh, args: [sh, -c, 'read -r state; root=${state#*root\":\"}; echo made > "${root%%\"*}/etc/made"']}]}}]}`
-	if err := os.WriteFile(filepath.Join(cdi, "nvidia.yaml"), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	hook := &cdi.Hook{HookName: "createContainer", Path: "/bin/sh", Args: []string{"sh", "-c", `read -r state; root=${state#*root\":\"}; echo made > "${root%%\"*}/etc/made"`}}
 	s := inImage(image, "cat /etc/made")
-	s.UUIDs, s.NodeOf = []string{"GPU-a"}, map[string]string{"GPU-a": filepath.Join(dev, "nvidia0")}
+	s.Access = withFiles(filepath.Join(dev, "nvidia0"), device.Files{Edits: cdi.ContainerEdits{Hooks: []*cdi.Hook{hook}}})
 	start(t, r, s)
 	end(t, r)
 	if got := logOf(t, r, "w1"); got != "made\n" {
@@ -189,7 +194,7 @@ func TestContainerHasWhatTrainingNeeds(t *testing.T) {
 			t.Skipf("no device node can be made: %v", err)
 		}
 	}
-	r, image := containers(t, Config{Dev: dev, Host: oci.Host{CDI: []string{t.TempDir()}, Dev: dev, Libs: []string{t.TempDir()}, Bin: t.TempDir()}, Hide: []string{t.TempDir()}})
+	r, image := containers(t, Config{Dev: dev, Hide: []string{t.TempDir()}})
 	data := folderIn(t, "/var", 0o777) // the job's account must reach it
 	for _, d := range []string{filepath.Join(data, "out"), filepath.Join(data, "set")} {
 		os.MkdirAll(d, 0o755)
@@ -199,7 +204,7 @@ func TestContainerHasWhatTrainingNeeds(t *testing.T) {
 		set -- $(df -k /dev/shm | cat); shift 8; [ $1 -gt 65536 ] && echo shared memory
 		echo x > /out/x && echo out is writable; echo x > /set/x || echo set is not; echo x > /out/set/x && echo set below out is`)
 	s.UID, s.Dir = 1_900_000_042, "/tmp"
-	s.UUIDs, s.NodeOf = []string{"GPU-a"}, map[string]string{"GPU-a": filepath.Join(dev, "nvidia0")}
+	s.Access.Nodes = []string{filepath.Join(dev, "nvidia0")}
 	s.Mounts = []workload.Mount{{Host: filepath.Join(data, "set"), Path: "/out/set"}, {Host: filepath.Join(data, "set"), Path: "/set", ReadOnly: true}, {Host: filepath.Join(data, "out"), Path: "/out"}}
 	start(t, r, s)
 	end(t, r)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -50,10 +49,10 @@ var profiles = map[workload.Profile]profile{
 	workload.ProfileStrict:   {filter: shim.FilterStrict, confined: true, private: true, files: 1 << 14, locked: unlimited, pids: 1 << 12},
 }
 
-// readable is what a confined program needs of the system: libraries, its name
-// service, the GPU's own settings.
+// readable is what a confined program needs of the system: libraries and its name
+// service.
 var readable = []string{"/bin", "/sbin", "/usr", "/lib", "/lib32", "/lib64", "/libx32", "/etc", "/opt", "/proc", "/sys",
-	"/run/systemd/resolve", "/run/resolvconf", "/run/NetworkManager", "/run/nscd", "/run/nvidia-persistenced", "/var/lib/ca-certificates"}
+	"/run/systemd/resolve", "/run/resolvconf", "/run/NetworkManager", "/run/nscd", "/var/lib/ca-certificates"}
 
 // writable is what it may write besides its own directories. The device nodes
 // are further bounded by their modes, by the mask, and by what NoCaps took.
@@ -94,13 +93,13 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 			i.Private = []string{"/tmp", "/var/tmp"}
 		}
 		i.Keep = slices.Concat(paths, spec.Keep, []string{work, spec.Checkpoints})
-		i.Mask = r.foreignNodes(spec)
+		i.Mask = spec.Access.Foreign
 		if spec.isScript() {
 			i.Front = slurmClients()
 		}
 	}
 	if p.confined && a.Landlock > 0 {
-		i.Read = slices.Concat(readable, paths, spec.Keep)
+		i.Read = slices.Concat(readable, spec.Access.Readable, paths, spec.Keep)
 		i.Write = slices.Concat(writable, []string{work, spec.Checkpoints})
 		if !everybodys(spec.Dir) {
 			i.Write = append(i.Write, spec.Dir)
@@ -144,7 +143,7 @@ func (r *Runner) limits(spec Spec) (l shim.Limits) {
 		l.PIDs = cmp.Or(profiles[cmp.Or(spec.Profile, workload.ProfileTraining)].pids, workload.MaxProcesses)
 	}
 	if a.DeviceRules {
-		l.Deny = r.foreignNodes(spec)
+		l.Deny = spec.Access.Foreign
 	}
 	if a.TenantNetwork {
 		l.Network = spec.Network
@@ -166,11 +165,6 @@ func (r *Runner) Lacks(spec Spec) string {
 		return ""
 	}
 	return "this node has no cgroup controller for " + strings.Join(lack, " and ") + ": no limit holds"
-}
-
-// foreignNodes are the nodes of single GPUs that are not the workload's.
-func (r *Runner) foreignNodes(spec Spec) []string {
-	return without(r.gpuNodes(), slices.Collect(maps.Values(spec.NodeOf)))
 }
 
 // named are the paths that a workload's own command line and environment name:
@@ -215,39 +209,6 @@ func travelled(kv string) bool { return strings.HasPrefix(kv, slurm.VarPath+"=")
 // TMPDIR=/tmp does, means a place in it and must not undo its hiding.
 func everybodys(path string) bool {
 	return slices.Contains([]string{"/", "/tmp", "/var/tmp", "/dev", "/root", "/home"}, filepath.Clean(path))
-}
-
-func without(all, some []string) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(some, s) })
-}
-
-// gpuNodes lists the nodes of single GPUs; those that all share, such as
-// nvidiactl, are not among them.
-func (r *Runner) gpuNodes() []string {
-	nodes, _ := filepath.Glob(filepath.Join(r.config.Dev, "nvidia[0-9]*"))
-	return nodes
-}
-
-// GPUNode is the device node of an NVIDIA GPU, by its UUID; empty where the
-// driver shows none.
-func (r *Runner) GPUNode(uuid string) string {
-	files, _ := filepath.Glob(filepath.Join(r.config.Proc, "driver/nvidia/gpus/*/information"))
-	for _, f := range files {
-		data, err := os.ReadFile(f)
-		if err != nil {
-			continue
-		}
-		facts := map[string]string{}
-		for line := range strings.Lines(string(data)) {
-			if k, v, ok := strings.Cut(line, ":"); ok {
-				facts[strings.TrimSpace(k)] = strings.TrimSpace(v)
-			}
-		}
-		if facts["GPU UUID"] == uuid && facts["Device Minor"] != "" {
-			return filepath.Join(r.config.Dev, "nvidia"+facts["Device Minor"])
-		}
-	}
-	return ""
 }
 
 // Available is what of isolation works on this node. It waits until that has

@@ -278,31 +278,19 @@ func TestOnlyAssignedGPUNodesOpen(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
-	dev, proc := t.TempDir(), t.TempDir()
+	dev := t.TempDir()
 	for i, minor := range []int{8, 11, 3} { // random, kmsg, null: the first two are denied by number, whatever they are called
 		if err := unix.Mknod(filepath.Join(dev, fmt.Sprintf("nvidia%d", i)), unix.S_IFCHR|0o666, 1<<8|minor); err != nil {
 			t.Skipf("no device node can be made: %v", err)
-		}
-		info := filepath.Join(proc, "driver/nvidia/gpus", fmt.Sprintf("0000:0%d:00.0", i))
-		if err := os.MkdirAll(info, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		text := fmt.Sprintf("Model: \t\t NVIDIA\nIRQ:   \t\t 1\nGPU UUID: \t GPU-%d\nDevice Minor: \t %d\n", i, 2-i)
-		if err := os.WriteFile(filepath.Join(info, "information"), []byte(text), 0o444); err != nil {
-			t.Fatal(err)
 		}
 	}
 	if err := unix.Mknod(filepath.Join(dev, "nvidiactl"), unix.S_IFCHR|0o666, 1<<8|3); err != nil {
 		t.Fatal(err)
 	}
-	r := newRunnerWith(t, Config{Root: t.TempDir(), Dev: dev, Proc: proc})
+	r := newRunnerWith(t, Config{Root: t.TempDir(), Dev: dev})
 	need(t, r, "a mount namespace", r.Available().Mounts)
 	s := under(workload.ProfileTraining)
-	mine := r.GPUNode("GPU-0")
-	if mine != filepath.Join(dev, "nvidia2") || r.GPUNode("GPU-9") != "" {
-		t.Fatalf("GPU-0 is %q, GPU-9 %q", mine, r.GPUNode("GPU-9"))
-	}
-	s.NodeOf = map[string]string{"GPU-0": mine}
+	s.Access.Foreign = []string{filepath.Join(dev, "nvidia0"), filepath.Join(dev, "nvidia1")}
 	node := func(n string) string { return "open@" + filepath.Join(dev, n) }
 	got := tryOut(t, r, s, node("nvidia0"), node("nvidia1"), node("nvidia2"), node("nvidiactl"))
 	refused(t, got, node("nvidia0"), node("nvidia1"))

@@ -134,7 +134,7 @@ func TestNeighboursGPUIsDeniedByNumber(t *testing.T) {
 		r := newRunnerWith(t, Config{Root: t.TempDir(), Contain: contain, Dev: dev})
 		need(t, r, "device rules", r.Available().DeviceRules)
 		s := under(workload.ProfileOpen)
-		s.NodeOf = map[string]string{"GPU-0": filepath.Join(dev, "nvidia0")}
+		s.Access.Foreign = []string{filepath.Join(dev, "nvidia1")}
 		own, other := "open@"+filepath.Join(dev, "nvidia0"), "open@"+filepath.Join(dev, "nvidia1")
 		got := tryOut(t, r, s, own, other, "open@/dev/random", "open@/dev/null")
 		allowed(t, got, own, "open@/dev/null")

@@ -24,7 +24,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sluice-project/sluice/agent/runner/oci"
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -52,9 +52,7 @@ type Config struct {
 	Logs   shim.LogLimits
 	Sweep  time.Duration // how long SIGKILL may take; default 5 s
 	Images string        // directory of the image store; empty = no containers
-	Host   oci.Host      // where descriptions of devices lie
-	// Dev and Proc are where device nodes and the kernel's files lie.
-	Dev, Proc string
+	Dev    string        // directory of device nodes; default /dev
 	// KeepEnded is how long the directories of ended runs stay; 0 means DefaultKeepEnded.
 	KeepEnded time.Duration
 	Log       *slog.Logger
@@ -88,11 +86,11 @@ type Spec struct {
 	Mountable workload.Mountable
 	Network   *shim.Network
 	// Image runs it in a container of the image, with Mounts; UUIDs are its GPUs,
-	// in order, and NodeOf their nodes.
+	// in order, and Access is what their driver says of them.
 	Image   string
 	Mounts  []workload.Mount
 	UUIDs   []string
-	NodeOf  map[string]string
+	Access  device.Access
 	Devices []workload.DeviceID
 	Epoch   workload.Epoch
 	// Deadline of the lease on CLOCK_BOOTTIME.
@@ -165,7 +163,7 @@ func New(config Config) (*Runner, error) {
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)
 	}
-	config.Dev, config.Proc = cmp.Or(config.Dev, "/dev"), cmp.Or(config.Proc, "/proc")
+	config.Dev = cmp.Or(config.Dev, "/dev")
 	// 0711: a workload under another account must reach its own directory, and
 	// nobody may list those of others.
 	if err := os.MkdirAll(config.Root, 0o711); err != nil {

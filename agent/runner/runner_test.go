@@ -26,7 +26,7 @@ import (
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "shim" {
 		if run, ok := strings.CutPrefix(os.Args[2], shim.StepPrefix); ok {
-			os.Exit(Step(run))
+			os.Exit(Step(run, nil))
 		}
 		os.Exit(shim.Main(os.Args[2]))
 	}

@@ -4,15 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -27,15 +30,15 @@ type stepSettings struct {
 	Images      string              `json:"images"`
 	Tenant      workload.TenantName `json:"tenant"`
 	Mountable   workload.Mountable  `json:"mountable"`
-	Host        oci.Host            `json:"host"`
 	Dev         string              `json:"dev"`
 	Available   shim.Available      `json:"available"`
 	Profile     workload.Profile    `json:"profile"`
 	Checkpoints string              `json:"checkpoints"`
 	Keep        []string            `json:"keep"`
 	UUIDs       []string            `json:"uuids"`
-	NodeOf      map[string]string   `json:"node_of"`
-	Env         []string            `json:"env"` // The agent reaches registries with these variables.
+	Nodes       []string            `json:"nodes"`
+	NodeOf      map[string]string   `json:"node_of,omitempty"` // Earlier agents wrote the nodes here, and their scripts may still run.
+	Env         []string            `json:"env"`               // The agent reaches registries with these variables.
 }
 
 // isScript reports whether a workload is the keeper of a batch script.
@@ -52,8 +55,8 @@ func (r *Runner) offerSteps(dir string, spec Spec, file *shim.Spec) error {
 		return nil // A step that wants a container gets this error.
 	}
 	file.Steps = true
-	p := stepSettings{Images: r.config.Images, Tenant: spec.Tenant, Mountable: spec.Mountable, Host: r.config.Host, Dev: r.config.Dev, Available: r.Available(), Profile: spec.Profile,
-		Checkpoints: spec.Checkpoints, Keep: spec.Keep, UUIDs: spec.UUIDs, NodeOf: spec.NodeOf}
+	p := stepSettings{Images: r.config.Images, Tenant: spec.Tenant, Mountable: spec.Mountable, Dev: r.config.Dev, Available: r.Available(), Profile: spec.Profile,
+		Checkpoints: spec.Checkpoints, Keep: spec.Keep, UUIDs: spec.UUIDs, Nodes: spec.Access.Nodes}
 	for _, name := range []string{"HOME", "DOCKER_CONFIG", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"} {
 		if v, ok := os.LookupEnv(name); ok {
 			p.Env = append(p.Env, name+"="+v)
@@ -74,9 +77,9 @@ func (r *Runner) StepImages() (refs []string) {
 }
 
 // Step is the process that a shim starts for a step in a container. It pulls the image, prepares the
-// container and becomes its runtime. It returns only on failure.
-func Step(run string) int {
-	code, err := step(run)
+// container and becomes its runtime. It returns only on failure. files is that of the GPUs' driver.
+func Step(run string, files device.FindFiles) int {
+	code, err := step(run, files)
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "srun: error: container: %v\n", err)
 		if next := workload.NextOf(err); next != "" {
@@ -86,7 +89,7 @@ func Step(run string) int {
 	return code
 }
 
-func step(run string) (int, error) {
+func step(run string, files device.FindFiles) (int, error) {
 	const failed = 125 // Docker uses this code for a container that did not start.
 	want, err := shim.TakeStep()
 	if err != nil {
@@ -105,7 +108,7 @@ func step(run string) (int, error) {
 		os.Setenv(name, v)
 	}
 	os.Setenv("PATH", defaultPath)
-	r := &Runner{config: Config{Images: p.Images, Host: p.Host, Dev: p.Dev}, available: p.Available, surveyed: make(chan struct{})}
+	r := &Runner{config: Config{Images: p.Images, Dev: p.Dev}, available: p.Available, surveyed: make(chan struct{})}
 	close(r.surveyed)
 	program, err := r.Runtime()
 	if err != nil {
@@ -132,7 +135,10 @@ func step(run string) (int, error) {
 	if err != nil {
 		return failed, err
 	}
-	spec := Spec{Profile: p.Profile, Mountable: p.Mountable, Dir: want.Dir, Checkpoints: p.Checkpoints, Keep: p.Keep, UUIDs: p.UUIDs, NodeOf: p.NodeOf}
+	spec := Spec{Profile: p.Profile, Mountable: p.Mountable, Dir: want.Dir, Checkpoints: p.Checkpoints, Keep: p.Keep, UUIDs: p.UUIDs}
+	if nodes := slices.Concat(p.Nodes, slices.Sorted(maps.Values(p.NodeOf))); len(nodes) > 0 {
+		spec.Access = device.Access{Nodes: nodes, Files: files}
+	}
 	for _, text := range want.Mounts {
 		m, err := workload.ParseMount(text)
 		if err != nil {
@@ -194,8 +200,8 @@ func ensureImage(images oci.Store, ref string) error {
 }
 
 // jobVarPrefixes lists the prefixes of variables that a container takes from its job, whatever the image says.
-// NVIDIA's images set NVIDIA_VISIBLE_DEVICES=all.
-var jobVarPrefixes = []string{"SLURM", "SLUICE", "CUDA_VISIBLE_DEVICES=", "CUDA_DEVICE_ORDER=", "NVIDIA_VISIBLE_DEVICES=", "MASTER_"}
+// NVIDIA's images ask for all GPUs.
+var jobVarPrefixes = []string{"SLURM", "SLUICE", cuda.VarVisible + "=", cuda.VarOrder + "=", cuda.VarUUIDs + "=", "MASTER_"}
 
 // stepEnv returns the environment of a step in its container. The image's variables override the host's,
 // except those that the job sets and those that the step asked to keep.

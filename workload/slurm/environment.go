@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 )
 
 // maxEnvironment bounds what --export carries, in bytes.
@@ -116,7 +117,7 @@ func local(name string) bool {
 	case "SLUICE_ADDR", "SLUICE_CACERT", "SLUICE_TOKEN_FILE": // for sbatch and scontrol in the script
 		return false
 	case "_", "PATH", "HOME", "PWD", "OLDPWD", "SHLVL", "TERM", "DISPLAY", "XAUTHORITY", "TMPDIR", "HOSTNAME", "LS_COLORS",
-		"RANK", "WORLD_SIZE", "LOCAL_RANK", "LOCAL_WORLD_SIZE", "MASTER_ADDR", "MASTER_PORT", "CUDA_VISIBLE_DEVICES", "NVIDIA_VISIBLE_DEVICES",
+		"RANK", "WORLD_SIZE", "LOCAL_RANK", "LOCAL_WORLD_SIZE", "MASTER_ADDR", "MASTER_PORT", cuda.VarVisible, cuda.VarUUIDs,
 		"PET_NNODES", "PET_NODE_RANK", "PET_NPROC_PER_NODE", "PET_MASTER_ADDR", "PET_MASTER_PORT":
 		return true
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 )
 
 // Tools are the commands of Slurm that Sluice answers to, in the order in which help
@@ -23,7 +24,7 @@ var Tools = []string{"sbatch", "srun", "salloc", "squeue", "scancel", "sinfo", "
 const MaxArray = maxArray
 
 // StandIns are other commands that most scripts call and a node may lack.
-var StandIns = []string{"ml", "module", "nvidia-smi"}
+var StandIns = []string{"ml", "module", cuda.Tool}
 
 // Input is one submission.
 type Input struct {

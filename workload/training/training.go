@@ -21,6 +21,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/legacy"
 )
 
@@ -90,7 +91,6 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 	}
 	spec := order.Spec.Default()
 	job := order.Job.String()
-	visible := strings.Join(uuids, ",")
 	env := map[string]string{}
 	for k, v := range spec.Run.Env {
 		if k == "" || strings.ContainsAny(k, "=\x00") || strings.Contains(v, "\x00") {
@@ -100,30 +100,28 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 	}
 	// Ours last: a job cannot change which devices it sees or which epoch it has.
 	for k, v := range map[string]string{
-		"MASTER_ADDR":            order.Master,
-		"MASTER_PORT":            strconv.Itoa(MasterPort(order.Job, order.Attempt)),
-		"RANK":                   strconv.Itoa(rank),
-		"WORLD_SIZE":             strconv.Itoa(len(nodes)),
-		"LOCAL_RANK":             "0",
-		"LOCAL_WORLD_SIZE":       "1",
-		"NODE_RANK":              strconv.Itoa(rank),
-		"NNODES":                 strconv.Itoa(len(nodes)),
-		"GPUS_PER_NODE":          strconv.Itoa(len(uuids)),
-		"CUDA_DEVICE_ORDER":      "PCI_BUS_ID",
-		"CUDA_VISIBLE_DEVICES":   visible,
-		"NVIDIA_VISIBLE_DEVICES": visible,
-		"SLUICE_JOB":             job,
-		"SLUICE_JOB_NAME":        spec.Name,
-		"SLUICE_ATTEMPT":         strconv.Itoa(order.Attempt),
-		"SLUICE_EPOCH":           strconv.FormatUint(uint64(local.Epoch), 10),
-		"SLUICE_NODE":            string(local.Node),
-		"SLUICE_WORLD_DEVICES":   strconv.Itoa(len(order.Devices)),
-		"SLUICE_PROGRESS":        local.Progress,
-		"SLUICE_ORDERS":          local.Orders,
-		"SLUICE_HOSTFILE":        local.Hostfile,
+		"MASTER_ADDR":          order.Master,
+		"MASTER_PORT":          strconv.Itoa(MasterPort(order.Job, order.Attempt)),
+		"RANK":                 strconv.Itoa(rank),
+		"WORLD_SIZE":           strconv.Itoa(len(nodes)),
+		"LOCAL_RANK":           "0",
+		"LOCAL_WORLD_SIZE":     "1",
+		"NODE_RANK":            strconv.Itoa(rank),
+		"NNODES":               strconv.Itoa(len(nodes)),
+		"GPUS_PER_NODE":        strconv.Itoa(len(uuids)),
+		"SLUICE_JOB":           job,
+		"SLUICE_JOB_NAME":      spec.Name,
+		"SLUICE_ATTEMPT":       strconv.Itoa(order.Attempt),
+		"SLUICE_EPOCH":         strconv.FormatUint(uint64(local.Epoch), 10),
+		"SLUICE_NODE":          string(local.Node),
+		"SLUICE_WORLD_DEVICES": strconv.Itoa(len(order.Devices)),
+		"SLUICE_PROGRESS":      local.Progress,
+		"SLUICE_ORDERS":        local.Orders,
+		"SLUICE_HOSTFILE":      local.Hostfile,
 	} {
 		env[k] = v
 	}
+	maps.Copy(env, cuda.Vars(uuids...))
 	if len(uuids) > 1 {
 		// One process for several GPUs is a launcher. Lightning, accelerate and DeepSpeed
 		// take these for the word of one that has started their workers already.

@@ -78,6 +78,7 @@ func (d *Driver) Discover(ctx context.Context) ([]workload.Device, error) {
 	d.mu.Unlock()
 	d.markDegraded(devices)
 	d.noteLimits(devices)
+	d.markUnprepared(ctx, devices)
 	d.place(devices)
 	slices.SortFunc(devices, func(a, b workload.Device) int { return strings.Compare(a.UUID, b.UUID) })
 	return devices, nil

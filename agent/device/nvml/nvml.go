@@ -48,6 +48,10 @@ type Config struct {
 	PIDNamespace string
 	ResetCommand []string
 	Now          func() time.Time
+
+	// Root holds the driver's device nodes and files; default /. Modprobe is
+	// the program that makes those nodes; default nvidia-modprobe.
+	Root, Modprobe string
 }
 
 // Driver speaks to NVIDIA GPUs.
@@ -143,6 +147,7 @@ func New(config Config) *Driver {
 	if len(config.ResetCommand) == 0 {
 		config.ResetCommand = []string{"nvidia-smi", "--gpu-reset", "-i"}
 	}
+	config.Modprobe = cmp.Or(config.Modprobe, "nvidia-modprobe")
 	if config.Now == nil {
 		config.Now = time.Now
 	}

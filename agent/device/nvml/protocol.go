@@ -102,6 +102,8 @@ type facts struct {
 	Fabric   fabric   `json:"fabric,omitzero"`
 	// Card describes the GPU that a MIG instance is part of.
 	Card *facts `json:"card,omitempty"`
+	// ComputeInstance tells apart the MIG instances that have the same Instance.
+	ComputeInstance uint32 `json:"compute_instance,omitempty"`
 }
 
 // fabric is a GPU's registration with the fabric manager. It is zero if the GPU needs none.

@@ -112,6 +112,11 @@ func (h *helper) describe(dev nvml.Device, q request) described {
 	if v, ret := dev.GetComputeMode(); ok(ret) {
 		d.ComputeMode = int(v)
 	}
+	if q.Parent != "" && h.has("nvmlDeviceGetComputeInstanceId") {
+		if v, ret := dev.GetComputeInstanceId(); ok(ret) {
+			d.ComputeInstance = uint32(v)
+		}
+	}
 	h.describeMIG(dev, &d)
 	h.describeLinks(dev, &d)
 	h.describeMemory(dev, &d)

@@ -131,7 +131,8 @@ type (
 func Configure(c Container) Spec {
 	s := Spec{Version: "1.0.2", Hostname: c.Hostname, Root: Root{Path: c.Root}}
 	none := []string{}
-	s.Process = Process{User: User{UID: c.UID, GID: c.GID, Additional: c.Edits.Groups}, Args: c.Args, Env: mergeEnv(c.Image.Config.Env, c.Edits.Env, c.Env),
+	env := c.Edits.withLibraryDir(mergeEnv(c.Image.Config.Env, c.Edits.Env, c.Env))
+	s.Process = Process{User: User{UID: c.UID, GID: c.GID, Additional: c.Edits.Groups}, Args: c.Args, Env: env,
 		Cwd: cmp.Or(c.Cwd, c.Image.Config.WorkingDir, "/"), NoNewPrivs: true,
 		Capabilities: Capabilities{Bounding: none, Effective: none, Inheritable: none, Permitted: none, Ambient: none}}
 	s.Mounts = []Mount{

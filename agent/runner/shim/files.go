@@ -65,6 +65,10 @@ type Spec struct {
 	// Isolate says what the workload is set apart by; nil starts it as it is.
 	Isolate *Isolation `json:"isolate,omitempty"`
 	Limits  Limits     `json:"limits,omitzero"`
+	// NumberGPUs allows indexes in the place of UUIDs if none of the device nodes in Foreign can be opened.
+	// An earlier agent writes neither field.
+	NumberGPUs bool     `json:"number_gpus,omitempty"`
+	Foreign    []string `json:"foreign,omitempty"`
 	// Secrets says that there are some to be read from SecretsFD, SecretsDir where those
 	// that are files go. Values are in no file of the run.
 	Secrets    bool   `json:"secrets,omitempty"`

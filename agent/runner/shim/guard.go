@@ -96,7 +96,7 @@ func becomeWorkload(dir string) error {
 			return err
 		}
 	}
-	spec.Env = NumberGPUs(spec.Env, openGPUs("/"))
+	spec.Env = spec.numberGPUs(spec.Env)
 	path, err := lookPath(spec.Argv[0], spec.Dir, spec.Env)
 	if err != nil {
 		return err

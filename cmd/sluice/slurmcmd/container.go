@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
@@ -21,7 +22,7 @@ import (
 func RunStep(args []string) int {
 	if len(args) == 1 {
 		if dir, ok := strings.CutPrefix(args[0], shim.StepPrefix); ok {
-			return runner.Step(dir)
+			return runner.Step(dir, nvml.Host{}.Files)
 		}
 	}
 	fmt.Fprintln(os.Stderr, "error: sluice shim is called by agents")

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/slurmtools"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -167,7 +168,7 @@ func filterExportedEnv(env []string, export string) []string {
 	for _, kv := range env {
 		name, _, _ := strings.Cut(kv, "=")
 		if all || named[name] || strings.HasPrefix(name, "SLURM") || strings.HasPrefix(name, "SLUICE_") || strings.HasPrefix(name, "MASTER_") ||
-			name == "PATH" || name == "HOME" || name == "CUDA_DEVICE_ORDER" {
+			name == "PATH" || name == "HOME" || name == cuda.VarOrder {
 			out = append(out, kv)
 		}
 	}

@@ -8,12 +8,13 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/cuda"
 )
 
 // StandIns maps commands that batch scripts often call, and that a node may lack, to simple substitutes. They come
 // last on a job's PATH, so that the node's real commands take precedence.
 var StandIns = map[string]func(context.Context, *command.App, []string) error{
-	"module": moduleStandIn, "ml": moduleStandIn, "nvidia-smi": nvidiaSMIStandIn,
+	"module": moduleStandIn, "ml": moduleStandIn, cuda.Tool: nvidiaSMIStandIn,
 }
 
 // moduleStandIn stands in for environment modules where none are installed. Whatever a script loads must
@@ -26,7 +27,7 @@ func moduleStandIn(_ context.Context, a *command.App, args []string) error {
 // nvidiaSMIStandIn lists a job's GPUs where the driver's tool is missing, as on simulated nodes. Unknown
 // values are shown as [N/A], as that tool does.
 func nvidiaSMIStandIn(_ context.Context, a *command.App, args []string) error {
-	ids := strings.FieldsFunc(cmp.Or(a.Env("NVIDIA_VISIBLE_DEVICES"), a.Env("CUDA_VISIBLE_DEVICES")), func(r rune) bool { return r == ',' })
+	ids := strings.FieldsFunc(cmp.Or(a.Env(cuda.VarUUIDs), a.Env(cuda.VarVisible)), func(r rune) bool { return r == ',' })
 	name := func(id string) string {
 		if strings.HasPrefix(id, "sim-") {
 			return "simulated GPU"

@@ -229,6 +229,12 @@ EXPORT int nvmlDeviceGetGpuInstanceId(struct handle *d, u32 *out) {
     END(ret);
 }
 TEXT(nvmlDeviceGetSerial, "serial")
+EXPORT int nvmlDeviceGetComputeInstanceId(struct handle *d, u32 *out) { // differs between instances, so that a mix-up shows
+    int ret = nvmlDeviceGetGpuInstanceId(d, out);
+    if (!ret) *out -= 1;
+    return ret;
+}
+
 GET(u32, nvmlDeviceGetMinorNumber, "minor")
 GET(u32, nvmlDeviceGetPersistenceMode, "persistence")
 GET(u32, nvmlDeviceGetComputeMode, "compute_mode")
