@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/checkup"
 	"github.com/sluice-project/sluice/agent/device/health"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
@@ -196,11 +197,13 @@ func (a *Agent) testNode(order *workload.Service) {
 }
 
 func (a *Agent) testGPUs(ids []workload.DeviceID) error {
+	node := checkup.Node{Devices: a.devices, Shim: []string{a.config.SelfPath, "shim"}, Available: a.runner.Available(), OwnAccounts: a.config.OwnAccounts}
 	for _, id := range ids {
-		if d, known := a.devices.Device(id); !known || d.Code == health.CodeMIG {
+		d, known := a.devices.Device(id)
+		if !known || d.Code == health.CodeMIG {
 			continue // checkGPUHealth reports a missing GPU. Under MIG the instances are tested.
 		}
-		if err := a.devices.SelfTest(a.ctx, id); err != nil && workload.KindOf(err) != workload.Invalid { // Invalid means that the driver has no test.
+		if err := node.Test(a.ctx, d); err != nil {
 			return fmt.Errorf("%s fails its test: %w", id, err)
 		}
 	}

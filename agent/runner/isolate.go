@@ -86,7 +86,11 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 	}
 	i.Landlock = a.Landlock
 	spec.Dir = file.Dir
-	paths := named(spec, p, file.Reach)
+	// A path that is kept shows through its mask.
+	paths := slices.DeleteFunc(named(spec, p, file.Reach), func(path string) bool {
+		target, _ := filepath.EvalSymlinks(path)
+		return slices.Contains(spec.Access.Foreign, target)
+	})
 	if i.Mounts {
 		i.Hide = slices.Clone(r.config.Hide)
 		if p.private || file.Switch {

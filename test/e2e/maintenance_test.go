@@ -91,7 +91,7 @@ func (n *gpuNode) restart() {
 	n.stop()
 	n.config.Version = fmt.Sprint("v", rand.Uint64())
 	config := n.config
-	config.Drivers = []device.Driver{nvml.New(nvml.Config{Helper: []string{n.h.exe, "nvml-helper"}, Env: append(n.script.Env(), "LD_LIBRARY_PATH="+n.library),
+	config.Drivers = []device.Driver{nvml.New(nvml.Config{Root: n.t.TempDir(), Helper: []string{n.h.exe, "nvml-helper"}, Env: append(n.script.Env(), "LD_LIBRARY_PATH="+n.library),
 		Limit: time.Minute, OpenLimit: time.Minute, KernelLog: os.DevNull, Sys: n.h.path("tmp"), ResetCommand: []string{"false"}})}
 	a, err := agent.New(config)
 	if err != nil {

@@ -59,7 +59,7 @@ func TestAWorkloadGetsItsOwnNodesAndNoOthers(t *testing.T) {
 	r.Set(nil, cardA.With("minor", "3", "mig", "1", "mig_instances", "2", "mig_memory", "1024"), cardB)
 	set := device.NewSet("n", []device.Driver{r.d}, nil, 0)
 	set.Divide(device.Division{"GPU-b": 2})
-	set.Discover(t.Context())
+	set.DiscoverAwake(t.Context())
 	ids := map[string]workload.DeviceID{}
 	var instances []string
 	for _, d := range set.Devices() {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"syscall"
 
 	"github.com/NVIDIA/go-nvml/pkg/nvml"
@@ -35,6 +36,9 @@ type helper struct {
 // Helper answers requests on two pipes until in ends. It is the program's
 // hidden verb "nvml-helper"; args may hold the path of the library.
 func Helper(args []string, in io.Reader, out io.Writer) error {
+	if slices.Contains(args, computeFlag) {
+		os.Exit(runTestProgram(out))
+	}
 	var options []nvml.LibraryOption
 	if len(args) > 0 && args[0] != "" {
 		options = append(options, nvml.WithLibraryPath(args[0]))

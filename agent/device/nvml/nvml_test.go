@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/devicetest"
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
 	"github.com/sluice-project/sluice/agent/device/health"
+	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -30,6 +32,13 @@ func TestMain(m *testing.M) {
 			os.Exit(1)
 		}
 		os.Exit(0)
+	}
+	if len(os.Args) > 2 && os.Args[1] == "shim" {
+		syscall.Exit(shim.Main(os.Args[2]))
+	}
+	if len(os.Args) > 2 && os.Args[1] == "replay" {
+		fmt.Fprintln(os.Stderr, replayHelper(os.Args[2], os.Stdin, os.Stdout))
+		os.Exit(1)
 	}
 	dir, err := os.MkdirTemp("", "nvml")
 	if err != nil {
@@ -65,7 +74,7 @@ func newRig(t *testing.T, change ...func(*Config)) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := Config{Env: append(r.Env(), "LD_LIBRARY_PATH="+filepath.Dir(path)), Limit: 2 * time.Second, KernelLog: r.log, Sys: t.TempDir(), PIDNamespace: "/nonexistent", RetryAfter: 50 * time.Millisecond}
+	c := Config{Env: append(r.Env(), "LD_LIBRARY_PATH="+filepath.Dir(path)), Limit: 2 * time.Second, KernelLog: r.log, Root: t.TempDir(), Sys: t.TempDir(), PIDNamespace: "/nonexistent", RetryAfter: 50 * time.Millisecond}
 	for _, f := range change {
 		f(&c)
 	}

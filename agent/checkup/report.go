@@ -1,0 +1,87 @@
+package checkup
+
+import (
+	"context"
+	"encoding/json"
+	"runtime"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Report is meant to be attached to a public bug. It therefore copies chosen fields instead of whole
+// devices, and has no host name, address, variable or serial number.
+type Report struct {
+	Version   string                `json:"version"`
+	System    string                `json:"system"`
+	Isolation string                `json:"isolation"`
+	Driver    workload.DriverStatus `json:"driver"`
+	Devices   []Device              `json:"devices"`
+	// Recording holds the driver's raw answers, from which a test derives Driver and each Description again.
+	Recording json.RawMessage `json:"recording,omitempty"`
+}
+
+// Device is one device with its results.
+type Device struct {
+	Description
+	Results []Result `json:"results"`
+}
+
+// Description is what the driver concludes about a device.
+type Description struct {
+	UUID   string             `json:"uuid"`
+	Model  workload.ModelName `json:"model"`
+	Memory int64              `json:"memory"`
+	Health workload.Health    `json:"health"`
+	Code   string             `json:"code,omitempty"`
+	Nodes  []string           `json:"nodes,omitempty"`
+}
+
+// Failed reports whether the driver or a check failed, or no device was found.
+func (r Report) Failed() bool {
+	return r.Driver.State != workload.DriverOK || len(r.Devices) == 0 || slices.ContainsFunc(r.Devices, func(d Device) bool { return failed(d.Results) })
+}
+
+// Describe asks the driver about a device.
+func Describe(ctx context.Context, set *device.Set, d workload.Device) Description {
+	access, _ := set.Access(ctx, []workload.DeviceID{d.ID}) // The device's health tells of an error.
+	return Description{UUID: d.UUID, Model: d.Model, Memory: d.Memory, Health: d.Health, Code: d.Code, Nodes: access.Nodes}
+}
+
+// Run checks every device of a driver, and calls done after each. It sets n.Devices itself.
+func (n Node) Run(ctx context.Context, driver device.Driver, done func(Device)) (Report, error) {
+	n.Devices = device.NewSet("local", []device.Driver{driver}, nil, 0)
+	r := Report{System: system(), Isolation: n.Available.String(), Driver: n.Devices.DiscoverAwake(ctx)[0].Report(), Devices: []Device{}}
+	if recorder, ok := driver.(device.Recorder); ok {
+		r.Recording, _ = recorder.Record(ctx) // A driver that cannot record has failed, and its status says why.
+	}
+	devices := n.Devices.Devices()
+	busy, busyCards := map[string]bool{}, map[string]bool{}
+	for _, d := range devices {
+		if pids, _ := n.Devices.Processes(ctx, d.ID); len(pids) > 0 {
+			busy[d.UUID], busyCards[d.Card.BusID] = true, true
+		}
+	}
+	for _, d := range devices {
+		used := busy[d.UUID] || (d.Partitioned && busyCards[d.Card.BusID])
+		checked := Device{Describe(ctx, n.Devices, d), n.allChecks(ctx, d, used)}
+		done(checked) // After an interruption too: it may tell of a limit that was not restored.
+		if err := ctx.Err(); err != nil {
+			return r, err
+		}
+		r.Devices = append(r.Devices, checked)
+	}
+	return r, ctx.Err()
+}
+
+// system names the kernel and the processor's architecture.
+func system() string {
+	var name unix.Utsname
+	if err := unix.Uname(&name); err != nil {
+		return runtime.GOARCH
+	}
+	return unix.ByteSliceToString(name.Release[:]) + " " + runtime.GOARCH
+}

@@ -1,0 +1,34 @@
+package device
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// ExitNoLibrary is the exit code of a test program on a node that lacks the library for computing.
+const ExitNoLibrary = 77
+
+// ComputeTester is a driver with a small program that computes on a device. The program is started like a
+// job with that one device. It prints one line, and exits with 0 if the result is right.
+type ComputeTester interface {
+	TestProgram() (argv, env []string)
+}
+
+// Recorder is a driver that can write down what its hardware answers, so that a test can replay it.
+type Recorder interface {
+	// Record leaves out serial numbers.
+	Record(ctx context.Context) (json.RawMessage, error)
+}
+
+// TestProgram returns that of a device's driver. argv is nil if the driver has none.
+func (s *Set) TestProgram(id workload.DeviceID) (argv, env []string) {
+	dev, _ := s.Device(id)
+	for _, d := range s.drivers {
+		if t, ok := d.(ComputeTester); ok && d.Name() == dev.Driver {
+			return t.TestProgram()
+		}
+	}
+	return nil, nil
+}

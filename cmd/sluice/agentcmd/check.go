@@ -1,0 +1,107 @@
+package agentcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/checkup"
+	"github.com/sluice-project/sluice/agent/device/nvml"
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/release"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func agentCheckCommand(a *command.App) *cobra.Command {
+	var dir, file string
+	cmd := &cobra.Command{
+		Use: "check", Short: "Try on this machine's GPUs everything that Sluice will do with them", Args: command.Arguments(),
+		Long: "Try on this machine's GPUs everything that Sluice will do with them. The command\n" +
+			"reads each GPU, isolates a process, runs a small CUDA program as a job and as a\n" +
+			"miner, lowers the power limit by a tenth, and restores it. Run it as root, as the\n" +
+			"agent runs. It needs no server, leaves busy GPUs alone, and exits with 1 if a\n" +
+			"check fails.",
+		Example: "  sudo sluice agent check --report gpus.json",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			report, err := checkGPUs(cmd.Context(), a, dir)
+			if err != nil {
+				return err
+			}
+			if file != "" {
+				if err := writeCheckReport(file, report); err != nil {
+					return err
+				}
+				fmt.Fprintf(a.Out, "The report is in %s.\n", file)
+			}
+			return checkVerdict(a, report)
+		},
+	}
+	cmd.Flags().StringVar(&file, "report", "", "write a report for a bug to this file; it has no secrets, host names or serial numbers")
+	cmd.Flags().StringVar(&dir, "data-dir", defaultAgentDir, "data directory of this machine's agent; while that runs, no power limit is changed")
+	return cmd
+}
+
+// checkGPUs runs the checks and prints each GPU's results as they come.
+func checkGPUs(ctx context.Context, a *command.App, dataDir string) (checkup.Report, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return checkup.Report{}, err
+	}
+	driver := nvml.New(nvml.Config{})
+	defer driver.Close()
+	node := checkup.Node{Shim: []string{self, "shim"}, OwnAccounts: true, Managed: agent.AgentRuns(dataDir)}
+	node.Available = shim.Survey(node.Shim)
+	report, err := node.Run(ctx, driver, func(d checkup.Device) {
+		fmt.Fprintln(a.Out, cli.Clean(d.UUID))
+		for _, r := range d.Results {
+			if r.Next != "" {
+				r.Text += "; " + r.Next
+			}
+			fmt.Fprintf(a.Out, "  %-12s %-8s %s\n", r.Check, r.Status, cli.Clean(r.Text))
+		}
+	})
+	report.Version = release.Version()
+	return report, err
+}
+
+func writeCheckReport(file string, report checkup.Report) error {
+	data, err := json.MarshalIndent(report, "", "  ")
+	if err == nil {
+		err = os.WriteFile(file, append(data, '\n'), 0o644)
+	}
+	if err != nil {
+		return workload.Errorf(workload.Invalid, "--report: %w", err).Hint("name a file in a directory that you can write to")
+	}
+	return nil
+}
+
+// checkVerdict prints the last line, or returns the error that stands for it.
+func checkVerdict(a *command.App, report checkup.Report) error {
+	count := map[checkup.Status]int64{}
+	for _, d := range report.Devices {
+		for _, r := range d.Results {
+			count[r.Status]++
+		}
+	}
+	problem := &workload.Error{Kind: workload.Unavailable}
+	switch {
+	case report.Driver.State != workload.DriverOK:
+		problem.Text, problem.Next = report.Driver.Text, report.Driver.Next
+	case len(report.Devices) == 0:
+		problem.Text = "the driver shows no GPU"
+	case report.Failed():
+		problem.Text = display.Count(count[checkup.Failed], "check") + " failed"
+		problem.Next = "if the node is not at fault, attach the file that --report writes to a bug"
+	default:
+		fmt.Fprintf(a.Out, "No check failed: %d passed, %d warned, %d skipped.\n", count[checkup.Passed], count[checkup.Warning], count[checkup.Skipped])
+		return nil
+	}
+	return &cli.Exit{Code: cli.ExitFailed, Err: problem}
+}
