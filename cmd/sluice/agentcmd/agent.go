@@ -36,6 +36,7 @@ func Command(a *command.App) *cobra.Command {
 	var simulate, miners, serialPorts, shares []string
 	var reach MinerFlags
 	var hotGPU, hotASIC int64
+	var power nodePowerFlags
 	host, _ := os.Hostname()
 	cmd := &cobra.Command{
 		Use: "agent", Short: "Run the agent of one node", Args: cobra.NoArgs,
@@ -62,6 +63,9 @@ func Command(a *command.App) *cobra.Command {
 				}
 			}
 			if err := validateGuestFlags(&conf.Guest, node); err != nil {
+				return err
+			}
+			if conf.NodePower, err = power.parse(); err != nil {
 				return err
 			}
 			if conf.Shares, err = device.ParseDivision(shares); err != nil {
@@ -113,6 +117,7 @@ func Command(a *command.App) *cobra.Command {
 	command.DurationVar(f, &conf.KeepLogs, "keep-logs", runner.DefaultKeepEnded, "how long the logs and default working directories of ended jobs stay")
 	f.StringVar(&conf.PayoutKey, "payout-key", "", "public key that signs the miners' wallets; empty = the first key that a plan names, none = no signatures")
 	f.BoolVar(&conf.OwnAccounts, "own-accounts", true, "as root, run miners and jobs that name no user under accounts of their own")
+	power.add(f)
 	addMaintenanceFlags(f, &conf.Maintenance)
 	addGuestFlags(f, &conf.Guest)
 	addGuestDaemonFlags(f, &conf.Guest)

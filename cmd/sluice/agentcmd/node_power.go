@@ -1,0 +1,36 @@
+package agentcmd
+
+import (
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/nodepower"
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// nodePowerFlags say what a node draws besides its GPUs.
+type nodePowerFlags struct{ stated, meter string }
+
+func (p *nodePowerFlags) add(f *pflag.FlagSet) {
+	f.StringVar(&p.stated, "node-power", "", "what this machine draws without its GPUs, such as 150W, or as IDLE,BUSY such as 1.2kW,3kW; caps, costs and proofs include it")
+	f.StringVar(&p.meter, "node-meter", "", "measure that draw with acpi (the kernel's power meter) or ipmi (ipmitool and DCMI); --node-power serves until it is measured")
+}
+
+func (p *nodePowerFlags) parse() (power agent.NodePower, err error) {
+	if p.stated != "" {
+		if power.Stated, err = workload.ParseNodeDraw(p.stated); err != nil {
+			return power, cli.Usagef("--node-power: %v", err)
+		}
+	}
+	switch p.meter {
+	case "":
+	case "acpi":
+		power.Meter = nodepower.ACPI("/sys/class/hwmon")
+	case "ipmi":
+		power.Meter = nodepower.IPMI("ipmitool")
+	default:
+		return power, cli.Usagef("--node-meter: %q is no meter: write acpi or ipmi", p.meter)
+	}
+	return power, nil
+}
