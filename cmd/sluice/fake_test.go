@@ -144,7 +144,8 @@ func fakeGpus() []*sluicev1.Gpu {
 			Kind: "gpu", Site: "bratsk-1", Hall: "tank", Rack: "r3", Uuid: "sim-n07-9", Health: "healthy", SinceMs: base + 60_000, Epoch: 840, Assigned: "training",
 			MoneyPerHour: money(300_000, 33_000), TemperatureMilliC: 66_000, Memory: 10 << 30, SharesAccepted: -1, SharesRejected: -1},
 		&sluicev1.Gpu{Id: "edge-1/0", Node: "edge-1", Model: "RTX 4090", Use: "unknown", Reason: "SILENT", Watts: -1, Kind: "gpu", Site: "bratsk-1", Hall: "air", Rack: "r1",
-			Uuid: "GPU-11", Health: "healthy", Note: "=cmd|' /C calc'!A0", Assigned: "mining", TemperatureMilliC: -1, Memory: 24 << 30, SharesAccepted: -1, SharesRejected: -1, Hashrate: -1})
+			Uuid: "GPU-11", Card: &sluicev1.Card{BusId: "00000000:18:00.0", Serial: "1650123"},
+			Health: "healthy", Note: "=cmd|' /C calc'!A0", Assigned: "mining", TemperatureMilliC: -1, Memory: 24 << 30, SharesAccepted: -1, SharesRejected: -1, Hashrate: -1})
 }
 
 func fakeNodes() []*sluicev1.Node {

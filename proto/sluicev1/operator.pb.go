@@ -3110,7 +3110,7 @@ func (x *NodeGpus) GetOpen() int64 {
 type NodeDriver struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Driver        string                 `protobuf:"bytes,1,opt,name=driver,proto3" json:"driver,omitempty"`
-	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // ok | partial | absent | not-built | not-loaded | mismatch | denied | isolated | unresponsive | failed
+	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // ok | partial | absent | not-built | not-loaded | mismatch | denied | isolated | waking | unresponsive | failed
 	Devices       int64                  `protobuf:"varint,3,opt,name=devices,proto3" json:"devices,omitempty"`
 	Text          string                 `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
 	Next          string                 `protobuf:"bytes,5,opt,name=next,proto3" json:"next,omitempty"`           // what a person may do
@@ -3347,7 +3347,8 @@ type Gpu struct {
 	UsualHashrate int64 `protobuf:"varint,78,opt,name=usual_hashrate,json=usualHashrate,proto3" json:"usual_hashrate,omitempty"` // milli-hashes/s
 	LowSinceMs    int64 `protobuf:"varint,79,opt,name=low_since_ms,json=lowSinceMs,proto3" json:"low_since_ms,omitempty"`        // real clock
 	// The mining revenue in money_per_hour follows the plan's hashrate, as the device reports none.
-	IncomeEstimated bool `protobuf:"varint,80,opt,name=income_estimated,json=incomeEstimated,proto3" json:"income_estimated,omitempty"`
+	IncomeEstimated bool  `protobuf:"varint,80,opt,name=income_estimated,json=incomeEstimated,proto3" json:"income_estimated,omitempty"`
+	Card            *Card `protobuf:"bytes,90,opt,name=card,proto3" json:"card,omitempty"` // a GPU's index, bus address and serial number; absent if not known
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3737,6 +3738,13 @@ func (x *Gpu) GetIncomeEstimated() bool {
 		return x.IncomeEstimated
 	}
 	return false
+}
+
+func (x *Gpu) GetCard() *Card {
+	if x != nil {
+		return x.Card
+	}
+	return nil
 }
 
 // Defies is why a device works, or may, against orders. Power caps count its draw.
@@ -11005,7 +11013,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"R\n" +
 	"\x10ListGpusResponse\x12\"\n" +
 	"\x04gpus\x18\x01 \x03(\v2\x0e.sluice.v1.GpuR\x04gpus\x12\x1a\n" +
-	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\x89\f\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\xae\f\n" +
 	"\x03Gpu\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
@@ -11064,7 +11072,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x0eusual_hashrate\x18N \x01(\x03R\rusualHashrate\x12 \n" +
 	"\flow_since_ms\x18O \x01(\x03R\n" +
 	"lowSinceMs\x12)\n" +
-	"\x10income_estimated\x18P \x01(\bR\x0fincomeEstimated\"F\n" +
+	"\x10income_estimated\x18P \x01(\bR\x0fincomeEstimated\x12#\n" +
+	"\x04card\x18Z \x01(\v2\x0f.sluice.v1.CardR\x04card\"F\n" +
 	"\x06Defies\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -11976,96 +11985,97 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*NodeMaintenance)(nil),         // 121: sluice.v1.NodeMaintenance
 	(*Isolation)(nil),               // 122: sluice.v1.Isolation
 	(*Benchmark)(nil),               // 123: sluice.v1.Benchmark
-	(*Usage)(nil),                   // 124: sluice.v1.Usage
-	(*DayCost)(nil),                 // 125: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 126: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 127: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 128: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 129: sluice.v1.Visit
-	(*ApplyServiceRequest)(nil),     // 130: sluice.v1.ApplyServiceRequest
-	(*ListServicesRequest)(nil),     // 131: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),       // 132: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),    // 133: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),    // 134: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),   // 135: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 136: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 137: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 138: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 139: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 140: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 141: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 142: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 143: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 144: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 145: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 146: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 147: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 148: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 149: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 150: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 151: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 152: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 153: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 154: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 155: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 156: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),     // 157: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),    // 158: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 159: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 160: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 161: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 162: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 163: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 164: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 165: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 166: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 167: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 168: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 169: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 170: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),       // 171: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),     // 172: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 173: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 174: sluice.v1.VisitReply
-	(*ApplyServiceResponse)(nil),    // 175: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 176: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 177: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 178: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 179: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 180: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 181: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 182: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 183: sluice.v1.RentPrices
-	(*Books)(nil),                   // 184: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 185: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 186: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 187: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 188: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 189: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 190: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 191: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 192: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 193: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 194: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 195: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 196: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 197: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 198: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 199: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),           // 200: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),   // 201: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 202: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 203: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 204: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 205: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 206: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 207: sluice.v1.Proof
-	(*Quarters)(nil),                // 208: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 209: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 210: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 211: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 212: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),      // 213: sluice.v1.ListLegacyResponse
+	(*Card)(nil),                    // 124: sluice.v1.Card
+	(*Usage)(nil),                   // 125: sluice.v1.Usage
+	(*DayCost)(nil),                 // 126: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 127: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 128: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 129: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 130: sluice.v1.Visit
+	(*ApplyServiceRequest)(nil),     // 131: sluice.v1.ApplyServiceRequest
+	(*ListServicesRequest)(nil),     // 132: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 133: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 134: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 135: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 136: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 137: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 138: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 139: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 140: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 141: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 142: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 143: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 144: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 145: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 146: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 147: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 148: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 149: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 150: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 151: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 152: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 153: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 154: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 155: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 156: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 157: sluice.v1.RotateSecretsRequest
+	(*RemoveTenantRequest)(nil),     // 158: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),    // 159: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 160: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 161: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 162: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 163: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 164: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 165: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 166: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 167: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 168: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 169: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 170: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 171: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),       // 172: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),     // 173: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 174: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 175: sluice.v1.VisitReply
+	(*ApplyServiceResponse)(nil),    // 176: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 177: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 178: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 179: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 180: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 181: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 182: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 183: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 184: sluice.v1.RentPrices
+	(*Books)(nil),                   // 185: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 186: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 187: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 188: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 189: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 190: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 191: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 192: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 193: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 194: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 195: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 196: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 197: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 198: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 199: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 200: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),           // 201: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),   // 202: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 203: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 204: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 205: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 206: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 207: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 208: sluice.v1.Proof
+	(*Quarters)(nil),                // 209: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 210: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 211: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 212: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 213: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),      // 214: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12107,236 +12117,237 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	123, // 36: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
 	39,  // 37: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
 	40,  // 38: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	53,  // 39: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	53,  // 40: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	115, // 41: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	116, // 42: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	51,  // 43: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	117, // 44: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	52,  // 45: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 46: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	57,  // 47: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	59,  // 48: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	55,  // 49: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 50: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	54,  // 51: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	58,  // 52: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 53: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	55,  // 54: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 55: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	124, // 56: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	38,  // 57: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 58: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	64,  // 59: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	65,  // 60: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	85,  // 61: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	29,  // 62: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 63: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	15,  // 64: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	64,  // 65: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 66: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	53,  // 67: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 68: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 69: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	29,  // 70: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	71,  // 71: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	70,  // 72: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
-	79,  // 73: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	21,  // 74: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 75: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	75,  // 76: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	79,  // 77: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	80,  // 78: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	75,  // 79: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	79,  // 80: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	81,  // 81: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 82: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 83: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	21,  // 84: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 85: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	125, // 86: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	125, // 87: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	125, // 88: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	84,  // 89: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	86,  // 90: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	85,  // 91: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 92: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	89,  // 93: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	86,  // 94: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	92,  // 95: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	93,  // 96: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	94,  // 97: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	95,  // 98: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	85,  // 99: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	99,  // 100: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	100, // 101: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	98,  // 102: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	126, // 103: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	103, // 104: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	104, // 105: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	86,  // 106: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	105, // 107: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	126, // 108: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	112, // 109: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	113, // 110: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	114, // 111: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 112: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	31,  // 113: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	36,  // 114: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	127, // 115: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	41,  // 116: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	43,  // 117: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	45,  // 118: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	46,  // 119: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	47,  // 120: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	48,  // 121: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	49,  // 122: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	50,  // 123: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 124: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	128, // 125: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	129, // 126: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	130, // 127: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	131, // 128: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	132, // 129: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	133, // 130: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	134, // 131: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	62,  // 132: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	66,  // 133: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	27,  // 134: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 135: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 136: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	68,  // 137: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	72,  // 138: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	135, // 139: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	136, // 140: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	137, // 141: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	138, // 142: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	139, // 143: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	73,  // 144: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	76,  // 145: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	78,  // 146: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	82,  // 147: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	87,  // 148: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	90,  // 149: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	96,  // 150: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	140, // 151: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	141, // 152: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	142, // 153: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	143, // 154: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	144, // 155: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	145, // 156: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	146, // 157: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	147, // 158: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	148, // 159: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	149, // 160: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	150, // 161: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	101, // 162: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	106, // 163: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 164: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	108, // 165: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	151, // 166: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	152, // 167: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	153, // 168: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	154, // 169: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	155, // 170: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	156, // 171: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	157, // 172: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	158, // 173: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	159, // 174: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	160, // 175: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	161, // 176: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	162, // 177: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	163, // 178: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	164, // 179: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	165, // 180: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	166, // 181: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	167, // 182: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	168, // 183: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	169, // 184: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	170, // 185: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	171, // 186: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	110, // 187: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 188: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 189: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 190: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	172, // 191: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 192: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 193: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 194: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 195: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 196: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 197: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 198: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 199: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 200: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	173, // 201: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	174, // 202: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	175, // 203: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	176, // 204: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	177, // 205: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	177, // 206: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	178, // 207: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	63,  // 208: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 209: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 210: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 211: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 212: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 213: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	80,  // 214: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	179, // 215: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	180, // 216: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	181, // 217: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	182, // 218: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	183, // 219: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	74,  // 220: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	77,  // 221: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	74,  // 222: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	83,  // 223: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	88,  // 224: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	91,  // 225: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	97,  // 226: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	184, // 227: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	185, // 228: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	186, // 229: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	187, // 230: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	188, // 231: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	189, // 232: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	190, // 233: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	191, // 234: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	192, // 235: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	193, // 236: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	194, // 237: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	102, // 238: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	107, // 239: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 240: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	109, // 241: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	195, // 242: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	196, // 243: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	197, // 244: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	198, // 245: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	197, // 246: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	199, // 247: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	200, // 248: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	201, // 249: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	202, // 250: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	202, // 251: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	203, // 252: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	204, // 253: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	205, // 254: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	206, // 255: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	207, // 256: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	208, // 257: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	209, // 258: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	210, // 259: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	211, // 260: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	212, // 261: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	213, // 262: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	111, // 263: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	188, // [188:264] is the sub-list for method output_type
-	112, // [112:188] is the sub-list for method input_type
-	112, // [112:112] is the sub-list for extension type_name
-	112, // [112:112] is the sub-list for extension extendee
-	0,   // [0:112] is the sub-list for field type_name
+	124, // 39: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	53,  // 40: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	53,  // 41: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	115, // 42: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	116, // 43: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	51,  // 44: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	117, // 45: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	52,  // 46: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 47: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	57,  // 48: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	59,  // 49: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	55,  // 50: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 51: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	54,  // 52: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	58,  // 53: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 54: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	55,  // 55: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 56: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	125, // 57: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	38,  // 58: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 59: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	64,  // 60: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	65,  // 61: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	85,  // 62: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	29,  // 63: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 64: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	15,  // 65: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	64,  // 66: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 67: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	53,  // 68: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 69: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 70: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	29,  // 71: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	71,  // 72: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	70,  // 73: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	79,  // 74: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 75: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 76: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	75,  // 77: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	79,  // 78: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	80,  // 79: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	75,  // 80: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	79,  // 81: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	81,  // 82: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 83: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 84: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 85: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 86: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	126, // 87: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	126, // 88: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	126, // 89: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	84,  // 90: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	86,  // 91: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	85,  // 92: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 93: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	89,  // 94: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	86,  // 95: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	92,  // 96: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	93,  // 97: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	94,  // 98: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	95,  // 99: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	85,  // 100: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	99,  // 101: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	100, // 102: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	98,  // 103: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	127, // 104: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	103, // 105: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	104, // 106: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	86,  // 107: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	105, // 108: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	127, // 109: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	112, // 110: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	113, // 111: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	114, // 112: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 113: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	31,  // 114: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	36,  // 115: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	128, // 116: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	41,  // 117: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	43,  // 118: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	45,  // 119: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	46,  // 120: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	47,  // 121: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	48,  // 122: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	49,  // 123: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	50,  // 124: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	60,  // 125: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	129, // 126: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	130, // 127: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	131, // 128: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	132, // 129: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	133, // 130: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	134, // 131: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	135, // 132: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	62,  // 133: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	66,  // 134: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	27,  // 135: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 136: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 137: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	68,  // 138: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	72,  // 139: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	136, // 140: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	137, // 141: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	138, // 142: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	139, // 143: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	140, // 144: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	73,  // 145: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	76,  // 146: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	78,  // 147: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	82,  // 148: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	87,  // 149: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	90,  // 150: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	96,  // 151: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	141, // 152: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	142, // 153: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	143, // 154: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	144, // 155: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	145, // 156: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	146, // 157: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	147, // 158: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	148, // 159: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	149, // 160: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	150, // 161: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	151, // 162: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	101, // 163: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	106, // 164: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 165: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	108, // 166: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	152, // 167: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	153, // 168: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	154, // 169: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	155, // 170: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	156, // 171: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	157, // 172: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	158, // 173: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	159, // 174: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	160, // 175: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	161, // 176: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	162, // 177: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	163, // 178: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	164, // 179: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	165, // 180: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	166, // 181: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	167, // 182: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	168, // 183: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	169, // 184: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	170, // 185: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	171, // 186: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	172, // 187: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	110, // 188: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 189: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 190: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 191: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	173, // 192: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 193: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 194: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 195: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 196: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 197: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 198: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 199: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 200: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 201: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	174, // 202: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	175, // 203: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	176, // 204: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	177, // 205: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	178, // 206: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	178, // 207: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	179, // 208: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	63,  // 209: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 210: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 211: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 212: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 213: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 214: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	80,  // 215: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	180, // 216: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	181, // 217: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	182, // 218: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	183, // 219: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	184, // 220: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	74,  // 221: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	77,  // 222: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	74,  // 223: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	83,  // 224: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	88,  // 225: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	91,  // 226: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	97,  // 227: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	185, // 228: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	186, // 229: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	187, // 230: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	188, // 231: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	189, // 232: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	190, // 233: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	191, // 234: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	192, // 235: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	193, // 236: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	194, // 237: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	195, // 238: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	102, // 239: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	107, // 240: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 241: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	109, // 242: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	196, // 243: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	197, // 244: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	198, // 245: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	199, // 246: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	198, // 247: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	200, // 248: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	201, // 249: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	202, // 250: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	203, // 251: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	203, // 252: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	204, // 253: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	205, // 254: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	206, // 255: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	207, // 256: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	208, // 257: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	209, // 258: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	210, // 259: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	211, // 260: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	212, // 261: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	213, // 262: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	214, // 263: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	111, // 264: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	189, // [189:265] is the sub-list for method output_type
+	113, // [113:189] is the sub-list for method input_type
+	113, // [113:113] is the sub-list for extension type_name
+	113, // [113:113] is the sub-list for extension extendee
+	0,   // [0:113] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }

@@ -159,6 +159,17 @@ func DeviceList(a *command.App, currency *string) output.List[*sluicev1.Gpu] {
 				}
 				return workload.FormatHashrate(g.GetUsualHashrate()) + ", since " + a.Time(g.GetLowSinceMs())
 			}},
+			{Name: "index", Header: "INDEX", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(cardIndex(g)) }, Raw: cardIndex},
+			{Name: "bus_id", Header: "BUS ID", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetCard().GetBusId()) }, Raw: func(g gpu) string { return g.GetCard().GetBusId() }},
+			{Name: "serial", Header: "SERIAL", Wide: true, Cell: func(g gpu) string { return display.OrUnknown(g.GetCard().GetSerial()) }, Raw: func(g gpu) string { return g.GetCard().GetSerial() }},
 		},
 	}
+}
+
+// cardIndex returns a GPU's number in nvidia-smi, or "" if it is unknown.
+func cardIndex(g *sluicev1.Gpu) string {
+	if g.GetCard() == nil {
+		return ""
+	}
+	return strconv.Itoa(int(g.GetCard().GetIndex()))
 }

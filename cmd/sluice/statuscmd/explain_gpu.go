@@ -86,6 +86,9 @@ func addDeviceLines(a *command.App, l *output.Lines, e *sluicev1.GpuExplanation)
 		text += "  sim"
 	}
 	l.Add("device", "%s  %s  %s", g.GetId(), g.GetModel(), text)
+	if card := g.GetCard(); card != nil {
+		l.Add("card", "index %d, bus %s, serial %s", card.GetIndex(), card.GetBusId(), display.OrUnknown(card.GetSerial()))
+	}
 	if g.GetHealth() == string(workload.Degraded) {
 		l.Add("health", "degraded: %s", cmp.Or(g.GetNote(), g.GetHealthCode()))
 	}

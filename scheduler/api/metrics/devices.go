@@ -145,9 +145,12 @@ func appendDeviceLabels(line []byte, d *sampledDevice) []byte {
 // appendDCGMLabels appends the labels of NVIDIA's exporter. Prometheus replaces instance with the target's
 // address unless honor_labels is set.
 func appendDCGMLabels(line []byte, d *sampledDevice) []byte {
-	slot := strconv.Itoa(d.ID.Slot())
-	line = appendLabel(appendLabel(line, "gpu", slot), "UUID", d.UUID)
-	line = append(append(append(line, `device="nvidia`...), slot...), `",`...)
+	index := strconv.Itoa(d.ID.Slot())
+	if d.Card.BusID != "" {
+		index = strconv.Itoa(d.Card.Index)
+	}
+	line = appendLabel(appendLabel(line, "gpu", index), "UUID", d.UUID)
+	line = append(append(append(line, `device="nvidia`...), index...), `",`...)
 	line = appendLabel(line, "modelName", string(d.Model))
 	return appendLabel(appendLabel(line, "hostname", string(d.Node)), "instance", string(d.Node))
 }

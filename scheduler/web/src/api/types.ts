@@ -63,8 +63,10 @@ export interface Defies { cause: string; text: string; next: string }
 export const Defies: Defies = { cause: '', text: '', next: '' };
 export interface MiningFailure { code: string; text: string; miner: string; option: string; exit_code: number; signal: string; said: string; in_a_row: number; at_ms: number; ran_ms: number; next_ms: number; again_ms: number; next: string }
 export const MiningFailure: MiningFailure = { code: '', text: '', miner: '', option: '', exit_code: 0, signal: '', said: '', in_a_row: 0, at_ms: 0, ran_ms: 0, next_ms: 0, again_ms: 0, next: '' };
-export interface Gpu { id: string; node: string; model: string; use: string; job: string; coin: string; reason: string; watts: number; sim: boolean; kind: string; site: string; hall: string; rack: string; uuid: string; health: string; note: string; reason_text: string; reason_figures: Figure[]; since_ms: number; epoch: number; assigned: string; money_per_hour: MoneyPerHour; hashrate: number; temperature_milli_c: number; memory: number; shares_accepted: number; shares_rejected: number; process_hashrate: number; pid: number; option: string; health_code: string; foreign: string; sample_age_ms: number; benchmarks: Benchmark[]; seen: string; watts_estimated: boolean; defies: Defies; failure: MiningFailure; failures: number; not_before_ms: number; address: string; mac: string; place: string; pool: string; board_watts: number; profile_hashrate: number; profile_watts: number; loss_per_hour: number; usual_hashrate: number; low_since_ms: number; income_estimated: boolean }
-export const Gpu: Gpu = { id: '', node: '', model: '', use: '', job: '', coin: '', reason: '', watts: 0, sim: false, kind: '', site: '', hall: '', rack: '', uuid: '', health: '', note: '', reason_text: '', reason_figures: [Figure], since_ms: 0, epoch: 0, assigned: '', money_per_hour: MoneyPerHour, hashrate: 0, temperature_milli_c: 0, memory: 0, shares_accepted: 0, shares_rejected: 0, process_hashrate: 0, pid: 0, option: '', health_code: '', foreign: '', sample_age_ms: 0, benchmarks: [Benchmark], seen: '', watts_estimated: false, defies: Defies, failure: MiningFailure, failures: 0, not_before_ms: 0, address: '', mac: '', place: '', pool: '', board_watts: 0, profile_hashrate: 0, profile_watts: 0, loss_per_hour: 0, usual_hashrate: 0, low_since_ms: 0, income_estimated: false };
+export interface Card { index: number; bus_id: string; serial: string }
+export const Card: Card = { index: 0, bus_id: '', serial: '' };
+export interface Gpu { id: string; node: string; model: string; use: string; job: string; coin: string; reason: string; watts: number; sim: boolean; kind: string; site: string; hall: string; rack: string; uuid: string; health: string; note: string; reason_text: string; reason_figures: Figure[]; since_ms: number; epoch: number; assigned: string; money_per_hour: MoneyPerHour; hashrate: number; temperature_milli_c: number; memory: number; shares_accepted: number; shares_rejected: number; process_hashrate: number; pid: number; option: string; health_code: string; foreign: string; sample_age_ms: number; benchmarks: Benchmark[]; seen: string; watts_estimated: boolean; defies: Defies; failure: MiningFailure; failures: number; not_before_ms: number; address: string; mac: string; place: string; pool: string; board_watts: number; profile_hashrate: number; profile_watts: number; loss_per_hour: number; usual_hashrate: number; low_since_ms: number; income_estimated: boolean; card: Card }
+export const Gpu: Gpu = { id: '', node: '', model: '', use: '', job: '', coin: '', reason: '', watts: 0, sim: false, kind: '', site: '', hall: '', rack: '', uuid: '', health: '', note: '', reason_text: '', reason_figures: [Figure], since_ms: 0, epoch: 0, assigned: '', money_per_hour: MoneyPerHour, hashrate: 0, temperature_milli_c: 0, memory: 0, shares_accepted: 0, shares_rejected: 0, process_hashrate: 0, pid: 0, option: '', health_code: '', foreign: '', sample_age_ms: 0, benchmarks: [Benchmark], seen: '', watts_estimated: false, defies: Defies, failure: MiningFailure, failures: 0, not_before_ms: 0, address: '', mac: '', place: '', pool: '', board_watts: 0, profile_hashrate: 0, profile_watts: 0, loss_per_hour: 0, usual_hashrate: 0, low_since_ms: 0, income_estimated: false, card: Card };
 export interface ListGpusResponse { gpus: Gpu[]; currency: string }
 export const ListGpusResponse: ListGpusResponse = { gpus: [Gpu], currency: '' };
 export interface TendDevicesRequest { devices: string[]; action: string; because: string }
@@ -391,6 +393,10 @@ export interface RotateSecretsRequest { request_id: string }
 export const RotateSecretsRequest: RotateSecretsRequest = { request_id: '' };
 export interface RotateSecretsResponse { secrets: number }
 export const RotateSecretsResponse: RotateSecretsResponse = { secrets: 0 };
+export interface RemoveTenantRequest { name: string; dry_run: boolean; comment: string }
+export const RemoveTenantRequest: RemoveTenantRequest = { name: '', dry_run: false, comment: '' };
+export interface TenantRemoval { tenant: string; open_jobs: number; reservations: number; ended_jobs: number; services: string[]; secrets: string[]; snapshots: number; people: string[]; tokens: number; documents: string[]; edited: string[]; mounts: string[]; away_nodes: string[]; stopping_jobs: number; proposal: string; nothing_left: boolean }
+export const TenantRemoval: TenantRemoval = { tenant: '', open_jobs: 0, reservations: 0, ended_jobs: 0, services: [], secrets: [], snapshots: 0, people: [], tokens: 0, documents: [], edited: [], mounts: [], away_nodes: [], stopping_jobs: 0, proposal: '', nothing_left: false };
 export interface ListIncidentsRequest { site: string; node: string; kind: string; free: boolean }
 export const ListIncidentsRequest: ListIncidentsRequest = { site: '', node: '', kind: '', free: false };
 export interface Incident { key: string; kind: string; severity: string; code: string; what: string; site: string; hall: string; rack: string; node: string; devices: number; device: string; document: string; text: string; since_ms: number; cost_micro_per_hour: number; next: string; command: string; owner: string; note: string; taken_ms: number }
@@ -401,14 +407,14 @@ export interface TakeIncidentRequest { key: string; note: string; request_id: st
 export const TakeIncidentRequest: TakeIncidentRequest = { key: '', note: '', request_id: '' };
 export interface DropIncidentRequest { key: string; request_id: string }
 export const DropIncidentRequest: DropIncidentRequest = { key: '', request_id: '' };
-export interface ListAuditRequest { actor: string; object: string; from_ms: number; to_ms: number; limit: number; page: string; id: string }
-export const ListAuditRequest: ListAuditRequest = { actor: '', object: '', from_ms: 0, to_ms: 0, limit: 0, page: '', id: '' };
+export interface ListAuditRequest { actor: string; object: string; from_ms: number; to_ms: number; limit: number; page: string; id: string; tenant: string }
+export const ListAuditRequest: ListAuditRequest = { actor: '', object: '', from_ms: 0, to_ms: 0, limit: 0, page: '', id: '', tenant: '' };
 export interface ChangedField { name: string; before: string; after: string }
 export const ChangedField: ChangedField = { name: '', before: '', after: '' };
 export interface Outcome { before_micro_per_hour: number; after_micro_per_hour: number; hours: number; currency: string }
 export const Outcome: Outcome = { before_micro_per_hour: 0, after_micro_per_hour: 0, hours: 0, currency: '' };
-export interface Change { id: string; log_index: number; at_ms: number; actor: string; from: string; client: string; what: string; object: string; fields: ChangedField[]; why: string; document: string; outcome: Outcome }
-export const Change: Change = { id: '', log_index: 0, at_ms: 0, actor: '', from: '', client: '', what: '', object: '', fields: [ChangedField], why: '', document: '', outcome: Outcome };
+export interface Change { id: string; log_index: number; at_ms: number; actor: string; from: string; client: string; what: string; object: string; fields: ChangedField[]; why: string; document: string; outcome: Outcome; tenant: string }
+export const Change: Change = { id: '', log_index: 0, at_ms: 0, actor: '', from: '', client: '', what: '', object: '', fields: [ChangedField], why: '', document: '', outcome: Outcome, tenant: '' };
 export interface ListAuditResponse { changes: Change[]; next: string; partial: boolean }
 export const ListAuditResponse: ListAuditResponse = { changes: [Change], next: '', partial: false };
 export interface AuditHead { cluster: string; log_index: number; hash: string; at_ms: number; server: string; signature: string }
@@ -443,6 +449,12 @@ export interface EndLoginResponse { name: string }
 export const EndLoginResponse: EndLoginResponse = { name: '' };
 export interface Caller { name: string; roles: string[]; may: string[]; login: boolean; sites: string[]; tenants: string[] }
 export const Caller: Caller = { name: '', roles: [], may: [], login: false, sites: [], tenants: [] };
+export interface ListLegacyRequest { use: string }
+export const ListLegacyRequest: ListLegacyRequest = { use: '' };
+export interface Legacy { name: string; text: string; next: string; users: string[] }
+export const Legacy: Legacy = { name: '', text: '', next: '', users: [] };
+export interface ListLegacyResponse { kept: Legacy[] }
+export const ListLegacyResponse: ListLegacyResponse = { kept: [Legacy] };
 export interface JobEvent { id: string; what: string; name: string; tenant: string; phase: string }
 export const JobEvent: JobEvent = { id: '', what: '', name: '', tenant: '', phase: '' };
 export interface DeviceEvent { id: string; what: string; use: string; assigned: string; health: string }

@@ -59,6 +59,8 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         {g.memory > 0 ? <span>memory <b>{bytes(g.memory)}</b></span> : null}
         {g.pid > 0 ? <span>process <b>{g.pid}{g.process_hashrate > 0 ? ', really ' + hashrate(g.process_hashrate) : ''}</b></span> : null}
         {g.uuid ? <span>uuid <b>{g.uuid}</b></span> : null}
+        {g.card?.bus_id ? <span>card <b>index {g.card.index}, bus {g.card.bus_id}</b></span> : null}
+        {g.card?.serial ? <span>serial <b>{g.card.serial}</b></span> : null}
         {g.note && g.health !== 'healthy' ? <span>fault <b>{g.note}</b></span> : null}
         {g.foreign ? <span>used by <b>{g.foreign}</b>, not ours</span> : null}
       </div>
