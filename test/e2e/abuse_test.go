@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,9 +11,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
@@ -30,13 +25,19 @@ const (
 
 func (s *server) resident(t testing.TB) int64 {
 	t.Helper()
+	return s.memory(t, "VmRSS")
+}
+
+// memory returns a figure of the process's status, in KiB.
+func (s *server) memory(t testing.TB, name string) int64 {
+	t.Helper()
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.pid))
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := regexp.MustCompile(`VmRSS:\s+(\d+) kB`).FindSubmatch(data)
+	m := regexp.MustCompile(name + `:\s+(\d+) kB`).FindSubmatch(data)
 	if m == nil {
-		t.Fatal("no VmRSS")
+		t.Fatal("no " + name)
 	}
 	kb, err := strconv.ParseInt(string(m[1]), 10, 64)
 	if err != nil {
@@ -52,18 +53,9 @@ func TestAbuseIsRefused(t *testing.T) {
 	h := newHome(t)
 	c := lone(h)
 	s := c.servers[0]
-	pem, err := os.ReadFile(c.ca())
-	if err != nil {
-		t.Fatal(err)
-	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(pem)
 	victim, wild := c.cli().must("", "token", "person", "vic", "--role", "viewer", "--bind"), c.cli().must("", "token", "person", "wild", "--role", "submitter", "--bind")
 	dial := func(token string) sluicev1.OperatorClient {
-		conn, err := grpc.NewClient("passthrough:///"+s.grpc, grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13})), grpc.WithPerRPCCredentials(bearer(token)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		conn := abused{GRPC: s.grpc, CA: c.ca()}.dial(token)
 		t.Cleanup(func() { conn.Close() })
 		return sluicev1.NewOperatorClient(conn)
 	}
