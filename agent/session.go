@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -52,10 +53,13 @@ func (a *Agent) connectLoop(ctx context.Context) {
 		}
 		began := a.config.Boottime()
 		leader, welcomed, err := a.converse(ctx, target)
+		if welcomed && target == a.config.Servers[next%len(a.config.Servers)] { // The lost leader is asked last.
+			next++
+		}
 		target = leader
 		// A redirect is followed at once, but two servers that point at each
 		// other must not be chased without pause.
-		if leader != "" && redirects < 3 {
+		if leader != "" && !welcomed && redirects < 3 {
 			redirects++
 			continue
 		}
@@ -91,17 +95,13 @@ const maxSpread = 30 * time.Second
 // close one that is tried more often than every 30 s.
 const pingEvery = 35 * time.Second
 
-// converse holds one session. It returns the leader it was redirected to, if
-// any, and whether a leader welcomed it.
-func (a *Agent) converse(ctx context.Context, target string) (leader string, welcomed bool, err error) {
-	if target == "" {
-		return "", false, errors.New("no server is configured")
-	}
+// dial returns a connection to a server.
+func (a *Agent) dial(target string) (*grpc.ClientConn, error) {
 	creds := insecure.NewCredentials()
 	if a.config.TLS != nil {
 		config, err := a.config.TLS()
 		if err != nil {
-			return "", false, workload.Errorf(workload.Denied, "certificate: %w", err)
+			return nil, workload.Errorf(workload.Denied, "certificate: %w", err)
 		}
 		creds = credentials.NewTLS(config)
 	}
@@ -109,7 +109,20 @@ func (a *Agent) converse(ctx context.Context, target string) (leader string, wel
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 10 * time.Second}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingEvery, Timeout: 5 * time.Second}))...)
 	if err != nil {
-		return "", false, workload.Errorf(workload.Unavailable, "server %s: %w", target, err)
+		return nil, workload.Errorf(workload.Unavailable, "server %s: %w", target, err)
+	}
+	return conn, nil
+}
+
+// converse holds one session. It returns the leader it was redirected to, if
+// any, and whether a leader welcomed it.
+func (a *Agent) converse(ctx context.Context, target string) (leader string, welcomed bool, err error) {
+	if target == "" {
+		return "", false, errors.New("no server is configured")
+	}
+	conn, err := a.dial(target)
+	if err != nil {
+		return "", false, err
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithCancel(ctx)
@@ -139,9 +152,17 @@ func (a *Agent) converse(ctx context.Context, target string) (leader string, wel
 		}
 	}()
 	defer func() { cancel(); <-sender }()
+	successor := make(chan string, 1)
+	var watcher sync.WaitGroup
+	defer func() { cancel(); watcher.Wait() }()
 	for {
 		m, err := stream.Recv()
 		if err != nil {
+			select {
+			case addr := <-successor:
+				return addr, true, workload.Errorf(workload.NotLeader, "server %s leads in place of %s", addr, target)
+			default:
+			}
 			if errors.Is(err, io.EOF) {
 				err = errors.New("closed by the server")
 			}
@@ -151,8 +172,16 @@ func (a *Agent) converse(ctx context.Context, target string) (leader string, wel
 			return r.GetLeader(), false, workload.Errorf(workload.NotLeader, "server %s does not lead", target)
 		}
 		if w := m.GetWelcome(); w != nil {
-			welcomed = true
 			a.spread.Store(int64(min(time.Duration(w.GetSpreadMs())*time.Millisecond, maxSpread)))
+			if !welcomed && len(a.config.Servers) > 1 {
+				watcher.Go(func() {
+					if addr := a.awaitSuccessor(ctx, w.GetServer()); addr != "" {
+						successor <- addr
+						cancel()
+					}
+				})
+			}
+			welcomed = true
 		}
 		a.call(ctx, func() { a.receive(s, m) })
 	}
