@@ -44,6 +44,7 @@ func Command(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			command.SurviveHangup(cmd.Context(), log)
 			if election < minElectionTimeout || election > maxElectionTimeout {
 				return cli.Usagef("--election-timeout must be from %s to %s, not %s", minElectionTimeout, maxElectionTimeout, election)
 			}
