@@ -143,7 +143,7 @@ func (j *joinRequest) joinAsNode(a *command.App) error {
 	if err != nil {
 		return err
 	}
-	changed, err := j.machine.EnsureNode(setup.Node{Name: j.id, Token: j.token, Servers: all, Site: j.site, Hall: j.hall, Rack: j.rack}, j.parsedToken)
+	changed, err := j.machine.JoinNode(setup.Node{Name: j.id, Token: j.token, Servers: all, Site: j.site, Hall: j.hall, Rack: j.rack}, j.parsedToken)
 	if err != nil {
 		return err
 	}

@@ -116,9 +116,9 @@ func issuedBy(token identity.JoinToken, trust identity.Trust) bool {
 	return slices.ContainsFunc(trust.Authorities(), func(ca *x509.Certificate) bool { return sha256.Sum256(ca.Raw) == token.Pin })
 }
 
-// EnsureNode writes the settings of a node's agent, and reports whether they have changed. A machine
+// JoinNode writes the settings of a node's agent, and reports whether they have changed. A machine
 // that is this node already keeps its certificate, and takes a new token for its next start.
-func (m Machine) EnsureNode(n Node, token identity.JoinToken) (changed bool, err error) {
+func (m Machine) JoinNode(n Node, token identity.JoinToken) (changed bool, err error) {
 	have, err := m.Settings(AgentSettings)
 	if err != nil {
 		return false, err

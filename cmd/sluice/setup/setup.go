@@ -211,18 +211,6 @@ type Node struct {
 	Site, Hall, Rack string
 }
 
-// JoinNode writes the settings of a node's agent.
-func (m Machine) JoinNode(n Node) error {
-	if err := m.checkNotNode(); err != nil {
-		return err
-	}
-	settings, err := m.nodeSettings(n)
-	if err != nil {
-		return err
-	}
-	return m.write([]file{settings})
-}
-
 // checkNotNode refuses a machine that is a node already.
 func (m Machine) checkNotNode() error {
 	if _, err := os.Stat(m.rooted(AgentData + "/identity")); err == nil {
@@ -234,7 +222,5 @@ func (m Machine) checkNotNode() error {
 
 // nodeSettings returns the agent's settings with those of a node added.
 func (m Machine) nodeSettings(n Node, more ...setting) (file, error) {
-	set := []setting{{"SLUICE_NODE", n.Name}, {"SLUICE_SERVERS", Addresses(n.Servers)},
-		{"SLUICE_SITE", n.Site}, {"SLUICE_HALL", n.Hall}, {"SLUICE_RACK", n.Rack}, {"SLUICE_JOIN_TOKEN", n.Token}}
-	return m.addSettings(AgentSettings, append(set, more...)...)
+	return m.addSettings(AgentSettings, append(n.settings(), more...)...)
 }

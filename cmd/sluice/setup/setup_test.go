@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/scheduler/identity"
 )
 
 func TestServers(t *testing.T) {
@@ -59,7 +61,8 @@ func TestMove(t *testing.T) {
 		t.Fatal(err)
 	}
 	own, err := m.replaceSettings(ServerSettings, setting{"SLUICE_METRICS", "192.0.2.1:7090"}, setting{"SLUICE_BACKUP_TO", "/backup"})
-	if err = errors.Join(err, m.write([]file{own}), m.JoinNode(Node{Name: "n1", Token: "t", Servers: c.Servers})); err != nil {
+	_, joinErr := m.JoinNode(Node{Name: "n1", Token: "t", Servers: c.Servers}, identity.JoinToken{})
+	if err = errors.Join(err, m.write([]file{own}), joinErr); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := m.Move(t.Context(), []Server{{"a", "a.example.org"}}, true, time.Now()); err == nil {
