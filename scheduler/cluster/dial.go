@@ -77,7 +77,7 @@ func (p *peerConns) renew() {
 
 const renewGrace = 30 * time.Second
 
-// Reach returns a client of another server, if a connection is ready within a moment.
+// Reach returns a client of another server, if a connection is ready or is just being made.
 func (s *Service) Reach(ctx context.Context, addr string) (sluicev1.PeerClient, bool) {
 	conn, err := s.Dial(addr)
 	if err != nil || !connected(ctx, conn) {
@@ -86,13 +86,17 @@ func (s *Service) Reach(ctx context.Context, addr string) (sluicev1.PeerClient, 
 	return sluicev1.NewPeerClient(conn), true
 }
 
-// connectWait bounds one look at a connection: who leads may change meanwhile.
-const connectWait = 100 * time.Millisecond
+const (
+	// connectTimeout bounds the wait for a new connection. A handshake is slow on a busy machine.
+	connectTimeout = 2 * time.Second
+	// reconnectTimeout bounds the wait for a connection that has failed, as its server is likely gone.
+	reconnectTimeout = 100 * time.Millisecond
+)
 
-// connected waits a moment for a connection. One that failed is tried again at
+// connected waits until a connection is ready or has failed. One that failed is tried again at
 // once: the server behind it may be back.
 func connected(ctx context.Context, conn *grpc.ClientConn) bool {
-	ctx, cancel := context.WithTimeout(ctx, connectWait)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	for {
 		st := conn.GetState()
@@ -101,8 +105,11 @@ func connected(ctx context.Context, conn *grpc.ClientConn) bool {
 			return true
 		case connectivity.Shutdown:
 			return false
-		case connectivity.TransientFailure:
+		case connectivity.TransientFailure: // gRPC stays in this state until an attempt succeeds.
 			conn.ResetConnectBackoff()
+			retry, cancel := context.WithTimeout(ctx, reconnectTimeout)
+			defer cancel()
+			return conn.WaitForStateChange(retry, st) && conn.GetState() == connectivity.Ready
 		default:
 			conn.Connect()
 		}

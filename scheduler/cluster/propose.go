@@ -90,7 +90,10 @@ type forwarder Service
 var _ replica.Forwarder = (*forwarder)(nil)
 
 func (f *forwarder) Propose(ctx context.Context, leader replica.Server, command []byte) (uint64, []byte, error) {
-	to, err := f.reach(ctx, leader)
+	// The replica asks again, and who leads may change meanwhile.
+	brief, cancel := context.WithTimeout(ctx, reconnectTimeout)
+	to, err := f.reach(brief, leader)
+	cancel()
 	if err != nil {
 		return 0, nil, err
 	}
