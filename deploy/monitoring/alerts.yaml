@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: 'The clock of {{ $labels.instance }} runs {{ $value }} s ahead'
           description: 'It takes no commands until the clock is right.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-clock-leads
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-clock-is-wrong
       - alert: SluiceStoreUnreached
         expr: 'sluice_policy_store_ok == 0 and on () max(sluice_policy_store_ok) == 1'
         for: 2m

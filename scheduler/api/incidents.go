@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -66,6 +67,9 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 			facts.Lost = append(facts.Lost, s.ID)
 		}
 		facts.Servers = append(facts.Servers, incident.Server{ID: s.ID, Trouble: s.Trouble, DiskLow: s.DiskLow, Store: s.Store})
+	}
+	for _, id := range slices.Sorted(maps.Keys(g.Dismissed)) {
+		facts.Servers = append(facts.Servers, incident.Server{ID: id, Trouble: "it has come back and was sent away, as " + g.Dismissed[id]})
 	}
 	facts.Spending = o.spending(ctx, v, now, wall)
 	return facts

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
@@ -81,10 +82,10 @@ func (s *Service) StateAge() time.Duration {
 // Aside returns why this server leaves its callers to others, or nil if it answers them itself.
 // The error is of kind Unavailable.
 func (s *Service) Aside() error {
-	if s.replica.IsLeader() {
-		return nil
-	}
 	cause := s.Trouble()
+	if s.replica.IsLeader() { // Its state is current, but a wrong clock misjudges certificates and tokens.
+		cause = s.wall.refusal()
+	}
 	if lag := s.lag(); cause == nil && lag >= staleAfter {
 		cause = errBehind(lag)
 	}
@@ -141,15 +142,24 @@ func (s *Service) StepAside(ctx context.Context, req any, info *grpc.UnaryServer
 	if conn, out, aside := s.leaderForCaller(ctx); aside {
 		if answer, forwardable := answerType(info.FullMethod); forwardable {
 			reply := answer.New().Interface()
-			if err := conn.Invoke(out, info.FullMethod, req, reply, grpc.MaxCallRecvMsgSize(maxForwardedAnswer)); err != nil {
+			var header metadata.MD
+			err := conn.Invoke(out, info.FullMethod, req, reply, grpc.MaxCallRecvMsgSize(maxForwardedAnswer), grpc.Header(&header))
+			_ = grpc.SetHeader(ctx, header) // It fails only if the caller has left.
+			if err != nil {
 				return nil, err
 			}
 			return reply, nil
 		}
 	}
 	reply, err := next(ctx, req)
-	if age := s.StateAge(); age > 0 {
-		_ = grpc.SetHeader(ctx, wire.AgeToHeader(age)) // It fails only if the caller has left.
+	age := s.StateAge()
+	if age == 0 {
+		return reply, err
+	}
+	_ = grpc.SetHeader(ctx, wire.AgeToHeader(age))
+	if refusal := wire.FromStatus(err); workload.KindOf(refusal) == workload.NotFound { // It may have been created since.
+		return nil, wire.ToStatus(workload.Errorf(workload.Unavailable, "the state of server %s is %s old, and by that state %v", s.Self, workload.FormatSpan(age), refusal).
+			Hint("ask another server; sluice doctor"))
 	}
 	return reply, err
 }

@@ -72,6 +72,7 @@ type Service struct {
 	replica   *replica.Replica
 	peers     peerConns
 	peerAddrs addressBook
+	dismissed dismissals
 	wall      wallWatch
 
 	coverage coverage

@@ -48,6 +48,45 @@ func (w *addressBook) all() map[string]string {
 	return maps.Clone(w.at)
 }
 
+// dismissedFor is how long a server that was sent away is reported. It exits, so nothing else shows it.
+const dismissedFor = 10 * time.Minute
+
+// dismissals holds the servers that came back after a rescue, and were sent away.
+type dismissals struct {
+	mu     sync.Mutex
+	byName map[string]dismissal
+}
+
+type dismissal struct {
+	why string
+	at  time.Time
+}
+
+func (d *dismissals) note(id, why string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.byName == nil {
+		d.byName = map[string]dismissal{}
+	}
+	d.byName[id] = dismissal{why, time.Now()}
+}
+
+// recent returns the reason for each server that was lately sent away and has not joined again.
+func (d *dismissals) recent(members []replica.Server) map[string]string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, m := range members {
+		delete(d.byName, m.ID)
+	}
+	reasons := map[string]string{}
+	for id, one := range d.byName { // The result is a map, so order does not matter.
+		if time.Since(one.at) < dismissedFor {
+			reasons[id] = one.why
+		}
+	}
+	return reasons
+}
+
 // Greet records the caller's addresses. It returns those of the others, or why the caller is no longer
 // a member.
 func (p Peer) Greet(ctx context.Context, r *sluicev1.JoinRequest) (*sluicev1.GreetResponse, error) {
@@ -75,7 +114,9 @@ func (s *Service) recordAddresses(m replica.Server, grpc string) {
 func (s *Service) removalReason(ctx context.Context, r *sluicev1.JoinRequest) string {
 	v := s.View()
 	if n := len(v.Revived); n > 0 && 0 < r.LastIndex && r.LastIndex < v.Revived[n-1].Index {
-		return fmt.Sprintf("the cluster was rebuilt without it at %s", v.Revived[n-1].At.Time().UTC().Format(time.RFC3339))
+		why := fmt.Sprintf("the cluster was rebuilt without it at %s", v.Revived[n-1].At.Time().UTC().Format(time.RFC3339))
+		s.dismissed.note(r.Id, why)
+		return why
 	}
 	// A caller far ahead is of a cluster that was restored from this one.
 	if _, known := v.Servers[r.Id]; !known || r.LastIndex == 0 || r.LastIndex > v.Index+state.ReviveLeap/2 || !s.Leads() {

@@ -165,6 +165,7 @@ func (s *Service) Group(ctx context.Context) part.Group {
 		Backup:  wire.ConditionFromProto(own.GetBackups().GetCondition(), own.GetBackups().GetTrouble()),
 		Notices: wire.ConditionFromProto(own.NoticesCondition, own.NoticesTrouble),
 		Servers: make([]part.GroupServer, len(st.Servers))}
+	g.Dismissed = s.dismissed.recent(st.Servers)
 	if s.Leads() {
 		g.Clocks = s.wall.wrongNodes()
 	}

@@ -251,7 +251,7 @@ func newAuthority(cluster string, now time.Time) (Trust, *ecdsa.PrivateKey, erro
 	template := &x509.Certificate{
 		SerialNumber:          serial(),
 		Subject:               pkix.Name{CommonName: "Sluice " + cluster},
-		NotBefore:             now.Add(-skew),
+		NotBefore:             time.Unix(0, 0), // Nothing could replace an authority that a wrong clock has dated ahead.
 		NotAfter:              now.Add(caLife),
 		KeyUsage:              x509.KeyUsageCertSign,
 		BasicConstraintsValid: true,

@@ -32,9 +32,8 @@ type Revoker interface {
 	Revoked(id Identity, issued time.Time) bool
 }
 
-// Waiter is an optional ability of a TokenStore: to tell that it holds nothing
-// yet, so that whoever shows a token asks another server instead of giving up. The
-// error is of kind Unavailable.
+// Waiter is an optional ability of a TokenStore: to tell that its state or clock may be wrong, so
+// that a caller asks another server instead of giving up. The error is of kind Unavailable.
 type Waiter interface {
 	Waiting() error
 }
@@ -89,8 +88,8 @@ func (g *Guard) Person(token string) (Caller, error) {
 		return Caller{}, err
 	}
 	rec, ok := g.Tokens.Bearer(proof.ID)
-	if w, can := g.Tokens.(Waiter); can && !ok {
-		if err := w.Waiting(); err != nil {
+	if !ok || rec.expired() {
+		if err := g.doubt(); err != nil {
 			return Caller{}, err
 		}
 	}
@@ -101,9 +100,21 @@ func (g *Guard) Person(token string) (Caller, error) {
 	return g.holder(rec)
 }
 
+// doubt returns why a refusal may be the fault of this server's state or clock, or nil.
+func (g *Guard) doubt() error {
+	if w, can := g.Tokens.(Waiter); can {
+		return w.Waiting()
+	}
+	return nil
+}
+
+func (r BearerRecord) expired() bool {
+	return r.ExpiresAt != 0 && time.Now().UnixMilli() >= r.ExpiresAt
+}
+
 // holder is the person whose token it is, with the rights that they have now.
 func (g *Guard) holder(rec BearerRecord) (Caller, error) {
-	if rec.ExpiresAt != 0 && time.Now().UnixMilli() >= rec.ExpiresAt {
+	if rec.expired() {
 		return Caller{}, workload.Errorf(workload.Denied, "the token of %s has expired", rec.Name).Hint("ask an admin for a new one")
 	}
 	c := Caller{Name: rec.Name, Roles: rec.Roles, TokenID: rec.ID, Tenant: rec.Tenant, Login: rec.Login, Groups: rec.Groups}
@@ -144,11 +155,15 @@ func (g *Guard) Caller(ctx context.Context) (Caller, error) {
 		return Caller{}, nil
 	}
 	// Verified again, because a connection outlives the handshake by days.
-	id, err := g.Trust.Verify(info.State.PeerCertificates[0], time.Now(), Agent, Server)
+	cert, now := info.State.PeerCertificates[0], time.Now()
+	id, err := g.Trust.Verify(cert, now, Agent, Server)
 	if err != nil {
+		if now.Before(cert.NotBefore) || now.After(cert.NotAfter) {
+			err = cmp.Or(g.doubt(), err)
+		}
 		return Caller{}, err
 	}
-	c := Caller{Name: id.Name, Roles: []Role{id.Role}, id: id, issued: IssuedAt(info.State.PeerCertificates[0])}
+	c := Caller{Name: id.Name, Roles: []Role{id.Role}, id: id, issued: IssuedAt(cert)}
 	return c, g.admits(c)
 }
 

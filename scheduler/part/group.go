@@ -19,6 +19,8 @@ type Group struct {
 	Notices  workload.Condition // It fails while this server cannot deliver notifications.
 	Servers  []GroupServer
 	Faults   []incident.Fault // Only the leader runs the checks that find them.
+	// Dismissed says why each server was sent away that has lately come back after a rescue.
+	Dismissed map[string]string
 	// Clocks holds the offset from the right time of each node whose clock is wrong. Only the leader knows it.
 	Clocks map[workload.NodeID]time.Duration
 }

@@ -86,7 +86,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	v := s.group.View()
 	unseenFrom, unseenUntil := v.Unseen(ses.node)
 	ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Welcome{Welcome: &sluicev1.Welcome{
-		Server: s.Self, MarketMs: int64(s.Clock.Now()), MarketSpeed: s.Clock.Speed(), LastSeq: v.Nodes.At(ses.node).LastSeq, WallMs: int64(part.Wall()), SpreadMs: nodeplan.Spread(v.Nodes.Len()).Milliseconds(),
+		Server: s.Self, MarketMs: int64(s.Clock.Now()), MarketSpeed: s.Clock.Speed(), LastSeq: v.Nodes.At(ses.node).LastSeq, WallMs: int64(s.Clock.Wall()), SpreadMs: nodeplan.Spread(v.Nodes.Len()).Milliseconds(),
 		UnseenFromMs: int64(unseenFrom), UnseenUntilMs: int64(unseenUntil)}}})
 	s.sendPlan(ses, v, s.Clock.Read(v), true)
 
@@ -149,7 +149,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 		switch body := m.Body.(type) {
 		case *sluicev1.AgentMessage_Heartbeat:
 			if w := body.Heartbeat.WallMs; w != 0 {
-				ses.observeClock(workload.Instant(w))
+				ses.observeClock(workload.Instant(w), s.hub.steady())
 			}
 			s.hub.storeSamples(ses.node, body.Heartbeat.Samples)
 			s.usage.store(ses.node, body.Heartbeat.Usage)
@@ -159,7 +159,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 			// A word of a leader: only while this server is one.
 			if nodeplan.Answers(body.Heartbeat.Seq) && s.group.Leads() {
 				ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Heartbeat{Heartbeat: &sluicev1.HeartbeatAck{
-					Seq: body.Heartbeat.Seq, WallMs: int64(part.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.wantedTrustDigest(),
+					Seq: body.Heartbeat.Seq, WallMs: int64(s.Clock.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.wantedTrustDigest(),
 					PaceMs: s.hub.pace.Load()}}})
 			}
 			if len(ses.withheld) > 0 && s.group.View().Measures() {

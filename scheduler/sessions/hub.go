@@ -55,7 +55,7 @@ type session struct {
 	guest    workload.GuestReport
 }
 
-// nodeClock estimates the offset of a node's wall clock from this server's. Network delay only
+// nodeClock estimates the offset of a node's wall clock from this server's steady clock. Network delay only
 // makes a clock look late, so the highest recent reading counts. The estimate needs several
 // readings: otherwise a node that was paused briefly could stop its leader.
 type nodeClock struct {
@@ -85,9 +85,10 @@ func (c *nodeClock) offset() (time.Duration, bool) {
 	return max(c.best, c.before), c.readings >= minClockReadings
 }
 
-// observeClock records the wall clock that a heartbeat carried.
-func (s *session) observeClock(wall workload.Instant) {
-	off := time.Duration(wall-part.Wall()) * time.Millisecond
+// observeClock records the wall clock that a heartbeat carried. The reference is the steady clock,
+// so that earlier readings stay true when somebody sets this server's wall clock.
+func (s *session) observeClock(wall workload.Instant, steady time.Duration) {
+	off := wall.Sub(0) - steady
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.clock.observe(off, time.Now())
@@ -96,10 +97,11 @@ func (s *session) observeClock(wall workload.Instant) {
 // clocks lists the nodes' clocks as differences from this server's.
 func (h *hub) clocks() map[workload.NodeID]time.Duration {
 	out := map[workload.NodeID]time.Duration{}
+	own := part.Wall().Sub(0) - h.steady()
 	for _, s := range h.all() {
 		s.mu.Lock()
 		if off, known := s.clock.offset(); known {
-			out[s.node] = off
+			out[s.node] = off - own
 		}
 		s.mu.Unlock()
 	}

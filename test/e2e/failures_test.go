@@ -143,7 +143,7 @@ var plays = []struct {
 		f.fix(0)
 		f.s3.run("rm /var/lib/sluice/filler && mount -o remount,size=50g /var/lib/sluice")
 	}},
-	{"A server takes no commands: its clock leads", func(f *failure) {
+	{"A server takes no commands: its clock is wrong", func(f *failure) {
 		// All machines share the kernel's wall clock. A boot clock that stands is the same leap.
 		f.leads(f.s2)
 		end := f.s2.injects("clock_gettime", "poke_exit=@arg2=0100000000000000")

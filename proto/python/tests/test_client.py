@@ -23,6 +23,7 @@ class Server(HTTPServer):
         self.queries: list[dict[str, list[str]]] = []
         self.paths: list[str] = []
         self.tokens: list[str] = []
+        self.state_age = ""
 
     def client(self, retry_for: float = 600) -> sluice.Client:
         return sluice.Client(f"http://127.0.0.1:{self.server_port}", "secret", retry_for=retry_for)
@@ -39,6 +40,8 @@ class Handler(BaseHTTPRequestHandler):
         code, body = self.server.answers.pop(0)
         self.send_response(code)
         self.send_header("Location", "/moved")
+        if self.server.state_age:
+            self.send_header("Sluice-State-Age", self.server.state_age)
         self.end_headers()
         self.wfile.write(body.encode())
 
@@ -80,6 +83,12 @@ def test_a_refusal_is_not_repeated(server: Server) -> None:
         server.client().status("7")
     copy = pickle.loads(pickle.dumps(caught.value))
     assert (copy.kind, copy.next) == ("not_found", "ask")
+
+
+def test_an_old_answer_warns(server: Server) -> None:
+    server.answers, server.state_age = [job("queued")], "90"
+    with pytest.warns(UserWarning, match="answers are old"):
+        assert server.client().status("7").phase == "queued"
 
 
 def test_retries_end(server: Server) -> None:

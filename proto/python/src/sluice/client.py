@@ -12,6 +12,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
+import warnings
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -237,6 +238,9 @@ class Client:
         request.add_unredirected_header("Authorization", "Bearer " + self._token)
         try:
             with urllib.request.urlopen(request, timeout=_READ_SECONDS) as response:
+                if response.headers.get("Sluice-State-Age"):
+                    # The text has no age, so that a loop warns once.
+                    warnings.warn(f"{self.url} follows no leader, so its answers are old", stacklevel=1)
                 yield response
         except urllib.error.HTTPError as refusal:
             with refusal:

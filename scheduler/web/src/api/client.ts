@@ -73,6 +73,7 @@ async function get<T>(template: T, path: string, query?: Query, signal?: AbortSi
   const before = had.get(url);
   const began = performance.now();
   const res = await open(url, { signal, headers: { 'A-IM': 'sluice-changes', ...(before ? { 'If-None-Match': before.tag } : {}) } });
+  contact.aged(res.headers.get('Sluice-State-Age'));
   const answer: unknown = await res.json();
   const value = res.status === 226 && before ? apply(before.value, answer as Change) : answer;
   if (before) spent(path, performance.now() - began, Number(res.headers.get('Content-Length')) || 0);

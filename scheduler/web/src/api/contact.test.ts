@@ -22,3 +22,10 @@ test('a tab that asks nothing does not call the server silent', () => {
   vi.advanceTimersByTime(3600e3);
   expect(contact.silentSince()).toBe(0);
 });
+
+test('an old state is known until a current answer comes', () => {
+  contact.aged('90');
+  expect(contact.stateAge()).toBe(90_000);
+  contact.aged(null);
+  expect(contact.stateAge()).toBe(0);
+});

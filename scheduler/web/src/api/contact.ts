@@ -7,6 +7,7 @@ const patience = 7000;
 
 let answeredAt = 0;
 let silentSince = 0;
+let stateAge = 0;
 let timer: ReturnType<typeof setTimeout> | undefined;
 const listeners = new Set<() => void>();
 
@@ -21,6 +22,13 @@ function set(since: number) {
 export const contact = {
   asked(): void { timer ??= setTimeout(() => contact.missed(), patience); },
   answered(): void { answeredAt = Date.now(); set(0); },
+  /** aged takes the header Sluice-State-Age of an answer, which a current answer lacks. */
+  aged(seconds: string | null): void {
+    stateAge = (Number(seconds) || 0) * 1000;
+    listeners.forEach((tell) => tell());
+  },
+  /** stateAge is how old the server's state is in ms, and 0 while it is current. */
+  stateAge: (): number => stateAge,
   missed(): void { set(silentSince || answeredAt || Date.now()); },
   /** silentSince is the time of a silent server's last answer, and 0 while the server answers. */
   silentSince: (): number => silentSince,
@@ -32,3 +40,4 @@ function subscribe(tell: () => void) {
 }
 
 export const useSilence = (): number => useSyncExternalStore(subscribe, () => silentSince);
+export const useStateAge = (): number => useSyncExternalStore(subscribe, contact.stateAge);

@@ -2,7 +2,7 @@ import { useEffect, useState, type FormEvent } from 'react';
 import { ActionIcon, Button, PasswordInput, useMantineColorScheme } from '@mantine/core';
 import { Link, Navigate, Outlet, useLocation, useMatches } from '@tanstack/react-router';
 import { api, ApiError, base } from '../api/client';
-import { useSilence } from '../api/contact';
+import { useSilence, useStateAge } from '../api/contact';
 import { tell } from '../api/done';
 import { useLive, type Link as LiveLink } from '../api/live';
 import { client, useCaller, useIncidents, useProbe, useProvider } from '../api/queries';
@@ -94,8 +94,9 @@ const Mark = () => (
 );
 
 /** late names what is late, or nothing: the dot turns hollow and says the word. */
-export function late(s: Status, link: LiveLink | 'lost'): string {
+export function late(s: Status, link: LiveLink | 'lost', stateAge: number): string {
   if (link === 'lost') return 'server not reached';
+  if (stateAge) return `no leader: data ${span(stateAge)} old`;
   if (!s.leader) return 'no leader';
   const stale = s.quotes.filter((q) => q.stale);
   if (stale.length) return `${stale[0].feed} late`;
@@ -104,7 +105,7 @@ export function late(s: Status, link: LiveLink | 'lost'): string {
 }
 
 function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
-  const word = late(s, link);
+  const word = late(s, link, useStateAge());
   const oldest = s.quotes.length ? Math.max(...s.quotes.map((q) => q.age_ms)) : -1;
   return (
     <span className="fresh" title={link === 'live' ? 'The page is live' : 'The page asks every 2 s'}>
