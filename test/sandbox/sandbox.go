@@ -4,11 +4,14 @@ package sandbox
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -80,18 +83,40 @@ func EndAll(dir string) (ended []Process) {
 	return ended
 }
 
+// UnmountAll detaches every file system that is mounted below a directory, the newest first.
+func UnmountAll(dir string) error {
+	table, err := os.ReadFile("/proc/self/mounts")
+	if err != nil {
+		return err
+	}
+	// The kernel writes these characters of a path in octal.
+	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+	for _, line := range slices.Backward(strings.Split(string(table), "\n")) {
+		fields := strings.Fields(line)
+		if len(fields) < 2 {
+			continue
+		}
+		if point := unescape.Replace(fields[1]); strings.HasPrefix(point, dir+"/") {
+			err = errors.Join(err, syscall.Unmount(point, syscall.MNT_DETACH))
+		}
+	}
+	return err
+}
+
 // SweepVerb makes the test binary a process that outlives the tests, whatever
-// ends them, and then ends what they left.
+// ends them, and then ends and unmounts what they left.
 const SweepVerb = "sweep"
 
 // SweepMain is that process.
 func SweepMain(dir string) int {
+	// Whatever ends the tests may also signal their children, and close their output.
+	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGTERM, syscall.SIGPIPE)
 	io.Copy(io.Discard, os.Stdin) // until the tests are gone
 	ended := EndAll(dir)
 	for _, p := range ended {
 		fmt.Println("the tests left behind:", p.Pid, strings.Join(p.Args, " "))
 	}
-	if err := os.RemoveAll(dir); err != nil {
+	if err := errors.Join(UnmountAll(dir), os.RemoveAll(dir)); err != nil {
 		fmt.Println(err)
 		return 1
 	}
