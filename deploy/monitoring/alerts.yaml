@@ -77,6 +77,14 @@ groups:
           summary: 'The clock of {{ $labels.instance }} runs {{ $value }} s ahead'
           description: 'It takes no commands until the clock is right.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-clock-is-wrong
+      - alert: SluiceClockBehind
+        expr: '-sluice_clock_lead_seconds > 0'
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} runs {{ $value }} s behind'
+          description: 'It leaves commands to the other servers until the clock is right.'
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-clock-is-wrong
       - alert: SluiceStoreUnreached
         expr: 'sluice_policy_store_ok == 0 and on () max(sluice_policy_store_ok) == 1'
         for: 2m

@@ -97,6 +97,14 @@ tests:
       - expr: 'ALERTS{alertname="SluiceClockAhead",alertstate="firing"}'
         eval_time: 10m
         exp_samples: [{labels: 'ALERTS{alertname="SluiceClockAhead",alertstate="firing",instance="s1",severity="critical"}', value: 1}]
+  - name: SluiceClockBehind
+    interval: 1m
+    input_series:
+      - {series: 'sluice_clock_lead_seconds{instance="s1"}', values: '0x5 -240x20'}
+    promql_expr_test:
+      - expr: 'ALERTS{alertname="SluiceClockBehind",alertstate="firing"}'
+        eval_time: 10m
+        exp_samples: [{labels: 'ALERTS{alertname="SluiceClockBehind",alertstate="firing",instance="s1",severity="critical"}', value: 1}]
   - name: SluiceCertificateEnds
     interval: 1m
     input_series:
