@@ -98,7 +98,9 @@ func TestWhoMayCallWhat(t *testing.T) {
 		}
 		for role, c := range callers {
 			err := Authorize(m, c)
-			if allowed := slices.Contains(strings.Fields(may), role); allowed != (err == nil) && !(role == "plan-signer" && (strings.HasSuffix(m, "/Enroll") || strings.HasSuffix(m, "Login"))) {
+			roles := strings.Fields(may)
+			allowed := slices.Contains(roles, role) || slices.Contains(roles, "nobody") // An open method is open to all.
+			if allowed != (err == nil) {
 				t.Errorf("%s by %s: %v", m, role, err)
 			}
 			if err != nil && workload.KindOf(err) != workload.Denied {
