@@ -64,8 +64,12 @@ func fromError(check string, status Status, err error) Result {
 	return Result{Check: check, Status: status, Text: err.Error(), Next: workload.NextOf(err)}
 }
 
-// Test returns an error if a job could not compute on an idle device. It changes no setting.
+// Test returns an error if a job could not compute on an idle device. It changes no setting, and takes
+// no sample, which would make the agent's own sample of that moment fail.
 func (n Node) Test(ctx context.Context, d workload.Device) error {
+	if err := n.selfTest(ctx, d); err != nil {
+		return err
+	}
 	for _, r := range n.jobChecks(ctx, d) {
 		if r.Status == Failed {
 			return &workload.Error{Kind: workload.Unavailable, Text: r.Text, Next: r.Next}
@@ -74,16 +78,20 @@ func (n Node) Test(ctx context.Context, d workload.Device) error {
 	return nil
 }
 
-// jobChecks stops at the first failure, because each check needs those before it.
-func (n Node) jobChecks(ctx context.Context, d workload.Device) []Result {
+func (n Node) selfTest(ctx context.Context, d workload.Device) error {
 	if err := n.Devices.SelfTest(ctx, d.ID); err != nil && workload.KindOf(err) != workload.Invalid { // Invalid means that the driver has no test.
-		return []Result{fromError(CheckRead, Failed, err)}
+		return err
 	}
-	results := []Result{n.read(ctx, d), n.isolation(ctx, d)}
-	if failed(results) {
-		return results
+	return nil
+}
+
+// jobChecks computes only if a job can reach the device.
+func (n Node) jobChecks(ctx context.Context, d workload.Device) []Result {
+	isolation := n.isolation(ctx, d)
+	if isolation.Status == Failed {
+		return []Result{isolation}
 	}
-	return append(results, n.compute(ctx, d, CheckJob, workload.ProfileTraining))
+	return []Result{isolation, n.compute(ctx, d, CheckJob, workload.ProfileTraining)}
 }
 
 // allChecks leaves a device alone that some process uses.
@@ -99,7 +107,10 @@ func (n Node) allChecks(ctx context.Context, d workload.Device, busy bool) []Res
 		const why = "a process uses the GPU"
 		return []Result{n.read(ctx, d), n.isolation(ctx, d), result(CheckJob, Skipped, why), n.container(ctx, d), result(CheckLimit, Skipped, why)}
 	}
-	results := n.jobChecks(ctx, d)
+	if err := n.selfTest(ctx, d); err != nil {
+		return []Result{fromError(CheckRead, Failed, err)}
+	}
+	results := append([]Result{n.read(ctx, d)}, n.jobChecks(ctx, d)...)
 	if failed(results) {
 		return results
 	}
@@ -111,11 +122,10 @@ func failed(results []Result) bool {
 	return slices.ContainsFunc(results, func(r Result) bool { return r.Status == Failed })
 }
 
-// read only warns of a missing sample: the self-test judges the device, and the agent may be sampling it.
 func (n Node) read(ctx context.Context, d workload.Device) Result {
 	s, err := n.Devices.Sample(ctx, d.ID)
 	if err != nil {
-		return fromError(CheckRead, Warning, err)
+		return fromError(CheckRead, Failed, err)
 	}
 	figures := []string{string(d.Model), fmt.Sprintf("%d MiB", d.Memory>>20)}
 	if s.Watts >= 0 {
