@@ -315,7 +315,7 @@ func (s *State) applyConsume(c TokenConsumed) Result {
 // put stores a device and tells the book what it now does.
 func (s *State) put(d Device) {
 	if old, seen := s.Devices.Get(d.ID); !seen || old.Use != d.Use {
-		d.Since, d.Draw, d.Hashing, d.Recharged = s.At, 0, nil, 0
+		d.Since, d.Draw, d.NodeWatts, d.Hashing, d.Recharged = s.At, 0, 0, nil, 0
 	} else if old.Work.Rate != d.Work.Rate && s.Measures() {
 		d.Recharged = s.At
 	}
