@@ -11,4 +11,7 @@
 // A server whose state came as a snapshot from another one has a gap: it calls
 // Adopt with the head that the snapshot carries, goes on appending behind it,
 // and fills the gap with Import, where every line is checked against both ends.
+//
+// Old files may move to an Archive. A stub stays for each, and readers get its
+// entries from the archive.
 package history

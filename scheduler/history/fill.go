@@ -109,7 +109,7 @@ func (l *Log) importFile(in *lineReader) (added int, more bool, err error) {
 		}
 		s.size += int64(n)
 		s.lines++
-		s.end = Head{e.Index, e.Hash}
+		s.end, s.endAt = Head{e.Index, e.Hash}, e.At
 	}
 	closed := s.end.Hash == want
 	if s.lines > 0 {

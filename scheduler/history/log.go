@@ -39,6 +39,8 @@ type Log struct {
 	again  *cursor // where the last repeated entry was found
 	line   []byte  // reused by Append
 	text   bytes.Buffer
+
+	archive Archive // It may be nil. mu guards it.
 }
 
 // segment is one file.
@@ -49,6 +51,9 @@ type segment struct {
 	end   Head // its last entry
 	lines int64
 	size  int64
+
+	endAt    int64     // It is the date of the last entry of a file on the disk.
+	archived *Archived // It is nil while the file is on the disk.
 }
 
 func segmentName(first uint64) string { return fmt.Sprintf("history-%020d.jsonl", first) }
@@ -130,7 +135,7 @@ func (l *Log) write(e Entry, line []byte, hash Hash) error {
 		return err // Open cuts what part of the line was written
 	}
 	s := &l.segs[len(l.segs)-1]
-	s.end = Head{e.Index, hash}
+	s.end, s.endAt = Head{e.Index, hash}, e.At
 	s.lines++
 	s.size += int64(len(line))
 	return nil
@@ -149,6 +154,9 @@ func (l *Log) closeTail() error {
 // repeated checks an entry that should be there already.
 func (l *Log) repeated(e Entry) error {
 	had, err := l.find(e.Index)
+	if errors.Is(err, errMoved) {
+		return nil // A start must not depend on the archive. Verification compares these entries.
+	}
 	if err != nil {
 		return err
 	}
@@ -190,6 +198,8 @@ func (l *Log) Adopt(head Head) error {
 	}
 	had, err := l.find(head.Index)
 	switch {
+	case errors.Is(err, errMoved):
+		return nil
 	case err != nil && workload.KindOf(err) == workload.NotFound:
 		// It lies in a gap; Import will compare.
 		return nil

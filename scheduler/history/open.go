@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/durable"
 	"github.com/sluice-project/sluice/workload"
@@ -37,15 +38,11 @@ func Open(dir string) (*Log, error) {
 	l := &Log{dir: dir, rotate: segmentSize}
 	marked := m.File == ""
 	for i, name := range names {
-		s, bad, err := scan(dir, name, func(e Entry, end int64) error {
-			if name == m.File && end == m.Size {
-				marked = e.Hash == m.Hash && e.Index == m.Index
-			}
-			return nil
-		})
+		s, bad, hasMark, err := load(dir, name, m)
 		if err != nil {
 			return nil, err
 		}
+		marked = marked || hasMark
 		if bad != nil {
 			durable := int64(0)
 			if name == m.File {
@@ -72,13 +69,31 @@ func Open(dir string) (*Log, error) {
 		return nil, workload.Errorf(workload.Internal, "the history in %s ends before entry %d, which was there and durable: its tail is missing", dir, m.Index).
 			Hint("restore %s from a backup of this server, or move the directory away, remove this server from the group and join it again", m.File)
 	}
-	if n := len(l.segs); n > 0 && l.segs[n-1].size < l.rotate {
+	if n := len(l.segs); n > 0 && l.segs[n-1].archived == nil && l.segs[n-1].size < l.rotate {
 		l.tail, err = os.OpenFile(filepath.Join(dir, l.segs[n-1].name), os.O_WRONLY|os.O_APPEND, 0o600)
 		if err != nil {
 			return nil, err
 		}
 	}
 	return l, nil
+}
+
+// load describes a segment as scan does, or by its stub. It reports whether the segment holds the mark.
+func load(dir, name string, m mark) (s segment, bad *Problem, hasMark bool, err error) {
+	archived, err := readStub(dir, name)
+	if err != nil {
+		return s, nil, false, err
+	}
+	if archived != nil {
+		return archived.segment(), nil, name == m.File && m.Index <= archived.End.Index, nil
+	}
+	s, bad, err = scan(dir, name, func(e Entry, end int64) error {
+		if name == m.File && end == m.Size {
+			hasMark = e.Hash == m.Hash && e.Index == m.Index
+		}
+		return nil
+	})
+	return s, bad, hasMark, err
 }
 
 // cutTail shortens the newest file to its whole lines.
@@ -108,6 +123,7 @@ func removeStaged(dir string) error {
 	return err
 }
 
+// segmentNames lists the files of a history in order, archived ones too.
 func segmentNames(dir string) ([]string, error) {
 	all, err := os.ReadDir(dir)
 	if err != nil {
@@ -115,24 +131,32 @@ func segmentNames(dir string) ([]string, error) {
 	}
 	var names []string
 	for _, d := range all {
-		if segmentPattern.MatchString(d.Name()) {
-			names = append(names, d.Name())
+		name := d.Name()
+		if stem, isStub := strings.CutSuffix(name, stubSuffix); isStub {
+			name = stem + ".jsonl"
+		}
+		if segmentPattern.MatchString(name) {
+			names = append(names, name)
 		}
 	}
 	slices.Sort(names) // the numbers have one width
-	return names, nil
+	return slices.Compact(names), nil
 }
 
 // scan reads one file from its beginning. The segment returned describes the
 // lines that are good; bad says what is wrong behind them, nil when nothing is.
 // each is told every good entry and where in the file it ends.
 func scan(dir, name string, each func(e Entry, end int64) error) (s segment, bad *Problem, err error) {
-	s = segment{name: name}
 	r, err := openLines(filepath.Join(dir, name), 0, -1)
 	if err != nil {
 		return s, nil, err
 	}
 	defer r.close()
+	return scanLines(r, name, each)
+}
+
+func scanLines(r *lineReader, name string, each func(e Entry, end int64) error) (s segment, bad *Problem, err error) {
+	s = segment{name: name}
 	for {
 		line, err := r.next()
 		if line == nil && err == nil {
@@ -169,7 +193,7 @@ func scan(dir, name string, each func(e Entry, end int64) error) (s segment, bad
 		}
 		s.lines++
 		s.size = r.offset
-		s.end = Head{e.Index, e.Hash}
+		s.end, s.endAt = Head{e.Index, e.Hash}, e.At
 		if err := each(e, r.offset); err != nil {
 			return s, nil, err
 		}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -16,7 +17,7 @@ import (
 // Unavailable at a gap, Internal for a damaged line.
 func (l *Log) Read(after uint64) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		for line, err := range l.lines(Head{Index: after}) {
+		for line, err := range l.lines(Head{Index: after}, nil) {
 			if err != nil {
 				yield(Entry{}, err)
 				return
@@ -32,19 +33,21 @@ func (l *Log) Read(after uint64) iter.Seq2[Entry, error] {
 // Lines yields what Read does as the lines in the files, line feed included, for
 // another server's Import. A line is good until the next step of the loop.
 func (l *Log) Lines(after uint64) iter.Seq2[[]byte, error] {
-	return l.between(Head{Index: after}, math.MaxUint64)
+	return l.between(Head{Index: after}, math.MaxUint64, nil)
 }
 
-// LinesTo is Lines from the first entry up to one.
-func (l *Log) LinesTo(last uint64) iter.Seq2[[]byte, error] { return l.between(Head{}, last) }
+// LinesTo is Lines from the first entry up to one, without the entries of some archived files.
+func (l *Log) LinesTo(last uint64, except ...Archived) iter.Seq2[[]byte, error] {
+	return l.between(Head{}, last, except)
+}
 
 // LinesBehind is Lines of a log that lacks what came before an entry.
-func (l *Log) LinesBehind(h Head) iter.Seq2[[]byte, error] { return l.between(h, math.MaxUint64) }
+func (l *Log) LinesBehind(h Head) iter.Seq2[[]byte, error] { return l.between(h, math.MaxUint64, nil) }
 
-func (l *Log) between(from Head, last uint64) iter.Seq2[[]byte, error] {
+func (l *Log) between(from Head, last uint64, except []Archived) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		var out []byte
-		for line, err := range l.lines(from) {
+		for line, err := range l.lines(from, except) {
 			if err != nil {
 				yield(nil, err)
 				return
@@ -65,7 +68,11 @@ type rawEntry struct {
 	raw []byte
 }
 
-func (l *Log) lines(from Head) iter.Seq2[rawEntry, error] {
+func (l *Log) lines(from Head, except []Archived) iter.Seq2[rawEntry, error] {
+	skipped := map[uint64]bool{}
+	for _, a := range except {
+		skipped[a.First] = true
+	}
 	return func(yield func(rawEntry, error) bool) {
 		l.mu.Lock()
 		segs, head := slices.Clone(l.segs), l.head
@@ -80,8 +87,12 @@ func (l *Log) lines(from Head) iter.Seq2[rawEntry, error] {
 				yield(rawEntry{}, missing(at, s.first))
 				return
 			}
+			if skipped[s.first] {
+				at = s.end
+				continue
+			}
 			stop := false
-			err := s.each(l.dir, func(e rawEntry) bool {
+			err := l.each(s, func(e rawEntry) bool {
 				if e.Index > after {
 					stop = !yield(e, nil)
 				}
@@ -108,8 +119,8 @@ func missing(at Head, next uint64) error {
 }
 
 // each reads one file as far as it is known to reach, and checks it again.
-func (s segment) each(dir string, f func(rawEntry) bool) error {
-	r, err := openLines(filepath.Join(dir, s.name), 0, s.size)
+func (l *Log) each(s segment, f func(rawEntry) bool) error {
+	r, err := l.open(s)
 	if err != nil {
 		return err
 	}
@@ -128,7 +139,7 @@ func (s segment) each(dir string, f func(rawEntry) bool) error {
 			err = fmt.Errorf("%w: it does not follow the line before it", errLine)
 		}
 		if err != nil {
-			return (&Problem{Kind: Altered, File: s.name, Line: n, Text: err.Error()}).error(dir)
+			return (&Problem{Kind: Altered, File: s.name, Line: n, Text: err.Error()}).error(l.dir)
 		}
 		prev = e.Hash
 		if !f(rawEntry{e, line}) {
@@ -153,8 +164,10 @@ func (c *cursor) close() error {
 	return c.r.close()
 }
 
-// find returns the entry with an index; kind NotFound when there is none. The
-// Command is good until the next call. mu is held.
+var errMoved = errors.New("the entry has moved to the archive")
+
+// find returns the entry with an index; kind NotFound when there is none, or errMoved.
+// The Command is good until the next call. mu is held.
 func (l *Log) find(index uint64) (Entry, error) {
 	i, ok := slices.BinarySearchFunc(l.segs, index, func(s segment, want uint64) int {
 		switch {
@@ -170,6 +183,9 @@ func (l *Log) find(index uint64) (Entry, error) {
 		return Entry{}, none
 	}
 	s := l.segs[i]
+	if s.archived != nil {
+		return Entry{}, errMoved
+	}
 	if c := l.again; c == nil || c.name != s.name || c.seen >= index {
 		l.again.close()
 		l.again = nil

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -43,7 +44,7 @@ type Report struct {
 }
 
 // Verify reads every file again and checks every hash. The error is for a disk
-// that cannot be read; what is wrong with the history is in the report.
+// or an archive that cannot be read; what is wrong with the history is in the report.
 func (l *Log) Verify() (Report, error) {
 	l.mu.Lock()
 	segs, head := slices.Clone(l.segs), l.head
@@ -55,14 +56,15 @@ func (l *Log) Verify() (Report, error) {
 				Text: fmt.Sprintf("the entries between %d and %d are missing", rep.Head.Index, s.first)}
 			return rep, nil
 		}
-		now, bad, err := scan(l.dir, s.name, func(e Entry, end int64) error {
-			if end <= s.size { // entries appended since belong to the next check
-				rep.Entries++
-				rep.Head = Head{e.Index, e.Hash}
-			}
+		now, bad, err := l.rescan(s, func(e Entry, _ int64) error {
+			rep.Entries++
+			rep.Head = Head{e.Index, e.Hash}
 			return nil
 		})
 		switch {
+		case errors.Is(err, errAlteredObject):
+			rep.Problem = &Problem{Kind: Altered, After: rep.Head.Index, Index: s.first, File: stubName(s.name), Line: 1, Text: err.Error()}
+			return rep, nil
 		case os.IsNotExist(err):
 			rep.Problem = &Problem{Kind: Missing, After: rep.Head.Index, Index: s.first, File: s.name, Line: 1, Text: "the file is gone"}
 			return rep, nil
@@ -89,16 +91,33 @@ func (l *Log) Verify() (Report, error) {
 	return rep, nil
 }
 
-// Follow reads a whole history as Lines gives it, and returns its last entry. It is an error
-// where an entry does not follow the one before it.
-func Follow(r io.Reader) (Head, error) {
+// rescan is scan for a segment that may be archived. Entries appended since belong to the next check.
+func (l *Log) rescan(s segment, each func(e Entry, end int64) error) (segment, *Problem, error) {
+	r, err := l.open(s)
+	if err != nil {
+		return segment{}, nil, err
+	}
+	defer r.close()
+	return scanLines(r, s.name, each)
+}
+
+// Follow reads a whole history as LinesTo gives it, and returns its last entry. The archived files
+// stand for their entries. It is an error where an entry does not follow the one before it.
+func Follow(r io.Reader, archived ...Archived) (Head, error) {
 	var at Head
+	var covered uint64 // An archived file holds the entries up to this index, and the lines may repeat them.
 	for in := newLineReader(r); ; {
+		for len(archived) > 0 && archived[0].Prev == at.Hash {
+			at, covered, archived = archived[0].End, archived[0].End.Index, archived[1:]
+		}
 		line, err := in.next()
 		if err != nil || line == nil {
 			return at, err
 		}
 		e, err := parseLine(line)
+		if err == nil && e.Index <= covered {
+			continue
+		}
 		if err == nil && (e.Prev != at.Hash || e.Index <= at.Index) {
 			err = fmt.Errorf("%w: it does not follow entry %d", errLine, at.Index)
 		}
