@@ -32,6 +32,9 @@ func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
 	if !v.AtVersion4() {
 		changed.Batch, changed.Over, changed.Words = s.Batch, &v.Revision, changeNotes(v, s)
 	}
+	if v.Agreed() >= state.Version12 {
+		changed = changed.AsDelta(v)
+	}
 	return state.Command{Actor: "scheduler", Policy: changed}, true
 }
 

@@ -114,3 +114,18 @@ func TestQuotesInTheWrongCurrency(t *testing.T) {
 		t.Error("told again")
 	}
 }
+
+func TestTheLogGetsADeltaFromVersion12(t *testing.T) {
+	a := config.Document{Kind: config.KindTenant, Name: "a", Tenant: &config.Tenant{}}
+	b := config.Document{Kind: config.KindTenant, Name: "b", Tenant: &config.Tenant{}}
+	snap := config.Snapshot{Revision: 4, Batch: 4, Documents: []config.Document{a, b}}
+	v := &state.View{Revision: 3, Schema: state.Version11, Policy: config.NewSet(a)}
+	if cmd, _ := Policy(v, snap); cmd.Policy.Documents.Len() != 2 || cmd.Needs() > state.Version11 {
+		t.Errorf("before the raise: got %+v, want the whole policy", cmd.Policy)
+	}
+	v.Schema = state.Version12
+	cmd, _ := Policy(v, snap)
+	if delta := cmd.Policy.Delta; cmd.Policy.Documents != nil || delta == nil || len(delta.Put) != 1 || delta.Put[0].Name != "b" {
+		t.Errorf("after the raise: got %+v, want only the tenant b", cmd.Policy)
+	}
+}

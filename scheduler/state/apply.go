@@ -210,6 +210,9 @@ func (s *State) dispatch(c Command) Result {
 }
 
 func (s *State) applyPolicy(c PolicyChanged) Result {
+	if c.Delta != nil && c.Over != nil {
+		c.Documents = s.deltaBase().Patched(c.Delta)
+	}
 	if c.Documents == nil {
 		return refuse(workload.Errorf(workload.Invalid, "policy revision %d has no documents", c.Revision))
 	}

@@ -137,8 +137,10 @@ type StateSummed struct {
 
 // PolicyChanged copies one revision of the policy out of etcd.
 type PolicyChanged struct {
-	Revision  int64       `json:"revision"`
-	Documents *config.Set `json:"documents"` // the whole policy
+	Revision int64 `json:"revision"`
+	// Documents is the whole policy. It is nil where Delta says what differs from the revision Over.
+	Documents *config.Set   `json:"documents"`
+	Delta     *config.Delta `json:"delta,omitempty" since:"12"`
 	// Batch is the revision of the last change that was made through Sluice, by which
 	// an older copy of etcd is known whatever its revision.
 	Batch int64 `json:"batch,omitempty"`
@@ -477,6 +479,9 @@ func strictPolicy(data []byte, c Command) error {
 	var docs []config.Document
 	if err := dec.Decode(&docs); err != nil {
 		return err
+	}
+	if c.Policy.Delta != nil {
+		docs = append(docs, c.Policy.Delta.Put...)
 	}
 	for i := range docs {
 		if docs[i].Body() == nil {
