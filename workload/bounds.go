@@ -7,7 +7,7 @@ const (
 	MaxRoundJobs = 1_000
 	// MaxRoundHolds is how many waiting gangs hold devices at a time.
 	MaxRoundHolds = 8
-	// MaxEndedJobs is about how many ended jobs the servers remember. They may keep a tenth more.
+	// MaxEndedJobs is about how many ended jobs the servers remember, unless the Cluster's keepJobs says otherwise.
 	MaxEndedJobs = 10_000
 	// MaxEndedRuns is how many ended runs a node keeps. Each request for a log searches them.
 	MaxEndedRuns = 50_000

@@ -40,6 +40,7 @@ func (d *Document) check(bad report) {
 			bad("name", "the one Cluster must be named %q", ClusterName)
 		}
 		d.Cluster.Payout.check(bad)
+		d.Cluster.checkKeepJobs(bad)
 	case d.Site != nil:
 		d.Site.check(bad)
 	case d.Tariff != nil:

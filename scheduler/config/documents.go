@@ -35,6 +35,9 @@ type Cluster struct {
 	TenantLimits   string   `json:"tenant_limits,omitempty" since:"12" doc:"tenantLimits,enum:enforced|off,enforced in a new cluster and off in an upgraded one,enforced: with two or more Tenants besides default each gets the default limits, and past use counts in the queue; limits that a Tenant sets hold in any case"`
 	// Retire takes the names of package legacy.
 	Retire []string `json:"retire,omitempty" since:"12" doc:"retire,enum:all|root-checkpoint-dirs|cancel-signal|eager-deadlines|shared-steps|no-default-ramp|free-node-moves|operator-finance|orders-in-etcd|lenient-requests|swagger-2|unknown-places|lenient-filters|resume-by-name|first-of-array|plain-torchrun|all-attempts|no-trials|no-price-hold,none,the behaviours of earlier releases that this upgraded cluster gives up; sluice doctor names what depends on each"`
+
+	KeepJobs        int           `json:"keep_jobs,omitempty" since:"12" doc:"keepJobs,int,10000,about how many ended jobs the servers remember, from 100 to 100000; the books and the history keep every job"`
+	KeepCheckpoints time.Duration `json:"keep_checkpoints,omitempty" since:"12" doc:"keepCheckpoints,span,7d in a new cluster and for ever in an upgraded one,how long a checkpoint stays once its job has resumed from a later one; a job's checkpoint.keep takes precedence"`
 }
 
 // Payout is the key of those who own the wallets. No server has its private half.

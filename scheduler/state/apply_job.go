@@ -204,7 +204,8 @@ func (s *State) finished(id workload.JobID) {
 // are still being stopped. Ids are never used again, and the history holds
 // every job for good.
 func (s *State) forget() {
-	if len(s.Finished) <= FinishedKept+FinishedKept/10 {
+	limit := s.Policy.KeepJobs()
+	if len(s.Finished) <= limit+limit/10 {
 		return
 	}
 	needed := s.neededJobs()
@@ -213,7 +214,7 @@ func (s *State) forget() {
 	for _, id := range s.Finished {
 		have[shareOf(id)]++
 	}
-	keep := workload.ShareOut(FinishedKept, have)
+	keep := workload.ShareOut(limit, have)
 	var kept []workload.JobID
 	for _, id := range s.Finished {
 		a, tried := s.Jobs.At(id).Current()

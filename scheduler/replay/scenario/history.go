@@ -59,7 +59,7 @@ func readHistory(dir string) (*record, error) {
 			}
 		}
 		r.collectCorrections(c)
-		if kept += max(len(s.Finished)-before, 0); kept >= state.FinishedKept/4 {
+		if kept += max(len(s.Finished)-before, 0); kept >= s.Policy.KeepJobs()/4 {
 			maps.Insert(r.jobs, s.Jobs.Refs())
 			kept = 0
 		}

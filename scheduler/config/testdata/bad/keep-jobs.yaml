@@ -1,0 +1,3 @@
+kind: Cluster
+name: default
+keepJobs: 5
