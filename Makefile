@@ -17,7 +17,7 @@ $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint
+.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint
 
 ## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
@@ -98,6 +98,10 @@ faults: deps
 ## soak: run a hall of 50 agents with a fault a minute (FOR=8h), and see that nothing grows or breaks
 soak: deps
 	@$(PRIVATE) TMPDIR=/tmp $(GO) test ./test/e2e -run 'TestSoak$$' -v -timeout 0 -args -soak $(or $(FOR),8h)
+
+## soak-light: run a job every 3 s on a tenth of a core (FOR=60m), and see that the server's memory stays level
+soak-light: deps
+	@$(PRIVATE) TMPDIR=/tmp $(GO) test ./test/e2e -run 'TestSoakLight$$' -v -timeout 0 -args -soak $(or $(FOR),60m)
 
 ## properties: the property tests with new random cases, CHECKS=1000 each; make test draws the same ones every time
 properties:
