@@ -153,6 +153,9 @@ func restoreHistory(h *history.Log, f *backup.File) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, lines.Close()) }()
+	if err := h.Link(f.Archived); err != nil {
+		return err
+	}
 	if _, err := h.Import(lines); err != nil {
 		return err
 	}

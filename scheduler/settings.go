@@ -55,6 +55,8 @@ type keptBackups struct {
 	Every  time.Duration `json:"every"`
 	Keep   int           `json:"keep"`
 	Access place.Access  `json:"access,omitzero"`
+
+	ArchiveAfter time.Duration `json:"archive_after,omitempty"`
 }
 
 func (c Config) backupFlags() settings.Flags[record.BackupPlan, keptBackups] {
@@ -62,7 +64,7 @@ func (c Config) backupFlags() settings.Flags[record.BackupPlan, keptBackups] {
 	return settings.Flags[record.BackupPlan, keptBackups]{
 		Name: SettingBackups,
 		Own:  own,
-		Kept: keptIf(c, SettingBackups, own.Address != "", keptBackups{own.Address, own.Every, own.Keep, own.Access}),
+		Kept: keptIf(c, SettingBackups, own.Address != "", keptBackups{own.Address, own.Every, own.Keep, own.Access, own.ArchiveAfter}),
 		Shared: func(k keptBackups) any {
 			k.Access = place.Access{}
 			return k
@@ -72,7 +74,7 @@ func (c Config) backupFlags() settings.Flags[record.BackupPlan, keptBackups] {
 				return record.BackupPlan{}, nil
 			}
 			to, err := place.Open(k.To, k.Access)
-			return record.BackupPlan{To: to, Address: k.To, Access: k.Access, Every: k.Every, Keep: k.Keep}, err
+			return record.BackupPlan{To: to, Address: k.To, Access: k.Access, Every: k.Every, Keep: k.Keep, ArchiveAfter: k.ArchiveAfter}, err
 		},
 	}
 }

@@ -48,6 +48,8 @@ type Header struct {
 	// Stale is set where no server led: what other servers had acknowledged may
 	// be missing.
 	Stale bool `json:"stale,omitempty"`
+	// Archived lists the files of old history in the place of backups. The backup's history leaves them out.
+	Archived []history.Archived `json:"archived,omitempty"`
 }
 
 // WriteWith writes a backup. body writes the head of the history and the state, as Body describes them.

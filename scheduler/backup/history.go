@@ -106,7 +106,7 @@ func (f *File) Check() error {
 		return err
 	}
 	defer lines.Close()
-	head, err := history.Follow(lines)
+	head, err := history.Follow(lines, f.Archived...)
 	if err != nil {
 		return fmt.Errorf("its history: %w", err)
 	}

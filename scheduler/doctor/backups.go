@@ -29,7 +29,7 @@ func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 			destination, intervalMs = b.GetTo(), b.GetEveryMs()
 		}
 		if backup := wire.ConditionFromProto(b.GetCondition(), b.GetTrouble()); backup.Fails() {
-			c.Warn("backups", cmp.Or(backup.Next, "check "+b.GetTo()), "%s has failed to take one for %s: %s", s.GetId(), display.Duration(now.UnixMilli()-b.GetTroubleSinceMs()), backup.Text)
+			c.Warn("backups", cmp.Or(backup.Next, "check "+b.GetTo()), "they have failed on %s for %s: %s", s.GetId(), display.Duration(now.UnixMilli()-b.GetTroubleSinceMs()), backup.Text)
 			return
 		}
 	}

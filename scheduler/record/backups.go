@@ -2,6 +2,7 @@ package record
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,8 @@ type BackupPlan struct {
 	Access  place.Access
 	Every   time.Duration
 	Keep    int
+	// ArchiveAfter is the age at which each server moves its history to To. With 0 it stays on the disk.
+	ArchiveAfter time.Duration
 }
 
 const (
@@ -67,19 +70,20 @@ func (s *Service) followSchedule(ctx context.Context, plan BackupPlan) error {
 func (s *Service) setBackupError(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err == nil {
-		s.backupFault = backupFault{}
-		return
-	}
-	if s.backupFault.since == 0 {
-		s.backupFault.since = part.Wall()
-	}
-	s.backupFault.err = err
+	s.backupFault.set(err)
 }
 
 type backupFault struct {
 	err   error
 	since workload.Instant // It is wall time.
+}
+
+func (f *backupFault) set(err error) {
+	if err == nil {
+		*f = backupFault{}
+		return
+	}
+	f.err, f.since = err, cmp.Or(f.since, part.Wall())
 }
 
 // backUpWhenDue takes a backup if one is due, and returns how long to wait before the next check.
@@ -171,7 +175,8 @@ func (s *Service) WriteBackup(w io.Writer, whole bool) (uint64, error) {
 	h := backup.Header{Cluster: s.Cluster, ClusterID: s.ClusterID, Server: s.Self, Version: s.Version, Wall: part.Wall(), Index: index, Term: s.group.Stats().Term}
 	var lines iter.Seq2[[]byte, error]
 	if whole && s.historyComplete() {
-		lines = s.machine.history.LinesTo(body.head.Index)
+		h.Archived = s.machine.history.ArchivedTo(body.head.Index)
+		lines = s.machine.history.LinesTo(body.head.Index, h.Archived...)
 	}
 	return index, backup.WriteWith(w, h, body, lines)
 }
@@ -191,7 +196,9 @@ func (s *Service) backups() *sluicev1.Backups {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.backupFault; f.err != nil {
+	faults := []backupFault{s.backupFault, s.archiveUnread, s.archiveUnwritten}
+	if i := slices.IndexFunc(faults, func(f backupFault) bool { return f.err != nil }); i >= 0 {
+		f := faults[i]
 		failure := workload.Failure(f.err)
 		m.Trouble, m.Condition, m.TroubleSinceMs = failure.String(), wire.ConditionToProto(failure), int64(f.since)
 	}

@@ -32,7 +32,7 @@ func (s *Service) maintainBooks(ctx context.Context) error {
 		case <-tick.C:
 		}
 		err := s.machine.books.Sync()
-		if upTo := s.machine.books.Missing(); err == nil && upTo > 0 && s.historyComplete() {
+		if upTo := s.machine.books.Missing(); err == nil && upTo > 0 && s.historyReadable() {
 			err = s.fillBooks(ctx, upTo)
 		}
 		if err == nil {

@@ -16,7 +16,7 @@ type entryFunc[T any] func(c state.Command, changes []audit.Entry) []T
 // server's first start with the journal, that is everything. begin receives the state into which
 // the history is replayed.
 func syncJournal[T any](ctx context.Context, s *Service, store *books.Journal[T], name string, begin func(*state.State) entryFunc[T]) error {
-	if upTo := store.Missing(); upTo > 0 && s.historyComplete() {
+	if upTo := store.Missing(); upTo > 0 && s.historyReadable() {
 		s.Logger.Info("reading the history into "+name, "up to entry", upTo)
 		if err := fillJournal(ctx, s, store, upTo, begin); err != nil {
 			return err

@@ -48,9 +48,13 @@ type Service struct {
 	signer  Signer
 	copier  copier
 
+	archiving sync.Mutex // It lets one ArchiveHistory run at a time.
+
 	mu          sync.Mutex
 	backupMark  backupMark
 	backupFault backupFault
+	// These say why archived history cannot be read, and why no more can be moved.
+	archiveUnread, archiveUnwritten backupFault
 }
 
 // New returns the service, with the date of the last backup loaded.
@@ -66,9 +70,9 @@ func New(env part.Env, conf Config, group Group, machine *Machine, signer Signer
 	return s
 }
 
-// Run completes the history, writes the books and compares the state with other servers'.
+// Run completes and archives the history, writes the books and compares the state with other servers'.
 func (s *Service) Run(ctx context.Context) error {
-	return part.Run(ctx, s.maintainHistory, s.maintainBooks, s.copyBooks, s.compareStates)
+	return part.Run(ctx, s.maintainHistory, s.maintainArchive, s.maintainBooks, s.copyBooks, s.compareStates)
 }
 
 // AddStatus adds the condition of the history, the backups and the database copy to the server's description.

@@ -2,9 +2,11 @@ package record
 
 import (
 	"context"
+	"errors"
 	"math"
 
 	"github.com/sluice-project/sluice/scheduler/audit"
+	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
@@ -25,6 +27,9 @@ func (s *Service) replay(ctx context.Context, replayed *state.State, upTo uint64
 		return nil
 	}
 	for e, err := range s.machine.history.Read(0) {
+		if errors.Is(err, history.ErrArchive) {
+			s.setArchiveError(&s.archiveUnread, err)
+		}
 		if err != nil {
 			return err
 		}

@@ -70,7 +70,8 @@ func salvage(w io.Writer, h backup.Header, dir string, replay Replay, past func(
 	var lines iter.Seq2[[]byte, error]
 	if before := past(); before != nil {
 		if _, complete := before.Contiguous(); complete && before.Head().Index >= folded.head.Index {
-			lines = concatLines(before.LinesTo(folded.head.Index), m.history.LinesBehind(folded.head))
+			h.Archived = before.ArchivedTo(body.head.Index)
+			lines = concatLines(before.LinesTo(folded.head.Index, h.Archived...), m.history.LinesBehind(folded.head))
 		}
 	}
 	return h, found, backup.WriteWith(w, h, body, lines)

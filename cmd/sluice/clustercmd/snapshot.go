@@ -139,6 +139,9 @@ func showSnapshot(a *command.App, f *backup.File, file string) error {
 			within = fmt.Sprintf("in it, %d bytes", m.GetHistorySize())
 		}
 		l.Add("history", "up to entry %d, %s; %s", m.GetHistoryIndex(), m.GetHistoryHash(), within)
+		if n := len(f.Archived); n > 0 {
+			l.Add("archive", "%s of older history in the place of backups; a restored cluster needs that place for its books and audit", display.Count(int64(n), "file"))
+		}
 		l.Add("fleet", "%s, %s", display.Count(m.GetNodes(), "node"), display.Count(m.GetDevices(), "device"))
 		l.Add("jobs", "%s", describeJobCounts(m.GetJobs()))
 		l.Add("policy", "%s", display.Count(m.GetDocuments(), "document"))

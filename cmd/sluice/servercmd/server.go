@@ -80,6 +80,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&backups, "backup-to", "", "folder or s3:https://HOST/BUCKET/PREFIX for automatic backups, or none; the cluster keeps it")
 	command.DurationVar(f, &conf.Backup.Every, "backup-every", 24*time.Hour, "interval between automatic backups")
 	f.IntVar(&conf.Backup.Keep, "backup-keep", 14, "number of automatic backups to keep")
+	command.DurationVar(f, &conf.Backup.ArchiveAfter, "archive-after", 0, "age at which history moves from the servers' disks to the place of backups, such as 30d; by default it stays")
 	f.StringVar(&conf.Metrics, "metrics", "", "one more address for metrics and health, over TLS, such as 0.0.0.0:7090")
 	f.StringVar(&conf.Traces, "traces", "", "OpenTelemetry collector that gets traces by OTLP over gRPC, such as http://127.0.0.1:4317")
 	f.StringVar(&conf.Advertise, "advertise", "", "host by which others reach this server")
@@ -111,6 +112,10 @@ func Command(a *command.App) *cobra.Command {
 // openBackupLocation opens the destination of backups.
 func openBackupLocation(plan record.BackupPlan) (backupplace.Place, error) {
 	switch {
+	case plan.ArchiveAfter != 0 && plan.ArchiveAfter < time.Minute:
+		return nil, cli.Usagef("--archive-after %s is less than a minute", plan.ArchiveAfter)
+	case plan.ArchiveAfter != 0 && plan.Address == "":
+		return nil, cli.Usagef("--archive-after needs a place to move the history to: --backup-to")
 	case plan.Address == "":
 		return nil, nil
 	case plan.Every < time.Minute:
