@@ -93,6 +93,8 @@ faults: deps
 	play ./agent -run 'TestHallCampaign$$' -args -hall-day || failed=1; \
 	play ./agent/runner -run '^TestF7' -args -adopt.workloads 64 -adopt.restarts 200 || failed=1; \
 	TMPDIR=/tmp play ./test/e2e -run 'TestLeaderKilled$$|TestHistoryKeepsItsPromises$$|TestLostDisks$$|TestDiskHang$$|TestCutLinks$$|TestCrashPoints$$|TestOrdersStand$$|TestEndsOfJobs$$' -args -ends $(ENDS) -ends-clusters 4 -orders $(ORDERS) $(if $(filter 0,$(shell id -u)),-cuts) -kills $(KILLS) -stops $(KILLS) -rounds $(ROUNDS) -hangs $(HANGS) -crashes $(CRASHES) || failed=1; \
+	$(if $(filter 0-x86_64,$(shell id -u)-$(shell uname -m)),TMPDIR=/tmp play ./test/e2e -run 'TestBadWeek$$' -args -week leader-killed || failed=1,echo "faults: the bad week needs root on amd64"); \
+	TMPDIR=/tmp play ./test/e2e -run 'TestGreedyNeighbour$$' -args -neighbour-for $(or $(FOR),5m) || failed=1; \
 	if [ $$failed = 0 ]; then echo "faults: every campaign passed"; else echo "faults: a campaign failed; look for FAIL above"; exit 1; fi
 
 ## soak: run a hall of 50 agents with a fault a minute (FOR=8h), and see that nothing grows or breaks
@@ -117,7 +119,7 @@ fuzz:
 mutants:
 	@$(PRIVATE) $(GO) run ./test/tools/mutants $(MUTANTS)
 
-## test-gpu: the drivers' conformance suite on this machine's NVIDIA GPUs; REPORT=FILE keeps what it saw
+## test-gpu: the checks of `sluice agent check` and the conformance suite on this machine's NVIDIA GPUs; REPORT=FILE keeps the report
 test-gpu:
 	@$(PRIVATE) SLUICE_TEST_GPU=1 SLUICE_GPU_REPORT="$(abspath $(REPORT))" $(GO) test -count=1 -v -run '^TestRealGPU$$' ./agent/device/nvml
 
