@@ -33,13 +33,13 @@ func TestASweepPushesOutOnlyItsOwnTenantsJobs(t *testing.T) {
 		return id
 	}
 	blue, red := end("blue"), end("red")
-	for range FinishedKept + FinishedKept/10 - 1 {
+	for range workload.MaxEndedJobs + workload.MaxEndedJobs/10 - 1 {
 		end("red")
 	}
 	_, blueKept := c.s.Jobs.Get(blue)
 	_, redKept := c.s.Jobs.Get(red)
-	if !blueKept || redKept || len(c.s.Finished) != FinishedKept {
-		t.Errorf("got %d ended jobs, blue's: %v, red's oldest: %v; want %d with blue's and without red's", len(c.s.Finished), blueKept, redKept, FinishedKept)
+	if !blueKept || redKept || len(c.s.Finished) != workload.MaxEndedJobs {
+		t.Errorf("got %d ended jobs, blue's: %v, red's oldest: %v; want %d with blue's and without red's", len(c.s.Finished), blueKept, redKept, workload.MaxEndedJobs)
 	}
 }
 

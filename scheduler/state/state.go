@@ -345,9 +345,7 @@ type Request struct {
 const (
 	// MaxLeap is how far one command may move the log's clocks.
 	MaxLeap = 366 * 24 * workload.HourMillis
-	// FinishedKept is about how many ended jobs the state remembers (at most a
-	// tenth more), AttemptsKept how many attempts of one job.
-	FinishedKept = workload.MaxEndedJobs
+	// AttemptsKept is how many attempts of one job the state remembers.
 	AttemptsKept = 32
 	// lastInstant is the end of the year 9999.
 	lastInstant = 253_402_300_799_999

@@ -642,11 +642,11 @@ func TestFinishedJobsAreForgotten(t *testing.T) {
 	cancel(needed)
 	spec := workload.Spec{Name: "many", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"true"}}}
 	var last workload.JobID
-	for range FinishedKept + FinishedKept/10 + 5 {
+	for range workload.MaxEndedJobs + workload.MaxEndedJobs/10 + 5 {
 		last = c.s.Apply(c.s.Index+1, Command{At: c.at, Submit: &JobSubmitted{Spec: spec}}).Job
 		cancel(last)
 	}
-	if n := len(c.s.Finished); n < FinishedKept || n > FinishedKept+FinishedKept/10 || c.s.Jobs.Len() != n+2 {
+	if n := len(c.s.Finished); n < workload.MaxEndedJobs || n > workload.MaxEndedJobs+workload.MaxEndedJobs/10 || c.s.Jobs.Len() != n+2 {
 		t.Errorf("%d finished, %d jobs", n, c.s.Jobs.Len())
 	}
 	if _, ok := c.s.Jobs.Get(needed); !ok {
