@@ -78,7 +78,7 @@ func createInData(data, dir string) bool {
 }
 
 // openAsRoot creates the missing end of an absolute path as root. Where the account cannot reach the part
-// that exists, it gets its epochs as doors.
+// that exists, it may get its epochs as doors.
 func (s *Saves) openAsRoot() error {
 	existing := s.Dir
 	base, err := s.reach.Open(existing, unix.O_PATH|unix.O_DIRECTORY)
@@ -105,9 +105,13 @@ func (s *Saves) openAsRoot() error {
 	return err
 }
 
-// mayBeDoor reports whether only root can replace the folder or one above it, and no program keeps its state there.
+// mayBeDoor reports whether the folder lies in a temporary directory, and only root can replace it or one above it.
+// A job has its own temporary directories, in which doors appear. Anywhere else a closed folder would stop it.
 func (s *Saves) mayBeDoor() bool {
-	for _, closed := range append(slices.Clip(s.reach.Closed), "/var/lib") {
+	if !shim.Below(s.Dir, "/tmp") && !shim.Below(s.Dir, "/var/tmp") {
+		return false
+	}
+	for _, closed := range s.reach.Closed {
 		if at, err := filepath.EvalSymlinks(closed); err == nil && shim.Below(s.Dir, at) {
 			return false
 		}

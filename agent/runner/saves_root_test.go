@@ -40,18 +40,18 @@ func TestAnUpgradedNodeSavesWhereTheReleasesLook(t *testing.T) {
 func TestAJobBelowAClosedFolderGetsItsEpochsAlone(t *testing.T) {
 	b := newBorder(t)
 	b.asRoot = true
-	for _, place := range b.places[:2] {
-		first, again := b.job("red", "echo saved > "+place+"/epoch-1/state"), b.job("red", "cat "+place+"/epoch-1/state "+place+"/notes")
-		if _, err := b.saving(&first, place, 8, "epoch-1"); err != nil {
-			t.Fatal(err)
-		}
-		b.run(first)
-		if _, err := b.saving(&again, place, 8, "epoch-2"); err != nil {
-			t.Fatal(err)
-		}
-		if got := b.run(again); !strings.HasPrefix(got, "saved") || strings.Contains(got, bluesNotes) {
-			t.Errorf("%s: got %q, want the job's own state and not the file beside it", place, got)
-		}
+	place := b.places[1] // It lies below /tmp.
+	first, again := b.job("red", "echo saved > "+place+"/epoch-1/state"), b.job("red", "cat "+place+"/epoch-1/state "+place+"/notes")
+	if _, err := b.saving(&first, place, 8, "epoch-1"); err != nil {
+		t.Fatal(err)
+	}
+	b.run(first)
+	if _, err := b.saving(&again, place, 8, "epoch-2"); err != nil {
+		t.Fatal(err)
+	}
+	again.Keep = []string{place + "/epoch-1"}
+	if got := b.run(again); !strings.HasPrefix(got, "saved") || strings.Contains(got, bluesNotes) {
+		t.Errorf("got %q, want the job's own state and not the file beside it", got)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestRootCreatesCheckpointFoldersOnlyInItsOwn(t *testing.T) {
 	if err := os.Chown(blues, blue, blue); err != nil {
 		t.Fatal(err)
 	}
-	loose := b.places[0] + "/loose" // Its group could replace a door in it.
+	loose := b.places[1] + "/loose" // Its group could replace a door in it.
 	if err := errors.Join(os.Mkdir(loose, 0o775), os.Chmod(loose, 0o775)); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestRootCreatesCheckpointFoldersOnlyInItsOwn(t *testing.T) {
 	if err := os.Symlink(system, open+"/link"); err != nil {
 		t.Fatal(err)
 	}
-	for _, dir := range []string{blues + "/made", system + "/made", open + "/link/made", loose + "/made", b.config.Data + "/made", open + "/epoch-9/made"} {
+	for _, dir := range []string{blues + "/made", system + "/made", open + "/link/made", b.places[0] + "/made", loose + "/made", b.config.Data + "/made", open + "/epoch-9/made"} {
 		s := b.job("red", "")
 		if _, err := b.saving(&s, dir, 8, "epoch-1"); workload.KindOf(err) != workload.Denied || exists(dir) {
 			t.Errorf("%s: got %v, want a refusal and no folder", dir, err)
