@@ -166,7 +166,7 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 				if within > 0 {
 					return cli.Usagef("--within can be measured for whole sites only").Hint("sluice node list shows each node's draw")
 				}
-				if err := fleet.CheckUnlessUpgraded(ctx, where); err != nil {
+				if err := fleet.Check(ctx, where); err != nil {
 					return err
 				}
 			}
