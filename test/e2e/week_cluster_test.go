@@ -30,6 +30,8 @@ type week struct {
 	steady  string // This job runs all week.
 	runs    work   // This is its process, or the zero value after a step that has to end it.
 
+	supervised *server // This server is started again whenever it has ended. It may be nil.
+
 	// The cluster has acknowledged these.
 	jobs, tenants []string
 	written       int // It counts the attempts, so that each has a name of its own.
@@ -161,6 +163,13 @@ func (w *week) powerOff(processes ...*process) {
 	}
 }
 
+// supervise does the work of systemd for the supervised server.
+func (w *week) supervise() {
+	if s := w.supervised; s != nil && s.ended() {
+		s.start(w.h)
+	}
+}
+
 // powerOffNode ends a node's agent and its workloads.
 func (w *week) powerOffNode(node string) {
 	w.powerOff(w.agents[node])
@@ -230,6 +239,7 @@ func (w *week) leads(s *server) {
 func (w *week) shows(admin cli, since time.Time, patterns ...string) string {
 	w.h.t.Helper()
 	for {
+		w.supervise()
 		var said string
 		for _, command := range [][]string{{"incident", "list"}, {"status"}, {"doctor"}} {
 			a := admin.run("", command...)

@@ -106,18 +106,26 @@ func (w *week) leaderCutOff() {
 	}
 }
 
+// The leader's disk fills up at once. A write may meet its end and stop the server, so the server
+// must also step aside after a start on the full disk.
 func (w *week) serverDiskFull() {
 	s := w.servers[1]
 	w.leads(s)
-	began := time.Now()
-	w.fillDisk(s.id)
-	w.shows(w.admin(), began, "The disk of server s2 is nearly full")
-	if s.ended() { // A write has met the end of the disk.
-		s.start(w.h)
-	}
-	w.submits(w.admin(s))
-	if wrong := w.missing(s); len(wrong) > 0 {
-		w.h.t.Errorf("s2 shows the past: %q", wrong)
+	w.supervised = s
+	defer func() { w.supervised = nil }()
+	for _, fault := range []func(){func() { w.fillDisk(s.id) }, func() { w.powerOff(s.process) }} {
+		began := time.Now()
+		fault()
+		w.shows(w.admin(), began, "The disk of server s2 is nearly full")
+		poll(w.h.t, 10*time.Second, "s2 runs and follows another server", func() (bool, string) {
+			w.supervise()
+			a := w.admin(s).run("", "cluster", "members", "-o", "csv")
+			return strings.Contains(a.out, "s2,follower") && strings.Contains(a.out, ",leader,"), a.out + a.err
+		})
+		w.submits(w.admin(s))
+		if wrong := w.missing(s); len(wrong) > 0 {
+			w.h.t.Errorf("s2 shows the past: %q", wrong)
+		}
 	}
 }
 
