@@ -69,6 +69,14 @@ func TestBooksOfDaysMonthsAndYears(t *testing.T) {
 	}
 }
 
+// laggingLog commits commands, and never sees them applied.
+type laggingLog struct {
+	Log
+	view *state.View
+}
+
+func (l laggingLog) View() *state.View { return l.view }
+
 func TestCloseAMonth(t *testing.T) {
 	f := newFake(t)
 	kept, err := books.Open(t.TempDir())
@@ -107,8 +115,11 @@ func TestCloseAMonth(t *testing.T) {
 	if err := closes("2026-11"); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("closed twice: %v", err)
 	}
-	if m, err := op.CloseMonth(t.Context(), &sluicev1.CloseMonthRequest{Month: "2026-09", Unpriced: true}); err != nil || !m.GetClosed() {
-		t.Errorf("without a price: %v, %v", m, err)
+	core := f.core()
+	core.Log = laggingLog{f, f.View()}
+	lagging := NewOperator(core, slog.New(slog.DiscardHandler))
+	if m, err := lagging.CloseMonth(t.Context(), &sluicev1.CloseMonthRequest{Month: "2026-09", Unpriced: true}); err != nil || !m.GetClosed() {
+		t.Errorf("without a price, on a server that lags: got %v, %v, want a closed month", m, err)
 	}
 	m, err := op.ListMonths(t.Context(), &sluicev1.ListMonthsRequest{})
 	if err != nil || len(m.GetMonths()) != 3 {

@@ -6,6 +6,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -96,11 +97,19 @@ func (o *operator) CloseMonth(ctx context.Context, req *sluicev1.CloseMonthReque
 	if err != nil {
 		return nil, err
 	}
-	if _, _, err := o.commit(ctx, state.Command{Request: id, Closed: &state.MonthClosed{Month: month, Digest: digest, Through: through, Note: req.GetNote()}}); err != nil {
+	closing := state.MonthClosed{Month: month, Digest: digest, Through: through, Note: req.GetNote()}
+	index, _, err := o.commit(ctx, state.Command{Request: id, Closed: &closing})
+	if err != nil {
 		return nil, err
 	}
 	m := &sluicev1.Month{Month: req.GetMonth(), Total: booksRow(nil, rows[0])}
-	c, closed := o.core.View().ClosedMonth(month)
+	now := o.core.View()
+	c, closed := now.ClosedMonth(month)
+	if now.Index < index { // This server lags, so its state cannot show the outcome.
+		earlier, signed := now.ClosingMonth(month)
+		closed = !now.Policy.Cluster().SecondCloser || (signed && earlier.Digest == digest)
+		c = state.ClosedMonth{MonthClosed: closing, By: identity.CallerFrom(ctx).Actor(), At: part.Wall()}
+	}
 	if !closed { // it waits for another person
 		m.ProposedBy, m.Digest, m.Note = identity.CallerFrom(ctx).Actor(), digest, req.GetNote()
 		return m, nil
