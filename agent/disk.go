@@ -66,14 +66,24 @@ func (a *Agent) pruneLoop(ctx context.Context) {
 	}
 }
 
-// diskJobs lists the runs of jobs. The plan has the newest limits, and a run those of its start.
-func (a *Agent) diskJobs() (jobs []runner.DiskJob) {
-	planned := map[workload.TenantName]workload.DiskLimit{}
-	for _, as := range a.controller.State.Plan.Assignments {
+// plannedLimits returns the limit of each tenant that has a job in the plan. A new node has no plan yet.
+func (a *Agent) plannedLimits() map[workload.TenantName]workload.DiskLimit {
+	plan := a.controller.State.Plan
+	if plan == nil {
+		return nil
+	}
+	limits := map[workload.TenantName]workload.DiskLimit{}
+	for _, as := range plan.Assignments {
 		if as.Train != nil {
-			planned[as.Train.Spec.Default().Tenant] = as.Train.Disk
+			limits[as.Train.Spec.Default().Tenant] = as.Train.Disk
 		}
 	}
+	return limits
+}
+
+// diskJobs lists the runs of jobs. The plan has the newest limits, and a run those of its start.
+func (a *Agent) diskJobs() (jobs []runner.DiskJob) {
+	planned := a.plannedLimits()
 	for id, run := range a.controller.State.Runs { // The runner sorts the jobs.
 		if run.Train == nil {
 			continue
@@ -90,7 +100,12 @@ func (a *Agent) diskJobs() (jobs []runner.DiskJob) {
 
 // plansToKeepReserve reports whether the plan lets this node keep its disk's reserve.
 func (a *Agent) plansToKeepReserve() bool {
-	return slices.ContainsFunc(a.controller.State.Plan.Assignments, func(as workload.Assignment) bool { return as.Train != nil && as.Train.Disk.KeepReserve })
+	for _, limit := range a.plannedLimits() { // Any tenant will do, so order does not matter.
+		if limit.KeepReserve {
+			return true
+		}
+	}
+	return false
 }
 
 // makeRoom empties the caches of a disk that is nearly full, removes ended runs, and returns the jobs that
