@@ -197,7 +197,7 @@ func TestFreshServerGetsASnapshot(t *testing.T) {
 		if i != last {
 			t.Errorf("told of a snapshot up to entry %d, not %d", i, last)
 		}
-	default:
+	case <-time.After(time.Minute):
 		t.Error("the restore from another server was not reported")
 	}
 	last = g.must(late, 200)

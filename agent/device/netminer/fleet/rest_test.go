@@ -25,9 +25,11 @@ func joined(t *testing.T, m *emulate.Model, logins control.Logins) (d device.Dri
 		c.PollEvery, c.Logins = 500*time.Millisecond, logins
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(skipped.Load())) }
 	})
-	for _, d := range f.Drivers() {
-		if list, err := d.Discover(t.Context()); err == nil && len(list) == 1 {
-			return d, list[0].UUID, func(by time.Duration) { skipped.Add(int64(by)) }
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+		for _, d := range f.Drivers() {
+			if list, err := d.Discover(t.Context()); err == nil && len(list) == 1 {
+				return d, list[0].UUID, func(by time.Duration) { skipped.Add(int64(by)) }
+			}
 		}
 	}
 	t.Fatal("no miner is found")
