@@ -196,7 +196,7 @@ func (g *Guard) admit(ctx context.Context, method string) (context.Context, erro
 		}
 		return nil, denial{err, code}
 	}
-	return WithCaller(ctx, c), nil
+	return WithCaller(ctx, c.calling(method)), nil
 }
 
 // Unary guards methods with one answer.

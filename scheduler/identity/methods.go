@@ -183,7 +183,8 @@ type Caller struct {
 	Login  bool
 	Groups []string
 
-	operatorFinance bool // see UsesOperatorFinance
+	operatorFinance bool                  // see UsesOperatorFinance
+	memberOf        []workload.TenantName // It lists the tenants of a person who also sees the whole fleet.
 
 	shown  []Role    // by the token, whatever bindings make of them
 	issued time.Time // of a machine's certificate
@@ -220,6 +221,7 @@ func Authorize(method string, c Caller) error {
 		return workload.Errorf(workload.Denied, "nobody may call %.200q", method)
 	}
 	name := method[strings.LastIndexByte(method, '/')+1:]
+	c = c.calling(method)
 	if c.Confined() && !slices.Contains(rule, Anyone) && !slices.Contains(tenantMethods, name) {
 		return c.CheckFleetAccess()
 	}

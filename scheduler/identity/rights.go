@@ -70,7 +70,7 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 	case c.shown == nil:
 		c.shown = c.Roles
 	}
-	c.Sites, c.Tenants, c.Roles, c.operatorFinance = nil, nil, c.shown, false // Reset them, so that a second evaluation gives the same result.
+	c.Sites, c.Tenants, c.memberOf, c.Roles, c.operatorFinance = nil, nil, nil, c.shown, false // Reset them, so that a second evaluation gives the same result.
 	r := Rights{Caller: c, grants: map[workload.TenantName]tenantGrant{}, staffed: map[workload.TenantName]bool{}}
 	if c.TokenID == "" {
 		return r
@@ -118,8 +118,11 @@ func RightsOf(c Caller, policy *config.Set) Rights {
 			given = append(given, Metrics)
 		}
 		slices.Sort(tenants)
-		if !slices.Contains(tenants, "") {
-			r.Tenants = slices.Compact(tenants)
+		tenants = slices.Compact(tenants)
+		if slices.Contains(tenants, "") {
+			r.memberOf = tenants[1:]
+		} else {
+			r.Tenants = tenants
 		}
 	}
 	if r.named {

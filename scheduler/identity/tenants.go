@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -21,6 +22,15 @@ var tenantMethods = []string{
 // memberMethods need a higher role across the fleet. Every member of a tenant may call them, and gets
 // only that tenant's part.
 var memberMethods = []string{"ListAudit"}
+
+// calling returns the caller as a method sees them. A member of tenants who also views the fleet is
+// confined to those tenants for a member's method, unless their role allows it across the fleet.
+func (c Caller) calling(method string) Caller {
+	if !c.Confined() && slices.Contains(memberMethods, path.Base(method)) && !slices.ContainsFunc(Methods[method], c.Has) {
+		c.Tenants = c.memberOf
+	}
+	return c
+}
 
 // Confined reports that the caller sees nothing of other tenants, and of the fleet's money.
 func (c Caller) Confined() bool { return len(c.Tenants) > 0 }

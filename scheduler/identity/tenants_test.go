@@ -61,6 +61,20 @@ func TestNoRightComesFromABindingThatGoes(t *testing.T) {
 	})
 }
 
+func TestAMemberWhoViewsTheFleetReadsOnlyTheTenantsAudit(t *testing.T) {
+	const method = "/sluice.v1.Operator/ListAudit"
+	bind := func(name, role string, scope *config.Scope) config.Document {
+		return config.Document{Kind: config.KindRoleBinding, Name: name, RoleBinding: &config.RoleBinding{Role: role, Subjects: []string{"pat"}, Scope: scope}}
+	}
+	for role, want := range map[string][]workload.TenantName{"viewer": {"red"}, "finance": nil} {
+		policy := config.NewSet(bind("fleet", role, nil), bind("red", "viewer", &config.Scope{Tenant: "red"})).RequiringBindings()
+		c := RightsOf(Caller{Name: "pat", TokenID: "t", Login: true}, policy).Caller
+		if got, err := c.calling(method).Tenants, Authorize(method, c); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s of the fleet: got the tenants %v and %v, want %v", role, got, err, want)
+		}
+	}
+}
+
 func sorted(list []string) []string { return slices.Sorted(slices.Values(list)) }
 
 type oneToken struct{ rec BearerRecord }
