@@ -31,7 +31,7 @@ var writers = map[string][]string{
 	"paces":        {"newPaces"},
 	"queue":        {"newQueue", "queue.addGuarantees", "queue.ask"},
 	"kin":          {"newQueue", "lineup.add", "queue.ask"},
-	"member":       {"newQueue"},
+	"member":       {"newQueue", "queue.applyFairShare"},
 	"dwell":        {"newDwell", "dwell.openForRoom"},
 	"mining":       {"miningBuilder"},
 	"cell":         {"miningBuilder"},
