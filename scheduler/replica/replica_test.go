@@ -107,11 +107,21 @@ func TestForwardedCommandDoesNotWaitForADeposedLeader(t *testing.T) {
 	m := mute{g, "s1", make(chan struct{}, 1)}
 	ms := g.three(func(c *Config) { c.Forwarder = m })
 	ended := make(chan error, 1)
-	go func() {
-		_, _, err := ms[1].Propose(context.Background(), command(1))
-		ended <- err
-	}()
-	<-m.asked
+	g.poll("s1 gets a forwarded command", func() bool {
+		go func() {
+			_, _, err := ms[1].Propose(context.Background(), command(1))
+			ended <- err
+		}()
+		select {
+		case <-m.asked:
+			return true
+		case <-ended: // Another server leads, as happens on a busy machine.
+		}
+		for _, other := range ms[1:] {
+			_ = other.Transfer(t.Context(), "s1") // Only the leader can.
+		}
+		return false
+	})
 	g.kill(ms[0])
 	select {
 	case err := <-ended:
