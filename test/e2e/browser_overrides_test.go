@@ -95,7 +95,8 @@ func (u *pageUser) gridCall(t *testing.T) {
 
 	u.reads("[aria-label='Grid calls']", "Site demo, at most 8.0 kW", "call 4711")
 	u.until("the call is over", "!"+textIn("[aria-label='Grid calls']")+".includes('to now') && !document.querySelector(\""+callLine+"\")")
-	u.hit("Proof…")
+	// An earlier errand's Calendar leaves a call too, if the demo's evening came meanwhile.
+	u.point(`[...document.querySelectorAll("[aria-label='Grid calls'] li")].find((e) => e.textContent.includes("call 4711"))?.querySelector("button")`)
 	proof := u.saves("Download the signed proof")
 	for _, want := range []string{key, "call 4711", "signature"} {
 		if !strings.Contains(proof, want) {
