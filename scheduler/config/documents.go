@@ -320,6 +320,7 @@ type Override struct {
 	From   workload.Instant `json:"from,omitempty" doc:"from,instant,at once,when it begins"`
 	Until  workload.Instant `json:"until,omitempty" doc:"until,instant,until deleted,when it ends"`
 	Reason string           `json:"reason" doc:"reason,text,required,the reason, shown in the explanations of its devices"`
+	Event  *Event           `json:"event,omitempty" since:"12" doc:"event,,none,the OpenADR event that this order is a step of; the leader sets it"`
 }
 
 // OverrideUse is the use that an override demands.

@@ -19,16 +19,21 @@ type Signal struct {
 	User    string            `json:"user,omitempty" doc:"user,text,none,the client ID at the VTN, or the user at the broker"`
 	Secret  string            `json:"secret,omitempty" doc:"secret,name,none,the secret with the client secret or password (sluice secret set NAME --policy)"`
 	CA      string            `json:"ca,omitempty" doc:"ca,path,those of the system,a PEM file on the servers with the authority of the VTN or broker"`
+	// Certificate names a secret, because a path would let a policy use any key that a server can read.
+	Certificate string `json:"certificate,omitempty" since:"12" doc:"certificate,name,none,the secret with a client certificate and its key, both in PEM"`
 }
 
 // OpenADR names the events that a site follows.
 type OpenADR struct {
-	URL      string        `json:"url" doc:"url,url,required,the VTN's address, without /events"`
-	TokenURL string        `json:"token_url,omitempty" doc:"tokenURL,url,/auth/token below url,the address that gives tokens for user and secret"`
-	Program  string        `json:"program" doc:"program,word,required,the ID of the program"`
-	Targets  []string      `json:"targets,omitempty" doc:"targets,text,all that the VTN shows,the site's names at the VTN; an event with targets counts only if it has one of these"`
-	Levels   []int64       `json:"levels,omitempty" doc:"levels,watts,none,the bounds for the levels 1, 2 and 3 of a SIMPLE event; the last also applies to higher levels"`
-	Every    time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often the VTN is asked; at least 1s"`
+	URL        string        `json:"url" doc:"url,url,required,the VTN's address, without /events"`
+	TokenURL   string        `json:"token_url,omitempty" doc:"tokenURL,url,/auth/token below url,the address that gives tokens for user and secret"`
+	Program    string        `json:"program" doc:"program,word,required,the ID of the program"`
+	Targets    []string      `json:"targets,omitempty" doc:"targets,text,all that the VTN shows,the site's names at the VTN; an event with targets counts only if it has one of these"`
+	Levels     []int64       `json:"levels,omitempty" doc:"levels,watts,none,the bounds for the levels 1, 2 and 3 of a SIMPLE event; the last also applies to higher levels"`
+	Every      time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often the VTN is asked; at least 1s"`
+	Scopes     []string      `json:"scopes,omitempty" since:"12" doc:"scopes,word,those that the VTN grants unasked,the OAuth scopes to ask for, such as read_targets and write_reports"`
+	ClientName string        `json:"client_name,omitempty" since:"12" doc:"clientName,text,user or else the Signal's name,the sender's name in reports"`
+	Ignore     []string      `json:"ignore,omitempty" since:"12" doc:"ignore,word,none,the types of payloads and reports that do not concern the site, such as ALERT_WIND; they give no order, report or incident"`
 }
 
 // These are the values of Meter.Measures.
@@ -60,6 +65,9 @@ func SignalOrder(signal string) string { return "signal-" + signal }
 // maxSignalName leaves room for an event and an instant in the name of an order.
 const maxSignalName = 32
 
+// maxClientName is the limit of the OpenADR specification.
+const maxClientName = 128
+
 // AtGrid reports whether the meter measures the site's whole exchange with the grid.
 func (m *Meter) AtGrid() bool { return m != nil && m.Measures != MeasuresSolar }
 
@@ -78,6 +86,15 @@ func (s *Signal) check(name string, bad report) {
 		checkVTN("openadr.tokenURL", o.TokenURL, bad)
 		if s.User != "" && s.Secret == "" {
 			bad("secret", "is missing: the VTN gives tokens for user and secret")
+		}
+		if len(o.Scopes) > 0 && s.User == "" {
+			bad("user", "is missing: openadr.scopes are those of its token")
+		}
+		if s.Certificate != "" && strings.HasPrefix(strings.ToLower(o.URL), "http:") {
+			bad("certificate", "needs an openadr.url with https://")
+		}
+		if len(o.ClientName) > maxClientName {
+			bad("openadr.clientName", "is longer than %d bytes", maxClientName)
 		}
 		if len(o.Levels) > 3 {
 			bad("openadr.levels", "has %d bounds; SIMPLE has the levels 1, 2 and 3", len(o.Levels))

@@ -14,6 +14,8 @@ func TestSignalsThatAreRefused(t *testing.T) {
 		`openadr: {url: "https://u:p@vtn.example", program: p}`:                     "has a user or a query",
 		`user: u, openadr: {url: "https://vtn.example", program: p}`:                "is missing: the VTN gives tokens",
 		`openadr: {url: "https://vtn.example", program: p, levels: [4W,3W,2W,1W]}`:  "has 4 bounds",
+		`openadr: {url: "https://vtn.example", program: p, scopes: [read_targets]}`: "are those of its token",
+		`certificate: c, openadr: {url: "http://localhost", program: p}`:            "needs an openadr.url with https://",
 		strings.Replace(meter, "mqtt://", "tcp://", 1):                              "is not of the form mqtts://",
 		strings.Replace(meter, "mqtt://", "mqtt://u:p@", 1):                         "a password belongs into secret",
 		strings.Replace(meter, "topic: t", `topic: "a/#"`, 1):                       "has a wildcard",

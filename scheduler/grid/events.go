@@ -29,7 +29,7 @@ func (s *Service) followEvents(ctx context.Context, name string, signal *config.
 	var client *openadr.Client
 	poll := func() ([]openadr.Event, error) {
 		if client == nil {
-			t, err := transport(signal)
+			t, err := s.transport(signal)
 			if err != nil {
 				return nil, err
 			}

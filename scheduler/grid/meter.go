@@ -80,7 +80,7 @@ func (s *Service) listen(ctx context.Context, signal *config.Signal, subscribed 
 	if err != nil {
 		return err
 	}
-	t, err := transport(signal)
+	t, err := s.transport(signal)
 	if err != nil {
 		return err
 	}

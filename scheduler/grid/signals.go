@@ -123,9 +123,16 @@ func (s *Service) password(signal *config.Signal) (string, error) {
 }
 
 // transport returns a transport to a signal's source, with the restrictions that feeds have.
-func transport(signal *config.Signal) (*http.Transport, error) {
+func (s *Service) transport(signal *config.Signal) (*http.Transport, error) {
 	t := feed.Transport()
 	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+	if signal.Certificate != "" {
+		if _, err := s.clientCertificate(signal); err != nil {
+			return nil, err
+		}
+		// Each handshake opens the secret anew, so that a renewed certificate counts without a restart.
+		t.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.clientCertificate(signal) }
+	}
 	if signal.CA == "" {
 		return t, nil
 	}
@@ -136,6 +143,23 @@ func transport(signal *config.Signal) (*http.Transport, error) {
 		}
 	}
 	return nil, workload.Errorf(workload.Invalid, "ca: %s is no readable file with certificates", signal.CA).Hint("put it on every server")
+}
+
+// clientCertificate opens the secret with a signal's certificate and key.
+func (s *Service) clientCertificate(signal *config.Signal) (*tls.Certificate, error) {
+	text, err := part.PolicySecret(s.log.View(), s.keys, signal.Certificate)
+	if err != nil {
+		return nil, err
+	}
+	const next = "cat cert.pem key.pem | sluice secret set %s --policy"
+	pair, err := tls.X509KeyPair(text, text)
+	if err != nil {
+		return nil, workload.Errorf(workload.Invalid, "certificate: the secret %s is no certificate with its unencrypted key in PEM", signal.Certificate).Hint(next, signal.Certificate)
+	}
+	if end := pair.Leaf.NotAfter; time.Now().After(end) {
+		return nil, workload.Errorf(workload.Invalid, "certificate: the one in the secret %s expired on %s", signal.Certificate, end.UTC().Format(time.DateOnly)).Hint(next, signal.Certificate)
+	}
+	return &pair, nil
 }
 
 // setFault records why a signal cannot be followed. A nil error clears the fault.
