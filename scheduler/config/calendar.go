@@ -219,6 +219,9 @@ func (c *Calendar) check(bad report) {
 		if o.Pay.Micro <= 0 {
 			bad("offer.pay", "must be above 0")
 		}
+		if !slices.Contains([]time.Duration{0, time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour}, o.Settlement) {
+			bad("offer.settlement", "is not 1m, 5m, 15m, 30m or 1h")
+		}
 	}
 	if r := c.Reduce; r != nil && countTrue(r.To != nil, r.By != nil, r.Share != nil) != 1 {
 		bad("reduce", "needs one of to, by and share")

@@ -235,6 +235,8 @@ type Calls struct {
 type Offer struct {
 	Baseline int64  `json:"baseline" doc:"baseline,watts,required,the reference draw; each kWh saved below it earns pay"`
 	Pay      Amount `json:"pay" doc:"pay,energyPrice,required,the payment for each saved kWh"`
+	// Settlement is read by proofs alone.
+	Settlement time.Duration `json:"settlement,omitempty" since:"12" doc:"settlement,span,the length of a proof's rows,the contract's settlement period, within which a proof sets draw above the baseline against draw below it; 1m, 5m, 15m, 30m or 1h"`
 }
 
 // Annual is a part of every year, both days included; it may span new year.
@@ -335,4 +337,6 @@ const (
 // PowerTo is a cap in watts at the meter.
 type PowerTo struct {
 	To int64 `json:"to" doc:"to,watts,required,the most that they may draw together, at the meter"`
+	// ResponseTime is read by proofs alone. Sluice always lowers the draw as fast as it can.
+	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from the order's beginning until the draw is down; the proof judges by it"`
 }

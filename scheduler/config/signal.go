@@ -34,6 +34,8 @@ type OpenADR struct {
 	Scopes     []string      `json:"scopes,omitempty" since:"12" doc:"scopes,word,those that the VTN grants unasked,the OAuth scopes to ask for, such as read_targets and write_reports"`
 	ClientName string        `json:"client_name,omitempty" since:"12" doc:"clientName,text,user or else the Signal's name,the sender's name in reports"`
 	Ignore     []string      `json:"ignore,omitempty" since:"12" doc:"ignore,word,none,the types of payloads and reports that do not concern the site, such as ALERT_WIND; they give no order, report or incident"`
+
+	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from an event's creation or change until the draw is down; the proof judges by it"`
 }
 
 // These are the values of Meter.Measures.
