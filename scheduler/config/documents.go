@@ -71,14 +71,14 @@ type SitePower struct {
 	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,the site generates its own power, off the grid; a Calendar may exempt such sites"`
 	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see halls.md,how fast jobs and mining may start at the site, at the meter; by default jobs start at once, and miners at half of their draw a minute and at least 60kW/min"`
 
-	Transformers []Transformer `json:"transformers,omitempty" since:"11" doc:"transformers,,none,ramps that several halls or racks share"`
+	Transformers []Transformer `json:"transformers,omitempty" since:"11" doc:"transformers,,none,groups of halls or racks that share a ramp or a meter"`
 }
 
-// Transformer feeds some halls or racks, which rise together no faster than its ramp.
+// Transformer feeds some halls or racks, which share its ramp and its meter.
 type Transformer struct {
 	Name  string   `json:"name" doc:"name,name,required,its name"`
 	Feeds []string `json:"feeds" doc:"feeds,word,required,the halls that it feeds, or single racks as HALL/RACK"`
-	Ramp  int64    `json:"ramp" doc:"ramp,ramp,required,how fast jobs and mining may start behind it, at the meter"`
+	Ramp  int64    `json:"ramp" doc:"ramp,ramp,no limit,how fast jobs and mining may start behind it, at the meter"`
 }
 
 // Hall is one cooling loop. Nodes say themselves which hall they stand in.
@@ -339,4 +339,7 @@ type PowerTo struct {
 	To int64 `json:"to" doc:"to,watts,required,the most that they may draw together, at the meter"`
 	// ResponseTime is read by proofs alone. Sluice always lowers the draw as fast as it can.
 	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from the order's beginning until the draw is down; the proof judges by it"`
+
+	Fallback  *int64 `json:"fallback,omitempty" since:"12" doc:"fallback,watts,to,the limit that the nodes keep without a leader; only for a meter's order, and the leader sets it"`
+	OtherPeak int64  `json:"other_peak,omitempty" since:"12" doc:"otherPeak,watts,0W,the highest draw of the other loads at the meter; only for a meter's order, and the leader sets it"`
 }

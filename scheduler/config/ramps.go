@@ -42,6 +42,32 @@ func (r Ramp) Covers(hall workload.HallName, rack workload.RackName) bool {
 	return r.Whole() || slices.Contains(r.feeds, string(hall)) || slices.Contains(r.feeds, string(hall)+"/"+string(rack))
 }
 
+// AsRamp returns the transformer's ramp, whose limit may be 0.
+func (t *Transformer) AsRamp() Ramp {
+	return Ramp{"transformer " + t.Name, t.Ramp, "", append([]string{}, t.Feeds...)}
+}
+
+// Transformer returns the site's transformer of a name, or nil.
+func (s *Site) Transformer(name string) *Transformer {
+	if s == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(s.Power.Transformers, func(t Transformer) bool { return t.Name == name }); i >= 0 {
+		return &s.Power.Transformers[i]
+	}
+	return nil
+}
+
+// HasTransformerWithoutRamp reports a transformer that servers before version 12 refuse.
+func (s *Set) HasTransformerWithoutRamp() bool {
+	for d := range s.OfKind(KindSite) {
+		if d.Site != nil && slices.ContainsFunc(d.Site.Power.Transformers, func(t Transformer) bool { return t.Ramp == 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
 // Ramps lists the ramps of the named site, its own first. A site without a document has none.
 func (s *Site) Ramps(name workload.SiteName) (out []Ramp) {
 	if s == nil {
@@ -51,7 +77,9 @@ func (s *Site) Ramps(name workload.SiteName) (out []Ramp) {
 		out = append(out, Ramp{"site " + string(name), s.Power.Ramp, "", nil})
 	}
 	for _, t := range s.Power.Transformers {
-		out = append(out, Ramp{"transformer " + t.Name, t.Ramp, "", append([]string{}, t.Feeds...)})
+		if t.Ramp > 0 {
+			out = append(out, t.AsRamp())
+		}
 	}
 	for _, h := range s.Power.Halls {
 		if h.Ramp > 0 {

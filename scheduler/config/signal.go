@@ -3,7 +3,6 @@ package config
 import (
 	"net/netip"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,10 +14,10 @@ import (
 type Signal struct {
 	Site    workload.SiteName `json:"site" doc:"site,name,required,the site that follows it"`
 	OpenADR *OpenADR          `json:"openadr,omitempty" doc:"openadr,,none,the OpenADR 3 server (VTN) whose events bound the site; give this or meter"`
-	Meter   *Meter            `json:"meter,omitempty" doc:"meter,,none,a live meter that publishes by MQTT"`
-	User    string            `json:"user,omitempty" doc:"user,text,none,the client ID at the VTN, or the user at the broker"`
-	Secret  string            `json:"secret,omitempty" doc:"secret,name,none,the secret with the client secret or password (sluice secret set NAME --policy)"`
-	CA      string            `json:"ca,omitempty" doc:"ca,path,those of the system,a PEM file on the servers with the authority of the VTN or broker"`
+	Meter   *Meter            `json:"meter,omitempty" doc:"meter,,none,a live meter, by MQTT or as a Prometheus query"`
+	User    string            `json:"user,omitempty" doc:"user,text,none,the client ID at the VTN, or the user at the broker or Prometheus"`
+	Secret  string            `json:"secret,omitempty" doc:"secret,name,none,the secret with the client secret or password (sluice secret set NAME --policy); without user, a bearer token for Prometheus"`
+	CA      string            `json:"ca,omitempty" doc:"ca,path,those of the system,a PEM file on the servers with the authority of the VTN, broker or Prometheus"`
 	// Certificate names a secret, because a path would let a policy use any key that a server can read.
 	Certificate string `json:"certificate,omitempty" since:"12" doc:"certificate,name,none,the secret with a client certificate and its key, both in PEM"`
 }
@@ -38,26 +37,6 @@ type OpenADR struct {
 	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from an event's creation or change until the draw is down; the proof judges by it"`
 }
 
-// These are the values of Meter.Measures.
-const (
-	MeasuresImport = "import"
-	MeasuresExport = "export"
-	MeasuresSolar  = "solar"
-)
-
-// Meter is an MQTT topic that publishes power readings.
-type Meter struct {
-	Broker   string        `json:"broker" doc:"broker,word,required,the broker, such as mqtts://broker.example:8883; mqtt:// is without TLS"`
-	Topic    string        `json:"topic" doc:"topic,text,required,the topic of the readings, without wildcards"`
-	Path     string        `json:"path,omitempty" doc:"path,text,the whole message,the path of the number in a JSON message, such as $.ENERGY.Power"`
-	Unit     string        `json:"unit" doc:"unit,enum:W|kW|MW,required,the unit of the number"`
-	Measures string        `json:"measures" doc:"measures,enum:import|export|solar,required,import: the power from the grid, negative while the site feeds in; export: the same with the other sign; solar: the power that the site generates"`
-	Import   *int64        `json:"import,omitempty" doc:"import,watts,0W with solar and else the site's caps alone,the most that may come from the grid; 0W: devices run on surplus alone"`
-	Step     int64         `json:"step,omitempty" doc:"step,watts,100 W,the bound is a multiple of it; a greater step gives fewer orders"`
-	Hold     time.Duration `json:"hold,omitempty" doc:"hold,span,5 s,how long the bound stays after a change before it may rise; a fall never waits"`
-	Stale    time.Duration `json:"stale,omitempty" doc:"stale,span,30 s,the age from which a reading no longer counts; the bound then falls to import, or stays where there is none"`
-}
-
 // SignalActor begins the name under which a Signal's orders stand in the audit.
 const SignalActor = "signal/"
 
@@ -70,9 +49,6 @@ const maxSignalName = 32
 // maxClientName is the limit of the OpenADR specification.
 const maxClientName = 128
 
-// AtGrid reports whether the meter measures the site's whole exchange with the grid.
-func (m *Meter) AtGrid() bool { return m != nil && m.Measures != MeasuresSolar }
-
 func (s *Signal) check(name string, bad report) {
 	if len(name) > maxSignalName {
 		bad("name", "has more than %d characters", maxSignalName)
@@ -80,7 +56,7 @@ func (s *Signal) check(name string, bad report) {
 	if (s.OpenADR == nil) == (s.Meter == nil) {
 		bad("", "needs exactly one of openadr and meter")
 	}
-	if s.Secret != "" && s.User == "" {
+	if s.Secret != "" && s.User == "" && (s.Meter == nil || s.Meter.Prometheus == "") {
 		bad("user", "is missing: it goes with secret")
 	}
 	if o := s.OpenADR; o != nil {
@@ -105,17 +81,8 @@ func (s *Signal) check(name string, bad report) {
 			bad("openadr.every", "is less than 1s")
 		}
 	}
-	if m := s.Meter; m != nil {
-		u, err := url.Parse(m.Broker)
-		if err != nil || !slices.Contains([]string{"mqtt", "mqtts"}, u.Scheme) || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" {
-			bad("meter.broker", "is not of the form mqtts://HOST:PORT or mqtt://HOST:PORT; a password belongs into secret")
-		}
-		if strings.ContainsAny(m.Topic, "+#") {
-			bad("meter.topic", "has a wildcard; name the topic of one meter")
-		}
-		if m.Stale != 0 && m.Stale < 5*time.Second {
-			bad("meter.stale", "is less than 5s")
-		}
+	if s.Meter != nil {
+		s.Meter.check(bad)
 	}
 }
 
@@ -135,15 +102,13 @@ func checkVTN(at, address string, bad report) {
 
 func (v *validator) signal(d Document) {
 	v.refers("site", KindSite, string(d.Signal.Site))
-	for other := range v.set.OfKind(KindSignal) {
-		if other.Name < d.Name && other.Signal.Site == d.Signal.Site && other.Signal.Meter != nil && d.Signal.Meter != nil {
-			v.bad("meter", "site %q has the meter of Signal %s already; a site follows one", d.Signal.Site, other.Name)
-		}
+	if d.Signal.Meter != nil {
+		v.meter(d)
 	}
 }
 
 var aboutSignal = About{
-	For:  "An external source that limits a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT. Every signal becomes an order in the audit.",
+	For:  "An external source that limits a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT or Prometheus. Every signal becomes an order in the audit.",
 	Name: "its name; its orders are those of signal/NAME",
 	See:  "grid.md",
 	Example: `kind: Signal

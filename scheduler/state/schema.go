@@ -34,7 +34,7 @@ const (
 // Needs is the version that a server must read to take the command.
 func (c Command) Needs() int {
 	// No tag covers a new value of an old field, which older servers refuse.
-	if c.Policy != nil && (c.Policy.Documents.NamesPoolPassword() || c.Policy.Documents.ReadsRewards()) {
+	if c.Policy != nil && (c.Policy.Documents.NamesPoolPassword() || c.Policy.Documents.ReadsRewards() || c.Policy.Documents.HasTransformerWithoutRamp()) {
 		return Version12
 	}
 	if tagged := newestOfCommand()(reflect.ValueOf(c)); tagged > 0 {
