@@ -212,6 +212,7 @@ func (s *Server) make() error {
 	s.whatIf = whatif.New(s.core(), conf.Log)
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
 	s.grid = grid.New(s.env, s.cluster, s.keys, s.draws.GridSamples)
+	s.grid.ReportFrom(s.record.Power().Drawn)
 	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
 	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected, Host: s.host})

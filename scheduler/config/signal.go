@@ -32,13 +32,17 @@ type OpenADR struct {
 	Every      time.Duration `json:"every,omitempty" doc:"every,span,5 s,how often the VTN is asked; at least 1s"`
 	Scopes     []string      `json:"scopes,omitempty" since:"12" doc:"scopes,word,those that the VTN grants unasked,the OAuth scopes to ask for, such as read_targets and write_reports"`
 	ClientName string        `json:"client_name,omitempty" since:"12" doc:"clientName,text,user or else the Signal's name,the sender's name in reports"`
-	Ignore     []string      `json:"ignore,omitempty" since:"12" doc:"ignore,word,none,the types of payloads and reports that do not concern the site, such as ALERT_WIND; they give no order, report or incident"`
+	Ignore     []string      `json:"ignore,omitempty" since:"12" doc:"ignore,word,none,the types of payloads, and the types or units of reports, that do not concern the site, such as ALERT_WIND or VOLTS; they give no order, report or incident"`
 
 	ResponseTime time.Duration `json:"response_time,omitempty" since:"12" doc:"responseTime,span,none,the time that the contract allows from an event's creation or change until the draw is down; the proof judges by it"`
 }
 
 // SignalActor begins the name under which a Signal's orders stand in the audit.
 const SignalActor = "signal/"
+
+// SignalReports names the fault of a Signal's reports. It is apart from the Signal's own fault, so that
+// it hides no missed call.
+func SignalReports(signal string) string { return signal + "/reports" }
 
 // SignalOrder is the name of a meter's order. The names of an OpenADR signal's orders begin with it.
 func SignalOrder(signal string) string { return "signal-" + signal }

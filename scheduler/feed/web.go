@@ -166,7 +166,7 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	case resp.StatusCode == http.StatusNotModified && p.version > 0:
 		return 0, nil
 	case resp.StatusCode != http.StatusOK:
-		return retryAfter(resp, time.Now()), fmt.Errorf("answered %s", resp.Status)
+		return RetryAfter(resp, time.Now()), fmt.Errorf("answered %s", resp.Status)
 	}
 	data, err := tabular.ReadLimited(resp.Body, maxAnswer)
 	if errors.Is(err, tabular.ErrTooLong) {
@@ -188,9 +188,9 @@ func (w *web) fetch(ctx context.Context, r request, p *page) (retry time.Duratio
 	return 0, nil
 }
 
-// retryAfter returns how long a host asks clients to wait. Rate limiters answer 429, and one escalates
+// RetryAfter returns how long a host asks clients to wait. Rate limiters answer 429, and one escalates
 // to 418. They block clients that ignore this.
-func retryAfter(resp *http.Response, now time.Time) time.Duration {
+func RetryAfter(resp *http.Response, now time.Time) time.Duration {
 	after := resp.Header.Get("Retry-After")
 	if seconds, err := strconv.Atoi(after); err == nil && seconds > 0 {
 		return time.Duration(min(seconds, int(maxRetryAfter/time.Second))) * time.Second

@@ -3,10 +3,8 @@ package grid
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,63 +17,107 @@ import (
 
 const (
 	defaultPollInterval = 5 * time.Second
-	// maxOrders bounds the orders of one signal. Later limits become orders as earlier ones end.
-	maxOrders = 200
+	// After a failure or a pause of longPause, the VTN's history is searched for events that ended unseen.
+	// The search may take historyTimeout. If it fails, the VTN is spared it for historyBackoff.
+	longPause, historyTimeout, historyBackoff = 5 * time.Minute, 30 * time.Second, time.Hour
+	// maxNoticesShown bounds the events that one fault names.
+	maxNoticesShown = 3
 )
+
+// ven follows the events of one Signal.
+type ven struct {
+	*Service
+	name    string
+	signal  *config.Signal
+	client  *openadr.Client
+	planner eventPlanner
+	reports reporter
+
+	polled       time.Time // It is the time of the last poll, or zero if that failed.
+	historyAfter time.Time
+}
 
 // followEvents keeps a site's orders in step with the events of a VTN. While the VTN cannot be
 // read, the orders stand as they are.
 func (s *Service) followEvents(ctx context.Context, name string, signal *config.Signal) {
-	var client *openadr.Client
-	poll := func() ([]openadr.Event, error) {
-		if client == nil {
-			t, err := s.transport(signal)
-			if err != nil {
-				return nil, err
-			}
-			client = openadr.NewClient(signal.OpenADR, t, signal.User, func() (string, error) { return s.password(signal) })
-		}
-		return client.Events(ctx)
-	}
+	v := ven{Service: s, name: name, signal: signal, planner: eventPlanner{name: name, signal: signal}}
 	for pause := time.Duration(0); part.Wait(ctx, nil, pause); pause = cmp.Or(signal.OpenADR.Every, defaultPollInterval) {
-		events, err := poll()
+		err := v.poll(ctx)
 		if ctx.Err() != nil {
 			break
 		}
-		if err == nil {
-			err = s.orderEvents(ctx, name, signal, events)
-		}
-		if err == nil {
-			err = client.CheckProgram(ctx)
-		}
 		s.setFault(name, err)
 	}
-	if client != nil {
-		client.Close()
+	s.setFault(config.SignalReports(name), nil)
+	if v.client != nil {
+		v.client.Close()
 	}
 }
 
-// orderEvents commits an order for each limit. It returns the error of the first unreadable event.
-// Earlier orders from an unreadable event stay in force.
-func (s *Service) orderEvents(ctx context.Context, name string, signal *config.Signal, events []openadr.Event) error {
-	now := s.Clock.At(s.log.View())
-	limits, unread := openadr.Limits(events, signal.OpenADR, now)
-	prefix := func(event string) string {
-		sum := sha256.Sum256([]byte(event))
-		return fmt.Sprintf("%s-%x-", config.SignalOrder(name), sum[:4])
+func (v *ven) now() workload.Instant { return v.Clock.At(v.log.View()) }
+
+// poll reads the events, commits their orders and sends their reports. It returns why a call may be missed.
+func (v *ven) poll(ctx context.Context) error {
+	if v.client == nil {
+		t, err := v.transport(v.signal)
+		if err != nil {
+			return err
+		}
+		v.client = openadr.NewClient(v.signal.OpenADR, t, v.signal.User, func() (string, error) { return v.password(v.signal) })
 	}
-	want := map[string]*config.Override{}
-	for _, l := range limits[:min(len(limits), maxOrders)] {
-		o := capOrder(signal, l.Watts, l.Why)
-		o.From, o.Until = l.From, l.Until
-		want[prefix(l.Event)+strconv.FormatInt(int64(l.From), 36)] = o
+	behind := time.Since(v.polled) > longPause && time.Now().After(v.historyAfter)
+	v.polled = time.Time{}
+	events, err := v.client.Events(ctx, v.now())
+	if err != nil {
+		return err
 	}
-	s.syncOrders(ctx, name, want, func(o state.Order) bool {
-		return (o.Override.Until == 0 || now < o.Override.Until) &&
-			slices.ContainsFunc(unread, func(u openadr.UnreadableEvent) bool { return strings.HasPrefix(o.Name, prefix(u.Event)) })
-	}, "its event is over, changed or cancelled")
-	if len(unread) > 0 {
-		return workload.Errorf(workload.Invalid, "event %.80q is not followed: %w", unread[0].Event, unread[0].Err).Hint("bound the site by hand meanwhile: sluice site curtail")
+	v.polled = time.Now()
+	// The present limits come first, because a long history takes long to read.
+	notices := v.order(ctx, events, behind)
+	if behind {
+		if all, read := v.readHistory(ctx); read {
+			events, notices = all, v.order(ctx, all, false)
+		}
 	}
-	return nil
+	if unsent := v.report(ctx, events); ctx.Err() == nil {
+		v.setFault(config.SignalReports(v.name), describe(unsent, "if the utility does not need the report, list its type or unit in openadr.ignore"))
+	}
+	unfollowed := describe(notices, "bound the site by hand with sluice site curtail, or list a type that does not concern it in openadr.ignore")
+	return cmp.Or(unfollowed, v.client.CheckProgram(ctx))
+}
+
+func (v *ven) readHistory(ctx context.Context) (events []openadr.Event, read bool) {
+	limited, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	events, err := v.client.History(limited, v.now())
+	if err != nil && ctx.Err() == nil {
+		v.historyAfter = time.Now().Add(historyBackoff)
+		v.Logger.Warn("past events were not read; any that ended unseen get no proof", "signal", v.name, "err", err)
+	}
+	return events, err == nil
+}
+
+// order commits an order for each limit. With keepPast it withdraws no order that is over.
+func (v *ven) order(ctx context.Context, events []openadr.Event, keepPast bool) []openadr.Notice {
+	view := v.log.View()
+	now := v.Clock.At(view)
+	p := v.planner.plan(view.Orders, events, now, view.Agreed() >= state.Version12)
+	v.syncOrders(ctx, v.name, p.want, func(o state.Order) bool { return p.stay[o.Name] || (keepPast && isOver(o.Override.Until, now)) }, "its event is over, changed or cancelled")
+	return p.notices
+}
+
+// describe returns one error for all notices, or nil. The next step is that of the first, if it has one.
+func describe(notices []openadr.Notice, next string) error {
+	if len(notices) == 0 {
+		return nil
+	}
+	var texts []string
+	for _, n := range notices {
+		texts = append(texts, fmt.Sprintf("event %.80q: %v", n.Event, n.Err))
+	}
+	texts = slices.Compact(texts)
+	if more := len(texts) - maxNoticesShown; more > 0 {
+		texts = append(texts[:maxNoticesShown], fmt.Sprintf("and %d more", more))
+	}
+	return workload.Errorf(workload.Invalid, "%s", strings.Join(texts, "; ")).Hint("%s", cmp.Or(workload.NextOf(notices[0].Err), next))
 }

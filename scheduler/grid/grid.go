@@ -22,6 +22,7 @@ type Service struct {
 	log         part.Log
 	keys        part.Keys
 	sampleDraws DrawSampler
+	readDraw    DrawReader
 
 	mu     sync.Mutex
 	meters map[workload.SiteName]*surplus // It holds the meters of the running signals.

@@ -1,89 +1,140 @@
-// Package openadr reads the events of an OpenADR 3.0 or 3.1 server (VTN), as a client (VEN) that
-// polls, and tells which limits they put on a site's draw.
+// Package openadr is a client (VEN) that polls an OpenADR 3.0 or 3.1 server (VTN). It tells which limits
+// the events put on a site's draw, and sends the reports that they ask for.
 package openadr
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
-	"strings"
-	"time"
-
-	"golang.org/x/oauth2"
-	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
 )
 
 const (
-	pageSize       = 50 // The specification allows no larger page.
-	maxEvents      = 5000
-	maxAnswer      = 16 << 20
-	requestTimeout = 10 * time.Second
+	pageSize = 50 // The specification allows no larger page.
+	// Pages overlap, because an event that ends between two requests moves the later ones forward.
+	pageOverlap = 5
+	maxPages    = 2000
+	maxEvents   = 5000 // Events that are over do not count.
+	// clockSkew is how much earlier than Sluice a VTN may take an event for over.
+	clockSkew = 3000
+	// maxLookups bounds the missing events that one poll asks for by ID.
+	maxLookups = 5
 )
 
 // Client polls one VTN. It is not safe for concurrent use.
 type Client struct {
-	conf   *config.OpenADR
-	http   *http.Client
-	id     string
-	secret func() (string, error)
-	token  *oauth2.Token
-	known  bool // The VTN has shown the program or one of its events.
+	session
+	known         bool    // The VTN has shown the program or one of its events.
+	refusesActive bool    // The VTN refuses the parameter active, which came with version 3.1.
+	last          []Event // They are the result of the last poll.
 }
 
 // NewClient returns a client. Without an ID it sends no token, as a public VTN allows.
-func NewClient(conf *config.OpenADR, transport http.RoundTripper, id string, secret func() (string, error)) *Client {
-	return &Client{conf: conf, id: id, secret: secret, http: &http.Client{Transport: transport, Timeout: requestTimeout,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}} // A redirect would carry the secret along.
+func NewClient(conf *config.OpenADR, transport *http.Transport, id string, secret func() (string, error)) *Client {
+	return &Client{session: newSession(conf, transport, id, secret)}
 }
 
-// Close ends its connections.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+// Events lists the program's events that are not over, and those that the client saw end within the horizon.
+// It lists all of them, or fails.
+func (c *Client) Events(ctx context.Context, now workload.Instant) ([]Event, error) {
+	if c.refusesActive {
+		return c.History(ctx, now)
+	}
+	events, err := c.poll(ctx, url.Values{"active": {"true"}}, now)
+	if status := statusOf(err); status == http.StatusBadRequest || status == http.StatusUnprocessableEntity {
+		events, err = c.History(ctx, now)
+		c.refusesActive = err == nil
+	}
+	return events, err
+}
 
-// Events lists all events of the program, or fails. An event without units inherits the program's.
-func (c *Client) Events(ctx context.Context) ([]Event, error) {
+// History is like Events, but also finds the events that ended unseen. It reads all that the VTN keeps.
+func (c *Client) History(ctx context.Context, now workload.Instant) ([]Event, error) {
+	return c.poll(ctx, url.Values{}, now)
+}
+
+func (c *Client) poll(ctx context.Context, query url.Values, now workload.Instant) ([]Event, error) {
+	query.Set("programID", c.conf.Program)
 	// A VTN of version 3.1 shows an event with targets only to a client that names one of them.
-	queries := []url.Values{{}}
+	queries := []url.Values{query}
 	if len(c.conf.Targets) > 0 {
-		queries = append(queries, url.Values{"targets": c.conf.Targets})
+		targeted := maps.Clone(query)
+		targeted["targets"] = c.conf.Targets
+		queries = append(queries, targeted)
 	}
 	var all []Event
-	seen := map[string]bool{}
+	seen, live := map[string]bool{}, 0
 	for _, q := range queries {
-		events, err := c.search(ctx, q)
+		err := search(ctx, &c.session, "/events", q, func(e Event) string { return e.ID }, func(e Event) error {
+			if seen[e.ID] {
+				return nil
+			}
+			seen[e.ID], c.known = true, true
+			if !e.overAt(now) {
+				live++
+			}
+			if live > maxEvents {
+				return workload.Errorf(workload.Exhausted, "the program has more than %d events that are not over", maxEvents)
+			}
+			if !e.overAt(now - Horizon) {
+				all = append(all, e)
+			}
+			return nil
+		})
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range events {
-			if !seen[e.ID] {
-				seen[e.ID], all = true, append(all, e)
+	}
+	all = append(all, c.ended(ctx, seen, now)...)
+	c.inheritUnits(ctx, all)
+	c.last = all
+	return all, nil
+}
+
+// ended returns the events of the last poll that the VTN no longer lists because they are over. Their
+// reports may still be due. The other missing events were cancelled.
+func (c *Client) ended(ctx context.Context, listed map[string]bool, now workload.Instant) (events []Event) {
+	lookups := 0
+	for _, e := range c.last {
+		if listed[e.ID] || e.overAt(now-Horizon) {
+			continue
+		}
+		if !e.overAt(now+clockSkew) && e.begunAt(now) && lookups < maxLookups { // The VTN may have ended it early.
+			lookups++
+			var changed Event
+			if c.get(ctx, "/events/"+url.PathEscape(e.ID), nil, &changed) == nil && changed.ID == e.ID {
+				e = changed
 			}
 		}
+		if e.overAt(now + clockSkew) {
+			events = append(events, e)
+		}
 	}
-	c.known = c.known || len(all) > 0
+	return events
+}
+
+// inheritUnits gives the events that name no units those of the program.
+func (c *Client) inheritUnits(ctx context.Context, events []Event) {
 	var program *struct {
 		Descriptors []descriptor `json:"payloadDescriptors"`
 	}
-	for i := range all {
-		if !all[i].lacksUnits() {
+	for i := range events {
+		if !events[i].lacksUnits() || events[i].inherited {
 			continue
 		}
 		if program == nil {
 			if err := c.get(ctx, "/programs/"+url.PathEscape(c.conf.Program), nil, &program); err != nil || program == nil {
-				break // Events that need the program report a missing unit. The others still apply.
+				return // Events that need the program report a missing unit. The others still apply.
 			}
 		}
-		all[i].Descriptors = append(all[i].Descriptors, program.Descriptors...)
+		events[i].Descriptors = append(events[i].Descriptors, program.Descriptors...)
+		events[i].inherited = true
 	}
-	return all, nil
 }
 
 // CheckProgram returns an error if the VTN lacks the program. The list of events would just be empty.
@@ -99,82 +150,58 @@ func (c *Client) CheckProgram(ctx context.Context) error {
 	return nil
 }
 
-func (c *Client) search(ctx context.Context, query url.Values) (all []Event, err error) {
-	for len(all) <= maxEvents {
-		q := url.Values{"programID": {c.conf.Program}, "skip": {strconv.Itoa(len(all))}, "limit": {strconv.Itoa(pageSize)}}
-		maps.Copy(q, query)
-		var some []Event
-		if err := c.get(ctx, "/events", q, &some); err != nil {
-			return nil, err
-		}
-		all = append(all, some...)
-		if len(some) < pageSize {
-			return all, nil
-		}
+// Sent returns the names of the reports that the VTN has of a report's event and sender. A VTN that does
+// not show them has none.
+func (c *Client) Sent(ctx context.Context, like Report) (names []string, err error) {
+	type sent struct {
+		ID   string `json:"id"`
+		Name string `json:"reportName"`
 	}
-	return nil, workload.Errorf(workload.Exhausted, "the program has more than %d events", maxEvents)
+	query := url.Values{"programID": {like.program}, "eventID": {like.Event}, "clientName": {like.client}}
+	err = search(ctx, &c.session, "/reports", query, func(r sent) string { return r.ID + r.Name }, func(r sent) error {
+		names = append(names, r.Name)
+		return nil
+	})
+	refusals := []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotImplemented}
+	if slices.Contains(refusals, statusOf(err)) {
+		return nil, nil
+	}
+	return names, err
 }
 
-func (c *Client) address(path string) string { return strings.TrimSuffix(c.conf.URL, "/") + path }
-
-func (c *Client) get(ctx context.Context, path string, query url.Values, into any) error {
-	resp, err := c.request(ctx, path, query)
-	if err == nil && resp.StatusCode == http.StatusUnauthorized && c.token != nil { // The VTN dropped the token early.
-		resp.Body.Close()
-		c.token = nil
-		resp, err = c.request(ctx, path, query)
-	}
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		kind := workload.Unavailable
-		if resp.StatusCode == http.StatusNotFound {
-			kind = workload.NotFound
-		}
-		return workload.Errorf(kind, "%s answered %d %s", c.address(path), resp.StatusCode, http.StatusText(resp.StatusCode))
-	}
-	if err := json.NewDecoder(io.LimitReader(resp.Body, maxAnswer)).Decode(into); err != nil {
-		return workload.Errorf(workload.Invalid, "%s does not answer as an OpenADR 3 server: %w", c.address(path), err)
-	}
-	return nil
-}
-
-func (c *Client) request(ctx context.Context, path string, query url.Values) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.address(path), nil)
-	if err != nil {
-		return nil, err
-	}
-	req.URL.RawQuery = query.Encode()
-	req.Header.Set("Accept", "application/json")
-	req.Header.Set("User-Agent", "sluice")
-	if c.id != "" {
-		if err := c.login(ctx); err != nil {
-			return nil, err
-		}
-		c.token.SetAuthHeader(req)
-	}
-	resp, err := c.http.Do(req)
-	if outer, ok := errors.AsType[*url.Error](err); ok {
-		return nil, workload.Errorf(workload.Unavailable, "%s does not answer: %w", c.address(path), outer.Err)
-	}
-	return resp, err
-}
-
-// login gets a token by the client credentials, unless the last one is still good.
-func (c *Client) login(ctx context.Context) error {
-	if c.token.Valid() {
+// Send sends a report with the draw of each of its intervals.
+func (c *Client) Send(ctx context.Context, r Report, drawn func(from, until workload.Instant) Draw) error {
+	err := c.post(ctx, "/reports", r.body(drawn))
+	if statusOf(err) == http.StatusConflict { // The VTN has it already.
 		return nil
 	}
-	secret, err := c.secret()
-	if err != nil {
-		return err
-	}
-	grant := clientcredentials.Config{ClientID: c.id, ClientSecret: secret, TokenURL: cmp.Or(c.conf.TokenURL, c.address("/auth/token"))}
-	c.token, err = grant.Token(context.WithValue(ctx, oauth2.HTTPClient, c.http))
-	if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // The response's body may repeat the secret.
-		return workload.Errorf(workload.Denied, "%s gives no token: it answered %d", grant.TokenURL, refusal.Response.StatusCode).Hint("check user, secret and openadr.tokenURL")
-	}
 	return err
+}
+
+// search passes the objects of all pages to each, some of them twice.
+func search[T any](ctx context.Context, s *session, path string, query url.Values, id func(T) string, each func(T) error) error {
+	query = maps.Clone(query)
+	query.Set("limit", strconv.Itoa(pageSize))
+	var previous []T
+	for n := range maxPages {
+		query.Set("skip", strconv.Itoa(n*(pageSize-pageOverlap)))
+		var page []T
+		if err := s.get(ctx, path, query, &page); err != nil {
+			return err
+		}
+		for _, object := range page {
+			if err := each(object); err != nil {
+				return err
+			}
+		}
+		// A VTN that ignores limit has sent everything.
+		if len(page) != pageSize {
+			return nil
+		}
+		if slices.EqualFunc(page, previous, func(a, b T) bool { return id(a) == id(b) }) {
+			return nil // It ignores skip too.
+		}
+		previous = page
+	}
+	return workload.Errorf(workload.Exhausted, "%s has more than %d pages", s.address(path), maxPages).Hint("ask the utility to delete old events")
 }

@@ -2,9 +2,7 @@ package openadr
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"unicode"
@@ -13,8 +11,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// horizon is how far ahead limits are reported, so that nodes know them even if they are cut off later.
-const horizon = 48 * workload.HourMillis
+const (
+	// Horizon is how far ahead limits are listed, so that nodes know them even if they are cut off later.
+	// It is also how far back limits and reports count.
+	Horizon = 48 * workload.HourMillis
+	maxID   = 256 // The specification allows half as much.
+)
 
 // Limit is the highest draw that one event allows for a while.
 type Limit struct {
@@ -22,62 +24,71 @@ type Limit struct {
 	From, Until workload.Instant // A zero From means at once, and a zero Until means for ever.
 	Watts       int64
 	Why         string
+	// Whole describes the event, or this round of a repeating one. Its Signal is not set.
+	Whole config.Event
 }
 
-// UnreadableEvent is an event that may bound the site, and cannot be read.
-type UnreadableEvent struct {
+// Notice tells of something that an event asks for and does not get.
+type Notice struct {
 	Event string
 	Err   error
+	// Unreadable says that limits of the event may be missing.
+	Unreadable bool
 }
 
-// claim is a span with its event and that event's priority.
-type claim struct {
-	span
-	event *Event
-	rank  int64
-}
-
-// Limits lists the limits that apply now or begin within two days, in order and without overlap.
-// Where events overlap, the higher priority wins, and then the lower limit.
-func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits []Limit, unread []UnreadableEvent) {
-	var claims []claim
+// Limits lists the limits within the horizon before and after an instant, in the order of their starts.
+//
+// Limits of different payload types hold side by side. Within one type the higher priority wins, and then
+// the lower limit. The limits of one event never overlap.
+func Limits(events []Event, conf *config.OpenADR, now workload.Instant) (limits []Limit, notices []Notice) {
+	byKind := map[string][]claim{}
 	for i := range events {
-		e := &events[i]
-		if !e.concerns(conf) || (e.malformed == nil && !e.has(isLimit) && !e.has(isUnsupported)) {
+		if !events[i].concerns(conf) {
 			continue
 		}
-		spans, err := e.spans(conf.Levels, now, now+horizon)
-		if e.ID == "" {
-			err = errors.New("it has no id")
+		claims, notice := events[i].claims(conf, now)
+		if notice != nil {
+			notices = append(notices, *notice)
 		}
-		if err = cmp.Or(e.malformed, err); err != nil {
-			unread = append(unread, UnreadableEvent{e.ID, err})
-			continue
+		for _, c := range claims {
+			byKind[c.kind] = append(byKind[c.kind], c)
 		}
-		rank := int64(math.MaxInt64)
-		if e.Priority != nil {
-			rank = *e.Priority
+	}
+	// The final sort makes the order of both maps irrelevant.
+	byEvent := map[string][]claim{}
+	for _, claims := range byKind {
+		for _, c := range winners(claims) {
+			c.rank = 0
+			byEvent[c.round.event.ID] = append(byEvent[c.round.event.ID], c)
 		}
-		for _, s := range spans {
-			if s.from < s.until {
-				claims = append(claims, claim{s, e, rank})
+	}
+	for _, claims := range byEvent {
+		for _, c := range winners(claims) {
+			if c.watts != unbound && c.until > now-Horizon && c.from < now+Horizon {
+				limits = append(limits, c.limit(conf.Program))
 			}
 		}
 	}
-	for _, c := range winners(claims) {
-		if c.watts == unbound || c.until <= now || c.from >= now+horizon {
-			continue
-		}
-		l := Limit{Event: c.event.ID, From: c.from, Until: c.until, Watts: c.watts, Why: c.why(conf.Program)}
-		if l.Until == never {
-			l.Until = 0
-		}
-		limits = append(limits, l)
-	}
-	return limits, unread
+	slices.SortFunc(limits, func(a, b Limit) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Event, b.Event)) })
+	return limits, notices
 }
 
-// winners picks the claim that applies at each time. It joins equal adjacent claims of one event.
+func (c claim) limit(program string) Limit {
+	end := func(at workload.Instant) workload.Instant {
+		if at >= year9999 {
+			return 0
+		}
+		return at
+	}
+	e := c.round.event
+	whole := config.Event{ID: e.ID, From: c.round.from, Until: end(c.round.until), Created: instantOrZero(e.Created), Modified: e.ModifiedAt()}
+	if c.round.number > 0 {
+		whole.ID = fmt.Sprintf("%s#%d", e.ID, c.round.number)
+	}
+	return Limit{Event: e.ID, From: c.from, Until: end(c.until), Watts: c.watts, Why: c.why(program), Whole: whole}
+}
+
+// winners picks the claim that applies at each time. It joins equal adjacent claims of one round.
 func winners(claims []claim) (out []claim) {
 	var edges []workload.Instant
 	for _, c := range claims {
@@ -96,10 +107,10 @@ func winners(claims []claim) (out []claim) {
 			continue
 		}
 		best := slices.MinFunc(open, func(a, b claim) int {
-			return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.watts, b.watts), cmp.Compare(a.event.ID, b.event.ID), cmp.Compare(a.label, b.label))
+			return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.watts, b.watts), cmp.Compare(a.round.event.ID, b.round.event.ID), cmp.Compare(a.label, b.label))
 		})
 		best.from, best.until = from, edges[i]
-		if n := len(out); n > 0 && out[n-1].until == from && out[n-1].event == best.event && out[n-1].label == best.label {
+		if n := len(out); n > 0 && out[n-1].until == from && out[n-1].round == best.round && out[n-1].label == best.label {
 			out[n-1].until = best.until
 		} else {
 			out = append(out, best)
@@ -109,14 +120,14 @@ func winners(claims []claim) (out []claim) {
 }
 
 func (c claim) why(program string) string {
-	name := ""
-	if c.event.Name != "" {
-		name = fmt.Sprintf(" (%.80s)", c.event.Name)
+	e, name := c.round.event, ""
+	if e.Name != "" {
+		name = fmt.Sprintf(" (%.80s)", e.Name)
 	}
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {
 			return ' '
 		}
 		return r
-	}, fmt.Sprintf("OpenADR event %.128s%s of program %s: %s", c.event.ID, name, program, c.label))
+	}, fmt.Sprintf("OpenADR event %.128s%s of program %s: %s", e.ID, name, program, c.label))
 }

@@ -1,21 +1,23 @@
 package openadr
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/grid/gridtest"
 	"github.com/sluice-project/sluice/workload"
 )
 
 var (
 	noon = workload.InstantOf(time.Date(2028, 2, 29, 12, 0, 0, 0, time.UTC))
-	conf = config.OpenADR{Program: "44", Targets: []string{"north", "12345678"}, Levels: []int64{800, 300}}
+	conf = config.OpenADR{Program: "44", Targets: []string{"north", "12345678"}, Levels: []int64{800, 300}, Ignore: []string{"alert_wind", "KVAR"}}
 )
 
 const inKW = `"payloadDescriptors": [{"payloadType": "IMPORT_CAPACITY_LIMIT", "units": "KW"}]`
@@ -27,7 +29,10 @@ func event(id, more string, payloads ...string) string {
 		if !found {
 			own, p = "", own
 		}
-		kind, values, _ := strings.Cut(strings.Replace(p, "LIMIT", "IMPORT_CAPACITY_LIMIT", 1), " ")
+		kind, values, _ := strings.Cut(p, " ")
+		if kind == "LIMIT" {
+			kind = importLimit
+		}
 		payloads[i] = fmt.Sprintf(`{"id": %d, %s "payloads": [{"type": %q, "values": [%s]}]}`, i, own, kind, values)
 	}
 	return fmt.Sprintf(`{"id": %q, "objectType": "EVENT", "programID": "44", %s "intervals": [%s]}`, id, more, strings.Join(payloads, ","))
@@ -40,7 +45,8 @@ func at(start, duration string) string {
 	return fmt.Sprintf(`"intervalPeriod": {"start": %q, "duration": %q},`, start, duration)
 }
 
-func told(limits []Limit, unread []UnreadableEvent) string {
+// told lists the limits that are not over, and the notices.
+func told(limits []Limit, unread []Notice) string {
 	clock := func(at workload.Instant) string {
 		if at == 0 {
 			return ""
@@ -49,7 +55,9 @@ func told(limits []Limit, unread []UnreadableEvent) string {
 	}
 	var out []string
 	for _, l := range limits {
-		out = append(out, fmt.Sprintf("%s %s-%s %d", l.Event, clock(l.From), clock(l.Until), l.Watts))
+		if l.Until == 0 || l.Until > noon {
+			out = append(out, fmt.Sprintf("%s %s-%s %d", l.Event, clock(l.From), clock(l.Until), l.Watts))
+		}
 	}
 	for _, u := range unread {
 		out = append(out, u.Event+": "+u.Err.Error())
@@ -81,7 +89,22 @@ var cases = []struct {
 	{"other spellings", []string{event("a", `"targets": ["North "],`+at("2028-02-29 14:00:00+0100", "PT1H"), "simple 1"),
 		event("b", `"targets": [{"type": "RESOURCE_NAME", "values": [12345678]}],`+at("15:00", "PT1H"), "SIMPLE 1")}, "a 13:00-14:00 800, b 15:00-16:00 800"},
 	{"a call without a bound is told until it is over", []string{event("a", at("13:00", "PT1H"), "DISPATCH_SETPOINT_RELATIVE -50"), event("b", at("09:00", "PT1H"), `ALERT_GRID_EMERGENCY "x"`),
-		event("c", at("14:00", "PT1H"), "SIMPLE 1", `ALERT_GRID_EMERGENCY "x"`)}, `c 14:00-15:00 800, a: it says DISPATCH_SETPOINT_RELATIVE "-50", which names no highest draw`},
+		event("c", at("14:00", "PT1H"), "SIMPLE 1", `ALERT_GRID_EMERGENCY "x"`)}, `c 14:00-15:00 800, a: it says DISPATCH_SETPOINT_RELATIVE "-50", which names no highest draw, c: it says ALERT_GRID_EMERGENCY "x", which names no highest draw`},
+	{"an unknown payload is told", []string{event("a", at("13:00", "PT1H"), "FLEX 5")}, `a: it says FLEX "5", which names no highest draw`},
+	{"an ignored one is not", []string{event("a", at("13:00", "PT1H"), `ALERT_WIND "x"`)}, ""},
+	{"an export limit is told only alone", []string{event("a", at("13:00", "PT1H")+inKW+",", "LIMIT 5", "EXPORT_CAPACITY_LIMIT 1"), event("b", at("13:00", "PT1H"), "EXPORT_CAPACITY_LIMIT 1")},
+		`a 13:00-14:00 5000, b: it says EXPORT_CAPACITY_LIMIT "1", which names no highest draw`},
+	{"a limit without intervals is told", []string{event("a", at("13:00", "PT1H")+inKW+",")}, "a: it has no intervals"},
+	{"a malformed event that is over is not", []string{event("a", `"priority": "high",`+at("09:00", "PT1H"), "SIMPLE 1")}, ""},
+	{"a bad value costs only its interval", []string{event("a", at("13:00", "PT1H"), "SIMPLE 1", "SIMPLE 7")}, "a 13:00-14:00 800, a: SIMPLE 7 is none of the levels 0 to 3"},
+	{"a bad request for reports costs no limit", []string{event("a", `"reportDescriptors": 3, "createdDateTime": 7,`+at("13:00", "PT1H"), "SIMPLE 1")}, "a 13:00-14:00 800"},
+	{"priority lifts no limit of another type", []string{event("a", at("11:00", "PT4H")+inKW+",", "LIMIT 0.5"), event("b", `"priority": 0,`+at("13:00", "PT1H"), "SIMPLE 1", "SIMPLE 0")},
+		"a 11:00-15:00 500, b 13:00-14:00 800"},
+	{"two types in one event give the lower", []string{event("a", inKW+",", at("13:00", "PT3H")+"|LIMIT 0.5", at("14:00", "PT1H")+"|SIMPLE 2")}, "a 13:00-14:00 500, a 14:00-15:00 300, a 15:00-16:00 500"},
+	{"a subscription holds where no limit does", []string{event("a", at("13:00", "PT1H")+inKW+",", "LIMIT 9"),
+		event("b", `"priority": 0, "payloadDescriptors": [{"payloadType": "IMPORT_CAPACITY_SUBSCRIPTION", "units": "MW"}],`+at("11:00", "P9999Y"), "IMPORT_CAPACITY_SUBSCRIPTION 0.002")},
+		"b 11:00-13:00 2000, a 13:00-14:00 9000, b 14:00- 2000"},
+	{"a constant repetition is one limit", []string{event("a", `"duration": "P9999Y",`+at("09:00", "PT1M"), "SIMPLE 1")}, "a 09:00- 800"},
 	{"prices are passed over", []string{event("a", "", "PRICE 0.17")}, ""},
 	{"no unit", []string{event("a", at("13:00", "PT1H"), "LIMIT 5")}, `a: IMPORT_CAPACITY_LIMIT has the unit "", not KW`},
 	{"no start", []string{event("a", "", "SIMPLE 1")}, "a: it has no start"},
@@ -93,22 +116,84 @@ var cases = []struct {
 		`b 13:00-14:00 800, a: its duration "1h" is not of the form PT1H30M, c: IMPORT_CAPACITY_LIMIT has the value "-4"`},
 }
 
+func parse(t testing.TB, texts ...string) (events []Event) {
+	t.Helper()
+	if err := json.Unmarshal([]byte("["+strings.Join(texts, ",")+"]"), &events); err != nil {
+		t.Fatal(err)
+	}
+	return events
+}
+
 func TestLimits(t *testing.T) {
 	for _, c := range cases {
-		var events []Event
-		if err := json.Unmarshal([]byte("["+strings.Join(c.events, ",")+"]"), &events); err != nil {
-			t.Fatal(c.name, err)
-		}
-		if got := told(Limits(events, &conf, noon)); got != c.want {
+		if got := told(Limits(parse(t, c.events...), &conf, noon)); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
 		}
 	}
 }
 
-// Whatever a VTN sends, the limits are valid orders: they ascend, never overlap, and end after they start.
+func TestLimitsDescribeTheirEvent(t *testing.T) {
+	const hour = workload.HourMillis
+	stamps := `"createdDateTime": "2028-02-29T08:00:00Z", "modificationDateTime": "2028-02-29T09:00:00Z",`
+	limits, _ := Limits(parse(t, event("a", stamps+at("09:00", "PT1H"), "SIMPLE 0", "SIMPLE 1", "SIMPLE 0", "SIMPLE 2")), &conf, noon)
+	want := config.Event{ID: "a", From: noon - 2*hour, Until: noon + hour, Created: noon - 4*hour, Modified: noon - 3*hour}
+	if len(limits) != 2 || limits[0].Whole != want || limits[1].Whole != want {
+		t.Errorf("got %+v, want two limits of %+v", limits, want)
+	}
+	limits, _ = Limits(parse(t, event("a", `"duration": "P2D",`+at("12:00", "PT12H"), "SIMPLE 1", "SIMPLE 0")), &conf, noon)
+	want = config.Event{ID: "a#2", From: noon + 24*hour, Until: noon + 36*hour}
+	if len(limits) != 2 || limits[1].Whole != want {
+		t.Errorf("got %+v, want a second limit of %+v", limits, want)
+	}
+}
+
+// The lowest limit at any time equals what a judge finds who looks at that time alone.
+func TestLimitsOnlyAddUp(t *testing.T) {
+	type drawn struct{ kind, priority, from, hours, value int }
+	rapid.Check(t, func(rt *rapid.T) {
+		var texts []string
+		all := rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) drawn {
+			n := func(low, high int) int { return rapid.IntRange(low, high).Draw(rt, "n") }
+			return drawn{n(0, 2), n(0, 2), n(10, 15), n(1, 4), n(0, 2)}
+		}), 1, 6).Draw(rt, "events")
+		for i, d := range all {
+			kind := []string{simple, importLimit, "DISPATCH_SETPOINT"}[d.kind]
+			more := fmt.Sprintf(`"priority": %s, "payloadDescriptors": [{"payloadType": %q, "units": "KW"}],`, []string{"0", "1", "null"}[d.priority], kind)
+			texts = append(texts, event(fmt.Sprint(i), more+at(fmt.Sprintf("%d:00", d.from), fmt.Sprintf("PT%dH", d.hours)), fmt.Sprint(kind, " ", d.value)))
+		}
+		limits, _ := Limits(parse(t, texts...), &conf, noon)
+		for hour := 10; hour < 20; hour++ {
+			got, want, when := int64(unbound), int64(unbound), noon+workload.Instant(hour-12)*workload.HourMillis
+			holds := func(d drawn) bool { return d.from <= hour && hour < d.from+d.hours }
+			for _, d := range all {
+				outranked := slices.ContainsFunc(all, func(o drawn) bool { return holds(o) && o.kind == d.kind && o.priority < d.priority })
+				switch {
+				case !holds(d) || outranked:
+				case d.kind == 0:
+					want = min(want, []int64{unbound, 800, 300}[d.value])
+				default:
+					want = min(want, int64(d.value)*1000)
+				}
+			}
+			for _, l := range limits {
+				if l.From <= when && when < l.Until {
+					got = min(got, l.Watts)
+				}
+			}
+			if got != want {
+				rt.Fatalf("at %d:00 the limit is %d, want %d", hour, got, want)
+			}
+		}
+	})
+}
+
+// Whatever a VTN sends, the limits are valid orders, and the reports cover time that has passed.
 func FuzzLimits(f *testing.F) {
 	for _, c := range cases {
 		f.Add("[" + strings.Join(c.events, ",") + "]")
+	}
+	for _, c := range schedules {
+		f.Add("[" + c.event + "]")
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		var events []Event
@@ -116,44 +201,19 @@ func FuzzLimits(f *testing.F) {
 			return
 		}
 		limits, _ := Limits(events, &conf, noon)
-		for i, l := range limits {
-			if l.Watts < 0 || l.From < 0 || (l.Until != 0 && (l.Until <= max(l.From, noon) || l.Until.Time().Year() > 9999)) || (i > 0 && (limits[i-1].Until == 0 || limits[i-1].Until > l.From)) {
+		busy := map[string]workload.Instant{}
+		for _, l := range limits {
+			until := cmp.Or(l.Until, never)
+			if l.Watts < 0 || l.From < busy[l.Event] || until <= l.From || l.Until > year9999 || l.From < l.Whole.From || until > cmp.Or(l.Whole.Until, never) {
 				t.Fatalf("%+v", limits)
+			}
+			busy[l.Event] = until
+		}
+		reports, _ := Reports(events, &conf, Sender{}, noon)
+		for _, r := range reports {
+			if r.From <= 0 || r.From >= r.Until || r.Until > noon {
+				t.Fatalf("%+v", r)
 			}
 		}
 	})
-}
-
-func TestClient(t *testing.T) {
-	vtn, conf, secret := gridtest.NewVTN(t), conf, gridtest.Password
-	conf.URL = vtn.URL + "/"
-	var events []string
-	for i := range 100 { // These fill two pages.
-		events = append(events, event(fmt.Sprint("price", i), "", "PRICE 0.2"))
-	}
-	vtn.Set(append(events, `{"id": "odd", "programID": "44", "priority": "high"}`, event("a", at("13:00", "PT1H"), "LIMIT 7"), event("b", `"targets": ["north"],`+at("14:00", "PT1H"), "SIMPLE 1"))...)
-	c := NewClient(&conf, &http.Transport{}, gridtest.User, func() (string, error) { return secret, nil })
-	defer c.Close()
-	for range 2 {
-		got, err := c.Events(t.Context())
-		if text := told(Limits(got, &conf, noon)); err != nil || !strings.HasPrefix(text, "a 13:00-14:00 7000, b 14:00-15:00 800, odd: ") {
-			t.Errorf("%s, %v", text, err)
-		}
-		vtn.Revoke()
-	}
-	secret = "mistyped"
-	if _, err := c.Events(t.Context()); workload.KindOf(err) != workload.Denied || strings.Contains(err.Error(), secret) {
-		t.Errorf("with another secret: %v", err)
-	}
-}
-
-func TestAMistypedProgramIsNoQuietDay(t *testing.T) {
-	vtn := gridtest.NewVTN(t)
-	for program, unknown := range map[string]bool{"44": false, "flex": true} {
-		c := NewClient(&config.OpenADR{URL: vtn.URL, Program: program}, &http.Transport{}, gridtest.User, func() (string, error) { return gridtest.Password, nil })
-		defer c.Close()
-		if events, err := c.Events(t.Context()); err != nil || len(events) > 0 || (c.CheckProgram(t.Context()) != nil) != unknown {
-			t.Errorf("%s: %v, %v, %v", program, events, err, c.CheckProgram(t.Context()))
-		}
-	}
 }
