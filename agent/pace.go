@@ -25,6 +25,10 @@ func paceOf(wished time.Duration, c *Config, plan *workload.NodePlan) time.Durat
 	if pace <= c.Heartbeat || (plan != nil && slices.ContainsFunc(plan.Assignments, short)) {
 		return 0
 	}
+	// Under a meter's safe bound, miners stop if one answer comes late.
+	if plan != nil && slices.ContainsFunc(plan.Caps, func(limit workload.Cap) bool { return limit.From == 0 }) {
+		return 0
+	}
 	return pace
 }
 

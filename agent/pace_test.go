@@ -21,6 +21,7 @@ func TestWhichPaceANodeTakes(t *testing.T) {
 		"an older leader, or a small fleet": {0, nil, 0},
 		"a large fleet":                     {4 * time.Second, leased(15 * time.Minute), 4 * time.Second},
 		"a short lease":                     {4 * time.Second, leased(20 * time.Second), 0},
+		"a meter's safe bound":              {4 * time.Second, &workload.NodePlan{Caps: []workload.Cap{{Watts: 100}}}, 0},
 		"faster than its own":               {time.Second, nil, 0},
 		"too slow to keep a session":        {time.Minute, nil, 4400 * time.Millisecond},
 	} {

@@ -159,7 +159,7 @@ type NodePlan struct {
 }
 
 // Cap is a limit, within a window, on what the workloads of a node draw together
-// at their boards, as their orders expect it.
+// at their boards, as their orders expect it. A meter's safe bound has no beginning: its From is 0.
 type Cap struct {
 	Window
 	Watts int64 `json:"watts"`

@@ -15,6 +15,7 @@ type Session struct {
 	touched uint64        // It is the node's Touched in the last plan.
 	edition state.Edition // It is the policy's edition in the last plan.
 	at      time.Duration // It uses the steady clock.
+	metered bool          // The node's site had a meter at the last plan.
 
 	reports    []state.WorkloadEvent
 	committing bool
@@ -28,12 +29,25 @@ const planRenewal = nodeplan.PlanLife / 8
 // policy has changed, whose bans and caps are part of every plan. The first plan answers the node's
 // registration, and is never due here.
 func (s *Session) Due(v *state.View, id workload.NodeID, now Now) bool {
-	return s.sent && (v.Nodes.At(id).Touched != s.touched || v.Edition() != s.edition || now.Steady-s.at > planRenewal/time.Duration(max(now.Speed, 1)))
+	return s.sent && (v.Nodes.At(id).Touched != s.touched || v.Edition() != s.edition || now.Steady-s.at > s.renewal(now))
+}
+
+// meteredRenewal is how old a node's share of a meter's safe bound may get.
+const meteredRenewal = 30 * time.Second
+
+// renewal returns the age at which the node's plan is sent again.
+func (s *Session) renewal(now Now) time.Duration {
+	renewal := planRenewal / time.Duration(max(now.Speed, 1))
+	if s.metered {
+		return min(renewal, meteredRenewal)
+	}
+	return renewal
 }
 
 // MarkSent records that the node is sent its plan for this view.
 func (s *Session) MarkSent(v *state.View, id workload.NodeID, now Now) {
 	s.sent, s.touched, s.edition, s.at = true, v.Nodes.At(id).Touched, v.Edition(), now.Steady
+	s.metered = nodeplan.Metered(v, id)
 }
 
 // Report queues an event of the node. If it returns true, nobody is committing this session's events,

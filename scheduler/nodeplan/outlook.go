@@ -22,6 +22,8 @@ type Outlook struct {
 	ramps map[workload.SiteName]Ramps
 	// curtailed holds the racks whose power an Override limits, now or later.
 	curtailed map[zone]bool
+	meters    map[zone][]meterOrder
+	atMeters  *config.Set // It is the policy without the orders of meters, once it was needed.
 }
 
 // zone is a site, or one of its halls or racks.
@@ -29,6 +31,11 @@ type zone struct {
 	site workload.SiteName
 	hall workload.HallName
 	rack workload.RackName
+}
+
+// holds reports whether a device that is not offline stands in the zone.
+func (z zone) holds(d *state.Device) bool {
+	return d.Site == z.site && (z.hall == "" || d.Hall == z.hall) && (z.rack == "" || d.Rack == z.rack) && d.Use.Kind != workload.Offline
 }
 
 // share is the part of what a zone draws for mining now that fits under a cap.
@@ -46,7 +53,7 @@ func NewOutlook(v *state.View, from workload.Instant) *Outlook {
 		}
 	}
 	return &Outlook{Edition: v.Edition(), At: from, view: v, bans: map[workload.SiteName][]workload.Window{}, zones: map[zone][]share{},
-		ramps: map[workload.SiteName]Ramps{}, curtailed: curtailed}
+		ramps: map[workload.SiteName]Ramps{}, curtailed: curtailed, meters: meterOrders(v.Policy)}
 }
 
 // Bans lists the windows in which a site must not mine.
@@ -138,11 +145,15 @@ func (o *Outlook) shares(z zone) []share {
 	}
 	until := o.At + BanHorizon
 	edges := o.view.Policy.CapEdges(z.site, o.At, until)
-	if len(edges) > 0 { // a cap that never changes is the decision's affair
+	metered := len(o.meters[z]) > 0
+	if len(edges) > 0 || metered { // a cap that never changes is the decision's affair
 		fixed, mining, idle := o.draw(z)
+		if metered {
+			mining = max(mining, o.mostMining(z, fixed))
+		}
 		from := o.At
 		for _, edge := range append(edges, until) {
-			limit, by := o.limit(z, from)
+			limit, by := o.limitAlone(z, from)
 			if limit >= 0 && fixed+mining > limit && mining > 0 && len(out) < maxCaps {
 				part := workload.PPM(workload.MulDiv(max(limit-fixed-idle, 0), int64(workload.One), mining, workload.Down))
 				if n := len(out); n > 0 && out[n-1].Until == from && out[n-1].part == part {
@@ -154,16 +165,19 @@ func (o *Outlook) shares(z zone) []share {
 			from = edge
 		}
 	}
+	if metered && len(out) > 0 && out[0].From == o.At {
+		out[0].From = 0
+	}
 	o.zones[z] = out
 	return out
 }
 
-func (o *Outlook) limit(z zone, at workload.Instant) (int64, string) {
+func (o *Outlook) limit(policy *config.Set, z zone, at workload.Instant) (int64, string) {
 	if z.rack != "" {
-		return o.view.Policy.RackCap(z.site, z.hall, z.rack, at)
+		return policy.RackCap(z.site, z.hall, z.rack, at)
 	}
 	if z.hall != "" {
-		return o.view.Policy.HallCap(z.site, z.hall, at)
+		return policy.HallCap(z.site, z.hall, at)
 	}
 	var price *int64
 	if e := o.view.Book.Energy[z.site]; e.Now.Known {
@@ -176,14 +190,14 @@ func (o *Outlook) limit(z zone, at workload.Instant) (int64, string) {
 			}
 		}
 	}
-	return o.view.Policy.SiteCap(z.site, at, price)
+	return policy.SiteCap(z.site, at, price)
 }
 
 // draw is what a zone is ordered to draw, at the meter: what stays whatever the
 // cap, what mining draws, and how much of that is left where it has given way.
 func (o *Outlook) draw(z zone) (fixed, mining, idle int64) {
 	for _, d := range o.view.Devices.All() { // a sum: order does not matter
-		if d.Site != z.site || (z.hall != "" && d.Hall != z.hall) || (z.rack != "" && d.Rack != z.rack) || d.Use.Kind == workload.Offline {
+		if !z.holds(&d) {
 			continue
 		}
 		rating := o.view.Rate(o.view.Policy, &d)

@@ -53,3 +53,44 @@ func TestNoCapWithoutNeed(t *testing.T) {
 		t.Errorf("%+v", p.Caps)
 	}
 }
+
+// Nodes get their plans at different times, and their shares of a meter's safe bound still fit under it.
+func TestSharesOfASafeBoundFitWhenOtherNodesStartLater(t *testing.T) {
+	o := newOrdering(t, `---
+{kind: Signal, name: main, site: north, meter: {broker: "mqtt://b.example", topic: t, unit: W, measures: import, import: 3kW}}
+---
+{kind: Override, name: signal-main, scope: {site: north}, power: {to: 2kW, fallback: 700W, otherPeak: 2300W}, reason: meter}
+`)
+	var sum int64
+	for _, node := range []workload.NodeID{"n1", "n2"} {
+		v := o.s.View()
+		p := state.Plan{Basis: v.Index}
+		for _, d := range v.Nodes.At(node).Devices {
+			p.Moves = append(p.Moves, state.Move{Device: d, Epoch: v.Devices.At(d).Epoch, Use: workload.Use{Kind: workload.Mining, Option: "KAS"}, Work: state.Work{Watts: 300}})
+		}
+		o.do(state.Command{Plan: &p})
+		caps := o.plan(node).Caps
+		if len(caps) != 1 || caps[0].From != 0 || caps[0].Name != "signal-main" || caps[0].Watts == 0 {
+			t.Fatalf("%s has the caps %+v, want a share of signal-main without a beginning", node, caps)
+		}
+		sum += caps[0].Watts
+	}
+	if atMeter := sum * 3 / 2; atMeter > 700 {
+		t.Errorf("the shares add up to %d W at the meter, want at most 700", atMeter)
+	}
+}
+
+// A call holds at the meter, so a node without a leader leaves room for the other loads in it.
+func TestACallLeavesRoomForOtherLoadsWithoutALeader(t *testing.T) {
+	o := newOrdering(t, call+`---
+{kind: Signal, name: main, site: north, meter: {broker: "mqtt://b.example", topic: t, unit: W, measures: import, import: 3kW}}
+---
+{kind: Override, name: signal-main, scope: {site: north}, power: {to: 2800W, fallback: 2500W, otherPeak: 500W}, reason: meter}
+`)
+	ahead := NewOutlook(o.s.View(), o.s.At)
+	for hours, want := range map[workload.Instant]int64{0: 2500, 1: 400} {
+		if got, _ := ahead.limitAlone(zone{site: "north"}, o.s.At+hours*workload.HourMillis); got != want {
+			t.Errorf("in %d h: %d W, want %d", hours, got, want)
+		}
+	}
+}
