@@ -133,9 +133,10 @@ test-vm:
 # the page, procps to look at processes, clp to judge linear programs, crun for
 # containers, docker-registry for their images, e2fsprogs for a file system that
 # can be frozen, strace to end a program at one of its writes, systemd to read units,
-# prometheus to read metrics, alerts and boards, etcd and PostgreSQL as companies have
-# them, nginx to stand before the page, iproute2 for networks of the tests' own.
-DEBIAN = gcc libc6-dev chromium procps coinor-clp crun docker-registry e2fsprogs strace systemd prometheus etcd-server postgresql pgbouncer nginx-light iproute2 openssl
+# prometheus to read metrics, alerts and boards, mosquitto to carry a meter's readings,
+# etcd and PostgreSQL as companies have them, nginx to stand before the page,
+# iproute2 for networks of the tests' own.
+DEBIAN = gcc libc6-dev chromium procps coinor-clp crun docker-registry e2fsprogs strace systemd prometheus mosquitto etcd-server postgresql pgbouncer nginx-light iproute2 openssl
 ## deps: install what the tests need (Debian, as root; NO_DEPS=1 declines)
 deps:
 	@missing=""; for p in $(DEBIAN); do dpkg -s $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
@@ -144,7 +145,7 @@ deps:
 	if ! command -v apt-get >/dev/null || [ "$$(id -u)" != 0 ]; then echo "deps: please install what corresponds to Debian's$$missing (or set NO_DEPS=1)"; exit 0; fi; \
 	echo "deps: installing$$missing (set NO_DEPS=1 to decline)"; \
 	DEBIAN_FRONTEND=noninteractive apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null && \
-	for service in docker-registry prometheus etcd postgresql pgbouncer nginx; do case "$$missing" in *$$service*) systemctl disable --now $$service >/dev/null 2>&1 || true;; esac; done # the tests start their own, on loopback
+	for service in docker-registry prometheus mosquitto etcd postgresql pgbouncer nginx; do case "$$missing" in *$$service*) systemctl disable --now $$service >/dev/null 2>&1 || true;; esac; done # the tests start their own, on loopback
 
 BENCH = $(GO) test -run '^$$' -bench
 ## bench: the figures of decision, log, agent and a running cluster

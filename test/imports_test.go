@@ -44,6 +44,8 @@ var forbidden = []struct {
 		"the handlers and the planner admit a job by the same function of the view"},
 	{"scheduler/scaling", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
 		"the leader and the replay scale a service by the same function of numbers"},
+	{"scheduler/grid/headroom", nil, []string{module + "proto", module + "scheduler/part", "context", "math/rand", "os", "net", "sync"},
+		"a meter's bound is a function of readings and instants, so that a test plays a day in seconds"},
 	{"scheduler/lookahead", nil, []string{module, "time", "math/rand", "os", "net", "sync"},
 		"the prices of the future are a function of numbers"},
 	{"scheduler/replay", []string{"scheduler/replay/scenario"}, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},

@@ -25,13 +25,13 @@ type Service struct {
 	readDraw    DrawReader
 
 	mu     sync.Mutex
-	meters map[workload.SiteName]*surplus // It holds the meters of the running signals.
+	meters map[string]*meter              // The key is the name of a running signal.
 	faults map[string]*sluicev1.FeedFault // The key is the signal's name.
 }
 
 // New returns a service that follows no signal yet.
 func New(env part.Env, log part.Log, keys part.Keys, looks DrawSampler) *Service {
-	return &Service{Env: env, log: log, keys: keys, sampleDraws: looks, meters: map[workload.SiteName]*surplus{}, faults: map[string]*sluicev1.FeedFault{}}
+	return &Service{Env: env, log: log, keys: keys, sampleDraws: looks, meters: map[string]*meter{}, faults: map[string]*sluicev1.FeedFault{}}
 }
 
 // Lead records the draw and follows the signals.

@@ -62,7 +62,7 @@ func (w *world) do(c state.Command) {
 
 func (w *world) policy(signals string) {
 	w.t.Helper()
-	docs, err := config.Parse("test", []byte("{kind: Site, name: north, zone: UTC, power: {cap: 1MW}}\n---\n"+signals))
+	docs, err := config.Parse("test", []byte("{kind: Site, name: north, zone: UTC, power: {cap: 1MW, halls: [{name: a, cap: 20kW}, {name: b}], transformers: [{name: t1, feeds: [a, b]}]}}\n---\n"+signals))
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -81,7 +81,8 @@ func (w *world) secret(value string) {
 func newWorld(t *testing.T, signals string) *world {
 	w := &world{t: t, state: state.New()}
 	w.Service = New(part.Env{Clock: part.NewClock(part.Wall(), 1), Logger: slog.New(slog.DiscardHandler)}, w, w, func(*state.View, workload.Instant) []proof.Sample {
-		return []proof.Sample{{Place: state.Place{Site: "north"}, Watts: 6000}}
+		return []proof.Sample{{Place: state.Place{Site: "north"}, Watts: 6000}, {Place: state.Place{Site: "north", Hall: "a"}, Watts: 2000},
+			{Place: state.Place{Site: "north", Group: "transformer t1"}, Watts: 5000}}
 	})
 	w.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	w.policy(signals)
@@ -159,7 +160,7 @@ func TestAMeterBoundsTheSite(t *testing.T) {
 	broker := gridtest.NewBroker(t)
 	broker.Publish("grid", `{"kw": -90}`) // The broker retains this message, so its age is unknown.
 	w := newWorld(t, fmt.Sprintf(`{kind: Signal, name: roof, site: north, user: ven, secret: key,
-  meter: {broker: %q, topic: grid, path: $.kw, unit: kW, measures: import, import: 1kW, stale: 5s}}`, broker.URL))
+  meter: {broker: %q, topic: grid, path: $.kw, unit: kW, measures: import, import: 1kW, stale: 5s, delay: 1s, hold: 1s}}`, broker.URL))
 	w.secret("mistyped")
 	w.await("the refusal is told", func() bool { return w.fails("not Authorized") })
 	w.secret(gridtest.Password)

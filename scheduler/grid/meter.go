@@ -2,87 +2,131 @@ package grid
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/grid/mqtt"
+	"github.com/sluice-project/sluice/scheduler/grid/headroom"
 	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/proof"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
 const controlInterval = 500 * time.Millisecond
 
-// followMeter keeps one order on a site's draw in step with its meter.
+// meter joins the controller of a running Signal to its source and to the recorder of the draw.
+type meter struct {
+	mu sync.Mutex
+	*headroom.Controller
+	trouble error // It is the error of the connection or of the last message.
+}
+
+func (m *meter) setTrouble(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.trouble = err
+}
+
+func (m *meter) addReading(at time.Time, watts int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.AddReading(at, watts)
+}
+
+// followMeter keeps a Signal's orders in step with its meter.
 func (s *Service) followMeter(ctx context.Context, name string, signal *config.Signal) {
-	m := &surplus{Meter: signal.Meter, began: time.Now()}
+	m := &meter{Controller: headroom.New(config.Document{Kind: config.KindSignal, Name: name, Signal: signal}, time.Now())}
 	s.mu.Lock()
-	s.meters[signal.Site] = m
+	s.meters[name] = m
 	s.mu.Unlock()
 	defer func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		delete(s.meters, signal.Site)
+		delete(s.meters, name)
 	}()
 
-	var trouble error // It is the connection's or last message's error. s.mu guards it and m.
-	note := func(err error) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		trouble = err
+	read := s.listen
+	if signal.Meter.Prometheus != "" {
+		read = s.poll
 	}
-	var listening sync.WaitGroup
-	defer listening.Wait()
-	listening.Go(func() {
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	reading.Go(func() {
 		for pause := time.Duration(0); part.Wait(ctx, nil, pause); pause = retryEvery {
-			note(s.listen(ctx, signal, func() { note(nil) }, func(message []byte) {
-				watts, err := m.parseWatts(message)
-				s.mu.Lock()
-				defer s.mu.Unlock()
-				trouble = err
-				if err == nil {
-					m.addReading(time.Now(), watts)
-				}
-			}))
+			m.setTrouble(read(ctx, signal, m))
 		}
 	})
 
-	key := config.Key{Kind: config.KindOverride, Name: config.SignalOrder(name)}
 	for part.Wait(ctx, nil, controlInterval) {
-		v, now := s.log.View(), time.Now()
-		held, want := int64(-1), map[string]*config.Override{}
-		if d, there := v.Policy.Get(key); there && d.Override.Power != nil && d.Override.Scope != nil && d.Override.Scope.Site == signal.Site {
-			held, want[key.Name] = d.Override.Power.To, d.Override
-		}
-		limit, _ := v.Policy.With(config.Edit{Delete: &key}).SiteCap(signal.Site, s.Clock.At(v), prices(v)(signal.Site))
-
-		s.mu.Lock()
-		watts, why := m.bound(now, held, limit)
-		err := trouble
-		if err == nil && m.silent(now) {
-			err = workload.Errorf(workload.Unavailable, "no reading came on %s for %s", m.Topic, workload.FormatSpan(m.stale())).Hint("look at the meter, and at meter.topic")
-		}
-		s.mu.Unlock()
-
-		s.setFault(name, err)
-		switch {
-		case watts < 0:
-			want = nil
-		case watts != held:
-			want[key.Name] = capOrder(signal, watts, why)
-		}
+		v := s.log.View()
+		want, fault := m.decide(v, s.Clock.At(v))
+		s.setFault(name, fault)
 		s.syncOrders(ctx, name, want, nil, "no cap holds at the meter")
 	}
 }
 
-func (s *Service) listen(ctx context.Context, signal *config.Signal, subscribed func(), each func([]byte)) error {
-	password, err := s.password(signal)
-	if err != nil {
-		return err
+// decide returns the orders that should be in force, and why the meter cannot be followed.
+func (m *meter) decide(v *state.View, market workload.Instant) (map[string]*config.Override, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := time.Now()
+	want, fault := m.Orders(v, market, now), m.trouble
+	if !m.Silent(now) {
+		return want, fault
 	}
-	t, err := s.transport(signal)
-	if err != nil {
-		return err
+	switch {
+	case fault != nil:
+	case m.Prometheus != "":
+		fault = workload.Errorf(workload.Unavailable, "no reading came from Prometheus in time").Hint("scrape the exporter more often than meter.stale")
+	default:
+		topics := strings.Join(newPhaseSum(m.Meter).topics(), ", ")
+		fault = workload.Errorf(workload.Unavailable, "no reading came on %s in time", topics).Hint("look at the meter, and at meter.topic")
 	}
-	return mqtt.Listen(ctx, mqtt.Broker{URL: signal.Meter.Broker, User: signal.User, Password: password, Dial: t.DialContext, TLS: t.TLSClientConfig}, signal.Meter.Topic, subscribed, each)
+	if len(want) == 0 {
+		return want, fault
+	}
+	var bound int64
+	for _, o := range want { // The order does not matter for a sum.
+		bound += o.Power.To
+	}
+	if !m.AtGrid() || m.OtherPeak() == 0 {
+		return want, workload.Errorf(workload.Unavailable, "%w; devices may draw %s, and no peak of other loads is known", fault, workload.FormatWatts(bound))
+	}
+	return want, workload.Errorf(workload.Unavailable, "%w; devices may draw only %s, as other loads may draw %s",
+		fault, workload.FormatWatts(bound), workload.FormatWatts(m.OtherPeak()))
+}
+
+// applyMeters gives live meters the devices' draw. For a site or hall, it replaces that sum with the
+// reading of a grid meter. While such a meter is silent, the sum serves as an estimate.
+func (s *Service) applyMeters(samples []proof.Sample, at time.Time) []proof.Sample {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, m := range s.meters { // Each has a place of its own, so the order does not matter.
+		m.apply(samples, at)
+	}
+	return samples
+}
+
+func (m *meter) apply(samples []proof.Sample, at time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	place := m.Place()
+	i := slices.IndexFunc(samples, func(l proof.Sample) bool { return l.Place == place })
+	if i < 0 { // The place has no devices yet.
+		m.AddDraw(at, 0)
+		return
+	}
+	l := &samples[i]
+	m.AddDraw(at, l.Watts)
+	if !m.AtGrid() || m.Transformer != "" { // A transformer's record proves the ramp of its devices.
+		return
+	}
+	if watts, fresh := m.Newest(at); fresh {
+		l.Watts, l.Estimated, l.Source = max(watts, 0), 0, state.FromMeter
+	} else {
+		l.Estimated = l.Watts
+	}
 }

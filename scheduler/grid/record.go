@@ -63,24 +63,3 @@ func (s *Service) commit(ctx context.Context, spans []state.Span) []state.Span {
 	}
 	return nil
 }
-
-// applyMeters gives live meters the devices' draw, and replaces that sum with the reading of a grid
-// meter. While such a meter is silent, the sum serves as an estimate.
-func (s *Service) applyMeters(samples []proof.Sample, at time.Time) []proof.Sample {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for i := range samples {
-		l := &samples[i]
-		m := s.meters[l.Site]
-		if m == nil || l.Hall != "" || l.Group != "" || !m.AtGrid() {
-			continue
-		}
-		m.addDraw(at, l.Watts)
-		if r, fresh := m.newest(at); fresh {
-			l.Watts, l.Estimated, l.Source = max(r.watts, 0), 0, state.FromMeter
-		} else {
-			l.Estimated = l.Watts
-		}
-	}
-	return samples
-}

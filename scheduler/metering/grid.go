@@ -32,10 +32,9 @@ func (r *Recorder) GridSamples(v *state.View, now workload.Instant) (samples []p
 	}
 	for d := range v.Policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		for _, ramp := range d.Site.Ramps(site) {
-			if at := proof.RampPlace(site, ramp); at.Group != "" {
-				samples = append(samples, snap.sampleGroupDraw(at, func(d *state.Device) bool { return d.Site == site && ramp.Covers(d.Hall, d.Rack) }))
-			}
+		for _, t := range d.Site.Power.Transformers {
+			ramp := t.AsRamp()
+			samples = append(samples, snap.sampleGroupDraw(proof.RampPlace(site, ramp), func(d *state.Device) bool { return d.Site == site && ramp.Covers(d.Hall, d.Rack) }))
 		}
 	}
 	return samples

@@ -110,8 +110,8 @@ func (l *listing) addSiteLimits() {
 	}
 	l.ramps(month)
 	for d := range l.set.OfKind(config.KindSignal) {
-		if m := d.Signal.Meter; d.Signal.Site == l.name && m.AtGrid() && m.Import != nil {
-			l.add(Cap, d, "", Terms{Watts: *m.Import, Period: month})
+		if m := d.Signal.Meter; d.Signal.Site == l.name && m.AtGrid() && m.Import != nil && m.Transformer == "" {
+			l.add(Cap, d, m.Hall, Terms{Watts: *m.Import, Period: month})
 		}
 	}
 	if q := site.EnergyQuota; q != nil {
@@ -167,10 +167,8 @@ func (l *listing) override(d config.Document) {
 		return
 	}
 	// A meter's order is not an obligation. It is the means by which the site meets the others.
-	for s := range l.set.OfKind(config.KindSignal) {
-		if s.Signal.Meter != nil && d.Name == config.SignalOrder(s.Name) {
-			return
-		}
+	if l.set.IsMeterOrder(d.Name) {
+		return
 	}
 	l.add(Called, d, scope.Hall, Terms{Watts: o.Power.To})
 }

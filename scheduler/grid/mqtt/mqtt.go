@@ -1,4 +1,4 @@
-// Package mqtt listens to one topic of a broker, by MQTT 3.1.1. The client library lives here.
+// Package mqtt listens to topics of a broker, by MQTT 3.1.1. The client library lives here.
 package mqtt
 
 import (
@@ -30,9 +30,9 @@ type Broker struct {
 	TLS            *tls.Config
 }
 
-// Listen subscribes to a topic, calls subscribed, and then calls each for every message until the
+// Listen subscribes to topics, calls subscribed, and then calls each for every message until the
 // connection is lost or ctx ends. It skips retained messages, whose age is unknown, and those above 64 KiB.
-func Listen(ctx context.Context, b Broker, topic string, subscribed func(), each func(message []byte)) error {
+func Listen(ctx context.Context, b Broker, topics []string, subscribed func(), each func(topic string, message []byte)) error {
 	lost := make(chan error, 1)
 	client := paho.NewClient(paho.NewClientOptions().AddBroker(b.URL).SetProtocolVersion(4).
 		SetClientID("sluice" + rand.Text()[:16]).SetUsername(b.User).SetPassword(b.Password).
@@ -45,13 +45,16 @@ func Listen(ctx context.Context, b Broker, topic string, subscribed func(), each
 		return workload.Errorf(workload.Unavailable, "%s: %w", b.URL, connected.Error())
 	}
 	defer client.Disconnect(250)
-	asked := client.Subscribe(topic, 0, func(_ paho.Client, m paho.Message) {
+	receive := func(_ paho.Client, m paho.Message) {
 		if !m.Retained() && len(m.Payload()) <= maxMessage {
-			each(m.Payload())
+			each(m.Topic(), m.Payload())
 		}
-	})
-	if !asked.WaitTimeout(stepTimeout) || asked.Error() != nil || asked.(*paho.SubscribeToken).Result()[topic] == refused {
-		return workload.Errorf(workload.Unavailable, "%s does not take the subscription to %s", b.URL, topic).Hint("look at the user's rights at the broker")
+	}
+	for _, topic := range topics {
+		asked := client.Subscribe(topic, 0, receive)
+		if !asked.WaitTimeout(stepTimeout) || asked.Error() != nil || asked.(*paho.SubscribeToken).Result()[topic] == refused {
+			return workload.Errorf(workload.Unavailable, "%s does not take the subscription to %s", b.URL, topic).Hint("look at the user's rights at the broker")
+		}
 	}
 	subscribed()
 	select {
