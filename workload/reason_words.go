@@ -58,6 +58,7 @@ var words = map[Code]wording{
 		more: []string{
 			"That lasts from {lowered since} until {until}.",
 			"That began at {lowered since}.",
+			"That applies from {from}, and jobs must have saved by then.",
 			"That lasts until {until}.",
 			"The job needs {needs}, but only {left for it} are free.{would fit=0}",
 			"The job needs {needs}, but only {left for it} are free, enough for {would fit|GPU}.",

@@ -67,11 +67,16 @@ type terms struct {
 	withheld map[workload.JobID]bool            // These queued jobs are left out.
 	lent     map[workload.DeviceID]bool         // Jobs may end the dwell of these devices only; nil allows any.
 	because  map[workload.JobID]workload.Reason // It says why a job is withheld, unless for lack of room.
-	evicted  map[workload.JobID]workload.Reason // These running jobs block a reservation; see window.go.
+	evicted  map[workload.JobID]workload.Reason // These running jobs block a reservation or a coming cap.
 	yielding map[workload.JobID]bool            // These running jobs lose their protection to a guarantee; see protection.go.
 	declined map[workload.SiteName]bool         // These sites decline an offer to draw less.
 	pace     map[workload.SiteName]pace         // Nil keeps the present paces; see pace.go.
 	sides    map[workload.SiteName]side         // A missing site keeps the side of its present draw; see peak.go.
+	// capsUntil makes the caps up to that instant count now, and tooSlow holds the running jobs that could not save
+	// by then. coming lists the caps that limit the starts of jobs. See coming.go.
+	capsUntil workload.Instant
+	tooSlow   map[workload.JobID]bool
+	coming    []comingCap
 	// later asks for the long-run outcome of a policy: it ignores dwell and the limits on changes per round.
 	later bool
 	// sunk leaves out the one-time costs of a change. Otherwise a target would look free once its work has run for

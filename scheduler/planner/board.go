@@ -65,7 +65,7 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 
 	// 2. The devices that are decided on, and the power that is left for them.
 	b.excluded = newExcluded(in, b.sites, b.zones)
-	b.excluded.addEvicted()
+	b.excluded.evict(t.evicted)
 	b.inventory = newInventory(in, b.sites, b.zones, b.excluded)
 	if b.windows = newWindows(in, b.excluded, b.inventory); b.windows.evicted != nil && t.evicted == nil {
 		t.evicted, t.forecasts = b.windows.evicted, in.terms.forecasts

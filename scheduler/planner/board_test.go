@@ -23,7 +23,7 @@ var writers = map[string][]string{
 	"sites":        {"newSites"},
 	"zones":        {"newZones"},
 	"budgets":      nil,
-	"excluded":     {"excluded.setAside", "excluded.yieldToCaps", "excluded.setAsideGangs", "excluded.whyOverBudget"},
+	"excluded":     {"excluded.setAside", "excluded.yieldToCaps", "excluded.setAsideGangs", "excluded.whyOverBudget", "excluded.evict"},
 	"inventory":    {"newInventory"},
 	"class":        {"newInventory", "sites.newClass"},
 	"unit":         {"newInventory"},

@@ -156,12 +156,8 @@ func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, b
 	if profile == nil || profile.Training == nil {
 		return s, true // The draw is unknown, so a round reports NO_PROFILE.
 	}
-	board := profile.Training.Power
-	for _, step := range profile.Training.Steps {
-		board = min(board, step.Cap)
-	}
 	rating := c.view.Rate(c.policy, &g.kind)
-	watts, rest := rating.AtMeter(board)+rating.NodeRise(), rating.Rest()
+	watts, rest := rating.AtMeter(slowestPower(profile))+rating.NodeRise(), rating.Rest()
 	for _, z := range c.cappedZones(g.kind) {
 		left := z.capW - c.zones[z.key].idle
 		if more := watts - rest; more > 0 && int64(width)*more > left {

@@ -59,6 +59,9 @@ func (xb *exchangeBuilder) build() exchanges {
 		}
 		j := xb.View.Jobs.At(k.members[0].id)
 		if x, ok := xb.exchangeFor(&j, k.members[0]); ok {
+			if _, capped := xb.inventory.whyComingCap(&j, x.class, len(x.devices)); capped {
+				continue
+			}
 			for _, id := range x.victims {
 				xb.gone[id] = true
 			}

@@ -21,7 +21,9 @@ func FrozenPlan(v *state.View, policy *config.Set, now, wall workload.Instant) (
 	policy = v.Acting(policy)
 	in, _ := newBase(v, policy, now, wall, terms{})
 	s := newSites(in)
-	as := newExcluded(in, s, newZones(in, s))
+	zs := newZones(in, s)
+	as := newExcluded(in, s, zs)
+	as.evict(zs.frozenEvictions())
 	p := state.Plan{Basis: v.Index, PlanSummary: state.PlanSummary{Stage: stageFrozen}}
 	as.addEnds(&p)
 	as.addForced(&p)

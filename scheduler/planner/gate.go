@@ -18,6 +18,15 @@ const gateTries = 6
 // the jobs left without a place are withheld and the rest is decided anew, so
 // that Round.Board may be another board than this.
 func (b *Board) Decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
+	r, next := b.decideNow(w, budget)
+	if s := r.prepareForCaps(b, budget); s != r {
+		r, next = s, s.warm
+	}
+	return r, next
+}
+
+// decideNow is Decide without regard to caps that begin later.
+func (b *Board) decideNow(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
 	r, next := b.decide(w, budget)
 	if s := r.keepGuarantees(b, budget); s != r {
 		r, next = s, s.warm

@@ -137,6 +137,10 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 				why.unready = unready
 				continue
 			}
+			if capped, is := ob.inventory.whyComingCap(&j, ci, w); is {
+				why.unready = capped
+				continue
+			}
 			if bound && ob.dwell.room(ci, local, min(j.Spec.Gang.PerNode, w)) < w {
 				why.local = true
 				continue
@@ -172,7 +176,7 @@ type obstacle struct {
 	local      bool
 	reserved   bool
 	window     *window         // that needs the devices
-	unready    workload.Reason // a promise to the grid that could not be kept
+	unready    workload.Reason // a promise to the grid, or a coming cap, that could not be kept
 	cost       budgetCost      // the least that its tenant's budget does not carry
 }
 
@@ -320,6 +324,9 @@ func nodeUses(on map[int]int64) []decide.NodeUse {
 // Without the dwell a job that has only just started would be stopped again for
 // any better idea of the next round.
 func (dw *dwell) protected(j state.Job, a state.Attempt, class int) bool {
+	if dw.terms.tooSlow[j.ID] {
+		return true
+	}
 	young := dw.Now-a.Started < workload.Instant(dw.Cluster.MinDwell.Milliseconds())
 	return !dw.queue.preemptible(&j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.inventory.classes[class].site].lost)
 }

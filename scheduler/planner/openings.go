@@ -168,10 +168,13 @@ func (b *base) limit(name workload.TenantName) int {
 }
 
 // coupled reports whether a job's start has to be weighed against all else: some
-// rule bounds jobs or power by more than caps and tenants' limits, or jobs stand in
-// the queue that the round did not ask about.
+// rule bounds jobs or power by more than caps and tenants' limits, a cap is about to
+// fall, or jobs stand in the queue that the round did not ask about.
 func (b *Board) coupled() bool {
 	if b.queue.cut || b.Cluster.MaxMoves > 0 || len(b.energy.quotas)+len(b.energy.reliefs) > 0 {
+		return true
+	}
+	if len(b.sites.capSteps(LongestLead(b.Cluster))) > 0 {
 		return true
 	}
 	for d := range b.Policy.OfKind(config.KindTarget) {

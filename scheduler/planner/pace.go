@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"iter"
 	"maps"
 	"slices"
 
@@ -116,16 +117,17 @@ func (r *Round) choosePaces(ask func(terms) *Round) *Round {
 		if slowest == 0 {
 			continue
 		}
-		held, pressed := r.Result.Stage == decide.StageHeld, r.powerBinds(site)
-		if held && pressed {
+		binds := r.powerBinds(site)
+		if r.Result.Stage == decide.StageHeld && binds && !r.needsSlowerPace(site) {
 			continue // A change of the cap ends the hold.
 		}
+		pressed := binds || r.crowdsOut(site)
 		other := r.searchPaces(site, pace{all: -1}, slowest, ask).searchPaces(site, pace{willing: -1}, slowest, ask)
 		if other == r && pressed {
 			if r.Board.flexible(site) {
 				other = r.searchPaces(site, pace{willing: 1}, slowest, ask)
 			}
-			if other == r || other.powerBinds(site) {
+			if other == r || other.powerBinds(site) || other.crowdsOut(site) {
 				other = other.searchPaces(site, pace{all: 1}, slowest, ask).searchPaces(site, pace{willing: -1}, slowest, ask)
 			}
 		}
@@ -139,20 +141,81 @@ func (b *Board) flexible(site workload.SiteName) bool {
 	return slices.ContainsFunc(b.offering.offers, func(o offer) bool { return o.flex > 0 && b.inventory.classes[o.class].site == site })
 }
 
-// searchPaces changes a site's pace step by step while each result clearly beats the one before.
+// searchPaces changes a site's pace step by step while each result clearly beats the best so far. On the way down it
+// goes on while a job lacks power, because a gang may fit only at a later step.
 func (r *Round) searchPaces(site workload.SiteName, step pace, slowest int, ask func(terms) *Round) *Round {
+	next, slower := r.Board.paces.bySite[site], step.all+step.willing > 0
 	for {
-		next := r.Board.paces.bySite[site]
 		next.all, next.willing = next.all+step.all, next.willing+step.willing
 		if min(next.all, next.willing) < 0 || max(next.all, next.willing) > slowest {
 			return r
 		}
-		o := ask(r.Board.paces.termsWith(site, next))
-		if !o.clearlyBeats(r) {
+		switch o := ask(r.Board.paces.termsWith(site, next)); {
+		case o.clearlyBeats(r):
+			r = o
+		case !slower || !o.crowdsOut(site):
 			return r
 		}
-		r = o
 	}
+}
+
+// leftOut yields the offers at a site of the jobs that the round does not run, if a slower pace could power them.
+func (r *Round) leftOut(site workload.SiteName) iter.Seq[offer] {
+	b := r.Board
+	return func(yield func(offer) bool) {
+		paceable := map[int]bool{} // The keys are classes.
+		for _, o := range b.offering.offers {
+			c := &b.inventory.classes[o.class]
+			if c.site != site || len(r.Jobs[o.job]) > 0 {
+				continue
+			}
+			if _, known := paceable[o.class]; !known {
+				paceable[o.class] = b.inventory.paceable(*c)
+			}
+			if !paceable[o.class] {
+				continue
+			}
+			watts := market.MeterWatts(slowestPower(b.Policy.Profile(c.key.model)), c.pue) + c.nodeRise
+			if b.headroom.canPower(o.class, int64(o.width), watts) && !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// slowestPower returns the draw of a device that trains at its profile's lowest power limit.
+func slowestPower(p *config.DeviceProfile) int64 {
+	watts := p.Training.Power
+	for _, step := range p.Training.Steps {
+		watts = min(watts, step.Cap)
+	}
+	return watts
+}
+
+// crowdsOut reports whether a cap leaves too little power for a job that the round does not run. A gang that does
+// not fit makes no cap bind, so powerBinds misses it.
+func (r *Round) crowdsOut(site workload.SiteName) bool {
+	b := r.Board
+	for o := range r.leftOut(site) {
+		c := &b.inventory.classes[o.class]
+		more := int64(o.width) * (o.money.Watts - c.idle.Watts)
+		for z := c.key.zone; z != decide.None; z = b.zones.parent[z] {
+			if isLower(b.Problem.Zones[z].CapW, r.draw[z]+more) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// needsSlowerPace reports whether a gang exceeds a cap by itself at the present pace, but not at a slower one.
+func (r *Round) needsSlowerPace(site workload.SiteName) bool {
+	for o := range r.leftOut(site) {
+		if !r.Board.headroom.canPower(o.class, int64(o.width), o.money.Watts) {
+			return true
+		}
+	}
+	return false
 }
 
 // termsWith returns the board's terms with another pace at one site.

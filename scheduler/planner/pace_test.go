@@ -110,3 +110,43 @@ func TestFlexibleJobsMakeRoomFirst(t *testing.T) {
 	limits(0, 0, 0, 0)
 	w.settled()
 }
+
+// A gang that does not fit makes no cap bind. It slows down all the same, by as many steps as it takes.
+func TestAGangSlowsDownInsteadOfStopping(t *testing.T) {
+	for _, c := range []struct {
+		cap   string
+		limit int64
+	}{{"1100W", 250}, {"900W", 200}} {
+		for _, runs := range []bool{true, false} {
+			w := newWorld(t, paced)
+			w.node("n1", "north", "g1", 4)
+			if !runs {
+				w.set(curtail(c.cap))
+				w.run()
+			}
+			job := w.submit("large", 4, "2")
+			w.run()
+			w.pass(time.Hour)
+			w.set(curtail(c.cap))
+			w.run()
+			w.wantUses(map[string]int{"job 1": 4})
+			if got, attempts := w.s.Devices.At("n1/0").Work.PowerCap, len(w.s.Jobs.At(job).Attempts); got != c.limit || attempts != 1 {
+				t.Errorf("under %s: got a limit of %d W in attempt %d, want %d W in the first", c.cap, got, attempts, c.limit)
+			}
+			w.settled()
+		}
+	}
+}
+
+func TestTwoGangsShareACapAtALowerSpeed(t *testing.T) {
+	w := newWorld(t, paced, curtail("1650W"))
+	w.node("n1", "north", "g1", 4)
+	w.node("n2", "north", "g1", 4)
+	w.submit("first", 4, "2")
+	w.run()
+	w.pass(time.Hour)
+	w.submit("second", 4, "2")
+	w.run()
+	w.wantUses(map[string]int{"job 1": 4, "job 2": 4})
+	w.settled()
+}

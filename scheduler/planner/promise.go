@@ -141,11 +141,7 @@ func (b *base) callsAhead(name workload.SiteName, site *config.Site) []call {
 
 // stopsTooSlowly reports whether a job could still be running at a call, and could not stop in time.
 func (b *base) stopsTooSlowly(j *state.Job, c call) bool {
-	grace := j.Grace(b.Cluster.MaxGrace)
-	if a, ok := j.Current(); ok && j.Phase == workload.Active {
-		grace = j.StopGrace(a, b.Cluster.MaxGrace)
-	}
-	if workload.Instant(grace.Milliseconds()) <= c.inTime {
+	if workload.Instant(b.stopGrace(j).Milliseconds()) <= c.inTime {
 		return false
 	}
 	return j.Spec.Limits.Time == 0 || b.Now+runLeft(j, b.Wall)+workload.Instant(startMargin.Milliseconds()) > c.from

@@ -11,7 +11,7 @@ type sites struct {
 	*base
 
 	byName    map[workload.SiteName]siteNow
-	overrides []config.Document // Only overrides in force are listed.
+	overrides []config.Document // These are in force, or set a cap that begins by capsUntil.
 }
 
 type siteNow struct {
@@ -45,7 +45,8 @@ func (s siteNow) priceOf(use workload.UseKind) int64 {
 func newSites(in *base) *sites {
 	s := &sites{base: in, byName: map[workload.SiteName]siteNow{}}
 	for d := range in.Policy.OfKind(config.KindOverride) {
-		if d.Override.ActiveAt(in.Now) {
+		o := d.Override
+		if o.ActiveAt(in.Now) || (o.Power != nil && in.Now < o.From && o.From <= in.capsUntil()) {
 			s.overrides = append(s.overrides, d)
 		}
 	}
@@ -104,7 +105,7 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 	if !s.known {
 		price = nil
 	}
-	s.cap, s.by = b.Policy.SiteCap(name, b.Now, price)
+	s.cap, s.by = b.siteCap(name, doc, price)
 	return s
 }
 

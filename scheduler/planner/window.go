@@ -2,7 +2,6 @@ package planner
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -363,5 +362,11 @@ func (r *Round) jobsInWindows() map[workload.JobID]workload.Reason {
 	return out
 }
 
-// addEvicted ends the jobs that an earlier pass found in the way of a window.
-func (as *excluded) addEvicted() { maps.Copy(as.ends, as.terms.evicted) }
+// evict ends jobs that are in the way of a window or of a coming cap. A job that ends anyway keeps its reason.
+func (as *excluded) evict(jobs map[workload.JobID]workload.Reason) {
+	for id, why := range jobs { // The loop fills a map, so order does not matter.
+		if _, ends := as.ends[id]; !ends {
+			as.ends[id] = why
+		}
+	}
+}
