@@ -57,7 +57,7 @@ func Prove(ctx context.Context, source ProofSource, v *state.View, id string, mi
 	if err != nil {
 		return nil, proof.Origin{}, err
 	}
-	r.Measure(q.Spans(first.Place))
+	q.Measure(r)
 	if q.Err() != nil {
 		return nil, proof.Origin{}, q.Err()
 	}
@@ -118,10 +118,10 @@ func historyEnd(places []power.Covered, p state.Place) workload.Instant {
 // auditEntryOf returns the audit entry that wrote a step's document, or the zero entry.
 func auditEntryOf(ctx context.Context, source ProofSource, step proof.Edge) (audit.Entry, error) {
 	record := source.Changes()
-	if record == nil {
+	if record == nil || step.Ends {
 		return audit.Entry{}, nil
 	}
-	found, err := record.Query(ctx, trail.Query{Kind: string(step.Document.Kind), Name: step.Document.Name, Before: step.Index + 1, MaxRows: 1})
+	found, err := record.Query(ctx, trail.Query{Kind: string(step.Document.Kind), Name: step.Source().Name, Before: step.Index + 1, MaxRows: 1})
 	if len(found) == 0 {
 		return audit.Entry{}, err
 	}

@@ -2,6 +2,7 @@ package proof
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -67,6 +68,7 @@ func (r *Report) Cells(o Origin) [][]sheet.Cell {
 	first := r.Steps[0]
 	f.fact("id", first.ID())
 	f.fact("kind", string(first.Kind))
+	f.fact("event", first.Event)
 	f.fact("site", string(first.Site))
 	f.fact("hall", string(first.Hall))
 	f.fact("devices", first.Group)
@@ -102,19 +104,26 @@ func (r *Report) writeTotals(f *file) {
 	if t.Known > 0 && kind != Quota && kind != Offer {
 		f.figure("outside_s", thousandths(t.Outside))
 	}
+	if t.Uncertain > 0 {
+		f.figure("uncertain_s", thousandths(t.Uncertain))
+	}
+	if t.Known > 0 && slices.Max(r.due) != 0 {
+		f.figure("overdue_s", thousandths(r.Overdue))
+	}
 	f.figure("unknown_s", thousandths(t.Unknown))
 	switch {
-	case r.Baseline >= 0 && r.Before == nil:
+	case r.Baseline >= 0 && !r.MeasuresBaseline():
 		f.figure("baseline_w", formatInt(r.Baseline))
 		f.fact("baseline", "that of the contract")
 	case r.Baseline >= 0:
 		f.figure("baseline_w", formatInt(r.Baseline))
-		f.fact("baseline", "the mean draw of the hour before, of which "+thousandths(sum(r.Before).Known)+" s are on record")
-	case r.Before != nil:
-		f.fact("baseline", "not known: the hour before is not on record")
+		f.fact("baseline", r.baselineText+", of which "+thousandths(sum(r.Before).Known)+" s are on record")
+	case r.MeasuresBaseline():
+		f.fact("baseline", "not known: the last hour without calls is not on record")
 	}
 	if r.Baseline >= 0 && t.Known > 0 {
 		f.figure("undrawn_wh", thousandths(t.Undrawn))
+		f.figure("settlement_minutes", formatInt(r.Settlement))
 	}
 	paid := false
 	pay := func(name string, a config.Amount) {
@@ -133,8 +142,21 @@ func (r *Report) writeTotals(f *file) {
 // writeStep writes one step: its terms, who set them, and how soon the draw followed.
 func (r *Report) writeStep(f *file, i int, by audit.Entry) {
 	s := r.Steps[i]
-	f.fact("order", s.Document.String())
+	if s.Ends {
+		f.fact("pause_from", utc(s.At))
+		return
+	}
+	f.fact("order", s.Source().String())
 	f.fact("holds_from", utc(s.At))
+	if s.Learned != 0 {
+		f.fact("arrived_at", utc(s.Learned))
+	}
+	if s.Response > 0 {
+		f.figure("response_time_s", thousandths(s.Response))
+	}
+	if r.due[i] != 0 {
+		f.fact("due_at", utc(r.due[i]))
+	}
 	switch s.Kind {
 	case Called, Cap, Least:
 		f.figure("bound_w", formatInt(s.Watts))
@@ -197,7 +219,12 @@ func (r *Report) writeTable(f *file) {
 	c = newCounters()
 	for _, row := range r.Rows {
 		bound, outside := "", ""
-		switch s := r.Steps[row.Step]; s.Kind {
+		s := r.Steps[row.Step]
+		if s.Ends {
+			write("during", row, c, "", "", false)
+			continue
+		}
+		switch s.Kind {
 		case Called, Cap, Least:
 			bound, outside = formatInt(s.Watts), thousandths(row.Outside)
 		case Ban, Share, Rise:

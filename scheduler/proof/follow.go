@@ -1,10 +1,12 @@
 package proof
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -15,12 +17,28 @@ type Edge struct {
 	Terms
 	At   workload.Instant `json:"at"`
 	Ends bool             `json:"ends,omitempty"`
+	// Pause says that an event which ends here has a later step.
+	Pause bool `json:"pause,omitempty"`
+	// Learned is when the terms reached the log, if that was after At. Modified is then the last change of their event.
+	Learned  workload.Instant `json:"learned,omitempty"`
+	Modified workload.Instant `json:"modified,omitempty"`
+	// Due is when the draw must be within a call's bound, or 0 if the contract does not say.
+	Due workload.Instant `json:"due,omitempty"`
+	// Lead is how many ms earlier the planner may have begun to lower the draw. It is 0 for an unforeseen call.
+	Lead int64 `json:"lead,omitempty"`
+	// Order names the Override behind a step of an event.
+	Order string `json:"order,omitempty"`
 	// Index is an entry of the log after which the document read as Text.
 	Index  uint64 `json:"index,omitempty"`
 	Text   string `json:"text,omitempty"`
 	Actor  string `json:"actor,omitempty"` // It is the person who gave the order.
 	Reason string `json:"reason,omitempty"`
 	Zone   string `json:"zone,omitempty"` // It is the site's time zone.
+}
+
+// Source returns the document that sets the terms.
+func (e Edge) Source() config.Key {
+	return config.Key{Kind: e.Document.Kind, Name: cmp.Or(e.Order, e.Document.Name)}
 }
 
 // Entry is what one entry of the log adds to the record.
@@ -31,17 +49,18 @@ type Entry struct {
 }
 
 // Follower finds the edges of obligations as the log is applied. An edge has the time that its calendar
-// or order gives it, even between two entries or while no server ran.
+// or order gives it, even between two entries, while no server ran, or before Sluice knew of it.
 type Follower struct {
 	policy *config.Set // It is the policy as written, in each contract's currency.
 	orders []state.Order
 	energy map[workload.SiteName]ledger.Energy // It is set only if a calendar depends on prices.
 	index  uint64
 
-	holds []Obligation
-	next  workload.Instant // Before then, only a log entry can change an obligation.
-	ahead map[calendarAt]workload.Instant
-	edges []Edge
+	events []*event
+	holds  []Obligation     // The orders of events are left out.
+	next   workload.Instant // Before then, only a log entry can change an obligation.
+	ahead  map[calendarAt]workload.Instant
+	edges  []Edge
 }
 
 type calendarAt struct {
@@ -54,9 +73,9 @@ const day = 24 * workload.HourMillis
 // Follow returns a follower that starts at a state. Its first entry repeats the obligations in force,
 // for a record that lacks the earlier time.
 func Follow(s *state.State) *Follower {
-	f := &Follower{}
+	f := &Follower{policy: config.NewSet()}
 	if s.At > 0 {
-		f.adopt(s)
+		f.adopt(s, true)
 	}
 	return f
 }
@@ -64,10 +83,10 @@ func Follow(s *state.State) *Follower {
 // Applied is called after each command, with the state that it led to. It returns one entry, or none.
 func (f *Follower) Applied(s *state.State, c state.Command) []Entry {
 	for f.next != 0 && f.next <= s.At {
-		f.findEdges(f.next)
+		f.findEdges(f.next, true)
 	}
 	if s.At > 0 && (s.Policy != f.policy || (f.energy != nil && c.Quotes != nil)) {
-		f.adopt(s)
+		f.adopt(s, false)
 	}
 	f.index = s.Index
 	e := Entry{Index: s.Index, Edges: f.edges}
@@ -81,8 +100,10 @@ func (f *Follower) Applied(s *state.State, c state.Command) []Entry {
 	return []Entry{e}
 }
 
-// adopt adopts a state's policy and prices from its instant on.
-func (f *Follower) adopt(s *state.State) {
+// adopt adopts a state's policy and prices from its instant on. If the follower resumes at that state, the
+// past is on record already.
+func (f *Follower) adopt(s *state.State, resumes bool) {
+	before := f.policy
 	f.policy, f.orders, f.index, f.energy = s.Policy, s.Orders, s.Index, nil
 	for d := range f.policy.OfKind(config.KindCalendar) {
 		if d.Calendar.Strike != nil && f.energy == nil && s.Book != nil {
@@ -92,11 +113,15 @@ func (f *Follower) adopt(s *state.State) {
 			}
 		}
 	}
-	f.findEdges(s.At)
+	if !resumes {
+		f.writeLateCalls(before, s.At)
+	}
+	f.adoptEvents(s.At, resumes)
+	f.findEdges(s.At, false)
 }
 
-func (f *Follower) findEdges(at workload.Instant) {
-	now := InForce(f.policy, at, func(site workload.SiteName) *int64 {
+func (f *Follower) pricesAt(at workload.Instant) Prices {
+	return func(site workload.SiteName) *int64 {
 		step := f.energy[site].Now
 		for _, s := range f.energy[site].Ahead {
 			if s.At <= at {
@@ -107,6 +132,14 @@ func (f *Follower) findEdges(at workload.Instant) {
 			return nil
 		}
 		return &step.MicroPerKWh
+	}
+}
+
+// findEdges writes the edges of an instant. They are foreseen if time alone brings them about.
+func (f *Follower) findEdges(at workload.Instant, foreseen bool) {
+	now := slices.DeleteFunc(InForce(f.policy, at, f.pricesAt(at)), func(o Obligation) bool {
+		_, ofEvent := eventOf(o.doc)
+		return ofEvent || o.Kind == Standby
 	})
 	is, was := bySubject(now), bySubject(f.holds)
 	for _, o := range f.holds {
@@ -116,9 +149,10 @@ func (f *Follower) findEdges(at workload.Instant) {
 	}
 	for _, o := range now {
 		if old := was[o.Subject]; old == nil || old.Terms != o.Terms || (old.doc.Body() != o.doc.Body() && !old.doc.Equal(o.doc)) {
-			f.edges = append(f.edges, f.edge(o, at))
+			f.edges = append(f.edges, f.edge(o, at, at, foreseen))
 		}
 	}
+	f.findEventEdges(at, foreseen)
 	f.holds, f.next = now, f.nextEdge(at)
 }
 
@@ -130,8 +164,21 @@ func bySubject(all []Obligation) map[Subject]*Obligation {
 	return out
 }
 
-func (f *Follower) edge(o Obligation, at workload.Instant) Edge {
+// edge returns the edge at which terms begin. Sluice learned of them at or after that instant, or foresaw them.
+func (f *Follower) edge(o Obligation, at, learned workload.Instant, foreseen bool) Edge {
 	e := Edge{Subject: o.Subject, Terms: o.Terms, At: at, Index: f.index, Text: string(config.Render(o.doc)), Zone: f.policy.Site(o.Site).Zone}
+	if learned > at {
+		e.Learned = learned
+	}
+	if o.Kind == Called && foreseen {
+		e.Lead = planner.LongestLead(f.policy.Cluster()).Milliseconds()
+	}
+	switch {
+	case o.Kind == Called && o.Response > 0:
+		e.Due = at + workload.Instant(o.Response)
+	case o.Kind == Called:
+		e.Due = e.dueWithoutResponseTime(foreseen)
+	}
 	switch {
 	case o.doc.Calendar != nil:
 		e.Reason = o.doc.Calendar.Reference
@@ -184,6 +231,9 @@ func (f *Follower) nextEdge(at workload.Instant) workload.Instant {
 	for d := range f.policy.OfKind(config.KindOverride) {
 		soon(d.Override.From)
 		soon(d.Override.Until)
+		if e := d.Override.Event; e != nil {
+			soon(e.Created)
+		}
 	}
 	f.ahead = ahead
 	return next

@@ -24,6 +24,9 @@ const (
 	Cap    Kind = "cap"   // The draw has a permanent maximum. It is proven monthly.
 	Rise   Kind = "ramp"  // The draw's rise per minute has a maximum. It is proven monthly.
 	Quota  Kind = "quota" // The energy of a period has a maximum.
+	// Standby says that the site follows a VTN, so that a bound may turn out to have begun already. It has no proof,
+	// and only makes the record finer.
+	Standby Kind = "standby"
 )
 
 // Subject identifies an obligation among those that hold at the same time.
@@ -31,6 +34,7 @@ type Subject struct {
 	state.Place
 	Kind     Kind       `json:"kind"`
 	Document config.Key `json:"document"`
+	Event    string     `json:"event,omitempty"` // It is the ID of an OpenADR event, for all of whose orders Document stands.
 }
 
 // Terms are the figures of an obligation.
@@ -45,6 +49,10 @@ type Terms struct {
 	// Baseline is the contract's baseline in watts. If it is 0, the draw before the call counts.
 	Baseline int64 `json:"baseline,omitempty"`
 	Pay      Pay   `json:"pay,omitzero"`
+	// Response is the contract's response time in ms, and Settlement its settlement period in minutes. Each is 0 if the
+	// contract names none.
+	Response   int64 `json:"response,omitempty"`
+	Settlement int64 `json:"settlement,omitempty"`
 }
 
 // Pay is what an obligation earns, in the currencies of its contract.
@@ -70,6 +78,11 @@ func InForce(set *config.Set, at workload.Instant, price Prices) []Obligation {
 	for site := range set.OfKind(config.KindSite) {
 		l := listing{set: set, site: site, name: workload.SiteName(site.Name), at: at, all: out}
 		l.addSiteLimits()
+		for d := range set.OfKind(config.KindSignal) {
+			if d.Signal.OpenADR != nil && d.Signal.Site == l.name {
+				l.add(Standby, d, "", Terms{})
+			}
+		}
 		for d := range set.OfKind(config.KindCalendar) {
 			l.calendar(d, price)
 		}
@@ -94,7 +107,7 @@ type listing struct {
 }
 
 func (l *listing) add(kind Kind, d config.Document, hall workload.HallName, t Terms) {
-	l.all = append(l.all, Obligation{Subject{state.Place{Site: l.name, Hall: hall}, kind, d.Key()}, t, d})
+	l.all = append(l.all, Obligation{Subject{Place: state.Place{Site: l.name, Hall: hall}, Kind: kind, Document: d.Key()}, t, d})
 }
 
 func (l *listing) addSiteLimits() {
@@ -127,7 +140,7 @@ func (l *listing) calendar(d config.Document, price Prices) {
 	}
 	t := Terms{Ramp: c.Lead().Milliseconds()}
 	if o := c.Offer; o != nil {
-		t.Baseline, t.Pay.PerKWh = o.Baseline, o.Pay
+		t.Baseline, t.Pay.PerKWh, t.Settlement = o.Baseline, o.Pay, o.Settlement.Milliseconds()/minute
 	}
 	if c.Credit != nil || c.Calls != nil {
 		promised, called := planner.PayOf(l.site, d, l.at)
@@ -170,7 +183,7 @@ func (l *listing) override(d config.Document) {
 	if l.set.IsMeterOrder(d.Name) {
 		return
 	}
-	l.add(Called, d, scope.Hall, Terms{Watts: o.Power.To})
+	l.add(Called, d, scope.Hall, Terms{Watts: o.Power.To, Response: o.Power.ResponseTime.Milliseconds()})
 }
 
 // broken reports whether any moment of a span breaks the terms.

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"iter"
@@ -11,6 +12,7 @@ import (
 )
 
 // Call is one obligation from its beginning to its end. Its steps ascend; each holds until the next.
+// A step that Ends is a pause between two steps of an event.
 type Call struct {
 	Steps []Edge
 	Until workload.Instant // It is 0 while the obligation holds.
@@ -18,7 +20,11 @@ type Call struct {
 
 // ID identifies the call that an edge begins. It is the same on every server.
 func (e Edge) ID() string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s %s %s %d%s", e.Site, e.Hall, e.Kind, e.Document, e.At, e.Group))
+	at := cmp.Or(e.Learned, e.At)
+	if e.Event != "" {
+		at = 0 // An event keeps its ID when its beginning moves.
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s/%s %s %s %d%s%s", e.Site, e.Hall, e.Kind, e.Document, at, e.Group, e.Event))
 	return fmt.Sprintf("%x", sum[:6])
 }
 
@@ -108,7 +114,7 @@ func LowestLimits(periods []Period, calls []Call) []int64 {
 			if n+1 < len(c.Steps) {
 				until = c.Steps[n+1].At
 			}
-			if (step.Kind != Called && step.Kind != Cap) || until == step.At {
+			if (step.Kind != Called && step.Kind != Cap) || step.Ends || until == step.At {
 				continue
 			}
 			i, _ := slices.BinarySearchFunc(periods, step.At, func(p Period, at workload.Instant) int { return int(min(max(p.Until-at-1, -1), 1)) })

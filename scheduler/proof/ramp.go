@@ -18,7 +18,7 @@ func RampPlace(site workload.SiteName, r config.Ramp) state.Place {
 
 func (l *listing) ramps(month workload.Instant) {
 	for _, r := range l.site.Site.Ramps(l.name) {
-		l.all = append(l.all, Obligation{Subject{RampPlace(l.name, r), Rise, l.site.Key()}, Terms{Watts: r.Limit, Period: month}, l.site})
+		l.all = append(l.all, Obligation{Subject{Place: RampPlace(l.name, r), Kind: Rise, Document: l.site.Key()}, Terms{Watts: r.Limit, Period: month}, l.site})
 	}
 }
 

@@ -7,7 +7,12 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-const minute = 60_000
+const (
+	minute = 60_000
+	// At a site on Standby, a span also ends before its draw would vary by more than one part in spanSpread. A
+	// restless meter ends at most maxCuts spans a minute in this way.
+	spanSpread, maxCuts = 10, 12
+)
 
 // Sample is the draw of a place at one moment, in watts at the meter. Its parts are those of state.Span.
 type Sample struct {
@@ -32,7 +37,9 @@ type track struct {
 	bounds   []bound
 	lows     lows // It is kept only under a ramp limit.
 	open     state.Span
-	constant Sample // It is the open span's only sample value, or zero.
+	constant Sample           // It is the open span's only sample value, or zero.
+	cutIn    workload.Instant // The spread of the draw ended cuts spans in this minute.
+	cuts     int
 }
 
 type bound struct {
@@ -78,7 +85,7 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Sample, holds [
 			changed = true
 		default:
 			r.add(t, at)
-			if l.Source != t.sample.Source || l.Count != t.sample.Count || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.sample) }) {
+			if l.Source != t.sample.Source || l.Count != t.sample.Count || slices.ContainsFunc(t.bounds, func(b bound) bool { return b.brokenBy(l) != b.brokenBy(t.sample) }) || t.cutsBefore(l.Watts, at) {
 				r.close(t)
 			}
 		}
@@ -92,6 +99,19 @@ func (r *Recorder) Look(at workload.Instant, hold int64, looks []Sample, holds [
 	}
 	r.at, r.tracks = at, tracks
 	return changed
+}
+
+// cutsBefore reports whether the open span ends because a draw differs too much from it, and counts that.
+func (t *track) cutsBefore(watts int64, at workload.Instant) bool {
+	low, high := min(t.open.Low, watts), max(t.open.High, watts)
+	if high-low <= high/spanSpread || !slices.ContainsFunc(t.bounds, func(b bound) bool { return b.Kind == Standby }) {
+		return false
+	}
+	if at/minute != t.cutIn {
+		t.cutIn, t.cuts = at/minute, 0
+	}
+	t.cuts++
+	return t.cuts <= maxCuts
 }
 
 func (b bound) brokenBy(l Sample) bool {

@@ -16,8 +16,6 @@ var Minutes = []int64{1, 5, 15, 30, 60}
 const (
 	// MaxRows allows a month in rows of a minute, or a year in rows of 15 minutes.
 	MaxRows = 50_000
-	// baselineMillis is the time before a call whose mean draw is its baseline.
-	baselineMillis = workload.HourMillis
 	// steadyMillis is how long a draw has to stay within its bound to have reached it: devices
 	// that are just starting or changing their mode pass through it.
 	steadyMillis = 10_000
@@ -28,14 +26,20 @@ const (
 type Report struct {
 	Call
 	From, End workload.Instant // The rows cover this time. End is the call's end once it is over.
-	Minutes   int64
-	Before    []Period // These give the baseline, unless the contract has one.
-	Rows      []Row
-	Baseline  int64 // It is in watts, or -1 if unknown or not needed.
+	// Minutes is the length of a row, and Settlement that of a settlement period, which holds whole rows.
+	Minutes, Settlement int64
+	Before              []Period // These give the baseline, unless the contract has one.
+	Rows                []Row
+	Baseline            int64 // It is in watts, or -1 if unknown or not needed.
 	// Reached holds the ms that the draw took to come within each step's bound, or -1 if it never did.
 	Reached []int64
-	// Relapsed is the time outside a bound after the draw had come within it.
+	// Relapsed is the time outside a bound after the draw had come within it, for bounds without a due time.
 	Relapsed int64
+	// Overdue is the time outside a bound after its due time. Doubtful is the part of it that is uncertain.
+	Overdue, Doubtful int64
+
+	due          []workload.Instant // It holds each step's due time, or 0.
+	baselineText string
 }
 
 // Row is a period under one step of the call.
@@ -43,19 +47,24 @@ type Row struct {
 	Period
 	Step    int
 	Outside int64 // It is the ms outside the bound.
-	Undrawn int64 // It is the watt-ms below the baseline.
+	// Uncertain is the part of Outside for which the record shows draws on both sides of the bound. The leader
+	// records each crossing, but only of the bounds that it knows at the time.
+	Uncertain int64
+	Undrawn   int64 // It is the row's part of its settlement period's saving, in watt-ms.
 }
 
 // Plan lays out the rows of a call up to an instant.
 func Plan(c Call, now workload.Instant, minutes int64) (*Report, error) {
 	first := c.Steps[0]
-	r := &Report{Call: c, From: first.At, End: max(cmp.Or(c.Until, now), first.At), Minutes: minutes, Baseline: -1}
+	r := &Report{Call: c, From: first.At, End: max(cmp.Or(c.Until, now), first.At), Settlement: cmp.Or(first.Settlement, minutes), Baseline: -1}
 	if first.Kind == Quota { // The whole period counts, even before the quota was set.
 		r.From = first.Period
 	}
 	if !slices.Contains(Minutes, minutes) {
 		return nil, workload.Errorf(workload.Invalid, "minutes: %d is not 1, 5, 15, 30 or 60", minutes)
 	}
+	minutes = min(minutes, r.Settlement)
+	r.Minutes = minutes
 	if rows := int64(r.End-r.From) / (minutes * minute); rows > MaxRows {
 		return nil, workload.Errorf(workload.Invalid, "by %d min the proof has %d rows, more than %d", minutes, rows, MaxRows).Hint("ask for longer rows: 5, 15, 30 or 60 minutes")
 	}
@@ -72,9 +81,12 @@ func Plan(c Call, now workload.Instant, minutes int64) (*Report, error) {
 	}
 	if first.Baseline > 0 {
 		r.Baseline = first.Baseline
-	} else if first.Kind == Called || first.Kind == Ban {
-		until := first.At - workload.Instant(first.Ramp)
-		r.Before = Periods(until-baselineMillis, until, minutes*minute)
+	}
+	for i, s := range c.Steps {
+		if i > 0 && !r.tightens(i) {
+			s.Due = r.due[i-1]
+		}
+		r.due = append(r.due, s.Due)
 	}
 	return r, nil
 }
@@ -82,41 +94,47 @@ func Plan(c Call, now workload.Instant, minutes int64) (*Report, error) {
 // Spans yields the spans of a place that overlap a time range, in ascending order.
 type Spans func(from, until workload.Instant) iter.Seq[state.Span]
 
-// Measure fills the report with the recorded draw.
-func (r *Report) Measure(spans Spans) {
-	if n := len(r.Before); n > 0 {
-		Fill(r.Before, spans(r.Before[0].From, r.Before[n-1].Until), nil)
-		if all := sum(r.Before); all.Known > 0 {
-			r.Baseline = all.WattMillis / all.Known
-		}
+// Measure fills the report with the recorded draw. others are the site's earlier calls, which a baseline avoids.
+func (r *Report) Measure(spans Spans, others ...Call) {
+	if r.MeasuresBaseline() {
+		r.measureBaseline(spans, others)
 	}
 	periods := make([]Period, len(r.Rows))
 	for i, row := range r.Rows {
 		periods[i] = row.Period
 	}
 	r.Reached = slices.Repeat([]int64{-1}, len(r.Steps))
-	Fill(periods, spans(r.From, r.End), func(i int, s state.Span) {
-		row := &r.Rows[i]
-		step := r.Steps[row.Step]
-		if baseline := cmp.Or(step.Baseline, r.Baseline); baseline >= 0 {
-			row.Undrawn += max(baseline*s.Millis-s.WattMillis, 0)
-		}
-		if !step.broken(step.Kind, s) {
-			if r.Reached[row.Step] < 0 {
-				r.Reached[row.Step] = max(int64(s.From-step.At), 0)
-			}
-			return
-		}
-		if int64(s.From-step.At)-r.Reached[row.Step] < steadyMillis {
-			r.Reached[row.Step] = -1
-		}
-		row.Outside += s.Millis
-		if r.wasWithin(row.Step) {
-			r.Relapsed += s.Millis
-		}
-	})
+	Fill(periods, spans(r.From, r.End), func(i int, s state.Span) { r.judge(&r.Rows[i], s) })
 	for i := range r.Rows {
 		r.Rows[i].Period = periods[i]
+	}
+	r.settle()
+}
+
+// judge holds a span of a row against the row's bound. The spans come in order.
+func (r *Report) judge(row *Row, s state.Span) {
+	step, due := r.Steps[row.Step], r.due[row.Step]
+	if step.Ends || !step.broken(step.Kind, s) {
+		if r.Reached[row.Step] < 0 {
+			r.Reached[row.Step] = max(int64(s.From-step.At), 0)
+		}
+		return
+	}
+	if int64(s.From-step.At)-r.Reached[row.Step] < steadyMillis || s.From < due {
+		r.Reached[row.Step] = -1
+	}
+	row.Outside += s.Millis
+	uncertain := step.Kind == Called && s.Low <= step.Watts
+	if uncertain {
+		row.Uncertain += s.Millis
+	}
+	switch overdue := max(int64(s.Until()-max(s.From, due)), 0); {
+	case due == 0 && r.wasWithin(row.Step):
+		r.Relapsed += s.Millis
+	case due != 0 && uncertain:
+		r.Overdue, r.Doubtful = r.Overdue+overdue, r.Doubtful+overdue
+	case due != 0:
+		r.Overdue += overdue
 	}
 }
 
@@ -128,6 +146,9 @@ func (r *Report) wasWithin(step int) bool {
 
 func (r *Report) tightens(step int) bool {
 	now, before := r.Steps[step], r.Steps[step-1]
+	if now.Ends || before.Ends {
+		return before.Ends
+	}
 	if now.Kind == Least || now.Kind == Share {
 		return now.Watts > before.Watts || now.Share > before.Share
 	}
@@ -143,8 +164,8 @@ func sum(periods []Period) (all Period) {
 
 // Totals are the sums of a report's rows. Energy is in milliwatt-hours, time in ms.
 type Totals struct {
-	Drawn, Estimated, Mining, Undrawn int64
-	Known, Unknown, Outside           int64
+	Drawn, Estimated, Mining, Undrawn  int64
+	Known, Unknown, Outside, Uncertain int64
 	// ForEnergy pays for what was left undrawn, ForPromise is the share of a standing pay that falls
 	// into the rows, and ForCall pays for the call itself.
 	ForEnergy, ForPromise, ForCall config.Amount
@@ -171,6 +192,7 @@ func (r *Report) Totals() (t Totals) {
 		undrawn[row.Step] += left
 		millis[row.Step] += int64(row.Until - row.From)
 		t.Known, t.Unknown, t.Outside = t.Known+row.Known, t.Unknown+row.Unknown(), t.Outside+row.Outside
+		t.Uncertain += row.Uncertain
 	}
 	t.Drawn, t.Estimated, t.Mining, t.Undrawn = c.drawn.Total, c.estimated.Total, c.mining.Total, c.undrawn.Total
 	earn := func(sum *config.Amount, price config.Amount, amount, per int64) {
@@ -205,14 +227,11 @@ func (r *Report) Verdict() string {
 		text = "kept"
 	case last.Kind == Ban: // A ban allows no time to comply.
 		text = "not kept: mining went on for " + thousandths(t.Outside) + " s"
-	case t.Outside == t.Known:
-		text = "not kept: never within the bound"
-	case r.Relapsed > 0:
-		text = "not kept: outside the bound for " + thousandths(r.Relapsed) + " s after it had been reached"
-	case r.missed():
-		text = "not kept: one of its bounds was never reached"
 	default:
-		text = "kept after " + thousandths(r.slowest()) + " s"
+		text = r.delayVerdict(t)
+	}
+	if late := r.latest(); late > 0 {
+		text += "; the order arrived " + thousandths(late) + " s late"
 	}
 	if t.Unknown > 0 {
 		text += "; " + thousandths(t.Unknown) + " s are not on record"
@@ -229,14 +248,54 @@ func (r *Report) Verdict() string {
 	return text
 }
 
-// missed reports whether a bound was broken, and then replaced or ended before the draw came within it.
-func (r *Report) missed() bool {
+// delayVerdict judges a call whose bound was broken for a while.
+func (r *Report) delayVerdict(t Totals) string {
+	overdue := "outside the bound for " + thousandths(r.Overdue-r.Doubtful) + " s"
+	if r.Doubtful > 0 {
+		overdue = "outside the bound for " + thousandths(r.Overdue-r.Doubtful) + " to " + thousandths(r.Overdue) + " s"
+	}
+	if t.Outside > r.Overdue && r.Steps[0].Response > 0 {
+		overdue += " after the response time"
+	}
+	never := t.Outside == t.Known && t.Uncertain == 0
+	switch broken := r.Overdue > r.Doubtful; {
+	case never && (broken || r.missed(false)):
+		return "not kept: never within the bound"
+	case broken:
+		return "not kept: " + overdue
+	case r.Relapsed > 0:
+		return "not kept: outside the bound for " + thousandths(r.Relapsed) + " s after it had been reached"
+	case r.missed(false):
+		return "not kept: one of its bounds was never reached"
+	case r.Doubtful > 0:
+		return "not known: " + overdue
+	case r.missed(true):
+		return "kept: a bound ended within its response time"
+	case r.Steps[0].Response > 0:
+		return "kept after " + thousandths(r.slowest()) + " s, with a response time of " + thousandths(r.Steps[0].Response) + " s"
+	}
+	return "kept after " + thousandths(r.slowest()) + " s"
+}
+
+// latest returns the longest time for which a bound held before Sluice learned of it.
+func (r *Report) latest() (millis int64) {
+	for i, s := range r.Steps {
+		if !s.Ends && (i == 0 || r.tightens(i)) {
+			millis = max(millis, int64(s.Learned-s.At))
+		}
+	}
+	return millis
+}
+
+// missed reports whether a bound was broken, and then replaced or ended before the draw came within it. It looks at
+// the bounds with a due time, or at those without.
+func (r *Report) missed(withDue bool) bool {
 	return slices.ContainsFunc(r.Rows, func(row Row) bool {
 		step := row.Step
-		for step+1 < len(r.Steps) && r.Steps[step+1].Watts == r.Steps[step].Watts && r.Steps[step+1].Share == r.Steps[step].Share {
+		for step+1 < len(r.Steps) && !r.Steps[step+1].Ends && r.Steps[step+1].Watts == r.Steps[step].Watts && r.Steps[step+1].Share == r.Steps[step].Share {
 			step++
 		}
-		return row.Outside > 0 && !r.wasWithin(step)
+		return row.Outside > 0 && (r.due[row.Step] != 0) == withDue && !r.wasWithin(step)
 	})
 }
 

@@ -27,7 +27,7 @@ func (l *listing) target(d config.Document) {
 	zone := l.site.Site.Location()
 	if least, _, holds, _ := d.Target.BoundsAt(l.at, zone); holds {
 		month, _ := config.PeriodOf("month", l.at, zone)
-		l.all = append(l.all, Obligation{Subject{PlaceOf(d), Share, d.Key()}, Terms{Share: least, Period: month}, d})
+		l.all = append(l.all, Obligation{Subject{Place: PlaceOf(d), Kind: Share, Document: d.Key()}, Terms{Share: least, Period: month}, d})
 	}
 }
 

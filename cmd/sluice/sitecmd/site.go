@@ -129,7 +129,7 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 	var o policycmd.OverrideFlags
 	var where config.Scope
 	var to string
-	var within time.Duration
+	var within, responseTime time.Duration
 	cmd := &cobra.Command{
 		Use:   "curtail [SITE] --to POWER",
 		Short: "Limit the draw of a site, hall or rack now: miners yield first",
@@ -139,7 +139,8 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 			"and calendars. It is stored as Override/curtail-SITE, and lasts until --for has\n" +
 			"passed or you run `sluice site resume`.\n\n" +
 			"With --within, the command ends once the measured draw is below the limit, and\n" +
-			"fails if that takes longer.",
+			"fails if that takes longer. With --response-time, the call's proof says\n" +
+			"\"not kept\" if the draw is above the limit after that time.",
 		Example: "  sluice site curtail --to 1MW --for 1h --within 10m --reason \"grid call\"\n  sluice site curtail --hall air --rack r1 --to 6kW",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to == "" {
@@ -170,7 +171,11 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 					return err
 				}
 			}
-			order := policycmd.Override{Name: overrideName(where), Rule: policycmd.RenderScope(where) + fmt.Sprintf("power: {to: %q}\n", to)}
+			power := fmt.Sprintf("to: %q", to)
+			if responseTime != 0 {
+				power += ", responseTime: " + responseTime.String()
+			}
+			order := policycmd.Override{Name: overrideName(where), Rule: policycmd.RenderScope(where) + "power: {" + power + "}\n"}
 			if err := policycmd.ApplyOverrides(ctx, a, "curtail", []policycmd.Override{order}, o, "Curtail "+where.Describe()+"?"); err != nil || within == 0 {
 				return err
 			}
@@ -180,6 +185,7 @@ func siteCurtailCommand(a *command.App) *cobra.Command {
 	addPlaceFlags(cmd, &where)
 	cmd.Flags().StringVar(&to, "to", "", "the most that may be drawn at the meter, such as 1.2MW")
 	command.DurationVar(cmd.Flags(), &within, "within", 0, "wait until the draw is below it, at most this long")
+	command.DurationVar(cmd.Flags(), &responseTime, "response-time", 0, "the contract's response time, by which the proof judges the call")
 	o.Add(cmd, "resume")
 	o.AddFlags(cmd)
 	return cmd

@@ -6,11 +6,13 @@
 package power
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
 	"fmt"
 	"iter"
+	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/proof"
@@ -19,18 +21,19 @@ import (
 )
 
 // version must be raised when the tables or the output of proof.Follower change.
-const version = 2
+const version = 3
 
 const tables = books.JournalTables + `
 CREATE TABLE spans(site TEXT NOT NULL, hall TEXT NOT NULL, grp TEXT NOT NULL, until INTEGER NOT NULL, ms INTEGER NOT NULL, low INTEGER NOT NULL, high INTEGER NOT NULL,
 	wm INTEGER NOT NULL, estimated INTEGER NOT NULL, mining INTEGER NOT NULL, pooled INTEGER NOT NULL, source INTEGER NOT NULL,
 	rise INTEGER NOT NULL, counted INTEGER NOT NULL, serving INTEGER NOT NULL, PRIMARY KEY(site, hall, grp, until)) WITHOUT ROWID;
 CREATE TABLE edges(subject TEXT NOT NULL, entry INTEGER NOT NULL, part INTEGER NOT NULL, at INTEGER NOT NULL, ends INTEGER NOT NULL,
-	id TEXT NOT NULL, site TEXT NOT NULL, name TEXT NOT NULL, edge TEXT NOT NULL, UNIQUE(subject, entry, part));
+	id TEXT NOT NULL, site TEXT NOT NULL, name TEXT NOT NULL, event TEXT NOT NULL, source TEXT NOT NULL, edge TEXT NOT NULL, UNIQUE(subject, entry, part));
 CREATE INDEX by_id ON edges(id);
 CREATE INDEX by_name ON edges(name, at);
+CREATE INDEX of_events ON edges(subject, at, site) WHERE event != '';
 CREATE INDEX by_time ON edges(at);
-PRAGMA user_version = 2;
+PRAGMA user_version = 3;
 `
 
 // Record is the database of one server. Its methods may be called from any goroutine.
@@ -62,9 +65,9 @@ func enter(tx *sql.Tx, entries []proof.Entry) error {
 			if err != nil {
 				return err
 			}
-			subject := fmt.Sprintf("%s/%s/%s %s %s", edge.Site, edge.Hall, edge.Group, edge.Kind, edge.Document)
-			if _, err := tx.Exec("INSERT OR REPLACE INTO edges VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-				subject, e.Index, part, edge.At, edge.Ends, edge.ID(), edge.Site, edge.Document.Name, string(text)); err != nil {
+			subject := fmt.Sprintf("%s/%s/%s %s %s %s", edge.Site, edge.Hall, edge.Group, edge.Kind, edge.Document, edge.Event)
+			if _, err := tx.Exec("INSERT OR REPLACE INTO edges VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+				subject, e.Index, part, edge.At, edge.Ends && !edge.Pause, edge.ID(), edge.Site, edge.Document.Name, edge.Event, edge.Source().Name, string(text)); err != nil {
 				return err
 			}
 		}
@@ -155,18 +158,41 @@ func (q *Reader) Places() (all []Covered) {
 	}
 }
 
-// begins selects the edges b that begin a call: the edge before them ended one, or there is none.
-const begins = `SELECT subject, entry, part FROM edges b WHERE NOT ends AND
+// begins selects the edges b that begin a call other than an event: the edge before them ended one, or there is none.
+const begins = `SELECT subject, entry, part FROM edges b WHERE NOT ends AND event = '' AND
 	coalesce((SELECT ends FROM edges WHERE subject = b.subject AND (entry, part) < (b.entry, b.part) ORDER BY entry DESC, part DESC LIMIT 1), 1) AND `
 
-// Calls lists the calls in force between two instants, oldest first. An empty site selects all sites.
+// Calls lists the calls in force between two instants, oldest first. An empty site selects all sites, and a negative
+// most all calls.
 func (q *Reader) Calls(site workload.SiteName, from, until workload.Instant, most int) []proof.Call {
-	return q.calls(`at < ?1 AND ?3 IN ('', site) AND
+	all := q.calls(`at < ?1 AND ?3 IN ('', site) AND
 		coalesce((SELECT at > max(?2, b.at) FROM edges WHERE subject = b.subject AND ends AND (entry, part) > (b.entry, b.part) ORDER BY entry, part LIMIT 1), 1)
 		ORDER BY at, subject LIMIT ?4`, until, from, site, most)
+	for _, c := range q.events(`?3 IN ('', site) GROUP BY subject HAVING min(at) < ?1 AND
+		(max(at) > ?2 OR NOT (SELECT ends FROM edges WHERE subject = e.subject ORDER BY entry DESC, part DESC LIMIT 1)) ORDER BY subject`, until, from, site) {
+		if c.Steps[0].At < until && (c.Until == 0 || c.Until > from) { // A change may have moved the event.
+			all = append(all, c)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b proof.Call) int { return cmp.Compare(a.Steps[0].At, b.Steps[0].At) })
+	if most >= 0 && len(all) > most {
+		return all[:most]
+	}
+	return all
 }
 
-// Find returns the call with an ID, or else the newest call of each subject whose document has that name.
+// Measure fills a report with the draw of its place, and with a baseline that avoids the site's other calls.
+func (q *Reader) Measure(r *proof.Report) {
+	first := r.Steps[0]
+	var others []proof.Call
+	if r.MeasuresBaseline() {
+		others = q.Calls(first.Site, first.At-proof.Lookback, first.At+1, -1)
+	}
+	r.Measure(q.Spans(first.Place), others...)
+}
+
+// Find returns the call with an ID, or else the newest call of each subject whose document has that name. An event
+// is also found by its ID at the VTN, and by the name of any of its orders.
 func (q *Reader) Find(id string) []proof.Call {
 	if found := q.calls("id = ? ORDER BY entry DESC, part DESC LIMIT 1", id); len(found) > 0 {
 		return found
@@ -180,7 +206,38 @@ func (q *Reader) Find(id string) []proof.Call {
 	for _, subject := range subjects {
 		found = append(found, q.calls("subject = ? ORDER BY entry DESC, part DESC LIMIT 1", subject)...)
 	}
-	return found
+	if len(found) > 0 {
+		return found
+	}
+	return q.events("? IN (id, name, event, source) GROUP BY subject ORDER BY subject", id)
+}
+
+// events returns the calls of the events that have edges e of some kind.
+func (q *Reader) events(where string, values ...any) (all []proof.Call) {
+	var subject string
+	var subjects []string
+	for range q.rows("SELECT subject FROM edges e WHERE event != '' AND "+where, values, &subject) {
+		subjects = append(subjects, subject)
+	}
+	for _, subject := range subjects {
+		if c := proof.EventCall(slices.Collect(q.edges(subject, 0, 0))); len(c.Steps) > 0 {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// edges yields the edges of a subject from one of them on, in the order of the log.
+func (q *Reader) edges(subject string, entry, part int64) iter.Seq[proof.Edge] {
+	return func(yield func(proof.Edge) bool) {
+		var text []byte
+		for range q.rows("SELECT edge FROM edges WHERE subject = ? AND (entry, part) >= (?, ?) ORDER BY entry, part", []any{subject, entry, part}, &text) {
+			var e proof.Edge
+			if q.err = json.Unmarshal(text, &e); q.err != nil || !yield(e) {
+				return
+			}
+		}
+	}
 }
 
 func (q *Reader) calls(where string, values ...any) (all []proof.Call) {
@@ -195,12 +252,7 @@ func (q *Reader) calls(where string, values ...any) (all []proof.Call) {
 	}
 	for _, k := range firsts {
 		var c proof.Call
-		var text []byte
-		for range q.rows("SELECT edge FROM edges WHERE subject = ? AND (entry, part) >= (?, ?) ORDER BY entry, part", []any{k.subject, k.entry, k.part}, &text) {
-			var e proof.Edge
-			if q.err = json.Unmarshal(text, &e); q.err != nil {
-				break
-			}
+		for e := range q.edges(k.subject, k.entry, k.part) {
 			if e.Ends {
 				c.Until = e.At
 				break
