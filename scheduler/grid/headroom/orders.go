@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -95,8 +96,17 @@ func (c *Controller) resumeFrom(limit int64, given []*config.Override) {
 	c.resume(limit, bound, peak)
 }
 
-// limit returns the most that may come from the grid at the meter, or none.
+// limit returns the most that may come from the grid at the meter, or none. Like the planner it heeds a cap shortly
+// before its time, so that the site is down when the cap begins.
 func (c *Controller) limit(v *state.View, market workload.Instant) int64 {
+	now, soon := c.limitAt(v, market), c.limitAt(v, market.Add(planner.StopMargin))
+	if now == none || (soon != none && soon < now) {
+		return soon
+	}
+	return now
+}
+
+func (c *Controller) limitAt(v *state.View, market workload.Instant) int64 {
 	limit := int64(none)
 	if c.Import != nil {
 		limit = *c.Import
