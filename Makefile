@@ -88,6 +88,7 @@ faults: deps
 	wait $$! || failed=1; \
 	play ./scheduler/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
 	play ./test/e2e -run 'TestReleasedUsersGoOn$$' -args -every-leg || failed=1; \
+	play ./scheduler/grid -run 'TestProofsAgreeWithAJudge$$' -args -events 1000 || failed=1; \
 	play ./scheduler/alarms -run 'EveryAlarm' -args -schedules 1000 || failed=1; \
 	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
 	play ./agent -run 'TestHallCampaign$$' -args -hall-day || failed=1; \

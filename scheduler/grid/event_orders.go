@@ -82,6 +82,7 @@ func (p *eventPlanner) plan(orders []state.Order, events []openadr.Event, now wo
 		if len(unsettled) == 0 {
 			if !unreadable[id] {
 				idle[id] = modified
+				markEnd(out.want, known.standing, settled, now)
 			}
 			continue
 		}
@@ -123,6 +124,19 @@ func (p *eventPlanner) plan(orders []state.Order, events []openadr.Event, now wo
 		out.want[p.orderPrefix(l.Event)+strconv.FormatInt(int64(l.From), 36)] = o
 	}
 	return out
+}
+
+// markEnd tells the proof of a change that was read late and leaves no limit. Each order that held after the change
+// becomes one that ends with it. A mere withdrawal would end the proof only now.
+func markEnd(want map[string]*config.Override, standing []state.Order, changed, now workload.Instant) {
+	for _, o := range standing {
+		if changed < now && o.Override.From < now && !isOver(o.Override.Until, changed) {
+			ended, event := *o.Override, *o.Override.Event
+			event.Modified = changed
+			ended.From, ended.Until, ended.Event = min(ended.From, changed-1), changed, &event
+			want[o.Name] = &ended
+		}
+	}
 }
 
 // byEvent groups the Signal's orders by the prefix of their names.

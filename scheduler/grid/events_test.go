@@ -81,6 +81,10 @@ func TestOrdersKeepTheTimesOfTheContract(t *testing.T) {
 		"an early end shortens the order": {
 			{5, false, []string{long}, "a 0-30 800"},
 			{12, false, []string{shed("a", minute(0), modified(11), 1)}, "a 0-10 800"}},
+		"a late change without limits ends the order then": {
+			{5, false, []string{long}, "a 0-30 800"},
+			{20, false, []string{shed("a", minute(0), modified(11), 0)}, "a 0-11 800"},
+			{21, false, []string{shed("a", minute(0), modified(11), 0)}, ""}},
 		"a hole stays when the VTN forgets its cause": {
 			{5, false, []string{long, pause}, "a 0-10 800, a 20-30 800"},
 			{25, true, []string{long}, "a 0-10 800, a 20-30 800"}},

@@ -87,18 +87,7 @@ func (s *Service) start(ctx context.Context, d config.Document) signalLoop {
 // them. It commits only differences. After a failure, the caller's next pass tries again.
 func (s *Service) syncOrders(ctx context.Context, signal string, want map[string]*config.Override, stays func(state.Order) bool, whyNot string) {
 	v, actor := s.log.View(), config.SignalActor+signal
-	var put, back []state.GivenOrder
-	for _, name := range slices.Sorted(maps.Keys(want)) {
-		d := config.Document{Kind: config.KindOverride, Name: name, Override: want[name]}
-		if old, there := v.Policy.Get(d.Key()); !there || !old.Equal(d) {
-			put = append(put, state.GivenOrder{Name: name, Override: d.Override})
-		}
-	}
-	for _, o := range v.Orders {
-		if o.Actor == actor && o.Override != nil && want[o.Name] == nil && (stays == nil || !stays(o)) {
-			back = append(back, state.GivenOrder{Name: o.Name})
-		}
-	}
+	put, back := orderChanges(v.Policy, v.Orders, signal, want, stays)
 	// New orders come first, so that no moment is without a bound.
 	for _, given := range []state.OrdersGiven{{Orders: put}, {Orders: back, Comment: whyNot}} {
 		if len(given.Orders) == 0 {
@@ -111,6 +100,22 @@ func (s *Service) syncOrders(ctx context.Context, signal string, want map[string
 			return
 		}
 	}
+}
+
+// orderChanges returns the orders that a signal has to give and to withdraw.
+func orderChanges(policy *config.Set, orders []state.Order, signal string, want map[string]*config.Override, stays func(state.Order) bool) (put, back []state.GivenOrder) {
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		d := config.Document{Kind: config.KindOverride, Name: name, Override: want[name]}
+		if old, there := policy.Get(d.Key()); !there || !old.Equal(d) {
+			put = append(put, state.GivenOrder{Name: name, Override: d.Override})
+		}
+	}
+	for _, o := range orders {
+		if o.Actor == config.SignalActor+signal && o.Override != nil && want[o.Name] == nil && (stays == nil || !stays(o)) {
+			back = append(back, state.GivenOrder{Name: o.Name})
+		}
+	}
+	return put, back
 }
 
 // password opens a signal's secret.
