@@ -189,7 +189,7 @@ func (l *loop) makeRoom(now time.Time, limit int64, s sample) {
 	if more <= 0 {
 		return
 	}
-	if now.Sub(l.rose) < regretTime && more <= l.scale(limit)/20 {
+	if now.Sub(l.rose) < regretTime && more <= l.scale(limit)/30 {
 		l.overshoot, l.overshotAt = more, now
 	}
 	l.reserve = others + l.margin(limit)
@@ -203,7 +203,7 @@ func (l *loop) fillRoom(now time.Time, limit int64) {
 	margin := l.margin(limit)
 	deadband := max(margin, l.bound/50)
 	if now.Sub(l.overshotAt) < memory {
-		deadband = max(deadband, 2*l.overshoot)
+		deadband = max(deadband, l.overshoot*3/2)
 	}
 	reserve := l.recentPeak(now, l.delay) + margin
 	if reserve < l.reserve-deadband && reserve > l.reserve-4*margin { // A few low readings in a row may be chance.
@@ -211,6 +211,7 @@ func (l *loop) fillRoom(now time.Time, limit int64) {
 	}
 	if reserve < l.reserve-deadband && !l.inDip(now, reserve) {
 		l.reserve, l.rose = reserve, now
+		l.confirm(now, true) // The order that lets miners start must carry the peak that has just passed.
 	}
 }
 

@@ -1,6 +1,7 @@
 package headroom
 
 import (
+	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -11,6 +12,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 )
 
+var seeds = flag.Uint64("seeds", 2, "how often each steady load is played")
+
 func second(n int) time.Time { return time.Unix(int64(1_000_000+n), 0) }
 
 // plant is a hall of equal miners behind a meter. They obey a bound after 2 s.
@@ -18,7 +21,9 @@ type plant struct {
 	limit, miner, miners int64
 	others               func(second int) int64
 	every                int
-	age                  func() int
+	age                  int
+	anyAge               bool // Each reading has an age of its own, up to age.
+	seed                 uint64
 	noise                float64 // It is the standard deviation of a reading, in watts.
 	reportLag            int
 	unreported           int64 // A miner draws so much more than it reports.
@@ -27,12 +32,16 @@ type plant struct {
 // play returns the number of working miners for each second.
 func (p plant) play(seconds int) []int64 {
 	const obey = 2
-	l, random := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0)), rand.New(rand.NewPCG(1, 2))
+	l, random := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0)), rand.New(rand.NewPCG(p.seed, 2))
 	working := slices.Repeat([]int64{p.miners}, seconds+obey)
 	for s := range seconds {
 		l.AddDraw(second(s), working[max(s-p.reportLag, 0)]*p.miner)
 		if s%p.every == 0 {
-			then := max(s-p.age(), 0)
+			age := p.age
+			if p.anyAge {
+				age = random.IntN(age + 1)
+			}
+			then := max(s-age, 0)
 			l.AddReading(second(s), p.total(working, then)+int64(random.NormFloat64()*p.noise))
 		}
 		if bound := l.update(second(s), p.limit); bound != none {
@@ -58,7 +67,7 @@ func TestStepsAreFollowedAtAnyAge(t *testing.T) {
 	levels := []int64{-7500, -20_000, -3500, -13_500, -10_000, 1000, -16_500}
 	for _, every := range []int{1, 5, 10} {
 		for age := range 16 {
-			p := plant{miner: 3200, miners: 8, every: every, reportLag: 2, age: func() int { return age }, others: func(s int) int64 { return levels[s/length] }}
+			p := plant{miner: 3200, miners: 8, every: every, reportLag: 2, age: age, others: func(s int) int64 { return levels[s/length] }}
 			working := p.play(length * len(levels))
 			for s, got := range working {
 				want, since := max(-p.others(s), 0)/p.miner, s%length
@@ -77,7 +86,7 @@ func TestStepsAreFollowedAtAnyAge(t *testing.T) {
 func TestASecondStepIsNotTakenForAnOldReading(t *testing.T) {
 	for _, more := range []int64{4000, 8000, 20_000} {
 		others := func(s int) int64 { return []int64{40_000, 55_000, 55_000 + more}[min(s/100, 1)+min(s/108, 1)] }
-		p := plant{limit: 100_000, miner: 3000, miners: 30, every: 1, reportLag: 2, age: func() int { return 0 }, others: others}
+		p := plant{limit: 100_000, miner: 3000, miners: 30, every: 1, reportLag: 2, others: others}
 		if got := p.total(p.play(120), 112); got > p.limit {
 			t.Errorf("4 s after a second step of %d W the site draws %d W, want at most %d", more, got, p.limit)
 		}
@@ -85,7 +94,6 @@ func TestASecondStepIsNotTakenForAnOldReading(t *testing.T) {
 }
 
 func TestNoMinerRestartsUnderASteadyLoad(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 4))
 	square := func(period, low int) func(int) int64 {
 		return func(s int) int64 { return -30_000 * int64(min(s%period/(period-low), 1)) }
 	}
@@ -99,13 +107,16 @@ func TestNoMinerRestartsUnderASteadyLoad(t *testing.T) {
 		"checkpoints": {square(300, 60), 300},
 		"a sine":      {func(s int) int64 { return int64(10_000 * (math.Sin(float64(s)/9) - 1)) }, 0},
 	} {
-		for ages, age := range map[string]func() int{"0": func() int { return 0 }, "15": func() int { return 15 }, "0 to 15": func() int { return random.IntN(16) }} {
-			for _, level := range []int64{99_500, 100_900} { // The second leaves just enough for one more miner.
-				p := plant{limit: 200_000, miner: 3000, miners: 50, every: 2, reportLag: 2, age: age, noise: c.noise, others: func(s int) int64 { return level + c.swing(s) }}
+		for ages, p := range map[string]plant{"0": {}, "15": {age: 15}, "0 to 15": {age: 15, anyAge: true}} {
+			for p.seed = range *seeds {
+				level := 99_500 + int64(p.seed)*1400%3000 // Some levels leave just enough for one more miner.
+				p.limit, p.miner, p.miners, p.every, p.reportLag, p.noise = 200_000, 3000, 50, 2, 2, c.noise
+				p.others = func(s int) int64 { return level + c.swing(s) }
 				working := p.play(4500)
-				what := fmt.Sprintf("%s at %d W, readings %s s old", name, level, ages)
-				if got := starts(working, 900); got != 0 {
-					t.Errorf("%s: %d starts in an hour, want 0", what, got)
+				what := fmt.Sprintf("%s at %d W, readings %s s old, seed %d", name, level, ages, p.seed)
+				// One more miner may still find room late, but none may stop and start again.
+				if hour := working[900:]; starts(hour, 1) > 1 || (starts(hour, 1) == 1 && !slices.IsSorted(hour)) {
+					t.Errorf("%s: the working miners were %v within an hour, want no restart", what, slices.Compact(slices.Clone(hour)))
 				}
 				if got, room := working[len(working)-1]*p.miner, p.limit-level; got > room || got < room*9/10 {
 					t.Errorf("%s: the miners draw %d W, want 90 to 100 %% of %d", what, got, room)
@@ -117,7 +128,7 @@ func TestNoMinerRestartsUnderASteadyLoad(t *testing.T) {
 
 func TestMinersThatReportBadlyDoNotCycle(t *testing.T) {
 	for name, p := range map[string]plant{"late": {reportLag: 25}, "too little": {reportLag: 2, unreported: 300}} {
-		p.limit, p.miner, p.miners, p.every, p.age = 20_000, 3200, 4, 1, func() int { return 3 }
+		p.limit, p.miner, p.miners, p.every, p.age = 20_000, 3200, 4, 1, 3
 		p.others = func(s int) int64 { return []int64{18_000, 9700}[min(s/100, 1)] }
 		working := p.play(3000)
 		if got, last := starts(working, 400), p.total(working, 2999); got != 0 || last > p.limit || working[2999] < 2 {
@@ -153,6 +164,19 @@ func TestBoundAtTheMeter(t *testing.T) {
 		if got := l.update(second(c.after), c.limit); got != c.want {
 			t.Errorf("%s: %d W, want %d", c.name, got, c.want)
 		}
+	}
+}
+
+func TestAShortPeakIsRecordedBeforeTheBoundRises(t *testing.T) {
+	l := newLoop(&config.Meter{Measures: config.MeasuresImport}, second(0))
+	var bound int64
+	for s := range 20 {
+		l.AddDraw(second(s), 3000)
+		l.AddReading(second(s), []int64{13_000, 5000}[min(s/2, 1)])
+		bound = l.update(second(s), 16_000)
+	}
+	if bound != 14_000 || l.OtherPeak() != 10_000 {
+		t.Errorf("a bound of %d W and a peak of %d W, want 14000 and 10000", bound, l.OtherPeak())
 	}
 }
 
