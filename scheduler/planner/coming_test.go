@@ -95,7 +95,7 @@ func TestNoJobStartsOnlyToBeStoppedByACap(t *testing.T) {
 func TestAJobThatCanStillSaveGivesWayFirst(t *testing.T) {
 	w := newWorld(t)
 	w.node("n1", "north", "g1", 2)
-	w.submit("slow", 1, "1", savesWithin(10*time.Minute))
+	slow := w.submit("slow", 1, "1", savesWithin(10*time.Minute))
 	w.submit("quick", 1, "5", savesWithin(30*time.Second))
 	w.run()
 	w.runAhead(2 * time.Minute)
@@ -104,10 +104,14 @@ func TestAJobThatCanStillSaveGivesWayFirst(t *testing.T) {
 	w.wantUses(map[string]int{"job 1": 1, "job 2": 1})
 	w.runAhead(30*time.Second + StopMargin)
 	w.wantUses(map[string]int{"job 1": 1, "KAS": 1})
+
+	// The higher bid then follows the slow job on its GPU, so the two never draw at once.
+	gpu := w.s.Jobs.At(slow).Attempts[0].Devices[0]
 	w.runAhead(StopMargin)
-	w.wantUses(map[string]int{"job 1": 1, "parked": 1})
-	w.runAhead(0)
-	w.wantUses(map[string]int{"job 1": 1, "parked": 1})
+	w.wantUses(map[string]int{"job 2": 1, "parked": 1})
+	if got := w.s.Devices.At(gpu).Assigned.Kind; got != workload.Training {
+		t.Errorf("got %s on the slow job's GPU, want the quick job", got)
+	}
 }
 
 func TestAFrozenJobSavesBeforeACap(t *testing.T) {
