@@ -229,7 +229,10 @@ func TestARemovedServerStaysOut(t *testing.T) {
 		g.await(id+" is removed", func() bool {
 			g.elect(s1, s2)
 			_, err := s1.admin.RemoveServer(t.Context(), &sluicev1.RemoveServerRequest{Server: id})
-			return err == nil || (len(s1.cluster.Servers()) < 3 && id == "s3")
+			if err != nil {
+				t.Logf("removing %s: %v", id, err)
+			}
+			return err == nil || !slices.ContainsFunc(s1.cluster.Servers(), func(m replica.Server) bool { return m.ID == id })
 		})
 	}
 	g.stop["s3"]()
