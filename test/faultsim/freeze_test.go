@@ -35,9 +35,10 @@ func TestAGridCallInAFreeze(t *testing.T) {
 			}
 			return mining, watts
 		}
-		before, drew := run(50 * time.Second)
+		before, drew := run(35 * time.Second)
 		order(freeze, &config.Override{Freeze: true, Reason: "looked into"})
-		if still, _ := run(59 * time.Second); still != before {
+		// The call begins at 60 s, and miners stop 15 s ahead.
+		if still, _ := run(44 * time.Second); still != before {
 			t.Errorf("seed %d: %d of %d mine in a freeze", seed+1, still, before)
 		}
 		called, watts := run(80 * time.Second)
