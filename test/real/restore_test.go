@@ -174,7 +174,7 @@ func TestAllServersAreGone(t *testing.T) {
 		t.Fatalf("got the list\n%s\nwant one backup", list)
 	}
 	follow(s1, page[1])
-	s1.shows("sluice cluster status", "1 of 1 can be reached")
+	s1.shows("sluice cluster status", "leader +s1") // Only a leader makes a token.
 	for i, name := range []string{"s2", "s3"} {
 		m := newBlankMachine(h, name)
 		m.types("echo " + bucketTrust + " > /etc/sluice/server.env")
