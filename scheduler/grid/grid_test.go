@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,8 @@ import (
 
 // world is a leader with the real state behind it, whose devices draw 6 kW.
 type world struct {
+	samples atomic.Int64 // It counts how often the recorder has taken the draw.
+
 	*Service
 	t *testing.T
 
@@ -81,6 +84,7 @@ func (w *world) secret(value string) {
 func newWorld(t *testing.T, signals string) *world {
 	w := &world{t: t, state: state.New()}
 	w.Service = New(part.Env{Clock: part.NewClock(part.Wall(), 1), Logger: slog.New(slog.DiscardHandler)}, w, w, func(*state.View, workload.Instant) []proof.Sample {
+		w.samples.Add(1)
 		return []proof.Sample{{Place: state.Place{Site: "north"}, Watts: 6000}, {Place: state.Place{Site: "north", Hall: "a"}, Watts: 2000},
 			{Place: state.Place{Site: "north", Group: "transformer t1"}, Watts: 5000}}
 	})
@@ -169,6 +173,8 @@ func TestAMeterBoundsTheSite(t *testing.T) {
 	w.await("the surplus follows", func() bool { return broker.Publish("grid", `{"kw": -2}`) && w.cap() == 9000 })
 	broker.Drop()
 	w.await("it connects again, and a cloud follows", func() bool { return broker.Publish("grid", `{"kw": 4.5}`) && w.cap() == 2500 })
+	sampled := w.samples.Load()
+	w.await("the recorder takes that reading", func() bool { return broker.Publish("grid", `{"kw": 4.5}`) && w.samples.Load() >= sampled+2 })
 	w.policy("{kind: Tenant, name: t}")
 	w.await("the order goes with its Signal", func() bool { return w.cap() == 1_000_000 })
 	got := w.audited("signal/roof")
