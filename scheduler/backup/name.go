@@ -1,11 +1,11 @@
 package backup
 
 import (
-	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // Owner tells whose files in a shared place are. A cluster counts and removes only its own.
@@ -48,7 +48,7 @@ func (n Name) String() string {
 	return text + ".backup"
 }
 
-var nameForm = regexp.MustCompile(`^` + NamePrefix + `([a-z0-9-]+)-(\d{8}T\d{6}Z)(?:-([0-9a-f]{12})(?:-r([1-9]\d{0,17}))?)?\.backup$`)
+var nameForm = pattern.New(`^` + NamePrefix + `([a-z0-9-]+)-(\d{8}T\d{6}Z)(?:-([0-9a-f]{12})(?:-r([1-9]\d{0,17}))?)?\.backup$`)
 
 // ParseName reports false for a name that no schedule produced. Such files belong to people.
 func ParseName(text string) (Name, bool) {
