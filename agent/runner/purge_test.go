@@ -33,13 +33,14 @@ func TestARemovedTenantLeavesNothingOnANode(t *testing.T) {
 	run("j1-a1-s1", "red")
 	run("j2-a1-s1", "blue")
 	run("j3-a1-s1", "red")
-	for _, name := range []string{"runs/j1-a1-s1/done", "runs/j1-a1-s1/work/module/file", "runs/j2-a1-s1/done", "images/a/tenants/red", "images/a/tenants/blue",
+	readOnly := filepath.Join("runs", "j1-a1-s1", "work", "module")
+	for _, name := range []string{"runs/j1-a1-s1/done", readOnly + "/file", "runs/j2-a1-s1/done", "images/a/tenants/red", "images/a/tenants/blue",
 		"checkpoints/red.1/loose", "checkpoints/red-2.1/loose", "checkpoints/1/" + epoch + "/weights", "checkpoints/2/" + epoch + "/weights"} {
 		write(name, "")
 	}
 	write("checkpoints/1/."+epoch+".job", "red 1\n")
 	write("checkpoints/2/."+epoch+".job", "blue 2\n")
-	if err := os.Chmod(filepath.Join(data, "runs/j1-a1-s1/work/module"), 0o500); err != nil {
+	if err := os.Chmod(filepath.Join(data, readOnly), 0o500); err != nil {
 		t.Fatal(err)
 	}
 

@@ -36,8 +36,8 @@ var filterFields = map[protoreflect.Name]func(field, value string) []filter{
 var bookKeys = map[string]vocabulary{
 	"site": siteNames, "hall": hallNames, "entity": entityNames, "use": useNames, "coin": coinNames, "model": modelNames, "tenant": tenantNames,
 	"person": personNames, "job": jobNumbers, "corrects": closedMonths,
-	"kind": words("kind", "kinds", "real", "simulated"), "entry": words("entry", "entries", "booking", "correction"),
-	"billing": words("billing", "values", "customer", "internal"),
+	"kind": fixedVocabulary("kind", "kinds", "real", "simulated"), "entry": fixedVocabulary("entry", "entries", "booking", "correction"),
+	"billing": fixedVocabulary("billing", "values", "customer", "internal"),
 }
 
 func oneOf(among vocabulary) func(field, value string) []filter {

@@ -42,7 +42,7 @@ type lookup struct {
 	err    error // It is the first error of a source.
 }
 
-func words(noun, plural string, all ...string) vocabulary {
+func fixedVocabulary(noun, plural string, all ...string) vocabulary {
 	return vocabulary{noun: noun, plural: plural, fixed: true, sources: []source{func(*lookup) []string { return all }}}
 }
 
@@ -52,13 +52,13 @@ func (v vocabulary) withHint(hint func(value, usual string) string) vocabulary {
 }
 
 var (
-	phaseNames = words("phase", "phases", jobPhases...).withHint(func(value, usual string) string {
+	phaseNames = fixedVocabulary("phase", "phases", jobPhases...).withHint(func(value, usual string) string {
 		if value == string(workload.Running) {
 			return "a job that runs is active; " + workload.UnknownNameHint("", "phases", jobPhases)
 		}
 		return usual
 	})
-	useNames = words("use", "uses", texts(slices.Concat(workload.UseKinds, []workload.UseKind{ledger.Peaked, ledger.Undrawn, ledger.Promised})...)...)
+	useNames = fixedVocabulary("use", "uses", texts(slices.Concat(workload.UseKinds, []workload.UseKind{ledger.Peaked, ledger.Undrawn, ledger.Promised})...)...)
 
 	nodeIDs = vocabulary{noun: "node", plural: "nodes", sources: []source{ofNodes(func(n *state.Node) string { return string(n.ID) })},
 		accepts: func(l *lookup, id string) bool { return l.v.Nodes.Has(workload.NodeID(id)) },

@@ -50,7 +50,8 @@ func (h Host) Files(uuids []string) (f device.Files, err error) {
 func editsOf(spec *cdi.Spec, uuids []string) cdi.ContainerEdits {
 	e := spec.ContainerEdits
 	for _, d := range spec.Devices {
-		if own := d.ContainerEdits; slices.Contains(uuids, d.Name) {
+		if slices.Contains(uuids, d.Name) {
+			own := d.ContainerEdits
 			e.Env = append(e.Env, own.Env...)
 			e.DeviceNodes = append(e.DeviceNodes, own.DeviceNodes...)
 			e.Mounts = append(e.Mounts, own.Mounts...)
