@@ -38,6 +38,8 @@ var forbidden = []struct {
 		"the accounts are integers and market time alone"},
 	{"scheduler/market", nil, []string{module + "proto", "math/rand", "os", "net"},
 		"what things earn is a function of policy and quotes"},
+	{"scheduler/tariff", nil, []string{module + "proto", module + "scheduler/planner", "math/rand", "os", "net", "sync"},
+		"the planner, previews and books price a contract by the same function of the view"},
 	{"scheduler/planner", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
 		"a round is a function of view and instant"},
 	{"scheduler/admission", nil, []string{module + "proto", module + "scheduler/identity", module + "scheduler/planner", "context", "math/rand", "os", "net", "sync"},

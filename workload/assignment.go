@@ -171,3 +171,12 @@ type Window struct {
 	Until Instant `json:"until"`
 	Name  string  `json:"name"` // of the calendar
 }
+
+// Millis returns the window's length, or 0 if it is empty.
+func (w Window) Millis() int64 { return int64(max(w.Until-w.From, 0)) }
+
+// Clip returns the part of the window that lies in another.
+func (w Window) Clip(o Window) Window {
+	w.From, w.Until = max(w.From, o.From), min(w.Until, o.Until)
+	return w
+}

@@ -2151,6 +2151,7 @@ type RepriceResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"` // the first day and the last
 	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"` // They name what cannot be corrected.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2197,6 +2198,13 @@ func (x *RepriceResponse) GetTo() string {
 		return x.To
 	}
 	return ""
+}
+
+func (x *RepriceResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
 }
 
 // GetBridgeRequest names two periods, each as GetBooksRequest does.
@@ -3138,10 +3146,11 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x06tariff\x18\x05 \x01(\tR\x06tariff\x12\x18\n" +
 	"\abecause\x18\x06 \x01(\tR\abecause\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x14 \x01(\tR\trequestId\"5\n" +
+	"request_id\x18\x14 \x01(\tR\trequestId\"K\n" +
 	"\x0fRepriceResponse\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
-	"\x02to\x18\x02 \x01(\tR\x02to\"\x8e\x01\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x12\x14\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"\x8e\x01\n" +
 	"\x10GetBridgeRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12!\n" +

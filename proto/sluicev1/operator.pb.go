@@ -572,6 +572,7 @@ type HighestDraw struct {
 	MicroPerKw       int64                  `protobuf:"varint,4,opt,name=micro_per_kw,json=microPerKw,proto3" json:"micro_per_kw,omitempty"`
 	Cost             int64                  `protobuf:"varint,5,opt,name=cost,proto3" json:"cost,omitempty"`                                                     // of the highest so far, for the whole period
 	AboveMicroPerKwh int64                  `protobuf:"varint,6,opt,name=above_micro_per_kwh,json=aboveMicroPerKwh,proto3" json:"above_micro_per_kwh,omitempty"` // what a kWh above it costs beyond its tariff, if the draw lasts until the period ends
+	Name             string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`                                                      // The name of the charge, or its days and hours. It may be empty.
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -646,6 +647,13 @@ func (x *HighestDraw) GetAboveMicroPerKwh() int64 {
 		return x.AboveMicroPerKwh
 	}
 	return 0
+}
+
+func (x *HighestDraw) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
 }
 
 // Promise is a reduction that a site has promised the grid for money.
@@ -735,7 +743,8 @@ type SiteStatus struct {
 	EnergyKnown              bool                   `protobuf:"varint,6,opt,name=energy_known,json=energyKnown,proto3" json:"energy_known,omitempty"`
 	WattsEstimated           bool                   `protobuf:"varint,30,opt,name=watts_estimated,json=wattsEstimated,proto3" json:"watts_estimated,omitempty"` // part of now_w is reckoned: nobody measures it
 	LegalEntity              string                 `protobuf:"bytes,7,opt,name=legal_entity,json=legalEntity,proto3" json:"legal_entity,omitempty"`
-	Highest                  *HighestDraw           `protobuf:"bytes,8,opt,name=highest,proto3" json:"highest,omitempty"` // absent: its highest draw costs nothing
+	Highest                  *HighestDraw           `protobuf:"bytes,8,opt,name=highest,proto3" json:"highest,omitempty"` // The first of demand_charges. It is absent if there is none.
+	DemandCharges            []*HighestDraw         `protobuf:"bytes,53,rep,name=demand_charges,json=demandCharges,proto3" json:"demand_charges,omitempty"`
 	Promises                 []*Promise             `protobuf:"bytes,9,rep,name=promises,proto3" json:"promises,omitempty"`
 	Quota                    *EnergyQuota           `protobuf:"bytes,50,opt,name=quota,proto3" json:"quota,omitempty"` // absent: it has none
 	Floors                   []*Floor               `protobuf:"bytes,51,rep,name=floors,proto3" json:"floors,omitempty"`
@@ -834,6 +843,13 @@ func (x *SiteStatus) GetLegalEntity() string {
 func (x *SiteStatus) GetHighest() *HighestDraw {
 	if x != nil {
 		return x.Highest
+	}
+	return nil
+}
+
+func (x *SiteStatus) GetDemandCharges() []*HighestDraw {
+	if x != nil {
+		return x.DemandCharges
 	}
 	return nil
 }
@@ -10768,7 +10784,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x14\n" +
 	"\x05spent\x18\x03 \x01(\x03R\x05spent\x12\x1c\n" +
 	"\tcommitted\x18\x04 \x01(\x03R\tcommitted\x12\x19\n" +
-	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xbc\x01\n" +
+	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xd0\x01\n" +
 	"\vHighestDraw\x12\x14\n" +
 	"\x05watts\x18\x01 \x01(\x03R\x05watts\x12\x17\n" +
 	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x19\n" +
@@ -10776,13 +10792,14 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fmicro_per_kw\x18\x04 \x01(\x03R\n" +
 	"microPerKw\x12\x12\n" +
 	"\x04cost\x18\x05 \x01(\x03R\x04cost\x12-\n" +
-	"\x13above_micro_per_kwh\x18\x06 \x01(\x03R\x10aboveMicroPerKwh\"\xa0\x01\n" +
+	"\x13above_micro_per_kwh\x18\x06 \x01(\x03R\x10aboveMicroPerKwh\x12\x12\n" +
+	"\x04name\x18\a \x01(\tR\x04name\"\xa0\x01\n" +
 	"\aPromise\x12\x1a\n" +
 	"\bcalendar\x18\x01 \x01(\tR\bcalendar\x12\x14\n" +
 	"\x05watts\x18\x02 \x01(\x03R\x05watts\x12/\n" +
 	"\x14earns_micro_per_hour\x18\x03 \x01(\x03R\x11earnsMicroPerHour\x12\x17\n" +
 	"\afrom_ms\x18\x04 \x01(\x03R\x06fromMs\x12\x19\n" +
-	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xa7\x04\n" +
+	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xe6\x04\n" +
 	"\n" +
 	"SiteStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -10793,7 +10810,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\fenergy_known\x18\x06 \x01(\bR\venergyKnown\x12'\n" +
 	"\x0fwatts_estimated\x18\x1e \x01(\bR\x0ewattsEstimated\x12!\n" +
 	"\flegal_entity\x18\a \x01(\tR\vlegalEntity\x120\n" +
-	"\ahighest\x18\b \x01(\v2\x16.sluice.v1.HighestDrawR\ahighest\x12.\n" +
+	"\ahighest\x18\b \x01(\v2\x16.sluice.v1.HighestDrawR\ahighest\x12=\n" +
+	"\x0edemand_charges\x185 \x03(\v2\x16.sluice.v1.HighestDrawR\rdemandCharges\x12.\n" +
 	"\bpromises\x18\t \x03(\v2\x12.sluice.v1.PromiseR\bpromises\x12,\n" +
 	"\x05quota\x182 \x01(\v2\x16.sluice.v1.EnergyQuotaR\x05quota\x12(\n" +
 	"\x06floors\x183 \x03(\v2\x10.sluice.v1.FloorR\x06floors\x12-\n" +
@@ -12095,259 +12113,260 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
 	15,  // 15: sluice.v1.Status.hashprices:type_name -> sluice.v1.CoinHashprice
 	5,   // 16: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
-	6,   // 17: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	119, // 18: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	120, // 19: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
-	16,  // 20: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
-	20,  // 21: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
-	21,  // 22: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
-	26,  // 23: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	21,  // 24: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	29,  // 25: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	30,  // 26: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	33,  // 27: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 28: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	35,  // 29: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	121, // 30: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	34,  // 31: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	122, // 32: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
-	38,  // 33: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 34: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 35: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	123, // 36: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	39,  // 37: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	40,  // 38: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	124, // 39: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
-	53,  // 40: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	53,  // 41: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	115, // 42: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	116, // 43: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	51,  // 44: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	117, // 45: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	52,  // 46: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 47: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	57,  // 48: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	59,  // 49: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	55,  // 50: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 51: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	54,  // 52: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	58,  // 53: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 54: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	55,  // 55: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 56: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	125, // 57: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	38,  // 58: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 59: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	64,  // 60: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	65,  // 61: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	85,  // 62: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	29,  // 63: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 64: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	15,  // 65: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	64,  // 66: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 67: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	53,  // 68: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 69: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 70: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	29,  // 71: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	71,  // 72: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	70,  // 73: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
-	79,  // 74: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	21,  // 75: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 76: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	75,  // 77: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	79,  // 78: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	80,  // 79: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	75,  // 80: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	79,  // 81: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	81,  // 82: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 83: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 84: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	21,  // 85: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 86: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	126, // 87: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	126, // 88: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	126, // 89: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	84,  // 90: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	86,  // 91: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	85,  // 92: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 93: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	89,  // 94: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	86,  // 95: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	92,  // 96: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	93,  // 97: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	94,  // 98: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	95,  // 99: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	85,  // 100: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	99,  // 101: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	100, // 102: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	98,  // 103: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	127, // 104: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	103, // 105: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	104, // 106: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	86,  // 107: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	105, // 108: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	127, // 109: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	112, // 110: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	113, // 111: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	114, // 112: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 113: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	31,  // 114: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	36,  // 115: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	128, // 116: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	41,  // 117: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	43,  // 118: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	45,  // 119: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	46,  // 120: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	47,  // 121: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	48,  // 122: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	49,  // 123: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	50,  // 124: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 125: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	129, // 126: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	130, // 127: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	131, // 128: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	132, // 129: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	133, // 130: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	134, // 131: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	135, // 132: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	62,  // 133: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	66,  // 134: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	27,  // 135: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 136: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 137: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	68,  // 138: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	72,  // 139: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	136, // 140: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	137, // 141: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	138, // 142: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	139, // 143: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	140, // 144: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	73,  // 145: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	76,  // 146: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	78,  // 147: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	82,  // 148: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	87,  // 149: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	90,  // 150: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	96,  // 151: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	141, // 152: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	142, // 153: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	143, // 154: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	144, // 155: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	145, // 156: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	146, // 157: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	147, // 158: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	148, // 159: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	149, // 160: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	150, // 161: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	151, // 162: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	101, // 163: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	106, // 164: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 165: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	108, // 166: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	152, // 167: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	153, // 168: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	154, // 169: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	155, // 170: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	156, // 171: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	157, // 172: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	158, // 173: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	159, // 174: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	160, // 175: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	161, // 176: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	162, // 177: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	163, // 178: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	164, // 179: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	165, // 180: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	166, // 181: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	167, // 182: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	168, // 183: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	169, // 184: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	170, // 185: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	171, // 186: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	172, // 187: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	110, // 188: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 189: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 190: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 191: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	173, // 192: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 193: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 194: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 195: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 196: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 197: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 198: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 199: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 200: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 201: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	174, // 202: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	175, // 203: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	176, // 204: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	177, // 205: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	178, // 206: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	178, // 207: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	179, // 208: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	63,  // 209: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 210: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 211: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 212: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 213: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 214: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	80,  // 215: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	180, // 216: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	181, // 217: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	182, // 218: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	183, // 219: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	184, // 220: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	74,  // 221: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	77,  // 222: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	74,  // 223: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	83,  // 224: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	88,  // 225: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	91,  // 226: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	97,  // 227: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	185, // 228: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	186, // 229: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	187, // 230: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	188, // 231: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	189, // 232: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	190, // 233: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	191, // 234: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	192, // 235: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	193, // 236: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	194, // 237: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	195, // 238: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	102, // 239: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	107, // 240: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 241: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	109, // 242: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	196, // 243: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	197, // 244: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	198, // 245: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	199, // 246: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	198, // 247: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	200, // 248: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	201, // 249: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	202, // 250: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	203, // 251: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	203, // 252: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	204, // 253: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	205, // 254: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	206, // 255: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	207, // 256: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	208, // 257: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	209, // 258: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	210, // 259: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	211, // 260: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	212, // 261: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	213, // 262: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	214, // 263: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	111, // 264: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	189, // [189:265] is the sub-list for method output_type
-	113, // [113:189] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	5,   // 17: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
+	6,   // 18: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
+	119, // 19: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	120, // 20: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	16,  // 21: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
+	20,  // 22: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
+	21,  // 23: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
+	26,  // 24: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
+	21,  // 25: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	29,  // 26: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	30,  // 27: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	33,  // 28: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	9,   // 29: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	35,  // 30: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	121, // 31: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	34,  // 32: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	122, // 33: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	38,  // 34: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 35: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	11,  // 36: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	123, // 37: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	39,  // 38: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	40,  // 39: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	124, // 40: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	53,  // 41: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	53,  // 42: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	115, // 43: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	116, // 44: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	51,  // 45: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	117, // 46: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	52,  // 47: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 48: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	57,  // 49: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	59,  // 50: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	55,  // 51: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 52: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	54,  // 53: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	58,  // 54: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 55: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	55,  // 56: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	56,  // 57: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	125, // 58: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	38,  // 59: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 60: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	64,  // 61: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	65,  // 62: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	85,  // 63: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	29,  // 64: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 65: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	15,  // 66: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	64,  // 67: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 68: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	53,  // 69: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 70: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 71: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	29,  // 72: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	71,  // 73: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	70,  // 74: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	79,  // 75: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 76: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 77: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	75,  // 78: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	79,  // 79: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	80,  // 80: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	75,  // 81: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	79,  // 82: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	81,  // 83: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 84: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 85: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 86: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	30,  // 87: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	126, // 88: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	126, // 89: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	126, // 90: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	84,  // 91: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	86,  // 92: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	85,  // 93: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 94: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	89,  // 95: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	86,  // 96: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	92,  // 97: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	93,  // 98: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	94,  // 99: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	95,  // 100: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	85,  // 101: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	99,  // 102: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	100, // 103: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	98,  // 104: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	127, // 105: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	103, // 106: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	104, // 107: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	86,  // 108: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	105, // 109: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	127, // 110: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	112, // 111: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	113, // 112: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	114, // 113: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 114: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	31,  // 115: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	36,  // 116: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	128, // 117: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	41,  // 118: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	43,  // 119: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	45,  // 120: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	46,  // 121: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	47,  // 122: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	48,  // 123: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	49,  // 124: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	50,  // 125: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	60,  // 126: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	129, // 127: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	130, // 128: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	131, // 129: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	132, // 130: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	133, // 131: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	134, // 132: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	135, // 133: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	62,  // 134: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	66,  // 135: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	27,  // 136: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 137: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 138: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	68,  // 139: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	72,  // 140: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	136, // 141: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	137, // 142: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	138, // 143: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	139, // 144: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	140, // 145: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	73,  // 146: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	76,  // 147: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	78,  // 148: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	82,  // 149: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	87,  // 150: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	90,  // 151: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	96,  // 152: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	141, // 153: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	142, // 154: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	143, // 155: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	144, // 156: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	145, // 157: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	146, // 158: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	147, // 159: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	148, // 160: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	149, // 161: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	150, // 162: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	151, // 163: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	101, // 164: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	106, // 165: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 166: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	108, // 167: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	152, // 168: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	153, // 169: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	154, // 170: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	155, // 171: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	156, // 172: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	157, // 173: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	158, // 174: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	159, // 175: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	160, // 176: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	161, // 177: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	162, // 178: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	163, // 179: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	164, // 180: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	165, // 181: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	166, // 182: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	167, // 183: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	168, // 184: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	169, // 185: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	170, // 186: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	171, // 187: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	172, // 188: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	110, // 189: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 190: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	32,  // 191: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	37,  // 192: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	173, // 193: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	42,  // 194: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	44,  // 195: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	53,  // 196: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	53,  // 197: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	53,  // 198: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	53,  // 199: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	53,  // 200: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	53,  // 201: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	61,  // 202: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	174, // 203: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	175, // 204: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	176, // 205: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	177, // 206: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	178, // 207: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	178, // 208: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	179, // 209: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	63,  // 210: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	67,  // 211: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	28,  // 212: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 213: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 214: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	69,  // 215: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	80,  // 216: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	180, // 217: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	181, // 218: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	182, // 219: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	183, // 220: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	184, // 221: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	74,  // 222: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	77,  // 223: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	74,  // 224: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	83,  // 225: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	88,  // 226: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	91,  // 227: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	97,  // 228: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	185, // 229: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	186, // 230: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	187, // 231: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	188, // 232: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	189, // 233: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	190, // 234: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	191, // 235: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	192, // 236: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	193, // 237: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	194, // 238: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	195, // 239: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	102, // 240: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	107, // 241: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 242: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	109, // 243: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	196, // 244: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	197, // 245: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	198, // 246: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	199, // 247: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	198, // 248: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	200, // 249: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	201, // 250: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	202, // 251: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	203, // 252: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	203, // 253: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	204, // 254: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	205, // 255: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	206, // 256: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	207, // 257: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	208, // 258: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	209, // 259: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	210, // 260: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	211, // 261: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	212, // 262: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	213, // 263: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	214, // 264: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	111, // 265: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	190, // [190:266] is the sub-list for method output_type
+	114, // [114:190] is the sub-list for method input_type
+	114, // [114:114] is the sub-list for extension type_name
+	114, // [114:114] is the sub-list for extension extendee
+	0,   // [0:114] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }

@@ -94,8 +94,8 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 func convertedFor(v *state.View, x planner.DeviceExplanation, d state.Device, now workload.Instant) []*sluicev1.Quote {
 	behind := map[string]bool{}
 	if site := v.Policy.Site(d.Site); site != nil {
-		if t := v.Policy.TariffAt(site, now); t != nil {
-			behind[t.Feed] = true
+		for _, feed := range v.Policy.TariffAt(site, now).Feeds() {
+			behind[feed] = true
 		}
 	}
 	for _, alt := range x.Alternatives {

@@ -58,7 +58,7 @@ var (
 		}
 		return usual
 	})
-	useNames = fixedVocabulary("use", "uses", texts(slices.Concat(workload.UseKinds, []workload.UseKind{ledger.Peaked, ledger.Undrawn, ledger.Promised})...)...)
+	useNames = fixedVocabulary("use", "uses", texts(slices.Concat(workload.UseKinds, []workload.UseKind{ledger.Peaked, ledger.Tiered, ledger.Undrawn, ledger.Promised})...)...)
 
 	nodeIDs = vocabulary{noun: "node", plural: "nodes", sources: []source{ofNodes(func(n *state.Node) string { return string(n.ID) })},
 		accepts: func(l *lookup, id string) bool { return l.v.Nodes.Has(workload.NodeID(id)) },

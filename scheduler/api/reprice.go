@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -35,6 +37,7 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 		last = date(now.Time().UTC())
 	}
 	c := &state.TermsBackdated{Tariff: req.GetTariff(), Because: req.GetBecause()}
+	var notes []string
 	for i, name := range slices.Concat(req.GetSites(), req.GetCoins()) {
 		of, zone := config.Key{Kind: config.KindCoin, Name: name}, time.UTC
 		if i < len(req.GetSites()) {
@@ -43,16 +46,23 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 				zone = site.Location()
 			}
 		}
-		for _, d := range v.Policy.Prices(of, c.Tariff) {
-			if d.Feed != nil && !feed.HasHistory(d.Feed) {
-				return nil, workload.Errorf(workload.Invalid, "%s goes by %s, which only knows the present", of, d.Key()).Hint("give that feed a file with the past prices as its first source")
+		docs := v.Policy.Prices(of, c.Tariff)
+		if live := slices.IndexFunc(docs, func(d config.Document) bool { return d.Feed != nil && !feed.HasHistory(d.Feed) }); live >= 0 {
+			const next = "give that feed a file with the past prices as its first source"
+			cause := fmt.Sprintf("%s goes by %s, which only knows the present", of, docs[live].Key())
+			if v.Agreed() < state.Version12 || !slices.ContainsFunc(docs, func(d config.Document) bool { return tariff.Periodic(d.Tariff) }) {
+				return nil, workload.Errorf(workload.Invalid, "%s", cause).Hint(next)
 			}
+			notes = append(notes, cause+", so its prices per kWh stay; to correct them too, "+next)
 		}
 		span := state.Backdate{Of: of, From: first.begins(zone, 0), Until: now}
 		if req.GetTo() != "" {
 			span.Until = last.begins(zone, 1)
 		}
 		c.Spans = append(c.Spans, span)
+	}
+	if v.Agreed() < state.Version12 && len(req.GetSites()) > 0 {
+		notes = append(notes, "demand charges, fees and levies stay; to correct them too, repeat this after: sluice cluster raise")
 	}
 	id, err := request(ctx, req.GetRequestId(), "reprice")
 	if err != nil {
@@ -61,7 +71,7 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 	if _, _, err := o.commit(ctx, state.Command{Request: id, Backdated: c}); err != nil {
 		return nil, err
 	}
-	return &sluicev1.RepriceResponse{From: first.String(), To: last.String()}, nil
+	return &sluicev1.RepriceResponse{From: first.String(), To: last.String(), Notes: notes}, nil
 }
 
 // begins is the first instant in a zone of a day, or of one that is so many later.

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -22,17 +23,16 @@ func budgets(v *state.View, now, wall workload.Instant) []*sluicev1.Budget {
 	return out
 }
 
-// peakCharge returns what a site pays for its highest draw, or nil if it pays nothing.
-func peakCharge(v *state.View, site workload.SiteName, now workload.Instant) *sluicev1.HighestDraw {
-	if v.Book == nil {
+// demandCharges returns what a site pays for each of its highest draws.
+func demandCharges(v *state.View, site workload.SiteName, now workload.Instant) (out []*sluicev1.HighestDraw) {
+	if v.Policy.Site(site) == nil {
 		return nil
 	}
-	p := v.Book.Peaks[site]
-	if p.MicroPerKW == 0 {
-		return nil
+	for _, d := range (tariff.Source{View: v, Policy: v.Acted()}).Contract(site, now).DemandsAt(now) {
+		out = append(out, &sluicev1.HighestDraw{Name: d.Item.Label(), Watts: d.Watts(), FromMs: int64(d.From), UntilMs: int64(d.Until),
+			MicroPerKw: d.ListPrice(), Cost: int64(d.Cost(d.Watts())), AboveMicroPerKwh: d.PerKWh(d.PerKW(0), now)})
 	}
-	return &sluicev1.HighestDraw{Watts: p.Watts, FromMs: int64(p.From), UntilMs: int64(p.Until), MicroPerKw: p.MicroPerKW, Cost: int64(p.Cost(p.Watts)),
-		AboveMicroPerKwh: planner.PeakPrice(p.PeakTerms, now)}
+	return out
 }
 
 func promises(v *state.View, site workload.SiteName, now workload.Instant) []*sluicev1.Promise {

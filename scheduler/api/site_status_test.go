@@ -56,6 +56,9 @@ func TestStandingsAreTold(t *testing.T) {
 		if c, some := leader.Quotes(f.View(), nil, f.now); some {
 			f.must(c)
 		}
+		if c, some := leader.Bills(f.View(), f.now, nil); some {
+			f.must(c)
+		}
 	}
 	if notes := strings.Join(apply(), "\n"); !strings.Contains(notes, "demandCharge will count after sluice cluster raise") || !strings.Contains(notes, "budget will count") {
 		t.Errorf("told %q", notes)

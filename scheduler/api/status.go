@@ -104,7 +104,10 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 		// By the policy itself: the last round's cap is an old one while decisions are frozen.
 		capW, _ := v.Policy.SiteCap(name, at, price)
 		s.CapW = max(capW, -1)
-		s.Highest, s.Promises = peakCharge(v, name, at), promises(v, name, at)
+		s.DemandCharges, s.Promises = demandCharges(v, name, at), promises(v, name, at)
+		if len(s.DemandCharges) > 0 {
+			s.Highest = s.DemandCharges[0]
+		}
 		s.Quota, s.Floors = o.quota(v, name, s.NowW, at), floors(v, s, halls[name], at)
 		s.GridMicroPerHour = int64(gridPay(v, name, booked[name]))
 		addPerHour(m.MoneyPerHour, perHour(workload.Rate(s.GridMicroPerHour), 0))

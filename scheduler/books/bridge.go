@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -98,6 +99,10 @@ func (b *Books) Bridge(ctx context.Context, earlier, later Question) (out Bridge
 			difference += sign * r.Net()
 			if r.Keys[5] != "" {
 				sums["corrections"] += float64(sign * r.Net())
+				continue
+			}
+			if r.Keys[2] == string(ledger.Tiered) {
+				sums["power"] -= float64(sign * r.Energy)
 				continue
 			}
 			sums["grid"] += float64(sign * r.Grid)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -21,8 +22,8 @@ type FullCost struct {
 }
 
 // FullCosts allocates all power costs. The energy of idle devices is split by device-hours among those
-// who used that model at that site or, if nobody did, among all who used the site. Peak charges are
-// split among a site's users by kWh.
+// who used that model at that site or, if nobody did, among all who used the site. Peak charges and
+// tiers are split among a site's users by kWh.
 func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpricedWattHours int64, err error) {
 	q.By = []Key{"site", "model", "use", "coin", "tenant"}
 	rows, err := b.Query(ctx, q)
@@ -72,6 +73,12 @@ func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpr
 		var hours, drawn []int64
 		for _, w := range among {
 			hours, drawn = append(hours, w.ms), append(drawn, w.wh)
+		}
+		if r.Keys[2] == string(ledger.Tiered) {
+			for i, share := range apportion(int64(r.Energy), drawn) {
+				among[i].cost.Energy += workload.Money(share)
+			}
+			continue
 		}
 		idle, peaks := apportion(int64(r.Energy), hours), apportion(int64(r.Peaks), drawn)
 		for i, w := range among {

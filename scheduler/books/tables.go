@@ -74,19 +74,22 @@ CREATE INDEX IF NOT EXISTS told_sent ON told(kind, tx);
 // resetTables lists the tables that a reset empties.
 var resetTables = []string{"marks", "whose", "running", "hours", "days", "jobs", "unpriced", "later", "payments", "prices", "price_digits", "packs", "fees", "handed", "imports", "told"}
 
-// moves are the statements that move the rows of completed hours to the query tables.
+// due selects the rows of completed hours. It includes corrections of closed months, which people wait for.
+const due = " FROM running WHERE (hour < ?1 OR (SELECT fix FROM whose WHERE id = who) > 1)"
+
+// moves are the statements that move the due rows to the query tables.
 var moves = []string{
-	"INSERT INTO hours(hour, day, who, " + sums + ") SELECT hour, day, who, " + summed + " FROM running WHERE hour < ?1 GROUP BY hour, day, who ON CONFLICT " + addUp,
-	"INSERT INTO days(day, who, " + sums + ") SELECT day, who, " + summed + " FROM running WHERE hour < ?1 GROUP BY day, who ON CONFLICT " + addUp,
-	"INSERT INTO jobs(day, job, who, " + sums + ") SELECT day, job, who, " + summed + " FROM running WHERE hour < ?1 AND job > 0 GROUP BY day, job, who ON CONFLICT " + addUp,
-	`INSERT INTO unpriced(hour, day, job, who, wm, ms, mh, coins) SELECT hour, day, job, who, unpriced_wm, unpriced_ms, unpriced_mh, unpriced_coins FROM running WHERE hour < ?1 AND (unpriced_wm <> 0 OR unpriced_ms <> 0)
+	"INSERT INTO hours(hour, day, who, " + sums + ") SELECT hour, day, who, " + summed + due + " GROUP BY hour, day, who ON CONFLICT " + addUp,
+	"INSERT INTO days(day, who, " + sums + ") SELECT day, who, " + summed + due + " GROUP BY day, who ON CONFLICT " + addUp,
+	"INSERT INTO jobs(day, job, who, " + sums + ") SELECT day, job, who, " + summed + due + " AND job > 0 GROUP BY day, job, who ON CONFLICT " + addUp,
+	`INSERT INTO unpriced(hour, day, job, who, wm, ms, mh, coins) SELECT hour, day, job, who, unpriced_wm, unpriced_ms, unpriced_mh, unpriced_coins` + due + ` AND (unpriced_wm <> 0 OR unpriced_ms <> 0)
 	ON CONFLICT DO UPDATE SET wm = wm + excluded.wm, ms = ms + excluded.ms, mh = mh + excluded.mh, coins = coins + excluded.coins`,
-	"DELETE FROM running WHERE hour < ?1",
+	"DELETE" + due,
 }
 
-// move moves the rows of completed hours to the query tables.
+// move moves the due rows to the query tables.
 func (b *Books) move(tx *sql.Tx, at workload.Instant) error {
-	days, err := queryInts(tx, "SELECT DISTINCT day FROM running WHERE hour < ?", hourOf(at))
+	days, err := queryInts(tx, "SELECT DISTINCT day"+due, hourOf(at))
 	if err != nil || len(days) == 0 {
 		return err
 	}

@@ -143,7 +143,7 @@ func (c *Calendar) edgeWithin(at workload.Instant, days int, zone *time.Location
 	}
 	minutes := []int{0}
 	c.allHours(func(h *Hours) { minutes = addHours(minutes, h) })
-	return nextEdge(at, zone, minutes, days, func(u time.Time) any { return holdsAt(u, c.covers) })
+	return NextEdge(at, zone, minutes, days, func(u time.Time) any { return holdsAt(u, c.covers) })
 }
 
 // Spans lists the periods in which the calendar is active, clipped to from and until.
@@ -246,9 +246,7 @@ func (c *Calendar) check(bad report) {
 	if c.Reduce == nil && c.Strike != nil {
 		bad("strike", "belongs to a promise to the grid: needs reduce")
 	}
-	if c.Reduce == nil && c.Credit != nil {
-		bad("credit", "belongs to a promise to the grid: needs reduce")
-	}
+	c.checkCredit(bad)
 	if c.Exempt != nil && !c.Exempt.OwnIsolatedGeneration {
 		bad("exempt", "exempts nobody: leave it out")
 	}
@@ -299,7 +297,7 @@ func countTrue(set ...bool) (n int) {
 // visitPayments visits the amounts that a calendar pays.
 func (c *Calendar) visitPayments(visit func(path string, a *Amount)) {
 	if c.Credit != nil {
-		visit("credit", c.Credit)
+		visit("credit", &c.Credit.Amount)
 	}
 	if c.Offer != nil {
 		visit("offer.pay", &c.Offer.Pay)

@@ -152,67 +152,6 @@ func checkCooling(path string, c *Cooling, bad report) {
 	}
 }
 
-func (t *Tariff) check(bad report) {
-	if (t.Feed != "") == (len(t.Bands) > 0) {
-		bad("", "needs either feed or bands")
-	}
-	same := func(path string, a Amount) {
-		if a.Currency != "" && t.Currency != "" && a.Currency != t.Currency {
-			bad(path, "is in %s but the tariff is in %s", a.Currency, t.Currency)
-		}
-	}
-	for i, b := range t.Bands {
-		same(fmt.Sprintf("bands[%d].price", i), b.Price)
-		checkExcept(fmt.Sprintf("bands[%d].except", i), b.Except, bad)
-		if i < len(t.Bands)-1 && b.Days == 0 && b.Hours == nil && b.Months == 0 && b.Except == nil {
-			bad(fmt.Sprintf("bands[%d]", i+1), "is never reached: the band before covers every hour")
-		}
-	}
-	if n := len(t.Bands); n > 0 && !t.covered() {
-		bad("bands", "leave hours of the week without a price: end with a band that has neither days nor hours")
-	}
-	for i, a := range t.Adders {
-		same(fmt.Sprintf("adders[%d].price", i), a.Price)
-		if a.Use != "" && a.Price.Micro < 0 {
-			bad(fmt.Sprintf("adders[%d].price", i), "is a levy, and must not be negative")
-		}
-	}
-	if t.DemandCharge != nil {
-		same("demandCharge.price", t.DemandCharge.Price)
-		checkExcept("demandCharge.except", t.DemandCharge.Except, bad)
-		if t.DemandCharge.Price.Micro < 0 {
-			bad("demandCharge.price", "must not be negative")
-		}
-		if p := t.DemandCharge.Peak; p != 0 && (p < time.Minute || p > 24*time.Hour) {
-			bad("demandCharge.peak", "must be from 1m to 24h")
-		}
-	}
-	if t.Fixed != nil {
-		same("fixed", *t.Fixed)
-	}
-	t.checkContract(bad)
-}
-
-// covered reports whether every minute of the week is in some band, in every season. Bands that
-// skip some weeks do not count.
-func (t *Tariff) covered() bool {
-	last := time.January
-	if slices.ContainsFunc(t.Bands, func(b Band) bool { return b.Months != 0 }) {
-		last = time.December
-	}
-	for month := time.January; month <= last; month++ {
-		for at := range 7 * 1440 {
-			day, minute := at/1440, at%1440
-			if !slices.ContainsFunc(t.Bands, func(b Band) bool {
-				return b.Except == nil && b.Months.Has(month) && (b.Days.Has(day) && b.Hours.has(minute) || b.Days.Has((day+6)%7) && b.Hours.has(minute+1440))
-			}) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
 func (t *Target) check(bad report) {
 	checkScope("scope", t.Scope, bad, notNarrowing[KindTarget]...)
 	if t.Min == nil && t.Max == nil && len(t.Glide) == 0 {

@@ -1,7 +1,7 @@
 package config
 
 import (
-	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -22,16 +22,27 @@ func (d Date) Begins(zone *time.Location) (workload.Instant, bool) {
 	return workload.InstantOf(t), err == nil
 }
 
+// Ends returns the first instant after the day in a zone.
+func (d Date) Ends(zone *time.Location) (workload.Instant, bool) {
+	begins, ok := d.Begins(zone)
+	_, ends := PeriodOf("day", begins, zone)
+	return ends, ok
+}
+
 // Contracts lists a site's own tariff and the chain of fallbacks named in otherwise.
 func (s *Set) Contracts(site *Site) []*Tariff {
-	var out []*Tariff
 	if site == nil {
 		return nil
 	}
-	for t := s.Tariff(site.Tariff); t != nil && len(out) < maxContracts; t = s.Tariff(t.Otherwise) {
-		out = append(out, t)
+	return Chain(site.Tariff, s.Tariff)
+}
+
+// Chain lists a tariff and its fallbacks, as a function finds them by name.
+func Chain(name string, find func(name string) *Tariff) (chain []*Tariff) {
+	for t := find(name); t != nil && len(chain) < maxContracts; t = find(t.Otherwise) {
+		chain = append(chain, t)
 	}
-	return out
+	return chain
 }
 
 // ContractAt returns the first tariff that is in force at an instant, or nil.
@@ -55,33 +66,31 @@ func (s *Set) TariffAt(site *Site, at workload.Instant) *Tariff {
 	return ContractAt(s.Contracts(site), at, site.Location())
 }
 
-// NextPrice is the first instant after at when a table or another contract changes a site's price.
-func (s *Set) NextPrice(site *Site, at workload.Instant) (next workload.Instant, more bool) {
-	zone, contracts := site.Location(), s.Contracts(site)
-	if t := ContractAt(contracts, at, zone); t != nil {
-		next, more = t.NextChange(at, zone)
-	}
+// Never is later than any instant.
+const Never = workload.Instant(math.MaxInt64)
+
+// NextContract returns the first instant after at when one of the tariffs begins or ends, or Never.
+func NextContract(contracts []*Tariff, at workload.Instant, zone *time.Location) workload.Instant {
+	next := Never
 	for _, t := range contracts {
-		begins, first := t.From.Begins(zone)
-		if first && begins > at && (!more || begins < next) {
-			next, more = begins, true
+		if t.From == "" && t.Until == "" {
+			break
 		}
-		if day, last := t.Until.Begins(zone); last {
-			if _, ends := PeriodOf("day", day, zone); ends > at && (!more || ends < next) {
-				next, more = ends, true
-			}
+		if begins, dated := t.From.Begins(zone); dated && begins > at {
+			next = min(next, begins)
+		}
+		if ends, dated := t.Until.Ends(zone); dated && ends > at {
+			next = min(next, ends)
 		}
 	}
-	return next, more
+	return next
 }
 
 // EnergyFeeds names the feeds that give tariffs their prices, in order.
 func (s *Set) EnergyFeeds() []string {
 	var names []string
 	for d := range s.OfKind(KindTariff) {
-		if d.Tariff.Feed != "" {
-			names = append(names, d.Tariff.Feed)
-		}
+		names = append(names, d.Tariff.Feeds()...)
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
@@ -93,59 +102,6 @@ func (s *Set) Zone() *time.Location {
 		return d.Site.Location()
 	}
 	return time.UTC
-}
-
-// Windowed reports whether the charge applies only at certain times.
-func (d *DemandCharge) Windowed() bool {
-	return d.Days != 0 || d.Hours != nil || d.Months != 0 || d.Except != nil
-}
-
-// Counts reports whether the draw at an instant counts toward the charge.
-func (d *DemandCharge) Counts(at workload.Instant, zone *time.Location) bool {
-	return !d.Windowed() || d.counts(at.Time().In(zone))
-}
-
-func (d *DemandCharge) counts(u time.Time) bool {
-	return d.Months.Has(u.Month()) && during(d.Days, d.Hours, d.Except, u)
-}
-
-// Window returns the current or next period before until in which the draw counts. A period that is already open
-// starts at from, so its terms stay the same while it lasts. If no period is left, both results are until.
-func (d *DemandCharge) Window(from, at, until workload.Instant, zone *time.Location) (opens, closes workload.Instant) {
-	edge := func(at workload.Instant) workload.Instant {
-		days := int((until-at)/(24*workload.HourMillis)) + 2
-		if next, ok := nextEdge(at, zone, addHours([]int{0}, d.Hours), days, func(u time.Time) any { return d.counts(u) }); ok {
-			return min(next, until)
-		}
-		return until
-	}
-	if d.Counts(at, zone) {
-		return from, edge(at)
-	}
-	opens = edge(at)
-	return opens, edge(opens)
-}
-
-// LookbackMonths returns how many earlier months the ratchet covers.
-func (r *Ratchet) LookbackMonths() int { return cmp.Or(r.Months, ratchetMonths) }
-
-const ratchetMonths = 11
-
-func (t *Tariff) checkContract(bad report) {
-	if t.From != "" && t.Until != "" && t.From > t.Until {
-		bad("until", "%s is before from %s", t.Until, t.From)
-	}
-	if t.Otherwise != "" && t.From == "" && t.Until == "" {
-		bad("otherwise", "never holds: give from or until")
-	}
-	if d := t.DemandCharge; d != nil && d.Ratchet != nil {
-		if d.Per != "month" {
-			bad("demandCharge.ratchet", "counts months: write per: month")
-		}
-		if d.Ratchet.Months > ratchetMonths {
-			bad("demandCharge.ratchet.months", "must be at most %d", ratchetMonths)
-		}
-	}
 }
 
 // otherwise checks that a chain of tariffs has an end.

@@ -46,24 +46,6 @@ func berlin(text string) workload.Instant {
 	return workload.InstantOf(at)
 }
 
-func TestAContractHasSeasonsAndDays(t *testing.T) {
-	set := contractSet(t, contracts)
-	site := set.Site("north")
-	for at, want := range map[string]int64{"2026-12-31 23:59": 50_000, "2027-01-01 00:00": 90_000, "2027-05-31 17:00": 90_000,
-		"2027-06-01 17:00": 180_000, "2027-06-05 17:00": 90_000, "2027-12-31 23:59": 90_000, "2028-01-01 00:00": 50_000} {
-		if got, _ := set.TariffAt(site, berlin(at)).PriceAt(berlin(at), site.Location(), nil); got != want {
-			t.Errorf("%s: %d, want %d", at, got, want)
-		}
-	}
-	if next, _ := set.NextPrice(site, berlin("2026-12-31 12:00")); next != berlin("2027-01-01 00:00") {
-		t.Errorf("the next price comes at %s", next.Time())
-	}
-	opens, closes := set.Tariff("next").DemandCharge.Window(berlin("2027-03-01 00:00"), berlin("2027-03-27 21:00"), berlin("2027-04-01 00:00"), site.Location())
-	if opens != berlin("2027-03-28 16:00") || closes != berlin("2027-03-28 21:00") { // the clocks change that night
-		t.Errorf("the window is from %s to %s", opens.Time(), closes.Time())
-	}
-}
-
 func TestWrongContractsAreRefused(t *testing.T) {
 	for _, c := range [][3]string{
 		{"{price: 0.09 USD/kWh}", "{price: 0.09 USD/kWh, months: jan-nov}", "without a price"},
@@ -86,3 +68,10 @@ func TestWrongContractsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// The tests of package config_test, which may price tariffs, share these.
+var (
+	Contracts   = contracts
+	ContractSet = contractSet
+	Berlin      = berlin
+)

@@ -129,12 +129,3 @@ func holdsAt(t time.Time, holds func(d civilDate, minute int) bool) bool {
 	minute := t.Hour()*60 + t.Minute()
 	return holds(civilDateOf(t, 0), minute) || holds(civilDateOf(t, 1), minute+1440)
 }
-
-// during reports whether hours that begin on some days cover a local time.
-func during(days Weekdays, h *Hours, except Days, t time.Time) bool {
-	if days == 0 && except == nil {
-		minute := t.Hour()*60 + t.Minute()
-		return h.has(minute) || h.has(minute+1440)
-	}
-	return holdsAt(t, func(d civilDate, minute int) bool { return h.has(minute) && days.on(d) && !except.has(d) })
-}

@@ -118,7 +118,7 @@ demandCharge:
   price: 5 USD/kW
   per: month
   KEY
-`, func(_ *testing.T, set *config.Set) any { return planner.PeakTerms(set, "s", 0) }},
+`, func(_ *testing.T, set *config.Set) any { return set.Tariff("t").Items()[1].Interval() }},
 	"Tenant.isolation": {demandOfJobs + `
 kind: Tenant
 name: default

@@ -138,8 +138,8 @@ func flattenValue(out *[]leaf, path, unit string, v reflect.Value) {
 // one more item does not look like a change of all that follow.
 func itemName(v reflect.Value, i int) string {
 	for _, key := range []string{"name", "date"} {
-		if f, ok := schemaOf(v.Type()).field(key); ok {
-			return v.Field(f.index).String()
+		if f, ok := schemaOf(v.Type()).field(key); ok && !v.FieldByIndex(f.index).IsZero() {
+			return v.FieldByIndex(f.index).String()
 		}
 	}
 	return fmt.Sprint(i)

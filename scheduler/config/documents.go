@@ -115,57 +115,6 @@ type EnergyQuota struct {
 	Per    string `json:"per" doc:"per,enum:day|month|year,required,the period, in the site's time zone"`
 }
 
-// Tariff is what energy costs: a feed, or a table of bands of which the first
-// that covers the local time counts; adders come on top of either.
-type Tariff struct {
-	Currency     string        `json:"currency" doc:"currency,currency,required,the currency of its prices; a foreign currency needs fx"`
-	FX           string        `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate for its bands, adders and charges; without a fresh rate the price of energy is not known"`
-	Feed         string        `json:"feed,omitempty" doc:"feed,name,none,the Feed that gives the price of a kWh; give this or bands; while the price is missing, work starts only if it pays at the highest price of the last day"`
-	Bands        []Band        `json:"bands,omitempty" doc:"bands,,none,a table of prices: the first band that covers the local time counts"`
-	Adders       []Adder       `json:"adders,omitempty" doc:"adders,,none,surcharges on every kWh, such as network, levies and taxes"`
-	DemandCharge *DemandCharge `json:"demand_charge,omitempty" doc:"demandCharge,,none,the charge for a period's peak draw; a new peak must earn its charge before the period ends"`
-	Fixed        *Amount       `json:"fixed,omitempty" since:"11" doc:"fixed,per:month,nothing,the fixed part of the bill; it is booked with the demand charge and decides nothing"`
-	From         Date          `json:"from,omitempty" since:"11" doc:"from,date,at once,the first day, in the site's time zone; a tariff of the same name stays in force until then"`
-	Until        Date          `json:"until,omitempty" since:"11" doc:"until,date,for good,the last day"`
-	Otherwise    string        `json:"otherwise,omitempty" since:"11" doc:"otherwise,name,no price,the Tariff that applies before from and after until"`
-}
-
-// Band is a price for some hours of some days, per kWh.
-type Band struct {
-	Price  Amount   `json:"price" doc:"price,energyPrice,required,the price of a kWh in these hours"`
-	Days   Weekdays `json:"days,omitempty" doc:"days,weekdays,every day,the days of the week on which the hours begin"`
-	Hours  *Hours   `json:"hours,omitempty" doc:"hours,hours,the whole day,the hours of the day, by local time; they may go past midnight"`
-	Months Months   `json:"months,omitempty" since:"11" doc:"months,months,all year,the season of this price"`
-	Except Days     `json:"except,omitempty" since:"11" doc:"except,days,none,days on which the hours do not begin, such as holidays"`
-}
-
-// Adder is a fixed part of the price per kWh: network, levy, tax.
-type Adder struct {
-	Name  string `json:"name" doc:"name,text,required,its purpose"`
-	Price Amount `json:"price" doc:"price,energyPrice,required,the surcharge on a kWh; negative for a refund"`
-	Use   string `json:"use,omitempty" since:"11" doc:"use,enum:mining,all energy,a levy on the energy of mining alone"`
-}
-
-// DemandCharge is paid on the highest mean draw of a period, per kW.
-type DemandCharge struct {
-	Price Amount        `json:"price" doc:"price,per:kW,required,price of the highest draw"`
-	Per   string        `json:"per" doc:"per,enum:month|year,required,the period whose peak is billed"`
-	Peak  time.Duration `json:"peak,omitempty" doc:"peak,span,=15m,the time over which the draw is averaged; at least 1m"`
-
-	Days    Weekdays `json:"days,omitempty" since:"11" doc:"days,weekdays,every day,the days of the week on which the draw counts"`
-	Hours   *Hours   `json:"hours,omitempty" since:"11" doc:"hours,hours,the whole day,the hours in which the draw counts, by local time"`
-	Months  Months   `json:"months,omitempty" since:"11" doc:"months,months,all year,the season in which the draw counts"`
-	Except  Days     `json:"except,omitempty" since:"11" doc:"except,days,none,days on which the draw does not count, such as holidays"`
-	Minimum int64    `json:"minimum,omitempty" since:"11" doc:"minimum,watts,none,the least draw that is billed"`
-	Ratchet *Ratchet `json:"ratchet,omitempty" since:"11" doc:"ratchet,,none,bills at least a share of the highest draw of earlier months; needs per: month"`
-}
-
-// Ratchet lets a high draw cost money in the months after it.
-type Ratchet struct {
-	Share  workload.PPM `json:"share" doc:"share,share,required,the share of that draw"`
-	Months int          `json:"months,omitempty" doc:"months,int,all 11,how many earlier months count, at most 11"`
-}
-
 // Activity is what a calendar forbids.
 type Activity string
 
@@ -193,7 +142,8 @@ type Calendar struct {
 	Except    Days              `json:"except,omitempty" since:"11" doc:"except,days,none,days on which no window begins, such as holidays"`
 	Calls     *Calls            `json:"calls,omitempty" since:"11" doc:"calls,,none,it applies only when the grid calls: each entry of dates is one call (sluice site call)"`
 	Strike    *Strike           `json:"strike,omitempty" doc:"strike,,at any price,energy prices at which the grid may call; at other prices reduce does not apply"`
-	Credit    *Amount           `json:"credit,omitempty" doc:"credit,per:MW-year,none,the payment for promising reduce, for each MW between power.cap and its bound, called or not; needs a power.cap"`
+	Credit    *Price            `json:"credit,omitempty" doc:"credit,credit,none,the payment for the promised power, called or not; a price per MW-h is paid in the windows alone, and one per MW-season once for annual, or for from to until"`
+	Promised  int64             `json:"promised,omitempty" since:"12" doc:"promised,watts,power.cap less the bound of reduce,the power that credit pays for; a floor with a credit needs it"`
 	FX        string            `json:"fx,omitempty" since:"11" doc:"fx,name,none,the Feed with the exchange rate, where credit, offer and calls pay in another currency than that of the cluster"`
 	Exempt    *Exempt           `json:"exempt,omitempty" doc:"exempt,,nobody,the exceptions from it"`
 	Reference string            `json:"reference,omitempty" doc:"reference,text,none,where the rule comes from, for people"`

@@ -86,69 +86,6 @@ func (c *Cooling) At(outdoor *int64) workload.PPM {
 	return c.Curve[len(c.Curve)-1].PUE
 }
 
-// bandOf is the band of a local time. Seasons change at midnight, as bills do.
-func (t *Tariff) bandOf(u time.Time) *Band {
-	for i := range t.Bands {
-		if b := &t.Bands[i]; b.Months.Has(u.Month()) && during(b.Days, b.Hours, b.Except, u) {
-			return b
-		}
-	}
-	return nil
-}
-
-// Levy is what a kWh of mining costs beyond the price of all energy.
-func (t *Tariff) Levy() (microPerKWh int64) {
-	for _, a := range t.Adders {
-		if a.Use != "" {
-			microPerKWh = workload.AddClamped(microPerKWh, a.Price.Micro)
-		}
-	}
-	return microPerKWh
-}
-
-// PriceAt returns what a kWh costs with every adder but the Levy, in micro-units. A tariff
-// with a feed needs the feed's value, in micro-units per kWh; without it, or
-// where no band covers the time, the price is not known.
-func (t *Tariff) PriceAt(at workload.Instant, zone *time.Location, feed *int64) (microPerKWh int64, ok bool) {
-	switch {
-	case t.Feed != "" && feed == nil:
-		return 0, false
-	case t.Feed != "":
-		microPerKWh = *feed
-	default:
-		b := t.bandOf(at.Time().In(zone))
-		if b == nil {
-			return 0, false
-		}
-		microPerKWh = b.Price.Micro
-	}
-	for _, a := range t.Adders {
-		if a.Use == "" {
-			microPerKWh = workload.AddClamped(microPerKWh, a.Price.Micro)
-		}
-	}
-	return microPerKWh, true
-}
-
-// NextChange returns the first instant after at when the table's price is
-// another, looking nine days ahead; a tariff with a feed, or with one price, has none.
-func (t *Tariff) NextChange(at workload.Instant, zone *time.Location) (workload.Instant, bool) {
-	if t.Feed != "" {
-		return 0, false
-	}
-	minutes := []int{0}
-	for _, b := range t.Bands {
-		minutes = addHours(minutes, b.Hours)
-	}
-	price := func(u time.Time) any {
-		if b := t.bandOf(u); b != nil {
-			return b.Price
-		}
-		return nil
-	}
-	return nextEdge(at, zone, minutes, 9, price)
-}
-
 func addHours(minutes []int, h *Hours) []int {
 	for from, to := range h.parts {
 		minutes = append(minutes, from, to%1440)
@@ -156,11 +93,11 @@ func addHours(minutes []int, h *Hours) []int {
 	return minutes
 }
 
-// nextEdge walks the local minutes of each day after at, in order, until state
+// NextEdge walks the local minutes of each day after at, in order, until state
 // differs from that at at. It walks span by span of constant offset, so that a
 // local time that a clock change skips or repeats is met never or twice, and
 // the change itself is looked at as well.
-func nextEdge(at workload.Instant, zone *time.Location, minutes []int, days int, state func(time.Time) any) (workload.Instant, bool) {
+func NextEdge(at workload.Instant, zone *time.Location, minutes []int, days int, state func(time.Time) any) (workload.Instant, bool) {
 	now := at.Time().In(zone)
 	limit := now.AddDate(0, 0, days)
 	was := state(now)

@@ -1,11 +1,13 @@
 package config_test
 
 import (
+	"cmp"
 	"reflect"
 	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
+	pricing "github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -39,6 +41,11 @@ bands:
 adders: [{name: network, price: 0.01 USD/kWh}, {name: credit, price: -0.002 USD/kWh}]
 `
 
+func priceAt(t *config.Tariff, at workload.Instant, zone *time.Location, feed *int64) (int64, bool) {
+	step := pricing.RatesOf(t, zone).Price(at, func(string) (int64, bool) { return *cmp.Or(feed, new(int64)), feed != nil })
+	return step.MicroPerKWh, step.Known
+}
+
 func TestTariffBands(t *testing.T) {
 	tariff := one(t, nightTariff).Tariff
 	for text, want := range map[string]int64{
@@ -50,16 +57,16 @@ func TestTariffBands(t *testing.T) {
 		"2026-11-23T06:59:00+01:00": 58_000, // Monday morning belongs to Sunday's night, which is no weekday's
 		"2026-11-24T06:59:00+01:00": 38_000,
 	} {
-		if got, ok := tariff.PriceAt(at(t, text), config.Zone("Europe/Berlin"), nil); !ok || got != want {
+		if got, ok := priceAt(tariff, at(t, text), config.Zone("Europe/Berlin"), nil); !ok || got != want {
 			t.Errorf("%s: %d %v, want %d", text, got, ok, want)
 		}
 	}
 	feed := one(t, "kind: Tariff\nname: t\ncurrency: USD\nfeed: f\nadders: [{name: n, price: 0.01 USD/kWh}]\n").Tariff
 	price := int64(-20_000)
-	if got, ok := feed.PriceAt(0, time.UTC, &price); !ok || got != -10_000 {
+	if got, ok := priceAt(feed, 0, time.UTC, &price); !ok || got != -10_000 {
 		t.Errorf("%d %v", got, ok)
 	}
-	if _, ok := feed.PriceAt(0, time.UTC, nil); ok {
+	if _, ok := priceAt(feed, 0, time.UTC, nil); ok {
 		t.Error("a price without its feed")
 	}
 }
@@ -97,9 +104,9 @@ bands:
 		for _, day := range days {
 			start, _ := time.ParseInLocation(time.DateOnly, day, zone)
 			from := workload.InstantOf(start.Add(-30 * time.Hour))
-			price := func(i workload.Instant) any { p, _ := tariff.PriceAt(i, zone, nil); return p }
+			price := func(i workload.Instant) any { p, _ := priceAt(tariff, i, zone, nil); return p }
 			active := func(i workload.Instant) any { return calendar.ActiveAt(i, zone) }
-			walk(t, name+" tariff", from, price, func(i workload.Instant) (workload.Instant, bool) { return tariff.NextChange(i, zone) })
+			walk(t, name+" tariff", from, price, func(i workload.Instant) (workload.Instant, bool) { return pricing.RatesOf(tariff, zone).NextChange(i) })
 			walk(t, name+" calendar", from, active, func(i workload.Instant) (workload.Instant, bool) { return calendar.NextEdge(i, zone) })
 		}
 	}
@@ -131,7 +138,7 @@ func TestClockChangeHours(t *testing.T) {
 	tariff := one(t, "kind: Tariff\nname: t\ncurrency: USD\nbands: [{price: 1 USD/kWh, hours: \"02:00-03:00\"}, {price: 2 USD/kWh}]\n").Tariff
 	count := func(zone, from, to string) (minutes int) {
 		for i := at(t, from); i < at(t, to); i += 60_000 {
-			if p, _ := tariff.PriceAt(i, config.Zone(zone), nil); p == 1_000_000 {
+			if p, _ := priceAt(tariff, i, config.Zone(zone), nil); p == 1_000_000 {
 				minutes++
 			}
 		}
@@ -281,5 +288,24 @@ func TestDiff(t *testing.T) {
 	}
 	if !reflect.DeepEqual(text, want) {
 		t.Errorf("%q", text)
+	}
+}
+
+func TestAContractHasSeasonsAndDays(t *testing.T) {
+	set, berlin := config.ContractSet(t, config.Contracts), config.Berlin
+	site := set.Site("north")
+	for at, want := range map[string]int64{"2026-12-31 23:59": 50_000, "2027-01-01 00:00": 90_000, "2027-05-31 17:00": 90_000,
+		"2027-06-01 17:00": 180_000, "2027-06-05 17:00": 90_000, "2027-12-31 23:59": 90_000, "2028-01-01 00:00": 50_000} {
+		if got, _ := priceAt(set.TariffAt(site, berlin(at)), berlin(at), site.Location(), nil); got != want {
+			t.Errorf("%s: %d, want %d", at, got, want)
+		}
+	}
+	if next, _ := pricing.NextPrice(set, site, berlin("2026-12-31 12:00")); next != berlin("2027-01-01 00:00") {
+		t.Errorf("the next price comes at %s", next.Time())
+	}
+	spans := set.Tariff("next").DemandCharge[0].Spans(workload.Window{From: berlin("2027-03-27 21:00"), Until: berlin("2027-04-01 00:00")}, site.Location())
+	opens, closes := spans[0].From, spans[0].Until
+	if opens != berlin("2027-03-28 16:00") || closes != berlin("2027-03-28 21:00") { // the clocks change that night
+		t.Errorf("the window is from %s to %s", opens.Time(), closes.Time())
 	}
 }

@@ -62,15 +62,22 @@ func (t Tariff) Converted(ours string, by Convert) *Tariff {
 		return &Tariff{Currency: ours, From: t.From, Until: t.Until, Otherwise: t.Otherwise}
 	}
 	convert := func(a *Amount) { *a = Amount{by(a.Micro, true), ours} }
-	t.Currency, t.FX, t.Bands, t.Adders, t.DemandCharge, t.Fixed = ours, "", slices.Clone(t.Bands), slices.Clone(t.Adders), clone(t.DemandCharge), clone(t.Fixed)
+	t.Currency, t.FX, t.Fixed = ours, "", clone(t.Fixed)
+	t.Bands, t.Adders, t.DemandCharge, t.Charges = slices.Clone(t.Bands), slices.Clone(t.Adders), slices.Clone(t.DemandCharge), slices.Clone(t.Charges)
 	for i := range t.Bands {
 		convert(&t.Bands[i].Price)
 	}
 	for i := range t.Adders {
 		convert(&t.Adders[i].Price)
 	}
-	if t.DemandCharge != nil {
-		convert(&t.DemandCharge.Price)
+	for i := range t.DemandCharge {
+		convert(&t.DemandCharge[i].Price)
+	}
+	for i, c := range t.Charges {
+		if c.Price != nil {
+			t.Charges[i].Price = clone(c.Price)
+			convert(&t.Charges[i].Price.Amount)
+		}
 	}
 	if t.Fixed != nil {
 		convert(t.Fixed)

@@ -47,7 +47,8 @@ tariff: hall-1-table
 energyQuota: {amount: 70MWh, per: month}
 `},
 	KindTariff: {
-		For:  "The price of energy: a table of hours or a feed, plus surcharges.",
+		For:  "A supplier's bill as a list of charges: on energy, on the peak draw, on time and on promised power.",
+		See:  "tariffs.md",
 		Name: "its name, for Site.tariff",
 		Example: `kind: Tariff
 name: hall-1-table

@@ -26,14 +26,3 @@ func (s *Set) Month(at workload.Instant) (from, until workload.Instant) {
 	}
 	return PeriodOf("month", at, time.UTC)
 }
-
-// DefaultPeak is the averaging interval for peak demand if a tariff names none.
-const DefaultPeak = 15 * time.Minute
-
-// Span is the time over which the draw is averaged.
-func (d *DemandCharge) Span() time.Duration {
-	if d.Peak == 0 {
-		return DefaultPeak
-	}
-	return d.Peak
-}

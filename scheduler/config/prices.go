@@ -24,7 +24,7 @@ func (s *Set) Prices(of Key, tariff string) []Document {
 			return nil
 		}
 		docs = []Document{{Kind: KindSite, Name: d.Name, Site: &Site{Zone: d.Site.Zone, Tariff: tariff}}, {Kind: KindTariff, Name: tariff, Tariff: t}}
-		feeds = []string{t.Feed, t.FX}
+		feeds = append(t.Feeds(), t.FX)
 	case d.Coin != nil:
 		for _, name := range append([]workload.CoinName{workload.CoinName(d.Name)}, d.Coin.Merged...) {
 			c := s.Coin(name)

@@ -17,7 +17,7 @@ import (
 // ever added is drawn as well.
 func draw(t *rapid.T, v reflect.Value, label string) {
 	for _, f := range schemaOf(v.Type()).fields {
-		field := v.Field(f.index)
+		field := v.FieldByIndex(f.index)
 		if !f.required && rapid.Bool().Draw(t, label+f.key+"?") {
 			continue
 		}
@@ -100,6 +100,12 @@ func drawScalar(t *rapid.T, v reflect.Value, unit, label string) {
 			lo = -1 << 62
 		}
 		v.Set(reflect.ValueOf(Amount{rapid.Int64Range(lo, 1<<62).Draw(t, label), rapid.SampledFrom([]string{"USD", "EUR", "USDT"}).Draw(t, label+"$")}))
+	case "price", "credit":
+		price, _ := parsePrice("1 USD/"+rapid.SampledFrom(priceUnits[name]).Draw(t, label+"/"), priceUnits[name])
+		price.Micro = rapid.Int64Range(-1<<62, 1<<62).Draw(t, label)
+		v.Set(reflect.ValueOf(price))
+	case "threshold":
+		v.Set(reflect.ValueOf(Threshold{rapid.Int64Range(0, 1<<62).Draw(t, label), rapid.SampledFrom([]string{"W", "Wh", "Wh/day", "Wh/kW"}).Draw(t, label+"/")}))
 	case "enum":
 		text(strings.Split(arg, "|")...)
 	case "name":

@@ -60,9 +60,9 @@ func fieldsOf(out []Field, path string, t reflect.Type, without []string) []Fiel
 		if t == reflect.TypeFor[Scope]() && slices.Contains(without, f.key) {
 			continue
 		}
-		of := t.Field(f.index).Type
-		list := of.Kind() == reflect.Slice
-		if list || of.Kind() == reflect.Pointer {
+		of := t.FieldByIndex(f.index).Type
+		list := of.Kind() == reflect.Slice && !oneOrMore(of)
+		if of.Kind() == reflect.Slice || of.Kind() == reflect.Pointer {
 			of = of.Elem()
 		}
 		d := f.describe()

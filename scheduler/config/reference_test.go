@@ -38,9 +38,9 @@ func eachKey(kind Kind, see func(path string, f field, of reflect.Type)) {
 	var walk func(path string, t reflect.Type)
 	walk = func(path string, t reflect.Type) {
 		for _, f := range schemaOf(t).fields {
-			of, at := t.Field(f.index).Type, join(path, f.key)
+			of, at := t.FieldByIndex(f.index).Type, join(path, f.key)
 			for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice || of.Kind() == reflect.Map {
-				if of.Kind() == reflect.Slice && compound(of.Elem()) {
+				if of.Kind() == reflect.Slice && compound(of.Elem()) && !oneOrMore(of) {
 					at += "[]"
 				}
 				of = of.Elem()
@@ -52,6 +52,10 @@ func eachKey(kind Kind, see func(path string, f field, of reflect.Type)) {
 		}
 	}
 	walk("", bodyOf(kind).Type())
+}
+
+func countFields(t reflect.Type) int {
+	return len(slices.DeleteFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool { return f.Anonymous }))
 }
 
 func TestEveryKeyIsDescribed(t *testing.T) {
@@ -66,11 +70,11 @@ func TestEveryKeyIsDescribed(t *testing.T) {
 			if d := f.describe(); d.Form == nil && d.Words == nil && !compound(of) {
 				t.Errorf("%s.%s has the unit %q, which forms.go does not describe", kind, path, f.unit)
 			}
-			if compound(of) && of.NumField() != len(schemaOf(of).fields) {
+			if compound(of) && countFields(of) != len(schemaOf(of).fields) {
 				t.Errorf("%s.%s: a field of %s has no tag, so that nobody can write it:%s", kind, path, of, whatToDo)
 			}
 		})
-		if body := bodyOf(kind).Type(); body.NumField() != len(schemaOf(body).fields) {
+		if body := bodyOf(kind).Type(); countFields(body) != len(schemaOf(body).fields) {
 			t.Errorf("a field of %s has no tag, so that nobody can write it:%s", kind, whatToDo)
 		}
 	}
@@ -149,7 +153,7 @@ func TestTheReaderTakesWhatIsDescribed(t *testing.T) {
 // eachUnread calls see with the keys that were not in a document.
 func eachUnread(v reflect.Value, path string, without []string, see func(string)) {
 	for _, f := range schemaOf(v.Type()).fields {
-		of, at := v.Field(f.index), join(path, f.key)
+		of, at := v.FieldByIndex(f.index), join(path, f.key)
 		switch {
 		case v.Type() == reflect.TypeFor[Scope]() && slices.Contains(without, f.key):
 			continue
@@ -236,7 +240,7 @@ func TestDefaultsAreWhatHolds(t *testing.T) {
 				t.Errorf("%s: its default: %v", at, err)
 			}
 			if !strings.Contains(path, ".") {
-				held = without.Field(f.index)
+				held = without.FieldByIndex(f.index)
 			}
 			if !stated.Equal(held) && !slices.Contains(FilledLater, at) {
 				t.Errorf("%s is %s without the key, not %s", at, showScalar(f.unit, held), value)

@@ -21,7 +21,7 @@ func TestReleasedKeys(t *testing.T) {
 		}
 		for _, f := range schemaOf(of).fields {
 			now.Add(thing, path+f.key)
-			walk(thing, path+f.key+".", of.Field(f.index).Type)
+			walk(thing, path+f.key+".", of.FieldByIndex(f.index).Type)
 		}
 	}
 	for _, kind := range Kinds {

@@ -22,12 +22,14 @@ func Render(d Document) []byte {
 // present yields the fields to write: those that are required or not zero.
 func present(v reflect.Value, yield func(f field, v reflect.Value)) {
 	for _, f := range schemaOf(v.Type()).fields {
-		fv := v.Field(f.index)
+		fv := v.FieldByIndex(f.index)
 		if fv.IsZero() && !f.required || (fv.Kind() == reflect.Slice || fv.Kind() == reflect.Map) && fv.Len() == 0 {
 			continue
 		}
 		if fv.Kind() == reflect.Pointer {
 			fv = fv.Elem()
+		} else if oneOrMore(fv.Type()) && fv.Len() == 1 {
+			fv = fv.Index(0)
 		}
 		if fv.IsValid() {
 			yield(f, fv)

@@ -15,7 +15,7 @@ type field struct {
 	required bool
 	missing  string // what holds where the key is left out; "=10m" is a value
 	meaning  string
-	index    int
+	index    []int
 }
 
 // schema lists the keys of a struct in order.
@@ -31,15 +31,15 @@ func schemaOf(t reflect.Type) *schema {
 		return s.(*schema)
 	}
 	s := new(schema)
-	for i := range t.NumField() {
-		tag, ok := t.Field(i).Tag.Lookup("doc")
+	for _, member := range reflect.VisibleFields(t) {
+		tag, ok := member.Tag.Lookup("doc")
 		if !ok {
 			continue
 		}
 		// The meaning alone may contain commas. A part that is not there yet is
 		// for the test of the reference to find.
 		parts := append(strings.SplitN(tag, ",", 4), "", "", "")
-		f := field{key: parts[0], unit: parts[1], required: parts[2] == "required", missing: parts[2], meaning: parts[3], index: i}
+		f := field{key: parts[0], unit: parts[1], required: parts[2] == "required", missing: parts[2], meaning: parts[3], index: member.Index}
 		s.fields = append(s.fields, f)
 		s.keys = append(s.keys, f.key)
 	}

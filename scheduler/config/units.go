@@ -90,6 +90,14 @@ func readScalar(unit string, v reflect.Value, text string) error {
 			v.Set(reflect.ValueOf(h))
 		}
 		return err
+	case "price", "credit":
+		p, err := parsePrice(text, priceUnits[name])
+		v.Set(reflect.ValueOf(p))
+		return err
+	case "threshold":
+		t, err := parseThreshold(text)
+		v.Set(reflect.ValueOf(t))
+		return err
 	case "energyPrice", "per":
 		a, err := parseAmount(name, arg, text)
 		if err == nil {

@@ -166,24 +166,6 @@ func (v *validator) users(users []User) {
 	}
 }
 
-func (v *validator) tariff(t *Tariff) {
-	v.otherwise(t)
-	if t.FX == "" {
-		v.foreign("currency", "is", t.Currency)
-	} else if v.refers("fx", KindFeed, t.FX) {
-		v.exchange(t.Currency, t.FX)
-	}
-	if v.refers("feed", KindFeed, t.Feed) && t.Feed != "" {
-		f := v.set.Feed(t.Feed)
-		_, per, _ := strings.Cut(f.Unit, "/")
-		if per != "kWh" && per != "MWh" {
-			v.bad("feed", "%q gives %s, not a price per kWh or MWh", t.Feed, unitOf(f))
-		} else if money := f.ValueCurrency(); f.FX == "" && money != t.Currency && money != v.currency {
-			v.bad("feed", "%q is in %s but the tariff is in %s", t.Feed, money, t.Currency)
-		}
-	}
-}
-
 func unitOf(f *Feed) string {
 	if f.Unit == "" {
 		return "a plain price"

@@ -29,7 +29,7 @@ func (r *reader) fields(path string, v reflect.Value, all []entry, at place, als
 		}
 		given[e.key] = true
 		r.places[sub] = e.at
-		r.value(sub, f.unit, v.Field(f.index), e.value, e.at)
+		r.value(sub, f.unit, v.FieldByIndex(f.index), e.value, e.at)
 	}
 	for _, f := range s.fields {
 		if f.required && !given[f.key] {
@@ -41,8 +41,11 @@ func (r *reader) fields(path string, v reflect.Value, all []entry, at place, als
 
 // compound reports a struct that is written as keys, not as a scalar.
 func compound(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && t != reflect.TypeFor[Amount]() && t != reflect.TypeFor[Hours]() && t != reflect.TypeFor[workload.HostShare]()
+	return t.Kind() == reflect.Struct && len(schemaOf(t).fields) > 0
 }
+
+// oneOrMore reports a list whose only entry is written without brackets.
+func oneOrMore(t reflect.Type) bool { return t == reflect.TypeFor[DemandCharges]() }
 
 // value reads any node into a field.
 func (r *reader) value(path, unit string, v reflect.Value, n ast.Node, at place) {
@@ -54,6 +57,9 @@ func (r *reader) value(path, unit string, v reflect.Value, n ast.Node, at place)
 	case v.Kind() == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		r.value(path, unit, v.Elem(), n, at)
+	case oneOrMore(v.Type()) && n.Type() != ast.SequenceType:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		r.value(path, unit, v.Index(0), n, at)
 	case v.Kind() == reflect.Slice:
 		r.items(path, unit, v, n)
 	case v.Kind() == reflect.Map:

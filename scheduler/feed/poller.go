@@ -240,7 +240,7 @@ func siteZone(set *config.Set, feed string) string {
 	name := ""
 	for d := range set.OfKind(config.KindSite) {
 		zones[d.Site.Zone], name = true, d.Site.Zone
-		if t := set.Tariff(d.Site.Tariff); t != nil && t.Feed == feed {
+		if slices.Contains(set.Tariff(d.Site.Tariff).Feeds(), feed) {
 			own[d.Site.Zone] = true
 		}
 	}

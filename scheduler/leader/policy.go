@@ -78,9 +78,13 @@ func Quotes(v *state.View, readings []market.Observation, now workload.Instant) 
 	if !v.AtVersion4() {
 		q.Gone = misquotedFeeds(v, readings)
 	}
-	q.Energy, q.Offers, q.Peaks = energySteps(v, q, now), offerSteps(v, now), peakTerms(v, now)
-	q.Promises = promises(v, now)
-	changes := len(q.Observations) + len(q.Gone) + len(q.Energy) + len(q.Offers) + len(q.Peaks) + len(q.Promises)
+	q.Energy, q.Offers, q.Promises = energySteps(v, q, now), offerSteps(v, now), promises(v, now)
+	if v.Agreed() >= state.Version12 {
+		q.Intervals = loadIntervals(v)
+	} else {
+		q.Peaks = peakTerms(v, now)
+	}
+	changes := len(q.Observations) + len(q.Gone) + len(q.Energy) + len(q.Offers) + len(q.Peaks) + len(q.Intervals) + len(q.Promises)
 	return state.Command{Actor: "scheduler", Quotes: &q}, changes > 0 || booksStalePrice(v, now)
 }
 
@@ -166,24 +170,6 @@ func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]led
 		if have.Now != want[0] || !slices.Equal(soon(have.Ahead), soon(want[1:])) {
 			out[site] = want
 		}
-	}
-	return out
-}
-
-// peakTerms returns the demand charges of the sites for which the book is out of date.
-func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]ledger.PeakTerms {
-	var out map[workload.SiteName][2]ledger.PeakTerms
-	policy := v.Acted()
-	for d := range policy.OfKind(config.KindSite) {
-		site := workload.SiteName(d.Name)
-		want, have := planner.PeakTerms(policy, site, now), v.Book.Peaks[site]
-		if (!have.Charges() && !want[0].Charges()) || (have.PeakTerms == want[0] && have.Next == want[1]) {
-			continue
-		}
-		if out == nil {
-			out = map[workload.SiteName][2]ledger.PeakTerms{}
-		}
-		out[site] = want
 	}
 	return out
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -253,6 +254,9 @@ func (y *year) round(at int) int {
 	if cmd, some := leader.Quotes(y.s.View(), y.quotes, now); some {
 		y.do(at, cmd)
 	}
+	if cmd, some := leader.Bills(y.s.View(), now, nil); some {
+		y.do(at, cmd)
+	}
 	r, warm, err := leader.Decide(y.s.View(), y.warm, leader.Now{Market: now, Real: now})
 	y.warm = warm
 	if err != nil {
@@ -283,7 +287,7 @@ func (y *year) round(at int) int {
 	for s := range y.s.Policy.OfKind(config.KindSite) {
 		_, midnight := s.Site.QuotaPeriod(now)
 		soon(midnight, true)
-		soon(y.s.Policy.NextPrice(s.Site, now))
+		soon(tariff.NextPrice(y.s.Policy, s.Site, now))
 		for d := range y.s.Policy.OfKind(config.KindCalendar) {
 			for _, w := range choose(d.Calendar.Site == workload.SiteName(s.Name), d.Calendar, &config.Calendar{}).Spans(now, next+10*minute, s.Site.Location()) {
 				soon(w.From.Add(-d.Calendar.Lead()), true)

@@ -54,7 +54,9 @@ type Book struct {
 	// Offers pay for power left undrawn; Drawing is what each site draws now.
 	Offers  map[workload.SiteName]Offer `json:"offers,omitempty"`
 	Drawing map[workload.SiteName]int64 `json:"drawing,omitempty"`
-	// Peaks are the sites that pay for their highest draw.
+	// Loads are the sites' load profiles, from which their bills follow.
+	Loads map[workload.SiteName]Load `json:"loads,omitempty"`
+	// Peaks are the sites that pay for their highest draw, in books from before version 12.
 	Peaks map[workload.SiteName]Peak `json:"peaks,omitempty"`
 	// Promises are what sites earn by promises to the grid.
 	Promises map[workload.SiteName]Promise `json:"promises,omitempty"`
@@ -100,6 +102,11 @@ func (b *Book) Clone() *Book {
 	for site, e := range c.Energy {
 		e.Past = slices.Clip(e.Past)
 		c.Energy[site] = e
+	}
+	c.Loads = maps.Clone(b.Loads)
+	for site, l := range c.Loads {
+		l.Steps = slices.Clip(l.Steps)
+		c.Loads[site] = l
 	}
 	c.Hours = slices.Clone(b.Hours)
 	for i := max(len(c.Hours)-2, 0); i < len(c.Hours); i++ {
@@ -200,6 +207,7 @@ func (b *Book) integrate(to workload.Instant) {
 		b.Yields[coin] = y
 	}
 	b.leave(to)
+	b.recordLoads(to)
 	b.accruePeakEnergy(to)
 	b.At = to
 	b.turn()

@@ -76,7 +76,7 @@ type Booked struct {
 	UnpricedWork Work `json:"unpriced_work,omitzero"`
 	// EstimatedWattMillis is the part of WattMillis that nobody measured.
 	EstimatedWattMillis int64 `json:"estimated_watt_millis,omitempty"`
-	// Levy is the part of Energy that falls on mining alone. A mended price leaves it.
+	// Levy is the part of Energy that falls on mining alone.
 	Levy workload.Money `json:"levy,omitempty"`
 }
 

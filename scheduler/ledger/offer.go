@@ -118,13 +118,7 @@ func (b *Book) turn() {
 // which that was. closeHour sees to it that none lies an hour back.
 func (b *Book) payOut(site workload.SiteName, o Offer) Offer {
 	if o.WattMillis > 0 || o.Millis > 0 {
-		at := hourOf(b.At - 1)
-		i, ok := slices.BinarySearchFunc(b.Hours, at, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
-		if !ok {
-			b.Hours = slices.Insert(b.Hours, i, Hour{At: at})
-		}
-		b.Hours[i].Lines = b.paid(b.Hours[i].Lines, site, o)
-		b.reportSiteEntry(at, site, Undrawn, o.paid())
+		b.bookSite(site, Undrawn, o.paid())
 	}
 	o.WattMillis, o.Millis = 0, 0
 	return o

@@ -1,9 +1,6 @@
 package ledger
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -36,17 +33,10 @@ func (p Promise) earned(now workload.Instant) Booked {
 	return Booked{Revenue: p.Rate.Over(int64(now-p.Mark), workload.Down)}
 }
 
-// bookPromise books the pay to the hour in which it was earned. closeHour ensures that none is left
-// from an earlier hour.
+// bookPromise books the pay since the mark.
 func (b *Book) bookPromise(site workload.SiteName, p Promise) Promise {
 	if got := p.earned(b.At); got.Revenue != 0 {
-		at := hourOf(b.At - 1)
-		i, ok := slices.BinarySearchFunc(b.Hours, at, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
-		if !ok {
-			b.Hours = slices.Insert(b.Hours, i, Hour{At: at})
-		}
-		b.Hours[i].Lines = b.addSiteLine(b.Hours[i].Lines, site, Promised, got)
-		b.reportSiteEntry(at, site, Promised, got)
+		b.bookSite(site, Promised, got)
 	}
 	p.Mark = b.At
 	return p

@@ -136,6 +136,38 @@ func (b *Book) Reprice(hour workload.Instant, to Mean) []Correction {
 	return out
 }
 
+// BookedLevy returns the mean levy on a kWh of mining in a past hour. It reports false if nothing was mined.
+func (b *Book) BookedLevy(site workload.SiteName, hour workload.Instant) (int64, bool) {
+	var mined Booked
+	if i, ok := b.pastHourIndex(hour); ok {
+		for _, l := range b.Hours[i].Lines {
+			if l.Site == site && l.Use == workload.Mining {
+				mined.add(l.Booked)
+			}
+		}
+	}
+	return workload.MulDiv(int64(mined.Levy), 1000*workload.HourMillis, mined.WattMillis, workload.Down), mined.WattMillis > 0
+}
+
+// RepriceLevy gives the mining of a past hour another levy, and returns the changes of its lines.
+func (b *Book) RepriceLevy(site workload.SiteName, hour workload.Instant, microPerKWh int64) (out []Correction) {
+	i, ok := b.pastHourIndex(hour)
+	if !ok {
+		return nil
+	}
+	lines := slices.Clone(b.Hours[i].Lines) // Copies of the book share this slice.
+	for j, l := range lines {
+		more := workload.Money(workload.MulDiv(l.WattMillis, clampPrice(workload.Rate(microPerKWh)), 1000*workload.HourMillis, workload.Up)) - l.Levy
+		if l.Site == site && l.Use == workload.Mining && more != 0 {
+			got := Booked{Energy: more, Levy: more}
+			lines[j].add(got)
+			out = append(out, Correction{Hour: hour, Was: l, Got: got})
+		}
+	}
+	b.Hours[i].Lines = lines
+	return out
+}
+
 // Rebased holds a coin's price integral from before it was reset within the hour.
 type Rebased struct {
 	Mean    workload.Hashprice `json:"mean,omitzero"` // It is that time's part of the hour's mean.

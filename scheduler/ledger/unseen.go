@@ -41,10 +41,11 @@ func UnknownMillis(hours []Hour) int64 {
 	return sum
 }
 
-// Recovered is what Recover added to one line of one hour. The line of unknown time gets negative
+// Recovered is what Recover or Restate added to one line of one hour. The line of unknown time gets negative
 // Millis.
 type Recovered struct {
 	Hour   workload.Instant
+	From   workload.Instant // From is the start of recovered work.
 	Device workload.DeviceID
 	Doing  Doing
 	Millis int64
@@ -68,7 +69,7 @@ func (b *Book) Recover(id workload.DeviceID, from, to workload.Instant, do Doing
 			b.Hours[i].addToLine(do, int64(end-at), got)
 			out = append(out,
 				Recovered{Hour: hourOf(at), Device: id, Doing: unknown, Millis: int64(at - end)},
-				Recovered{Hour: hourOf(at), Device: id, Doing: do, Millis: int64(end - at), Booked: got})
+				Recovered{Hour: hourOf(at), From: at, Device: id, Doing: do, Millis: int64(end - at), Booked: got})
 			if listed.From < end {
 				listed.Booked.add(b.valuePast(i, max(at, listed.From), end, do))
 			}

@@ -21,7 +21,7 @@ type Span struct {
 	Yield   workload.PPM // Yield is the mining yield relative to now.
 	Cap     int64        // Cap is the site's cap, or negative without one.
 	Banned  bool         // Mining is banned.
-	Metered bool         // The draw counts for the demand charge.
+	Metered ChargeSet    // The draw counts for these demand charges.
 	Guessed bool         // The price is not published.
 }
 
@@ -177,9 +177,9 @@ func (d *Demand) countPaying(s *Span, price int64) int {
 	return sort.Search(len(d.worth), func(i int) bool { return s.margin(d.worth[i]) <= price })
 }
 
-// draw returns the watts above idle whose margin exceeds a price. line limits metered spans, unless it is
-// negative.
-func (d *Demand) draw(s *Span, price, line int64) int64 {
+// draw returns the watts above idle whose margin exceeds a price. The lines of demand charges limit the
+// spans that they meter.
+func (d *Demand) draw(s *Span, price int64, charges []Charge) int64 {
 	watts := d.summed[d.countPaying(s, price)]
 	if d.jobs.Worth-s.Price > price {
 		watts += d.jobs.Watts
@@ -187,15 +187,17 @@ func (d *Demand) draw(s *Span, price, line int64) int64 {
 	if s.Cap >= 0 {
 		watts = min(watts, max(s.Cap-d.idle, 0))
 	}
-	if s.Metered && line >= 0 {
-		watts = min(watts, max(line-d.idle, 0))
+	for i, c := range charges {
+		if s.Metered.Has(i) {
+			watts = min(watts, max(c.Line-d.idle, 0))
+		}
 	}
 	return watts
 }
 
 // Above is the draw with all uses that are worth more than a price.
 func (d *Demand) Above(worth int64) int64 {
-	return d.idle + d.draw(&Span{Yield: workload.One, Cap: -1}, worth, -1)
+	return d.idle + d.draw(&Span{Yield: workload.One, Cap: -1}, worth, nil)
 }
 
 // searchMin returns the smallest number from low to high that passes a monotonic test.

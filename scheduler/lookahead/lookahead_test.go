@@ -11,7 +11,7 @@ import (
 )
 
 func hourAt(price int64) Span {
-	return Span{Seconds: hour, Price: price, Yield: workload.One, Cap: -1, Metered: true}
+	return Span{Seconds: hour, Price: price, Yield: workload.One, Cap: -1, Metered: 1}
 }
 
 func futureOf(prices ...int64) *Future {
@@ -31,7 +31,7 @@ func TestAQuotaGoesToTheBestHours(t *testing.T) {
 		2500: {Price: 30},                // between the margins 40 and 20
 		1500: {Price: 50},
 	} {
-		if got := o.Quota(d, left, -1); got != want {
+		if got := o.Quota(d, left, nil); got != want {
 			t.Errorf("%d Wh: %+v, want %+v", left, got, want)
 		}
 	}
@@ -57,7 +57,7 @@ func TestTheQuotaPriceIsThatOfTheBestFilling(t *testing.T) {
 			}
 		}
 		left := rapid.Int64Range(0, 100_000).Draw(t, "left")
-		price := f.Outcomes().Quota(NewDemand(0, Use{}, uses), left, -1).Price
+		price := f.Outcomes().Quota(NewDemand(0, Use{}, uses), left, nil).Price
 		slices.SortFunc(blocks, func(a, b Use) int { return cmp.Compare(b.Worth, a.Worth) })
 		last := int64(0) // the margin at which the quota runs out
 		for _, b := range blocks {
@@ -85,7 +85,7 @@ func TestAPoorForecastLowersThePrice(t *testing.T) {
 		for h := range 28 * 24 {
 			f.Guess(hourAt(0), by, h%24)
 		}
-		return f.Outcomes().Quota(NewDemand(0, Use{}, []Use{{1000, 100_000}}), 200_000, -1).Price
+		return f.Outcomes().Quota(NewDemand(0, Use{}, []Use{{1000, 100_000}}), 200_000, nil).Price
 	}
 	steady := price(func(day, hour int) int64 { return int64((day+hour)%4) * 20_000 })
 	wild := price(func(day, _ int) int64 { return int64(day%4) * 20_000 })
@@ -97,14 +97,14 @@ func TestAPoorForecastLowersThePrice(t *testing.T) {
 // A kW costs 90. Worth 70, it earns 50 + 30 + 10 in the hours at 20, 40 and 60.
 func TestAPeakIsSpreadOverTheHoursThatPay(t *testing.T) {
 	f := futureOf(80, 20, 60, 40)
-	if got := f.Outcomes().Peak(90, 0, 0); got != 70 {
+	if got := f.Outcomes().Peak(riseAt(90, 0)); got != 70 {
 		t.Errorf("worth %d, want 70", got)
 	}
 	free := hourAt(0)
-	free.Metered = false // a draw that does not count earns nothing by a higher line
+	free.Metered = 0 // a draw that does not count earns nothing by a higher line
 	f.Add(free)
-	if f.Outcomes().Peak(90, 5, 0) != 75 {
-		t.Errorf("under a quota at 5: %d, want 75", f.Outcomes().Peak(90, 5, 0))
+	if f.Outcomes().Peak(riseAt(90, 5)) != 75 {
+		t.Errorf("under a quota at 5: %d, want 75", f.Outcomes().Peak(riseAt(90, 5)))
 	}
 }
 
@@ -145,8 +145,33 @@ func TestMinersGiveWayInTheBusyHoursOfJobs(t *testing.T) {
 	quiet, busy := NewDemand(100, Use{}, miners), NewDemand(100, Use{2000, 1000}, miners)
 	o, demands := futureOf(80, 20, 60, 40).Outcomes(), []Demand{quiet, quiet, busy, quiet}
 	for charge, want := range map[int64][2]int64{40: {7100, 40}, 90: {5100, 40}, 300: {2100, 100}, 2000: {100, 900}} {
-		if watts, loses := o.Line(demands, charge, 0, 0); [2]int64{watts, loses} != want {
+		if watts, loses := o.Line(demands, riseAt(charge, 0)); [2]int64{watts, loses} != want {
 			t.Errorf("at %d a kW: %d W, and the next kW loses %d; want %v", charge, watts, loses, want)
+		}
+	}
+}
+
+func riseAt(microPerKW, quota int64) Rise {
+	return Rise{Charges: []Charge{{MicroPerKW: microPerKW}}, Metered: 1, Quota: quota}
+}
+
+// One charge of 60 meters all four hours, and a second one the last hour. Energy is free.
+func TestAnHourPaysAllOfItsCharges(t *testing.T) {
+	f, evening := futureOf(0, 0, 0), hourAt(0)
+	evening.Metered = 0b11
+	f.Add(evening)
+	for _, c := range []struct {
+		second  Charge
+		metered ChargeSet
+		want    int64
+	}{
+		{Charge{MicroPerKW: 100}, 0b01, 20},          // The kW rests in the evening.
+		{Charge{MicroPerKW: 100}, 0b11, 100},         // The evening must earn its own charge.
+		{Charge{MicroPerKW: 4}, 0b01, 16},            // A cheap evening helps to earn the first charge.
+		{Charge{Line: 1, MicroPerKW: 100}, 0b11, 15}, // The evening's peak is paid already.
+	} {
+		if got := f.Outcomes().Peak(Rise{Charges: []Charge{{MicroPerKW: 60}, c.second}, Metered: c.metered}); got != c.want {
+			t.Errorf("%+v: got %d, want %d", c, got, c.want)
 		}
 	}
 }

@@ -13,12 +13,12 @@ type Quota struct {
 }
 
 // Quota fills the watt-hours that the idle draw leaves with the best uses of the best hours. The first use
-// that is left out sets the price. line bounds metered spans, unless it is negative.
-func (o Outcomes) Quota(d Demand, leftWh, line int64) Quota {
+// that is left out sets the price. The lines of the charges bound their spans.
+func (o Outcomes) Quota(d Demand, leftWh int64, charges []Charge) Quota {
 	left := workload.MulDiv(max(leftWh, 0), hour, 1, workload.Down)
 	need := func(price int64) (wattSeconds int64) {
 		for i := range o.spans {
-			wattSeconds += d.draw(&o.spans[i], price, line) * o.spans[i].Seconds
+			wattSeconds += d.draw(&o.spans[i], price, charges) * o.spans[i].Seconds
 		}
 		return wattSeconds
 	}
@@ -35,7 +35,7 @@ func (o Outcomes) Quota(d Demand, leftWh, line int64) Quota {
 		q.Price = workload.MulDiv(q.Price, q.Price, q.Price+o.forecastError/errorDivisor, workload.Up)
 		return q
 	}
-	sure, all := d.draw(&o.spans[0], last, line), d.draw(&o.spans[0], last-1, line)
+	sure, all := d.draw(&o.spans[0], last, charges), d.draw(&o.spans[0], last-1, charges)
 	if all > sure {
 		fits := need(last)
 		q.Shared, q.Watts = true, sure+workload.MulDiv(all-sure, left-fits, need(last-1)-fits, workload.Down)

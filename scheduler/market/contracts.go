@@ -60,7 +60,7 @@ func Exchange(set *config.Set, quotes Quotes, feed, currency string, now workloa
 // TariffIn is a tariff in the accounting currency. fresh is false where its exchange rate is too
 // old, or unknown, at an instant.
 func TariffIn(set *config.Set, quotes Quotes, t *config.Tariff, now workload.Instant) (ours *config.Tariff, fresh bool) {
-	if t.FX == "" {
+	if t == nil || t.FX == "" {
 		return t, true
 	}
 	by, fresh := Exchange(set, quotes, t.FX, t.Currency, now)

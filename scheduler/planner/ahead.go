@@ -54,7 +54,7 @@ func (a Ahead) viewAt(v *state.View, policy *config.Set, now, at workload.Instan
 func priceBasis(policy *config.Set, told map[string]bool) Basis {
 	basis := Basis{Energy: true, Coins: true}
 	for d := range policy.OfKind(config.KindSite) {
-		if t := policy.Tariff(d.Site.Tariff); t != nil && t.Feed != "" && !told[t.Feed] {
+		if slices.ContainsFunc(policy.Tariff(d.Site.Tariff).Feeds(), func(feed string) bool { return !told[feed] }) {
 			basis.Energy = false
 		}
 	}

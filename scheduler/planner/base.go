@@ -37,6 +37,7 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	b.gate, b.barred = admission.NewGate(v, policy), map[workload.JobID]workload.Reason{}
 	b.refs = refsOf(v, b.ids)
 	if t.forecasts == nil {
+		b.terms.contracts = b.siteContracts()
 		b.terms.forecasts = b.forecastSites()
 	}
 	waiting := lineup{at: map[kinKey]int{}}
@@ -87,6 +88,7 @@ type terms struct {
 
 	rule      Rule
 	forecasts map[workload.SiteName]siteForecast // Nil means not computed yet; see site_forecast.go.
+	contracts map[workload.SiteName]siteContract // They are computed with the forecasts; see contract.go.
 }
 
 // attempt returns a job's attempt if it holds devices that may be decided on.

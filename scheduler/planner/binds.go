@@ -29,7 +29,7 @@ func (r *Round) Binds() []string {
 			out = append(out, b.rowText(bind.Index))
 		case bind.Scope == "zone" && bind.PriceMicroUnit > 0:
 			site := b.zones.list[bind.Index].key.site
-			if p := b.energy.peaks[site]; p.open && p.root == bind.Index && b.Problem.Zones[bind.Index].CapW != b.headroom.capW[bind.Index] {
+			if p := b.energy.peaks[site]; p.capped() && p.root == bind.Index && b.Problem.Zones[bind.Index].CapW != b.headroom.capW[bind.Index] {
 				out = append(out, "demandCharge of "+string(site))
 			} else if by := b.sites.byName[site].by; by != "" && b.zones.parent[bind.Index] == decide.None {
 				out = append(out, "cap of "+string(site)+" by "+by)

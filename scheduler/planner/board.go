@@ -68,7 +68,8 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	b.excluded.evict(t.evicted)
 	b.inventory = newInventory(in, b.sites, b.zones, b.excluded)
 	if b.windows = newWindows(in, b.excluded, b.inventory); b.windows.evicted != nil && t.evicted == nil {
-		t.evicted, t.forecasts = b.windows.evicted, in.terms.forecasts
+		t = in.terms
+		t.evicted = b.windows.evicted
 		return compose(v, policy, now, wall, t)
 	}
 	b.headroom = newHeadroom(b.zones, b.inventory)

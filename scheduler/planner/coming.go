@@ -284,7 +284,7 @@ func (r *Round) fitsCapsOf(other *Board) bool {
 func (zs *zones) frozenEvictions() map[workload.JobID]workload.Reason {
 	evicted := map[workload.JobID]workload.Reason{}
 	for _, step := range zs.sites.capSteps(zs.longestLeadOf(zs.active)) {
-		in, _ := newBase(zs.View, zs.Policy, zs.Now, zs.Wall, terms{capsUntil: step.until, forecasts: zs.terms.forecasts})
+		in, _ := newBase(zs.View, zs.Policy, zs.Now, zs.Wall, terms{capsUntil: step.until, forecasts: zs.terms.forecasts, contracts: zs.terms.contracts})
 		s := newSites(in)
 		c := comingCap{at: step.at, before: zs, after: newZones(in, s)}
 		ends := newExcluded(in, s, c.after).ends

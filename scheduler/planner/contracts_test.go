@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -192,8 +193,12 @@ demandCharge: {price: 12 EUR/kW, per: month}`)
 	want := func(price Step, perKW int64) {
 		t.Helper()
 		w.observe()
-		if got, terms := w.s.Book.Energy["north"].Now, PeakTerms(w.s.Acted(), "north", w.at)[0]; !got.Alike(price) || terms.MicroPerKW != perKW {
-			t.Errorf("a kWh costs %+v and a kW %d", got, terms.MicroPerKW)
+		var gotPerKW int64
+		for _, d := range (tariff.Source{View: w.s.View()}).Contract("north", w.at).DemandsAt(w.at) {
+			gotPerKW += d.ListPrice()
+		}
+		if got := w.s.Book.Energy["north"].Now; !got.Alike(price) || gotPerKW != perKW {
+			t.Errorf("a kWh costs %+v and a kW %d, want %+v and %d", got, gotPerKW, price, perKW)
 		}
 	}
 	want(Step{}, 0) // never one for one
@@ -203,11 +208,11 @@ demandCharge: {price: 12 EUR/kW, per: month}`)
 	}
 	w.pass(48 * time.Hour)
 	want(Step{Assumed: 60_000}, 14_400_000)
-	late, ok := HourPrice(w.docs, "north", start, func(feed string, at workload.Instant) (market.Observation, bool) {
+	late := tariff.HourPrice(w.docs, "north", start, func(feed string, at workload.Instant) (market.Observation, bool) {
 		return market.Observation{Feed: feed, Value: 1_100_000, Unit: market.UnitPrice, At: at}, true
 	})
-	if !ok || late != 55_000 {
-		t.Errorf("an hour that is priced late costs %d", late)
+	if !late.Known || late.MicroPerKWh != 55_000 {
+		t.Errorf("an hour that is priced late costs %+v, want 55000", late)
 	}
 }
 

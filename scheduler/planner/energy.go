@@ -17,7 +17,7 @@ type energy struct {
 
 	quotas  map[workload.SiteName]Quota  // See quota.go.
 	reliefs map[workload.SiteName]relief // These are the accepted offers; see relief.go.
-	peaks   map[workload.SiteName]Peak   // See peak.go.
+	peaks   map[workload.SiteName]peak   // See peak.go.
 }
 
 // energyBuilder turns quotas, offers and demand charges into the prices and caps of zones.

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -120,11 +121,11 @@ func (w *world) observe() {
 		}
 	}
 	w.do(state.Command{Quotes: &q})
-	q = state.QuotesObserved{Energy: map[workload.SiteName][]ledger.Step{}, Peaks: map[workload.SiteName][2]ledger.PeakTerms{}}
+	q = state.QuotesObserved{Energy: map[workload.SiteName][]ledger.Step{}, Intervals: map[workload.SiteName]int64{}}
 	for d := range w.docs.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
 		q.Energy[site] = EnergyAhead(w.s.View(), w.docs, w.s.Quotes, site, w.at, w.at+48*workload.HourMillis)
-		q.Peaks[site] = PeakTerms(w.docs, site, w.at)
+		q.Intervals[site] = tariff.Interval(w.docs.Contracts(d.Site))
 	}
 	w.do(state.Command{Quotes: &q})
 }

@@ -51,11 +51,8 @@ func (r *Round) Gain() workload.Rate {
 	gain := own.net - other.net
 	gain += b.energy.undrawn(func(i int) int64 { return own.watts[i] }) - b.energy.undrawn(func(i int) int64 { return other.watts[i] })
 	for site, p := range b.energy.peaks { // Order does not matter for a sum.
-		mine, theirs := p.Watts, highest[site]+p.aside
-		if p.Counts(b.Now) {
-			mine = max(mine, b.siteWatts(own, site)+p.aside)
-		}
-		gain += b.energy.steadyPeakCost(site, theirs) - b.energy.steadyPeakCost(site, mine)
+		c := b.terms.contracts[site]
+		gain += c.steadyCost(highest[site]+p.aside) - c.costAt(b.Now, b.siteWatts(own, site)+p.aside)
 	}
 	return gain
 }
@@ -183,7 +180,7 @@ func (b *Board) budgetToday(name workload.SiteName, list []miners, floor int64) 
 	day := b.wholeDay(name, begin, midnight)
 	lowest = now.micro
 	for _, s := range day.Spans {
-		if !s.Banned && s.Metered {
+		if !s.Banned && s.Metered != 0 {
 			lowest = min(lowest, s.Price)
 		}
 	}
@@ -199,7 +196,7 @@ func (b *Board) budgetToday(name workload.SiteName, list []miners, floor int64) 
 		uses[i] = lookahead.Use{Watts: m.count * m.watts, Worth: m.worth}
 	}
 	spare := budget - workload.MulDiv(floor, length, workload.HourMillis, workload.Up)
-	return day.Outcomes().Quota(lookahead.NewDemand(floor, lookahead.Use{}, uses), spare, -1), lowest
+	return day.Outcomes().Quota(lookahead.NewDemand(floor, lookahead.Use{}, uses), spare, nil), lowest
 }
 
 // withoutOffers returns a copy that stands at another instant and ignores the grid's offers.

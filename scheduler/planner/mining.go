@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
@@ -190,46 +189,10 @@ func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
 				resting, working = resting+rest(i), working+rest(i)+mine[i]*(watts[i]-c.idle.Watts)
 			}
 		}
-		allMining.Peaks += b.energy.steadyPeakCost(name, working)
-		allParked.Peaks += b.energy.steadyPeakCost(name, resting)
+		allMining.Peaks += b.terms.contracts[name].steadyCost(working)
+		allParked.Peaks += b.terms.contracts[name].steadyCost(resting)
 	}
 	return allMining, allParked
-}
-
-// EnergySteps lists the energy prices of a site from an instant on: now, and
-// every step of a table within the span. A feed's price is known only as far
-// as it was observed.
-func EnergySteps(set *config.Set, quotes market.Quotes, name workload.SiteName, from, until workload.Instant) []Step {
-	site := set.Site(name)
-	if site == nil || site.Tariff == "" {
-		return []Step{{At: from}}
-	}
-	var steps []Step
-	for at := from; ; {
-		s := Step{At: at}
-		if tariff := set.TariffAt(site, at); tariff != nil {
-			tariff, rated := market.TariffIn(set, quotes, tariff, from)
-			s.Levy = tariff.Levy()
-			var feed, last *int64
-			if q, fresh := quotes.Fresh(set, tariff.Feed, from); q.Unit == market.UnitEnergy {
-				if last = &q.Value; fresh {
-					feed = last
-				}
-			}
-			if s.MicroPerKWh, s.Known = tariff.PriceAt(at, site.Location(), feed); !s.Known || !rated {
-				s.MicroPerKWh, s.Known = 0, false
-				if micro, was := tariff.PriceAt(at, site.Location(), last); was {
-					s.Assumed = max(micro, 1)
-				}
-			}
-		}
-		steps = append(steps, s)
-		next, more := set.NextPrice(site, at)
-		if !more || next > until || len(steps) > 200 {
-			return steps
-		}
-		at = next
-	}
 }
 
 // bestOther is the best a device of a class could net on another use than the

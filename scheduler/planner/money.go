@@ -15,7 +15,7 @@ func (r *Round) Money() (revenue, energy workload.Rate) {
 		revenue, energy = revenue+gross, energy+cost
 	}
 	for name, p := range r.Board.energy.peaks { // a sum: order does not matter
-		energy += r.Board.energy.peakCost(name, r.draw[p.root]+p.aside)
+		energy += r.Board.terms.contracts[name].costAt(r.Board.Now, r.draw[p.root]+p.aside)
 	}
 	return revenue, energy
 }

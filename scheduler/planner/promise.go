@@ -5,24 +5,23 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // A site may promise the grid to draw less when called. It is paid for the promise while its calendar holds,
-// called or not. The promised power is its cap less the bound. The site must be able to keep the promise: jobs
+// called or not. The site must be able to keep the promise: jobs
 // that need longer to save than the notice allows may together draw no more than the bound, unless they are sure
 // to end before the window.
 
 // Promise is what a site has promised under one calendar.
 type Promise struct {
 	Calendar string
-	Watts    int64 // A call keeps the site this far below its cap.
+	Watts    int64 // Watts is the promised power.
 	Rate     workload.Rate
 	// From and Until bound the present or next window.
 	From, Until workload.Instant
 }
-
-const yearMillis = 365 * 24 * workload.HourMillis
 
 // Promises returns the promises that a site is paid for at an instant. The policy must be converted to the
 // accounting currency (state.Acting).
@@ -48,13 +47,9 @@ func forEachPromise(set *config.Set, name workload.SiteName, at workload.Instant
 		if site == nil || c.Credit == nil || c.FX != "" || !c.Applies(name, site) || !c.InForce(at, site.Location()) {
 			continue
 		}
-		bound, bounded := c.Bound(site)
-		if !bounded || site.Power.Cap <= bound {
-			continue // The freed power is unknown.
+		if watts := c.PromisedWatts(site); watts > 0 {
+			visit(Promise{Calendar: d.Name, Watts: watts, Rate: tariff.Credit(c, site, at)}, c)
 		}
-		p := Promise{Calendar: d.Name, Watts: site.Power.Cap - bound}
-		p.Rate = workload.Rate(workload.MulDiv(workload.MulDiv(c.Credit.Micro, p.Watts, 1_000_000, workload.Down), workload.HourMillis, yearMillis, workload.Down))
-		visit(p, c)
 	}
 }
 

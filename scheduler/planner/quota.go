@@ -85,9 +85,9 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 		q.LimitW = over(max(q.LeftWh-promised, 0), rest)
 	case sees:
 		demand, bursts := eb.demand(name, until)
-		worth := ahead.quota.Quota(demand, spare, -1)
-		if p, charged := eb.peak(name, worth.Price); charged && worth.Price > 0 { // less is drawn below the line
-			worth = ahead.quota.Quota(demand, spare, max(p.Watts, demand.Above(p.worth)))
+		worth := ahead.quota.Quota(demand, spare, nil)
+		if worth.Price > 0 && eb.demandCharges(name) != nil { // Less is drawn below the lines.
+			worth = ahead.quota.Quota(demand, spare, eb.payingLines(name, demand, worth.Price))
 		}
 		if q.MicroPerKWh = worth.Price; worth.Shared {
 			q.LimitW = min(q.LimitW, floor+worth.Watts+bursts)

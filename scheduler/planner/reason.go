@@ -302,8 +302,8 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 		return workload.Why(workload.CodePrice, workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
 	case solve.CodeQuota:
 		if l.Zone != decide.None {
-			if p := b.energy.peaks[b.zones.list[l.Zone].key.site]; p.open && !p.side.beyond && p.root == l.Zone {
-				return workload.Why(workload.CodePeak, p.figures()...)
+			if p := b.energy.peaks[b.zones.list[l.Zone].key.site]; p.capped() && p.root == l.Zone {
+				return workload.Why(workload.CodePeak, p.figures(p.side.beyond)...)
 			}
 			if l.Offer == decide.None {
 				return workload.Why(workload.CodeCap, workload.Name("zone", b.zones.name(l.Zone)))

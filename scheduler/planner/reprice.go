@@ -43,7 +43,7 @@ func reprice(v *state.View, policy *config.Set, now workload.Instant) *state.Vie
 	}
 	book := ledger.Book{Energy: map[workload.SiteName]ledger.Energy{}}
 	if v.Book != nil {
-		book = ledger.Book{At: v.Book.At, Energy: maps.Clone(v.Book.Energy), Yields: v.Book.Yields, Base: v.Book.Base}
+		book = ledger.Book{At: v.Book.At, Energy: maps.Clone(v.Book.Energy), Yields: v.Book.Yields, Base: v.Book.Base, Loads: v.Book.Loads}
 	}
 	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)

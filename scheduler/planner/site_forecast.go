@@ -1,9 +1,13 @@
 package planner
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/lookahead"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -36,12 +40,11 @@ func (b *base) forecastSites() map[workload.SiteName]siteForecast {
 			_, end, _ = b.terms.rule.Quota(d.Site, b.Now)
 			s.quota = l.futureUntil(end, true).Outcomes()
 		}
-		if t := b.Policy.TariffAt(d.Site, b.Now); t != nil && t.DemandCharge != nil {
-			if _, until := config.PeriodOf(t.DemandCharge.Per, b.Now, l.site.Location()); until == end {
-				s.peak = s.quota
-			} else {
-				s.peak = l.futureUntil(until, true).Outcomes()
-			}
+		s.peak = s.quota
+		if slices.ContainsFunc(l.demands, func(d tariff.Demand) bool { return d.Until != end }) {
+			last := slices.MaxFunc(l.demands, func(x, y tariff.Demand) int { return cmp.Compare(x.Until, y.Until) })
+			l.expire = true
+			s.peak = l.futureUntil(last.Until, true).Outcomes()
 		}
 		out[name] = s
 	}
@@ -55,6 +58,9 @@ type forecaster struct {
 	site      *config.Site
 	now       siteNow
 	contracts []*config.Tariff
+	rates     map[*config.Tariff]tariff.Rates
+	demands   []tariff.Demand
+	expire    bool // expire says that a demand meters no span after its period.
 	calendars []*config.Calendar
 	timed     bool // timed says that calendars or overrides may change the cap.
 	forecasts map[string]*lookahead.Forecast
@@ -63,6 +69,11 @@ type forecaster struct {
 func (b *base) newForecaster(name workload.SiteName) *forecaster {
 	l := &forecaster{base: b, name: name, site: b.Policy.Site(name), now: b.siteNow(name), forecasts: map[string]*lookahead.Forecast{}}
 	l.contracts = b.Policy.Contracts(l.site)
+	l.demands = b.terms.contracts[name].weighed()
+	l.rates = map[*config.Tariff]tariff.Rates{}
+	for _, t := range l.contracts {
+		l.rates[t] = tariff.RatesOf(t, l.site.Location())
+	}
 	for d := range b.Policy.All() {
 		if d.Calendar != nil && d.Calendar.Applies(name, l.site) {
 			l.calendars = append(l.calendars, d.Calendar)
@@ -76,6 +87,7 @@ func (b *base) newForecaster(name workload.SiteName) *forecaster {
 func (l *forecaster) futureUntil(end workload.Instant, guess bool) *lookahead.Future {
 	f, zone := &lookahead.Future{}, l.site.Location()
 	yieldNow, hindsight := l.terms.rule.Yields.At(l.Now)
+	tiers := l.terms.contracts[l.name].tiers
 	var next workload.Instant
 	for at := l.Now; at < end; at = next {
 		next = market.HourOf(at) + workload.HourMillis
@@ -87,24 +99,23 @@ func (l *forecaster) futureUntil(end workload.Instant, guess bool) *lookahead.Fu
 		if yield, known := l.terms.rule.Yields.At(at); known && hindsight && yieldNow > 0 {
 			s.Yield = min(workload.PPM(workload.MulDiv(yield, int64(workload.One), yieldNow, workload.Down)), lookahead.MaxYield)
 		}
-		tariff := config.ContractAt(l.contracts, at, zone)
-		s.Metered = tariff != nil && tariff.DemandCharge != nil && tariff.DemandCharge.Counts(at, zone)
-		price, published := l.price(tariff, at)
-		var by *lookahead.Forecast
-		if !published && tariff != nil && tariff.Feed != "" {
-			if _, curved := l.View.Curves[tariff.Feed]; curved && !guess {
-				break
+		for i := range l.demands {
+			if d := &l.demands[i]; d.Counts(at) && (at < d.Until || !l.expire) {
+				s.Metered |= 1 << i
 			}
-			by = l.forecast(tariff.Feed)
 		}
-		var sure *int64
-		switch {
-		case published:
-			s.Price, sure = price, &price
-		case by != nil:
-			s.Price, _ = tariff.PriceAt(at, zone, new(int64))
-		default: // Nothing is known, so the present price stays.
-			s.Price, s.Guessed, sure = l.now.micro, true, &l.now.micro
+		step, unpublished := l.price(at)
+		if _, curved := l.View.Curves[unpublished]; curved && !guess {
+			break
+		}
+		s.Price = step.MicroPerKWh + tiers
+		sure := &step.MicroPerKWh
+		var by *lookahead.Forecast
+		if !step.Known { // The present price stays.
+			s.Price, s.Guessed, *sure = l.now.micro, true, l.now.micro-tiers
+		} else if unpublished != "" {
+			by, sure = l.forecast(unpublished), nil
+			s.Price -= by.Mean(hourOfDay(at))
 		}
 		if l.timed {
 			s.Cap, _ = l.Policy.SiteCap(l.name, at, sure)
@@ -130,21 +141,31 @@ func (l *forecaster) futureUntil(end workload.Instant, guess bool) *lookahead.Fu
 
 func hourOfDay(at workload.Instant) int { return int((at/workload.HourMillis%24 + 24) % 24) }
 
-// price is the published price of a kWh. A feed's present value holds to the end of the hour.
-func (l *forecaster) price(t *config.Tariff, at workload.Instant) (micro int64, published bool) {
-	switch {
-	case at == l.Now || (t != nil && t.Feed != "" && market.HourOf(at) <= l.Now):
-		return l.now.micro, true
-	case t == nil:
-		return 0, false
-	case t.Feed == "":
-		return t.PriceAt(at, l.site.Location(), nil)
+// price returns the expected price of a kWh, and the first feed that has not published its part. A feed's present
+// value holds to the end of the hour.
+func (l *forecaster) price(at workload.Instant) (step Step, unpublished string) {
+	if at == l.Now {
+		return Step{MicroPerKWh: l.now.micro - l.terms.contracts[l.name].tiers, Known: true}, ""
 	}
-	value, known := l.View.Curves[t.Feed].At(at)
-	if !known {
-		return 0, false
+	rates, priced := l.rates[config.ContractAt(l.contracts, at, l.site.Location())]
+	if !priced {
+		return step, ""
 	}
-	return t.PriceAt(at, l.site.Location(), &value)
+	step = rates.Price(at, func(feed string) (int64, bool) {
+		if market.HourOf(at) <= l.Now {
+			q, quoted := l.View.Quotes[feed]
+			return q.Value, quoted && l.now.known
+		}
+		if micro, published := l.View.Curves[feed].At(at); published {
+			return micro, true
+		}
+		unpublished = cmp.Or(unpublished, feed)
+		if by := l.forecast(feed); by != nil {
+			return by.Mean(hourOfDay(at)), true
+		}
+		return 0, false
+	})
+	return step, unpublished
 }
 
 // forecast learns from the latest weeks of a feed. It returns nil if the feed has less than a day of prices.

@@ -81,7 +81,7 @@ func TestNoStartShortlyBeforeABan(t *testing.T) {
 // A kW earns 0.089 an hour, too little for 5 USD in the 33 hours that count. At other hours it is free.
 func TestAPeakCountsOnlyInItsHours(t *testing.T) {
 	for hours, mine := range map[string]int{"12:00-14:00": 0, "16:00-21:00": 2} {
-		w := newWorld(t, "\nkind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.05 USD/kWh}]\ndemandCharge: {price: 5 USD/kW, per: month, hours: \""+hours+"\"}\n")
+		w := newBilledWorld(t, "\nkind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.05 USD/kWh}]\ndemandCharge: {price: 5 USD/kW, per: month, hours: \""+hours+"\"}\n")
 		w.node("n1", "north", "g1", 2)
 		w.run()
 		if got := w.uses()["KAS"]; got != mine {

@@ -3,6 +3,7 @@ package planner
 import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -69,7 +70,7 @@ const lostFor = 24 * workload.HourMillis
 
 // maxEnergyMicro is the largest plausible energy price per kWh, of either sign. A larger one would exceed the
 // solver's range.
-const maxEnergyMicro = 10_000_000_000
+const maxEnergyMicro = tariff.MaxPrice
 
 func (b *base) siteNow(name workload.SiteName) siteNow {
 	s := siteNow{cap: -1, levy: b.levy(name)}
@@ -106,6 +107,9 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 		price = nil
 	}
 	s.cap, s.by = b.siteCap(name, doc, price)
+	if s.known {
+		s.micro = min(max(workload.AddClamped(s.micro, b.terms.contracts[name].tiers), -maxEnergyMicro), maxEnergyMicro)
+	}
 	return s
 }
 

@@ -5,14 +5,15 @@ import (
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// EnergyAhead is EnergySteps with an assumed price wherever none is known. It assumes the highest price of the
+// EnergyAhead is tariff.Steps with an assumed price wherever none is known. It assumes the highest price of the
 // site's last day, from before the price was lost or from the feed's last value. A site that never had a price
 // takes the highest of the other sites. Thus work that pays only with free energy does not start.
 func EnergyAhead(v *state.View, set *config.Set, quotes market.Quotes, name workload.SiteName, from, until workload.Instant) []Step {
-	steps := EnergySteps(set, quotes, name, from, until)
+	steps := tariff.Steps(set, quotes, name, from, until)
 	if !hasTariff(set, name) || v.Book == nil {
 		return steps
 	}
@@ -53,53 +54,6 @@ func highestPrice(b *ledger.Book, name workload.SiteName) int64 {
 	return highest
 }
 
-// samplesPerHour is how often an hour's price is sampled. Exchanges change it every 5, 15, 30 or 60 minutes.
-const samplesPerHour = 12
-
-// HourPrice is the mean price of a kWh at a site in an hour of the past, rounded up.
-// read tells what the tariff's feed or exchange rate said at an instant; ok is false unless all of
-// the hour has a price.
-func HourPrice(set *config.Set, name workload.SiteName, hour workload.Instant, read func(feed string, at workload.Instant) (market.Observation, bool)) (microPerKWh int64, ok bool) {
-	if !hasTariff(set, name) {
-		return 0, false
-	}
-	site := set.Site(name)
-	sum := int64(0)
-	for i := range workload.Instant(samplesPerHour) {
-		at := hour + i*workload.HourMillis/samplesPerHour
-		tariff := set.TariffAt(site, at)
-		if tariff == nil {
-			return 0, false
-		}
-		var value *int64
-		if tariff.Feed != "" {
-			o, ok := read(tariff.Feed, at)
-			if !ok || o.Unit != market.UnitEnergy {
-				return 0, false
-			}
-			value = &o.Value
-		}
-		if tariff.FX != "" {
-			rates := market.Quotes{}
-			legs, _ := set.Legs(tariff.FX, tariff.Currency)
-			for _, l := range legs {
-				if o, ok := read(l.Feed, at); ok {
-					rates[l.Feed] = market.Quote{Observation: o}
-				}
-			}
-			if tariff, ok = market.TariffIn(set, rates, tariff, at); !ok {
-				return 0, false
-			}
-		}
-		micro, ok := tariff.PriceAt(at, site.Location(), value)
-		if !ok || micro > maxEnergyMicro || micro < -maxEnergyMicro {
-			return 0, false
-		}
-		sum += micro
-	}
-	return workload.MulDiv(sum, 1, samplesPerHour, workload.Up), true
-}
-
 // HourYield is the mean that a coin's work earned in an hour of the past, rounded down,
 // with the quotes that the hour began with. read tells what a feed said at an instant;
 // ok is false unless all of the hour has a price.
@@ -108,8 +62,8 @@ func HourYield(set *config.Set, name workload.CoinName, hour workload.Instant, r
 		return price, nil, false
 	}
 	var yields []workload.Hashprice
-	for i := range workload.Instant(samplesPerHour) {
-		at := hour + i*workload.HourMillis/samplesPerHour
+	for i := range workload.Instant(tariff.SamplesPerHour) {
+		at := hour + i*workload.HourMillis/tariff.SamplesPerHour
 		quotes := market.Quotes{}
 		for _, ref := range set.Earns(name) {
 			if ref == nil {

@@ -14,12 +14,14 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // Booked returns the prices at which past hours were booked.
 type Booked interface {
 	BookedAt(site workload.SiteName, coin workload.CoinName, hour workload.Instant) (ledger.Mean, bool)
+	BookedLevy(site workload.SiteName, hour workload.Instant) (int64, bool)
 	PaidHours(context.Context, workload.CoinName) (map[workload.Instant]ledger.CoinPrice, error)
 }
 
@@ -129,11 +131,7 @@ func (m *corrector) reader(i int) reader {
 	}
 	t := m.terms[i]
 	if files := filesOf(t); (len(files) > 0 || t.Backdated != 0) && !slices.ContainsFunc(files, func(f config.Document) bool { return !m.stillReads(f) }) {
-		var edits []config.Edit
-		for _, d := range t.Documents {
-			edits = append(edits, config.Edit{Put: &d})
-		}
-		r.set = m.view.Policy.With(edits...)
+		r.set = t.Over(m.view.Policy)
 		r.past = m.poller.Past(r.set)
 	}
 	m.read[i] = r
@@ -149,10 +147,17 @@ func (m *corrector) termsIndex(at workload.Instant) int {
 	return i
 }
 
+// repriced is the right price of an hour. For energy, MicroPerHour holds the price of a kWh.
+type repriced struct {
+	state.EarnedHour
+	levy      int64
+	levyWrong bool // levyWrong says that the books have another levy on mining.
+}
+
 // correctHours continues the sweep, and proposes corrections for the hours that differ.
 func (m *corrector) correctHours(ctx context.Context, version string, deadline time.Time) error {
 	w, now := *m.sweep, m.view.Book.At-m.view.Book.At%hour
-	var found []state.EarnedHour
+	var found []repriced
 	look := func(at workload.Instant) {
 		if h, differs := m.differs(at); differs {
 			h.From = forLog(m.view, h.From)
@@ -182,20 +187,28 @@ func (m *corrector) correctHours(ctx context.Context, version string, deadline t
 	return nil
 }
 
-func (m *corrector) command(found []state.EarnedHour) state.Command {
+func (m *corrector) command(found []repriced) state.Command {
 	if m.of.Kind == config.KindCoin {
-		return state.Command{Actor: "scheduler", Earned: &state.CoinPriced{Coin: workload.CoinName(m.of.Name), Hours: found, Anew: true}}
+		c := &state.CoinPriced{Coin: workload.CoinName(m.of.Name), Anew: true}
+		for _, h := range found {
+			c.Hours = append(c.Hours, h.EarnedHour)
+		}
+		return state.Command{Actor: "scheduler", Earned: c}
 	}
 	c := &state.EnergyPriced{Site: workload.SiteName(m.of.Name), Anew: true}
 	for _, h := range found {
-		c.Hours = append(c.Hours, state.PricedHour{At: h.At, MicroPerKWh: h.Price.MicroPerHour, From: h.From})
+		priced := state.PricedHour{At: h.At, MicroPerKWh: h.Price.MicroPerHour, From: h.From}
+		if h.levyWrong {
+			priced.Levy = &h.levy
+		}
+		c.Hours = append(c.Hours, priced)
 	}
 	return state.Command{Actor: "scheduler", Priced: c}
 }
 
-// differs returns the price of an hour if the books have a different one. For energy, MicroPerHour holds the price
-// of a kWh. If the terms changed within the hour, all of them must give the same price.
-func (m *corrector) differs(at workload.Instant) (h state.EarnedHour, differs bool) {
+// differs returns the price of an hour if the books have a different one. If the terms changed within the hour,
+// all of them must give the same price.
+func (m *corrector) differs(at workload.Instant) (h repriced, differs bool) {
 	site, coin := workload.SiteName(m.of.Name), workload.CoinName("")
 	if m.of.Kind == config.KindCoin {
 		site, coin = "", workload.CoinName(m.of.Name)
@@ -211,17 +224,21 @@ func (m *corrector) differs(at workload.Instant) (h state.EarnedHour, differs bo
 	h, slack, ok := m.reader(first).price(site, coin, at)
 	for i := first + 1; ok && i <= m.termsIndex(at+hour-1); i++ {
 		other, _, known := m.reader(i).price(site, coin, at)
-		ok = known && other.Price == h.Price
+		ok = known && other.Price == h.Price && other.levy == h.levy
+	}
+	// Levies that an earlier release backdated stay, because nobody asked to change them.
+	if levy, mined := m.gaps.BookedLevy(site, at); mined && site != "" && m.terms[first].AllCharges {
+		h.levyWrong = max(levy-h.levy, h.levy-levy) > h.levy/lagPart
 	}
 	was, _ := booked.Exact().Float64()
-	return h, ok && math.Abs(unscale(h.Price.MicroPerHour, h.Price.Scale)-was) > slack
+	return h, ok && (h.levyWrong || math.Abs(unscale(h.Price.MicroPerHour, h.Price.Scale)-was) > slack)
 }
 
 func unscale(micro int64, scale uint8) float64 { return float64(micro) / math.Pow10(int(scale)) }
 
 // price returns the mean price of an hour. slack is how far the books may differ from it even though
 // the files are unchanged.
-func (r reader) price(site workload.SiteName, coin workload.CoinName, at workload.Instant) (h state.EarnedHour, slack float64, ok bool) {
+func (r reader) price(site workload.SiteName, coin workload.CoinName, at workload.Instant) (h repriced, slack float64, ok bool) {
 	h.At = at
 	if r.past == nil {
 		return h, 0, false
@@ -257,13 +274,14 @@ func (r reader) price(site workload.SiteName, coin workload.CoinName, at workloa
 		}
 		return h, share * unscale(h.Price.MicroPerHour, h.Price.Scale), ok && h.Price.MicroPerHour > 0
 	}
-	h.Price.MicroPerHour, ok = planner.HourPrice(r.set, site, at, func(name string, at workload.Instant) (market.Observation, bool) {
+	step := tariff.HourPrice(r.set, site, at, func(name string, at workload.Instant) (market.Observation, bool) {
 		o, ok := read(name, at)
 		if ok && h.From == nil {
 			h.From = []market.Observation{o}
 		}
 		return o, ok
 	})
+	h.Price.MicroPerHour, h.levy, ok = step.MicroPerKWh, step.Levy, step.Known
 	slack = 1 // Both prices are rounded.
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
 		m := seen[name]

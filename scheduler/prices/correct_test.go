@@ -121,6 +121,12 @@ func (c *company) BookedAt(site workload.SiteName, coin workload.CoinName, at wo
 	return c.state.Book.BookedAt(site, coin, at)
 }
 
+func (c *company) View() *state.View { return c.state.View() }
+
+func (c *company) BookedLevy(site workload.SiteName, at workload.Instant) (int64, bool) {
+	return c.state.Book.BookedLevy(site, at)
+}
+
 func (c *company) PaidHours(ctx context.Context, coin workload.CoinName) (map[workload.Instant]ledger.CoinPrice, error) {
 	return c.books.PaidHours(ctx, coin)
 }
@@ -253,5 +259,47 @@ func TestPastPaymentsGetTheValueOfTheirDay(t *testing.T) {
 			t.Errorf("%d, %v, want %s", got, err, want)
 		}
 		c.write("coin", "90000", "80000")
+	}
+}
+
+// The books hold three of November's 30 days, and the euro has risen since.
+func TestACorrectedTariffCorrectsEveryCharge(t *testing.T) {
+	for _, closed := range []bool{false, true} {
+		c := newCompany(t)
+		const wrong = "[{price: 20 EUR/kW}, {price: 3000 EUR/month}, {price: 0.1 EUR/kWh, use: mining}]"
+		c.change("currency: USD, feed: power, adders: [{name: network, price: 0.01 USD/kWh}]", "currency: EUR, fx: euro, feed: power, charges: "+wrong)
+		c.work(5)
+		c.must(state.Command{Quotes: &state.QuotesObserved{Observations: []market.Observation{{Feed: "euro", Value: 1_200_000, Unit: market.UnitPrice, At: c.state.At}}}})
+		wantCharges := func(q books.Question, want string) {
+			t.Helper()
+			c.service.proposeBills(t.Context(), c.state.At)
+			rows, err := c.books.Query(t.Context(), q)
+			if err != nil || len(rows) != 1 || workload.Decimal(int64(rows[0].Peaks), 2) != want {
+				t.Fatalf("closed %v: got %+v, %v; want charges of %s", closed, rows, err, want)
+			}
+		}
+		wantCharges(inNovember, "302.00")
+		c.want(inNovember, "10.80 144.00")
+		digest, through, _ := c.books.Digest(t.Context(), 202611)
+		if closed {
+			c.must(state.Command{Closed: &state.MonthClosed{Month: 202611, Digest: digest, Through: through}})
+		}
+		c.change(wrong, "[{price: 2 EUR/kW}, {price: 300 EUR/month}, {price: 0.01 EUR/kWh, use: mining}]")
+		c.must(state.Command{Backdated: &state.TermsBackdated{Spans: []state.Backdate{{Of: config.Key{Kind: config.KindSite, Name: "s"}, Until: c.state.At}}}})
+		known := books.Question{From: 20261101, To: 20261130, Known: true}
+		wantCharges(known, "30.20")
+		c.want(known, "4.32 144.00")
+		wantCharges(books.Question{From: 20261101, To: 20261130, Where: map[books.Key]string{"entry": "booking"}}, "302.00")
+		restored, err := books.Open(t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer restored.Close()
+		restored.From(c.state.Index, c.state.SheetOfHours)
+		for _, b := range []*books.Books{c.books, restored} {
+			if got, _, err := b.Digest(t.Context(), 202611); closed && got != digest {
+				t.Errorf("got the digest %s, %v; want %s", got, err, digest)
+			}
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -82,13 +83,13 @@ func (s *Service) earnLate(ctx context.Context, v *state.View, now workload.Inst
 
 func (s *Service) hourPrice(ctx context.Context, v *state.View, gap ledger.SiteHour) (state.PricedHour, bool) {
 	h := state.PricedHour{At: gap.At}
-	var ok bool
-	h.MicroPerKWh, ok = planner.HourPrice(v.Policy, gap.Site, gap.At, func(feed string, at workload.Instant) (market.Observation, bool) {
+	step := tariff.HourPrice(v.Policy, gap.Site, gap.At, func(feed string, at workload.Instant) (market.Observation, bool) {
 		o, ok := s.poller.At(ctx, v.Policy, feed, at)
 		if ok && h.From == nil {
 			h.From = forLog(v, []market.Observation{o})
 		}
 		return o, ok
 	})
-	return h, ok
+	h.MicroPerKWh = step.MicroPerKWh
+	return h, step.Known
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -84,6 +85,7 @@ func (s *Service) Lead(ctx context.Context) error {
 				s.Logger.Warn("quotes were not committed", "err", err)
 			}
 		}
+		s.proposeBills(ctx, now)
 		if read := (curveInputs{v.Revision, v.Agreed(), now / curveEvery, len(readings)}); read != curves && s.proposeCurves(ctx, now) {
 			curves = read
 		}
@@ -105,6 +107,23 @@ func (s *Service) Lead(ctx context.Context) error {
 				waiting = s.group.View().Revision == v.Revision
 			}
 		}
+	}
+}
+
+// proposeBills books the demand charges, fees and tiers that are due.
+func (s *Service) proposeBills(ctx context.Context, now workload.Instant) {
+	cmd, some := leader.Bills(s.group.View(), now, func(set *config.Set) tariff.Reader {
+		past := s.poller.Past(set)
+		return func(name string, at workload.Instant) (market.Observation, bool) {
+			o, _, ok := past.At(name, at)
+			return o, ok
+		}
+	})
+	if !some {
+		return
+	}
+	if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
+		s.Logger.Warn("bills were not committed", "err", err)
 	}
 }
 

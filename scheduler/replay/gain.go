@@ -29,7 +29,7 @@ func (s Scene) Steps() []Step {
 	var quota, peaks, offers bool
 	for d := range s.Policy.All() {
 		quota = quota || (d.Site != nil && d.Site.EnergyQuota != nil)
-		peaks = peaks || (d.Tariff != nil && d.Tariff.DemandCharge != nil)
+		peaks = peaks || (d.Tariff != nil && d.Tariff.HasDemandCharge())
 		offers = offers || (d.Kind == config.KindCalendar && d.Calendar.Offer != nil)
 	}
 	ladder := []struct {

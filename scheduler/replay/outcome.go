@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -155,21 +156,10 @@ func (p *play) count(v *state.View, plan *state.Plan) {
 	p.out.Preemptions += int64(len(plan.Stops))
 }
 
-// period is one site's time with one bill for its highest draw.
-type period struct {
-	site        workload.SiteName
-	from, until workload.Instant
-}
-
 // watch looks at the fleet after a round; r is nil under a freeze.
 func (p *play) watch(r *planner.Round) {
 	p.checkDraw()
 	p.checkWindows()
-	for site, peak := range p.s.Book.Peaks { // a map again: order does not matter
-		if peak.Charges() {
-			p.bills[period{site, peak.From, peak.Until}] = peak.Bill()
-		}
-	}
 	if h := p.hour(p.now); h != nil && h.Prices == nil {
 		h.Prices = p.hashprices()
 	}
@@ -197,8 +187,6 @@ func (p *play) tally() {
 		}
 		for _, l := range booked.Lines {
 			switch l.Use {
-			case ledger.Peaked:
-				continue
 			case workload.Mining:
 				h.Mining += l.Millis
 			case workload.Training:
@@ -219,16 +207,31 @@ func (p *play) tally() {
 			return slices.ContainsFunc(booked.Means, func(m ledger.Mean) bool { return m.Coin == first.Coin })
 		})
 		h.Prices = slices.Concat(unbooked, booked.Means)
-		if p.Evenly {
-			h.Peaks = 0
-		}
-		for k, bill := range p.bills { // a sum: order does not matter
-			if p.Evenly && h.At >= k.from && h.At < k.until {
-				h.Peaks += workload.Money(workload.MulDiv(int64(bill), h.Millis, int64(k.until-k.from), workload.Up))
-			}
-		}
+	}
+	for d := range p.Policy.OfKind(config.KindSite) {
+		p.addBills(workload.SiteName(d.Name))
 	}
 	p.countUnfinished()
 	p.checkQuotas()
 	p.checkDeadlines()
+}
+
+// addBills gives each hour its share of a site's bills, as the books would hold it at the end of the play.
+func (p *play) addBills(site workload.SiteName) {
+	load := p.s.LoadOf(site).ClosedAt(p.Until)
+	p.s.Book.SetLoad(site, load)
+	source := tariff.Source{View: p.s, Span: workload.Window{From: p.rule.From, Until: p.rule.Until}}
+	var bills ledger.Bills
+	for month := range tariff.Months(p.Policy.Site(site), workload.Window{From: p.From, Until: p.Until}) {
+		bills = append(bills, source.Contract(site, month.From).Bills(month)...)
+	}
+	ends := []workload.Instant{p.From}
+	for _, h := range p.out.Hours {
+		ends = append(ends, min(h.At+workload.HourMillis, p.Until))
+	}
+	peaks, tiers := bills.Shares(ledger.Peaked, load, ends), bills.Shares(ledger.Tiered, load, ends)
+	for i := range p.out.Hours {
+		p.out.Hours[i].Peaks += peaks[i+1]
+		p.out.Hours[i].Energy += tiers[i+1]
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -38,7 +39,6 @@ type play struct {
 
 	out   Outcome
 	waits waits
-	bills map[period]workload.Money
 }
 
 // Play runs a scene. It calls each before every hour, and ends with its error.
@@ -48,7 +48,7 @@ func Play(scene Scene, strategy Strategy, each func() error) (*Outcome, error) {
 }
 
 func newPlay(scene Scene, rule planner.Rule) *play {
-	p := &play{Scene: scene, rule: rule, warm: scene.Warm, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}, bills: map[period]workload.Money{}}
+	p := &play{Scene: scene, rule: rule, warm: scene.Warm, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}}
 	p.origins = map[workload.JobID]workload.JobID{}
 	if p.Traced {
 		p.out.Trace = &Trace{Jobs: map[workload.JobID][]Run{}, Targets: map[string][]Share{}}
@@ -66,6 +66,7 @@ func newPlay(scene Scene, rule planner.Rule) *play {
 func playBy(scene Scene, rule planner.Rule, each func() error) (*Outcome, error) {
 	p := newPlay(scene, rule)
 	p.s = state.Fork(p.Start, p.Past, p.From)
+	p.s.ConvertTerms()
 	p.s.Orders, p.s.Curves = nil, nil // the policy has the orders laid over it already
 	told := p.Prices.at(p.Policy, p.From)
 	maps.DeleteFunc(p.s.Quotes, func(name string, _ market.Quote) bool {
@@ -217,6 +218,11 @@ func (p *play) round() {
 func edgesOf(policy *config.Set, from, until workload.Instant) []workload.Instant {
 	const week = 7 * 24 * workload.HourMillis
 	var out []workload.Instant
+	addSpans := func(spans []workload.Window) {
+		for _, span := range spans {
+			out = append(out, span.From, span.Until)
+		}
+	}
 	follow := func(next func(at workload.Instant) (workload.Instant, bool), early workload.Instant) {
 		for at := from; at < until; {
 			if edge, more := next(at); more && edge > at && edge <= at+week {
@@ -228,14 +234,14 @@ func edgesOf(policy *config.Set, from, until workload.Instant) []workload.Instan
 	}
 	for d := range policy.OfKind(config.KindSite) {
 		name, zone := workload.SiteName(d.Name), d.Site.Location()
-		follow(func(at workload.Instant) (workload.Instant, bool) { return policy.NextPrice(d.Site, at) }, 0)
-		follow(func(at workload.Instant) (workload.Instant, bool) {
-			t := planner.PeakTerms(policy, name, at)[0]
-			if t.Opens > at {
-				return t.Opens, true
+		follow(func(at workload.Instant) (workload.Instant, bool) { return tariff.NextPrice(policy, d.Site, at) }, 0)
+		for _, t := range policy.Contracts(d.Site) {
+			for _, it := range t.Items() {
+				if it.Quantity() == config.QuantityPeak {
+					addSpans(it.Spans(workload.Window{From: from, Until: until}, zone))
+				}
 			}
-			return t.Closes, true
-		}, 0)
+		}
 		follow(func(at workload.Instant) (workload.Instant, bool) {
 			_, midnight := config.PeriodOf("day", at, zone) // some zones begin their days within an hour
 			return midnight, true
@@ -247,6 +253,9 @@ func edgesOf(policy *config.Set, from, until workload.Instant) []workload.Instan
 			}
 			if c.Calendar.Applies(name, d.Site) {
 				follow(func(at workload.Instant) (workload.Instant, bool) { return c.Calendar.NextEdge(at, zone) }, ramp)
+				if c.Calendar.Credit != nil {
+					addSpans(c.Calendar.Standby().Spans(from, until, zone))
+				}
 			}
 		}
 	}

@@ -143,7 +143,7 @@ func TestAStoppedJobGoesOn(t *testing.T) {
 
 // The checks see a fleet that mines under rules which its planner never had.
 func TestBrokenRulesAreCounted(t *testing.T) {
-	p := &play{now: begin, due: begin, bills: map[period]workload.Money{}}
+	p := &play{now: begin, due: begin}
 	p.Scene, p.rule = hall(t, "a1", 1).under(Greedy)
 	p.s = state.Fork(p.Start, nil, begin)
 	p.do(state.Command{Policy: &state.PolicyChanged{Revision: 1, Documents: p.Policy}})

@@ -31,13 +31,10 @@ type Scene struct {
 	Wall        workload.Instant // the real clock at From
 	// Step is how soon a round follows a job's arrival or end. It divides an hour.
 	Step time.Duration
-	// Alone says that nothing comes before From or after Until: quotas shrink to the scene.
+	// Alone says that nothing comes before From or after Until: quotas and charges shrink to the scene.
 	Alone bool
 	// Again submits a job of Start anew when it has ended: today's demand goes on.
-	Again bool
-	// Evenly gives every hour of a period the same share of its demand charge. The accounts
-	// spread a charge over the rest of the period, which says nothing about a single day.
-	Evenly bool
+	Again  bool
 	Turns  bool // keep the turns
 	Traced bool // The outcome gets a Trace.
 

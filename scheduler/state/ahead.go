@@ -51,7 +51,7 @@ func (s *State) jobLoads() map[workload.SiteName]JobLoad {
 	var out map[workload.SiteName]JobLoad
 	for d := range s.Policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		if d.Site.EnergyQuota == nil && s.Book.Peaks[site].MicroPerKW == 0 {
+		if d.Site.EnergyQuota == nil && !slices.ContainsFunc(s.Policy.Contracts(d.Site), (*config.Tariff).HasDemandCharge) {
 			continue
 		}
 		var millis, held, drawn, paid int64
@@ -98,9 +98,7 @@ func Fork(v *View, past []ledger.Hour, at workload.Instant) *State {
 		s.Book.Hours = append(s.Book.Hours, h)
 	}
 	if v.Book != nil {
-		for site, p := range v.Book.Peaks { // Entries are independent, so order does not matter.
-			s.Book.CarryPeak(site, p)
-		}
+		s.forkLoads(v)
 	}
 	for _, id := range s.DeviceIDs() {
 		s.account(s.Devices.At(id))

@@ -260,7 +260,15 @@ func (s *State) applyQuotes(c QuotesObserved) Result {
 		s.Book.SetOffer(site, steps)
 	}
 	for site, terms := range c.Peaks { // likewise
-		s.Book.SetPeak(site, terms[0], terms[1])
+		if _, billed := s.Book.Loads[site]; !billed {
+			s.Book.SetPeak(site, terms[0], terms[1])
+		}
+	}
+	for site, millis := range c.Intervals { // Entries are independent, so order does not matter.
+		s.setInterval(site, millis)
+	}
+	for _, bills := range c.Bills {
+		s.applyBills(bills)
 	}
 	for site, rate := range c.Promises { // likewise
 		s.Book.SetPromise(site, rate)

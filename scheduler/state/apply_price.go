@@ -21,6 +21,8 @@ type PricedHour struct {
 	At          workload.Instant     `json:"at"`
 	MicroPerKWh int64                `json:"micro_per_kwh"`
 	From        []market.Observation `json:"from,omitempty"`
+	// Levy, if set, replaces the hour's levy on mining.
+	Levy *int64 `json:"levy,omitempty" since:"12"`
 }
 
 func (s *State) applyPriced(c EnergyPriced) Result {
@@ -31,6 +33,9 @@ func (s *State) applyPriced(c EnergyPriced) Result {
 			mended = append(mended, s.Book.Reprice(h.At, ledger.Mean{Site: c.Site, Micro: h.MicroPerKWh})...)
 		} else {
 			s.Book.PriceLate(c.Site, h.At, h.MicroPerKWh)
+		}
+		if h.Levy != nil {
+			mended = append(mended, s.Book.RepriceLevy(c.Site, h.At, *h.Levy)...)
 		}
 	}
 	s.bookCorrections(mended)

@@ -36,6 +36,8 @@ func (s *State) applyClosed(c MonthClosed, by string) Result {
 		return refuse(workload.Errorf(workload.Invalid, "%d is no month, or its books have no digest", c.Month))
 	case s.At < MonthEnd(s.Policy, c.Month):
 		return refuse(workload.Errorf(workload.Conflict, "%s is not over at every site", name))
+	case s.awaitsBills(c.Month):
+		return refuse(workload.Errorf(workload.Conflict, "the last charges of %s are not booked yet", name).Hint("close it again"))
 	case c.Through < s.Late:
 		return refuse(workload.Errorf(workload.Conflict, "a price of an hour that is over came while %s was added up", name).Hint("close it again"))
 	}

@@ -172,6 +172,10 @@ type QuotesObserved struct {
 	Gone []string `json:"gone,omitempty"`
 	// Curves are the hours that energy feeds have published or changed, by feed.
 	Curves map[string]market.Curve `json:"curves,omitempty" since:"11"`
+	// Intervals start the load profiles of sites, or give them another interval in milliseconds. Bills then
+	// take the place of Peaks.
+	Intervals map[workload.SiteName]int64 `json:"intervals,omitempty" since:"12"`
+	Bills     []SiteBills                 `json:"bills,omitempty" since:"12"`
 }
 
 // NodeRegistered is a node's own account at the start of a session.

@@ -36,9 +36,20 @@ func newestIn(t reflect.Type, within map[reflect.Type]bool) search {
 			return version
 		})
 	}
-	if t.Kind() != reflect.Pointer && t.Implements(reflect.TypeFor[versioned]()) {
-		return func(v reflect.Value) int { return v.Interface().(versioned).Since() }
+	parts := newestInParts(t, within)
+	if t.Kind() == reflect.Pointer || !t.Implements(reflect.TypeFor[versioned]()) {
+		return parts
 	}
+	return func(v reflect.Value) int {
+		version := v.Interface().(versioned).Since()
+		if parts != nil {
+			version = max(version, parts(v))
+		}
+		return version
+	}
+}
+
+func newestInParts(t reflect.Type, within map[reflect.Type]bool) search {
 	switch t.Kind() {
 	case reflect.Pointer:
 		return through(newestIn(t.Elem(), within), func(v reflect.Value, of search) int {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -24,6 +25,32 @@ type Terms struct {
 	Documents []config.Document `json:"documents,omitempty"` // Without any, the hours keep their prices.
 	// Backdated is the log index at which a person applied the terms to the past.
 	Backdated uint64 `json:"backdated,omitempty"`
+	// AllCharges says that the backdating covers levies too, as it does from version 12.
+	AllCharges bool `json:"all_charges,omitempty"`
+}
+
+// Over returns a policy with the documents of the terms in place of its own.
+func (t Terms) Over(policy *config.Set) *config.Set {
+	var edits []config.Edit
+	for _, d := range t.Documents {
+		edits = append(edits, config.Edit{Put: &d})
+	}
+	return policy.With(edits...)
+}
+
+// Contracts lists the tariff of a site's terms and its fallbacks. The policy supplies those that the terms lack.
+func (t Terms) Contracts(policy *config.Set) []*config.Tariff {
+	if len(t.Documents) == 0 {
+		return nil
+	}
+	return config.Chain(t.Documents[0].Site.Tariff, func(name string) *config.Tariff {
+		for _, d := range t.Documents {
+			if d.Tariff != nil && d.Name == name {
+				return d.Tariff
+			}
+		}
+		return policy.Tariff(name)
+	})
 }
 
 // Moved is a correction of an Hour of a closed month, which was booked Into a later one.
@@ -79,7 +106,7 @@ func (s *State) recordTerms() {
 	var all map[string][]Terms
 	for _, kind := range []config.Kind{config.KindSite, config.KindCoin} {
 		for d := range s.Policy.OfKind(kind) {
-			name, now := d.Key().String(), s.Policy.Prices(d.Key(), "")
+			name, now := d.Key().String(), s.prices(d.Key(), "")
 			list := s.Pricing.Terms[name]
 			if n := len(list); n > 0 && slices.EqualFunc(list[n-1].Documents, now, config.Document.Equal) {
 				continue
@@ -92,6 +119,39 @@ func (s *State) recordTerms() {
 	}
 	if all != nil {
 		s.Pricing.Terms = all
+	}
+}
+
+// prices lists the documents for new terms. From version 12 they include a tariff's fallbacks, which may be
+// deleted before their month is billed.
+func (s *State) prices(of config.Key, tariff string) []config.Document {
+	docs := s.Policy.Prices(of, tariff)
+	if s.Agreed() < Version12 || of.Kind != config.KindSite {
+		return docs
+	}
+	for _, t := range (Terms{Documents: docs}).Contracts(s.Policy) {
+		if fallback, named := s.Policy.Get(config.Key{Kind: config.KindTariff, Name: t.Otherwise}); named {
+			docs = append(docs, fallback)
+		}
+	}
+	return docs
+}
+
+// ConvertTerms converts the recorded tariffs at the last known exchange rates. A fork needs that before it
+// replaces the feeds.
+func (s *State) ConvertTerms() {
+	s.Pricing.Terms = s.Pricing.clone()
+	for name, history := range s.Pricing.Terms { // Entries are independent, so order does not matter.
+		history = slices.Clone(history)
+		for i, terms := range history {
+			history[i].Documents = slices.Clone(terms.Documents)
+			for j, d := range terms.Documents {
+				if d.Tariff != nil && d.Tariff.FX != "" {
+					history[i].Documents[j].Tariff, _ = market.TariffIn(terms.Over(s.Policy), s.Quotes, d.Tariff, s.At)
+				}
+			}
+		}
+		s.Pricing.Terms[name] = history
 	}
 }
 
@@ -124,7 +184,7 @@ func (s *State) applyBackdated(c TermsBackdated) Result {
 	}
 	all := s.Pricing.clone()
 	for _, span := range c.Spans {
-		docs, until := s.Policy.Prices(span.Of, c.Tariff), min(span.Until, s.At)
+		docs, until := s.prices(span.Of, c.Tariff), min(span.Until, s.At)
 		switch {
 		case docs == nil:
 			return refuse(workload.Errorf(workload.NotFound, "there is no %s, or it names no price", span.Of).Hint("sluice policy get %s", span.Of.Kind))
@@ -144,8 +204,13 @@ func (s *State) applyBackdated(c TermsBackdated) Result {
 			}
 		}
 		resumed.From = until
-		all[span.Of.String()] = lastTerms(slices.Concat(before, []Terms{{span.From, docs, s.Index}, resumed}, after))
+		all[span.Of.String()] = lastTerms(slices.Concat(before, []Terms{{span.From, docs, s.Index, s.Agreed() >= Version12}, resumed}, after))
 	}
 	s.Pricing.Terms = all
+	for _, span := range c.Spans {
+		if span.Of.Kind == config.KindSite {
+			s.rebill(workload.SiteName(span.Of.Name), workload.Window{From: span.From, Until: span.Until})
+		}
+	}
 	return Result{}
 }

@@ -57,7 +57,8 @@ func (s *State) applyWork(c WorkReported) Result {
 		d.Gaps = remaining
 		s.Devices.Put(d.ID, d)
 	}
-	s.bookRecovered(entries)
+	s.bookLate(entries, true)
+	s.recoverLoads(entries)
 	return Result{}
 }
 
@@ -111,14 +112,14 @@ func (s *State) reportedActivity(d Device, gap Gap, span workload.WorkSpan, gran
 // maxReportedWatts keeps a false report from overflowing the books.
 const maxReportedWatts = 1_000_000
 
-// bookRecovered passes recovered time on to the books. In an hour that is over it is a
-// correction, which a closed month passes on to the present hour.
-func (s *State) bookRecovered(entries []ledger.Recovered) {
+// bookLate passes changes of earlier hours on to the books. With corrects set, those of an hour that is over
+// count as corrections. A closed month passes all of them on to the present hour.
+func (s *State) bookLate(entries []ledger.Recovered, corrects bool) {
 	var moved []Moved
 	movedAt := map[Moved]int{}
 	for _, e := range entries {
 		k := s.correctionKey(e.Hour, e.Doing.Site)
-		if e.Hour+workload.HourMillis <= s.At {
+		if corrects && e.Hour+workload.HourMillis <= s.At {
 			s.markLateChange()
 			if k.Fix == 0 {
 				k.Fix = ledger.InMonth

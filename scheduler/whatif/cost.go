@@ -22,16 +22,14 @@ type changeQuery struct {
 	readable *config.Set
 }
 
-// pricePeriod simulates a period with and without the policy change, and returns the difference. If isTotal is set,
-// demand charges are counted as the ledger would count them. Otherwise the period is a typical day: it bears
-// an even share of demand charges, and jobs that end are submitted again.
+// pricePeriod simulates a period with and without the policy change, and returns the difference. Unless isTotal is
+// set, the period is a typical day, on which jobs that end are submitted again.
 func (q changeQuery) pricePeriod(ctx context.Context, from, until workload.Instant, isTotal bool) (Cost, error) {
 	s, err := q.newSimulation(from, until, 2)
 	if err != nil {
 		return Cost{}, err
 	}
 	if isTotal {
-		s.useLedgerDemandCharges()
 		s.scene.Again = until > q.now+dayMillis
 	}
 	without, err := s.run(ctx, q.v.Policy, q.v.Policy, workload.One)
@@ -138,13 +136,10 @@ func firstEffectiveTime(policy *config.Set, d config.Document, from workload.Ins
 		if begins, dated := d.Tariff.From.Begins(zone); dated && begins >= from {
 			return begins, true
 		}
-		seasons := slices.Clone(d.Tariff.Bands)
-		if charge := d.Tariff.DemandCharge; charge != nil {
-			seasons = append(seasons, config.Band{Months: charge.Months, Days: charge.Days})
-		}
+		seasons := d.Tariff.Items()
 		first := from.Time().In(zone)
 		for day := first; day.Before(first.AddDate(1, 0, 0)); day = day.AddDate(0, 0, 1) {
-			if slices.ContainsFunc(seasons, func(b config.Band) bool {
+			if slices.ContainsFunc(seasons, func(b config.Item) bool {
 				return !b.Months.Has(first.Month()) && b.Months.Has(day.Month()) && b.Days.Has(int(day.Weekday()+time.Saturday)%7)
 			}) {
 				return workload.InstantOf(day), true

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -133,9 +134,9 @@ func (s *simulation) bookedEnergyPrice(feed string, at workload.Instant) (micro 
 	}
 	for _, m := range s.books[i].Means {
 		if site := s.v.Policy.Site(m.Site); site != nil {
-			if t := s.v.Policy.TariffAt(site, at); t != nil && t.Feed == feed {
-				adders, _ := t.PriceAt(at, site.Location(), new(int64))
-				return m.Micro - adders, true
+			if t := s.v.Policy.TariffAt(site, at); slices.Equal(t.Feeds(), []string{feed}) {
+				adders := tariff.RatesOf(t, site.Location()).Price(at, func(string) (int64, bool) { return 0, true })
+				return workload.MulDiv(m.Micro-adders.MicroPerKWh, int64(workload.One), int64(workload.One+t.Tax), workload.Down), true
 			}
 		}
 	}

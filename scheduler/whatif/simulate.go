@@ -47,10 +47,6 @@ type simulation struct {
 
 func (s *simulation) period() workload.Window { return workload.Window{From: s.from, Until: s.until} }
 
-// useLedgerDemandCharges makes the simulation count demand charges as the ledger will, instead of evenly over all hours. A
-// simulation that lacks the ledger's earlier hours still spreads them evenly.
-func (s *simulation) useLedgerDemandCharges() { s.scene.Evenly = s.scene.Alone }
-
 // checkSize returns an error if simulating the period so many times would take too long for this fleet.
 func checkSize(v *state.View, from, until workload.Instant, runs int) error {
 	if days := int64(until-from+dayMillis-1) / dayMillis; days*int64(runs*v.Devices.Len()) > maxDeviceDays {
@@ -80,7 +76,7 @@ func (p baseState) newSimulation(from, until workload.Instant, runs int) (*simul
 		return nil, err
 	}
 	s := &simulation{baseState: p, from: from, until: until,
-		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: p.wall, Step: roundDelay(v, from, until), Again: true, Evenly: true, Traced: true}}
+		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: p.wall, Step: roundDelay(v, from, until), Again: true, Traced: true}}
 	if from > now+maxLeadIn { // The quotas of that time are unknown.
 		s.scene.From, s.scene.Alone = from, true
 		return s, nil
@@ -129,9 +125,11 @@ func (s *simulation) run(ctx context.Context, policy, readable *config.Set, coin
 	scene.Prices = replay.Prices{Energy: map[string]market.Curve{}, Others: map[string][]market.Observation{}}
 	for d := range policy.OfKind(config.KindSite) {
 		for _, t := range policy.Contracts(d.Site) {
-			if _, read := scene.Prices.Energy[t.Feed]; t.Feed != "" && !read {
-				c, published := s.energyPrices(policy, readable, t.Feed)
-				scene.Prices.Energy[t.Feed], p.publishedUntil = c, min(p.publishedUntil, published)
+			for _, feed := range t.Feeds() {
+				if _, read := scene.Prices.Energy[feed]; !read {
+					c, published := s.energyPrices(policy, readable, feed)
+					scene.Prices.Energy[feed], p.publishedUntil = c, min(p.publishedUntil, published)
+				}
 			}
 		}
 	}

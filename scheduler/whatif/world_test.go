@@ -161,6 +161,9 @@ func (w *world) settle() {
 	if c, some := leader.Quotes(w.View(), seen, w.now); some {
 		w.do(c)
 	}
+	if c, some := leader.Bills(w.View(), w.now, nil); some {
+		w.do(c)
+	}
 	for range 5 {
 		v, now := w.View(), leader.Now{Market: w.now, Real: w.now}
 		round, warm, err := leader.Decide(v, w.warm, now)

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/config/configtest"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -100,7 +100,7 @@ func (w *world) build() {
 	}
 	w.commit(state.Command{Actor: "s1", Quotes: &quotes})
 	w.commit(state.Command{Actor: "s1", Quotes: &state.QuotesObserved{Energy: map[workload.SiteName][]ledger.Step{
-		"north": planner.EnergySteps(documents, w.state.Quotes, "north", w.wall(), w.wall()+48*workload.HourMillis)}}})
+		"north": tariff.Steps(documents, w.state.Quotes, "north", w.wall(), w.wall()+48*workload.HourMillis)}}})
 	for i := range 2 + w.rng.IntN(3) {
 		n := &node{w: w, id: workload.NodeID(fmt.Sprintf("n%d", i+1)), boot: 1, bootedAt: -w.between(0, time.Hour), skew: w.between(-10*time.Minute, 10*time.Minute), rate: w.rate(),
 			procs: map[reconcile.RunID]*proc{}, metas: map[reconcile.RunID]reconcile.Run{}}

@@ -35,13 +35,16 @@ func reportRepriceCommand(a *command.App) *cobra.Command {
 			}
 			return output.ShowOne(&a.Printer, m, (*sluicev1.RepriceResponse).GetFrom, func(m *sluicev1.RepriceResponse) {
 				fmt.Fprintf(a.Out, "today's prices apply from %s to %s; the corrections follow within a minute: sluice report corrections --from %[1]s --to 9999\n", cli.Clean(m.GetFrom()), cli.Clean(m.GetTo()))
+				for _, note := range m.GetNotes() {
+					fmt.Fprintln(a.Err, "note:", cli.Clean(note))
+				}
 			})
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026")
 	f.StringVar(&req.To, "to", "", "last day, month or year; default up to now")
-	f.StringArrayVar(&req.Sites, "site", nil, "a site whose energy is repriced; repeat for more")
+	f.StringArrayVar(&req.Sites, "site", nil, "a site whose energy and charges are repriced; repeat for more")
 	f.StringArrayVar(&req.Coins, "coin", nil, "a coin whose mining and payments are repriced; repeat for more")
 	f.StringVar(&req.Tariff, "tariff", "", "the Tariff of these days, if the sites now use another")
 	f.StringVar(&req.Because, "because", "", "why, for the record")

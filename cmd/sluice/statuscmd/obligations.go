@@ -14,8 +14,16 @@ import (
 // addSiteObligations adds status lines for a site's peak-power charge, the power reductions promised to the
 // grid operator, the pay from the grid, the site's minimum draws and its energy quota.
 func addSiteObligations(a *command.App, l *output.Lines, site *sluicev1.SiteStatus, cur string) {
-	if p := site.GetHighest(); p != nil {
-		l.Add("highest", "%s  %s so far, which costs %s %s; above it a kWh costs %s more until %s", site.GetName(), display.Watts(p.GetWatts()),
+	charges := site.GetDemandCharges()
+	if charges == nil && site.GetHighest() != nil { // An older server reports one.
+		charges = append(charges, site.GetHighest())
+	}
+	for _, p := range charges {
+		name := ""
+		if len(charges) > 1 && p.GetName() != "" {
+			name = " (" + p.GetName() + ")"
+		}
+		l.Add("highest", "%s  %s so far%s, which costs %s %s; above it a kWh costs %s more until %s", site.GetName(), display.Watts(p.GetWatts()), name,
 			workload.Decimal(p.GetCost(), 2), cur, display.PerKWh(p.GetAboveMicroPerKwh(), cur), a.Time(p.GetUntilMs()))
 	}
 	for _, p := range site.GetPromises() {

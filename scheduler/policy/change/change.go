@@ -77,6 +77,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 		return c, err
 	}
 	c.noteExcessCalls(v.At)
+	c.noteYearlyCredits()
 	return c, c.checkTargets(v, file, document)
 }
 
@@ -98,6 +99,23 @@ func (c *Change) keepRunningTariffs(v *state.View) {
 			c.Notes = append(c.Notes, next.Key().String()+" gives no price before "+string(t.From)+": name the tariff that holds until then in otherwise")
 		case t.Otherwise == "" && t.Until != "":
 			c.Notes = append(c.Notes, next.Key().String()+" gives no price after "+string(t.Until)+": name the tariff that holds then in otherwise")
+		}
+	}
+}
+
+// noteYearlyCredits warns of a credit per year on a calendar whose contract may pay by the season or the hour.
+func (c *Change) noteYearlyCredits() {
+	for _, e := range c.Edits {
+		if e.Put == nil || e.Put.Calendar == nil || e.Put.Calendar.Credit == nil {
+			continue
+		}
+		calendar := e.Put.Calendar
+		switch _, per := calendar.Credit.Per(); {
+		case per != "year":
+		case calendar.Annual != nil:
+			c.Notes = append(c.Notes, e.Key().String()+" earns only its season's part of the yearly credit: for a sum per season, write it per MW-season")
+		case calendar.Window != nil || calendar.Windows != nil:
+			c.Notes = append(c.Notes, e.Key().String()+" earns its yearly credit around the clock: for pay in its windows alone, write it per MW-h")
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/history"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/planner"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -102,9 +102,9 @@ func (r *record) collectCorrections(c state.Command) {
 		for _, h := range c.Priced.Hours {
 			for _, o := range h.From {
 				// The quote is that of the hour's start. Prices may move within the hour, so the booked mean decides.
-				steady, known := planner.HourPrice(r.last.Policy, c.Priced.Site, h.At, func(feed string, _ workload.Instant) (market.Observation, bool) { return o, feed == o.Feed })
-				if known && o.Unit == market.UnitEnergy && h.At >= r.tariffsSince {
-					o.Value += h.MicroPerKWh - steady
+				steady := tariff.HourPrice(r.last.Policy, c.Priced.Site, h.At, func(feed string, _ workload.Instant) (market.Observation, bool) { return o, feed == o.Feed })
+				if steady.Known && o.Unit == market.UnitEnergy && h.At >= r.tariffsSince {
+					o.Value += h.MicroPerKWh - steady.MicroPerKWh
 				}
 				keep(h.At, o)
 			}

@@ -101,27 +101,43 @@ func (l *loader) addCoin(coin workload.CoinName, algorithm, feed, name string) {
 	l.put(config.Document{Kind: config.KindMiner, Name: name, Miner: &config.Miner{Algorithms: []string{algorithm}, Devices: []string{"sim", "netminer", "serial"}}})
 }
 
+// usePower puts --power in the place of a tariff's first feed, or else of its own prices of energy.
+func (l *loader) usePower(name string, t *config.Tariff) {
+	switch feeds := t.Feeds(); {
+	case len(t.Bands) > 0:
+		l.note("--power takes the place of the bands of Tariff/%s", name)
+	case t.Feed != "":
+	case feeds != nil:
+		t.Charges = slices.DeleteFunc(t.Charges, func(c config.Charge) bool { return c.Feed == feeds[0] })
+	case t.Charges != nil:
+		l.note("--power takes the place of the charges per kWh of Tariff/%s", name)
+		t.Charges = slices.DeleteFunc(t.Charges, func(c config.Charge) bool { return c.Quantity() == config.QuantityEnergy && c.Use == "" })
+	}
+	t.Feed, t.Bands = powerFeed, nil
+}
+
 // contract puts --power, --demand-charge and --quota into the documents of every site.
 func (l *loader) contract() error {
 	if l.Power != "" {
 		l.put(config.Document{Kind: config.KindTariff, Name: own, Tariff: &config.Tariff{Currency: l.currency}})
 	}
-	var charge *config.DemandCharge
+	var charge config.DemandCharges
 	if l.DemandCharge != "" {
 		price, ok := l.rate(l.DemandCharge, "kW")
 		if !ok {
 			return workload.Errorf(workload.Invalid, "--demand-charge %q is no price of a kW in %s", l.DemandCharge, l.currency).Hint("--demand-charge '10 %s/kW'", l.currency)
 		}
-		charge = &config.DemandCharge{Price: config.Amount{Micro: int64(price), Currency: l.currency}, Per: "month"}
+		charge = config.DemandCharges{{Price: config.Amount{Micro: int64(price), Currency: l.currency}, Per: "month"}}
 	}
 	for d := range l.policy.OfKind(config.KindTariff) {
 		t := *d.Tariff
-		t.DemandCharge, d.Tariff = cmp.Or(charge, t.DemandCharge), &t
+		t.Charges, d.Tariff = slices.Clone(t.Charges), &t
+		if charge != nil {
+			t.DemandCharge = charge
+			t.Charges = slices.DeleteFunc(t.Charges, func(c config.Charge) bool { return c.Quantity() == config.QuantityPeak })
+		}
 		if l.Power != "" {
-			if len(t.Bands) > 0 {
-				l.note("--power takes the place of the bands of Tariff/%s", d.Name)
-			}
-			t.Feed, t.Bands = powerFeed, nil
+			l.usePower(d.Name, &t)
 		}
 		l.put(d)
 	}

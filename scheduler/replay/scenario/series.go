@@ -36,7 +36,9 @@ func (l *loader) needed() []string {
 	}
 	for d := range l.policy.OfKind(config.KindSite) {
 		for _, t := range l.policy.Contracts(d.Site) {
-			add(t.Feed)
+			for _, feed := range t.Feeds() {
+				add(feed)
+			}
 		}
 	}
 	for d := range l.policy.OfKind(config.KindCoin) {

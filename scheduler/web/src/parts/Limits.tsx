@@ -1,4 +1,4 @@
-import type { Budget, SiteStatus, Status } from '../api/types';
+import type { Budget, HighestDraw, SiteStatus, Status } from '../api/types';
 import { count, fixed, money, NBSP, perKWh, power } from '../fmt/number';
 import { left, parts, room } from '../fmt/limits';
 import { day, stamp } from '../fmt/time';
@@ -6,7 +6,7 @@ import { Card } from './bits';
 
 /** Limits holds what a month may cost against what it has cost: budgets of tenants, and the highest draw that a site pays for. */
 export function Limits({ status, zone }: { status: Status; zone: string }) {
-  const peaks = status.sites.filter((s) => s.highest.until_ms > 0);
+  const peaks = status.sites.flatMap((s) => s.demand_charges.map((h, i) => ({ s, h, key: `${s.name}/${i}` })));
   if (status.budgets.length === 0 && peaks.length === 0) return null;
   const { currency } = status;
   return (
@@ -14,12 +14,12 @@ export function Limits({ status, zone }: { status: Status; zone: string }) {
       head: ['what', 'limit or highest', 'so far', 'promised', 'unit', `until (${zone})`],
       rows: [
         ...status.budgets.map((b) => [b.tenant, money(b.amount, 2), money(b.spent, 2), money(b.committed, 2), currency, stamp(b.until_ms, zone)]),
-        ...peaks.map((s) => [s.name, s.highest.watts, s.now_w, '', 'W', stamp(s.highest.until_ms, s.zone)]),
+        ...peaks.map(({ s, h }) => [`${s.name} ${h.name}`.trim(), h.watts, s.now_w, '', 'W', stamp(h.until_ms, s.zone)]),
       ],
     })}>
       <ul className="gauges">
         {status.budgets.map((b) => <BudgetRow key={b.tenant} b={b} currency={currency} zone={zone} />)}
-        {peaks.map((s) => <PeakRow key={s.name} s={s} currency={currency} />)}
+        {peaks.map(({ s, h, key }) => <PeakRow key={key} s={s} h={h} currency={currency} />)}
       </ul>
     </Card>
   );
@@ -45,13 +45,12 @@ function BudgetRow({ b, currency, zone }: { b: Budget; currency: string; zone: s
   );
 }
 
-function PeakRow({ s, currency }: { s: SiteStatus; currency: string }) {
-  const h = s.highest;
+function PeakRow({ s, h, currency }: { s: SiteStatus; h: HighestDraw; currency: string }) {
   const part = h.watts > 0 ? Math.min(1, s.now_w / h.watts) : 0;
   return (
     <li>
       <div className="line">
-        <span className="b">{s.name}</span><span className="sm mut">highest draw</span>
+        <span className="b">{s.name}</span><span className="sm mut">highest draw{h.name ? `, ${h.name}` : ''}</span>
         <span className="grow" />
         <span className="nw"><b>{power(h.watts)}</b> <span className="sec">costs {money(h.cost, 2)}{NBSP}{currency}</span></span>
       </div>

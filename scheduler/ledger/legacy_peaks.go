@@ -1,14 +1,11 @@
 package ledger
 
 import (
-	"cmp"
-	"slices"
-
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Peaked is the use of the line that holds a site's demand charge. No device has it.
-const Peaked workload.UseKind = "peak"
+// This file books the one demand charge of versions 10 and 11. Their logs must replay to the same books, and
+// an upgraded cluster uses it until its raise. bill.go serves everything later.
 
 // PeakTerms define a demand charge: the price of a site's highest draw in one period. The draw is
 // averaged over each Span. The zero value charges nothing.
@@ -32,11 +29,6 @@ type PeakTerms struct {
 
 // Charges reports whether the period costs anything.
 func (t PeakTerms) Charges() bool { return t.MicroPerKW != 0 || t.Fixed != 0 }
-
-// Counts reports whether the draw of an instant counts.
-func (t PeakTerms) Counts(at workload.Instant) bool {
-	return t.Closes == 0 || (at >= t.Opens && at < t.Closes)
-}
 
 // Cost returns the total charge for a peak draw.
 func (t PeakTerms) Cost(watts int64) workload.Money {
@@ -81,19 +73,6 @@ func (p Peak) withEarlier(old Peak) Peak {
 		copy(p.Earlier[1:], old.Earlier[:])
 	}
 	return p
-}
-
-// CarryPeak continues another book's billing period in a new book.
-func (b *Book) CarryPeak(site workload.SiteName, old Peak) {
-	p := b.beginPeak(old.PeakTerms)
-	p.Next, p.Watts, p.Booked, p.Earlier = old.Next, old.Watts, old.Booked, old.Earlier
-	if b.At >= old.Until { // The next terms begin a period of their own.
-		p.Booked = p.Bill()
-	}
-	if b.Peaks == nil {
-		b.Peaks = map[workload.SiteName]Peak{}
-	}
-	b.Peaks[site] = p
 }
 
 // spanEnd returns the end of the current span.
@@ -199,30 +178,12 @@ func (b *Book) closePeakSpans() {
 	}
 }
 
-// bookPeakCharge books the due demand charge to the hour in which it accrued. closeHour ensures that none is
-// left from an earlier hour.
+// bookPeakCharge books the demand charge that is due.
 func (b *Book) bookPeakCharge(site workload.SiteName, p Peak) Peak {
 	if due := p.due(b.At); due != 0 {
-		at := hourOf(b.At - 1)
-		i, ok := slices.BinarySearchFunc(b.Hours, at, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
-		if !ok {
-			b.Hours = slices.Insert(b.Hours, i, Hour{At: at})
-		}
-		b.Hours[i].Lines = b.addSiteLine(b.Hours[i].Lines, site, Peaked, Booked{Energy: due})
-		b.reportSiteEntry(at, site, Peaked, Booked{Energy: due})
+		b.bookSite(site, Peaked, Booked{Energy: due})
 		p.Booked += due
 	}
 	p.BookedAt = b.At
 	return p
-}
-
-// addSiteLine adds the revenue or cost of a whole site to an hour's lines.
-func (b *Book) addSiteLine(lines []Line, site workload.SiteName, use workload.UseKind, got Booked) []Line {
-	line := Line{Site: site, Use: use, Sim: b.simulated(site)}
-	j, ok := slices.BinarySearchFunc(lines, line, Line.compare)
-	if !ok {
-		lines = slices.Insert(slices.Clone(lines), j, line)
-	}
-	lines[j].Booked.add(got)
-	return lines
 }
