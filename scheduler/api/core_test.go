@@ -30,6 +30,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/seal"
 	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/scheduler/whatif"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -208,7 +209,7 @@ func (f *fake) observe() {
 	}
 	for d := range v.Policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		q.Energy[site] = planner.EnergySteps(v.Policy, v.Quotes, site, f.now, f.now)
+		q.Energy[site] = tariff.Steps(v.Policy, v.Quotes, site, f.now, f.now)
 	}
 	f.must(state.Command{Quotes: q})
 }

@@ -75,6 +75,7 @@ func TestStandingsAreTold(t *testing.T) {
 	f.settle()
 	f.advance(time.Hour)
 	f.observe()
+	follow()
 	s, err := op.GetStatus(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
@@ -23,7 +24,7 @@ func Bills(v *state.View, now workload.Instant, past func(*config.Set) tariff.Re
 		}
 		charged := load.Charged || tariff.Periodic(v.Policy.TariffAt(d.Site, now))
 		lags = lags || (charged && now >= load.IntervalEnd(load.Until))
-		_, monthEnd := config.PeriodOf("month", load.Billed, d.Site.Location())
+		_, monthEnd := config.PeriodOf("month", load.BilledHour(), d.Site.Location())
 		if load.Stale != nil || (load.Until > load.Billed && (charged || load.Until >= monthEnd)) {
 			q.Bills = append(q.Bills, siteBills(v, site, past))
 		}
@@ -35,11 +36,11 @@ func siteBills(v *state.View, site workload.SiteName, past func(*config.Set) tar
 	load := v.LoadOf(site)
 	out := state.SiteBills{Site: site, Revision: load.Revision, Through: load.Until}
 	var stale bool
-	for month := range tariff.Months(v.Policy.Site(site), workload.Window{From: load.From, Until: load.Until + 1}) {
+	for month := range tariff.Months(v.Policy.Site(site), workload.Window{From: market.HourOf(load.From), Until: load.Until + 1}) {
 		source := tariff.Source{View: v}
 		stale = stale && source.Contract(site, month.From).HasYearlyPeak()
 		stale = stale || slices.ContainsFunc(load.Stale, func(w workload.Window) bool { return w.Clip(month).Millis() > 0 })
-		if !stale && month.Until <= load.Billed {
+		if !stale && month.Until <= load.BilledHour() {
 			continue
 		}
 		if month.Until <= load.Until {

@@ -154,6 +154,17 @@ func TestPartOfAMonthBearsItsShare(t *testing.T) {
 	b.want("2026-06-01", "2026-07-01", "10.00 + 40.00")
 }
 
+func TestDevicesPayTheTierThatTheSiteIsIn(t *testing.T) {
+	b := newBilledSite(t, state.SchemaVersion, "Asia/Kolkata", "2026-06-01", "charges: [{price: 0.1 USD/kWh, upTo: 9MWh}, {price: 0.5 USD/kWh, above: 9MWh}]")
+	b.draw(10, "2026-06-30 23:45")
+	if got, _ := b.s.EnergyPrice("s"); got != 100_000 {
+		t.Errorf("got a price of %d, want 100000", got)
+	}
+	b.draw(10, "2026-07-01")
+	b.draw(10, "2026-07-02 00:30")
+	b.want("2026-05-31", "2026-07-03", "744.50 + 0.00")
+}
+
 func TestATariffPaysForItsOwnDays(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-01", monthlyCharges)
 	b.draw(10, "2026-06-11")

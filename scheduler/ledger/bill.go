@@ -10,7 +10,7 @@ import (
 const (
 	// Peaked holds demand charges and fees.
 	Peaked workload.UseKind = "peak"
-	// Tiered holds what energy costs beyond the price of its last tier.
+	// Tiered holds what the tiers of energy cost beyond what the devices paid.
 	Tiered workload.UseKind = "tiers"
 )
 
@@ -77,6 +77,9 @@ type Billing struct {
 	Revision int64             `json:"revision,omitempty"`
 }
 
+// BilledHour returns the first hour whose bills are not complete.
+func (b Billing) BilledHour() workload.Instant { return hourOf(b.Billed) }
+
 // Statement holds all bills of one site and calendar month. It replaces the month's earlier statements.
 type Statement struct {
 	From       workload.Instant `json:"from"`
@@ -91,12 +94,14 @@ func (b *Book) Restate(site workload.SiteName, s Statement, through workload.Ins
 	first, _ := b.hourIndex(s.From)
 	end, _ := b.hourIndex(s.Until)
 	hours := b.Hours[first:max(first, end)]
-	ends := make([]workload.Instant, len(hours))
-	for i, h := range hours {
-		ends[i] = min(h.At+workload.HourMillis, through)
-	}
 	sim := b.simulated(site)
 	for _, use := range []workload.UseKind{Peaked, Tiered} {
+		var ends []workload.Instant
+		for _, h := range hours {
+			if use == Peaked || h.At+workload.HourMillis <= through { // Only a whole hour shows what its devices paid.
+				ends = append(ends, min(h.At+workload.HourMillis, through))
+			}
+		}
 		var due workload.Money
 		for i, share := range s.Bills.Shares(use, b.Loads[site], ends) {
 			do := Doing{Site: site, Use: workload.Use{Kind: use}, Sim: sim}
@@ -105,9 +110,11 @@ func (b *Book) Restate(site workload.SiteName, s Statement, through workload.Ins
 				if l.Site == site && l.Use == use {
 					due -= l.Energy
 					do.Sim = l.Sim
+				} else if l.Site == site && use == Tiered {
+					due -= l.Tier
 				}
 			}
-			if due == 0 || (closed && i < len(hours)-1) {
+			if due == 0 || (closed && i < len(ends)-1) {
 				continue
 			}
 			hours[i].Lines = slices.Clone(hours[i].Lines) // Copies of the book share the lines.

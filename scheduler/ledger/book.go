@@ -75,6 +75,8 @@ type Book struct {
 	// Spent is set in views only: what the jobs of each tenant with a budget have paid
 	// this month, but for what runs since the hour began.
 	Spent map[workload.TenantName]workload.Money `json:"-"`
+	// Billable is set in replays only. Nothing before or after it is billed.
+	Billable workload.Window `json:"-"`
 
 	clerk Clerk
 }
@@ -182,7 +184,8 @@ func (b *Book) integrate(to workload.Instant) {
 		hour.Compared += span
 	}
 	for site, e := range b.Energy {
-		e.Integral += e.Now.MicroPerKWh * span
+		e.Integral += (e.Now.MicroPerKWh - e.Now.Tier) * span
+		e.Tiered += e.Now.Tier * span
 		e.Levied += clampPrice(workload.Rate(e.Now.Levy)) * span
 		if !e.Now.Known {
 			e.Unknown += span
@@ -231,10 +234,10 @@ func (b *Book) closeHour() {
 	}
 	for id, iv := range b.Open.All() {
 		b.book(id, iv)
-		iv.MarkEnergy, iv.MarkYield, iv.MarkNoEnergy, iv.MarkNoYield, iv.MarkLevy = 0, 0, 0, 0, 0
+		iv.MarkEnergy, iv.MarkYield, iv.MarkNoEnergy, iv.MarkNoYield, iv.MarkLevy, iv.MarkTier = 0, 0, 0, 0, 0, 0
 	}
 	for site, e := range b.Energy {
-		e.Integral, e.Unknown, e.Levied = 0, 0, 0
+		e.Integral, e.Unknown, e.Levied, e.Tiered = 0, 0, 0, 0
 		b.Energy[site] = e
 	}
 	for coin, y := range b.Yields {
@@ -293,7 +296,7 @@ func (b *Book) mark(iv *Interval) {
 	if !seen {
 		b.Energy[iv.Site] = e
 	}
-	iv.MarkAt, iv.MarkEnergy, iv.MarkNoEnergy, iv.MarkLevy = b.At, e.Integral, e.Unknown, e.Levied
+	iv.MarkAt, iv.MarkEnergy, iv.MarkNoEnergy, iv.MarkLevy, iv.MarkTier = b.At, e.Integral, e.Unknown, e.Levied, e.Tiered
 	iv.MarkYield, iv.MarkNoYield = 0, 0
 	if iv.Coin != "" {
 		y, seen := b.Yields[iv.Coin]
@@ -318,6 +321,10 @@ func (b *Book) value(iv *Interval) Booked {
 	if levied := e.Levied - iv.MarkLevy; levied != 0 && iv.Use.Kind == workload.Mining {
 		got.Levy = workload.Money(workload.MulDiv(iv.Watts, levied, 1000*workload.HourMillis, workload.Up))
 		got.Energy = workload.Money(workload.AddClamped(int64(got.Energy), int64(got.Levy)))
+	}
+	if tiered := e.Tiered - iv.MarkTier; tiered != 0 {
+		got.Tier = workload.Money(workload.MulDiv(iv.Watts, tiered, 1000*workload.HourMillis, workload.Up))
+		got.Energy = workload.Money(workload.AddClamped(int64(got.Energy), int64(got.Tier)))
 	}
 	if iv.Hash > 0 {
 		earned := workload.Hashprice{MicroPerHour: y.Integral - iv.MarkYield, Scale: y.Now.Scale}.Gross(iv.Hash)

@@ -20,6 +20,7 @@ type Interval struct {
 	MarkNoEnergy int64 `json:"mark_no_energy,omitempty"`
 	MarkNoYield  int64 `json:"mark_no_yield,omitempty"`
 	MarkLevy     int64 `json:"mark_levy,omitempty"`
+	MarkTier     int64 `json:"mark_tier,omitempty"`
 
 	seat any // the clerk's; see Entered
 }
@@ -78,6 +79,8 @@ type Booked struct {
 	EstimatedWattMillis int64 `json:"estimated_watt_millis,omitempty"`
 	// Levy is the part of Energy that falls on mining alone.
 	Levy workload.Money `json:"levy,omitempty"`
+	// Tier is the part of Energy that was paid in advance for tiers. The bills settle it.
+	Tier workload.Money `json:"tier,omitempty"`
 }
 
 // add saturates: 292 MW drawn for a year is all that WattMillis can count.
@@ -91,6 +94,7 @@ func (b *Booked) add(o Booked) {
 	b.UnpricedWork = b.UnpricedWork.plus(o.UnpricedWork)
 	b.EstimatedWattMillis = workload.AddClamped(b.EstimatedWattMillis, o.EstimatedWattMillis)
 	b.Levy = workload.Money(workload.AddClamped(int64(b.Levy), int64(o.Levy)))
+	b.Tier = workload.Money(workload.AddClamped(int64(b.Tier), int64(o.Tier)))
 }
 
 // Line is one hour's total for one use at one site.
@@ -134,6 +138,8 @@ type Step struct {
 	Assumed     int64            `json:"assumed,omitempty"`
 	// Levy comes on top of each kWh of mining, whether the price is known or not.
 	Levy int64 `json:"levy,omitempty" since:"11"`
+	// Tier is the part of MicroPerKWh by which the expected tiers differ from the last one.
+	Tier int64 `json:"tier,omitempty" since:"12"`
 }
 
 // For is what a kWh of a use costs.
@@ -157,6 +163,7 @@ type Energy struct {
 	Integral int64  `json:"integral"`          // micro x ms / kWh
 	Unknown  int64  `json:"unknown,omitempty"` // ms without a price since the hour began
 	Levied   int64  `json:"levied,omitempty"`  // the integral of the levy
+	Tiered   int64  `json:"tiered,omitempty"`  // It is the integral of Tier, which Integral lacks.
 	Ahead    []Step `json:"ahead,omitempty"`
 	Past     []Step `json:"past,omitempty"`
 }

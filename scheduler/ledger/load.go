@@ -151,7 +151,7 @@ func (b *Book) StartLoad(site workload.SiteName, interval int64, carried []Carri
 	}
 	l.close(b.At)
 	if p, known := b.Peaks[site]; known {
-		l.Billed = p.From
+		l.Billed = min(b.At, p.From+workload.HourMillis) // The first hour may begin in the period before.
 		delete(b.Peaks, site)
 	}
 	b.SetLoad(site, l)

@@ -95,7 +95,7 @@ func (b *Book) BookedAt(site workload.SiteName, coin workload.CoinName, hour wor
 	if site == "" {
 		return m, false
 	}
-	m.Micro = workload.MulDiv(int64(drawn.Energy-drawn.Levy), 1000*workload.HourMillis, drawn.WattMillis, workload.Down)
+	m.Micro = workload.MulDiv(int64(drawn.Energy-drawn.Levy-drawn.Tier), 1000*workload.HourMillis, drawn.WattMillis, workload.Down)
 	return m, true
 }
 
@@ -117,7 +117,7 @@ func (b *Book) Reprice(hour workload.Instant, to Mean) []Correction {
 		var got Booked
 		switch {
 		case to.Site != "" && l.Site == to.Site && l.WattMillis > 0:
-			got.Energy = workload.Money(workload.MulDiv(l.WattMillis, to.Micro, 1000*workload.HourMillis, workload.Up)) + l.Levy - l.Energy
+			got.Energy = workload.Money(workload.MulDiv(l.WattMillis, to.Micro, 1000*workload.HourMillis, workload.Up)) + l.Levy + l.Tier - l.Energy
 		case to.Coin != "" && l.Coin == to.Coin:
 			r := new(big.Rat).Quo(to.Exact(), was.Exact())
 			n := new(big.Int).Mul(big.NewInt(int64(l.Revenue)), r.Num())

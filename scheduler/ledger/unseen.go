@@ -176,7 +176,7 @@ func (e Energy) integralOver(from, to workload.Instant) (price, levy, unpriced i
 		step := e.Past[i]
 		start := min(max(step.At, from), to)
 		if step.Known {
-			price += step.MicroPerKWh * int64(to-start)
+			price += (step.MicroPerKWh - step.Tier) * int64(to-start)
 			unpriced -= int64(to - start)
 		}
 		if i == 0 {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/lookahead"
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/scheduler/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -13,14 +14,13 @@ import (
 type siteContract struct {
 	demands []tariff.Demand // Those that count now come first.
 	fees    workload.Rate
-	tiers   int64 // tiers is what tiers add to the price of a further kWh.
 	full    int64 // full is the draw with all devices at work.
 }
 
 // siteContracts returns the contracts of the sites that pay by the period.
 func (b *base) siteContracts() map[workload.SiteName]siteContract {
 	out := map[workload.SiteName]siteContract{}
-	source := tariff.Source{View: b.View, Policy: b.Policy, Span: workload.Window{From: b.terms.rule.From, Until: b.terms.rule.Until}}
+	source := tariff.Source{View: b.View, Policy: b.Policy}
 	for d := range b.Policy.OfKind(config.KindSite) {
 		name, t := workload.SiteName(d.Name), b.Policy.TariffAt(d.Site, b.Now)
 		if !tariff.Periodic(t) {
@@ -29,25 +29,41 @@ func (b *base) siteContracts() map[workload.SiteName]siteContract {
 		contract := source.Contract(name, b.Now)
 		c := siteContract{demands: contract.DemandsAt(b.Now), fees: contract.FeeRate(b.Now)}
 		slices.SortStableFunc(c.demands, func(x, y tariff.Demand) int { return workload.CompareBool(y.Counts(b.Now), x.Counts(b.Now)) })
-		if slices.ContainsFunc(t.Charges, func(c config.Charge) bool { return c.Tiered() }) {
-			rest, full := b.drawRange(name)
-			c.tiers, c.full = contract.TierPrice(b.Now, rest, full), full
+		if hasTiers(t, config.QuantityPeak) {
+			_, c.full = drawRange(b.View, b.Policy, name)
 		}
 		out[name] = c
 	}
 	return out
 }
 
+func hasTiers(t *config.Tariff, of config.Quantity) bool {
+	return t != nil && slices.ContainsFunc(t.Charges, func(c config.Charge) bool { return c.Tiered() && c.Quantity() == of })
+}
+
+// tierPrice returns what tiers add to the price of a site's kWh. The books' figure stays while it is within 1 %.
+func tierPrice(v *state.View, set *config.Set, site workload.SiteName, now workload.Instant) int64 {
+	if !hasTiers(set.TariffAt(set.Site(site), now), config.QuantityEnergy) {
+		return 0
+	}
+	rest, full := drawRange(v, set, site)
+	price := tariff.Source{View: v, Policy: set}.Contract(site, now).TierPrice(now, rest, full)
+	if booked := v.Book.Energy[site].Now.Tier; 100*max(price-booked, booked-price) < max(price, -price) {
+		return booked
+	}
+	return price
+}
+
 // drawRange returns what a site draws at rest, and with all devices at work under its cap.
-func (b *base) drawRange(site workload.SiteName) (rest, full int64) {
-	for _, d := range b.refs {
+func drawRange(v *state.View, set *config.Set, site workload.SiteName) (rest, full int64) {
+	for _, d := range v.Devices.Refs() { // Order does not matter for a sum.
 		if d.Site == site {
-			rating := b.rate(*d)
+			rating := v.Rate(set, d)
 			rest += rating.Rest()
 			full += rating.Working()
 		}
 	}
-	if limit := b.Policy.Site(site).Power.Cap; limit > 0 {
+	if limit := set.Site(site).Power.Cap; limit > 0 {
 		full = min(full, limit)
 	}
 	return rest, full

@@ -145,6 +145,7 @@ func TestChargesReachTheDecision(t *testing.T) {
 		for n := range c.gpus / 2 {
 			w.node(fmt.Sprint("n", n), "north", "g1", 2)
 		}
+		w.observe()
 		w.run()
 		if got := w.uses()["KAS"]; got != c.want {
 			t.Errorf("%s: got %d miners, want %d", c.charges, got, c.want)

@@ -29,7 +29,7 @@ type Rule struct {
 	IgnoresPeaks, IgnoresOffers bool
 	// Yields is hindsight: what the fleet's mining earns in each hour, in any unit.
 	Yields market.Curve
-	// From and Until bound a replay. A period that they cut short gets its share of a quota and of each charge.
+	// From and Until bound a replay. A quota period that they cut short gets a proportional amount.
 	From, Until workload.Instant
 
 	budgets map[workload.SiteName]dailyBudget

@@ -87,7 +87,6 @@ func (b *base) newForecaster(name workload.SiteName) *forecaster {
 func (l *forecaster) futureUntil(end workload.Instant, guess bool) *lookahead.Future {
 	f, zone := &lookahead.Future{}, l.site.Location()
 	yieldNow, hindsight := l.terms.rule.Yields.At(l.Now)
-	tiers := l.terms.contracts[l.name].tiers
 	var next workload.Instant
 	for at := l.Now; at < end; at = next {
 		next = market.HourOf(at) + workload.HourMillis
@@ -108,11 +107,11 @@ func (l *forecaster) futureUntil(end workload.Instant, guess bool) *lookahead.Fu
 		if _, curved := l.View.Curves[unpublished]; curved && !guess {
 			break
 		}
-		s.Price = step.MicroPerKWh + tiers
+		s.Price = step.MicroPerKWh
 		sure := &step.MicroPerKWh
 		var by *lookahead.Forecast
 		if !step.Known { // The present price stays.
-			s.Price, s.Guessed, *sure = l.now.micro, true, l.now.micro-tiers
+			s.Price, s.Guessed, *sure = l.now.micro, true, l.now.micro
 		} else if unpublished != "" {
 			by, sure = l.forecast(unpublished), nil
 			s.Price -= by.Mean(hourOfDay(at))
@@ -145,7 +144,7 @@ func hourOfDay(at workload.Instant) int { return int((at/workload.HourMillis%24 
 // value holds to the end of the hour.
 func (l *forecaster) price(at workload.Instant) (step Step, unpublished string) {
 	if at == l.Now {
-		return Step{MicroPerKWh: l.now.micro - l.terms.contracts[l.name].tiers, Known: true}, ""
+		return Step{MicroPerKWh: l.now.micro, Known: true}, ""
 	}
 	rates, priced := l.rates[config.ContractAt(l.contracts, at, l.site.Location())]
 	if !priced {
@@ -165,6 +164,9 @@ func (l *forecaster) price(at workload.Instant) (step Step, unpublished string) 
 		}
 		return 0, false
 	})
+	if l.View.Book != nil {
+		step.MicroPerKWh += l.View.Book.Energy[l.name].Now.Tier
+	}
 	return step, unpublished
 }
 

@@ -107,9 +107,6 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 		price = nil
 	}
 	s.cap, s.by = b.siteCap(name, doc, price)
-	if s.known {
-		s.micro = min(max(workload.AddClamped(s.micro, b.terms.contracts[name].tiers), -maxEnergyMicro), maxEnergyMicro)
-	}
 	return s
 }
 

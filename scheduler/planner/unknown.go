@@ -9,17 +9,18 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// EnergyAhead is tariff.Steps with an assumed price wherever none is known. It assumes the highest price of the
-// site's last day, from before the price was lost or from the feed's last value. A site that never had a price
-// takes the highest of the other sites. Thus work that pays only with free energy does not start.
+// EnergyAhead is tariff.Steps with the expected tiers, and with an assumed price wherever none is known. It assumes
+// the highest price of the site's last day, from before the price was lost or from the feed's last value. A site that
+// never had a price takes the highest of the other sites. Thus work that pays only with free energy does not start.
 func EnergyAhead(v *state.View, set *config.Set, quotes market.Quotes, name workload.SiteName, from, until workload.Instant) []Step {
 	steps := tariff.Steps(set, quotes, name, from, until)
 	if !hasTariff(set, name) || v.Book == nil {
 		return steps
 	}
-	highest := int64(0)
+	highest, tier := int64(0), tierPrice(v, set, name, from)
 	for i := range steps {
 		if steps[i].Known {
+			steps[i].MicroPerKWh, steps[i].Tier = workload.AddClamped(steps[i].MicroPerKWh, tier), tier
 			continue
 		}
 		if highest == 0 {

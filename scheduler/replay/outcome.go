@@ -195,6 +195,7 @@ func (p *play) tally() {
 				h.Resting += l.Millis
 			}
 			drawn += l.WattMillis
+			h.Energy -= l.Tier // addBills counts the tiers.
 			if l.UnpricedWattMillis > 0 {
 				h.Unpriced = 1
 			}
@@ -220,10 +221,9 @@ func (p *play) tally() {
 func (p *play) addBills(site workload.SiteName) {
 	load := p.s.LoadOf(site).ClosedAt(p.Until)
 	p.s.Book.SetLoad(site, load)
-	source := tariff.Source{View: p.s, Span: workload.Window{From: p.rule.From, Until: p.rule.Until}}
 	var bills ledger.Bills
 	for month := range tariff.Months(p.Policy.Site(site), workload.Window{From: p.From, Until: p.Until}) {
-		bills = append(bills, source.Contract(site, month.From).Bills(month)...)
+		bills = append(bills, tariff.Source{View: p.s}.Contract(site, month.From).Bills(month)...)
 	}
 	ends := []workload.Instant{p.From}
 	for _, h := range p.out.Hours {

@@ -106,9 +106,22 @@ func TestAQuotaIsKeptForTheCheapHours(t *testing.T) {
 func TestAPeakIsTakenWhereTheMonthPaysForIt(t *testing.T) {
 	for price, mines := range map[string]bool{"17": true, "21": true, "24": false} {
 		s := hall(t, "a1", 2, "kind: Tariff\nname: flat\ncurrency: USD\nfeed: power\ndemandCharge: {price: "+price+" USD/kW, per: month}")
+		s.Alone = false // The rest of the month counts.
 		if o := played(t, s, Sluice); (o.Hours[0].Mining > 0) != mines || (o.Hours[20].Mining > 0) != mines {
 			t.Errorf("at %s USD/kW: %+v and %+v", price, o.Hours[0], o.Hours[20])
 		}
+	}
+}
+
+// The hall grosses 48 USD a day. It draws 30 kW, but rests at 200 W in the two hours of the second demand charge.
+func TestEqualDaysNetTheSameOnAnyDate(t *testing.T) {
+	const energy, charges = 660.4*0.02 + 100*0.01, 30*0.1 + 0.2*1 + 2
+	for _, first := range []workload.Instant{0, 14, 26} {
+		s := hall(t, "a1", 28, `{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.02 USD/kWh}, {price: 0.01 USD/kWh, upTo: 2.8MWh},
+  {price: 2.8 USD/kW}, {price: 28 USD/kW, hours: "16:30-18:30"}, {price: 56 USD/month}]}`)
+		s.From += first * day
+		s.Wall, s.Until = s.From, s.From+2*day
+		wantNet(t, s.From.Time().String(), played(t, s, Sluice).Net(), 2*(44-energy-charges), 0.001)
 	}
 }
 

@@ -150,6 +150,7 @@ func (p *play) booked() []ledger.Hour {
 		l.Millis -= before.Millis
 		l.Revenue -= before.Revenue
 		l.Energy -= before.Energy
+		l.Tier -= before.Tier
 		l.WattMillis -= before.WattMillis
 		l.UnpricedWattMillis -= before.UnpricedWattMillis
 	}

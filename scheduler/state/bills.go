@@ -69,7 +69,7 @@ func (s *State) recoverLoads(entries []ledger.Recovered) {
 // awaitsBills reports whether some site's bills for a month (yyyymm) are not complete.
 func (s *State) awaitsBills(month int) bool {
 	for site, load := range s.Book.Loads { // Any match suffices, so order does not matter.
-		if s.Policy.Site(site) != nil && load.Charged && s.sheetKey(load.Billed, site).Day/100 <= month {
+		if s.Policy.Site(site) != nil && load.Charged && s.sheetKey(load.BilledHour(), site).Day/100 <= month {
 			return true
 		}
 	}

@@ -101,6 +101,12 @@ func (m *machine) command() Command {
 	case k < 38:
 		c.Quotes = &QuotesObserved{Observations: []market.Observation{hashprice(int64(m.n(0, 1_000_000)), m.at)},
 			Energy: m.energy(), Baseline: &ledger.Baseline{AllMining: workload.Rate(m.n(-9, 9))}}
+		if m.s.Measures() {
+			load, month := m.s.LoadOf("north"), workload.Window{From: m.at - 9*oneHour, Until: m.at + oneHour}
+			statement := ledger.Statement{From: month.From, Until: month.Until, Bills: ledger.Bills{}.Add(ledger.Peaked, month, int64(m.n(0, 9_000_000)))}
+			c.Quotes.Intervals = map[workload.SiteName]int64{"north": int64(m.n(0, 15)) * oneMinute}
+			c.Quotes.Bills = []SiteBills{{Site: "north", Revision: load.Revision, Through: load.Until, Statements: []ledger.Statement{statement}}}
+		}
 	case k < 39:
 		c.Priced = &EnergyPriced{Site: "north"}
 		for _, h := range m.s.Book.Unpriced(0) {

@@ -153,6 +153,7 @@ func tierOf(quantity int64, it *config.Item, convert func(config.Threshold) int6
 func (c Contract) TierPrice(at workload.Instant, rest, full int64) int64 {
 	month := periodOf("month", at, c.zone)
 	left := workload.Window{From: max(at, c.load.Until), Until: c.span.Clip(month).Until}
+	full = max(full, rest+1)
 	cost := func(watts int64) (sum int64) {
 		trial := c
 		trial.load = c.load.Extended(month.From, left, watts)
@@ -161,5 +162,6 @@ func (c Contract) TierPrice(at workload.Instant, rest, full int64) int64 {
 		}
 		return sum
 	}
-	return workload.MulDiv(cost(full)-cost(rest), kilowattHour, workload.MulDiv(full-rest, left.Millis(), 1, workload.Up), workload.Up)
+	twice := workload.MulDiv(cost(full)-cost(rest), 2*kilowattHour, workload.MulDiv(full-rest, left.Millis(), 1, workload.Up), workload.Down)
+	return min(max(workload.MulDiv(twice, 1, 2, workload.Up), -MaxPrice), MaxPrice) // This rounds to the nearest.
 }

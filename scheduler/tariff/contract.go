@@ -31,8 +31,6 @@ type Source struct {
 	View *state.View
 	// Policy, if set, replaces the recorded tariffs from the instant of the question on.
 	Policy *config.Set
-	// Span, if set, is all the time that is billed, as in a replay.
-	Span workload.Window
 	// Past, if set, reads earlier exchange rates. Where it has none, the last known rate counts.
 	Past func(*config.Set) Reader
 }
@@ -51,8 +49,8 @@ func (s Source) Contract(name workload.SiteName, at workload.Instant) Contract {
 	c.zone = policy.Site(name).Location()
 	c.span = periodOf("year", at, c.zone)
 	c.span.From = max(c.span.From, c.load.From)
-	if s.Span.Until != 0 {
-		c.span = c.span.Clip(s.Span)
+	if book := s.View.Book; book != nil && book.Billable.Until != 0 {
+		c.span = c.span.Clip(book.Billable)
 	}
 	for i, terms := range history {
 		span := c.span // The oldest terms reach back to the start.

@@ -36,3 +36,16 @@ func TestGuideToEnergyContracts(t *testing.T) {
 	prints(`applied`, "site", "curtail", "--to", "1kW", "-y")
 	prints(`Calendar heat is missed: demo / tank draws .* as curtail-demo lowers the cap`, "incident", "list", "-o", "json")
 }
+
+func TestTheTariffsPage(t *testing.T) {
+	t.Parallel()
+	d := startDemo(t, "--speed", "3000", "--no-jobs", "--nodes", "1", "--gpus-per-node", "1")
+	out := runPage(t, "tariffs.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	if !strings.Contains(out, "(facility)") || !strings.Contains(out, "(on-peak)") {
+		t.Errorf("got:\n%s\nwant both demand charges in the status", out)
+	}
+	poll(t, time.Minute, "the books hold charges and tiers", func() (bool, string) {
+		got := d.run("", "report", "pnl", "--from", "2026", "--to", "9999", "--by", "use", "-o", "csv").out
+		return strings.Contains(got, "peak,") && strings.Contains(got, "tiers,"), got
+	})
+}

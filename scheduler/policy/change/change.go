@@ -114,7 +114,7 @@ func (c *Change) noteYearlyCredits() {
 		case per != "year":
 		case calendar.Annual != nil:
 			c.Notes = append(c.Notes, e.Key().String()+" earns only its season's part of the yearly credit: for a sum per season, write it per MW-season")
-		case calendar.Window != nil || calendar.Windows != nil:
+		case calendar.Calls != nil && (calendar.Window != nil || calendar.Windows != nil):
 			c.Notes = append(c.Notes, e.Key().String()+" earns its yearly credit around the clock: for pay in its windows alone, write it per MW-h")
 		}
 	}

@@ -23,16 +23,16 @@ export interface TargetStatus { name: string; use: string; actual_ppm: number; m
 export const TargetStatus: TargetStatus = { name: '', use: '', actual_ppm: 0, min_ppm: 0, max_ppm: 0, code: '', text: '', measure: '', of: '', scope: '', cost_micro_per_hour: 0, cost_known: false, cost_below_resolution: false, best_ppm: 0, limits: [], from: '', tier: 0 };
 export interface Condition { state: string; text: string; next: string }
 export const Condition: Condition = { state: '', text: '', next: '' };
-export interface HighestDraw { watts: number; from_ms: number; until_ms: number; micro_per_kw: number; cost: number; above_micro_per_kwh: number }
-export const HighestDraw: HighestDraw = { watts: 0, from_ms: 0, until_ms: 0, micro_per_kw: 0, cost: 0, above_micro_per_kwh: 0 };
+export interface HighestDraw { watts: number; from_ms: number; until_ms: number; micro_per_kw: number; cost: number; above_micro_per_kwh: number; name: string }
+export const HighestDraw: HighestDraw = { watts: 0, from_ms: 0, until_ms: 0, micro_per_kw: 0, cost: 0, above_micro_per_kwh: 0, name: '' };
 export interface Promise { calendar: string; watts: number; earns_micro_per_hour: number; from_ms: number; until_ms: number }
 export const Promise: Promise = { calendar: '', watts: 0, earns_micro_per_hour: 0, from_ms: 0, until_ms: 0 };
 export interface EnergyQuota { site: string; zone: string; amount_wh: number; used_wh: number; left_wh: number; until_ms: number; runs_out_at_ms: number; micro_per_kwh: number }
 export const EnergyQuota: EnergyQuota = { site: '', zone: '', amount_wh: 0, used_wh: 0, left_wh: 0, until_ms: 0, runs_out_at_ms: 0, micro_per_kwh: 0 };
 export interface Floor { calendar: string; hall: string; least_w: number; now_w: number }
 export const Floor: Floor = { calendar: '', hall: '', least_w: 0, now_w: 0 };
-export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; legal_entity: string; highest: HighestDraw; promises: Promise[]; quota: EnergyQuota; floors: Floor[]; grid_micro_per_hour: number; energy_assumed_micro_per_kwh: number }
-export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, legal_entity: '', highest: HighestDraw, promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0 };
+export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; legal_entity: string; highest: HighestDraw; demand_charges: HighestDraw[]; promises: Promise[]; quota: EnergyQuota; floors: Floor[]; grid_micro_per_hour: number; energy_assumed_micro_per_kwh: number }
+export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, legal_entity: '', highest: HighestDraw, demand_charges: [HighestDraw], promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0 };
 export interface Budget { tenant: string; amount: number; spent: number; committed: number; until_ms: number }
 export const Budget: Budget = { tenant: '', amount: 0, spent: 0, committed: 0, until_ms: 0 };
 export interface FeedFault { feed: string; text: string; next: string; since_ms: number; age_ms: number }
@@ -331,8 +331,8 @@ export interface UndoImportRequest { id: string; because: string; request_id: st
 export const UndoImportRequest: UndoImportRequest = { id: '', because: '', request_id: '' };
 export interface RepriceRequest { from: string; to: string; sites: string[]; coins: string[]; tariff: string; because: string; request_id: string }
 export const RepriceRequest: RepriceRequest = { from: '', to: '', sites: [], coins: [], tariff: '', because: '', request_id: '' };
-export interface RepriceResponse { from: string; to: string }
-export const RepriceResponse: RepriceResponse = { from: '', to: '' };
+export interface RepriceResponse { from: string; to: string; notes: string[] }
+export const RepriceResponse: RepriceResponse = { from: '', to: '', notes: [] };
 export interface GetBridgeRequest { from: string; to: string; against_from: string; against_to: string; where: string[] }
 export const GetBridgeRequest: GetBridgeRequest = { from: '', to: '', against_from: '', against_to: '', where: [] };
 export interface BridgeStep { cause: string; text: string; amount: number }

@@ -11,6 +11,6 @@ describe('budgets', () => {
 });
 
 describe('peaks', () => {
-  const draw = { watts: 900, from_ms: 0, until_ms: 1, micro_per_kw: 1, cost: 1, above_micro_per_kwh: 1 };
+  const draw = { name: '', watts: 900, from_ms: 0, until_ms: 1, micro_per_kw: 1, cost: 1, above_micro_per_kwh: 1 };
   it('has room up to the highest', () => expect([room(draw, 700), room(draw, 1000)]).toEqual([200, 0]));
 });
