@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -31,25 +32,30 @@ func (t *Tariff) check(bad report) {
 		bad("", "has %d charges, and %d are the most: join those of one price with windows", n, maxCharges)
 		return
 	}
-	var basic []When // These windows must give every hour a price.
+	var first, last []When // Every hour needs a price for the month's first kWh, and for its last.
 	for _, it := range t.Items() {
 		it.check(t.Currency, func(key, format string, args ...any) { bad(it.path(key), format, args...) })
 		if it.IsBand() && it.Index > 0 && t.Bands[it.Index-1].Always() {
 			bad(it.path(""), "is never reached: the band before covers every hour")
 		}
-		isBasic := it.Quantity() == QuantityEnergy && it.Key != "adders" && it.Use == "" && it.UpTo == nil
-		if isBasic && (it.IsBand() || len(t.Bands) == 0) {
-			basic = append(basic, it.When)
+		if it.Quantity() != QuantityEnergy || it.Key == "adders" || it.Use != "" || (len(t.Bands) > 0 && !it.IsBand()) {
+			continue
+		}
+		if it.Above == nil || it.Above.Amount == 0 {
+			first = append(first, it.When)
+		}
+		if it.UpTo == nil {
+			last = append(last, it.When)
 		}
 	}
-	switch gap := firstGap(basic); {
+	switch gap := cmp.Or(firstGap(first), firstGap(last)); {
 	case t.Feed != "" && len(t.Bands) > 0:
 		bad("", "needs either feed or bands: write prices on top of the feed as adders with hours")
 	case gap == "":
 	case len(t.Bands) > 0:
 		bad("bands", "leave hours of the week without a price: end with a band that has neither days nor hours")
 	case len(t.Charges) > 0:
-		bad("charges", "leave energy without a price on %s: add a charge per kWh for that time, without upTo, dates and except", gap)
+		bad("charges", "leave energy without a price on %s: give that time a price per kWh in every tier, by charges without dates and except", gap)
 	default:
 		bad("", "needs either feed or bands, or charges")
 	}
@@ -111,6 +117,9 @@ func (it *Item) check(currency string, bad report) {
 	if it.Interval() < time.Minute || it.Interval() > 24*time.Hour {
 		bad("peak", "must be from 1m to 24h")
 	}
+	if it.MeanOf > 1 && it.Per == "day" {
+		bad("meanOf", "counts days: write per: month or per: year")
+	}
 	maxMonths := ratchetMonths
 	if it.Key == "charges" {
 		maxMonths = maxRatchetMonths
@@ -130,6 +139,9 @@ func (w *When) check(bad report) {
 	}
 	if len(w.Windows) > maxWindows {
 		bad("windows", "has %d entries, and %d are the most: join those with the same hours", len(w.Windows), maxWindows)
+	}
+	if w.Months != 0 && slices.ContainsFunc(w.Windows, func(p Part) bool { return p.Months != 0 && p.Months&w.Months == 0 }) {
+		bad("windows", "has an entry outside the charge's months, which never holds: give months in one place")
 	}
 	if len(w.Windows) > 0 && (w.Days != 0 || w.Hours != nil) {
 		bad("windows", "replaces days and hours: move them into the list")

@@ -49,3 +49,11 @@ func TestReleasedFormsAreStoredAsBefore(t *testing.T) {
 		}
 	}
 }
+
+func TestChargesMustPriceEveryTier(t *testing.T) {
+	for _, bound := range []string{"above", "upTo"} {
+		if _, err := Parse("t.yaml", []byte(tariffHead+"charges: [{price: 1 USD/kWh, "+bound+": 5MWh}]")); err == nil {
+			t.Errorf("%s alone: got no error, want a refusal", bound)
+		}
+	}
+}

@@ -106,6 +106,7 @@ func TestEachKindOfCharge(t *testing.T) {
 		{"a long interval", `charges: [{price: 1 USD/kW, peak: 2h}]`, "0.00 + 25.00"},
 		{"daily peaks", `charges: [{price: 1 USD/kW, per: day}]`, "0.00 + 340.00"},
 		{"the mean of three peaks", `charges: [{price: 3 USD/kW, meanOf: 3}]`, "0.00 + 70.00"},
+		{"the mean of fewer days", `charges: [{price: 1 USD/kW, meanOf: 3, dates: [06-10, 06-18]}]`, "0.00 + 30.00"},
 		{"tiers of the peak", `charges: [{price: 3 USD/kW, upTo: 25kW}, {price: 1 USD/kW, above: 25kW}]`, "0.00 + 90.00"},
 		{"a ratchet", `charges: [{price: 1 USD/kW, months: jun-sep, ratchet: {share: 65%}}]`, "0.00 + 52.00"},
 		{"a ratchet on the winter", `charges: [{price: 1 USD/kW, ratchet: {share: 65%, season: dec-mar}}]`, "0.00 + 40.00"},
@@ -152,6 +153,8 @@ func TestPartOfAMonthBearsItsShare(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-28", monthlyCharges+"charges: [{price: 0.1 USD/kWh, upTo: 1MWh}]")
 	b.draw(10, "2026-07-01")
 	b.want("2026-06-01", "2026-07-01", "10.00 + 40.00")
+	b.draw(10, "2026-07-16 12:00")
+	b.want("2026-07-01", "2026-08-01", "50.00 + 200.00")
 }
 
 func TestDevicesPayTheTierThatTheSiteIsIn(t *testing.T) {
@@ -174,6 +177,14 @@ func TestATariffPaysForItsOwnDays(t *testing.T) {
 	b.draw(90, "2026-07-01")
 	b.want("2026-06-01", "2026-06-11", "0.00 + 200.00")
 	b.want("2026-06-11", "2026-07-01", "0.00 + 200.00")
+}
+
+func TestAChangedWindowKeepsTheMonthsPeak(t *testing.T) {
+	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-01", freeEnergy+"charges: [{price: 1 USD/kW}]")
+	b.draw(100, "2026-06-02")
+	b.setTariff(freeEnergy + "charges: [{price: 1 USD/kW, except: [12-25]}]")
+	b.draw(10, "2026-07-01")
+	b.want("2026-06-01", "2026-07-01", "0.00 + 100.00")
 }
 
 func TestAYearlyPeakIsMadeUpInItsMonth(t *testing.T) {

@@ -51,6 +51,10 @@ func (l Load) IntervalEnd(at workload.Instant) workload.Instant {
 	return at - at%workload.Instant(l.Interval) + workload.Instant(l.Interval)
 }
 
+func (l *Load) add(watts int64, millis workload.Instant) {
+	l.Open = workload.AddClamped(l.Open, workload.MulDiv(watts, int64(millis), 1, workload.Down))
+}
+
 // close turns the open energy into a step that ends at an instant.
 func (l *Load) close(at workload.Instant) {
 	if at <= l.Until {
@@ -168,13 +172,16 @@ func (b *Book) SetLoad(site workload.SiteName, l Load) {
 // recordLoads adds the present draw up to an instant.
 func (b *Book) recordLoads(to workload.Instant) {
 	for site, l := range b.Loads { // Entries are independent, so order does not matter.
-		for at := b.At; at < to; at = l.IntervalEnd(at) {
-			end := l.IntervalEnd(at)
-			l.Open = workload.AddClamped(l.Open, workload.MulDiv(b.drawing()[site], int64(min(end, to)-at), 1, workload.Down))
-			if end <= to {
+		at, watts := b.At, b.drawing()[site]
+		// The whole intervals between the first end and the last make one step.
+		for _, end := range []workload.Instant{l.IntervalEnd(at), l.IntervalEnd(to) - workload.Instant(l.Interval)} {
+			if at < end && end <= to {
+				l.add(watts, end-at)
 				l.close(end)
+				at = end
 			}
 		}
+		l.add(watts, to-at)
 		b.Loads[site] = l
 	}
 }

@@ -34,7 +34,8 @@ func (c Contract) Bills(month workload.Window) (bills ledger.Bills) {
 		}
 		// A year's new peak also raises its earlier months. This month pays for that, as on a utility's bill.
 		if earlier := (workload.Window{From: d.From, Until: month.From}); earlier.Millis() > 0 {
-			bills = bills.Add(ledger.Peaked, d.Clip(month), d.cost(d.peak, earlier)-d.cost(c.peak(&d.Item, d.period, earlier), earlier))
+			before, _ := c.peak(&d.Item, d.period, workload.Window{From: d.since, Until: month.From})
+			bills = bills.Add(ledger.Peaked, d.Clip(month), d.cost(d.peak, earlier)-d.cost(before, earlier))
 		}
 	}
 	return bills
@@ -106,6 +107,7 @@ const kilowattHour = 1000 * workload.HourMillis
 // tiers returns what a term's energy in a month costs beyond the price of its last tier.
 func (c Contract) tiers(t term, month workload.Window) (sum int64) {
 	billed := c.span.Clip(month)
+	billed.Until = min(billed.Until, c.load.Until) // Part of a month gets its part of each tier.
 	for _, it := range t.items {
 		if it.Quantity() != config.QuantityEnergy || !it.Tiered() {
 			continue

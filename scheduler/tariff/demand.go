@@ -19,7 +19,9 @@ type Demand struct {
 
 	zone   *time.Location
 	period workload.Window
-	peak   int64 // peak is the highest draw so far, in milliwatts.
+	since  workload.Instant // Draws count from the start of the period's first demand charge.
+	peak   int64            // peak is the highest draw so far, in milliwatts.
+	level  int64            // No draw up to level raises the peak. It is lower only under a mean of several days.
 	parts  []part
 }
 
@@ -59,7 +61,7 @@ func (d *Demand) Cost(watts int64) workload.Money {
 func (d *Demand) Free() int64 {
 	free := int64(math.MaxInt64)
 	for _, p := range d.parts {
-		from := max(d.peak, p.floor)
+		from := max(d.level, p.floor)
 		if p.item.Above != nil {
 			from = max(from, milliwatts(p.item.Above.Amount))
 		}
@@ -79,7 +81,7 @@ func (d *Demand) PerKW(watts int64) int64 {
 
 // ListPrice returns the price of the next kW for a whole period, under the latest tariff.
 func (d *Demand) ListPrice() int64 {
-	whole := Demand{Window: d.period, peak: d.peak}
+	whole := Demand{Window: d.period, level: d.level}
 	for _, p := range d.parts {
 		if p.Until == d.Until {
 			p.Window = d.period
@@ -123,7 +125,7 @@ func (c Contract) demands(span workload.Window) []Demand {
 	all = slices.DeleteFunc(all, func(d Demand) bool { return d.Clip(span).Millis() == 0 })
 	for i := range all {
 		d := &all[i]
-		d.peak = c.peak(&d.Item, d.period, d.Clip(workload.Window{Until: span.Until}))
+		d.peak, d.level = c.peak(&d.Item, d.period, workload.Window{From: d.since, Until: min(d.Until, span.Until)})
 	}
 	return all
 }
@@ -136,6 +138,7 @@ func (c Contract) addPart(all []Demand, period workload.Window, p part) []Demand
 	if i < 0 {
 		i = len(all)
 		all = append(all, Demand{Item: *p.item, Window: p.Window, Measured: c.load.Until >= period.From, zone: c.zone, period: period})
+		all[i].since = all[slices.IndexFunc(all, func(d Demand) bool { return d.period == period })].From
 	}
 	d := &all[i]
 	if same := slices.IndexFunc(d.parts, func(o part) bool { return reflect.DeepEqual(o.item, p.item) }); same >= 0 {
@@ -160,35 +163,42 @@ func (c Contract) floor(it config.Item, month workload.Window) int64 {
 	for range it.Ratchet.LookbackMonths() {
 		month = periodOf("month", month.From-1, c.zone)
 		if it.Months.Has((month.Until - 1).Time().In(c.zone).Month()) {
-			floor = max(floor, it.Ratchet.Share.Of(c.peak(&it, month, month), workload.Up))
+			peak, _ := c.peak(&it, month, month)
+			floor = max(floor, it.Ratchet.Share.Of(peak, workload.Up))
 		}
 	}
 	return floor
 }
 
-// peak returns the highest draw in a part of a period, in milliwatts, as a charge measures it.
-func (c Contract) peak(it *config.Item, period, span workload.Window) int64 {
+// peak returns the highest draw in a part of a period, in milliwatts, as a charge measures it. Where that is a mean of
+// several days, level is the lowest of them.
+func (c Contract) peak(it *config.Item, period, span workload.Window) (peak, level int64) {
 	span = span.Clip(workload.Window{From: c.load.From, Until: c.load.Until})
-	highest := func(w workload.Window) int64 {
-		return c.load.Peak(period.From, it.Interval().Milliseconds(), it.Spans(w, c.zone)...)
+	highest := func(spans []workload.Window) int64 {
+		return c.load.Peak(period.From, it.Interval().Milliseconds(), spans...)
 	}
 	if it.MeanOf <= 1 {
-		if it.IsSoleDemandCharge() || (it.Days == 0 && it.Hours == nil && it.Windows == nil) {
-			return max(highest(span), milliwatts(c.load.CarriedPeak(period)))
+		peak = highest(it.Spans(span, c.zone))
+		if it.IsSoleDemandCharge() || (it.Days == 0 && it.Hours == nil && len(it.Windows)+len(it.Dates) == 0) {
+			peak = max(peak, milliwatts(c.load.CarriedPeak(period)))
 		}
-		return highest(span)
+		return peak, peak
 	}
-	var peaks []int64
+	var days []int64
 	for day := range periods("day", span, c.zone) {
-		peaks = append(peaks, highest(day.Clip(span)))
+		if spans := it.Spans(day.Clip(span), c.zone); spans != nil {
+			days = append(days, highest(spans))
+		}
 	}
-	slices.Sort(peaks)
-	peaks = peaks[max(len(peaks)-it.MeanOf, 0):]
-	var sum int64
-	for _, peak := range peaks {
-		sum = workload.AddClamped(sum, peak)
+	if days == nil {
+		return 0, 0
 	}
-	return sum / int64(max(len(peaks), 1))
+	slices.Sort(days)
+	days = days[max(len(days)-it.MeanOf, 0):]
+	for _, day := range days {
+		peak = workload.AddClamped(peak, day)
+	}
+	return peak / int64(len(days)), days[0]
 }
 
 // Interval returns the milliseconds of the load profile that some tariffs need: the longest part of a

@@ -81,7 +81,7 @@ var reports = []reportDefinition{
 	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, miningRevenue, energyCost, allNet, unpricedMiningHours}},
 	{name: "tenants", short: "Usage and charges of each tenant's jobs", by: "tenant", where: []string{"use=training"},
 		figures: []figure{deviceHours, energyDrawn, trainingRevenue, energyCost, allNet, lostWork, lostMoney, customerRevenue, internalRevenue}},
-	{name: "corrections", short: "Corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{miningRevenue, energyCost, allNet, trainingRevenue}},
+	{name: "corrections", short: "Corrections to the books from corrected prices and late reports", by: "day,site,corrects", where: []string{"entry=correction"}, figures: []figure{miningRevenue, energyCost, allNet, trainingRevenue, peakCharges}},
 	{name: "breakeven", short: "Show the highest power price at which mining pays", by: "site,hall,model", where: []string{"use=mining"}, figures: []figure{energyDrawn, miningRevenue, energyCost}, ratioColumns: breakEvenColumns},
 }
 
