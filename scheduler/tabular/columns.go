@@ -359,9 +359,8 @@ func ChooseList(lists []*Table, column string) (*Table, error) {
 
 // ambiguousColumnError returns an error that asks the user which of the named columns contains the values.
 func (t *Table) ambiguousColumnError(names []string) error {
-	q := withValueHint(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)), "column", names[0], "; columns: "+JoinNames(names))
-	q.choices = names
-	return q
+	return ask(workload.Errorf(workload.Invalid, "%s: the value may be one of %d columns", t.HeaderLocation(), len(names)),
+		question{key: "column", values: names[:1], comment: "; columns: " + JoinNames(names), choices: names})
 }
 
 // chooseValueColumn finds the column of the value, and stores it in r.

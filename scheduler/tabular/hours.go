@@ -115,8 +115,8 @@ func (c *timeResolver) resolveNumberedHours() error {
 	case c.opts.Hours == "counted" || errShown != nil:
 		instants, err = counted, errCounted
 	case differ >= 0:
-		return withTwoValueHint(workload.Errorf(workload.Invalid, "%s: the clocks change on this day, and no row shows how its hours are numbered", c.RowLocation(c.rows[differ].index)),
-			"hours", "counted", " where they are counted through, to 23 or 25", "clock where they are numbered as the clocks show them")
+		return ask(workload.Errorf(workload.Invalid, "%s: the clocks change on this day, and no row shows how its hours are numbered", c.RowLocation(c.rows[differ].index)),
+			question{key: "hours", values: []string{"counted", "clock"}, comment: "; counted hours run through to 23 or 25, and the others follow the clock"})
 	}
 	if err != nil {
 		return err
@@ -185,8 +185,8 @@ func (c *timeResolver) firstHourNumber() (int, error) {
 	case c.opts.Times == "end", highest >= 24, endName.MatchString(c.Columns[c.hour]), c.publisher != nil && c.publisher.times == "end":
 		return 1, nil
 	}
-	return 0, withTwoValueHint(workload.Errorf(workload.Invalid, "%s: hour %d may begin at %d:00 or end then: no row has hour 0 or 24", c.RowLocation(c.rows[0].index), highest, highest),
-		"times", "start", "", "end")
+	return 0, ask(workload.Errorf(workload.Invalid, "%s: hour %d may begin at %d:00 or end then: no row has hour 0 or 24", c.RowLocation(c.rows[0].index), highest, highest),
+		question{key: "times", values: []string{"start", "end"}})
 }
 
 var periodName = pattern.New(`(?i)p[eé]riod|interval|quarter|viertel|block|\bmtu\b|\bisp\b`)

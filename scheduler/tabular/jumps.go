@@ -66,6 +66,6 @@ func (s *Series) jumpError(name string, i int) error {
 	if i == 0 {
 		neighbours = s.Points[1]
 	}
-	return withOptionHints(workload.Errorf(workload.Invalid, "%s: %s at %s is next to %s: such a leap is more likely a wrong unit, column or decimal mark", name, p.Value, formatInstant(p.At), neighbours.Value),
-		"correct the line, or set a limit that allows it: gate: {max: "+p.Value+"} in the Feed", "--max "+p.Value, "")
+	return ask(workload.Errorf(workload.Invalid, "%s: %s at %s is next to %s: such a leap is more likely a wrong unit, column or decimal mark", name, p.Value, formatInstant(p.At), neighbours.Value),
+		question{key: "max", values: []string{p.Value}, comment: " if the value is right", inFeed: "correct the line, or set a limit that allows it: gate: {max: " + p.Value + "} in the Feed"})
 }

@@ -228,6 +228,6 @@ func (t *Table) checkOneSeries(r Roles, rows []parsedRow) error {
 // ambiguousRowsError returns an error that asks the user to select one of a table's series with a filter on column.
 func (t *Table) ambiguousRowsError(row int, r Roles, column int) error {
 	name, values := t.Columns[column], t.distinctValues(column)
-	return withOptionHints(workload.Errorf(workload.Invalid, "%s: there are several rows for %s, which differ in %q", t.RowLocation(row), strings.TrimSpace(Cell(t.Rows[row], r.Time)), name),
-		fmt.Sprintf("write where: {%s: %s} in the source", name, values[0]), "--where "+ShellQuote(name+"="+values[0]), "; there are "+JoinNames(values))
+	return ask(workload.Errorf(workload.Invalid, "%s: there are several rows for %s, which differ in %q", t.RowLocation(row), strings.TrimSpace(Cell(t.Rows[row], r.Time)), name),
+		question{key: "where", values: []string{name + "=" + values[0]}, comment: "; there are " + JoinNames(values)})
 }

@@ -127,8 +127,8 @@ func (c *timeResolver) setDateOrder() error {
 	default:
 		days, months := c.largestRowGap(dayFirst), c.largestRowGap(monthFirst)
 		if min(days, months) > 7200 || days == months {
-			return withTwoValueHint(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[firstAmbiguous].index), Cell(c.Table.Rows[c.rows[firstAmbiguous].index], c.Roles.Time)),
-				"dates", "day-first", "", "month-first")
+			return ask(workload.Errorf(workload.Invalid, "%s: %q has the day or the month first: no row shows which", c.RowLocation(c.rows[firstAmbiguous].index), Cell(c.Table.Rows[c.rows[firstAmbiguous].index], c.Roles.Time)),
+				question{key: "dates", values: []string{"day-first", "month-first"}})
 		}
 		if months < days {
 			c.dateOrder = monthFirst
@@ -171,12 +171,12 @@ func (c *timeResolver) setZone() error {
 			return err
 		}
 		if columnZone != nil && firstWithoutZone >= 0 && !c.sameOffsets(columnZone) {
-			return withValueHint(workload.Errorf(workload.Invalid, "%s: column %q is in %s, not in %s", c.HeaderLocation(), name, columnZone, c.opts.Zone), "zone", columnZone.String(), ", or none")
+			return ask(workload.Errorf(workload.Invalid, "%s: column %q is in %s, not in %s", c.HeaderLocation(), name, columnZone, c.opts.Zone), question{key: "zone"})
 		}
 	case firstWithoutZone < 0 && columnZone == nil:
 		c.loc = time.UTC
 	case err != nil:
-		return withValueHint(workload.Errorf(workload.Invalid, "%s: column %q: %w", c.HeaderLocation(), name, err), "zone", "Europe/Berlin", ", or the zone that is meant")
+		return askZone(workload.Errorf(workload.Invalid, "%s: column %q: %w", c.HeaderLocation(), name, err), "Europe/Berlin")
 	case columnZone != nil:
 		c.loc = columnZone
 	case c.publisher != nil && c.publisher.Zone != "":
@@ -188,7 +188,7 @@ func (c *timeResolver) setZone() error {
 		c.loc, err = LoadZone(c.opts.SiteZone)
 		return err
 	default:
-		return withValueHint(workload.Errorf(workload.Invalid, "%s: %q names no zone", c.RowLocation(c.rows[firstWithoutZone].index), Cell(c.Table.Rows[c.rows[firstWithoutZone].index], c.Roles.Time)), "zone", "Europe/Berlin", ", or the zone that is meant")
+		return askZone(workload.Errorf(workload.Invalid, "%s: %q names no zone", c.RowLocation(c.rows[firstWithoutZone].index), Cell(c.Table.Rows[c.rows[firstWithoutZone].index], c.Roles.Time)), "Europe/Berlin")
 	}
 	return nil
 }
@@ -334,7 +334,7 @@ func (c *timeResolver) zonedInstant(r *parsedRow, wall int64) (int64, error) {
 	if at, known := c.instantForAbbreviation(wall, name); known {
 		return at, nil
 	}
-	return 0, withValueHint(workload.Errorf(workload.Invalid, "%s: %q may be more than one zone", c.RowLocation(r.index), name), "zone", "America/New_York", ", or the zone that is meant")
+	return 0, askZone(workload.Errorf(workload.Invalid, "%s: %q may be more than one zone", c.RowLocation(r.index), name), "America/New_York")
 }
 
 // sortByInstant sorts the rows of an unordered table. In any other table, a row out of order is an error.

@@ -139,8 +139,7 @@ func ParseUnit(text, preferredCurrency string) (Unit, error) {
 		}
 	}
 	if m := pricePerEnergy.FindString(text); m != "" {
-		return Unit{}, withOptionHints(workload.Errorf(workload.Invalid, "%q is no price that is known", m),
-			"write the unit in the Feed, such as unit: EUR/MWh", "--unit EUR/MWh", ", and name the column")
+		return Unit{}, workload.Errorf(workload.Invalid, "%q is no price that is known", m).Hint("correct it to a unit such as EUR/MWh")
 	}
 	for _, x := range words {
 		if m, known := lookupCurrency(x); known && m.decimals == 0 && isBareCurrency(text, x) {
@@ -178,8 +177,7 @@ func (m currencyWord) resolveCode(word, preferred, energyUnit string) (string, e
 	if energyUnit != "" {
 		name += "/" + energyUnit
 	}
-	return "", withOptionHints(workload.Errorf(workload.Invalid, "%q may be %s", word, strings.Join(m.codes, ", ")),
-		"write unit: "+name+", or which it is, in the Feed", "--unit "+name, "")
+	return "", askUnit(workload.Errorf(workload.Invalid, "%q may be %s", word, strings.Join(m.codes, ", ")), name)
 }
 
 func pow10(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }

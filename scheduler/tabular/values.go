@@ -98,9 +98,11 @@ func (t *Table) fillPoints(s *Series, rows []parsedRow, r Roles, opts Options, w
 		p := Point{At: workload.Instant(row.at * 1000), Value: convert(value)}
 		if n := len(s.Points); n > 0 && s.Points[n-1].At == p.At {
 			if s.Points[n-1].Value != p.Value {
-				err := workload.Errorf(workload.Invalid, "%s: times do not ascend at %s: it has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time))).
-					Hint("one row for each time; which rows count is for where to say, and zone for local times: zone: Europe/Berlin")
-				return needsOptionError{error: err, flagHint: "keep one row for each time, or give --zone for local times, such as --zone Europe/Berlin"}
+				err := workload.Errorf(workload.Invalid, "%s: times do not ascend at %s: it has two values", t.RowLocation(row.index), strings.TrimSpace(Cell(t.Rows[row.index], r.Time)))
+				return ask(err, question{
+					inFeed: "one row for each time; which rows count is for where to say, and zone for local times: zone: Europe/Berlin",
+					inFile: "keep one row for each time; if the clocks go back then, the times are in another zone",
+				})
 			}
 			continue // The row repeats the one before.
 		}
@@ -127,7 +129,7 @@ func applySourceUnit(stated Unit, opts Options, want Unit) (Unit, error) {
 	case u.quantity == "" || u.quantity != want.quantity || u.currency != want.currency:
 		return u, workload.Errorf(workload.Invalid, "the source's unit %q is no part or multiple of the Feed's unit %q", opts.Counts, opts.Unit).Hint("such as cent/kWh for USD/kWh")
 	case stated.quantity != "" && stated.Size.Cmp(u.Size) != 0:
-		return u, needsOptionError{error: workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts).Hint("leave unit out of the source"), flagHint: "leave --unit out", key: "unit"}
+		return u, ask(workload.Errorf(workload.Invalid, "the series states another unit than %q", opts.Counts), question{key: "unit"})
 	case stated.currency != "":
 		u.currency = stated.currency // The caller compares it with the feed's currency.
 	}
@@ -162,7 +164,7 @@ func (t *Table) applyCurrencySigns(u Unit, rows []parsedRow, r Roles, preferredC
 		case err != nil:
 			return u, t.RowError(row.index, err)
 		case cellUnit.currency == "" && preferredCurrency == "":
-			return u, withValueHint(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.RowLocation(row.index), text), "unit", "EUR/MWh", ", or the right unit")
+			return u, askUnit(workload.Errorf(workload.Invalid, "%s: %q has the sign of no currency that is known", t.RowLocation(row.index), text), "EUR/MWh")
 		case u.currency == "":
 			u = cellUnit
 		case cellUnit.currency != "" && cellUnit.currency != u.currency:
@@ -179,11 +181,13 @@ func (t *Table) checkUnit(column string, stated Unit, opts Options, want Unit) e
 	}
 	switch {
 	case opts.Unit == "" && opts.Currency != "" && stated.quantity != "":
-		return bad("is a price of %s, and the feed has no unit", stated.quantity).Hint("write unit: %s in the Feed", stated.name)
+		return askUnit(bad("is a price of %s, and the feed has no unit", stated.quantity), stated.name)
 	case want.quantity != "" && stated.quantity != "" && stated.quantity != want.quantity:
 		return bad("is a price of %s, not of %s", stated.quantity, want.quantity).Hint("name another column")
 	case !opts.AnyCurrency && want.currency != "" && stated.currency != "" && stated.currency != want.currency:
-		return bad("is in %s, the feed in %s", stated.currency, want.currency).Hint("name a column in %s, or write currency: %s in the Feed and the exchange rate's feed in fx", want.currency, stated.currency)
+		return ask(bad("is in %s, the feed in %s", stated.currency, want.currency), question{key: "unit",
+			inFeed: fmt.Sprintf("name a column in %s, or write currency: %s in the Feed and the exchange rate's feed in fx", want.currency, stated.currency),
+			inFile: "take a file in " + want.currency})
 	}
 	return nil
 }
@@ -224,7 +228,8 @@ func (t *Table) detectValueFormat(rows []parsedRow, r Roles, opts Options) (Numb
 			return other, nil
 		}
 	}
-	return m, withTwoValueHint(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), ambiguousCell), "decimal", "comma", "", "point")
+	return m, ask(workload.Errorf(workload.Invalid, "%s: %q may be more than a thousand, or a small number with three decimals: no cell shows which", t.HeaderLocation(), ambiguousCell),
+		question{key: "decimal", values: []string{"comma", "point"}})
 }
 
 // HasDecimalPoint reports whether an ambiguous number such as 1.234 surely has a decimal point, because a

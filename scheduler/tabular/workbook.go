@@ -73,8 +73,8 @@ func ReadWorkbook(name, text string, opts *Options) (*Table, error) {
 	case len(fit) == 1:
 		return fit[0], nil
 	}
-	return nil, withOptionHints(workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)),
-		fmt.Sprintf("write where: {sheet: %s} in the source", fit[0].path), "--where "+ShellQuote("sheet="+fit[0].path), "; there are "+JoinNames(names))
+	return nil, ask(workload.Errorf(workload.Invalid, "%s: %d sheets have a series", name, len(fit)),
+		question{key: "where", values: []string{"sheet=" + fit[0].path}, comment: "; there are " + JoinNames(names)})
 }
 
 func openWorkbook(name, text string) (*workbook, error) {

@@ -124,7 +124,7 @@ func TestWorkbooks(t *testing.T) {
 			`f:3: "a formula without its result" is not a number`},
 		"a formula": {bookOf(t, false, "x", sheetOf("", head, []string{"46218~1", `<c r="B2"><f>40*2</f><v>80.000000000000014</v></c>`})), nil, "80@07-15T00:00 EUR/MWh"},
 		"several sheets": {bookOf(t, false, "DE", one, "FR", other, "Notes", sheetOf("", []string{"see", "below"})), nil,
-			"f: 2 sheets have a series > write where: {sheet: DE} in the source (sluice feed check: --where sheet=DE); there are DE, FR"},
+			"f: 2 sheets have a series > write where: {sheet: DE} in the source; there are DE, FR"},
 		"the sheet that is named": {bookOf(t, false, "DE", one, "FR", other), map[string]string{"sheet": "fr"}, "7@07-15T00:00 EUR/MWh"},
 		"no such sheet":           {bookOf(t, false, "DE", one, "FR", other), map[string]string{"sheet": "IT"}, `there is no sheet "IT" with times and values > sheets: DE, FR`},
 		"only notes":              {bookOf(t, false, "Notes", sheetOf("", []string{"see", "below"})), nil, "no sheet has times and values"},

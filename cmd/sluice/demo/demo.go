@@ -295,13 +295,13 @@ func (d *cluster) buildPolicy() ([]config.Document, error) {
 		return nil, err
 	}
 	if d.o.power != "" {
-		if docs, err = d.useRecordedPrices(docs, "demo-power", d.o.power, d.o.region); err != nil {
+		if docs, err = d.useRecordedPrices(docs, "demo-power", d.o.power, d.o.region, tabular.Flags{"column": "--region"}); err != nil {
 			return nil, err
 		}
 	}
 	if d.o.hashprice != "" {
 		file, column, _ := strings.Cut(d.o.hashprice, ":")
-		if docs, err = d.useRecordedPrices(docs, "btc-hashprice", file, column); err != nil {
+		if docs, err = d.useRecordedPrices(docs, "btc-hashprice", file, column, tabular.Flags{"column": "--hashprice " + file + ":"}); err != nil {
 			return nil, err
 		}
 	}
@@ -310,7 +310,7 @@ func (d *cluster) buildPolicy() ([]config.Document, error) {
 
 // useRecordedPrices changes the price feed with the given name to read a column of a file of recorded prices. Prices in
 // another currency are converted at the rate of --fx, because the demo has no exchange rates.
-func (d *cluster) useRecordedPrices(docs []config.Document, name, file, column string) ([]config.Document, error) {
+func (d *cluster) useRecordedPrices(docs []config.Document, name, file, column string, flags tabular.Flags) ([]config.Document, error) {
 	file, err := filepath.Abs(file)
 	if err != nil {
 		return nil, err
@@ -321,7 +321,7 @@ func (d *cluster) useRecordedPrices(docs []config.Document, name, file, column s
 	readOptions.AnyCurrency = true
 	s, err := tabular.ReadSeriesFile(file, readOptions)
 	if err != nil {
-		return nil, err
+		return nil, flags.Advise(err)
 	}
 	for _, note := range s.Notes {
 		fmt.Fprintf(d.a.Err, "note: %s: %s\n", file, cli.Clean(note))

@@ -88,10 +88,18 @@ func ParseWhere(where []string) (map[string]string, error) {
 	return out, nil
 }
 
+// FlagsOf returns the flags of a command that calls them as the reader of tables calls its options.
+func FlagsOf(flags *pflag.FlagSet) tabular.Flags {
+	var names []string
+	flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	return tabular.FlagsNamed(names...)
+}
+
 // readFeed reads a file, or asks the leader to read a Feed.
 func readFeed(ctx context.Context, a *command.App, flags *pflag.FlagSet, name string, options tabular.Options) (tabular.Series, error) {
 	if _, err := os.Stat(name); err == nil || !workload.ValidName(name) {
-		return tabular.ReadSeriesFile(name, options)
+		s, err := tabular.ReadSeriesFile(name, options)
+		return s, FlagsOf(flags).Advise(err)
 	}
 	for _, flag := range []string{"column", "where", "zone", "unit", "times", "hours", "dates", "decimal", "min", "max"} {
 		if flags.Changed(flag) {
