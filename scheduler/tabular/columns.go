@@ -23,7 +23,7 @@ type Roles struct {
 
 var (
 	timeName = pattern.New(`(?i)time|date|datum|zeit|stamp|start|begin|from|unix|epoch|_at$|_ts$|At$|tid|fecha|data|dzie|den\b|tarih|дата|^(at|x|t|ts|0)$`)
-	endName  = pattern.New(`(?i)\b(end|ending|ends|to|until|bis|ende|fin|slut)\b|(^|_)(end|to)(_|$)|(?-i:[a-z](End|Ending|To)$)|valid_to|interval ?end`)
+	endName  = pattern.New(`(?i)\b(end|ending|ends|to|until|bis|ende|fin|slutt?|till?|tot|hasta)\b|(^|_)(end|to|til)(_|$)|(?-i:[a-z](End|Ending|To)$)|\bend(time|zeit)|valid_to|interval ?end`)
 	// hourEndingName matches HE, which is short for "hour ending".
 	hourEndingName = pattern.New(`(?i)\bhe\b`)
 	// publicationTimeName matches the name of a column that gives the time at which a row was written, such as "updated".
@@ -92,10 +92,50 @@ func (t *Table) DataColumns(r Roles) []int {
 
 // TimeRoles finds the columns that give each row's date, hour and zone. timesAreEnds is true if the times mark the
 // ends of intervals instead of their starts.
-func (t *Table) TimeRoles() (r Roles, timesAreEnds bool) {
+func (t *Table) TimeRoles() (r Roles, timesAreEnds bool) { return t.rolesAmong(t.TimeColumns()) }
+
+// seriesRoles is like TimeRoles, for a table in which each row has its own interval. A column with the day or the
+// period of the whole export gives way to one that tells the rows apart.
+func (t *Table) seriesRoles() (r Roles, timesAreEnds bool) {
+	r, timesAreEnds = t.TimeRoles()
+	if r.Time < 0 || r.hour >= 0 {
+		return r, timesAreEnds
+	}
+	own, written := t.countChanges(r.Time), t.MostCells(r.Time, IsTime)
+	// Beside written dates, a number such as 45000.5 is a value and no spreadsheet's time.
+	isSurelyTime := func(cell string) bool { return !written || IsTime(cell) || len(cell) >= len("1700000000") }
+	finer := slices.DeleteFunc(t.TimeColumns(), func(c int) bool {
+		return t.countChanges(c) <= 2*own || publicationTimeName.MatchString(t.Columns[c]) || !t.MostCells(c, isSurelyTime)
+	})
+	if len(finer) == 0 {
+		return r, timesAreEnds
+	}
+	return t.rolesAmong(finer)
+}
+
+// countChanges counts the cells of a column that differ from the one above.
+func (t *Table) countChanges(column int) (n int) {
+	for i := 1; i < len(t.Rows); i++ {
+		if Cell(t.Rows[i], column) != Cell(t.Rows[i-1], column) {
+			n++
+		}
+	}
+	return n
+}
+
+// namesEnd reports whether a column's name means the ends of intervals, unlike "from - to".
+func namesEnd(name string) bool { return endName.MatchString(name) && !startName.MatchString(name) }
+
+func isTimeOfDay(cell string) bool {
+	_, ok := parseTimeOfDay(cell)
+	return ok
+}
+
+// rolesAmong assigns the roles, with one of the given columns as the time.
+func (t *Table) rolesAmong(timeColumns []int) (r Roles, timesAreEnds bool) {
 	r = Roles{-1, -1, -1, -1, -1, -1}
 	best := -1
-	for _, c := range t.TimeColumns() {
+	for _, c := range timeColumns {
 		name, score := t.Columns[c], 8
 		switch {
 		case publicationTimeName.MatchString(name):
@@ -114,7 +154,7 @@ func (t *Table) TimeRoles() (r Roles, timesAreEnds bool) {
 		return r, false
 	}
 	timesAreEnds = (best >= 4 && best < 8) || hourEndingName.MatchString(t.Columns[r.Time])
-	if c := t.findPreferredEndColumn(r.Time); c >= 0 && !timesAreEnds {
+	if c := t.findPreferredEndColumn(r.Time, timeColumns); c >= 0 && !timesAreEnds {
 		r.Time, timesAreEnds = c, true
 	}
 	for i, name := range t.Columns {
@@ -133,9 +173,13 @@ func (t *Table) TimeRoles() (r Roles, timesAreEnds bool) {
 	for i, name := range t.Columns {
 		score := 0
 		switch {
-		case i == r.Time || i == r.repeatedHour || (endName.MatchString(name) && !strings.Contains(strings.ToLower(name), "hour")):
+		case i == r.Time || i == r.repeatedHour:
 			continue
-		case t.MostCells(i, func(c string) bool { _, ok := parseTimeOfDay(c); return ok }):
+		case namesEnd(name) && !strings.Contains(strings.ToLower(name), "hour"): // Ends serve if nothing else does.
+			if !dateRepeats || !t.MostCells(i, isTimeOfDay) {
+				continue
+			}
+		case t.MostCells(i, isTimeOfDay):
 			score = 3
 		case !dateRepeats && !explicitHourName.MatchString(name):
 			continue
@@ -164,11 +208,11 @@ var startName = pattern.New(`(?i)start|begin|from|\bvon\b|anfang|d[e\x{e9}]but|i
 
 // findPreferredEndColumn returns a column of interval ends to use instead of timeColumn, or -1. It prefers the ends if
 // timeColumn is not named as a start, and the ends either equal its times or state a zone that it lacks.
-func (t *Table) findPreferredEndColumn(timeColumn int) int {
+func (t *Table) findPreferredEndColumn(timeColumn int, among []int) int {
 	if days, _ := t.inspectDates(timeColumn); startName.MatchString(t.Columns[timeColumn]) || (days && len(t.Rows) < 3) {
 		return -1
 	}
-	for _, c := range t.TimeColumns() {
+	for _, c := range among {
 		if c == timeColumn || !endName.MatchString(t.Columns[c]) || publicationTimeName.MatchString(t.Columns[c]) {
 			continue
 		}
@@ -252,29 +296,58 @@ func (t *Table) ColumnNames(columns []int) []string {
 
 // Filter keeps the rows that have the given value in each named column. It fails if no row is left.
 func (t *Table) Filter(where map[string]string) error {
-	all := t.allColumns()
 	for _, key := range slices.Sorted(maps.Keys(where)) {
-		found := t.matchingColumns(key, all)
-		if len(found) != 1 {
-			return workload.Errorf(workload.Invalid, "%s: where names %q, which is no column, or several", t.HeaderLocation(), key).Hint("columns: %s", JoinNames(t.Columns))
+		if _, err := t.filterColumn(key, where[key]); err != nil {
+			return err
 		}
-		c, want := found[0], trimCell(where[key])
-		var rows [][]string
-		var lines []int
-		for i, row := range t.Rows {
-			if strings.EqualFold(trimCell(Cell(row, c)), want) {
-				rows = append(rows, row)
-				if t.Lines != nil {
-					lines = append(lines, t.Lines[i])
-				}
-			}
-		}
-		if len(rows) == 0 {
-			return workload.Errorf(workload.Invalid, "%s: no row has %q under %q", t.HeaderLocation(), want, t.Columns[c]).Hint("there are %s", JoinNames(t.distinctValues(c)))
-		}
-		t.Rows, t.Lines, t.Unordered = rows, lines, true
 	}
 	return nil
+}
+
+// filterColumn keeps the rows that have one of the values in the column that key names. Each value must occur.
+func (t *Table) filterColumn(key string, values ...string) (column int, err error) {
+	found := t.matchingColumns(key, t.allColumns())
+	if len(found) != 1 {
+		return 0, workload.Errorf(workload.Invalid, "%s: where names %q, which is no column, or several", t.HeaderLocation(), key).Hint("columns: %s", JoinNames(t.Columns))
+	}
+	column = found[0]
+	has := func(row []string, value string) bool {
+		return strings.EqualFold(trimCell(Cell(row, column)), trimCell(value))
+	}
+	for _, value := range values {
+		if !slices.ContainsFunc(t.Rows, func(row []string) bool { return has(row, value) }) {
+			return 0, workload.Errorf(workload.Invalid, "%s: no row has %q under %q", t.HeaderLocation(), trimCell(value), t.Columns[column]).Hint("there are %s", JoinNames(t.distinctValues(column)))
+		}
+	}
+	kept := t.subset(func(row []string) bool {
+		return slices.ContainsFunc(values, func(value string) bool { return has(row, value) })
+	})
+	t.Rows, t.Lines, t.Unordered = kept.Rows, kept.Lines, true
+	return column, nil
+}
+
+// subset returns a copy of the table with the rows that pass a test.
+func (t *Table) subset(keep func(row []string) bool) *Table {
+	out := t.withoutRows()
+	for i, row := range t.Rows {
+		if keep(row) {
+			out.copyRow(t, i)
+		}
+	}
+	return out
+}
+
+func (t *Table) withoutRows() *Table {
+	out := *t
+	out.Rows, out.Lines, out.Notes = nil, nil, nil
+	return &out
+}
+
+func (t *Table) copyRow(from *Table, i int) {
+	t.Rows = append(t.Rows, from.Rows[i])
+	if from.Lines != nil {
+		t.Lines = append(t.Lines, from.Lines[i])
+	}
 }
 
 // filterByLabel finds the first column in which some cell equals label, and keeps only the rows with that label

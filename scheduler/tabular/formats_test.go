@@ -2,7 +2,6 @@ package tabular
 
 import (
 	"fmt"
-	"math/big"
 	"os"
 	"path/filepath"
 	"strings"
@@ -118,27 +117,21 @@ func TestMetersOfOneFile(t *testing.T) {
 		columns []string
 		want    string
 	}{
-		"Smart Meter Texas": {texas, nil, "1040 11-13T12:00 5.202, 1041 11-13T12:00 3.466"},
-		"side by side":      {"time,A (kWh),B (kWh)\n2026-11-13 00:00,1,2\n", []string{"A (kWh)", "B (kWh)"}, " 11-13T00:00 1.000,  11-13T00:00 2.000"},
-		"NEM12":             {nem12(), nil, "6001234567 E1 11-12T14:00 24.000, 6001234568 E1 11-12T14:00 12.000"},
-		"NEM12, cut":        {strings.Replace(nem12(), ",9,9,", ",9,", 1), nil, "expected 48 values for intervals of 30 minutes, and found 47"},
-		"Green Button":      {greenButton(), nil, "point 7 11-13T00:00 0.500"},
-		"a running total":   {"Date,Hour,kWh\n" + forEachHour("2026-11-13,#,5000#.5\n")[strings.Index(forEachHour("2026-11-13,#,5000#.5\n"), "2026-11-13,10"):], nil, "found a running total"},
-		"another series":    {"time,tariff,kWh\n2026-11-13 00:00,a,1\n2026-11-13 00:00,b,2\n", nil, "give --where tariff=a"},
+		"Smart Meter Texas":         {texas, nil, "1040 11-13T12:00 5.202, 1041 11-13T12:00 3.466"},
+		"side by side":              {"time,A (kWh),B (kWh)\n2026-11-13 00:00,1,2\n", []string{"A (kWh)", "B (kWh)"}, "A (kWh) 11-13T00:00 1.000, B (kWh) 11-13T00:00 2.000"},
+		"NEM12":                     {nem12(), nil, "6001234567 E1 11-12T14:00 24.000, 6001234568 E1 11-12T14:00 12.000"},
+		"NEM12, cut":                {strings.Replace(nem12(), ",9,9,", ",9,", 1), nil, "expected 48 values for intervals of 30 minutes, and found 47"},
+		"Green Button":              {greenButton(), nil, "point 7 11-13T00:00 9.500"},
+		"Green Button, a new meter": {strings.Replace(greenButton(), "1794528000", "1794441600", 1), nil, "point 7 11-12T00:00 18.500"},
 	} {
 		path := filepath.Join(t.TempDir(), "f")
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		meters, _, err := ReadMeters(path, c.columns, Options{SiteZone: "UTC"})
+		meters, _, err := ReadMeters(path, MeterOptions{Columns: c.columns, Zone: "UTC"})
 		var got []string
 		for _, m := range meters {
-			sum := new(big.Rat)
-			for _, p := range m.Points {
-				v, _ := new(big.Rat).SetString(p.Value)
-				sum.Add(sum, v)
-			}
-			got = append(got, m.Name+" "+formatInstant(m.Points[0].At)[5:16]+" "+sum.FloatString(3))
+			got = append(got, m.Name+" "+formatInstant(m.Readings[0].From)[5:16]+" "+kilowattHours(m))
 		}
 		if (err == nil && strings.Join(got, ", ") != c.want) || (err != nil && !strings.Contains(err.Error()+workload.NextOf(err), c.want)) {
 			t.Errorf("%s: %q, %v (%s), want %s", name, got, err, workload.NextOf(err), c.want)
@@ -150,17 +143,17 @@ func FuzzOtherForms(f *testing.F) {
 	for _, text := range []string{nem12(), greenButton(), fmt.Sprintf(ecbXML, ""), sppText, "MARGINALPDBC;\n2026;11;13;1;4;3;\n*\n", "For 2026-11-13\nHour;ct/kWh\n0;1\n1;2\n", "#,a\n2026-11-13,1\n"} {
 		f.Add(text)
 	}
+	for _, c := range meterFiles {
+		lines := strings.SplitAfter(c.write(ordinaryDay), "\n")
+		f.Add(strings.Join(lines[:min(len(lines), 12)], ""))
+	}
 	f.Fuzz(func(t *testing.T, body string) {
-		opts := Options{SiteZone: "UTC"}
-		table, err := parseTable("f", Text{Body: body}, &opts)
-		if err != nil {
-			return
-		}
-		meters, _ := table.splitByMeter(opts)
+		_, _ = ParseSeries("f", Text{Body: body}, Options{SiteZone: "UTC"})
+		meters, _, _, _ := followAdvice(body, MeterOptions{})
 		for _, m := range meters {
-			for i, p := range m.Points {
-				if i > 0 && p.At <= m.Points[i-1].At {
-					t.Errorf("%v", m.Points)
+			for i, r := range m.Readings {
+				if r.To <= r.From || r.WattHours.Sign() < 0 || (i > 0 && r.From < m.Readings[i-1].To) {
+					t.Fatalf("got %v, want intervals in order, none with negative energy", m.Readings)
 				}
 			}
 		}

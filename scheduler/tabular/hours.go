@@ -27,7 +27,19 @@ func parseHourNumber(s string) (n int, repeatedHour, ok bool) {
 
 // resolveHours finds the instants of rows that have a date and an hour in separate columns.
 func (c *timeResolver) resolveHours() error {
-	clockTimes := true // The hours are written as times of day, such as 10:00.
+	clockTimes, err := c.parseHours()
+	if err != nil {
+		return err
+	}
+	if clockTimes {
+		return c.resolveTimesOfDay()
+	}
+	return c.resolveNumberedHours()
+}
+
+// parseHours reads the column of hours, and reports whether it has times of day such as 10:00 or else numbers.
+func (c *timeResolver) parseHours() (clockTimes bool, err error) {
+	clockTimes = true
 	for i := range c.rows {
 		r := &c.rows[i]
 		cells := c.Table.Rows[r.index]
@@ -40,19 +52,16 @@ func (c *timeResolver) resolveHours() error {
 		case ok && !clock && (!clockTimes || i == 0):
 			r.number, r.inRepeatedHour, clockTimes = n, r.inRepeatedHour || second, false
 		default:
-			return c.RowError(r.index, fmt.Errorf("%q is no hour of a day", text))
+			return false, c.RowError(r.index, fmt.Errorf("%q is no hour of a day", text))
 		}
 		if c.hourPart >= 0 {
 			r.part, ok = parseHourPart(Cell(cells, c.hourPart))
 			if !ok {
-				return c.RowError(r.index, fmt.Errorf("%q is no part of an hour", Cell(cells, c.hourPart)))
+				return false, c.RowError(r.index, fmt.Errorf("%q is no part of an hour", Cell(cells, c.hourPart)))
 			}
 		}
 	}
-	if clockTimes {
-		return c.resolveTimesOfDay()
-	}
-	return c.resolveNumberedHours()
+	return clockTimes, nil
 }
 
 func parseHourPart(text string) (int, bool) {
@@ -64,7 +73,7 @@ func parseHourPart(text string) (int, bool) {
 // unless the column's name says otherwise or a row has 24:00.
 func (c *timeResolver) resolveTimesOfDay() error {
 	name := c.Columns[c.hour]
-	c.ends = endName.MatchString(name) || slices.ContainsFunc(c.rows, func(r parsedRow) bool { return r.secs == 86400 })
+	c.ends = namesEnd(name) || slices.ContainsFunc(c.rows, func(r parsedRow) bool { return r.secs == 86400 })
 	c.sortOldestFirst(func(r parsedRow) int64 { return r.wallSeconds(c.dateOrder) })
 	if err := c.detectStepAndEnds(); err != nil {
 		if !c.ends || !strings.Contains(strings.ToLower(name), "hour") {
@@ -185,8 +194,12 @@ func (c *timeResolver) firstHourNumber() (int, error) {
 	case c.opts.Times == "end", highest >= 24, endName.MatchString(c.Columns[c.hour]), c.publisher != nil && c.publisher.times == "end":
 		return 1, nil
 	}
+	answers := []string{"start", "end"}
+	if lowest == 1 { // Most files begin at midnight.
+		slices.Reverse(answers)
+	}
 	return 0, ask(workload.Errorf(workload.Invalid, "%s: hour %d may begin at %d:00 or end then: no row has hour 0 or 24", c.RowLocation(c.rows[0].index), highest, highest),
-		question{key: "times", values: []string{"start", "end"}})
+		question{key: "times", values: answers})
 }
 
 var periodName = pattern.New(`(?i)p[eé]riod|interval|quarter|viertel|block|\bmtu\b|\bisp\b`)

@@ -1,6 +1,8 @@
 package tabular
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,7 +13,7 @@ import (
 )
 
 // meterReadingColumns are the columns of the table into which NEM12 and Green Button meter files are converted.
-var meterReadingColumns = []string{"time", "meter", "flow", "kWh"}
+var meterReadingColumns = []string{"start time", "meter", "flow", "kWh", "duration"}
 
 var nem12Start = pattern.New(`^(sep=.\s+)?"?(100[",;|\t ]+NEM12|200[",;|\t ]+[0-9A-Z]{10,11}[",;|\t ]+[A-Z][0-9A-Z])`)
 
@@ -75,8 +77,9 @@ func readNEM12(name, text string) (*Table, error) {
 				at, t.Rows, t.Lines = len(t.Rows), append(t.Rows, make([][]string, len(values))...), append(t.Lines, make([]int, len(values))...)
 				days[[2]string{meter, Cell(row, 1)}] = at
 			}
+			length := fmt.Sprintf("PT%dM", minutes)
 			for n, v := range values {
-				t.Rows[at+n], t.Lines[at+n] = []string{day.Add(time.Duration(n*minutes) * time.Minute).Format(time.RFC3339), meter, flow, shiftDecimal(strings.TrimSpace(v), exponent)}, lines[i]
+				t.Rows[at+n], t.Lines[at+n] = []string{day.Add(time.Duration(n*minutes) * time.Minute).Format(time.RFC3339), meter, flow, shiftDecimal(strings.TrimSpace(v), exponent), length}, lines[i]
 			}
 		}
 	}
@@ -87,27 +90,54 @@ func readNEM12(name, text string) (*Table, error) {
 const (
 	espiWattHours = "72"
 	espiReverse   = "19"
+	espiNet       = "4"
 	espiDelta     = "4"
 )
 
-// readGreenButton reads the energy readings of a Green Button (ESPI) meter file. If a usage point has intervals of
-// several lengths, such as days and quarter hours, it keeps only the shortest.
+// espiChannel identifies the readings of one usage point in one direction.
+type espiChannel struct{ point, flow string }
+
+// espiSeries holds the rows that a channel has of one ReadingType.
+type espiSeries struct {
+	espiChannel
+	rank    int // Of two series for the same time, the one with the lower rank counts.
+	rows    [][]string
+	periods [][2]int64 // These are the start and end of each row, in Unix time.
+}
+
+// mergeSeries returns the rows of the best series of each channel, and those of the others before and after it.
+func mergeSeries(all []*espiSeries) (rows [][]string) {
+	slices.SortStableFunc(all, func(a, b *espiSeries) int { return cmp.Compare(a.rank, b.rank) })
+	covered := map[espiChannel][2]int64{}
+	for _, s := range all {
+		better, hasBetter := covered[s.espiChannel]
+		span := cmp.Or(better, s.periods[0])
+		for i, p := range s.periods {
+			if !hasBetter || p[0] >= better[1] || (p[0] < better[0] && p[1] <= better[0]) {
+				rows = append(rows, s.rows[i])
+			}
+			span = [2]int64{min(span[0], p[0]), max(span[1], p[1], p[0]+1)}
+		}
+		covered[s.espiChannel] = span
+	}
+	return rows
+}
+
+// readGreenButton reads the energy readings of a Green Button (ESPI) meter file. Where a usage point has intervals of
+// several lengths, such as days and quarter hours, it keeps only the shortest. Net energy serves where nothing else does.
 func readGreenButton(name string, root *xmlElement) (*Table, error) {
 	entries := root.findAll("entry")
 	if len(entries) == 0 {
 		entries = []*xmlElement{root}
 	}
 	types, others := readingTypes(entries), []string{}
-	type channel struct{ point, flow string }
-	type block struct {
-		channel
-		kind    *xmlElement
-		seconds int
-		rows    [][]string
+	type seriesKey struct {
+		espiChannel
+		kind *xmlElement
 	}
-	var blocks []block
+	var all []*espiSeries
+	byKey := map[seriesKey]*espiSeries{}
 	var spent budget
-	finest := map[channel]block{}
 	for _, e := range entries {
 		readings := e.findAll("IntervalReading")
 		if len(readings) == 0 {
@@ -130,14 +160,21 @@ func readGreenButton(name string, root *xmlElement) (*Table, error) {
 		if (err != nil && kind.descendantText("powerOfTenMultiplier") != "") || exponent < -12 || exponent > 12 {
 			return nil, workload.Errorf(workload.Invalid, "%s: expected a power of ten, and found %q", name, kind.descendantText("powerOfTenMultiplier"))
 		}
-		b := block{channel: channel{flow: "consumption"}, kind: kind}
-		b.point, _, _ = strings.Cut(readingURL, "/MeterReading")
-		b.point = b.point[strings.LastIndexByte(b.point, '/')+1:]
+		point, _, _ := strings.Cut(readingURL, "/MeterReading")
+		key := seriesKey{espiChannel{point[strings.LastIndexByte(point, '/')+1:], "consumption"}, kind}
 		if kind.descendantText("flowDirection") == espiReverse {
-			b.flow = "export"
+			key.flow = "export"
 		}
-		b.seconds, _ = strconv.Atoi(readings[0].descendantText("duration"))
-		meter := "point " + b.point
+		s := byKey[key]
+		if s == nil {
+			s = &espiSeries{espiChannel: key.espiChannel}
+			s.rank, _ = strconv.Atoi(readings[0].descendantText("duration"))
+			if kind.descendantText("flowDirection") == espiNet {
+				s.rank += 1 << 30
+			}
+			byKey[key], all = s, append(all, s)
+		}
+		meter := "point " + s.point
 		if err := spent.spend(len(readings), len(readings)*len(meterReadingColumns), len(readings)*len(meter)); err != nil {
 			return nil, workload.Errorf(workload.Invalid, "%s %w", name, err)
 		}
@@ -146,19 +183,14 @@ func readGreenButton(name string, root *xmlElement) (*Table, error) {
 			if IsDecimal(v) {
 				v = shiftDecimal(v, exponent-3)
 			}
-			b.rows = append(b.rows, []string{r.descendantText("start"), meter, b.flow, v})
-		}
-		if lowest, seen := finest[b.channel]; !seen || b.seconds < lowest.seconds {
-			finest[b.channel] = b
-		}
-		blocks = append(blocks, b)
-	}
-	t := &Table{Name: name, Columns: slices.Clone(meterReadingColumns), machineWritten: true, Unordered: true}
-	for _, b := range blocks {
-		if b.kind == finest[b.channel].kind {
-			t.Rows = append(t.Rows, b.rows...)
+			start, duration := r.descendantText("start"), r.descendantText("duration")
+			from, _ := strconv.ParseInt(start, 10, 64)
+			seconds, _ := strconv.ParseInt(duration, 10, 64)
+			s.rows = append(s.rows, []string{start, meter, s.flow, v, "PT" + duration + "S"})
+			s.periods = append(s.periods, [2]int64{from, from + seconds})
 		}
 	}
+	t := &Table{Name: name, Columns: slices.Clone(meterReadingColumns), Rows: mergeSeries(all), machineWritten: true, Unordered: true}
 	if len(t.Rows) == 0 {
 		return nil, workload.Errorf(workload.Invalid, "%s: expected watt-hours by the interval (uom 72), and found %s", name, JoinNames(slices.Compact(others))).Hint("download the usage of electricity")
 	}

@@ -1,151 +1,253 @@
 package tabular
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"strings"
 
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/pattern"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
-// These patterns match the column names of meter files, and the words for each direction of energy.
-var (
-	meterName           = pattern.New(`^(esi ?id|mpan|mprn|nmi|cups|pod|ean|prm|malo|melo|icp|(meter|metering point|service point|usage point|device|serial)( (id|no\.?|number|name|serial|serial number))?|z\x{e4}hl(er|punkt)\w*|m(arkt|ess)lokation\w*)$`)
-	flowName            = pattern.New(`flow|direction|richtung|consumption|generation|channel|register|type|obis`)
-	notConsumptionWords = pattern.New(`(?i)surplus|generat|export|feed.?in|einspeis|erzeug|produc|reactive|blind|varh?\b|\b[2-8]\.(8|29)\.\d`)
-	consumptionWords    = pattern.New(`(?i)consum|import|bezug|verbrauch|usage`)
-)
-
-// Meter holds the readings of one meter. Unit is set if the file states a unit outside the column's name.
-type Meter struct {
-	Name, Unit string
-	Series
+// Reading is the energy that a site drew in one interval.
+type Reading struct {
+	From, To  workload.Instant
+	WattHours *big.Rat
 }
 
-// ReadMeters reads the consumption of each meter in a supplier's file, from one column or several. It leaves
-// out exported and reactive energy.
-func ReadMeters(path string, columns []string, opts Options) (meters []Meter, notes []string, err error) {
+// Meter holds the readings of one meter or register. They are in order of time, and do not overlap.
+type Meter struct {
+	Name     string
+	Readings []Reading
+}
+
+// Gaps returns the periods between readings.
+func (m Meter) Gaps() []Gap {
+	var out []Gap
+	for i := 1; i < len(m.Readings); i++ {
+		if from, to := m.Readings[i-1].To, m.Readings[i].From; from < to {
+			out = append(out, Gap{from, to})
+		}
+	}
+	return out
+}
+
+// MeterOptions answer the questions that a meter file leaves open.
+type MeterOptions struct {
+	Columns []string            // The readings of these columns add up.
+	Where   map[string][]string // The rows with any of a column's values count, and add up.
+	Unit    string              // It is a unit of energy or of mean power, such as kWh or W.
+	Values  string              // It is "interval" or "cumulative".
+	// These mean the same as in a Feed's source.
+	Zone, Times, Hours, Dates, Decimal string
+}
+
+// check refuses a misspelt answer, which would otherwise act as one of the others.
+func (o MeterOptions) check() error {
+	for _, c := range []struct{ key, value, allowed string }{
+		{"values", o.Values, "interval cumulative"},
+		{"times", o.Times, "start end"},
+		{"hours", o.Hours, "clock counted"},
+		{"dates", o.Dates, "day-first month-first"},
+		{"decimal", o.Decimal, "comma point"},
+	} {
+		if allowed := strings.Fields(c.allowed); c.value != "" && !slices.Contains(allowed, c.value) {
+			return ask(workload.Errorf(workload.Invalid, "%s: %q is not known", c.key, c.value), question{key: c.key, values: allowed})
+		}
+	}
+	if o.Unit != "" && unitNamed(o.Unit) == nil {
+		return askReadingUnit(workload.Errorf(workload.Invalid, "%q is no unit of energy or power", o.Unit))
+	}
+	return nil
+}
+
+// meterReader turns the table of a meter file into meters.
+type meterReader struct {
+	opts   MeterOptions
+	roles  Roles // Its Value is the column that is being read.
+	picked []int // The user has chosen the rows by these columns.
+	labels []int // These columns describe the rows, with words or codes.
+	// The next three fields describe the column that is being read.
+	format     NumberFormat
+	unitColumn int                             // This column states the unit of each row, or it is -1.
+	unitOf     func(label string) *readingUnit // It returns the unit of a row with this text in unitColumn, or nil.
+	notes      []string
+}
+
+// ReadMeters reads the consumption of each meter and register in a supplier's file. It leaves out exported and
+// reactive energy. The notes say how it read the file.
+func ReadMeters(path string, opts MeterOptions) (meters []Meter, notes []string, err error) {
 	in, err := DecodeFile(path)
 	if err != nil {
 		return nil, nil, err
 	}
-	opts.Bounded, opts.AnyCurrency = true, true // Consumption may jump by any factor.
+	return parseMeters(path, in, opts)
+}
+
+func parseMeters(name string, in Text, opts MeterOptions) (meters []Meter, notes []string, err error) {
+	if err := opts.check(); err != nil {
+		return nil, nil, err
+	}
+	columns := opts.Columns
 	if len(columns) == 0 {
 		columns = []string{""}
 	}
-	for _, opts.Column = range columns {
-		t, err := parseTable(path, in, &opts)
+	done := map[[2]string]bool{}
+	for _, column := range columns { // Each column may be in a sheet or list of its own.
+		m := meterReader{opts: opts}
+		t, err := m.readTable(name, in, column)
 		if err != nil {
-			return nil, nil, WithFlagHint(err)
+			return nil, nil, err
 		}
-		some, err := t.splitByMeter(opts)
+		values, err := m.chooseColumns(t, column)
 		if err != nil {
-			return nil, nil, WithFlagHint(err)
+			return nil, nil, err
 		}
-		meters, notes = append(meters, some...), append(notes, t.Notes...)
-	}
-	for _, m := range meters {
-		notes = append(notes, m.Notes...)
+		for _, m.roles.Value = range values {
+			key := [2]string{t.path, t.Columns[m.roles.Value]}
+			if done[key] {
+				continue
+			}
+			done[key] = true
+			some, err := m.readColumn(t)
+			if err != nil {
+				return nil, nil, err
+			}
+			meters = append(meters, some...)
+		}
+		notes = append(notes, m.notes...)
 	}
 	slices.Sort(notes)
 	return meters, slices.Compact(notes), nil
 }
 
-func (t *Table) splitByMeter(opts Options) ([]Meter, error) {
-	if err := t.Filter(opts.Where); err != nil {
+func (m *meterReader) note(format string, args ...any) {
+	m.notes = append(m.notes, fmt.Sprintf(format, args...))
+}
+
+// readTable returns the rows that the user selects, and finds their times.
+func (m *meterReader) readTable(name string, in Text, column string) (*Table, error) {
+	opts := Options{FeedSource: config.FeedSource{Column: column, Where: map[string]string{}}}
+	for key, values := range m.opts.Where { // The order does not matter.
+		opts.Where[key] = values[0]
+	}
+	if in.IsWorkbook() && len(m.opts.Where["sheet"]) > 1 {
+		return nil, workload.Errorf(workload.Invalid, "%s: several sheets do not add up", name).Hint("name one, or copy their rows into one sheet")
+	}
+	t, err := parseTable(name, in, &opts)
+	if err != nil {
 		return nil, err
 	}
-	var idColumns []int
-	for c, name := range t.Columns {
-		if meterName.MatchString(NormalizeWords(name)) {
-			idColumns = append(idColumns, c)
-		} else if _, picked := opts.Where[name]; !picked && (flowName.MatchString(NormalizeWords(name)) || metadataKind(name) == "unit") {
-			t.keepConsumption(c)
-		}
+	if len(t.Rows) == 0 {
+		return nil, workload.Errorf(workload.Invalid, "%s: there is no row below the header", t.HeaderLocation()).Hint("export a period that has readings")
 	}
-	opts.Where = nil
-	tableByMeter := map[string]*Table{}
-	var names []string
-	for i, row := range t.Rows {
-		var words []string
-		for _, c := range idColumns {
-			words = append(words, trimCell(Cell(row, c)))
-		}
-		name := strings.Join(words, " ")
-		// A row without a time is a total.
-		if i > 0 && len(idColumns) > 0 && !slices.ContainsFunc(row, func(c string) bool { return IsTime(c) || isNumericTime(c) }) {
-			continue
-		}
-		if tableByMeter[name] == nil {
-			own := *t
-			own.Rows, own.Lines, own.Notes = nil, nil, nil
-			tableByMeter[name], names = &own, append(names, name)
-		}
-		tableByMeter[name].Rows = append(tableByMeter[name].Rows, row)
-		if t.Lines != nil {
-			tableByMeter[name].Lines = append(tableByMeter[name].Lines, t.Lines[i])
-		}
+	if err := t.unpivotHours(); err != nil {
+		return nil, err
 	}
-	if len(names) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s: no row is of energy that was drawn", t.HeaderLocation()).Hint("columns: %s", JoinNames(t.Columns))
-	}
-	var out []Meter
-	for _, name := range names {
-		own := tableByMeter[name]
-		for _, c := range idColumns {
-			own.clearColumn(c)
-		}
-		s, err := own.toSeries(opts)
-		if err == nil {
-			err = s.checkNotCumulative(t.Name)
-		}
+	t.numberEqualNames()
+	m.notes = t.Notes
+	for _, key := range slices.Sorted(maps.Keys(opts.Where)) {
+		c, err := t.filterColumn(key, m.opts.Where[key]...)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, Meter{name, own.metadataValue("unit"), s})
+		m.picked = append(m.picked, c)
 	}
-	return out, nil
+	m.roles, _ = t.seriesRoles()
+	if m.roles.Time < 0 {
+		return nil, t.noTimeError()
+	}
+	return t, nil
 }
 
-// keepConsumption drops the rows that a column marks as exported or reactive energy.
-func (t *Table) keepConsumption(column int) {
-	var rows [][]string
-	var lines []int
-	word := ""
+// readColumn reads the current column of values, with a Meter for each meter and register in its rows.
+func (m *meterReader) readColumn(t *Table) (meters []Meter, err error) {
+	t = m.dropRemarks(t)
+	// The rows of exported energy may be the only ones that show the decimal mark.
+	if m.format, err = t.NumberFormatOf(m.roles.Value, m.opts.Decimal); err != nil {
+		return nil, err
+	}
+	m.findUnit(t)
+	if t, err = m.keepConsumption(t); err != nil {
+		return nil, err
+	}
+	ids := slices.DeleteFunc(slices.Clone(m.labels), func(c int) bool { return !meterName.MatchString(NormalizeWords(t.Columns[c])) })
+	meters, err = m.readGroups(t, "", ids)
+	if err == nil && len(meters) == 0 {
+		err = workload.Errorf(workload.Invalid, "%s: column %q has no readings", t.HeaderLocation(), t.Columns[m.roles.Value]).Hint("export a period that has readings")
+	}
+	return meters, err
+}
+
+// readGroups splits a table by the cells in some columns, and reads each part.
+func (m *meterReader) readGroups(t *Table, prefix string, columns []int) (meters []Meter, err error) {
+	groups := map[string]*Table{}
+	var names []string
 	for i, row := range t.Rows {
-		if c := Cell(row, column); notConsumptionWords.MatchString(c) && (!consumptionWords.MatchString(c) || strings.Contains(strings.ToLower(c), "reactive")) {
-			word = strings.TrimSpace(c)
-			continue
+		name := prefix
+		for _, c := range columns {
+			name += " " + trimCell(Cell(row, c))
 		}
-		rows = append(rows, row)
-		if t.Lines != nil {
-			lines = append(lines, t.Lines[i])
+		if groups[name] == nil {
+			groups[name], names = t.withoutRows(), append(names, name)
 		}
+		groups[name].copyRow(t, i)
 	}
-	if word != "" {
-		t.AddNote("%d readings are left out, as they are of no energy that was drawn: %q", len(t.Rows)-len(rows), word)
-		t.Rows, t.Lines = rows, lines
+	for _, name := range names {
+		some, err := m.readGroup(groups[name], strings.TrimSpace(name))
+		if err != nil {
+			return nil, err
+		}
+		meters = append(meters, some...)
 	}
+	return meters, nil
 }
 
-// checkNotCumulative refuses a meter's running total, which it recognises by values that only rise.
-func (s Series) checkNotCumulative(file string) error {
-	const minPoints = 8
-	var first, last *big.Rat
-	for _, p := range s.Points {
-		v, ok := new(big.Rat).SetString(p.Value)
-		if !ok || len(s.Points) < minPoints || (last != nil && v.Cmp(last) <= 0) {
-			return nil
+// readGroup reads the rows of one meter. Registers that take turns, as day and night do, form one series.
+// Registers with rows for the same time are split, if they are known to add up.
+func (m *meterReader) readGroup(t *Table, name string) ([]Meter, error) {
+	if !t.hasValues(m.roles.Value) {
+		return nil, nil
+	}
+	times, err := m.resolveTimes(t)
+	if err != nil {
+		return nil, err
+	}
+	if a, b, found := times.dropRepeats(); found {
+		register, err := m.findRegisterColumn(t, a, b)
+		if err != nil {
+			return nil, err
 		}
-		last = v
-		if first == nil {
-			first = v
+		return m.readGroups(t, name, []int{register})
+	}
+	readings, err := m.toReadings(times)
+	m.notes = append(m.notes, t.Notes...)
+	return []Meter{{cmp.Or(name, t.Columns[m.roles.Value]), readings}}, err
+}
+
+// dropRemarks leaves out totals, repeated headers and remarks. Other rows without a time stay, and are refused later.
+func (m *meterReader) dropRemarks(t *Table) *Table {
+	out := t.withoutRows()
+	hasTime := func(row []string) bool {
+		_, ok := t.parseTime(Cell(row, m.roles.Time))
+		return ok && (m.roles.hour < 0 || isHourCell(Cell(row, m.roles.hour)))
+	}
+	footer := len(t.Rows)
+	for footer > 0 && !hasTime(t.Rows[footer-1]) && !strings.ContainsAny(Cell(t.Rows[footer-1], m.roles.Time)+Cell(t.Rows[footer-1], m.roles.hour), "0123456789") {
+		footer--
+	}
+	for i, row := range t.Rows[:footer] {
+		value := strings.TrimSpace(Cell(row, m.roles.Value))
+		if hasTime(row) || !(IsMissing(value) || value == t.Columns[m.roles.Value] || slices.ContainsFunc(row, totalWords.MatchString)) {
+			out.copyRow(t, i)
 		}
 	}
-	if grown := new(big.Rat).Sub(last, first); grown.Cmp(first) > 0 && len(s.Points) < 100 {
-		return nil
+	if n := len(t.Rows) - len(out.Rows); n > 0 {
+		m.note("left out for want of a time: %s", display.Count(int64(n), "line"))
 	}
-	return workload.Errorf(workload.Invalid, "%s: expected the energy of each interval in %q, and found a running total, from %s to %s", file, s.Column, s.Points[0].Value, s.Points[len(s.Points)-1].Value).
-		Hint("export the load profile, or give the difference with --kwh")
+	return out
 }

@@ -73,6 +73,10 @@ func parseTable(name string, in Text, opts *Options) (t *Table, err error) {
 	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["), yamlStart.MatchString(head):
 		if !strings.HasPrefix(head, "{") && !strings.HasPrefix(head, "[") {
 			if text, err = yamlAsJSON(name, text); err != nil {
+				// A title such as "Customer: 17" above CSV looks like YAML.
+				if titled, csvErr := ReadCSV(name, in.Body); csvErr == nil && !in.Growing && !titled.Headerless && titled.hasTimes() {
+					return titled, nil
+				}
 				return nil, err
 			}
 		}
@@ -108,14 +112,13 @@ func (t *Table) toSeries(opts Options) (Series, error) {
 			return Series{}, err
 		}
 	}
-	r, ends := t.TimeRoles()
+	r, ends := t.seriesRoles()
 	isCurrentValue := r.Time < 0 && len(opts.Where) > 0
 	if r.Time < 0 && !isCurrentValue {
-		return Series{}, workload.Errorf(workload.Invalid, "%s: %q is not a time: use 2026-11-20, 2026-11-20T15 or RFC 3339", t.RowLocation(0), Cell(t.Rows[0], 0)).
-			Hint("one column has to give the time; these were found: %s", JoinNames(t.Columns))
+		return Series{}, t.noTimeError()
 	}
-	if !isCurrentValue && t.hasZone(r.Time) && slices.ContainsFunc(t.TimeColumns(), func(c int) bool { return !t.hasZone(c) && !publicationTimeName.MatchString(t.Columns[c]) }) {
-		opts.Zone = "" // The zone option is meant for the time column that states no zone, which is not read.
+	if !isCurrentValue && t.hasUnreadLocalTimes(r) {
+		opts.Zone = ""
 	}
 	if opts.Currency == "" && strings.HasPrefix(opts.Unit, "ct/") { // Without a currency, cents of any currency are accepted.
 		opts.AnyCurrency = true
@@ -167,6 +170,17 @@ func (t *Table) toSeries(opts Options) (Series, error) {
 	}
 	s.Notes = t.Notes
 	return s, nil
+}
+
+func (t *Table) noTimeError() error {
+	return workload.Errorf(workload.Invalid, "%s: %q is not a time: use 2026-11-20, 2026-11-20T15 or RFC 3339", t.RowLocation(0), Cell(t.Rows[0], 0)).
+		Hint("one column has to give the time; these were found: %s", JoinNames(t.Columns))
+}
+
+// hasUnreadLocalTimes reports whether the chosen times state their zone and another column's do not. The zone
+// option is then meant for that other column.
+func (t *Table) hasUnreadLocalTimes(r Roles) bool {
+	return t.hasZone(r.Time) && slices.ContainsFunc(t.TimeColumns(), func(c int) bool { return !t.hasZone(c) && !publicationTimeName.MatchString(t.Columns[c]) })
 }
 
 // DropFooter removes totals and remarks, which are the rows without a time at the end of a table.

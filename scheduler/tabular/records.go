@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pattern"
 )
 
 // csvDialect says how text splits into records.
@@ -23,7 +24,7 @@ func (t *Table) readRecords(text string, d csvDialect, b budget, skip func(row [
 		return workload.Errorf(workload.Invalid, "%s:%d: the line has more than %d columns", t.Name, line, maxLineFields).
 			Hint("check that the file is a table, with one row on each line")
 	}
-	r := csv.NewReader(strings.NewReader(text))
+	r := csv.NewReader(strings.NewReader(unwrapFormulas(text)))
 	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = d.sep, -1, d.trimSpace
 	if d.comments {
 		r.Comment = '#'
@@ -47,6 +48,23 @@ func (t *Table) readRecords(text string, d csvDialect, b budget, skip func(row [
 		line, _ := r.FieldPos(0)
 		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, line)
 	}
+}
+
+// textFormula matches a field such as ="0123", bare or in quotes, by which exports keep Excel from rounding an id.
+var textFormula = pattern.New(`="[^"\r\n]*"|"(?:[^"]|"")*"`)
+
+// unwrapFormulas turns fields such as ="0123" into ordinary quoted fields. The pattern also consumes other quoted
+// fields, so that their content stays as it is.
+func unwrapFormulas(text string) string {
+	if !strings.Contains(text, `="`) {
+		return text
+	}
+	return textFormula.Get().ReplaceAllStringFunc(text, func(field string) string {
+		if strings.HasPrefix(field, `"=""`) && strings.HasSuffix(field, `"""`) && strings.Count(field, `"`) == 6 {
+			return field[3 : len(field)-2]
+		}
+		return strings.TrimPrefix(field, "=")
+	})
 }
 
 // findWideLine counts the fields of each record, because the CSV library splits a record before anybody can

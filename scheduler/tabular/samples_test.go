@@ -86,7 +86,7 @@ func TestSamplesOfPublishers(t *testing.T) {
 		"a zone of two":       {"time (CST);EUR/MWh\n2026-07-15 00:00;40,5\n", source{}, "", `"CST" may be more than one zone > zone: `},
 		"a zone misspelt":     {"time (Europe/Berln);EUR/MWh\n2026-07-15 00:00;40,5\n", source{}, "", `"Europe/Berln" is no zone that is known > zone: `},
 		"another zone":        {"time (CET/CEST);EUR/MWh\n2026-07-15 00:00;40,5\n", source{Zone: "UTC"}, "", `is in Europe/Brussels, not in UTC`},
-		"an unknown currency": {"time (UTC);QQQ/MWh\n2026-07-15 00:00;40,5\n", source{}, "", `"qqq/mwh" is no price that is known > unit: `},
+		"an unknown currency": {"time (UTC);QQQ/MWh\n2026-07-15 00:00;40,5\n", source{}, "", `"qqq/mwh" is no price that is known > correct it`},
 		"crowns":              {"time (UTC);kr/kWh\n2026-07-15 00:00;0,55\n", source{}, "", `"kr" may be SEK, NOK, DKK, ISK > unit: SEK/kWh`},
 		"crowns, told":        {"time (UTC);kr/kWh\n2026-07-15 00:00;0,55\n", source{}, "NOK/MWh", "UTC NOK/MWh 550@07-15T00:00"},
 		"a thousand or one":   {"time (UTC);EUR/MWh\n2026-07-15 00:00;1.234\n", source{}, "", `"1.234" may be more than a thousand > decimal: comma`},

@@ -16,6 +16,7 @@ type Table struct {
 	Rows       [][]string // A row may be shorter than Columns, and then lacks its last cells.
 	Lines      []int      // It has the line number of each row, or is nil for a format without lines.
 	headerLine int        // This is the line number of the header, or 0 if there is none.
+	titles     [][]string // These are the lines above the header.
 	// machineWritten is set if a program wrote the cells for other programs, so that 1.234 has a decimal
 	// point.
 	machineWritten bool
@@ -178,7 +179,7 @@ func (t *Table) splitHeader() error {
 		return nil
 	}
 	header := slices.Clone(all[first-1])
-	t.headerLine = lines[first-1]
+	t.headerLine, t.titles = lines[first-1], all[:first-1]
 	for above := first - 2; above >= max(first-maxHeaderRows, 0) && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header); above-- {
 		group := ""
 		for i := range header {
@@ -226,13 +227,24 @@ func extendsHeader(above, below []string) bool {
 func firstDataRow(rows [][]string) int {
 	for _, isTime := range []func(string) bool{IsTime, isNumericTime} {
 		firstMatch := -1
-		for i, row := range rows {
-			at := timeColumnIn(row, isTime)
-			if at >= 0 && (i+1 == len(rows) || timeColumnIn(rows[i+1], isTime) == at) {
-				return i
+		for i := 0; i < len(rows); i++ {
+			at := timeColumnIn(rows[i], isTime)
+			if at < 0 {
+				continue
 			}
-			if at >= 0 && firstMatch < 0 {
+			if firstMatch < 0 {
 				firstMatch = i
+			}
+			// Titles such as "From;2026-11-01;;" have the shape of rows, but none of them has a number.
+			first, hasNumber := i, slices.ContainsFunc(rows[i], isAmount)
+			for i+1 < len(rows) && timeColumnIn(rows[i+1], isTime) == at {
+				i++
+				if hasNumber || slices.ContainsFunc(rows[i], isAmount) || i-first > maxHeaderRows {
+					return first
+				}
+			}
+			if i+1 == len(rows) {
+				return first
 			}
 		}
 		if firstMatch >= 0 {

@@ -238,9 +238,13 @@ func (c *timeResolver) detectStepAndEnds() error {
 		c.ends = true
 	}
 	if c.ends && c.step == 0 {
-		return workload.Errorf(workload.Invalid, "%s: a single end time does not give the length of its interval", c.HeaderLocation()).Hint("take a file with more rows")
+		return c.singleEndError()
 	}
 	return nil
+}
+
+func (c *timeResolver) singleEndError() error {
+	return workload.Errorf(workload.Invalid, "%s: a single end time does not give the length of its interval", c.HeaderLocation()).Hint("take a file with more rows")
 }
 
 // mostFrequentStep returns the most frequent step between rows. The shortest step wins a tie.

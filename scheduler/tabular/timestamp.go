@@ -46,7 +46,7 @@ func IsTime(s string) bool {
 // parseTimestamp reads the dates and times that publishers and spreadsheets write. For an interval it returns
 // the start.
 func parseTimestamp(s string) (m timestamp, ok bool) {
-	r := timeScanner{rest: strings.Trim(s, " \t\u00a0\u202f'\"")}
+	r := timeScanner{rest: strings.Trim(plainBlanks(s), " \t'\"")}
 	r.rest, m.repeated = strings.CutSuffix(r.rest, "*")
 	if len(r.rest) > 80 || !r.scanDate(&m) {
 		return m, false
@@ -55,6 +55,11 @@ func parseTimestamp(s string) (m timestamp, ok bool) {
 		return m, false
 	}
 	return m, r.scanZoneSuffix(&m)
+}
+
+// plainBlanks replaces the non-breaking spaces that web pages put into times.
+func plainBlanks(s string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(s, "\u00a0", " "), "\u202f", " ")
 }
 
 // timeScanner consumes the text of a time from left to right.
@@ -195,6 +200,9 @@ func (r *timeScanner) scanTimeOfDay(m *timestamp) bool {
 	if width == 4 && r.accept(":") == 0 { // The form is 20260715T0030.
 		hour, width, r.rest = hour/100, 2, ":"+before[2:]
 	}
+	if width == 2 && len(r.rest) == 3 && r.rest[0] == '.' { // Danes and Finns write 00.30.
+		r.rest = ":" + r.rest[1:]
+	}
 	minute, second := 0, 0
 	if r.accept(":h") != 0 {
 		minute, _ = r.scanNumber()
@@ -255,7 +263,7 @@ func (r *timeScanner) scanZoneSuffix(m *timestamp) bool {
 
 // parseTimeOfDay reads a time without a date, such as "13:00", or the start of "13:00-14:00" or "13 - 14".
 func parseTimeOfDay(s string) (secs int32, ok bool) {
-	s = strings.TrimSpace(s)
+	s = strings.TrimSpace(plainBlanks(s))
 	isRange := false
 	for _, mark := range []string{"-", "\u2013"} {
 		if before, after, found := strings.Cut(s, mark); found {

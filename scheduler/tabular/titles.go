@@ -173,7 +173,7 @@ func (t *Table) applyTitleDate() (dated bool, err error) {
 		return false, nil
 	}
 	var days []string
-	t.Rows, t.Lines, t.headerLine = nil, nil, lines[header]
+	t.Rows, t.Lines, t.headerLine, t.titles = nil, nil, lines[header], all[:header]
 	for _, name := range all[header] {
 		t.Columns = append(t.Columns, strings.Join(strings.Fields(name), " "))
 	}

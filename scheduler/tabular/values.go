@@ -224,7 +224,13 @@ func (t *Table) detectValueFormat(rows []parsedRow, r Roles, opts Options) (Numb
 		return m, nil
 	}
 	for _, c := range t.NumberColumns(r) {
-		if other, unclear := DetectNumberFormat(cells(c)); unclear == "" && c != r.Value && t.hasSeparators(cells(c)) {
+		other, unclear := DetectNumberFormat(cells(c))
+		fits := func(cell string) bool { // A code such as 1.8.0 fits no format.
+			digits, _ := SplitAmount(cell)
+			_, err := other.Normalize(digits)
+			return err == nil
+		}
+		if unclear == "" && c != r.Value && t.hasSeparators(cells(c)) && t.MostCells(c, fits) {
 			return other, nil
 		}
 	}

@@ -3,7 +3,6 @@ package reportcmd
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,10 +22,8 @@ import (
 type supplierInvoice struct {
 	kwh, amount string
 	readings    string // readings is the path of the file with the supplier's meter readings.
-	unit        string
-	columns     []string
 	where       []string
-	readOptions tabular.Options
+	readOptions tabular.MeterOptions
 }
 
 func reportInvoiceCommand(a *command.App) *cobra.Command {
@@ -64,12 +61,18 @@ func reportInvoiceCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			out, notes, err := in.compareWithBooks(m)
+			out, notes, err := in.compareWithBooks(m, feedcmd.FlagsOf(cmd.Flags()))
 			if err != nil {
 				return err
 			}
 			out.Site = site
-			return showInvoice(a, out, notes)
+			if err := showInvoice(a, out); err != nil {
+				return err
+			}
+			for _, n := range notes {
+				fmt.Fprintf(a.Err, "note: %s\n", cli.Clean(n))
+			}
+			return nil
 		},
 	}
 	f := cmd.Flags()
@@ -79,9 +82,10 @@ func reportInvoiceCommand(a *command.App) *cobra.Command {
 	f.StringVar(&in.kwh, "kwh", "", "energy on the invoice")
 	f.StringVar(&in.amount, "amount", "", "money on the invoice, without taxes that the tariff omits")
 	f.StringVar(&in.readings, "readings", "", "file with the supplier's readings: CSV, JSON, Excel, NEM12 or Green Button")
-	f.StringVar(&in.unit, "unit", "", "Wh|kWh|MWh|kW|MW: unit of the readings, if their column does not name it")
-	f.StringArrayVar(&in.columns, "column", nil, "the column with the readings, or a part of its name; repeat it to add meters up")
-	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: the rows that count; may be given again")
+	f.StringVar(&in.readOptions.Unit, "unit", "", "Wh|kWh|MWh|W|kW|MW: unit of the readings, if the file does not name it")
+	f.StringVar(&in.readOptions.Values, "values", "", "interval|cumulative: whether a reading is of its interval, or a running total")
+	f.StringArrayVar(&in.readOptions.Columns, "column", nil, "the column with the readings, or a part of its name; repeat it to add meters up")
+	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: the rows that count; repeat a column to add its values' rows up")
 	f.StringVar(&in.readOptions.Hours, "hours", "", "clock|counted: how hours are numbered when the clocks change")
 	f.StringVar(&in.readOptions.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026")
 	f.StringVar(&in.readOptions.Decimal, "decimal", "", "comma|point: the decimal mark")
@@ -93,7 +97,7 @@ func reportInvoiceCommand(a *command.App) *cobra.Command {
 
 // compareWithBooks compares the invoice with the energy and cost that Sluice recorded. It also returns notes for
 // the user, such as about gaps in the readings.
-func (in *supplierInvoice) compareWithBooks(m *sluicev1.Books) (*sluicev1.InvoiceComparison, []string, error) {
+func (in *supplierInvoice) compareWithBooks(m *sluicev1.Books, flags tabular.Flags) (*sluicev1.InvoiceComparison, []string, error) {
 	var amount int64
 	if in.amount != "" {
 		var err error
@@ -108,17 +112,24 @@ func (in *supplierInvoice) compareWithBooks(m *sluicev1.Books) (*sluicev1.Invoic
 		}
 		return invoice.CompareTotal(m, amount, micro/1000), nil, nil
 	}
-	var err error
-	if in.readOptions.Where, err = feedcmd.ParseWhere(in.where); err != nil {
+	if _, err := feedcmd.ParseWhere(in.where); err != nil {
 		return nil, nil, err
 	}
-	meters, notes, err := tabular.ReadMeters(in.readings, in.columns, in.readOptions)
+	in.readOptions.Where = map[string][]string{}
+	for _, pair := range in.where {
+		column, value, _ := strings.Cut(pair, "=")
+		in.readOptions.Where[column] = append(in.readOptions.Where[column], value)
+	}
+	meters, notes, err := tabular.ReadMeters(in.readings, in.readOptions)
+	if key, _ := tabular.Question(err); key == "unit" {
+		return nil, nil, command.AsUsageError(flags.Advise(err))
+	}
+	if err != nil {
+		return nil, nil, flags.Advise(err)
+	}
+	out, unmatched, err := invoice.CompareReadings(m, amount, meters)
 	if err != nil {
 		return nil, nil, err
-	}
-	out, unmatched, err := invoice.CompareReadings(m, amount, invoice.Readings{Meters: meters, File: in.readings, Unit: in.unit})
-	if err != nil {
-		return nil, nil, command.AsUsageError(err)
 	}
 	if unmatched.Readings > 0 {
 		notes = append(notes, fmt.Sprintf("%d readings are of other days, or of hours that the books have nothing of", unmatched.Readings))
@@ -128,18 +139,18 @@ func (in *supplierInvoice) compareWithBooks(m *sluicev1.Books) (*sluicev1.Invoic
 	}
 	var names []string
 	for _, meter := range meters {
-		names = append(names, cmp.Or(meter.Name, meter.Column))
+		names = append(names, meter.Name)
 		if gaps := meter.Gaps(); len(gaps) > 0 {
-			notes = append(notes, fmt.Sprintf("the readings of %s have %s, the first from %s UTC", cmp.Or(meter.Name, meter.Column), display.Count(int64(len(gaps)), "gap"), gaps[0].From.Time().UTC().Format("2006-01-02 15:04")))
+			notes = append(notes, fmt.Sprintf("the readings of %s have %s, the first from %s UTC", meter.Name, display.Count(int64(len(gaps)), "gap"), gaps[0].From.Time().UTC().Format("2006-01-02 15:04")))
 		}
 	}
 	if len(meters) > 1 {
-		notes = append(notes, fmt.Sprintf("%d meters are added up: %s", len(meters), display.FirstFew(names)))
+		notes = append(notes, fmt.Sprintf("%d meters or registers are added up: %s", len(meters), display.FirstFew(names)))
 	}
 	return out, notes, nil
 }
 
-func showInvoice(a *command.App, m *sluicev1.InvoiceComparison, notes []string) error {
+func showInvoice(a *command.App, m *sluicev1.InvoiceComparison) error {
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.InvoiceComparison).GetFrom, nil)
 	}
@@ -168,11 +179,5 @@ func showInvoice(a *command.App, m *sluicev1.InvoiceComparison, notes []string) 
 		}
 		l.Columns = append(l.Columns, money("invoiced", "INVOICED CUR", row.GetInvoicedAmount), money("booked", "BOOKED CUR", row.GetBookedAmount))
 	}
-	if err := l.Show(&a.Printer, rows); err != nil || !a.HumanReadable() {
-		return err
-	}
-	for _, n := range slices.Compact(notes) {
-		fmt.Fprintf(a.Err, "note: %s\n", cli.Clean(n))
-	}
-	return nil
+	return l.Show(&a.Printer, rows)
 }

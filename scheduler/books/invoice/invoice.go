@@ -3,23 +3,15 @@
 package invoice
 
 import (
-	"cmp"
 	"fmt"
 	"math/big"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
 )
-
-// Readings come from the supplier's meters, whose energy adds up.
-type Readings struct {
-	Meters []tabular.Meter
-	File   string // File names the readings in errors.
-	Unit   string // Unit is Wh, kWh, MWh, kW or MW. If it is empty, the file's unit applies.
-}
 
 // CompareTotal compares the invoice's money and energy with the whole period of the books.
 func CompareTotal(m *sluicev1.Books, amount, wattHours int64) *sluicev1.InvoiceComparison {
@@ -32,9 +24,9 @@ func CompareTotal(m *sluicev1.Books, amount, wattHours int64) *sluicev1.InvoiceC
 // without a reading.
 type Skipped struct{ Readings, Hours int }
 
-// CompareReadings compares day by day. The books must be grouped by day and hour. It returns an
-// Invalid error for bad readings.
-func CompareReadings(m *sluicev1.Books, amount int64, in Readings) (out *sluicev1.InvoiceComparison, left Skipped, err error) {
+// CompareReadings compares the sum of the supplier's meters with the books, day by day. The books must be grouped
+// by day and hour. A reading counts on the day on which it begins.
+func CompareReadings(m *sluicev1.Books, amount int64, meters []tabular.Meter) (out *sluicev1.InvoiceComparison, left Skipped, err error) {
 	out, days := newComparison(m, amount)
 	hours := map[int64]*hour{}
 	for _, r := range m.GetRows() {
@@ -47,12 +39,9 @@ func CompareReadings(m *sluicev1.Books, amount int64, in Readings) (out *sluicev
 		}
 	}
 	sums, fine := map[*sluicev1.InvoiceRow]*big.Rat{}, true
-	for _, meter := range in.Meters {
-		n, err := in.add(meter, hours, sums)
-		if err != nil {
-			return nil, left, err
-		}
-		left.Readings, fine = left.Readings+n, fine && hourly(meter.Points)
+	for _, meter := range meters {
+		left.Readings += add(meter, hours, sums)
+		fine = fine && slices.ContainsFunc(meter.Readings, func(r tabular.Reading) bool { return r.To-r.From <= workload.HourMillis })
 	}
 	for row, sum := range sums { // The order does not matter.
 		whole := new(big.Int).Quo(new(big.Int).Add(new(big.Int).Mul(sum.Num(), big.NewInt(2)), sum.Denom()), new(big.Int).Mul(sum.Denom(), big.NewInt(2)))
@@ -77,16 +66,6 @@ type hour struct {
 	read   bool // read is true if some meter has a reading for the hour.
 }
 
-// hourly reports whether the readings are hourly or finer.
-func hourly(points []tabular.Point) bool {
-	for i := 1; i < len(points); i++ {
-		if points[i].At-points[i-1].At <= workload.HourMillis {
-			return true
-		}
-	}
-	return false
-}
-
 // newComparison fills in the booked side of a comparison, and also returns its rows by day.
 func newComparison(m *sluicev1.Books, amount int64) (*sluicev1.InvoiceComparison, map[string]*sluicev1.InvoiceRow) {
 	out := &sluicev1.InvoiceComparison{From: m.GetFrom(), To: m.GetTo(), Currency: m.GetCurrency(), Total: &sluicev1.InvoiceRow{InvoicedAmount: amount}}
@@ -109,53 +88,23 @@ func newComparison(m *sluicev1.Books, amount int64) (*sluicev1.InvoiceComparison
 
 // add sums a meter's readings by day, in watt-hours. left counts the readings for hours that the books
 // lack.
-func (in Readings) add(meter tabular.Meter, hours map[int64]*hour, sums map[*sluicev1.InvoiceRow]*big.Rat) (left int, err error) {
-	size, power, err := in.size(meter)
-	if err != nil {
-		return 0, err
-	}
-	span := int64(workload.HourMillis)
-	for i, p := range meter.Points {
-		if i+1 < len(meter.Points) {
-			span = min(int64(meter.Points[i+1].At-p.At), workload.HourMillis)
-		}
-		v, ok := new(big.Rat).SetString(p.Value)
-		if !ok {
-			return 0, workload.Errorf(workload.Invalid, "%s: %q is no number", in.File, p.Value)
-		}
-		h := hours[int64(p.At-p.At%workload.HourMillis)]
+func add(meter tabular.Meter, hours map[int64]*hour, sums map[*sluicev1.InvoiceRow]*big.Rat) (left int) {
+	for _, r := range meter.Readings {
+		first := int64(r.From - r.From%workload.HourMillis)
+		h := hours[first]
 		if h == nil {
 			left++
 			continue
 		}
-		v.Mul(v, size)
-		if power {
-			v.Mul(v, big.NewRat(span, workload.HourMillis))
-		}
-		h.read = true
 		if sums[h.day] == nil {
 			sums[h.day] = new(big.Rat)
 		}
-		sums[h.day].Add(sums[h.day], v)
-	}
-	return left, nil
-}
-
-var readingUnits = []struct {
-	name  string
-	size  int64
-	power bool
-}{{"MWh", 1_000_000, false}, {"kWh", 1000, false}, {"Wh", 1, false}, {"MW", 1_000_000, true}, {"kW", 1000, true}}
-
-// size returns the watt-hours or watts in one unit of a reading, and whether it is a power.
-func (in Readings) size(meter tabular.Meter) (*big.Rat, bool, error) {
-	text := cmp.Or(in.Unit, meter.Column+" "+meter.Unit)
-	for _, u := range readingUnits {
-		if (in.Unit != "" && strings.EqualFold(in.Unit, u.name)) || (in.Unit == "" && strings.Contains(strings.ToLower(text), strings.ToLower(u.name))) {
-			return big.NewRat(u.size, 1), u.power, nil
+		sums[h.day].Add(sums[h.day], r.WattHours)
+		for at := first; at < first+int64(r.To-r.From) && hours[at] != nil; at += workload.HourMillis {
+			hours[at].read = true
 		}
 	}
-	return nil, false, workload.Errorf(workload.Invalid, "which unit do the readings in %q have?", meter.Column).Hint("--unit kWh, or one of Wh, MWh, kW, MW")
+	return left
 }
 
 // OffBy formats the invoice's deviation as a percentage of the metered energy.

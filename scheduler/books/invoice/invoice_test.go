@@ -1,6 +1,7 @@
 package invoice
 
 import (
+	"math/big"
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -20,30 +21,31 @@ func TestTotal(t *testing.T) {
 	}
 }
 
-// A reading of power counts for its interval, and for an hour at most.
-func TestReadingsOfPower(t *testing.T) {
-	const hour = workload.HourMillis
-	in := Readings{Meters: []tabular.Meter{{Series: tabular.Series{Column: "Load (kW)", Points: []tabular.Point{
-		{At: 23 * hour, Value: "1"}, {At: 23*hour + hour/2, Value: "3.5"}, {At: 24 * hour, Value: "4"}, {At: 30 * hour, Value: "9"},
-	}}}}}
-	got, left, err := CompareReadings(books, 0, in)
-	if err != nil || left != (Skipped{Readings: 1}) || got.Rows[0].InvoicedWh != 2250 || got.Rows[1].InvoicedWh != 4000 || got.Total.InvoicedWh != 6250 {
-		t.Errorf("%v, %v left, %v", got, left, err)
-	}
-	in.Meters[0].Column = "Load"
-	if _, _, err := CompareReadings(books, 0, in); workload.KindOf(err) != workload.Invalid {
-		t.Errorf("readings without a unit: %v", err)
-	}
-}
-
 // Meters add up, and are compared with the hours that they cover.
-func TestSeveralMeters(t *testing.T) {
-	const hour = workload.HourMillis
-	meter := func(value string) tabular.Meter {
-		return tabular.Meter{Unit: "kWh", Series: tabular.Series{Points: []tabular.Point{{At: 23 * hour, Value: value}, {At: 23*hour + hour/2, Value: value}}}}
+func TestReadings(t *testing.T) {
+	reading := func(fromMinute, minutes workload.Instant, wattHours int64) tabular.Reading {
+		from := 23*workload.HourMillis + fromMinute*60_000
+		return tabular.Reading{From: from, To: from + minutes*60_000, WattHours: big.NewRat(wattHours, 1)}
 	}
-	got, left, err := CompareReadings(books, 0, Readings{Meters: []tabular.Meter{meter("0.601"), meter("0.433")}})
-	if err != nil || left != (Skipped{Hours: 1}) || got.Total.InvoicedWh != 2068 || got.Total.MeteredWh != 2000 {
-		t.Errorf("%v, %v left, %v", got, left, err)
+	type result struct {
+		invoiced, metered int64
+		left              Skipped
+	}
+	for name, c := range map[string]struct {
+		meters [][]tabular.Reading
+		want   result
+	}{
+		"two meters":     {[][]tabular.Reading{{reading(0, 30, 601), reading(30, 30, 601)}, {reading(0, 60, 866)}}, result{2068, 2000, Skipped{Hours: 1}}},
+		"another day":    {[][]tabular.Reading{{reading(0, 60, 1), reading(60, 60, 2), reading(600, 60, 4)}}, result{3, 6000, Skipped{Readings: 1}}},
+		"a long reading": {[][]tabular.Reading{{reading(0, 30, 1), reading(30, 90, 2)}}, result{3, 6000, Skipped{}}},
+	} {
+		var meters []tabular.Meter
+		for _, readings := range c.meters {
+			meters = append(meters, tabular.Meter{Readings: readings})
+		}
+		out, left, err := CompareReadings(books, 0, meters)
+		if got := (result{out.GetTotal().GetInvoicedWh(), out.GetTotal().GetMeteredWh(), left}); err != nil || got != c.want {
+			t.Errorf("%s: got %+v and error %v, want %+v", name, got, err, c.want)
+		}
 	}
 }
