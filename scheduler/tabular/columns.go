@@ -94,19 +94,22 @@ func (t *Table) DataColumns(r Roles) []int {
 // ends of intervals instead of their starts.
 func (t *Table) TimeRoles() (r Roles, timesAreEnds bool) { return t.rolesAmong(t.TimeColumns()) }
 
+var serialDate = pattern.New(`^\s*\d{5}([.,]\d*)?\s*$`)
+
 // seriesRoles is like TimeRoles, for a table in which each row has its own interval. A column with the day or the
 // period of the whole export gives way to one that tells the rows apart.
 func (t *Table) seriesRoles() (r Roles, timesAreEnds bool) {
-	r, timesAreEnds = t.TimeRoles()
-	if r.Time < 0 || r.hour >= 0 {
+	// Beside written dates, a number such as 45000.5 is a value and no spreadsheet's time.
+	columns := t.TimeColumns()
+	if slices.ContainsFunc(columns, func(c int) bool { return t.MostCells(c, IsTime) && !publicationTimeName.MatchString(t.Columns[c]) }) {
+		columns = slices.DeleteFunc(columns, func(c int) bool { return t.MostCells(c, serialDate.MatchString) })
+	}
+	r, timesAreEnds = t.rolesAmong(columns)
+	if r.Time < 0 || r.hour >= 0 || len(columns) == 1 {
 		return r, timesAreEnds
 	}
-	own, written := t.countChanges(r.Time), t.MostCells(r.Time, IsTime)
-	// Beside written dates, a number such as 45000.5 is a value and no spreadsheet's time.
-	isSurelyTime := func(cell string) bool { return !written || IsTime(cell) || len(cell) >= len("1700000000") }
-	finer := slices.DeleteFunc(t.TimeColumns(), func(c int) bool {
-		return t.countChanges(c) <= 2*own || publicationTimeName.MatchString(t.Columns[c]) || !t.MostCells(c, isSurelyTime)
-	})
+	own := t.countChanges(r.Time)
+	finer := slices.DeleteFunc(columns, func(c int) bool { return t.countChanges(c) <= 2*own || publicationTimeName.MatchString(t.Columns[c]) })
 	if len(finer) == 0 {
 		return r, timesAreEnds
 	}

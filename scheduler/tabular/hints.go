@@ -14,12 +14,13 @@ import (
 // different ones: Flags.Advise words it for a command. The wrapped error's hint is for a Feed.
 type question struct {
 	error
-	key     string   // This is the option's name. It is empty if only a Feed's keys or an edit can help.
-	values  []string // The advice offers these values. Without any, it says to leave the option out.
-	comment string   // This text follows the values.
-	choices []string // These are the candidates, if the option selects a column.
-	inFeed  string   // This is the advice for a Feed, if that is not to set the key in its source.
-	inFile  string   // This is the edit that makes the option needless, if it is not the one in fileEdits.
+	key      string   // This is the option's name. It is empty if only a Feed's keys or an edit can help.
+	values   []string // The advice offers these values. Without any, it says to leave the option out.
+	together bool     // The values are one answer, and no alternatives.
+	comment  string   // This text follows the values.
+	choices  []string // These are the candidates, if the option selects a column.
+	inFeed   string   // This is the advice for a Feed, if that is not to set the key in its source.
+	inFile   string   // This is the edit that makes the option needless, if it is not the one in fileEdits.
 }
 
 // fileEdits has the advice for a command that lacks an option.
@@ -117,7 +118,11 @@ func (f Flags) Advise(err error) error {
 	for _, v := range q.values {
 		settings = append(settings, flag+" "+ShellQuote(prefix+v))
 	}
-	return out.Hint("give %s%s", strings.Join(settings, ", or "), q.comment)
+	separator := ", or "
+	if q.together {
+		separator = " "
+	}
+	return out.Hint("give %s%s", strings.Join(settings, separator), q.comment)
 }
 
 // WithFlagHint words a question for a command that has the flags for rows, times and numbers.

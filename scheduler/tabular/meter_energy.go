@@ -66,6 +66,9 @@ func (m *meterReader) readSamples(times *meterTimes) ([]sample, error) {
 		}
 		samples = append(samples, sample{&times.intervals[i], value, unit})
 	}
+	if n := len(times.intervals) - len(samples); n > 0 {
+		m.note("%q has no value in %s", t.Columns[m.roles.Value], display.Count(int64(n), "row"))
+	}
 	return samples, nil
 }
 
@@ -98,12 +101,8 @@ func (m *meterReader) isCumulative(t *Table, samples []sample) (bool, error) {
 	case named && (mostlyRises || onlyRises):
 		return true, nil
 	case mostlyRises, creeps, named && falls <= 1:
-		values := []string{"cumulative", "interval"}
-		if !mostlyRises && !onlyRises {
-			slices.Reverse(values)
-		}
 		return false, ask(workload.Errorf(workload.Invalid, "%s: %q goes from %s to %s: it may be a running total, or the energy of each interval",
-			t.HeaderLocation(), column, Cell(t.Rows[first.row], m.roles.Value), Cell(t.Rows[last.row], m.roles.Value)), question{key: "values", values: values})
+			t.HeaderLocation(), column, Cell(t.Rows[first.row], m.roles.Value), Cell(t.Rows[last.row], m.roles.Value)), question{key: "values", values: []string{"cumulative", "interval"}})
 	}
 	return false, nil
 }

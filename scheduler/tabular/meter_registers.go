@@ -15,9 +15,10 @@ import (
 
 // These patterns match column names after NormalizeWords.
 var (
-	meterName   = pattern.New(`^(esi ?id|mpan|mprn|nmi|cups|pod|ean(.?code)?|(identifiant )?prm|malo|melo|icp|(meter|metering point|service point|usage point|device|serial)( (id|no\.?|number|name|serial|serial number))?|z\x{e4}hl(er(nummer|nr|id)?|punkt\w*)|m(arkt|ess)lokation\w*)$`)
-	flowName    = pattern.New(`flow|direction|richtung|consumption|generation|channel|register|type|obis|grandeur`)
-	qualityName = pattern.New(`status|[qk][uvw]alit|estimat|flag|version|notes?$`)
+	meterName     = pattern.New(`^(esi ?id|mpan|mprn|nmi|cups|pod|ean(.?code)?|(identifiant )?prm|malo|melo|icp|(meter|metering point|service point|usage point|device|serial)( (id|no\.?|number|name|serial|serial number))?|z\x{e4}hl(er(nummer|nr|id)?|punkt\w*)|m(arkt|ess)lokation\w*)$`)
+	flowName      = pattern.New(`flow|direction|richtung|consumption|generation|channel|regist[er]|type|obis|grandeur`)
+	directionName = pattern.New(`flow|direction|richtung|channel`)
+	qualityName   = pattern.New(`status|[qk][uvw]alit|estimat|flag|version|notes?$`)
 	// otherQuantityName matches numbers that are no readings, whatever else their name says.
 	otherQuantityName = pattern.New(`cost|price|charges?\b|preis|kosten|temp[e\x{e9}]r|factor|[$€£%°]|(/ ?|per )[km]wh`)
 )
@@ -33,6 +34,7 @@ var (
 	// tariffWords name the registers that divide consumption by the time of use.
 	tariffWords     = pattern.New(`(?i)\b(day|night|(on|off|mid)?peak|shoulder|dag|nacht|tag|dal|normaal|bas|haut|pleines|creuses|[hn]t|h[pc]|t[1-4]|(hoch|nieder)tarif|(tariff?|rate) ?[1-4]|1\.8\.[1-4])\b`)
 	totalWords      = pattern.New(`(?i)\b((sub)?total|totaal|sum|summe|gesamt\w*|1\.8\.0)\b`)
+	maximumWords    = pattern.New(`(?i)\bmax|\bpeak`)
 	netWords        = pattern.New(`(?i)\bnet\b`)
 	cumulativeWords = pattern.New(`(?i)[ck]umul|(hler|meter)stand|\bindex\b|counter|register|meter read|\b1\.8\.\d`)
 )
@@ -85,7 +87,7 @@ func (t *Table) numberEqualNames() {
 }
 
 // codeOrID matches digits that are no quantity, such as 1.8.0 or a metering point's number.
-var codeOrID = pattern.New(`\..*\.|^\d{13,}$|E\+1[2-9]$`)
+var codeOrID = pattern.New(`\..*\.|^\d{13}|E\+1[2-9]$`)
 
 // hasReadings reports whether a column has numbers. It takes no sample, which could miss a register that is
 // empty for most of the day.
@@ -145,6 +147,7 @@ func (t *Table) consumptionColumns(numbers []int) []int {
 		return isNotDrawn(t.Columns[c]) || otherQuantityName.MatchString(NormalizeWords(t.Columns[c]))
 	})
 	for _, fits := range []func(name string) bool{
+		func(name string) bool { return !unitIn(name).isPower() || !maximumWords.MatchString(SplitWords(name)) },
 		func(name string) bool { return unitIn(name) != nil || !qualityName.MatchString(NormalizeWords(name)) },
 		func(name string) bool { return unitIn(name) != nil || isDrawn(name) || tariffWords.MatchString(name) },
 		func(name string) bool { return !unitIn(name).isPower() },
@@ -175,7 +178,7 @@ func (m *meterReader) keepConsumption(t *Table) (*Table, error) {
 		case c == m.unitColumn:
 			unwanted = func(cell string) bool { return isNotDrawn(cell) || otherUnit.MatchString(cell) }
 		case meterName.MatchString(name) && len(values) > 1 && slices.ContainsFunc(values, totalWords.MatchString):
-			return nil, t.askRows(0, c, "one of the meters may be the sum of the others")
+			return nil, m.askRows(t, 0, c, "one of the meters may be the sum of the others")
 		case !flowName.MatchString(name) && !slices.ContainsFunc(values, isDrawn):
 			continue
 		}
@@ -190,7 +193,22 @@ func (m *meterReader) keepConsumption(t *Table) (*Table, error) {
 		m.note("left out as no energy that was drawn: %s of %s", display.Count(int64(len(t.Rows)-len(kept.Rows)), "reading"), JoinNames(narrow(values, unwanted)))
 		t = kept
 	}
-	return t, nil
+	return t, m.checkDirections(t)
+}
+
+// checkDirections asks about unknown codes for the direction. Rows of different meters or times would add up
+// without a conflict.
+func (m *meterReader) checkDirections(t *Table) error {
+	for _, c := range m.labels {
+		if !directionName.MatchString(NormalizeWords(t.Columns[c])) || slices.Contains(m.picked, c) {
+			continue
+		}
+		values := t.distinctValues(c)
+		if len(values) > 1 && !addUp(values) && slices.ContainsFunc(values, func(v string) bool { return !isDrawn(v) }) {
+			return m.askRows(t, 0, c, fmt.Sprintf("%q does not show which rows are of energy that was drawn", t.Columns[c]))
+		}
+	}
+	return nil
 }
 
 // memoize spares a function the labels that it has seen, as most rows repeat them.
@@ -212,8 +230,8 @@ func (m *meterReader) findRegisterColumn(t *Table, a, b int) (int, error) {
 		if trimCell(Cell(t.Rows[a], c)) == trimCell(Cell(t.Rows[b], c)) {
 			return true
 		}
-		// A row's quality or serial number names no register.
-		isSerial := len(t.distinctValues(c)) > 20 && len(trimCell(Cell(t.Rows[a], c))) < 6
+		// A row's quality, serial number or minute names no register.
+		isSerial := (len(t.distinctValues(c)) > 20 && len(trimCell(Cell(t.Rows[a], c))) < 6) || strings.HasPrefix(foldName(t.Columns[c]), "min")
 		return !slices.Contains(m.picked, c) && (isSerial || qualityName.MatchString(NormalizeWords(t.Columns[c])))
 	})
 	problem := "there are several rows for " + strings.TrimSpace(Cell(t.Rows[b], m.roles.Time)+" "+Cell(t.Rows[b], m.roles.hour))
@@ -226,14 +244,35 @@ func (m *meterReader) findRegisterColumn(t *Table, a, b int) (int, error) {
 			return c, nil
 		}
 	}
+	differing = narrow(differing, func(c int) bool { return slices.ContainsFunc(t.distinctValues(c), isDrawn) })
 	c := narrow(differing, func(c int) bool { return flowName.MatchString(NormalizeWords(t.Columns[c])) })[0]
-	return 0, t.askRows(b, c, fmt.Sprintf("%s, which differ in %q", problem, t.Columns[c]))
+	return 0, m.askRows(t, b, c, fmt.Sprintf("%s, which differ in %q", problem, t.Columns[c]))
 }
 
-func (t *Table) askRows(row, column int, problem string) error {
+// askRows asks which values of a column count. It offers the likeliest one together with those that take turns
+// with it, so that the day's register does not come without the night's.
+func (m *meterReader) askRows(t *Table, row, column int, problem string) error {
 	values := t.distinctValues(column)
+	times := map[string][]string{}
+	for _, cells := range t.Rows {
+		value := trimCell(Cell(cells, column))
+		times[value] = append(times[value], Cell(cells, m.roles.Time)+Cell(cells, m.roles.hour))
+	}
+	best := likeliest(values)
+	firstWord, _, _ := strings.Cut(best, " ")
+	taken := map[string]bool{}
+	var answers []string
+	for i, value := range append([]string{best}, values...) {
+		if i > 0 && (!strings.HasPrefix(value, firstWord+" ") || slices.ContainsFunc(times[value], func(at string) bool { return taken[at] })) {
+			continue
+		}
+		answers = append(answers, t.Columns[column]+"="+value)
+		for _, at := range times[value] {
+			taken[at] = true
+		}
+	}
 	return ask(workload.Errorf(workload.Invalid, "%s: %s", t.RowLocation(row), problem), question{
-		key: "where", values: []string{t.Columns[column] + "=" + likeliest(values)},
-		comment: ", and repeat it for each value that adds to it; there are " + JoinNames(values),
+		key: "where", values: answers, together: true,
+		comment: ", or the values that count, which add up; there are " + JoinNames(values),
 	})
 }

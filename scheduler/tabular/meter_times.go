@@ -48,7 +48,7 @@ func (m *meterReader) resolveTimes(t *Table) (*meterTimes, error) {
 		clockTimes, err = c.parseHours()
 	}
 	if err != nil {
-		return nil, err
+		return nil, workload.Errorf(workload.Invalid, "%w", err).Hint("give each reading its date and time")
 	}
 	c.findEndColumns()
 	if err := c.findDateOrder(); err != nil {
@@ -198,6 +198,9 @@ func (c *meterTimes) orderRows() {
 	}
 }
 
+// timeRange matches a cell with both bounds, of which the stamp is the first.
+var timeRange = pattern.New(`:\d\d\D*[ \x{a0}](-|\x{2013}|to|bis)[ \x{a0}]|^\s*[\d:]+[-\x{2013}][\d:]+\s*$`)
+
 // detectEnds decides whether the stamps end their intervals: by the option, by the names of the columns, or because
 // they run from one interval after midnight to midnight.
 func (c *meterTimes) detectEnds() {
@@ -208,7 +211,9 @@ func (c *meterTimes) detectEnds() {
 	slices.Sort(walls)
 	walls = slices.Compact(walls)
 	first, last := walls[0], walls[len(walls)-1]
-	step := walls[min(1, len(walls)-1)] - first
+	const edge = 4 // So many stamps show the step at an edge, even if a row is missing.
+	itself := func(wall int64) int64 { return wall }
+	step, lastStep := mostFrequentStep(walls[:min(edge, len(walls))], itself), mostFrequentStep(walls[max(len(walls)-edge, 0):], itself)
 	name := c.Columns[c.stampColumn()]
 	if !startName.MatchString(name) && !namesEnd(name) {
 		name += " " + c.Columns[c.Time]
@@ -217,12 +222,15 @@ func (c *meterTimes) detectEnds() {
 	case c.opts.Times != "":
 		c.ends = c.opts.Times == "end"
 	case startName.MatchString(name) || c.endClock >= 0 || (c.endDate >= 0 && c.hour < 0):
+	case c.MostCells(c.stampColumn(), timeRange.MatchString):
 	case namesEnd(name) || hourEndingName.MatchString(name) || slices.ContainsFunc(c.rows, func(r parsedRow) bool { return r.secs == 86400 }):
 		c.ends = true
 	case step > 0 && first%86400 == step && last%86400 == 0:
 		c.ends = true
-	default:
-		c.mayBeEnds = last-first >= 22*3600 && step <= 3600 && (first%86400 == step || first%3600 == step || (first%86400 != 0 && last%86400 == 0))
+	case last-first >= 22*3600 && step <= 3600:
+		// The stamps are starts unless one edge looks otherwise, or a change of length makes the sum depend on it.
+		wholeDays := first%86400 == 0 && (last+lastStep)%86400 == 0
+		c.mayBeEnds = first%86400 == step || first%3600 == step || (first%86400 != 0 && last%86400 == 0) || (lastStep != step && !wholeDays)
 	}
 }
 

@@ -41,9 +41,15 @@ func unitNamed(text string) *readingUnit {
 	return nil
 }
 
+// isValue reports whether a cell is an amount, or a number with a unit of energy or power.
+func isValue(cell string) bool {
+	_, beside := SplitAmount(cell)
+	return isAmount(cell) || unitNamed(beside) != nil
+}
+
 // unitIn returns the unit that a name mentions, or nil if it has none or several.
 func unitIn(name string) (found *readingUnit) {
-	text := spelledUnits.Replace(normalizeUnit(name))
+	text := spelledUnits.Replace(normalizeUnit(trimCell(name)))
 	for _, m := range unitInText.FindAllStringSubmatch(text, -1) {
 		u := unitNamed(strings.TrimSuffix(m[1], "h/h"))
 		if u == unitNamed("W") && !wattsInText.MatchString(text) {

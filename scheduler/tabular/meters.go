@@ -161,6 +161,9 @@ func (m *meterReader) readTable(name string, in Text, column string) (*Table, er
 	if m.roles.Time < 0 {
 		return nil, t.noTimeError()
 	}
+	if name := t.Columns[m.roles.Time]; strings.ContainsAny(name, "0123456789") && slices.ContainsFunc(t.Columns, isAmount) {
+		return nil, workload.Errorf(workload.Invalid, "%s: the line with %q is neither a header nor a reading", t.HeaderLocation(), name).Hint("correct the line")
+	}
 	return t, nil
 }
 

@@ -1,7 +1,6 @@
 package tabular
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -66,6 +65,13 @@ var meterFiles = []meterFile{
 	{name: "lengths that grow", header: "time,power_w", row: "{<2006-01-02 15:04},{W}", minutes: []int{5, 60}},
 	{name: "energy beside power", header: "time,Demand (kW),Usage (kWh),Meter reading (kWh),Price (ct/kWh)", row: "{<2006-01-02 15:04},99,{kWh},5000,12"},
 	{name: "units in the cells", header: "time,usage", row: `{<2006-01-02 15:04},"=""{kWh} kWh"""`},
+	{name: "a value like a spreadsheet's date", header: "Power (W),time", row: "{W},{<2006-01-02 15:04}"},
+	{name: "ends in UTC", asks: "times", header: "time,kW", row: "{end in UTC},{kW}", minutes: []int{60, 15}},
+	{name: "a line of units", header: "Datum;Zeit;Bezug;Einspeisung\nTT.MM.JJJJ;hh:mm;kW;kWh", row: "{>02.01.2006;15:04};{kW,};1"},
+	{name: "a maximum beside the value", asks: "unit", header: "time,Value,Max demand kW", row: "{<2006-01-02 15:04},{kWh},99"},
+	{name: "settlement periods", header: "Meter,Date,Settlement Period,kW", row: "1,{<02/01/2006},{n},{kW}", minutes: []int{30}},
+	{name: "a meter for each direction", asks: "where", header: "Meter,Flow,time,kWh", row: "1,D,{<2006-01-02 15:04},{kWh}\n2,R,{<2006-01-02 15:04},1"},
+	{name: "unknown words for day and night", asks: "where", header: "time,Kind,kWh", row: "{<2006-01-02 15:04},In {tariff},{kWh}\n{<2006-01-02 15:04},Out {tariff},1"},
 	{name: "two meters", header: "Meter,Site,time,kWh", row: "1,Production hall,{<2006-01-02 15:04},{half}\n2,Office,{<2006-01-02 15:04},{half}"},
 	{name: "two registers", header: "time,Tarif,kWh", row: "{<2006-01-02 15:04},HT,{half}\n{<2006-01-02 15:04},NT,{half}"},
 	{name: "registers and their sum", asks: "column", header: "time,Day kWh,Night kWh,Total kWh", row: "{<2006-01-02 15:04},{half},{half},{kWh}"},
@@ -90,7 +96,7 @@ func fill(text string, from, to time.Time, n int, total float64) string {
 	kw := float64(kilowattsAt(from))
 	kwh := kw * to.Sub(from).Hours()
 	words := map[string]string{"n": fmt.Sprint(n), "minutes": fmt.Sprint(to.Sub(from).Minutes()), "W": fmt.Sprint(kw * 1000),
-		"UTC": from.UTC().Format(time.RFC3339), "tariff": []string{"Nacht", "Dag", "Nacht"}[from.Hour()/8]}
+		"UTC": from.UTC().Format(time.RFC3339), "end in UTC": to.UTC().Format(time.RFC3339), "tariff": []string{"Nacht", "Dag", "Nacht"}[from.Hour()/8]}
 	for name, v := range map[string]float64{"kW": kw, "kWh": kwh, "half": kwh / 2, "total": total} {
 		words[name] = fmt.Sprintf("%.2f", v)
 		words[name+","] = strings.Replace(words[name], ".", ",", 1)
@@ -139,8 +145,11 @@ func followAdvice(text string, opts MeterOptions) (meters []Meter, notes, asked 
 		case "column":
 			opts.Columns = []string{answer}
 		case "where":
-			column, value, _ := strings.Cut(answer, "=")
-			opts.Where = map[string][]string{column: {value}}
+			opts.Where = map[string][]string{}
+			for _, pair := range q.values {
+				column, value, _ := strings.Cut(pair, "=")
+				opts.Where[column] = append(opts.Where[column], value)
+			}
 		default:
 			*map[string]*string{"unit": &opts.Unit, "values": &opts.Values, "zone": &opts.Zone, "times": &opts.Times, "hours": &opts.Hours, "dates": &opts.Dates, "decimal": &opts.Decimal}[q.key] = answer
 		}
@@ -227,6 +236,9 @@ func TestOddMeterFiles(t *testing.T) {
 		"a corrected row":                  {text: "time,kWh,Status\n@ 00:00,2,E\n@ 00:00,3,A\n", want: "f:3: there are several rows"},
 		"a date only on the first row":     {text: "date,time,kWh\n@,00:00,2\n,01:00,1\n,02:00,1\n", want: `f:3: "" is not a time`},
 		"intervals that overlap":           {text: "start,end,kWh\n@ 00:00,@ 01:00,2\n@ 00:15,@ 00:30,1\n", want: "f:3: the interval overlaps"},
+		"an error that begins a line":      {text: "kWh,time\n1,@ 00:00\n1,@ 01:00\n#REF!,@ 02:00\n", want: `f:4: "#REF!" is not a number`},
+		"a broken first row":               {text: "time,kWh\n<@ 00:00>,1\n@ 01:00,1\n", want: "f:2: the line with"},
+		"a column of minutes":              {text: "Date,Hour,Minute,kWh\n@,0,0,1\n@,0,30,1\n", want: "with its time of day"},
 		"net energy":                       {text: "time,Net kWh\n@ 00:00,2\n@ 01:00,-1\n", want: "[] 2.000"},
 		"only negative values":             {text: "time,kWh\n@ 00:00,-2\n@ 01:00,-1\n", want: "no value of"},
 		"only export":                      {text: "time,type,kWh\n@ 00:00,Export,2\n", want: "no row is of energy that was drawn"},
@@ -246,7 +258,7 @@ func TestOddMeterFiles(t *testing.T) {
 		"an end that shows the date order": {text: "start,end,kW\n03/04/2026 23:30,03/05/2026 00:00,2\n", want: "[] 1.000"},
 		"hours in columns":                 {text: "Date,Unit" + forEachHour(",#:00") + ",Total\n@,kW" + strings.Repeat(",2", 24) + ",48\n", want: "[] 48.000"},
 	} {
-		c.opts.Zone = cmp.Or(c.opts.Zone, "Europe/Berlin")
+		c.opts.Zone = "Europe/Berlin"
 		meters, _, asked, err := followAdvice(strings.ReplaceAll(c.text, "@", ordinaryDay), c.opts)
 		got := fmt.Sprint(asked, " ", kilowattHours(meters...))
 		if err != nil {

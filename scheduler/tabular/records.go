@@ -20,11 +20,15 @@ type csvDialect struct {
 // readRecords appends the records of CSV to the table's rows, except for blank ones and those that skip
 // reports. After an error, the table has the rows before it.
 func (t *Table) readRecords(text string, d csvDialect, b budget, skip func(row []string) bool) error {
+	text = unwrapFormulas(text)
+	if d.comments && strings.Contains(text, "\n#") {
+		text = errorsAtLineStart.Replace(text)
+	}
 	if line, wide := findWideLine(text, d); wide {
 		return workload.Errorf(workload.Invalid, "%s:%d: the line has more than %d columns", t.Name, line, maxLineFields).
 			Hint("check that the file is a table, with one row on each line")
 	}
-	r := csv.NewReader(strings.NewReader(unwrapFormulas(text)))
+	r := csv.NewReader(strings.NewReader(text))
 	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = d.sep, -1, d.trimSpace
 	if d.comments {
 		r.Comment = '#'
@@ -49,6 +53,9 @@ func (t *Table) readRecords(text string, d csvDialect, b budget, skip func(row [
 		t.Rows, t.Lines = append(t.Rows, row), append(t.Lines, line)
 	}
 }
+
+// errorsAtLineStart keeps a row that begins with a spreadsheet's error from being skipped as a comment.
+var errorsAtLineStart = strings.NewReplacer("\n#DIV/0!", "\n #DIV/0!", "\n#VALUE!", "\n #VALUE!", "\n#REF!", "\n #REF!", "\n#NUM!", "\n #NUM!", "\n#NAME?", "\n #NAME?")
 
 // textFormula matches a field such as ="0123", bare or in quotes, by which exports keep Excel from rounding an id.
 var textFormula = pattern.New(`="[^"\r\n]*"|"(?:[^"]|"")*"`)

@@ -205,11 +205,15 @@ func (t *Table) splitHeader() error {
 	return nil
 }
 
-// extendsHeader reports whether a line completes the header below it, by naming its blank columns or telling
-// equal names apart.
+// extendsHeader reports whether a line completes the header below it, by naming its blank columns, telling
+// equal names apart, or naming the columns of a line of units.
 func extendsHeader(above, below []string) bool {
 	if len(above) != len(below) || allBlank(above[1:]) {
 		return false
+	}
+	isUnit := func(cell string) bool { return unitNamed(strings.Trim(cell, " []()")) != nil }
+	if slices.ContainsFunc(below, isUnit) && !slices.ContainsFunc(below, timeName.MatchString) && slices.ContainsFunc(above, timeName.MatchString) {
+		return !slices.ContainsFunc(above, IsTime)
 	}
 	seen := map[string]bool{}
 	for i, b := range below {
@@ -236,10 +240,10 @@ func firstDataRow(rows [][]string) int {
 				firstMatch = i
 			}
 			// Titles such as "From;2026-11-01;;" have the shape of rows, but none of them has a number.
-			first, hasNumber := i, slices.ContainsFunc(rows[i], isAmount)
+			first, hasNumber := i, slices.ContainsFunc(rows[i], isValue)
 			for i+1 < len(rows) && timeColumnIn(rows[i+1], isTime) == at {
 				i++
-				if hasNumber || slices.ContainsFunc(rows[i], isAmount) || i-first > maxHeaderRows {
+				if hasNumber || slices.ContainsFunc(rows[i], isValue) || i-first > maxHeaderRows {
 					return first
 				}
 			}
@@ -259,7 +263,7 @@ func firstDataRow(rows [][]string) int {
 func timeColumnIn(row []string, isTime func(string) bool) int {
 	at := slices.IndexFunc(row, isTime)
 	for i, c := range row {
-		if at >= 0 && i != at && (IsMissing(c) || isAmount(c)) {
+		if at >= 0 && i != at && (IsMissing(c) || isValue(c)) {
 			return at
 		}
 	}

@@ -118,7 +118,7 @@ func (t *Table) unpivotDays() (bool, error) {
 		return (clock || number) && len(row) > 1 && slices.ContainsFunc(row[1:], isAmount)
 	}
 	for i, row := range all[:min(len(all), 30)] {
-		if len(row) < 2 || !slices.ContainsFunc(row[1:], isDay) || isDay(row[0]) || i+3 >= len(all) || !isHour(all[i+1]) || !isHour(all[i+2]) || !isHour(all[i+3]) {
+		if len(row) < 2 || !slices.ContainsFunc(row[1:], isDay) || isDay(row[0]) || isHour(row) || i+3 >= len(all) || !isHour(all[i+1]) || !isHour(all[i+2]) || !isHour(all[i+3]) {
 			continue
 		}
 		name := strings.TrimSpace(row[0])
