@@ -20,7 +20,7 @@ var (
 	directionName = pattern.New(`flow|direction|richtung|channel`)
 	qualityName   = pattern.New(`status|[qk][uvw]alit|estimat|flag|version|notes?$`)
 	// otherQuantityName matches numbers that are no readings, whatever else their name says.
-	otherQuantityName = pattern.New(`cost|price|charges?\b|preis|kosten|temp[e\x{e9}]r|factor|[$€£%°]|(/ ?|per )[km]wh`)
+	otherQuantityName = pattern.New(`cost|price|preis|kosten|temp[e\x{e9}]r|factor|[$€£%°]|(/ ?|per )[km]wh`)
 )
 
 // These patterns match the name of a register after SplitWords, be it a column's name or a cell. The codes are

@@ -230,8 +230,16 @@ func (c *meterTimes) detectEnds() {
 	case last-first >= 22*3600 && step <= 3600:
 		// The stamps are starts unless one edge looks otherwise, or a change of length makes the sum depend on it.
 		wholeDays := first%86400 == 0 && (last+lastStep)%86400 == 0
-		c.mayBeEnds = first%86400 == step || first%3600 == step || (first%86400 != 0 && last%86400 == 0) || (lastStep != step && !wholeDays)
+		beginsLate := first%86400 == step || first%3600 == step
+		endsAtMidnight := first%86400 != 0 && (last%86400 == 0 || c.isLocalMidnight(c.rows[len(c.rows)-1]))
+		c.mayBeEnds = !wholeDays && (beginsLate || endsAtMidnight || lastStep != step)
 	}
+}
+
+// isLocalMidnight reports whether a row's time is midnight in the chosen zone, whatever offset it is written in.
+func (c *meterTimes) isLocalMidnight(r parsedRow) bool {
+	instants, _ := c.instantsOf(r, false)
+	return len(instants) > 0 && (instants[0]+c.offsetAt(instants[0]))%86400 == 0
 }
 
 // instantsOf returns the instants at which the clocks show a row's time, in order. An end may also be written as

@@ -161,7 +161,10 @@ func (m *meterReader) readTable(name string, in Text, column string) (*Table, er
 	if m.roles.Time < 0 {
 		return nil, t.noTimeError()
 	}
-	if name := t.Columns[m.roles.Time]; strings.ContainsAny(name, "0123456789") && slices.ContainsFunc(t.Columns, isAmount) {
+	isFraction := func(name string) bool {
+		return isAmount(name) && strings.Count(name, ".")+strings.Count(name, ",") == 1
+	}
+	if name := t.Columns[m.roles.Time]; slices.ContainsFunc(t.Columns, isFraction) || (strings.ContainsAny(name, "0123456789") && slices.ContainsFunc(t.Columns, isAmount)) {
 		return nil, workload.Errorf(workload.Invalid, "%s: the line with %q is neither a header nor a reading", t.HeaderLocation(), name).Hint("correct the line")
 	}
 	return t, nil
@@ -228,8 +231,11 @@ func (m *meterReader) readGroup(t *Table, name string) ([]Meter, error) {
 		return m.readGroups(t, name, []int{register})
 	}
 	readings, err := m.toReadings(times)
+	if len(readings) == 0 {
+		return nil, err
+	}
 	m.notes = append(m.notes, t.Notes...)
-	return []Meter{{cmp.Or(name, t.Columns[m.roles.Value]), readings}}, err
+	return []Meter{{cmp.Or(name, t.Columns[m.roles.Value]), readings}}, nil
 }
 
 // dropRemarks leaves out totals, repeated headers and remarks. Other rows without a time stay, and are refused later.
@@ -245,12 +251,13 @@ func (m *meterReader) dropRemarks(t *Table) *Table {
 	}
 	for i, row := range t.Rows[:footer] {
 		value := strings.TrimSpace(Cell(row, m.roles.Value))
-		if hasTime(row) || !(IsMissing(value) || value == t.Columns[m.roles.Value] || slices.ContainsFunc(row, totalWords.MatchString)) {
+		hasValue := !IsMissing(value) && value != t.Columns[m.roles.Value]
+		if hasTime(row) || (hasValue && !slices.ContainsFunc(row, totalWords.MatchString)) {
 			out.copyRow(t, i)
 		}
 	}
 	if n := len(t.Rows) - len(out.Rows); n > 0 {
-		m.note("left out for want of a time: %s", display.Count(int64(n), "line"))
+		m.note("left out as they have no time: %s", display.Count(int64(n), "line"))
 	}
 	return out
 }

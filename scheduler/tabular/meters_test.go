@@ -42,6 +42,7 @@ var meterFiles = []meterFile{
 		row: `{<02-01-2006;15:04:05};{>02-01-2006;15:04:05};="541400000000000007";1S;Afname {tariff};{kWh,};kWh` + "\n" + `{<02-01-2006;15:04:05};{>02-01-2006;15:04:05};="541400000000000007";1S;Injectie {tariff};0,125;kWh`},
 	{name: "Enedis", header: "Identifiant PRM;Date de debut;Date de fin;Grandeur metier;Unite;Pas en minutes\n00000000000007;01/01/2026;31/12/2026;Consommation;W;\nHorodate;Valeur",
 		row: "{>2006-01-02T15:04:05Z07:00};{W}", minutes: []int{30, 10}},
+	{name: "Enedis, saved by Excel", header: "Identifiant PRM;Type de donnees;Date de fin;Unite\n7;Courbe de charge;31/12/2026;W\nHorodate;Valeur;;", row: "{>2006-01-02T15:04:05Z07:00};{W};;"},
 	{name: "Enedis, business", header: "Identifiant PRM;Date de début;Date de fin;Grandeur physique;Unité;Horodate;Valeur;Pas", minutes: []int{10, 5},
 		row: "30000000000007;2026-01-01 00:00:00;2027-01-01 00:00:00;PA;W;{>2006-01-02 15:04:05};{W};PT{minutes}M\n30000000000007;2026-01-01 00:00:00;2027-01-01 00:00:00;PRI;VAr;{>2006-01-02 15:04:05};7;PT{minutes}M"},
 	{name: "ESB Networks", header: "MPRN,Meter Serial Number,Read Value,Read Type,Read Date and End Time", minutes: []int{30}, newestFirst: true,

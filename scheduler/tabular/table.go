@@ -180,7 +180,7 @@ func (t *Table) splitHeader() error {
 	}
 	header := slices.Clone(all[first-1])
 	t.headerLine, t.titles = lines[first-1], all[:first-1]
-	for above := first - 2; above >= max(first-maxHeaderRows, 0) && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header); above-- {
+	for above := first - 2; above >= max(first-maxHeaderRows, 0) && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header, all[first:]); above-- {
 		group := ""
 		for i := range header {
 			if g := strings.TrimSpace(Cell(all[above], i)); g != "" {
@@ -207,7 +207,7 @@ func (t *Table) splitHeader() error {
 
 // extendsHeader reports whether a line completes the header below it, by naming its blank columns, telling
 // equal names apart, or naming the columns of a line of units.
-func extendsHeader(above, below []string) bool {
+func extendsHeader(above, below []string, rows [][]string) bool {
 	if len(above) != len(below) || allBlank(above[1:]) {
 		return false
 	}
@@ -218,6 +218,10 @@ func extendsHeader(above, below []string) bool {
 	seen := map[string]bool{}
 	for i, b := range below {
 		b = strings.TrimSpace(b)
+		hasCell := func(row []string) bool { return strings.TrimSpace(Cell(row, i)) != "" }
+		if b == "" && !slices.ContainsFunc(rows[:min(len(rows), 100)], hasCell) {
+			continue // A spreadsheet has padded the table to the width of its titles.
+		}
 		if (b == "" && strings.TrimSpace(above[i]) != "") || seen[b] {
 			return true
 		}
