@@ -164,7 +164,7 @@ func (t *Table) rolesAmong(timeColumns []int) (r Roles, timesAreEnds bool) {
 		switch {
 		case metadataKind(name) == "zone":
 			r.zone = i
-		case repeatedHourName.MatchString(name):
+		case repeatedHourName.MatchString(name) && !t.MostCells(i, isTimeOfDay): // The Dutch "tijdstip" has "dst" in it.
 			r.repeatedHour = i
 		}
 	}

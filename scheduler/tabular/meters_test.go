@@ -62,6 +62,7 @@ var meterFiles = []meterFile{
 	{name: "a peak in the title", asks: "unit", header: "Peak (kW),30\ntime,value", row: "{<2006-01-02 15:04},{kWh}"},
 	{name: "a unit for each column", asks: "column", header: "Zeit;Wert;Einheit;Wert;Einheit", row: "{<02.01.2006 15:04};{kW,};kW;0,5;kvar"},
 	{name: "a day and an end", header: "Date,End Time,kW", row: "{<2006-01-02},{>15:04},{kW}"},
+	{name: "a Dutch time of day", header: "Datum;Tijdstip;kWh", row: "{<02-01-2006;15:04};{kWh,}"},
 	{name: "inclusive ends", header: "Interval End,kW", row: "{~2006-01-02 15:04:05},{kW}"},
 	{name: "lengths that grow", header: "time,power_w", row: "{<2006-01-02 15:04},{W}", minutes: []int{5, 60}},
 	{name: "energy beside power", header: "time,Demand (kW),Usage (kWh),Meter reading (kWh),Price (ct/kWh)", row: "{<2006-01-02 15:04},99,{kWh},5000,12"},
