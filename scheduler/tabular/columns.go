@@ -66,7 +66,9 @@ func (t *Table) MostCells(column int, test func(string) bool) bool {
 func (t *Table) TimeColumns() []int {
 	var out []int
 	for i, name := range t.Columns {
-		if t.MostCells(i, IsTime) || ((i == 0 || timeName.MatchString(name)) && t.MostCells(i, isNumericTime)) {
+		// A single row is no majority above a total or a remark.
+		aboveFooter := len(t.Rows) == 2 && IsTime(Cell(t.Rows[0], i))
+		if aboveFooter || t.MostCells(i, IsTime) || ((i == 0 || timeName.MatchString(name)) && t.MostCells(i, isNumericTime)) {
 			out = append(out, i)
 		}
 	}

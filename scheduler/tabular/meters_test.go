@@ -241,6 +241,7 @@ func TestOddMeterFiles(t *testing.T) {
 		"an error that begins a line":      {text: "kWh,time\n1,@ 00:00\n1,@ 01:00\n#REF!,@ 02:00\n", want: `f:4: "#REF!" is not a number`},
 		"a broken first row":               {text: "time,kWh\n<@ 00:00>,1\n@ 01:00,1\n", want: "f:2: the line with"},
 		"a column of minutes":              {text: "Date,Hour,Minute,kWh\n@,0,0,1\n@,0,30,1\n", want: "with its time of day"},
+		"one row above its total":          {text: "time,kWh\n@ 00:00,2\nTotal,2\n", want: "[] 2.000"},
 		"net energy":                       {text: "time,Net kWh\n@ 00:00,2\n@ 01:00,-1\n", want: "[] 2.000"},
 		"only negative values":             {text: "time,kWh\n@ 00:00,-2\n@ 01:00,-1\n", want: "no value of"},
 		"only export":                      {text: "time,type,kWh\n@ 00:00,Export,2\n", want: "no row is of energy that was drawn"},
