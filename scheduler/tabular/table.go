@@ -16,6 +16,7 @@ type Table struct {
 	Rows       [][]string // A row may be shorter than Columns, and then lacks its last cells.
 	Lines      []int      // It has the line number of each row, or is nil for a format without lines.
 	headerLine int        // This is the line number of the header, or 0 if there is none.
+	titles     [][]string // These are the lines above the header.
 	// machineWritten is set if a program wrote the cells for other programs, so that 1.234 has a decimal
 	// point.
 	machineWritten bool
@@ -178,8 +179,8 @@ func (t *Table) splitHeader() error {
 		return nil
 	}
 	header := slices.Clone(all[first-1])
-	t.headerLine = lines[first-1]
-	for above := first - 2; above >= max(first-maxHeaderRows, 0) && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header); above-- {
+	t.headerLine, t.titles = lines[first-1], all[:first-1]
+	for above := first - 2; above >= max(first-maxHeaderRows, 0) && lines[above] == lines[above+1]-1 && extendsHeader(all[above], header, all[first:]); above-- {
 		group := ""
 		for i := range header {
 			if g := strings.TrimSpace(Cell(all[above], i)); g != "" {
@@ -204,15 +205,23 @@ func (t *Table) splitHeader() error {
 	return nil
 }
 
-// extendsHeader reports whether a line completes the header below it, by naming its blank columns or telling
-// equal names apart.
-func extendsHeader(above, below []string) bool {
+// extendsHeader reports whether a line completes the header below it, by naming its blank columns, telling
+// equal names apart, or naming the columns of a line of units.
+func extendsHeader(above, below []string, rows [][]string) bool {
 	if len(above) != len(below) || allBlank(above[1:]) {
 		return false
+	}
+	isUnit := func(cell string) bool { return unitNamed(strings.Trim(cell, " []()")) != nil }
+	if slices.ContainsFunc(below, isUnit) && !slices.ContainsFunc(below, timeName.MatchString) && slices.ContainsFunc(above, timeName.MatchString) {
+		return !slices.ContainsFunc(above, IsTime)
 	}
 	seen := map[string]bool{}
 	for i, b := range below {
 		b = strings.TrimSpace(b)
+		hasCell := func(row []string) bool { return strings.TrimSpace(Cell(row, i)) != "" }
+		if b == "" && !slices.ContainsFunc(rows[:min(len(rows), 100)], hasCell) {
+			continue // A spreadsheet has padded the table to the width of its titles.
+		}
 		if (b == "" && strings.TrimSpace(above[i]) != "") || seen[b] {
 			return true
 		}
@@ -226,13 +235,24 @@ func extendsHeader(above, below []string) bool {
 func firstDataRow(rows [][]string) int {
 	for _, isTime := range []func(string) bool{IsTime, isNumericTime} {
 		firstMatch := -1
-		for i, row := range rows {
-			at := timeColumnIn(row, isTime)
-			if at >= 0 && (i+1 == len(rows) || timeColumnIn(rows[i+1], isTime) == at) {
-				return i
+		for i := 0; i < len(rows); i++ {
+			at := timeColumnIn(rows[i], isTime)
+			if at < 0 {
+				continue
 			}
-			if at >= 0 && firstMatch < 0 {
+			if firstMatch < 0 {
 				firstMatch = i
+			}
+			// Titles such as "From;2026-11-01;;" have the shape of rows, but none of them has a number.
+			first, hasNumber := i, slices.ContainsFunc(rows[i], isValue)
+			for i+1 < len(rows) && timeColumnIn(rows[i+1], isTime) == at {
+				i++
+				if hasNumber || slices.ContainsFunc(rows[i], isValue) || i-first > maxHeaderRows {
+					return first
+				}
+			}
+			if i+1 == len(rows) {
+				return first
 			}
 		}
 		if firstMatch >= 0 {
@@ -247,7 +267,7 @@ func firstDataRow(rows [][]string) int {
 func timeColumnIn(row []string, isTime func(string) bool) int {
 	at := slices.IndexFunc(row, isTime)
 	for i, c := range row {
-		if at >= 0 && i != at && (IsMissing(c) || isAmount(c)) {
+		if at >= 0 && i != at && (IsMissing(c) || isValue(c)) {
 			return at
 		}
 	}
