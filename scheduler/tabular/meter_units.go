@@ -110,10 +110,9 @@ func (m *meterReader) rowUnit(t *Table, row int, beside string) (*readingUnit, e
 	case stated == nil && given == nil:
 		return nil, askReadingUnit(workload.Errorf(workload.Invalid, "%s: which unit do the readings in %q have?", t.RowLocation(row), t.Columns[m.roles.Value]))
 	case stated != nil && given != nil && stated != given:
-		return nil, ask(workload.Errorf(workload.Invalid, "%s: the file gives %q in %s, not in %s", t.RowLocation(row), t.Columns[m.roles.Value], stated.name, given.name),
-			question{key: "unit", comment: ", or correct the unit in the file"})
+		m.note("the file gives %q in %s, but it is read in %s as you ask", t.Columns[m.roles.Value], stated.name, given.name)
 	}
-	return cmp.Or(stated, given), nil
+	return cmp.Or(given, stated), nil
 }
 
 func askReadingUnit(err *workload.Error) error {

@@ -247,7 +247,7 @@ func TestOddMeterFiles(t *testing.T) {
 		"only export":                      {text: "time,type,kWh\n@ 00:00,Export,2\n", want: "no row is of energy that was drawn"},
 		"the grid's view":                  {text: "time,Received from grid kWh,Delivered to grid kWh\n@ 00:00,2,1\n", want: "[] 2.000"},
 		"a unit that changes":              {text: "time,value,unit\n@ 00:00,2,kWh\n@ 01:00,500,Wh\n", want: "[] 2.500"},
-		"an answer against the file":       {"time,kW\n@ 00:00,2\n@ 00:30,2\n", MeterOptions{Unit: "kWh"}, "[unit] 2.000"},
+		"an answer against the file":       {"time,kW\n@ 00:00,2\n@ 00:30,2\n", MeterOptions{Unit: "kWh"}, "[] 4.000"},
 		"a misspelt answer":                {"time,kWh\n@ 00:00,2\n", MeterOptions{Times: "ende"}, "[times] 2.000"},
 		"a column named twice":             {"time,A kWh\n@ 00:00,2\n", MeterOptions{Columns: []string{"A", "A kWh"}}, "[] 2.000"},
 		"chosen registers":                 {"time,r,kWh\n@ 00:00,a,1\n@ 00:00,b,2\n@ 00:00,c,4\n", MeterOptions{Where: map[string][]string{"r": {"a", "c"}}}, "[] 5.000"},

@@ -226,7 +226,7 @@ func (l *jobList) instants(column int) ([]workload.Instant, error) {
 	for _, r := range timed {
 		out[r.Index] = r.At
 	}
-	return out, tabular.WithFlagHint(err)
+	return out, readFlags.Advise(err)
 }
 
 // elapsed matches Slurm's [DAYS-]HOURS:MINUTES:SECONDS.

@@ -211,7 +211,7 @@ func (t *list) number(row, column int, want string) (number, beside string, err 
 			format, err = t.NumberFormatOf(column, t.decimal)
 		}
 		if err != nil {
-			return "", "", tabular.WithFlagHint(err)
+			return "", "", readFlags.Advise(err)
 		}
 		t.formats[column] = format
 	}

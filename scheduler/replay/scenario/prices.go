@@ -58,6 +58,9 @@ func (l *loader) readSeries(path string, opts tabular.Options) (tabular.Series, 
 	return answering(opts, l.Inputs, func(opts tabular.Options) (tabular.Series, error) { return tabular.ReadSeriesFile(path, opts) })
 }
 
+// readFlags are the flags of sluice sim run that answer questions about any of its files.
+var readFlags = tabular.FlagsNamed("where", "zone", "dates", "times", "hours", "decimal")
+
 // withOwnFlags words the reader's advice in the flags of sluice sim run.
 func withOwnFlags(err error, flag, path, unit string) error {
 	if err == nil {
@@ -69,10 +72,10 @@ func withOwnFlags(err error, flag, path, unit string) error {
 		return own.Hint("give %s %s; columns: %s", flag, tabular.ShellQuote(path+":"+columns[0]), tabular.JoinNames(columns))
 	case key == "unit" && unit != "":
 		return own.Hint("give the file's unit and currency, as in %s-unit %s, or none if its header has both", flag, unit)
-	case key == "max" || key == "unit":
+	case key == "max":
 		return own.Hint("correct the file, or give --trust-prices if the value is right")
 	}
-	return tabular.WithFlagHint(err)
+	return readFlags.Advise(err)
 }
 
 // readPrice reads the value of --power or --hashprice. currency is the one that is expected.
@@ -159,7 +162,7 @@ func (l *loader) readPowerFile(path string, opts tabular.Options) (tabular.Serie
 		opts.Column = ""
 		_, plain := l.readSeries(path, opts)
 		if key, _ := tabular.Question(plain); key == "where" {
-			return s, workload.Errorf(workload.Invalid, "%s has no region %q", path, l.Region).Hint("%s", workload.NextOf(tabular.WithFlagHint(plain)))
+			return s, workload.Errorf(workload.Invalid, "%s has no region %q", path, l.Region).Hint("%s", workload.NextOf(readFlags.Advise(plain)))
 		}
 	}
 	return s, err
