@@ -54,14 +54,16 @@ func (f *fakeServer) ImportPayments(_ context.Context, req *sluicev1.ImportPayme
 }
 
 func (f *fakeServer) ListPayments(context.Context, *sluicev1.ListPaymentsRequest) (*sluicev1.ListPaymentsResponse, error) {
-	return &sluicev1.ListPaymentsResponse{Currency: "USD", Payments: lots(), Coins: []*sluicev1.CoinStanding{{Coin: "BTC", ExpectedNano: 33_000_000, PaidNano: 32_423_670, Text: "1.74 % less than mined: stale shares"}}}, nil
+	balances := []*sluicev1.PoolBalance{{Pool: "example-btc", Coin: "BTC", OpeningNano: 5e8, CreditedNano: 4e8, OtherNano: 1e8, PaidOutNano: 7e8, FeeNano: 1e7, ClosingNano: 29e7, IncomeNano: 4e8}}
+	return &sluicev1.ListPaymentsResponse{Settled: true, Balances: balances, Notes: []string{"1 more may count twice"},
+		Currency: "USD", Payments: lots(), Coins: []*sluicev1.CoinStanding{{Coin: "BTC", ExpectedNano: 33_000_000, PaidNano: 32_423_670, Text: "1.74 % less than mined: stale shares"}}}, nil
 }
 
 func lots() []*sluicev1.Payment {
 	return []*sluicev1.Payment{
-		{AtMs: 1_793_491_200_000, Coin: "BTC", Nano: 32_423_670, Kind: "paid", Pool: "example-btc", Wallet: "treasury", Entity: "=Sons", Tx: "@tx5", Priced: true, Value: 3_242_367_000, Price: 100_000_000_000, Source: "usd of 2026-11-01 00:00 UTC"},
-		{AtMs: 1_793_491_200_000, Coin: "BTC", Nano: 5, Kind: "credited", Pool: "example-btc"},
-		{AtMs: 1_793_577_600_000, Coin: "KAS", Nano: 1_234_500_000_000, Kind: "credited", Pool: "example-kas"},
+		{AtMs: 1_793_491_200_000, Coin: "BTC", Nano: 32_423_670, IncomeNano: 32_423_665, Kind: "paid", Pool: "example-btc", Wallet: "treasury", Entity: "=Sons", Tx: "@tx5", Priced: true, Value: 3_242_367_000, Price: 100_000_000_000, Source: "usd of 2026-11-01 00:00 UTC"},
+		{AtMs: 1_793_491_200_000, Coin: "BTC", Nano: 5, IncomeNano: 5, Kind: "credited", Pool: "example-btc"},
+		{AtMs: 1_793_577_600_000, Coin: "KAS", Nano: 1_234_500_000_000, IncomeNano: 1_234_500_000_000, Kind: "credited", Pool: "example-kas"},
 	}
 }
 

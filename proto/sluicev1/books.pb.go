@@ -767,6 +767,7 @@ type ImportPaymentsRequest struct {
 	Income        []string `protobuf:"bytes,16,rep,name=income,proto3" json:"income,omitempty"`                     // words of the file for mined coins; all: every row
 	NoIncome      []string `protobuf:"bytes,17,rep,name=no_income,json=noIncome,proto3" json:"no_income,omitempty"` // words of the file for other rows
 	Large         bool     `protobuf:"varint,18,opt,name=large,proto3" json:"large,omitempty"`                      // an amount that is too large to be believed is true
+	Kind          string   `protobuf:"bytes,19,opt,name=kind,proto3" json:"kind,omitempty"`                         // credited | paid: what the rows are, if the file does not show it
 	RequestId     string   `protobuf:"bytes,20,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -926,6 +927,13 @@ func (x *ImportPaymentsRequest) GetLarge() bool {
 		return x.Large
 	}
 	return false
+}
+
+func (x *ImportPaymentsRequest) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
 }
 
 func (x *ImportPaymentsRequest) GetRequestId() string {
@@ -1286,27 +1294,30 @@ func (x *UndoImportRequest) GetRequestId() string {
 
 // Payment is a lot: so many units of a coin that came in at one time.
 type Payment struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AtMs          int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	Coin          string                 `protobuf:"bytes,2,opt,name=coin,proto3" json:"coin,omitempty"`
-	Nano          int64                  `protobuf:"varint,3,opt,name=nano,proto3" json:"nano,omitempty"` // billionths of a coin
-	Kind          string                 `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`  // credited: by a pool, to be paid out later | paid
-	Pool          string                 `protobuf:"bytes,5,opt,name=pool,proto3" json:"pool,omitempty"`
-	Wallet        string                 `protobuf:"bytes,6,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Entity        string                 `protobuf:"bytes,7,opt,name=entity,proto3" json:"entity,omitempty"` // the legal entity whose they are
-	Worker        string                 `protobuf:"bytes,8,opt,name=worker,proto3" json:"worker,omitempty"` // or account at the pool
-	Tx            string                 `protobuf:"bytes,9,opt,name=tx,proto3" json:"tx,omitempty"`         // of the coin's ledger
-	Address       string                 `protobuf:"bytes,10,opt,name=address,proto3" json:"address,omitempty"`
-	Priced        bool                   `protobuf:"varint,11,opt,name=priced,proto3" json:"priced,omitempty"`
-	Value         int64                  `protobuf:"varint,12,opt,name=value,proto3" json:"value,omitempty"`  // fair value when it came in, in micro-units of the currency
-	Price         int64                  `protobuf:"varint,13,opt,name=price,proto3" json:"price,omitempty"`  // for one coin
-	Source        string                 `protobuf:"bytes,14,opt,name=source,proto3" json:"source,omitempty"` // the feed that the price is of, with its hour
-	File          string                 `protobuf:"bytes,15,opt,name=file,proto3" json:"file,omitempty"`
-	FeeNano       int64                  `protobuf:"varint,16,opt,name=fee_nano,json=feeNano,proto3" json:"fee_nano,omitempty"` // what the pool kept of it, as it tells; nano is without
-	ImportId      string                 `protobuf:"bytes,17,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
-	PriceExact    string                 `protobuf:"bytes,18,opt,name=price_exact,json=priceExact,proto3" json:"price_exact,omitempty"` // price as a decimal, where millionths cannot hold all its digits
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	AtMs       int64                  `protobuf:"varint,1,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Coin       string                 `protobuf:"bytes,2,opt,name=coin,proto3" json:"coin,omitempty"`
+	Nano       int64                  `protobuf:"varint,3,opt,name=nano,proto3" json:"nano,omitempty"` // billionths of a coin
+	Kind       string                 `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`  // credited: by a pool, to be paid out later | paid
+	Pool       string                 `protobuf:"bytes,5,opt,name=pool,proto3" json:"pool,omitempty"`
+	Wallet     string                 `protobuf:"bytes,6,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Entity     string                 `protobuf:"bytes,7,opt,name=entity,proto3" json:"entity,omitempty"` // the legal entity whose they are
+	Worker     string                 `protobuf:"bytes,8,opt,name=worker,proto3" json:"worker,omitempty"` // or account at the pool
+	Tx         string                 `protobuf:"bytes,9,opt,name=tx,proto3" json:"tx,omitempty"`         // of the coin's ledger
+	Address    string                 `protobuf:"bytes,10,opt,name=address,proto3" json:"address,omitempty"`
+	Priced     bool                   `protobuf:"varint,11,opt,name=priced,proto3" json:"priced,omitempty"`
+	Value      int64                  `protobuf:"varint,12,opt,name=value,proto3" json:"value,omitempty"`  // fair value when it came in, in micro-units of the currency
+	Price      int64                  `protobuf:"varint,13,opt,name=price,proto3" json:"price,omitempty"`  // for one coin
+	Source     string                 `protobuf:"bytes,14,opt,name=source,proto3" json:"source,omitempty"` // the feed that the price is of, with its hour
+	File       string                 `protobuf:"bytes,15,opt,name=file,proto3" json:"file,omitempty"`
+	FeeNano    int64                  `protobuf:"varint,16,opt,name=fee_nano,json=feeNano,proto3" json:"fee_nano,omitempty"` // what the pool kept of it, as it tells; nano is without
+	ImportId   string                 `protobuf:"bytes,17,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`
+	PriceExact string                 `protobuf:"bytes,18,opt,name=price_exact,json=priceExact,proto3" json:"price_exact,omitempty"` // price as a decimal, where millionths cannot hold all its digits
+	// The part of nano that is mining income. A payout is no income as far as it settles credits.
+	IncomeNano       int64 `protobuf:"varint,19,opt,name=income_nano,json=incomeNano,proto3" json:"income_nano,omitempty"`
+	IncomeValueMicro int64 `protobuf:"varint,20,opt,name=income_value_micro,json=incomeValueMicro,proto3" json:"income_value_micro,omitempty"` // The part of value that is mining income.
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Payment) Reset() {
@@ -1465,12 +1476,27 @@ func (x *Payment) GetPriceExact() string {
 	return ""
 }
 
+func (x *Payment) GetIncomeNano() int64 {
+	if x != nil {
+		return x.IncomeNano
+	}
+	return 0
+}
+
+func (x *Payment) GetIncomeValueMicro() int64 {
+	if x != nil {
+		return x.IncomeValueMicro
+	}
+	return 0
+}
+
 type ListPaymentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"` // a day, a month or a year; default this month
 	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	Coin          string                 `protobuf:"bytes,3,opt,name=coin,proto3" json:"coin,omitempty"`
-	ImportId      string                 `protobuf:"bytes,4,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"` // in place of days: all payments of this import, also after it was taken back
+	ImportId      string                 `protobuf:"bytes,4,opt,name=import_id,json=importId,proto3" json:"import_id,omitempty"`              // in place of days: all payments of this import, also after it was taken back
+	BalancesOnly  bool                   `protobuf:"varint,5,opt,name=balances_only,json=balancesOnly,proto3" json:"balances_only,omitempty"` // Leaves out payments and coins, so the period may have any length.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1533,6 +1559,13 @@ func (x *ListPaymentsRequest) GetImportId() string {
 	return ""
 }
 
+func (x *ListPaymentsRequest) GetBalancesOnly() bool {
+	if x != nil {
+		return x.BalancesOnly
+	}
+	return false
+}
+
 type ListPaymentsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -1540,6 +1573,9 @@ type ListPaymentsResponse struct {
 	Payments      []*Payment             `protobuf:"bytes,3,rep,name=payments,proto3" json:"payments,omitempty"` // the oldest first
 	Coins         []*CoinStanding        `protobuf:"bytes,4,rep,name=coins,proto3" json:"coins,omitempty"`
 	Currency      string                 `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	Balances      []*PoolBalance         `protobuf:"bytes,6,rep,name=balances,proto3" json:"balances,omitempty"`
+	Notes         []string               `protobuf:"bytes,7,rep,name=notes,proto3" json:"notes,omitempty"`      // What to check before the income goes into a tax return.
+	Settled       bool                   `protobuf:"varint,8,opt,name=settled,proto3" json:"settled,omitempty"` // False from older servers, which send neither income nor balances.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1609,6 +1645,153 @@ func (x *ListPaymentsResponse) GetCurrency() string {
 	return ""
 }
 
+func (x *ListPaymentsResponse) GetBalances() []*PoolBalance {
+	if x != nil {
+		return x.Balances
+	}
+	return nil
+}
+
+func (x *ListPaymentsResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *ListPaymentsResponse) GetSettled() bool {
+	if x != nil {
+		return x.Settled
+	}
+	return false
+}
+
+// PoolBalance is the account of one coin at one pool over a period:
+// opening + credited + other + uncredited - paid_out - fee = closing.
+type PoolBalance struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Pool           string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"` // Empty for receipts whose pool is not known.
+	Coin           string                 `protobuf:"bytes,2,opt,name=coin,proto3" json:"coin,omitempty"`
+	OpeningNano    int64                  `protobuf:"varint,3,opt,name=opening_nano,json=openingNano,proto3" json:"opening_nano,omitempty"`
+	CreditedNano   int64                  `protobuf:"varint,4,opt,name=credited_nano,json=creditedNano,proto3" json:"credited_nano,omitempty"`       // Mined coins, after the pool's fee.
+	OtherNano      int64                  `protobuf:"varint,5,opt,name=other_nano,json=otherNano,proto3" json:"other_nano,omitempty"`                // Referral rewards, deposits and other coins that were not mined.
+	UncreditedNano int64                  `protobuf:"varint,6,opt,name=uncredited_nano,json=uncreditedNano,proto3" json:"uncredited_nano,omitempty"` // The part of payouts and fees that no imported credit covers.
+	PaidOutNano    int64                  `protobuf:"varint,7,opt,name=paid_out_nano,json=paidOutNano,proto3" json:"paid_out_nano,omitempty"`
+	FeeNano        int64                  `protobuf:"varint,8,opt,name=fee_nano,json=feeNano,proto3" json:"fee_nano,omitempty"`                // Fees charged to the balance, such as those of withdrawals.
+	ClosingNano    int64                  `protobuf:"varint,9,opt,name=closing_nano,json=closingNano,proto3" json:"closing_nano,omitempty"`    // The open balance at the end of the period.
+	IncomeNano     int64                  `protobuf:"varint,10,opt,name=income_nano,json=incomeNano,proto3" json:"income_nano,omitempty"`      // Mining income, as in the tax exports.
+	PoolFeeNano    int64                  `protobuf:"varint,11,opt,name=pool_fee_nano,json=poolFeeNano,proto3" json:"pool_fee_nano,omitempty"` // The fee that the pool reports to have kept before it credited.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PoolBalance) Reset() {
+	*x = PoolBalance{}
+	mi := &file_sluice_v1_books_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PoolBalance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PoolBalance) ProtoMessage() {}
+
+func (x *PoolBalance) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_books_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PoolBalance.ProtoReflect.Descriptor instead.
+func (*PoolBalance) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *PoolBalance) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *PoolBalance) GetCoin() string {
+	if x != nil {
+		return x.Coin
+	}
+	return ""
+}
+
+func (x *PoolBalance) GetOpeningNano() int64 {
+	if x != nil {
+		return x.OpeningNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetCreditedNano() int64 {
+	if x != nil {
+		return x.CreditedNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetOtherNano() int64 {
+	if x != nil {
+		return x.OtherNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetUncreditedNano() int64 {
+	if x != nil {
+		return x.UncreditedNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetPaidOutNano() int64 {
+	if x != nil {
+		return x.PaidOutNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetFeeNano() int64 {
+	if x != nil {
+		return x.FeeNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetClosingNano() int64 {
+	if x != nil {
+		return x.ClosingNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetIncomeNano() int64 {
+	if x != nil {
+		return x.IncomeNano
+	}
+	return 0
+}
+
+func (x *PoolBalance) GetPoolFeeNano() int64 {
+	if x != nil {
+		return x.PoolFeeNano
+	}
+	return 0
+}
+
 // CoinStanding compares what should have been mined with what came in.
 type CoinStanding struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -1631,7 +1814,7 @@ type CoinStanding struct {
 
 func (x *CoinStanding) Reset() {
 	*x = CoinStanding{}
-	mi := &file_sluice_v1_books_proto_msgTypes[17]
+	mi := &file_sluice_v1_books_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1826,7 @@ func (x *CoinStanding) String() string {
 func (*CoinStanding) ProtoMessage() {}
 
 func (x *CoinStanding) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[17]
+	mi := &file_sluice_v1_books_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1839,7 @@ func (x *CoinStanding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CoinStanding.ProtoReflect.Descriptor instead.
 func (*CoinStanding) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CoinStanding) GetCoin() string {
@@ -1747,7 +1930,7 @@ type StandingPart struct {
 
 func (x *StandingPart) Reset() {
 	*x = StandingPart{}
-	mi := &file_sluice_v1_books_proto_msgTypes[18]
+	mi := &file_sluice_v1_books_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1942,7 @@ func (x *StandingPart) String() string {
 func (*StandingPart) ProtoMessage() {}
 
 func (x *StandingPart) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[18]
+	mi := &file_sluice_v1_books_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +1955,7 @@ func (x *StandingPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandingPart.ProtoReflect.Descriptor instead.
 func (*StandingPart) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StandingPart) GetWhat() string {
@@ -1806,7 +1989,7 @@ type WorkerStanding struct {
 
 func (x *WorkerStanding) Reset() {
 	*x = WorkerStanding{}
-	mi := &file_sluice_v1_books_proto_msgTypes[19]
+	mi := &file_sluice_v1_books_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1818,7 +2001,7 @@ func (x *WorkerStanding) String() string {
 func (*WorkerStanding) ProtoMessage() {}
 
 func (x *WorkerStanding) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[19]
+	mi := &file_sluice_v1_books_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1831,7 +2014,7 @@ func (x *WorkerStanding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerStanding.ProtoReflect.Descriptor instead.
 func (*WorkerStanding) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{19}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WorkerStanding) GetPool() string {
@@ -1898,7 +2081,7 @@ type InvoiceComparison struct {
 
 func (x *InvoiceComparison) Reset() {
 	*x = InvoiceComparison{}
-	mi := &file_sluice_v1_books_proto_msgTypes[20]
+	mi := &file_sluice_v1_books_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +2093,7 @@ func (x *InvoiceComparison) String() string {
 func (*InvoiceComparison) ProtoMessage() {}
 
 func (x *InvoiceComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[20]
+	mi := &file_sluice_v1_books_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +2106,7 @@ func (x *InvoiceComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvoiceComparison.ProtoReflect.Descriptor instead.
 func (*InvoiceComparison) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{20}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *InvoiceComparison) GetSite() string {
@@ -1983,7 +2166,7 @@ type InvoiceRow struct {
 
 func (x *InvoiceRow) Reset() {
 	*x = InvoiceRow{}
-	mi := &file_sluice_v1_books_proto_msgTypes[21]
+	mi := &file_sluice_v1_books_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1995,7 +2178,7 @@ func (x *InvoiceRow) String() string {
 func (*InvoiceRow) ProtoMessage() {}
 
 func (x *InvoiceRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[21]
+	mi := &file_sluice_v1_books_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2008,7 +2191,7 @@ func (x *InvoiceRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InvoiceRow.ProtoReflect.Descriptor instead.
 func (*InvoiceRow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{21}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *InvoiceRow) GetDay() string {
@@ -2070,7 +2253,7 @@ type RepriceRequest struct {
 
 func (x *RepriceRequest) Reset() {
 	*x = RepriceRequest{}
-	mi := &file_sluice_v1_books_proto_msgTypes[22]
+	mi := &file_sluice_v1_books_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2082,7 +2265,7 @@ func (x *RepriceRequest) String() string {
 func (*RepriceRequest) ProtoMessage() {}
 
 func (x *RepriceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[22]
+	mi := &file_sluice_v1_books_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2095,7 +2278,7 @@ func (x *RepriceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepriceRequest.ProtoReflect.Descriptor instead.
 func (*RepriceRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{22}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RepriceRequest) GetFrom() string {
@@ -2157,7 +2340,7 @@ type RepriceResponse struct {
 
 func (x *RepriceResponse) Reset() {
 	*x = RepriceResponse{}
-	mi := &file_sluice_v1_books_proto_msgTypes[23]
+	mi := &file_sluice_v1_books_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2169,7 +2352,7 @@ func (x *RepriceResponse) String() string {
 func (*RepriceResponse) ProtoMessage() {}
 
 func (x *RepriceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[23]
+	mi := &file_sluice_v1_books_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2182,7 +2365,7 @@ func (x *RepriceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepriceResponse.ProtoReflect.Descriptor instead.
 func (*RepriceResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{23}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RepriceResponse) GetFrom() string {
@@ -2213,7 +2396,7 @@ type GetBridgeRequest struct {
 
 func (x *GetBridgeRequest) Reset() {
 	*x = GetBridgeRequest{}
-	mi := &file_sluice_v1_books_proto_msgTypes[24]
+	mi := &file_sluice_v1_books_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2408,7 @@ func (x *GetBridgeRequest) String() string {
 func (*GetBridgeRequest) ProtoMessage() {}
 
 func (x *GetBridgeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[24]
+	mi := &file_sluice_v1_books_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2421,7 @@ func (x *GetBridgeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBridgeRequest.ProtoReflect.Descriptor instead.
 func (*GetBridgeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{24}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetBridgeRequest) GetFrom() string {
@@ -2297,7 +2480,7 @@ type Bridge struct {
 
 func (x *Bridge) Reset() {
 	*x = Bridge{}
-	mi := &file_sluice_v1_books_proto_msgTypes[25]
+	mi := &file_sluice_v1_books_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2492,7 @@ func (x *Bridge) String() string {
 func (*Bridge) ProtoMessage() {}
 
 func (x *Bridge) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[25]
+	mi := &file_sluice_v1_books_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2505,7 @@ func (x *Bridge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bridge.ProtoReflect.Descriptor instead.
 func (*Bridge) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{25}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Bridge) GetFrom() string {
@@ -2420,7 +2603,7 @@ type BridgeStep struct {
 
 func (x *BridgeStep) Reset() {
 	*x = BridgeStep{}
-	mi := &file_sluice_v1_books_proto_msgTypes[26]
+	mi := &file_sluice_v1_books_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2432,7 +2615,7 @@ func (x *BridgeStep) String() string {
 func (*BridgeStep) ProtoMessage() {}
 
 func (x *BridgeStep) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[26]
+	mi := &file_sluice_v1_books_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2445,7 +2628,7 @@ func (x *BridgeStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BridgeStep.ProtoReflect.Descriptor instead.
 func (*BridgeStep) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{26}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BridgeStep) GetCause() string {
@@ -2480,7 +2663,7 @@ type GetTenantCostsRequest struct {
 
 func (x *GetTenantCostsRequest) Reset() {
 	*x = GetTenantCostsRequest{}
-	mi := &file_sluice_v1_books_proto_msgTypes[27]
+	mi := &file_sluice_v1_books_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2675,7 @@ func (x *GetTenantCostsRequest) String() string {
 func (*GetTenantCostsRequest) ProtoMessage() {}
 
 func (x *GetTenantCostsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[27]
+	mi := &file_sluice_v1_books_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2505,7 +2688,7 @@ func (x *GetTenantCostsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTenantCostsRequest.ProtoReflect.Descriptor instead.
 func (*GetTenantCostsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetTenantCostsRequest) GetFrom() string {
@@ -2545,7 +2728,7 @@ type TenantCosts struct {
 
 func (x *TenantCosts) Reset() {
 	*x = TenantCosts{}
-	mi := &file_sluice_v1_books_proto_msgTypes[28]
+	mi := &file_sluice_v1_books_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2557,7 +2740,7 @@ func (x *TenantCosts) String() string {
 func (*TenantCosts) ProtoMessage() {}
 
 func (x *TenantCosts) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[28]
+	mi := &file_sluice_v1_books_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2570,7 +2753,7 @@ func (x *TenantCosts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantCosts.ProtoReflect.Descriptor instead.
 func (*TenantCosts) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TenantCosts) GetFrom() string {
@@ -2633,7 +2816,7 @@ type TenantCost struct {
 
 func (x *TenantCost) Reset() {
 	*x = TenantCost{}
-	mi := &file_sluice_v1_books_proto_msgTypes[29]
+	mi := &file_sluice_v1_books_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2645,7 +2828,7 @@ func (x *TenantCost) String() string {
 func (*TenantCost) ProtoMessage() {}
 
 func (x *TenantCost) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[29]
+	mi := &file_sluice_v1_books_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2658,7 +2841,7 @@ func (x *TenantCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantCost.ProtoReflect.Descriptor instead.
 func (*TenantCost) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TenantCost) GetTenant() string {
@@ -2737,7 +2920,7 @@ type ExportBooksRequest struct {
 
 func (x *ExportBooksRequest) Reset() {
 	*x = ExportBooksRequest{}
-	mi := &file_sluice_v1_books_proto_msgTypes[30]
+	mi := &file_sluice_v1_books_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2749,7 +2932,7 @@ func (x *ExportBooksRequest) String() string {
 func (*ExportBooksRequest) ProtoMessage() {}
 
 func (x *ExportBooksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[30]
+	mi := &file_sluice_v1_books_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2762,7 +2945,7 @@ func (x *ExportBooksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportBooksRequest.ProtoReflect.Descriptor instead.
 func (*ExportBooksRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ExportBooksRequest) GetForm() string {
@@ -2814,7 +2997,7 @@ type Datev struct {
 
 func (x *Datev) Reset() {
 	*x = Datev{}
-	mi := &file_sluice_v1_books_proto_msgTypes[31]
+	mi := &file_sluice_v1_books_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2826,7 +3009,7 @@ func (x *Datev) String() string {
 func (*Datev) ProtoMessage() {}
 
 func (x *Datev) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[31]
+	mi := &file_sluice_v1_books_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2839,7 +3022,7 @@ func (x *Datev) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Datev.ProtoReflect.Descriptor instead.
 func (*Datev) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Datev) GetConsultant() int64 {
@@ -2887,7 +3070,7 @@ type BooksFile struct {
 
 func (x *BooksFile) Reset() {
 	*x = BooksFile{}
-	mi := &file_sluice_v1_books_proto_msgTypes[32]
+	mi := &file_sluice_v1_books_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +3082,7 @@ func (x *BooksFile) String() string {
 func (*BooksFile) ProtoMessage() {}
 
 func (x *BooksFile) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_books_proto_msgTypes[32]
+	mi := &file_sluice_v1_books_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2912,7 +3095,7 @@ func (x *BooksFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BooksFile.ProtoReflect.Descriptor instead.
 func (*BooksFile) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_books_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_books_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BooksFile) GetName() string {
@@ -3005,7 +3188,7 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x04note\x18\x02 \x01(\tR\x04note\x12\x1a\n" +
 	"\bunpriced\x18\x03 \x01(\bR\bunpriced\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x14 \x01(\tR\trequestId\"\xcf\x03\n" +
+	"request_id\x18\x14 \x01(\tR\trequestId\"\xe3\x03\n" +
 	"\x15ImportPaymentsRequest\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x12\n" +
@@ -3025,7 +3208,8 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x05alike\x18\x0f \x01(\tR\x05alike\x12\x16\n" +
 	"\x06income\x18\x10 \x03(\tR\x06income\x12\x1b\n" +
 	"\tno_income\x18\x11 \x03(\tR\bnoIncome\x12\x14\n" +
-	"\x05large\x18\x12 \x01(\bR\x05large\x12\x1d\n" +
+	"\x05large\x18\x12 \x01(\bR\x05large\x12\x12\n" +
+	"\x04kind\x18\x13 \x01(\tR\x04kind\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x14 \x01(\tR\trequestId\"\x91\x01\n" +
 	"\x16ImportPaymentsResponse\x12.\n" +
@@ -3056,7 +3240,7 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\abecause\x18\x02 \x01(\tR\abecause\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x14 \x01(\tR\trequestId\"\xa9\x03\n" +
+	"request_id\x18\x14 \x01(\tR\trequestId\"\xf8\x03\n" +
 	"\aPayment\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x12\n" +
 	"\x04coin\x18\x02 \x01(\tR\x04coin\x12\x12\n" +
@@ -3077,18 +3261,40 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\bfee_nano\x18\x10 \x01(\x03R\afeeNano\x12\x1b\n" +
 	"\timport_id\x18\x11 \x01(\tR\bimportId\x12\x1f\n" +
 	"\vprice_exact\x18\x12 \x01(\tR\n" +
-	"priceExact\"j\n" +
+	"priceExact\x12\x1f\n" +
+	"\vincome_nano\x18\x13 \x01(\x03R\n" +
+	"incomeNano\x12,\n" +
+	"\x12income_value_micro\x18\x14 \x01(\x03R\x10incomeValueMicro\"\x8f\x01\n" +
 	"\x13ListPaymentsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x12\n" +
 	"\x04coin\x18\x03 \x01(\tR\x04coin\x12\x1b\n" +
-	"\timport_id\x18\x04 \x01(\tR\bimportId\"\xb5\x01\n" +
+	"\timport_id\x18\x04 \x01(\tR\bimportId\x12#\n" +
+	"\rbalances_only\x18\x05 \x01(\bR\fbalancesOnly\"\x99\x02\n" +
 	"\x14ListPaymentsResponse\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12.\n" +
 	"\bpayments\x18\x03 \x03(\v2\x12.sluice.v1.PaymentR\bpayments\x12-\n" +
 	"\x05coins\x18\x04 \x03(\v2\x17.sluice.v1.CoinStandingR\x05coins\x12\x1a\n" +
-	"\bcurrency\x18\x05 \x01(\tR\bcurrency\"\xf7\x02\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x122\n" +
+	"\bbalances\x18\x06 \x03(\v2\x16.sluice.v1.PoolBalanceR\bbalances\x12\x14\n" +
+	"\x05notes\x18\a \x03(\tR\x05notes\x12\x18\n" +
+	"\asettled\x18\b \x01(\bR\asettled\"\xec\x02\n" +
+	"\vPoolBalance\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
+	"\x04coin\x18\x02 \x01(\tR\x04coin\x12!\n" +
+	"\fopening_nano\x18\x03 \x01(\x03R\vopeningNano\x12#\n" +
+	"\rcredited_nano\x18\x04 \x01(\x03R\fcreditedNano\x12\x1d\n" +
+	"\n" +
+	"other_nano\x18\x05 \x01(\x03R\totherNano\x12'\n" +
+	"\x0funcredited_nano\x18\x06 \x01(\x03R\x0euncreditedNano\x12\"\n" +
+	"\rpaid_out_nano\x18\a \x01(\x03R\vpaidOutNano\x12\x19\n" +
+	"\bfee_nano\x18\b \x01(\x03R\afeeNano\x12!\n" +
+	"\fclosing_nano\x18\t \x01(\x03R\vclosingNano\x12\x1f\n" +
+	"\vincome_nano\x18\n" +
+	" \x01(\x03R\n" +
+	"incomeNano\x12\"\n" +
+	"\rpool_fee_nano\x18\v \x01(\x03R\vpoolFeeNano\"\xf7\x02\n" +
 	"\fCoinStanding\x12\x12\n" +
 	"\x04coin\x18\x01 \x01(\tR\x04coin\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\tR\x04pool\x12#\n" +
@@ -3226,7 +3432,7 @@ func file_sluice_v1_books_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_books_proto_rawDescData
 }
 
-var file_sluice_v1_books_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_sluice_v1_books_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_sluice_v1_books_proto_goTypes = []any{
 	(*GetBooksRequest)(nil),        // 0: sluice.v1.GetBooksRequest
 	(*Books)(nil),                  // 1: sluice.v1.Books
@@ -3245,31 +3451,32 @@ var file_sluice_v1_books_proto_goTypes = []any{
 	(*Payment)(nil),                // 14: sluice.v1.Payment
 	(*ListPaymentsRequest)(nil),    // 15: sluice.v1.ListPaymentsRequest
 	(*ListPaymentsResponse)(nil),   // 16: sluice.v1.ListPaymentsResponse
-	(*CoinStanding)(nil),           // 17: sluice.v1.CoinStanding
-	(*StandingPart)(nil),           // 18: sluice.v1.StandingPart
-	(*WorkerStanding)(nil),         // 19: sluice.v1.WorkerStanding
-	(*InvoiceComparison)(nil),      // 20: sluice.v1.InvoiceComparison
-	(*InvoiceRow)(nil),             // 21: sluice.v1.InvoiceRow
-	(*RepriceRequest)(nil),         // 22: sluice.v1.RepriceRequest
-	(*RepriceResponse)(nil),        // 23: sluice.v1.RepriceResponse
-	(*GetBridgeRequest)(nil),       // 24: sluice.v1.GetBridgeRequest
-	(*Bridge)(nil),                 // 25: sluice.v1.Bridge
-	(*BridgeStep)(nil),             // 26: sluice.v1.BridgeStep
-	(*GetTenantCostsRequest)(nil),  // 27: sluice.v1.GetTenantCostsRequest
-	(*TenantCosts)(nil),            // 28: sluice.v1.TenantCosts
-	(*TenantCost)(nil),             // 29: sluice.v1.TenantCost
-	(*ExportBooksRequest)(nil),     // 30: sluice.v1.ExportBooksRequest
-	(*Datev)(nil),                  // 31: sluice.v1.Datev
-	(*BooksFile)(nil),              // 32: sluice.v1.BooksFile
-	nil,                            // 33: sluice.v1.BooksRow.KeysEntry
-	nil,                            // 34: sluice.v1.Datev.AccountsEntry
+	(*PoolBalance)(nil),            // 17: sluice.v1.PoolBalance
+	(*CoinStanding)(nil),           // 18: sluice.v1.CoinStanding
+	(*StandingPart)(nil),           // 19: sluice.v1.StandingPart
+	(*WorkerStanding)(nil),         // 20: sluice.v1.WorkerStanding
+	(*InvoiceComparison)(nil),      // 21: sluice.v1.InvoiceComparison
+	(*InvoiceRow)(nil),             // 22: sluice.v1.InvoiceRow
+	(*RepriceRequest)(nil),         // 23: sluice.v1.RepriceRequest
+	(*RepriceResponse)(nil),        // 24: sluice.v1.RepriceResponse
+	(*GetBridgeRequest)(nil),       // 25: sluice.v1.GetBridgeRequest
+	(*Bridge)(nil),                 // 26: sluice.v1.Bridge
+	(*BridgeStep)(nil),             // 27: sluice.v1.BridgeStep
+	(*GetTenantCostsRequest)(nil),  // 28: sluice.v1.GetTenantCostsRequest
+	(*TenantCosts)(nil),            // 29: sluice.v1.TenantCosts
+	(*TenantCost)(nil),             // 30: sluice.v1.TenantCost
+	(*ExportBooksRequest)(nil),     // 31: sluice.v1.ExportBooksRequest
+	(*Datev)(nil),                  // 32: sluice.v1.Datev
+	(*BooksFile)(nil),              // 33: sluice.v1.BooksFile
+	nil,                            // 34: sluice.v1.BooksRow.KeysEntry
+	nil,                            // 35: sluice.v1.Datev.AccountsEntry
 }
 var file_sluice_v1_books_proto_depIdxs = []int32{
 	3,  // 0: sluice.v1.Books.rows:type_name -> sluice.v1.BooksRow
 	3,  // 1: sluice.v1.Books.total:type_name -> sluice.v1.BooksRow
 	2,  // 2: sluice.v1.Books.unpriced_coins:type_name -> sluice.v1.CoinAmount
 	3,  // 3: sluice.v1.Books.later:type_name -> sluice.v1.BooksRow
-	33, // 4: sluice.v1.BooksRow.keys:type_name -> sluice.v1.BooksRow.KeysEntry
+	34, // 4: sluice.v1.BooksRow.keys:type_name -> sluice.v1.BooksRow.KeysEntry
 	6,  // 5: sluice.v1.ListMonthsResponse.months:type_name -> sluice.v1.Month
 	3,  // 6: sluice.v1.Month.total:type_name -> sluice.v1.BooksRow
 	3,  // 7: sluice.v1.Month.known:type_name -> sluice.v1.BooksRow
@@ -3277,23 +3484,24 @@ var file_sluice_v1_books_proto_depIdxs = []int32{
 	12, // 9: sluice.v1.ListImportsResponse.imports:type_name -> sluice.v1.PaymentImport
 	2,  // 10: sluice.v1.PaymentImport.coins:type_name -> sluice.v1.CoinAmount
 	14, // 11: sluice.v1.ListPaymentsResponse.payments:type_name -> sluice.v1.Payment
-	17, // 12: sluice.v1.ListPaymentsResponse.coins:type_name -> sluice.v1.CoinStanding
-	18, // 13: sluice.v1.CoinStanding.parts:type_name -> sluice.v1.StandingPart
-	19, // 14: sluice.v1.CoinStanding.workers:type_name -> sluice.v1.WorkerStanding
-	21, // 15: sluice.v1.InvoiceComparison.rows:type_name -> sluice.v1.InvoiceRow
-	21, // 16: sluice.v1.InvoiceComparison.total:type_name -> sluice.v1.InvoiceRow
-	3,  // 17: sluice.v1.Bridge.before:type_name -> sluice.v1.BooksRow
-	3,  // 18: sluice.v1.Bridge.after:type_name -> sluice.v1.BooksRow
-	26, // 19: sluice.v1.Bridge.steps:type_name -> sluice.v1.BridgeStep
-	29, // 20: sluice.v1.TenantCosts.rows:type_name -> sluice.v1.TenantCost
-	29, // 21: sluice.v1.TenantCosts.total:type_name -> sluice.v1.TenantCost
-	31, // 22: sluice.v1.ExportBooksRequest.datev:type_name -> sluice.v1.Datev
-	34, // 23: sluice.v1.Datev.accounts:type_name -> sluice.v1.Datev.AccountsEntry
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	18, // 12: sluice.v1.ListPaymentsResponse.coins:type_name -> sluice.v1.CoinStanding
+	17, // 13: sluice.v1.ListPaymentsResponse.balances:type_name -> sluice.v1.PoolBalance
+	19, // 14: sluice.v1.CoinStanding.parts:type_name -> sluice.v1.StandingPart
+	20, // 15: sluice.v1.CoinStanding.workers:type_name -> sluice.v1.WorkerStanding
+	22, // 16: sluice.v1.InvoiceComparison.rows:type_name -> sluice.v1.InvoiceRow
+	22, // 17: sluice.v1.InvoiceComparison.total:type_name -> sluice.v1.InvoiceRow
+	3,  // 18: sluice.v1.Bridge.before:type_name -> sluice.v1.BooksRow
+	3,  // 19: sluice.v1.Bridge.after:type_name -> sluice.v1.BooksRow
+	27, // 20: sluice.v1.Bridge.steps:type_name -> sluice.v1.BridgeStep
+	30, // 21: sluice.v1.TenantCosts.rows:type_name -> sluice.v1.TenantCost
+	30, // 22: sluice.v1.TenantCosts.total:type_name -> sluice.v1.TenantCost
+	32, // 23: sluice.v1.ExportBooksRequest.datev:type_name -> sluice.v1.Datev
+	35, // 24: sluice.v1.Datev.accounts:type_name -> sluice.v1.Datev.AccountsEntry
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_books_proto_init() }
@@ -3307,7 +3515,7 @@ func file_sluice_v1_books_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_books_proto_rawDesc), len(file_sluice_v1_books_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

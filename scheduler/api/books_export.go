@@ -67,7 +67,7 @@ func (o *operator) workbook(ctx context.Context, req *sluicev1.ExportBooksReques
 	if err != nil {
 		return nil, err
 	}
-	p.Payments = payments.GetPayments()
+	p.Payments, p.Balances = payments.GetPayments(), payments.GetBalances()
 	p.Months = slices.DeleteFunc(months.GetMonths(), func(m *sluicev1.Month) bool { return m.GetMonth()+"-31" < from || m.GetMonth() > to })
 	var out bytes.Buffer
 	err = p.WriteWorkbook(&out)

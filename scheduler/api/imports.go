@@ -71,7 +71,7 @@ func paymentsOfImport(ctx context.Context, kept *books.Books, req *sluicev1.List
 	if err != nil {
 		return nil, err
 	}
-	m := &sluicev1.ListPaymentsResponse{From: date(i.Lots[0].At.Time().UTC()).String(), To: date(i.Lots[len(i.Lots)-1].At.Time().UTC()).String(), Currency: currency}
+	m := &sluicev1.ListPaymentsResponse{From: date(i.Lots[0].At.Time().UTC()).String(), To: date(i.Lots[len(i.Lots)-1].At.Time().UTC()).String(), Currency: currency, Settled: true}
 	for _, l := range i.Lots {
 		m.Payments = append(m.Payments, payment(l))
 	}

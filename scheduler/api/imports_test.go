@@ -33,8 +33,12 @@ func (b booking) Propose(ctx context.Context, c state.Command) (uint64, state.Re
 }
 
 func withBooks(t *testing.T, version int) sluicev1.OperatorServer {
+	return withBooksAndPolicy(t, version, paidPolicy)
+}
+
+func withBooksAndPolicy(t *testing.T, version int, policy string) sluicev1.OperatorServer {
 	f := newFake(t)
-	docs, err := config.Parse("p.yaml", []byte(paidPolicy))
+	docs, err := config.Parse("p.yaml", []byte(policy))
 	if err == nil {
 		f.books, err = books.Open(t.TempDir())
 	}

@@ -9,6 +9,8 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/books/payouts"
+	"github.com/sluice-project/sluice/scheduler/books/settle"
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -37,7 +39,7 @@ func (o *operator) ImportPayments(ctx context.Context, req *sluicev1.ImportPayme
 	}
 	m := &sluicev1.ImportPaymentsResponse{ImportId: plan.ImportID, Known: plan.Known, Notes: plan.Notes}
 	for _, p := range plan.Payments {
-		m.Payments = append(m.Payments, payment(books.Lot{Payment: p}))
+		m.Payments = append(m.Payments, payment(books.Lot{Entry: p}))
 	}
 	return m, nil
 }
@@ -50,7 +52,7 @@ func importRequestOf(id string, req *sluicev1.ImportPaymentsRequest) (payouts.Im
 		Replace: req.GetReplace(), Alike: req.GetAlike(), AllowLarge: req.GetLarge(), DryRun: req.GetCheck(),
 		Options: payouts.ReadOptions{
 			Coin: req.GetCoin(), Zone: req.GetZone(), Amount: req.GetAmount(), Dates: req.GetDates(), Encoding: req.GetEncoding(),
-			Where: map[string]string{}, Income: req.GetIncome(), NoIncome: req.GetNoIncome(),
+			Where: map[string]string{}, Income: req.GetIncome(), NoIncome: req.GetNoIncome(), Kind: req.GetKind(),
 		},
 	}
 	if len(in.Data) == 0 {
@@ -61,6 +63,9 @@ func importRequestOf(id string, req *sluicev1.ImportPaymentsRequest) (payouts.Im
 	}
 	if in.Alike != "" && in.Alike != payouts.AlikeSame && in.Alike != payouts.AlikeSeparate {
 		return in, workload.Errorf(workload.Invalid, "alike: %q is neither same nor separate", in.Alike)
+	}
+	if !slices.Contains([]string{"", ledger.Credited, ledger.Paid}, req.GetKind()) {
+		return in, workload.Errorf(workload.Invalid, "kind: %.40q is neither credited nor paid", req.GetKind())
 	}
 	for _, w := range req.GetWhere() {
 		column, value, ok := strings.Cut(w, "=")
@@ -74,9 +79,10 @@ func importRequestOf(id string, req *sluicev1.ImportPaymentsRequest) (payouts.Im
 
 func payment(l books.Lot) *sluicev1.Payment {
 	m := &sluicev1.Payment{AtMs: int64(l.At), Coin: string(l.Coin), Nano: l.Nano, Kind: l.Kind, Pool: string(l.Pool), Wallet: l.Wallet, Entity: l.Entity,
-		Worker: l.Worker, Tx: l.Tx, Address: l.Address, File: l.File, Priced: l.Priced, FeeNano: l.Fee, ImportId: l.Import}
+		Worker: l.Worker, Tx: l.Tx, Address: l.Address, File: l.File, Priced: l.Priced, FeeNano: l.Fee, ImportId: l.Import, IncomeNano: l.Change.Income}
 	if l.Priced {
 		m.Value, m.Price, m.PriceExact = int64(l.Value()), l.Price.Micro, l.Price.Exact
+		m.IncomeValueMicro = int64(l.IncomeValue())
 		m.Source = l.Price.Feed + " of " + l.Hour.Time().UTC().Format("2006-01-02 15:04") + " UTC"
 	}
 	return m
@@ -95,15 +101,25 @@ func (o *operator) ListPayments(ctx context.Context, req *sluicev1.ListPaymentsR
 	if err != nil {
 		return nil, err
 	}
+	balances, doubts, err := kept.Balances(ctx, from.number(), to.number(), workload.CoinName(req.GetCoin()))
+	if err != nil {
+		return nil, err
+	}
+	m := &sluicev1.ListPaymentsResponse{From: from.String(), To: to.String(), Currency: v.Policy.Cluster().Currency, Settled: true, Notes: payouts.Notes(balances, doubts)}
+	for _, b := range balances {
+		m.Balances = append(m.Balances, poolBalance(b))
+	}
+	if req.GetBalancesOnly() {
+		return m, nil
+	}
 	lots, err := kept.Payments(ctx, from.number(), to.number(), workload.CoinName(req.GetCoin()), payouts.MaxPayments)
 	if err != nil {
 		return nil, err
 	}
-	coins, err := payouts.Reconcile(ctx, kept, v.Policy, from.number(), to.number(), req.GetCoin(), lots)
+	coins, err := payouts.Reconcile(ctx, kept, v.Policy, from.number(), to.number(), req.GetCoin(), lots, balances)
 	if err != nil {
 		return nil, err
 	}
-	m := &sluicev1.ListPaymentsResponse{From: from.String(), To: to.String(), Currency: v.Policy.Cluster().Currency}
 	for _, l := range lots {
 		m.Payments = append(m.Payments, payment(l))
 	}
@@ -111,6 +127,11 @@ func (o *operator) ListPayments(ctx context.Context, req *sluicev1.ListPaymentsR
 		m.Coins = append(m.Coins, coinStanding(c))
 	}
 	return m, nil
+}
+
+func poolBalance(b settle.Balance) *sluicev1.PoolBalance {
+	return &sluicev1.PoolBalance{Pool: string(b.Pool), Coin: string(b.Coin), OpeningNano: b.Opening, CreditedNano: b.Credited, OtherNano: b.Other,
+		UncreditedNano: b.Uncredited, PaidOutNano: b.PaidOut, FeeNano: b.Fees, ClosingNano: b.Closing, IncomeNano: b.Income, PoolFeeNano: b.PoolFee}
 }
 
 func coinStanding(r payouts.Reconciliation) *sluicev1.CoinStanding {

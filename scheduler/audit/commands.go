@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -84,7 +83,7 @@ func fixedEntries(entries []Entry) func(state.Result) []Entry {
 func describePayments(c state.PaymentsReported) func(state.Result) []Entry {
 	counts := map[string]int{}
 	for _, p := range c.Payments {
-		if p.Kind != ledger.Sent {
+		if p.IsReceipt() {
 			counts[p.File]++
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/sluice-project/sluice/scheduler/books/settle"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -30,7 +31,8 @@ type Books struct {
 
 	writing sync.Mutex // It serialises writes, and is locked before mu.
 	ids     map[dimensions]int64
-	packed  int64 // The last call of Pack packed all days before this one.
+	packed  int64          // The last call of Pack packed all days before this one.
+	settled []settle.Entry // It caches the settlement, and is nil after a change.
 
 	mu     sync.Mutex
 	marks  marks
@@ -104,6 +106,7 @@ func (b *Books) seed(tx *sql.Tx, from *reset) error {
 		}
 	}
 	clear(b.ids)
+	b.settled = nil
 	return b.enter(tx, seeded, from.seeds)
 }
 

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/books/settle"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -35,7 +36,7 @@ func importOf(p ledger.Payment) string {
 
 // enterImports records who booked an import and who undid it. The result does not depend on the order
 // in which the log and the history deliver these events.
-func (b *Books) enterImports(tx *sql.Tx, all []ledger.Import) error {
+func enterImports(tx *sql.Tx, all []ledger.Import) error {
 	for _, i := range all {
 		if _, err := tx.Exec("INSERT INTO imports VALUES (?, 0, '', 0, 0, '', 0, '') ON CONFLICT DO NOTHING", i.ID); err != nil {
 			return err
@@ -48,15 +49,7 @@ func (b *Books) enterImports(tx *sql.Tx, all []ledger.Import) error {
 			return err
 		}
 	}
-	if len(all) == 0 {
-		return nil
-	}
-	// An import bears on the lots of other files too, whatever their days.
-	days, err := queryInts(tx, "SELECT at / 86400000 * 86400000 FROM payments UNION SELECT at / 86400000 * 86400000 FROM told")
-	for _, ms := range days {
-		b.markChanged(dayOf(workload.Instant(ms).Time()))
-	}
-	return err
+	return nil
 }
 
 func importsOf(ctx context.Context, tx *sql.Tx) (map[string]ledger.Import, error) {
@@ -83,9 +76,12 @@ func (b *Books) Imports(ctx context.Context) (out []Import, err error) {
 		if err != nil {
 			return err
 		}
-		told, err := reportedPayments(ctx, tx, "kind <> 'sent'")
+		told, err := reportedPayments(ctx, tx)
 		place := map[string]int{}
 		for _, l := range told {
+			if !l.IsReceipt() {
+				continue
+			}
 			l.Import = importOf(l.Payment)
 			i, known := place[l.Import]
 			if !known {
@@ -93,14 +89,14 @@ func (b *Books) Imports(ctx context.Context) (out []Import, err error) {
 				out = append(out, Import{Import: imports[l.Import], File: l.File})
 				out[i].ID = l.Import
 			}
-			out[i].Lots = append(out[i].Lots, l)
+			out[i].Lots = append(out[i].Lots, Lot{Entry: l})
 		}
 		return err
 	})
 	return out, err
 }
 
-// Import returns the import with an ID, and prices its lots.
+// Import returns the import with an ID, and prices its lots. Each lot has the income that it brings today.
 func (b *Books) Import(ctx context.Context, id string) (Import, error) {
 	all, err := b.Imports(ctx)
 	if err != nil {
@@ -109,6 +105,14 @@ func (b *Books) Import(ctx context.Context, id string) (Import, error) {
 	i := slices.IndexFunc(all, func(i Import) bool { return i.ID == id })
 	if i < 0 {
 		return Import{}, workload.Errorf(workload.NotFound, "there is no import %.40q", id).Hint("sluice payment imports")
+	}
+	entries, err := b.settlement(ctx)
+	if err != nil {
+		return Import{}, err
+	}
+	settled := settle.ByKey(entries)
+	for n, l := range all[i].Lots {
+		all[i].Lots[n].Change = settled[l.Key].Change
 	}
 	return all[i], b.read(ctx, func(tx *sql.Tx) error { return priceLots(ctx, tx, all[i].Lots) })
 }

@@ -1,7 +1,6 @@
 package books
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -12,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-project/sluice/scheduler/books/settle"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -25,20 +25,24 @@ const (
 
 // Lot is a payment with what it was worth when it came in.
 type Lot struct {
-	ledger.Payment
-	Key    string // Key is the same in every file that reports the payment.
+	settle.Entry
 	Priced bool
 	Price  ledger.CoinPrice
 	Hour   workload.Instant // Hour is the hour of the price.
 }
 
 // Value is what the lot was worth, rounded down.
-func (l Lot) Value() workload.Money {
+func (l Lot) Value() workload.Money { return l.valueOf(l.Nano) }
+
+// IncomeValue is what the lot's mining income was worth, rounded down.
+func (l Lot) IncomeValue() workload.Money { return l.valueOf(l.Change.Income) }
+
+func (l Lot) valueOf(nano int64) workload.Money {
 	if l.Price.Exact == "" {
-		return workload.Money(workload.MulDiv(l.Nano, l.Price.Micro, 1_000_000_000, workload.Down))
+		return workload.Money(workload.MulDiv(nano, l.Price.Micro, 1_000_000_000, workload.Down))
 	}
 	value := workload.ExactOr(l.Price.Exact, l.Price.Micro)
-	value.Mul(value, big.NewRat(l.Nano, 1000))
+	value.Mul(value, big.NewRat(nano, 1000))
 	if micro := new(big.Int).Div(value.Num(), value.Denom()); micro.IsInt64() {
 		return workload.Money(micro.Int64())
 	}
@@ -51,8 +55,8 @@ func KeyOf(p ledger.Payment) string {
 	switch {
 	case p.Same != "":
 		return p.Same
-	case p.Kind == ledger.Sent:
-		return fmt.Sprintf("sent %s %q %d", p.Coin, p.Tx, p.Nth)
+	case p.Tx != "" && !p.IsReceipt():
+		return fmt.Sprintf("%s %s %q %d", p.Kind, p.Coin, p.Tx, p.Nth)
 	case p.Tx != "":
 		return fmt.Sprintf("%s %q %d", p.Coin, p.Tx, p.Nth)
 	}
@@ -65,10 +69,14 @@ func (b *Books) enterPayments(tx *sql.Tx, sheet *ledger.Sheet) error {
 		if err := enterPayment(tx, p); err != nil {
 			return err
 		}
-		b.markChanged(dayOf(p.At.Time()))
 	}
-	if err := b.enterImports(tx, sheet.Imports); err != nil {
+	if err := enterImports(tx, sheet.Imports); err != nil {
 		return err
+	}
+	if len(sheet.Payments)+len(sheet.Imports) > 0 {
+		if err := b.resetSettlement(tx); err != nil {
+			return err
+		}
 	}
 	for at, price := range sheet.Prices { // The order does not matter.
 		valued, err := queryInts(tx, "SELECT at FROM payments WHERE coin = ?1 AND at BETWEEN ?2 AND ?3 UNION SELECT at FROM told WHERE coin = ?1 AND at BETWEEN ?2 AND ?3", at.Coin, at.At-priceNext, at.At+priceLife)
@@ -106,17 +114,17 @@ func enterPayment(tx *sql.Tx, p ledger.Payment) error {
 const paymentColumns = "at, coin, nano, kind, pool, wallet, entity, worker, tx, address, file"
 
 // reportedPayments lists the payments as each file reported them, in the order of their imports. Import is
-// empty for those that an older release booked. The condition may name columns that both tables have.
-func reportedPayments(ctx context.Context, tx *sql.Tx, where string, values ...any) ([]Lot, error) {
-	rows, err := tx.QueryContext(ctx, "SELECT id, "+paymentColumns+", coalesce((SELECT nano FROM fees WHERE payment = p.id), 0), '' AS import, 0 AS entry FROM payments p WHERE "+where+
-		" UNION ALL SELECT id, "+paymentColumns+", fee, import, (SELECT entry FROM imports i WHERE i.id = t.import) FROM told t WHERE "+where+" ORDER BY entry, import, at, id", values...)
+// empty for those that an older release booked.
+func reportedPayments(ctx context.Context, tx *sql.Tx) ([]settle.Entry, error) {
+	rows, err := tx.QueryContext(ctx, "SELECT id, "+paymentColumns+", coalesce((SELECT nano FROM fees WHERE payment = p.id), 0), '' AS import, 0 AS entry FROM payments p"+
+		" UNION ALL SELECT id, "+paymentColumns+", fee, import, (SELECT entry FROM imports i WHERE i.id = t.import) FROM told t ORDER BY entry, import, at, id")
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	var out []Lot
+	var out []settle.Entry
 	for rows.Next() {
-		var l Lot
+		var l settle.Entry
 		var entry sql.NullInt64
 		if err := rows.Scan(&l.Key, &l.At, &l.Coin, &l.Nano, &l.Kind, &l.Pool, &l.Wallet, &l.Entity, &l.Worker, &l.Tx, &l.Address, &l.File, &l.Fee, &l.Import, &entry); err != nil {
 			return nil, err
@@ -130,54 +138,16 @@ func reportedPayments(ctx context.Context, tx *sql.Tx, where string, values ...a
 }
 
 // activePayments lists the reported payments whose import was not undone. It skips the import whose ID is but.
-func activePayments(ctx context.Context, tx *sql.Tx, but, where string, values ...any) ([]Lot, error) {
+func activePayments(ctx context.Context, tx *sql.Tx, but string) ([]settle.Entry, error) {
 	imports, err := importsOf(ctx, tx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := reportedPayments(ctx, tx, where, values...)
+	all, err := reportedPayments(ctx, tx)
 	for i := range all {
 		all[i].Import = importOf(all[i].Payment)
 	}
-	return slices.DeleteFunc(all, func(l Lot) bool { return l.Import == but || imports[l.Import].Undone }), err
-}
-
-// mergeReports merges all reports of one payment into one lot. The first report wins, and later ones fill its
-// empty fields. A transfer between the company's own wallets gives no lot.
-func mergeReports(told []Lot) []Lot {
-	sent := map[transfer]bool{}
-	for _, l := range told {
-		if l.Kind == ledger.Sent {
-			sent[transferOf(l.Payment)] = true
-		}
-	}
-	var out []Lot
-	place := map[string]int{}
-	for _, l := range told {
-		if sent[transferOf(l.Payment)] {
-			continue
-		}
-		i, known := place[l.Key]
-		if !known {
-			place[l.Key], out = len(out), append(out, l)
-			continue
-		}
-		f := &out[i]
-		f.Pool, f.Wallet, f.Entity, f.Worker = cmp.Or(f.Pool, l.Pool), cmp.Or(f.Wallet, l.Wallet), cmp.Or(f.Entity, l.Entity), cmp.Or(f.Worker, l.Worker)
-		f.Tx, f.Address, f.Fee = cmp.Or(f.Tx, l.Tx), cmp.Or(f.Address, l.Address), cmp.Or(f.Fee, l.Fee)
-	}
-	slices.SortFunc(out, func(a, b Lot) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.Key, b.Key)) })
-	return out
-}
-
-// transfer is a transaction, however a file spells it.
-type transfer struct {
-	coin workload.CoinName
-	tx   string
-}
-
-func transferOf(p ledger.Payment) transfer {
-	return transfer{p.Coin, strings.TrimPrefix(strings.ToLower(p.Tx), "0x")}
+	return slices.DeleteFunc(all, func(l settle.Entry) bool { return l.Import == but || imports[l.Import].Undone }), err
 }
 
 // read writes the queued bookings, then calls do in a read-only transaction.
@@ -194,24 +164,6 @@ func (b *Books) read(ctx context.Context, do func(*sql.Tx) error) error {
 		return fmt.Errorf("reading the books: %w", err)
 	}
 	return err
-}
-
-// Payments lists the payments between two UTC days (yyyymmdd), oldest first. An empty coin selects all
-// coins. It returns an error if there are more than most.
-func (b *Books) Payments(ctx context.Context, from, to int, coin workload.CoinName, most int) (lots []Lot, err error) {
-	first, end := workload.InstantOf(midnight(from)), workload.InstantOf(midnight(to).AddDate(0, 0, 1))
-	err = b.read(ctx, func(tx *sql.Tx) error {
-		const within = "at >= ?1 AND at < ?2 AND (?3 = '' OR coin = ?3)"
-		told, err := activePayments(ctx, tx, "", "kind = 'sent' OR id IN (SELECT id FROM payments WHERE "+within+" UNION SELECT id FROM told WHERE "+within+")", first, end, coin)
-		if err != nil {
-			return err
-		}
-		if lots = slices.DeleteFunc(mergeReports(told), func(l Lot) bool { return l.At < first || l.At >= end }); len(lots) > most {
-			return workload.Errorf(workload.Invalid, "more than %d payments", most).Hint("ask for fewer days, or for one coin")
-		}
-		return priceLots(ctx, tx, lots)
-	})
-	return lots, err
 }
 
 // priceLots looks up the prices of lots, which are in the order of their times.
@@ -243,7 +195,7 @@ func (b *Books) PaidHours(ctx context.Context, coin workload.CoinName) (hours ma
 	hours = map[workload.Instant]ledger.CoinPrice{}
 	err = b.read(ctx, func(tx *sql.Tx) error {
 		rows, err := tx.QueryContext(ctx, `SELECT h.hour, coalesce(p.micro, 0), coalesce(exact, ''), coalesce(feed, '') FROM
-			(SELECT at / 3600000 * 3600000 AS hour FROM payments WHERE coin = ?1 UNION SELECT at / 3600000 * 3600000 FROM told WHERE coin = ?1 AND kind <> 'sent') h
+			(SELECT at / 3600000 * 3600000 AS hour FROM payments WHERE coin = ?1 UNION SELECT at / 3600000 * 3600000 FROM told WHERE coin = ?1 AND kind IN ('credited', 'paid')) h
 			LEFT JOIN prices p ON p.coin = ?1 AND p.hour = h.hour
 			LEFT JOIN price_digits d ON d.coin = ?1 AND d.hour = h.hour AND d.micro = p.micro`, coin)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 func (b *Books) ExternalRecords(ctx context.Context) (ledger.External, error) {
 	var told ledger.External
 	if err := b.read(ctx, func(tx *sql.Tx) error {
-		all, err := reportedPayments(ctx, tx, "true")
+		all, err := reportedPayments(ctx, tx)
 		if err != nil {
 			return err
 		}

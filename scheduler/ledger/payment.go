@@ -9,10 +9,15 @@ const (
 	// Sent coins left a wallet whose income is booked. They are no lot, and neither is their
 	// arrival in another wallet.
 	Sent = "sent"
+
+	// The remaining kinds only move the balance at a pool.
+	Other     = "other"     // The pool credited coins that were not mined, such as a referral reward.
+	Withdrawn = "withdrawn" // The pool's statement shows that the coins left.
+	Charged   = "charged"   // The pool took a fee from the balance.
 )
 
-// Payment is an amount of a coin that arrived at one time, as reported by a pool or a wallet. It is a
-// lot in the books, and affects no decision.
+// Payment is an amount of a coin that moved at one time, as reported by a pool or a wallet. It affects no
+// decision.
 type Payment struct {
 	At      workload.Instant  `json:"at"`
 	Coin    workload.CoinName `json:"coin"`
@@ -32,6 +37,14 @@ type Payment struct {
 	Import string `json:"import,omitempty" since:"11"`
 	// Same is the books' key of the same payment, if another file described it differently.
 	Same string `json:"same,omitempty" since:"11"`
+}
+
+// IsReceipt reports whether the payment is a credit or a payout. Only these can be mining income.
+func (p Payment) IsReceipt() bool { return p.Kind == Credited || p.Kind == Paid }
+
+// NeedsSettlement reports whether servers before version 12 would refuse or misread the payment.
+func (p Payment) NeedsSettlement() bool {
+	return p.Kind == Other || p.Kind == Withdrawn || p.Kind == Charged || (p.Kind == Sent && p.Tx == "")
 }
 
 // Import is a file of payments that somebody booked or reverted. Times use the real clock.

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/workload"
@@ -12,6 +14,11 @@ type PaymentsReported struct {
 	Payments []ledger.Payment `json:"payments"`
 	// Undo reverts an earlier import in the same step.
 	Undo *ImportUndone `json:"undo,omitempty" since:"11"`
+}
+
+// needsSettlement reports whether the command needs version 12. c may be nil.
+func (c *PaymentsReported) needsSettlement() bool {
+	return c != nil && slices.ContainsFunc(c.Payments, ledger.Payment.NeedsSettlement)
 }
 
 // ImportUndone reverts the payments of an import.
@@ -29,7 +36,8 @@ func (s *State) applyPayments(c PaymentsReported, by string) Result {
 		return refuse(workload.Errorf(workload.Invalid, "%d payments are more than the %d of one command", len(c.Payments), MaxPayments))
 	}
 	for _, p := range c.Payments {
-		if p.Coin == "" || p.Nano <= 0 || (p.Kind != ledger.Credited && p.Kind != ledger.Paid && (p.Kind != ledger.Sent || p.Import == "")) {
+		movement := p.Import != "" && (p.Kind == ledger.Sent || p.NeedsSettlement())
+		if p.Coin == "" || p.Nano <= 0 || (!p.IsReceipt() && !movement) {
 			return refuse(workload.Errorf(workload.Invalid, "%q of %d billionths of %q is no payment", p.Kind, p.Nano, p.Coin))
 		}
 	}

@@ -37,6 +37,9 @@ func (c Command) Needs() int {
 	if c.Policy != nil && (c.Policy.Documents.NamesPoolPassword() || c.Policy.Documents.ReadsRewards() || c.Policy.Documents.HasTransformerWithoutRamp()) {
 		return Version12
 	}
+	if c.Payments.needsSettlement() {
+		return Version12
+	}
 	if tagged := newestOfCommand()(reflect.ValueOf(c)); tagged > 0 {
 		return tagged
 	}

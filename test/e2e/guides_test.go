@@ -91,12 +91,14 @@ func (s *slurmSite) guideToCheckpoints(t *testing.T) {
 	}
 }
 
-// The page for finance: from a publisher's file to the cost of a target.
+// The pages for finance lead from a publisher's file to the cost of a target, and on to the tax export.
 func (d *demo) guideToATarget(t *testing.T) {
 	d.settled(t, 3, 17) // the target costs money only while less than a fifth trains
-	out := runPage(t, "finance.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	env := append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH"))
+	out := runPage(t, "finance.md", t.TempDir(), env) + runPage(t, "payouts.md", t.TempDir(), env)
 	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-by-march +A share of at least 20 % costs about [0-9.]+ USD a day`, `ai-by-march +training +devices .* TARGET_`, `why +\S`,
-		`1 payment, 1 of them new: would be booked`, `BTC +0\.03242367 +paid .* practice-btc +practice +7d1f2a`} {
+		`1 payment, 1 of them new: would be booked`, `BTC +0\.03242367 +paid .* practice-btc +practice +7d1f2a`,
+		`practice-btc +BTC +0\.04 +0 +0 +0 +0\.03242367 +0 +0\.00757633 +0\n`, `2026-01-31 00:00 UTC,0\.02,BTC,mining`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
 		}

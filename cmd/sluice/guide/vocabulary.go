@@ -64,7 +64,7 @@ func vocabularies() map[string]vocabulary {
 		"--rack": fetched(placeNames("rack")), "--model": fetched(placeNames("model")), "--node": nodes,
 		"--tenant": hinted(documentNames(config.KindTenant)), "--coin": fetched(documentNames(config.KindCoin)), "--secret": fetched(secretNames),
 		"--tariff": hinted(documentNames(config.KindTariff)), "payment --pool": hinted(documentNames(config.KindPool)),
-		"payment --wallet": hinted(documentNames(config.KindWallet)),
+		"payment --wallet": hinted(documentNames(config.KindWallet)), "payment --kind": oneOf("credited paid"),
 
 		"--phase":    listed(append(slices.Clone(workload.JobPhases), "running")),
 		"--role":     listed(identity.PeopleRoles()),

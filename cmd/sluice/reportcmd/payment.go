@@ -29,7 +29,7 @@ const maxImportSize = 3 << 20
 
 // PaymentCommand returns the command `sluice payment`.
 func PaymentCommand(a *command.App) *cobra.Command {
-	cmd := a.WithClientFlags(command.Noun("payment", "Keep account of the coins that come in", paymentImportCommand(a), paymentImportsCommand(a), paymentUndoCommand(a), paymentListCommand(a)))
+	cmd := a.WithClientFlags(command.Noun("payment", "Keep account of the coins that come in", paymentImportCommand(a), paymentImportsCommand(a), paymentUndoCommand(a), paymentListCommand(a), paymentBalancesCommand(a)))
 	cmd.PersistentFlags().Lookup("output").Usage = strings.Join(append(output.Formats, "xlsx", "koinly", "cointracking"), "|") + " (SLUICE_FORMAT)"
 	cmd.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if a.View.Format != "xlsx" && export.CoinTaxes[a.View.Format] == nil {
@@ -91,9 +91,7 @@ func paymentImportCommand(a *command.App) *cobra.Command {
 				did = "nothing to book"
 			}
 			fmt.Fprintf(a.Err, "%s, %d of them new: %s\n", display.Count(int64(len(m.GetPayments())), "payment"), int64(len(m.GetPayments()))-m.GetKnown(), did)
-			for _, n := range m.GetNotes() {
-				fmt.Fprintf(a.Err, "note: %s\n", cli.Clean(n))
-			}
+			printPaymentNotes(a, m.GetNotes())
 			return nil
 		},
 	}
@@ -109,6 +107,7 @@ func paymentImportCommand(a *command.App) *cobra.Command {
 	f.StringVar(&req.Entity, "entity", "", "the legal entity that owns the coins, if the sites have several")
 	f.StringArrayVar(&req.Income, "income", nil, "a word that marks mined coins in the file, or all for a pool's list of withdrawals; may be given again")
 	f.StringArrayVar(&req.NoIncome, "no-income", nil, "a word that marks rows without income; may be given again")
+	f.StringVar(&req.Kind, "kind", "", "credited|paid: whether the rows are a pool's credits or payouts, if the file does not show it")
 	f.StringVar(&req.Alike, "alike", "", "same|separate: whether payments that resemble booked ones are duplicates")
 	f.StringVar(&req.Replace, "replace", "", "the import that this file replaces")
 	f.BoolVar(&req.Large, "large", false, "book an implausibly large amount")
@@ -125,8 +124,8 @@ func paymentListCommand(a *command.App) *cobra.Command {
 		Long: "List received coins as lots: time, units, fair value and its source, transaction,\n" +
 			"wallet and legal entity. The mined amount of each coin is shown next to them.\n\n" +
 			"-o koinly and -o cointracking write the files that these programs import. The\n" +
-			"files contain the payouts. For a coin without known payouts, they contain the\n" +
-			"pool's credits.",
+			"files contain the column INCOME: every credit, and the part of each payout that\n" +
+			"no credit of its pool covers.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := a.Connect()
@@ -140,23 +139,35 @@ func paymentListCommand(a *command.App) *cobra.Command {
 			return showPayments(a, m)
 		},
 	}
-	f := cmd.Flags()
-	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
-	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
-	f.StringVar(&req.Coin, "coin", "", "only this coin")
-	f.StringVar(&req.ImportId, "import", "", "list this import's payments instead of a period, even after an undo")
+	addPaymentFilters(cmd, req)
+	cmd.Flags().StringVar(&req.ImportId, "import", "", "list this import's payments instead of a period, even after an undo")
 	a.AddListFlags(cmd)
 	return cmd
 }
 
+func addPaymentFilters(cmd *cobra.Command, req *sluicev1.ListPaymentsRequest) {
+	f := cmd.Flags()
+	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026; default this month")
+	f.StringVar(&req.To, "to", "", "last day, month or year; default the period that --from names")
+	f.StringVar(&req.Coin, "coin", "", "only this coin")
+}
+
 func showPayments(a *command.App, m *sluicev1.ListPaymentsResponse) error {
+	defer printPaymentNotes(a, m.GetNotes())
 	if form := export.CoinTaxes[a.View.Format]; form != nil {
+		if err := checkSettled(m); err != nil {
+			return err
+		}
 		return sheet.WriteCSV(a.Out, form.Rows(m.GetPayments()))
 	}
 	if a.View.Format == "json" || a.View.Format == "yaml" {
 		return output.ShowOne(&a.Printer, m, (*sluicev1.ListPaymentsResponse).GetFrom, nil)
 	}
-	if err := paymentList(true, &m.Currency).Show(&a.Printer, m.GetPayments()); err != nil || !a.HumanReadable() {
+	list := paymentList(true, &m.Currency)
+	if m.GetSettled() {
+		list.Columns = append(list.Columns, coinColumn("income", coinPayment.GetIncomeNano))
+	}
+	if err := list.Show(&a.Printer, m.GetPayments()); err != nil || !a.HumanReadable() {
 		return err
 	}
 	if i := slices.IndexFunc(m.GetPayments(), func(l coinPayment) bool { return !l.GetPriced() }); i >= 0 {
@@ -182,7 +193,7 @@ func paymentList(withValues bool, currency *string) output.List[coinPayment] {
 			return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04")
 		}, Raw: func(l coinPayment) string { return display.Timestamp(l.GetAtMs()) }},
 		{Name: "coin", Header: "COIN", Cell: coinPayment.GetCoin},
-		{Name: "units", Header: "UNITS", Num: coinPayment.GetNano, Cell: func(l coinPayment) string { return export.Coins(l.GetNano()) }, Raw: func(l coinPayment) string { return export.Coins(l.GetNano()) }},
+		coinColumn("units", coinPayment.GetNano),
 		{Name: "kind", Header: "KIND", Cell: coinPayment.GetKind},
 	}}
 	if withValues {

@@ -2,7 +2,6 @@ package export
 
 import (
 	"cmp"
-	"slices"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books/sheet"
@@ -20,31 +19,25 @@ type CoinTax struct {
 // CoinTaxes are the known programs, by name.
 var CoinTaxes = map[string]*CoinTax{
 	"koinly": {[]string{"Koinly Date", "Amount", "Currency", "Label", "TxHash"}, func(l lot) []string {
-		return []string{workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04 UTC"), Coins(l.GetNano()), l.GetCoin(), "mining", l.GetTx()}
+		return []string{workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04 UTC"), Coins(l.GetIncomeNano()), l.GetCoin(), "mining", l.GetTx()}
 	}},
 	"cointracking": {[]string{"Type", "Buy Amount", "Buy Currency", "Sell Amount", "Sell Currency", "Fee", "Fee Currency", "Exchange", "Trade-Group", "Comment", "Date"}, func(l lot) []string {
-		return []string{"Mining", Coins(l.GetNano()), l.GetCoin(), "", "", "", "", cmp.Or(l.GetWallet(), l.GetPool()), l.GetEntity(), l.GetTx(), workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04:05")}
+		return []string{"Mining", Coins(l.GetIncomeNano()), l.GetCoin(), "", "", "", "", cmp.Or(l.GetWallet(), l.GetPool()), l.GetEntity(), l.GetTx(), workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04:05")}
 	}},
 }
 
-// Rows returns the header and a line for each payment that counts.
+// Rows returns the header and a line for each payment with mining income.
 func (c *CoinTax) Rows(payments []*sluicev1.Payment) [][]sheet.Cell {
 	rows := [][]sheet.Cell{sheet.Row(c.heads...)}
-	for _, l := range received(payments) {
+	for _, l := range payments {
+		if l.GetIncomeNano() == 0 {
+			continue
+		}
 		row := sheet.Row(c.row(l)...)
 		for i := range row {
-			row[i].Number = row[i].Text == Coins(l.GetNano())
+			row[i].Number = row[i].Text == Coins(l.GetIncomeNano())
 		}
 		rows = append(rows, row)
 	}
 	return rows
-}
-
-// received drops a coin's pool credits if its payouts are known, because both are the same coins.
-func received(all []lot) []lot {
-	paid := map[string]bool{}
-	for _, l := range all {
-		paid[l.GetCoin()] = paid[l.GetCoin()] || l.GetKind() == "paid"
-	}
-	return slices.DeleteFunc(slices.Clone(all), func(l lot) bool { return l.GetKind() != "paid" && paid[l.GetCoin()] })
 }

@@ -14,6 +14,7 @@ type Period struct {
 	Sites, Days, Corrections *sluicev1.Books // Each is grouped by its own keys.
 	Costs                    *sluicev1.TenantCosts
 	Payments                 []*sluicev1.Payment
+	Balances                 []*sluicev1.PoolBalance
 	Months                   []*sluicev1.Month
 }
 
@@ -25,13 +26,14 @@ func (p Period) WriteWorkbook(out io.Writer) error {
 		costs = append(costs, append(append(sheet.Row(c.GetTenant(), c.GetUse()), figure(Hours(c.GetDeviceMs()))),
 			money(c.GetRevenue(), c.GetEnergy(), c.GetIdle(), c.GetPeakCharges(), c.GetCost(), c.GetMargin())...))
 	}
-	lots := [][]sheet.Cell{sheet.Row("time_utc", "coin", "kind", "pool", "wallet", "entity", "transaction", "units", "value"+in)}
+	lots := [][]sheet.Cell{sheet.Row("time_utc", "coin", "kind", "pool", "wallet", "entity", "transaction", "units", "value"+in, "income_units", "income"+in)}
 	for _, l := range p.Payments {
 		row := append(sheet.Row(workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04:05"), l.GetCoin(), l.GetKind(), l.GetPool(), l.GetWallet(), l.GetEntity(), l.GetTx()), figure(Coins(l.GetNano())))
+		values := sheet.Row("", "")
 		if l.GetPriced() {
-			row = append(row, money(l.GetValue())...)
+			values = money(l.GetValue(), l.GetIncomeValueMicro())
 		}
-		lots = append(lots, row)
+		lots = append(lots, append(row, values[0], figure(Coins(l.GetIncomeNano())), values[1]))
 	}
 	months := [][]sheet.Cell{sheet.Row("month", "state", "by", "digest", "net"+in, "net_known_now"+in)}
 	for _, m := range p.Months {
@@ -45,10 +47,23 @@ func (p Period) WriteWorkbook(out io.Writer) error {
 	for _, s := range []struct {
 		name string
 		rows [][]sheet.Cell
-	}{{"Sites", table(p.Sites, in)}, {"Days", table(p.Days, in)}, {"Tenants", costs}, {"Payments", lots}, {"Corrections", table(p.Corrections, in)}, {"Months", months}} {
+	}{{"Sites", table(p.Sites, in)}, {"Days", table(p.Days, in)}, {"Tenants", costs}, {"Payments", lots}, {"Corrections", table(p.Corrections, in)}, {"Months", months}, {"Pools", balanceRows(p.Balances)}} {
 		sheets = append(sheets, sheet.Sheet{Name: s.name, Rows: s.rows, Heads: 1})
 	}
 	return sheet.WriteSheets(out, sheets...)
+}
+
+func balanceRows(balances []*sluicev1.PoolBalance) [][]sheet.Cell {
+	rows := [][]sheet.Cell{sheet.Row("pool", "coin", "opening", "credited", "other", "uncredited", "paid_out", "fees", "closing", "income", "pool_fee")}
+	for _, b := range balances {
+		row := sheet.Row(b.GetPool(), b.GetCoin())
+		for _, nano := range []int64{b.GetOpeningNano(), b.GetCreditedNano(), b.GetOtherNano(), b.GetUncreditedNano(),
+			b.GetPaidOutNano(), b.GetFeeNano(), b.GetClosingNano(), b.GetIncomeNano(), b.GetPoolFeeNano()} {
+			row = append(row, figure(Coins(nano)))
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }
 
 func table(m *sluicev1.Books, in string) [][]sheet.Cell {

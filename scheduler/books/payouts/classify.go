@@ -51,7 +51,7 @@ var (
 	// mined.
 	ownFundsWords = pattern.New(`\b(buy|bought|purchased?|sell|sold|sale|trade|trading|match|swap|convert|conversion|internal|self|yourself|own wallet|refund|cancell?ed|reversal|reverted|kauf|verkauf|umbuchung)\b|` +
 		`transfer.* (between|from|to)\b|^(exchange .* for|(pro|prime|exchange|vault) (deposit|withdrawal)|transaction (revenue|related|spend))|划转|买入|卖出`)
-	otherSourceWords = pattern.New(`\b(transfer|exchange|staking|staked?|unstak\w*|interest|airdrop|referral|rebate|cashback|kickback|bonus|savings|earn|learning|inflation|margin|loan|futures|funding|settlement|` +
+	otherSourceWords = pattern.New(`\b(transfer|exchange|staking|staked?|unstak\w*|interest|airdrop|rebate|bonus|savings|earn|learning|inflation|margin|loan|futures|funding|settlement|` +
 		`rollover|adjustment|liquidation|subscription|redemption|launchpool|voucher|gift|donation|dust|fiat|bank|sepa|wire|fork|migration|dividend)\b`)
 	incomingWords = pattern.New(`^(in|incoming|recv|receiv(e|ed|ing)|deposit(ed|s)?|credit(ed)?|pay ?outs?|rewards?|payments?|earnings?|income|revenue|pool \w+|einzahlung|eingang|empfangen)\b|` +
 		`\b(deposit|payout|transfer in)$|^(充值|充币|入金|收益|입금|пополнение|депозит|выплата)`)
@@ -69,7 +69,8 @@ const (
 	rowIncome   rowKind = iota
 	rowPoolFee          // The row is a fee that the pool deducted from the income in the row before.
 	rowOutgoing         // The coins left for another wallet.
-	rowOther
+	rowOther            // The coins moved, but were not mined.
+	rowIgnored          // No coins moved.
 )
 
 // classifier holds the indexes of the columns, such as status or type, that show whether a row is income.
@@ -109,7 +110,7 @@ func (p *fileReader) findLabelColumns() {
 		return slices.ContainsFunc(p.Rows, func(row []string) bool { return matches(tabular.NormalizeWords(tabular.Cell(row, c))) })
 	}
 	mined := func(word string) bool {
-		return miningWords.MatchString(word) && !feeWords.MatchString(word) && !ownFundsWords.MatchString(word) && !sentWords.MatchString(word)
+		return miningWords.MatchString(word) && !feeWords.MatchString(word) && !ownFundsWords.MatchString(word) && !sentWords.MatchString(word) && !rewardWords.MatchString(word)
 	}
 	for _, c := range texts { // Without a type column, a description with words such as "deposit" serves as one.
 		if len(p.kinds) == 0 && (anyCellMatches(c, incomingWords.MatchString) || anyCellMatches(c, mined)) {
@@ -159,12 +160,15 @@ func (p *fileReader) checkNotWithdrawals() error {
 // unknown status or label gives an error that asks the user about it.
 func (p *fileReader) classify(i int, amount *big.Rat) (kind rowKind, reason string, err error) {
 	row := p.Rows[i]
-	if slices.ContainsFunc(row, func(c string) bool { return containsFold(p.opts.NoIncome, c) }) {
-		return rowOther, "as you said", nil
-	}
 	reason, unknownStatus := p.unpaidReason(i)
 	if reason != "" {
-		return rowOther, reason, nil
+		return rowIgnored, reason, nil
+	}
+	if c := slices.IndexFunc(row, func(c string) bool { return containsFold(p.opts.NoIncome, c) }); c >= 0 {
+		if slices.Contains(p.statuses, c) {
+			return rowIgnored, "as you said", nil
+		}
+		return rowOther, "as you said", nil
 	}
 	kind, reason, unknownLabel := p.classifyByLabels(i)
 	switch coin := strings.ToUpper(p.rawCoinName(i)); {
@@ -232,6 +236,8 @@ func (p *fileReader) classifyByLabels(i int) (kind rowKind, reason string, uncle
 		text := strings.TrimSpace(tabular.Cell(row, c))
 		switch word := tabular.NormalizeWords(text); {
 		case tabular.IsMissing(word) || neutralWords.MatchString(word):
+		case rewardWords.MatchString(word):
+			return rowOther, text, -1
 		case miningWords.MatchString(word) && feeWords.MatchString(word):
 			return rowPoolFee, text, -1
 		case ownFundsWords.MatchString(word):
@@ -240,6 +246,8 @@ func (p *fileReader) classifyByLabels(i int) (kind rowKind, reason string, uncle
 			return rowOther, text, -1
 		case sentWords.MatchString(word) && !containsFold(p.opts.Income, "all"):
 			kind, reason = rowOutgoing, text
+		case miningWords.MatchString(word) && strings.Contains(word, "transfer"):
+			return rowIncome, "", c
 		case miningWords.MatchString(word):
 			mined = true
 		case otherSourceWords.MatchString(word) && !strings.Contains(word, " on wallet ") && !strings.HasSuffix(word, "transfer in"):
@@ -253,9 +261,12 @@ func (p *fileReader) classifyByLabels(i int) (kind rowKind, reason string, uncle
 			unclearColumn = c
 		}
 	}
+	rewarded := slices.IndexFunc(p.remarks, func(c int) bool { return rewardWords.MatchString(tabular.NormalizeWords(tabular.Cell(row, c))) })
 	switch {
 	case kind == rowOutgoing:
 		return kind, reason, -1
+	case rewarded >= 0:
+		return rowIncome, "", p.remarks[rewarded]
 	case mined:
 		return rowIncome, "", -1
 	case p.hasMiningLabels && incoming:

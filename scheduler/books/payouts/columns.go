@@ -13,6 +13,7 @@ import (
 var (
 	amountName    = pattern.New(`\b((?:coin|in)?amount|reward|rewards|profit|earning|earnings|earned|payout|paid|income|revenue|credit|value|received|quantity|qty|change|effect|montant|betrag|menge|total)\b|сумма|金额|金額|数量|數量|收益|報酬|금액|수량|수익`)
 	notAmountName = pattern.New(`\b(usd|eur|gbp|jpy|cad|chf|cny|fiat|equivalent|countervalue|exchange|rate|price|balance|then|now|hash|hashrate|fee|fees|difficulty|shares?|workers?|confirmations?|height|block|id|threshold|unit|per|bonus|referral|referrals|sent|out|outgoing|debit|sell|native)\b`)
+	notRewardName = pattern.New(`%|\b(usd|eur|fiat|rate|percent|id|code|count|users?|hashrate|fee|balance)\b|^referrals$`)
 	coinName      = pattern.New(`^(coin|coins|currency|currency type|coin type|ticker|currency ticker|asset|amount unit|in ?currency|symbol|crypto|cryptocurrency|token|amount currency|received currency|incoming asset|amount/balance unit|w\x{e4}hrung|coin name|монета|валюта|币种|幣種|通貨|코인|통화)$`)
 	txName        = pattern.New(`^(tx|tx ?id|tx ?hash|txn|txn hash|hash|transaction|transaction id|transaction hash|operation hash|in ?txid|payment id|交易(哈希|id|號|号)|交易哈希值|取引id|거래id)$`)
 	otherTxName   = pattern.New(`\b(tx|txn|trx\.?|transaction|payment) ?(id|hash)$`)
@@ -58,7 +59,23 @@ func (p *fileReader) findColumns() error {
 	p.coinColumn, p.workerColumn, p.addressColumn = p.findCoinColumn(), p.columnMatching(workerName), p.columnMatching(addressName)
 	p.findTransactionColumns()
 	p.findLabelColumns()
-	return p.findAmountColumn(r)
+	if err := p.findAmountColumn(r); err != nil {
+		return err
+	}
+	p.findRewardColumns()
+	return nil
+}
+
+// findRewardColumns finds the columns with referral rewards in coins.
+func (p *fileReader) findRewardColumns() {
+	for c, column := range p.Columns {
+		name := tabular.NormalizeWords(column)
+		if c != p.amountColumn && rewardWords.MatchString(name) && !notRewardName.MatchString(name) && !isFiatColumn(column) && p.MostCells(c, isCoinAmount) {
+			p.rewardColumns = append(p.rewardColumns, c)
+		}
+	}
+	amount := tabular.NormalizeWords(p.Columns[p.amountColumn])
+	p.amountHasRewards = strings.Contains(amount, "total") && !miningWords.MatchString(amount)
 }
 
 // findTransactionColumns finds the columns that identify a transaction. It prefers a blockchain hash to an exchange's own

@@ -1,10 +1,12 @@
 package payouts
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/settle"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -50,10 +52,13 @@ func (in *importer) compareWithBooks(ctx context.Context, b *books.Books, paymen
 	if err != nil {
 		return nil, false, err
 	}
-	moved, readDifferently := 0, ""
+	readDifferently := ""
 	for i, p := range payments {
 		found := c.Matches[i]
-		if p.Kind == ledger.Sent {
+		if !p.IsReceipt() {
+			if books.KeyOf(p) != found.Lot.Key {
+				p.Same = found.Lot.Key
+			}
 			toLog, changed = append(toLog, p), changed || found.Likeness == books.New
 			continue
 		}
@@ -61,35 +66,48 @@ func (in *importer) compareWithBooks(ctx context.Context, b *books.Books, paymen
 			return nil, false, err
 		}
 		switch lot := found.Lot; {
-		case found.Likeness == books.Moved:
-			toLog, moved = append(toLog, p), moved+1 // This transfer becomes income if the sending wallet's import is undone.
-			continue
+		case found.Likeness == books.Moved: // This transfer becomes income if the sending wallet's import is undone.
 		case found.Likeness == books.New || (found.Likeness != books.Known && in.Alike == AlikeSeparate):
 			p.Nth, changed = found.Nth, true
 		case found.Likeness == books.Known || in.Alike == AlikeSame:
-			plan.Known++
-			changed = changed || lot.File != p.File
+			changed = changed || lot.File != p.File || lot.Kind != p.Kind || (lot.Pool == "" && p.Pool != "")
 			if books.KeyOf(p) != lot.Key {
 				p.Same = lot.Key
 			}
-			if lot.File == p.File && (lot.At != p.At || lot.Pool != p.Pool || lot.Wallet != p.Wallet || lot.Entity != p.Entity) {
+			otherPool := lot.Pool != "" && p.Pool != "" && lot.Pool != p.Pool
+			otherWallet := lot.Wallet != "" && p.Wallet != "" && lot.Wallet != p.Wallet
+			if otherPool || (lot.File == p.File && (lot.At != p.At || otherWallet || lot.Entity != p.Entity)) {
 				readDifferently = lot.Import
 			}
 		default:
 			return nil, false, in.duplicateError(p, found)
 		}
-		toLog, plan.Payments = append(toLog, p), append(plan.Payments, p)
+		toLog = append(toLog, p)
 	}
 	if readDifferently != "" {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("import %[1]s booked these payments with another time, pool, wallet or entity, and they stay so: --replace %[1]s books them as they are read now", readDifferently))
 	}
-	if moved > 0 {
-		plan.Notes = append(plan.Notes, fmt.Sprintf("%d more came from a wallet whose income is booked: a transfer is no income", moved))
-	}
-	for _, l := range c.Moved {
-		plan.Notes = append(plan.Notes, fmt.Sprintf("%s (import %s) came from this wallet, and counts no more: a transfer is no income", describePayment(l.Payment), l.Import))
-	}
+	plan.addSettlement(c, toLog)
 	return toLog, changed, nil
+}
+
+// addSettlement adds the file's credits and payouts to the plan, as they will be settled.
+func (plan *ImportPlan) addSettlement(c books.Comparison, payments []ledger.Payment) {
+	before, after := c.Preview(payments)
+	booked, settled := settle.ByKey(before), settle.ByKey(after)
+	for _, p := range payments {
+		e := settled[books.KeyOf(p)]
+		if !e.IsLot() {
+			continue
+		}
+		if _, known := booked[e.Key]; known {
+			plan.Known++
+		}
+		p.Pool = cmp.Or(p.Pool, e.Pool)
+		e.Payment = p
+		plan.Payments = append(plan.Payments, e)
+	}
+	plan.Notes = append(plan.Notes, describeEffect(booked, after)...)
 }
 
 // duplicateError returns an error that asks the user whether p is the same as the booked payment that it resembles.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/settle"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -42,8 +43,8 @@ type ImportRequest struct {
 
 // ImportPlan is what an import found, and what it writes to the log.
 type ImportPlan struct {
-	// Payments are the file's income. Known counts those of them that the books have already.
-	Payments []ledger.Payment
+	// Payments are the file's credits and payouts. Known counts those of them that the books have already.
+	Payments []settle.Entry
 	Known    int64
 	// Notes tell how the file was read and what was left out.
 	Notes []string
@@ -70,6 +71,10 @@ func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version
 		undo = &state.ImportUndone{ID: old.ID, File: old.File, Because: "replaced by " + books.ImportID(req.RequestID)}
 	}
 	plan := ImportPlan{Notes: notes}
+	if version < state.Version12 && slices.ContainsFunc(payments, ledger.Payment.NeedsSettlement) {
+		payments = slices.DeleteFunc(payments, ledger.Payment.NeedsSettlement)
+		plan.Notes = append(plan.Notes, "withdrawals, fees and referral rewards are not booked yet: import the file again after sluice cluster raise")
+	}
 	payments, changed, err := in.compareWithBooks(ctx, b, payments, &plan)
 	if err != nil || req.DryRun || (!changed && undo == nil) {
 		return plan, err
@@ -133,12 +138,13 @@ func (in *importer) readPayments() ([]ledger.Payment, []string, error) {
 	if in.Wallet != "" && in.policy.Wallet(in.Wallet) == nil {
 		return nil, nil, workload.Errorf(workload.NotFound, "there is no wallet %q", in.Wallet).Hint("sluice policy get Wallet")
 	}
+	in.Options.fromWallet = in.Wallet != "" && in.Pool == ""
 	payments, notes, err := Read(in.File, in.Data, in.Options)
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(payments) > MaxPayments {
-		return nil, nil, workload.Errorf(workload.Invalid, "%s has %d payments, and one import takes %d", in.File, len(payments), MaxPayments).Hint("export fewer months at once")
+	if n := countReceipts(payments); n > MaxPayments {
+		return nil, nil, workload.Errorf(workload.Invalid, "%s has %d payments, and one import takes %d", in.File, n, MaxPayments).Hint("export fewer months at once")
 	}
 	if in.Entity, err = in.legalEntity(); err != nil {
 		return nil, nil, err
@@ -152,6 +158,15 @@ func (in *importer) readPayments() ([]ledger.Payment, []string, error) {
 		notes = append(notes, fmt.Sprintf("%s is the address of no Wallet in the policy: are these coins yours?", a))
 	}
 	return payments, notes, nil
+}
+
+func countReceipts(payments []ledger.Payment) (n int) {
+	for _, p := range payments {
+		if p.IsReceipt() {
+			n++
+		}
+	}
+	return n
 }
 
 // legalEntity returns the legal entity that owns the coins. If the request names none, it returns the entity of the
@@ -177,31 +192,35 @@ func (in *importer) legalEntity() (string, error) {
 // assignOwner sets the file, entity, pool and wallet of a payment.
 func (in *importer) assignOwner(p *ledger.Payment) error {
 	p.File, p.Entity, p.Wallet, p.Pool = in.File, in.Entity, in.Wallet, in.Pool
+	if p.Address != "" {
+		p.Wallet = cmp.Or(in.walletAt(p.Address), p.Wallet)
+	}
 	var pools []string
 	for d := range in.policy.OfKind(config.KindPool) {
-		if d.Pool.Coin == p.Coin {
+		if d.Pool.Coin == p.Coin && (in.Wallet == "" || d.Pool.Wallet == p.Wallet) {
 			pools = append(pools, d.Name)
 		}
 	}
 	switch {
-	case p.Pool != "" || p.Wallet != "" || len(pools) == 0:
-	case len(pools) > 1:
-		return workload.Errorf(workload.Invalid, "which pool paid these %s?", p.Coin).Hint("--pool NAME, of %s; or --wallet NAME where a wallet exported them", strings.Join(pools, ", "))
-	default:
+	case p.Pool != "":
+	case len(pools) == 1:
 		p.Pool = workload.PoolName(pools[0])
+	case len(pools) > 1 && in.Wallet == "":
+		return workload.Errorf(workload.Invalid, "which pool paid these %s?", p.Coin).Hint("--pool NAME, of %s; or --wallet NAME where a wallet exported them", strings.Join(pools, ", "))
 	}
-	if p.Address != "" {
-		for d := range in.policy.OfKind(config.KindWallet) {
-			if d.Wallet.Address == p.Address || d.Name == p.Address {
-				p.Wallet = d.Name
-				return nil
-			}
-		}
-		in.unknownAddresses[p.Address] = true
-		return nil
-	}
-	if pool := in.policy.Pool(p.Pool); pool != nil && p.Wallet == "" && p.Kind == ledger.Paid {
+	if pool := in.policy.Pool(p.Pool); pool != nil && p.Address == "" && p.Wallet == "" && p.Kind == ledger.Paid {
 		p.Wallet = pool.Wallet
 	}
 	return nil
+}
+
+// walletAt returns the name of the Wallet with an address. It records an unknown address, and returns "" for it.
+func (in *importer) walletAt(address string) string {
+	for d := range in.policy.OfKind(config.KindWallet) {
+		if d.Wallet.Address == address || d.Name == address {
+			return d.Name
+		}
+	}
+	in.unknownAddresses[address] = true
+	return ""
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/tabular"
 )
 
@@ -15,15 +16,20 @@ type knownPayer struct {
 	// fee names the column with the pool's fee.
 	amounts               []string
 	time, paidStatus, fee string // paidStatus is the numeric status of a paid row.
+	// kind is the kind of its mined coins. payoutFee names the column with a fee that is charged beside a payout.
+	kind, payoutFee string
 }
 
 var knownPayers = []knownPayer{
 	{source: tabular.Publisher{Name: "F2Pool", Signature: []string{"|date|", "|amount|", "|address|", "|status|", "|txid|"}, Zone: "UTC"}},
 	{source: tabular.Publisher{Name: "AntPool", Signature: []string{"|ppsamount|", "|pplnsamount|", "|fppsblockamount|", "|fppsfeeamount|"}},
-		amounts: []string{"ppsAmount", "pplnsAmount", "soloAmount", "ppappsAmount", "ppapplnsAmount", "fppsBlockAmount", "fppsFeeAmount"}},
+		amounts: []string{"ppsAmount", "pplnsAmount", "soloAmount", "ppappsAmount", "ppapplnsAmount", "fppsBlockAmount", "fppsFeeAmount"}, kind: ledger.Credited},
 	{source: tabular.Publisher{Name: "Binance Pool", Signature: []string{"|profitamount|", "|coinname|", "|dayhashrate|", "|status|"}}, amounts: []string{"profitAmount"}, paidStatus: "2"},
-	{source: tabular.Publisher{Name: "Foundry USA Pool", Signature: []string{"|totalamount|", "|ppsbaseamount|", "|txfeerewardamount|"}}, amounts: []string{"totalAmount"}, time: "startTime", fee: "poolFeeAmount"},
-	{source: tabular.Publisher{Name: "Braiins Pool", Signature: []string{"|amount_sats|", "|resolved_at_ts|"}}, amounts: []string{"amount_sats"}, time: "resolved_at_ts"},
+	{source: tabular.Publisher{Name: "Foundry USA Pool", Signature: []string{"|totalamount|", "|ppsbaseamount|", "|txfeerewardamount|"}}, amounts: []string{"totalAmount"}, time: "startTime", fee: "poolFeeAmount", kind: ledger.Credited},
+	{source: tabular.Publisher{Name: "Braiins Pool", Signature: []string{"|amount_sats|", "|resolved_at_ts|"}}, amounts: []string{"amount_sats"}, time: "resolved_at_ts",
+		kind: ledger.Paid, payoutFee: "fee_sats"},
+	{source: tabular.Publisher{Name: "NiceHash", Signature: []string{"|date time|", "|purpose|", "|amount (btc)|"}}, kind: ledger.Credited},
+	{source: tabular.Publisher{Name: "Luxor", Signature: []string{"|transaction_category|", "|currency_amount|"}}, kind: ledger.Credited},
 	{source: tabular.Publisher{Name: "Electrum", Signature: []string{"|oc_transaction_hash|", "|amount_chain_bc|"}}, amounts: []string{"amount_chain_bc", "amount_lightning_bc"}},
 	{source: tabular.Publisher{Name: "Ocean", Signature: []string{"|share log %|", "|earnings (btc)|", "|pool fees (btc)|"}}, amounts: []string{"Earnings (BTC)"}},
 }

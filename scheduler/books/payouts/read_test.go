@@ -46,9 +46,9 @@ func TestPaymentsAsPoolsExportThem(t *testing.T) {
 			"\"2026-11-05 08:05:18 GMT\",\"2026-11-05 09:05:18 CET\",\"Hashpower mining fee\",-0.00000028,45421.21,-0.01\n" +
 			"\"2026-11-06 10:00:00 GMT\",\"2026-11-06 11:00:00 CET\",\"Withdrawal complete\",-0.00100000,45421.21,-45.42\n" +
 			"\"2026-11-06 12:00:00 GMT\",\"2026-11-06 13:00:00 CET\",\"Deposit complete\",0.50000000,45421.21,22710.60\n", ReadOptions{},
-			"2026-11-05T08:05 BTC 13650 paid   fee 280"},
+			"2026-11-05T08:05 BTC 13650 credited   fee 280\n2026-11-06T10:00 BTC 1000000 withdrawn\n2026-11-06T12:00 BTC 500000000 other"},
 		"Luxor": {"currency_type,date_time,address_name,subaccount_name,transaction_category,currency_amount,usd_equivalent,transaction_id,transaction_type\n" +
-			"BTC,2026-11-01T00:00:00Z,wallet-1,hall-1,Miner Revenue,0.00066154,661.54,001a,credit\n", ReadOptions{}, "2026-11-01T00:00 BTC 661540 paid hall-1 001a"},
+			"BTC,2026-11-01T00:00:00Z,wallet-1,hall-1,Miner Revenue,0.00066154,661.54,001a,credit\n", ReadOptions{}, "2026-11-01T00:00 BTC 661540 credited hall-1 001a"},
 		"ViaBTC, what was earned": {"date,coin,pps_profit,pplns_profit,solo_profit,total_profit\n2026-11-02,BTC,0.04379624,0,0,0.04379624\n2026-11-01,BTC,0.04,0,0,0.04\n", ReadOptions{Zone: "UTC"},
 			"2026-11-01T00:00 BTC 40000000 credited\n2026-11-02T00:00 BTC 43796240 credited"},
 		"ViaBTC, what was paid": {`{"data": [{"id": 266, "coin": "BTC", "amount": "0.001", "address": "bc1q", "tx": "00802e", "create_time": 1793500757}]}`, ReadOptions{}, "2026-11-01T02:39 BTC 1000000 paid  00802e"},
@@ -74,9 +74,9 @@ func TestPaymentsAsPoolsExportThem(t *testing.T) {
 		"Foundry, what was earned": {`[{"startTime":"2026-11-01T00:00:00.000+00:00","endTime":"2026-11-02T00:00:00.000+00:00","totalAmount":0.00012345,"hashrate":11111111111111,"ppsBaseAmount":0.0001,"txFeeRewardAmount":0.00002597,"fppsRatePercent":102.0,"poolFeeAmount":0.00000252,"feeRatePercent":2.0,"grossEarnings":0.00012597,"payoutSchema":"FPPS"}]`, ReadOptions{Coin: "BTC"},
 			"2026-11-01T00:00 BTC 123450 credited   fee 2520"},
 		"Foundry, its account": {`[{"time":"2026-11-03T09:00:00.000+00:00","broadcastTime":"2026-11-03T09:00:30.000+00:00","amount":-0.0009,"type":"Auto-Withdraw","description":"Auto-Withdraw","txId":"ab","address":"bc1qa"},{"time":"2026-11-03T01:00:00.000+00:00","broadcastTime":null,"amount":0.00012345,"type":"FPPS","description":"2026-11-02","txId":null,"address":null}]`, ReadOptions{Coin: "BTC"},
-			"2026-11-03T01:00 BTC 123450 credited"},
+			"2026-11-03T01:00 BTC 123450 credited\n2026-11-03T09:00 BTC 900000 withdrawn  ab"},
 		"Braiins, what was paid": {`{"onchain":[{"amount_sats":123456,"fee_sats":0,"requested_at_ts":1793491200,"resolved_at_ts":1793500000,"destination":"bc1qa","tx_id":"ab","status":"confirmed"}],"lightning":[{"amount_sats":1000,"fee_sats":1,"requested_at_ts":1793581200,"resolved_at_ts":1793581201,"destination":"lnbc","status":"confirmed"}]}`, ReadOptions{Coin: "BTC"},
-			"2026-11-01T02:26 BTC 1234560 paid  ab\n2026-11-02T01:00 BTC 10000 credited"},
+			"2026-11-01T02:26 BTC 1234560 paid  ab\n2026-11-02T01:00 BTC 10000 paid\n2026-11-02T01:00 BTC 10 charged"},
 		"Ocean": {"Time,Block,Share Log %,Share Count,Earnings (BTC),Pool Fees (BTC)\n2026-11-01 13:03,000000000000000000016e74e3,0.00072201%,6477840384,0.00002261,0.00000026\n2026-11-01 10:51,000000000000000000005d6da9,0.00072126%,6471155712,0.00002257,0.00000025\n", ReadOptions{Zone: "UTC"},
 			"2026-11-01T10:51 BTC 22570 credited\n2026-11-01T13:03 BTC 22610 credited"},
 		"satoshis":                        {"date,amount (sats)\n2026-11-01,1500\n", ReadOptions{Coin: "BTC", Zone: "UTC"}, "2026-11-01T00:00 BTC 15000 credited"},
@@ -107,6 +107,7 @@ func FuzzReadPayments(f *testing.F) {
 	f.Add([]byte("Date,Amount,Address,Status,TXID\n2026-11-06,0.03242367,bc1qa,Paid,tx5\n"), "BTC")
 	f.Add([]byte("date;Betrag (BTC)\n01.11.2026;0,5\n"), "")
 	f.Add([]byte(`[{"coin":"BTC","amount":"1","tx":"a","time":1793491200}]`), "")
+	f.Add([]byte("time,type,total,referral\n2026-11-01,Mining,0.5,0.1\n2026-11-01,Mining fee,-0.1,\n2026-11-02,Withdrawal,-0.2,\n"), "BTC")
 	f.Fuzz(func(t *testing.T, data []byte, coin string) {
 		list, _, err := Read("x", data, ReadOptions{Coin: coin, Zone: "UTC"})
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/books"
+	"github.com/sluice-project/sluice/scheduler/books/settle"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
@@ -44,7 +45,9 @@ type Reconciliation struct {
 	PolicyFee, PoolFee int64
 	// Credited is what the pool put on its account, and Paid is what arrived in a wallet.
 	Credited, Paid int64
-	// Causes add up to the received amount minus Expected. Summary describes them in one line.
+	// Income counts each of these coins once. Open is what the pools hold at the end of the period.
+	Income, Open int64
+	// Causes add up to Income minus Expected. Summary describes them in one line.
 	Causes  []Cause
 	Summary string
 	// Workers lists the mining workers that delivered clearly less than expected, with the largest loss first.
@@ -59,7 +62,7 @@ type Cause struct {
 
 // Reconcile compares the payments received in a period (lots) with what the books say was mined in it, for each
 // coin. from and to are days such as 20261120. If coin is not empty, the mining of other coins is left out.
-func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to int, coin string, lots []books.Lot) ([]Reconciliation, error) {
+func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to int, coin string, lots []books.Lot, balances []settle.Balance) ([]Reconciliation, error) {
 	byCoin := map[string]*Reconciliation{}
 	entryFor := func(coin string) *Reconciliation {
 		if byCoin[coin] == nil {
@@ -70,6 +73,7 @@ func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to
 	for _, l := range lots {
 		r := entryFor(string(l.Coin))
 		r.PoolFee = workload.AddClamped(r.PoolFee, l.Fee)
+		r.Income = workload.AddClamped(r.Income, l.Change.Income)
 		if l.Kind == ledger.Credited {
 			r.Credited = workload.AddClamped(r.Credited, l.Nano)
 		} else {
@@ -83,6 +87,11 @@ func Reconcile(ctx context.Context, b *books.Books, policy *config.Set, from, to
 	for _, row := range mined {
 		if coin == "" || row.Keys[0] == coin {
 			entryFor(row.Keys[0]).Expected = row.Coins
+		}
+	}
+	for _, balance := range balances {
+		if r := byCoin[string(balance.Coin)]; r != nil {
+			r.Open = workload.AddClamped(r.Open, balance.Closing)
 		}
 	}
 	pools, workers, err := b.DeliveredWork(ctx, from, to)
@@ -114,16 +123,15 @@ func explainDifference(policy *config.Set, s *Reconciliation, pools, workers []l
 		}
 	}
 	s.Measured, s.Workers = min(all.Expected, s.Expected), worstWorkers(s.Coin, workers)
-	received := cmp.Or(s.Credited, s.Paid)
 	switch {
 	case s.Expected == 0:
 		s.Summary = "how many were mined is not known: the Coin names no difficulty and block, or only simulated devices mined it"
 		return
-	case received == 0:
+	case s.Credited == 0 && s.Paid == 0:
 		s.Summary = "no payment is in the books"
 		return
 	}
-	rest := received - s.Expected
+	rest := s.Income - s.Expected
 	addCause := func(what string, nano int64) {
 		if nano != 0 {
 			s.Causes = append(s.Causes, Cause{Name: what, Nano: nano})
@@ -144,12 +152,12 @@ func explainDifference(policy *config.Set, s *Reconciliation, pools, workers []l
 	} else {
 		addCause(causeUnknown, rest)
 	}
-	s.Summary = summarizeDifference(s, received, scheme)
+	s.Summary = summarizeDifference(s, scheme)
 }
 
 // summarizeDifference describes the difference and its causes in one line.
-func summarizeDifference(s *Reconciliation, received int64, scheme config.Scheme) string {
-	diff := received - s.Expected
+func summarizeDifference(s *Reconciliation, scheme config.Scheme) string {
+	diff := s.Income - s.Expected
 	share := workload.PPM(workload.MulDiv(max(diff, -diff), int64(workload.One), s.Expected, workload.Down))
 	text := "as mined"
 	if share >= negligibleShare {
@@ -172,8 +180,8 @@ func summarizeDifference(s *Reconciliation, received int64, scheme config.Scheme
 	if len(parts) > 0 {
 		text += ": " + strings.Join(parts, ", ")
 	}
-	if unpaid := s.Credited - s.Paid; s.Credited > 0 && unpaid > 0 {
-		text += "; the pool holds " + FormatCoins(unpaid) + " of what it credited"
+	if s.Open > 0 {
+		text += "; the pool holds " + FormatCoins(s.Open) + " of what it credited"
 	}
 	return text
 }

@@ -45,7 +45,7 @@ func TestWhyPaidIsNotMined(t *testing.T) {
 		{solo, handed, 1000, 0, 3000, 0, "200.00 % more than mined: -0.00000002 refused shares, -0.00000001 miners slower than counted, +0.00000203 luck", "refused shares -20, miners slower than counted -10, luck 2030"},
 		{docs, nil, 1_000_000_000, 1_000_000_000, 400_000_000, 0, "as mined; the pool holds 0.6", ""},
 	} {
-		s := &Reconciliation{Coin: "BTC", Expected: c.mined, Credited: c.credited, Paid: c.paid, PoolFee: c.fee}
+		s := &Reconciliation{Coin: "BTC", Expected: c.mined, Credited: c.credited, Paid: c.paid, PoolFee: c.fee, Income: cmp.Or(c.credited, c.paid), Open: max(c.credited-c.paid, 0)}
 		explainDifference(config.NewSet(c.policy...), s, c.handed, nil)
 		if !strings.Contains(s.Summary, c.want) {
 			t.Errorf("%+v: %s", c, s.Summary)

@@ -167,10 +167,21 @@ func (c *Copier) prepare(ctx context.Context, tx pgx.Tx) error {
 		return workload.Errorf(workload.Conflict, "the schema sluice there has the books of cluster %s in version %d, not those of %s in version %d", of, is, c.cluster, version).
 			Hint("name another database, or drop the schema: the server creates it again")
 	}
-	if keyed {
-		return nil
+	if !keyed {
+		if _, err := tx.Exec(ctx, keys); err != nil {
+			return err
+		}
 	}
-	_, err := tx.Exec(ctx, keys)
+	return addIncomeColumn(ctx, tx)
+}
+
+// addIncomeColumn adds a column that the first schema lacked. It checks first, because ALTER waits for all readers.
+func addIncomeColumn(ctx context.Context, tx pgx.Tx) error {
+	var exists bool
+	err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = 'sluice.payments'::regclass AND attname = 'income')").Scan(&exists)
+	if err == nil && !exists {
+		_, err = tx.Exec(ctx, "ALTER TABLE sluice.payments ADD COLUMN income numeric")
+	}
 	return err
 }
 
@@ -280,7 +291,7 @@ var copies = []struct {
 	{"jobs", factColumns("job"), func(d books.Day, date time.Time) [][]any {
 		return facts(d.Jobs, date, func(f *books.Fact) any { return int64(f.Job) })
 	}},
-	{"payments", []string{"day", "time", "coin", "units", "kind", "pool", "wallet", "entity", "worker", "transaction", "address", "file", "price", "value", "price_from", "nth"}, payments},
+	{"payments", []string{"day", "time", "coin", "units", "kind", "pool", "wallet", "entity", "worker", "transaction", "address", "file", "price", "value", "price_from", "nth", "income"}, payments},
 }
 
 func factColumns(at string) []string {
@@ -320,7 +331,7 @@ func sanitizeText[T ~string](s T) string {
 func payments(d books.Day, date time.Time) [][]any {
 	var out [][]any
 	for i, l := range d.Payments {
-		row := []any{date, l.At.Time().UTC(), sanitizeText(l.Coin), decimal(l.Nano, 9), l.Kind, sanitizeText(l.Pool), sanitizeText(l.Wallet), sanitizeText(l.Entity), sanitizeText(l.Worker), sanitizeText(l.Tx), sanitizeText(l.Address), sanitizeText(l.File), nil, nil, nil, int32(i + 1)}
+		row := []any{date, l.At.Time().UTC(), sanitizeText(l.Coin), decimal(l.Nano, 9), l.Kind, sanitizeText(l.Pool), sanitizeText(l.Wallet), sanitizeText(l.Entity), sanitizeText(l.Worker), sanitizeText(l.Tx), sanitizeText(l.Address), sanitizeText(l.File), nil, nil, nil, int32(i + 1), decimal(l.Change.Income, 9)}
 		if l.Priced {
 			row[12], row[13], row[14] = decimal(l.Price.Micro, 6), decimal(int64(l.Value()), 6), sanitizeText(l.Price.Feed)
 		}

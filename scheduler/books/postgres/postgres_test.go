@@ -186,7 +186,7 @@ func TestTheCopySaysWhatTheBooksSay(t *testing.T) {
 		}
 	}
 	same()
-	if got, want := text("SELECT concat_ws('|', time AT TIME ZONE 'UTC', units, value::numeric(20,6), price_from, transaction) FROM sluice.payments"), "2026-11-01 09:00:00|1.500000001|150000.000100|usd|=1+1"; got != want {
+	if got, want := text("SELECT concat_ws('|', time AT TIME ZONE 'UTC', units, value::numeric(20,6), price_from, transaction, income) FROM sluice.payments"), "2026-11-01 09:00:00|1.500000001|150000.000100|usd|=1+1|1.500000001"; got != want {
 		t.Errorf("payments: %s, want %s", got, want)
 	}
 	if got := text("SELECT concat_ws('|', min(entity), min(kind), count(DISTINCT hour)) FROM sluice.by_hour"); got != "Example; & 'Sons'|real|48" {

@@ -114,6 +114,7 @@ export const api = {
   bridge: (from: string, to: string, where: string[], s?: AbortSignal) => get(v1.Bridge, 'books/bridge', { from, to, where }, s),
   tenantCosts: (from: string, to: string, site: string, s?: AbortSignal) => get(v1.TenantCosts, 'books/costs', { from, to, site }, s),
   exportBooks: (q: { form: 'workbook' | 'datev'; from: string; to: string; datev?: Partial<v1.Datev> }) => post(v1.BooksFile, 'books/export', q),
+  poolBalances: (from: string, to: string, s?: AbortSignal) => get(v1.ListPaymentsResponse, 'payments', { from, to, balances_only: true }, s),
   imports: (s?: AbortSignal) => get(v1.ListImportsResponse, 'payments/imports', {}, s).then((r) => r.imports),
   undoImport: (id: string, because: string) => post(v1.PaymentImport, `payments/imports/${encodeURIComponent(id)}/undo`, { because }),
   power: (hours: number, s?: AbortSignal) => get(v1.Power, 'power', { hours }, s),

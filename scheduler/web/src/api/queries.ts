@@ -73,6 +73,7 @@ export function usePlaceMoney(where: string[], span: Span, now: number) {
 export const useMonths = () => useQuery({ queryKey: ['months'], queryFn: ({ signal }) => api.months(signal) });
 export const useBridge = (from: string, to: string, where: string[]) => useQuery({ queryKey: ['books', 'bridge', from, to, where], queryFn: ({ signal }) => api.bridge(from, to, where, signal), refetchInterval: 60e3 });
 export const useTenantCosts = (from: string, to: string, site: string) => useQuery({ queryKey: ['books', 'costs', from, to, site], queryFn: ({ signal }) => api.tenantCosts(from, to, site, signal), refetchInterval: 60e3 });
+export const usePoolBalances = (from: string, to: string, enabled: boolean) => useQuery({ queryKey: ['books', 'pools', from, to], queryFn: ({ signal }) => api.poolBalances(from, to, signal), enabled, refetchInterval: 60e3 });
 export const useImports = (enabled: boolean) => useQuery({ queryKey: ['books', 'imports'], queryFn: ({ signal }) => api.imports(signal), enabled, refetchInterval: 60e3 });
 /** useTargetCosts is the cost of each target on the days of a period, also of targets that were removed. */
 export const useTargetCosts = (from: string, to: string, now: number) => useQuery({

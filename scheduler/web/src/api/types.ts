@@ -307,22 +307,24 @@ export interface ListMonthsResponse { months: Month[]; currency: string }
 export const ListMonthsResponse: ListMonthsResponse = { months: [Month], currency: '' };
 export interface CloseMonthRequest { month: string; note: string; unpriced: boolean; request_id: string }
 export const CloseMonthRequest: CloseMonthRequest = { month: '', note: '', unpriced: false, request_id: '' };
-export interface ImportPaymentsRequest { file: string; text: string; data: string; pool: string; wallet: string; coin: string; zone: string; amount: string; where: string[]; entity: string; check: boolean; dates: string; encoding: string; replace: string; alike: string; income: string[]; no_income: string[]; large: boolean; request_id: string }
-export const ImportPaymentsRequest: ImportPaymentsRequest = { file: '', text: '', data: '', pool: '', wallet: '', coin: '', zone: '', amount: '', where: [], entity: '', check: false, dates: '', encoding: '', replace: '', alike: '', income: [], no_income: [], large: false, request_id: '' };
-export interface Payment { at_ms: number; coin: string; nano: number; kind: string; pool: string; wallet: string; entity: string; worker: string; tx: string; address: string; priced: boolean; value: number; price: number; source: string; file: string; fee_nano: number; import_id: string; price_exact: string }
-export const Payment: Payment = { at_ms: 0, coin: '', nano: 0, kind: '', pool: '', wallet: '', entity: '', worker: '', tx: '', address: '', priced: false, value: 0, price: 0, source: '', file: '', fee_nano: 0, import_id: '', price_exact: '' };
+export interface ImportPaymentsRequest { file: string; text: string; data: string; pool: string; wallet: string; coin: string; zone: string; amount: string; where: string[]; entity: string; check: boolean; dates: string; encoding: string; replace: string; alike: string; income: string[]; no_income: string[]; large: boolean; kind: string; request_id: string }
+export const ImportPaymentsRequest: ImportPaymentsRequest = { file: '', text: '', data: '', pool: '', wallet: '', coin: '', zone: '', amount: '', where: [], entity: '', check: false, dates: '', encoding: '', replace: '', alike: '', income: [], no_income: [], large: false, kind: '', request_id: '' };
+export interface Payment { at_ms: number; coin: string; nano: number; kind: string; pool: string; wallet: string; entity: string; worker: string; tx: string; address: string; priced: boolean; value: number; price: number; source: string; file: string; fee_nano: number; import_id: string; price_exact: string; income_nano: number; income_value_micro: number }
+export const Payment: Payment = { at_ms: 0, coin: '', nano: 0, kind: '', pool: '', wallet: '', entity: '', worker: '', tx: '', address: '', priced: false, value: 0, price: 0, source: '', file: '', fee_nano: 0, import_id: '', price_exact: '', income_nano: 0, income_value_micro: 0 };
 export interface ImportPaymentsResponse { payments: Payment[]; known: number; notes: string[]; import_id: string }
 export const ImportPaymentsResponse: ImportPaymentsResponse = { payments: [Payment], known: 0, notes: [], import_id: '' };
-export interface ListPaymentsRequest { from: string; to: string; coin: string; import_id: string }
-export const ListPaymentsRequest: ListPaymentsRequest = { from: '', to: '', coin: '', import_id: '' };
+export interface ListPaymentsRequest { from: string; to: string; coin: string; import_id: string; balances_only: boolean }
+export const ListPaymentsRequest: ListPaymentsRequest = { from: '', to: '', coin: '', import_id: '', balances_only: false };
 export interface StandingPart { what: string; nano: number }
 export const StandingPart: StandingPart = { what: '', nano: 0 };
 export interface WorkerStanding { pool: string; worker: string; expected_nano: number; refused_nano: number; slow_nano: number; accepted: number; rejected: number }
 export const WorkerStanding: WorkerStanding = { pool: '', worker: '', expected_nano: 0, refused_nano: 0, slow_nano: 0, accepted: 0, rejected: 0 };
 export interface CoinStanding { coin: string; pool: string; expected_nano: number; fee_nano: number; credited_nano: number; paid_nano: number; text: string; parts: StandingPart[]; workers: WorkerStanding[]; watched_nano: number; pool_fee_nano: number }
 export const CoinStanding: CoinStanding = { coin: '', pool: '', expected_nano: 0, fee_nano: 0, credited_nano: 0, paid_nano: 0, text: '', parts: [StandingPart], workers: [WorkerStanding], watched_nano: 0, pool_fee_nano: 0 };
-export interface ListPaymentsResponse { from: string; to: string; payments: Payment[]; coins: CoinStanding[]; currency: string }
-export const ListPaymentsResponse: ListPaymentsResponse = { from: '', to: '', payments: [Payment], coins: [CoinStanding], currency: '' };
+export interface PoolBalance { pool: string; coin: string; opening_nano: number; credited_nano: number; other_nano: number; uncredited_nano: number; paid_out_nano: number; fee_nano: number; closing_nano: number; income_nano: number; pool_fee_nano: number }
+export const PoolBalance: PoolBalance = { pool: '', coin: '', opening_nano: 0, credited_nano: 0, other_nano: 0, uncredited_nano: 0, paid_out_nano: 0, fee_nano: 0, closing_nano: 0, income_nano: 0, pool_fee_nano: 0 };
+export interface ListPaymentsResponse { from: string; to: string; payments: Payment[]; coins: CoinStanding[]; currency: string; balances: PoolBalance[]; notes: string[]; settled: boolean }
+export const ListPaymentsResponse: ListPaymentsResponse = { from: '', to: '', payments: [Payment], coins: [CoinStanding], currency: '', balances: [PoolBalance], notes: [], settled: false };
 export interface PaymentImport { id: string; file: string; by: string; at_ms: number; payments: number; coins: CoinAmount[]; first_ms: number; last_ms: number; undone: boolean; undone_by: string; undone_at_ms: number; because: string; staying: number }
 export const PaymentImport: PaymentImport = { id: '', file: '', by: '', at_ms: 0, payments: 0, coins: [CoinAmount], first_ms: 0, last_ms: 0, undone: false, undone_by: '', undone_at_ms: 0, because: '', staying: 0 };
 export interface ListImportsResponse { imports: PaymentImport[] }

@@ -19,7 +19,7 @@ import { Hashprices } from '../parts/Hashprices';
 import { Loading, Source } from '../parts/known';
 import { without } from '../parts/MoneyCard';
 import { Imports, Months } from '../parts/MoneyMonths';
-import { Asked, BreakEvenCard, BridgeCard, CorrectionsCard, CostAlarms, TenantCostsCard } from '../parts/MoneyQuestions';
+import { Asked, BreakEvenCard, BridgeCard, CorrectionsCard, CostAlarms, PoolBalancesCard, TenantCostsCard } from '../parts/MoneyQuestions';
 
 const most = 500; // rows that are drawn
 
@@ -82,6 +82,7 @@ export function Money() {
           </div>
           <CorrectionsCard {...days} />
           <Months months={months.data?.months} error={months.error} currency={all.data.currency} present={named[0].from.slice(0, 7)} />
+          <PoolBalancesCard {...days} />
           <Imports />
         </div>
       )}

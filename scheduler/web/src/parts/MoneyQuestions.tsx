@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react';
 import { Link } from '@tanstack/react-router';
-import { useBooks, useBridge, useIncidents, useTenantCosts } from '../api/queries';
-import type { BooksRow, TenantCost } from '../api/types';
+import { useBooks, useBridge, useCaller, useIncidents, usePoolBalances, useTenantCosts } from '../api/queries';
+import type { BooksRow, PoolBalance, TenantCost } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
 import { againstText } from '../fmt/against';
 import { breakEven, bridgeSteps } from '../fmt/books';
@@ -115,6 +115,26 @@ export function TenantCostsCard({ from, to, where, period }: Days) {
             <p className="note">The books have nothing for these days.</p>
           )
         }
+      </Asked>
+    </Card>
+  );
+}
+
+/** PoolBalancesCard shows the account of each pool and coin, once payments are imported. */
+export function PoolBalancesCard({ from, to, period }: Days) {
+  const q = usePoolBalances(from, to, useCaller().data?.may.includes('ListPayments') ?? false);
+  if (!q.error && !q.data?.balances.length) return null;
+  const head = ['Pool', 'Coin', 'Opening', 'Credited', 'Other', 'Uncredited', 'Paid out', 'Fees', 'Closing', 'Income'];
+  const figures = (b: PoolBalance) => [b.opening_nano, b.credited_nano, b.other_nano, b.uncredited_nano, b.paid_out_nano, b.fee_nano, b.closing_nano, b.income_nano];
+  return (
+    <Card title="Balances at the pools" sub="whole cluster, days in UTC; other coins were not mined, and uncredited ones left without an imported credit">
+      <Asked query={q} command={`sluice payment balances ${period}`}>
+        {(m) => (
+          <>
+            <Table head={head} names={2} rows={m.balances.map((b) => [b.pool, b.coin, ...figures(b).map((v) => fixed(v, 1e9, 8))])} />
+            {m.notes.map((note) => <p key={note} className="note sm">{note}</p>)}
+          </>
+        )}
       </Asked>
     </Card>
   );
