@@ -36,6 +36,8 @@ var forbidden = []struct {
 		"the log records outcomes: applying a command never decides, and reads nothing of the machine"},
 	{"scheduler/ledger", nil, []string{module + "scheduler", "time", "math/rand", "os"},
 		"the accounts are integers and market time alone"},
+	{"scheduler/books/settle", nil, []string{module + "scheduler", "!" + module + "scheduler/ledger", module + "proto", "time", "math/rand", "os"},
+		"income is a function of the payments alone"},
 	{"scheduler/market", nil, []string{module + "proto", "math/rand", "os", "net"},
 		"what things earn is a function of policy and quotes"},
 	{"scheduler/planner", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},

@@ -29,7 +29,7 @@ func paymentImport(i books.Import) *sluicev1.PaymentImport {
 		nano[l.Coin] = workload.AddClamped(nano[l.Coin], l.Nano)
 	}
 	return &sluicev1.PaymentImport{Id: i.ID, File: i.File, By: i.By, AtMs: int64(i.At), Payments: int64(len(i.Lots)), Coins: coins(nano),
-		FirstMs: int64(i.Lots[0].At), LastMs: int64(i.Lots[len(i.Lots)-1].At), Undone: i.Undone, UndoneBy: i.UndoneBy, UndoneAtMs: int64(i.UndoneAt), Because: i.Because}
+		FirstMs: int64(i.First), LastMs: int64(i.Last), Undone: i.Undone, UndoneBy: i.UndoneBy, UndoneAtMs: int64(i.UndoneAt), Because: i.Because}
 }
 
 func (o *operator) UndoImport(ctx context.Context, req *sluicev1.UndoImportRequest) (*sluicev1.PaymentImport, error) {
@@ -71,7 +71,7 @@ func paymentsOfImport(ctx context.Context, kept *books.Books, req *sluicev1.List
 	if err != nil {
 		return nil, err
 	}
-	m := &sluicev1.ListPaymentsResponse{From: date(i.Lots[0].At.Time().UTC()).String(), To: date(i.Lots[len(i.Lots)-1].At.Time().UTC()).String(), Currency: currency, Settled: true}
+	m := &sluicev1.ListPaymentsResponse{From: date(i.First.Time().UTC()).String(), To: date(i.Last.Time().UTC()).String(), Currency: currency, Settled: true}
 	for _, l := range i.Lots {
 		m.Payments = append(m.Payments, payment(l))
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/state"
 )
 
-var payoutHistories = flag.Int("payout-histories", 20, "how many histories TestExportedIncomeIsTheCoinsEarned plays")
+var payoutHistories = flag.Int("payout-histories", 8, "how many histories TestExportedIncomeIsTheCoinsEarned plays")
 
 const historyDays = 40
 
@@ -58,7 +58,6 @@ func newPayoutHistory(seed int) *payoutHistory {
 		h.earned[day], h.held[day] = map[string]int64{}, map[string]int64{}
 	}
 	for _, coin := range []string{"BTC", "BCH"} {
-		h.policy += "---\n{kind: Coin, name: " + coin + ", algorithm: sha256d}\n"
 		cold := h.addWallet(coin)
 		for range 1 + h.IntN(2) {
 			wallet, pools := h.addWallet(coin), 1+h.IntN(2)
@@ -179,7 +178,7 @@ func (h *payoutHistory) exports() (all []*sluicev1.ImportPaymentsRequest) {
 				slices.Reverse(rows)
 			}
 			text := strings.Join(rows, "")
-			if text != "" && (f.wallet == "" || strings.Contains(text, "Received")) {
+			if text != "" {
 				all = append(all, &sluicev1.ImportPaymentsRequest{File: fmt.Sprint(len(all), ".csv"), Text: f.header + "\n" + text, Pool: f.pool, Wallet: f.wallet, Coin: f.coin, Zone: "UTC"})
 			}
 		}

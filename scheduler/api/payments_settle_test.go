@@ -37,6 +37,8 @@ func TestTwoFilesOfTheSameCoins(t *testing.T) {
 		"a receipt of an unknown pool":       {a: earnings, b: wallet("0.5"), income: "1.2", message: "which pool paid it?"},
 		"a withdrawal above the credits":     {a: statement, b: wallet("0.99"), income: "1"},
 		"a withdrawal that arrives nowhere":  {a: statement, b: pool("q", earnings.Text), income: "1.4"},
+		"the closer amount arrives":          {a: statement, b: &file{Wallet: "w", Text: "time,amount,txid\n2026-11-02 10:00,0.96,aa\n2026-11-03 10:00,0.999,bb\n"}, income: "1.96"},
+		"a wallet that only sent":            {a: &file{Wallet: "w", Text: "time,amount\n2026-11-02 09:50,-0.5\n"}, b: wallet("0.499"), income: "0"},
 		"an arrival that lost much":          {a: statement, b: wallet("0.9"), income: "1.6", message: "a similar amount left"},
 		"a withdrawal before the raise":      {a: statement, b: wallet("0.7"), version: state.Version11, income: "0.7", message: "cluster raise"},
 		"two withdrawals in one transaction": {a: pool("p", "time,type,amount,txid\n2026-11-01 01:00,FPPS,0.7,\n2026-11-02 09:00,Withdrawal,-0.3,aa\n2026-11-02 09:00,Withdrawal,-0.4,aa\n"), b: wallet("0.7"), income: "0.7"},

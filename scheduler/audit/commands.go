@@ -83,9 +83,11 @@ func fixedEntries(entries []Entry) func(state.Result) []Entry {
 func describePayments(c state.PaymentsReported) func(state.Result) []Entry {
 	counts := map[string]int{}
 	for _, p := range c.Payments {
+		n := counts[p.File]
 		if p.IsReceipt() {
-			counts[p.File]++
+			n++
 		}
+		counts[p.File] = n // A file of withdrawals gets an entry too.
 	}
 	var entries []Entry
 	for _, file := range slices.Sorted(maps.Keys(counts)) {

@@ -15,8 +15,9 @@ import (
 // Import is a booked file with its payments, oldest first.
 type Import struct {
 	ledger.Import
-	File string
-	Lots []Lot
+	File        string
+	Lots        []Lot // A file of withdrawals has none.
+	First, Last workload.Instant
 }
 
 // ImportID derives an import's short ID from a text that identifies it.
@@ -79,17 +80,17 @@ func (b *Books) Imports(ctx context.Context) (out []Import, err error) {
 		told, err := reportedPayments(ctx, tx)
 		place := map[string]int{}
 		for _, l := range told {
-			if !l.IsReceipt() {
-				continue
-			}
 			l.Import = importOf(l.Payment)
 			i, known := place[l.Import]
 			if !known {
 				i, place[l.Import] = len(out), len(out)
-				out = append(out, Import{Import: imports[l.Import], File: l.File})
+				out = append(out, Import{Import: imports[l.Import], File: l.File, First: l.At})
 				out[i].ID = l.Import
 			}
-			out[i].Lots = append(out[i].Lots, Lot{Entry: l})
+			out[i].Last = l.At
+			if l.IsReceipt() {
+				out[i].Lots = append(out[i].Lots, Lot{Entry: l})
+			}
 		}
 		return err
 	})

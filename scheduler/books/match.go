@@ -177,7 +177,7 @@ func (m *matcher) matchSimilar(p ledger.Payment) Match {
 func (m *matcher) readDifferently(p ledger.Payment) (settle.Entry, bool) {
 	withoutPool := p
 	withoutPool.Pool = ""
-	if l, has := m.byKey[KeyOf(withoutPool)]; has && !differentPools(p, l) {
+	if l, has := m.byKey[KeyOf(withoutPool)]; has && settle.MaySharePool(p, l.Payment) {
 		return l, true
 	}
 	switch p.Kind {
@@ -216,15 +216,11 @@ func (m *matcher) claimTwin(p ledger.Payment) (settle.Entry, bool) {
 	// Only one of two files names the transaction, and one of them deducts a fee.
 	for _, l := range settle.Between(m.payouts[p.Tx == ""], first, end) {
 		larger, smaller := max(p.Nano, l.Nano), min(p.Nano, l.Nano)
-		if l.Coin == p.Coin && larger-smaller <= larger/100*settle.MaxFeePercent && !differentPools(p, l) && m.claim(l) {
+		if l.Coin == p.Coin && larger-smaller <= larger/100*settle.MaxFeePercent && settle.MaySharePool(p, l.Payment) && m.claim(l) {
 			return l, true
 		}
 	}
 	return settle.Entry{}, false
-}
-
-func differentPools(p ledger.Payment, l settle.Entry) bool {
-	return p.Pool != "" && l.Pool != "" && p.Pool != l.Pool
 }
 
 // mayDuplicate reports whether a payment may duplicate a lot of the same amount. A credit and its payout are both
@@ -234,6 +230,6 @@ func mayDuplicate(p ledger.Payment, l settle.Entry) bool {
 		return false
 	}
 	otherWorker := p.Worker != "" && l.Worker != "" && p.Worker != l.Worker
-	otherPool := differentPools(p, l) && p.File != l.File
+	otherPool := !settle.MaySharePool(p, l.Payment) && p.File != l.File
 	return p.Kind == ledger.Paid || (!otherWorker && !otherPool)
 }

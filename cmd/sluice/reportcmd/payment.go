@@ -165,7 +165,7 @@ func showPayments(a *command.App, m *sluicev1.ListPaymentsResponse) error {
 	}
 	list := paymentList(true, &m.Currency)
 	if m.GetSettled() {
-		list.Columns = append(list.Columns, coinColumn("income", coinPayment.GetIncomeNano))
+		list.Columns = append(list.Columns, unitsColumn("income", coinPayment.GetIncomeNano))
 	}
 	if err := list.Show(&a.Printer, m.GetPayments()); err != nil || !a.HumanReadable() {
 		return err
@@ -193,7 +193,7 @@ func paymentList(withValues bool, currency *string) output.List[coinPayment] {
 			return workload.Instant(l.GetAtMs()).Time().UTC().Format("2006-01-02 15:04")
 		}, Raw: func(l coinPayment) string { return display.Timestamp(l.GetAtMs()) }},
 		{Name: "coin", Header: "COIN", Cell: coinPayment.GetCoin},
-		coinColumn("units", coinPayment.GetNano),
+		unitsColumn("units", coinPayment.GetNano),
 		{Name: "kind", Header: "KIND", Cell: coinPayment.GetKind},
 	}}
 	if withValues {

@@ -66,26 +66,26 @@ func printPaymentNotes(a *command.App, notes []string) {
 	}
 }
 
-// coinColumn returns a column that shows billionths as coins.
-func coinColumn[T any](name string, nano func(T) int64) output.Column[T] {
+// unitsColumn returns a column that shows billionths as coins.
+func unitsColumn[T any](name string, nano func(T) int64) output.Column[T] {
 	text := func(row T) string { return export.Coins(nano(row)) }
 	return output.Column[T]{Name: name, Header: strings.ToUpper(strings.ReplaceAll(name, "_", " ")), Num: nano, Cell: text, Raw: text}
 }
 
 func balanceList() output.List[poolBalance] {
-	poolFee := coinColumn("pool_fee", poolBalance.GetPoolFeeNano)
+	poolFee := unitsColumn("pool_fee", poolBalance.GetPoolFeeNano)
 	poolFee.Wide = true
 	return output.List[poolBalance]{Noun: "balances", Name: poolBalance.GetPool, Columns: []output.Column[poolBalance]{
 		{Name: "pool", Header: "POOL", Cell: func(b poolBalance) string { return display.OrUnknown(b.GetPool()) }, Raw: poolBalance.GetPool},
 		{Name: "coin", Header: "COIN", Cell: poolBalance.GetCoin},
-		coinColumn("opening", poolBalance.GetOpeningNano),
-		coinColumn("credited", poolBalance.GetCreditedNano),
-		coinColumn("other", poolBalance.GetOtherNano),
-		coinColumn("uncredited", poolBalance.GetUncreditedNano),
-		coinColumn("paid_out", poolBalance.GetPaidOutNano),
-		coinColumn("fees", poolBalance.GetFeeNano),
-		coinColumn("closing", poolBalance.GetClosingNano),
-		coinColumn("income", poolBalance.GetIncomeNano),
+		unitsColumn("opening", poolBalance.GetOpeningNano),
+		unitsColumn("credited", poolBalance.GetCreditedNano),
+		unitsColumn("other", poolBalance.GetOtherNano),
+		unitsColumn("uncredited", poolBalance.GetUncreditedNano),
+		unitsColumn("paid_out", poolBalance.GetPaidOutNano),
+		unitsColumn("fees", poolBalance.GetFeeNano),
+		unitsColumn("closing", poolBalance.GetClosingNano),
+		unitsColumn("income", poolBalance.GetIncomeNano),
 		poolFee,
 	}}
 }

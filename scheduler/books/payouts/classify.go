@@ -125,6 +125,10 @@ func (p *fileReader) findLabelColumns() {
 	}
 }
 
+func isFiat(code string) bool {
+	return fiatCodes.MatchString(code) || exchangeFiatCodes.MatchString(code)
+}
+
 func containsFold(words []string, text string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.EqualFold(strings.TrimSpace(w), strings.TrimSpace(text)) })
 }
@@ -180,7 +184,7 @@ func (p *fileReader) classify(i int, amount *big.Rat) (kind rowKind, reason stri
 		return rowOutgoing, "negative amount", nil
 	case amount != nil && amount.Sign() == 0:
 		return rowOther, "no amount", nil
-	case fiatCodes.MatchString(coin) || exchangeFiatCodes.MatchString(coin):
+	case isFiat(coin):
 		return rowOther, "bank money", nil
 	case stablecoinCodes.MatchString(coin) && !p.hasMiningLabels && !strings.EqualFold(coin, p.opts.Coin):
 		return rowOther, coin + ", which nobody mines", nil

@@ -74,7 +74,7 @@ func (in *importer) compareWithBooks(ctx context.Context, b *books.Books, paymen
 			if books.KeyOf(p) != lot.Key {
 				p.Same = lot.Key
 			}
-			otherPool := lot.Pool != "" && p.Pool != "" && lot.Pool != p.Pool
+			otherPool := !settle.MaySharePool(p, lot.Payment)
 			otherWallet := lot.Wallet != "" && p.Wallet != "" && lot.Wallet != p.Wallet
 			if otherPool || (lot.File == p.File && (lot.At != p.At || otherWallet || lot.Entity != p.Entity)) {
 				readDifferently = lot.Import

@@ -42,10 +42,10 @@ func (p *fileReader) readPayments() ([]ledger.Payment, error) {
 	}
 	rows = p.deductPoolFees(rows)
 	p.excludeChange(rows)
+	p.assignKinds(rows)
 	if err := p.noteSkipped(rows); err != nil {
 		return nil, err
 	}
-	p.assignKinds(rows)
 	if p.assumedKind != "" {
 		p.AddNote("no column shows whether these are a pool's credits or its payouts, so they are read as %s: --kind sets that", p.assumedKind)
 	}
@@ -115,7 +115,7 @@ func (p *fileReader) excludeChange(rows []*row) {
 
 func (r *row) hasAmount() bool { return r.amount != nil && r.amount.Sign() != 0 }
 
-// noteSkipped counts the rows without income in a note. It fails if there are no others.
+// noteSkipped counts the rows without income in a note. It fails if no row is booked.
 func (p *fileReader) noteSkipped(rows []*row) error {
 	reasons, skipped := map[string]int{}, 0
 	for _, r := range rows {
@@ -124,7 +124,7 @@ func (p *fileReader) noteSkipped(rows []*row) error {
 			skipped++
 		}
 	}
-	if skipped == len(rows) {
+	if !slices.ContainsFunc(rows, func(r *row) bool { return r.kind != "" }) {
 		return workload.Errorf(workload.Invalid, "%s: no row is of mined coins that came in; found %s", p.HeaderLocation(), formatCounts(reasons)).
 			Hint("--income WORD takes the rows with that word; --amount names the column of the amounts")
 	}
@@ -153,14 +153,16 @@ func (p *fileReader) assignKinds(rows []*row) {
 		}
 	}
 	delete(received, "")
+	statement := cmp.Or(p.opts.Kind, p.payer.kind) == ledger.Credited
 	for _, r := range rows {
 		if r.class == rowIncome || r.class == rowIgnored || !r.hasAmount() || cleanCell(p.Rows[r.index], p.timeColumn) == "" {
 			continue
 		}
-		switch coin, _ := p.coinOf(r.index); {
-		case credited[coin] && (!paid[coin] || r.class != rowOutgoing):
+		switch coin, err := p.coinOf(r.index); {
+		case err != nil || isFiat(string(coin)): // The row is of another currency.
+		case (credited[coin] || statement) && (!paid[coin] || r.class != rowOutgoing):
 			r.kind = p.poolMovement(r.index, r.amount)
-		case paid[coin] && !received[p.transactionID(p.Rows[r.index])]:
+		case (paid[coin] || p.opts.fromWallet) && !received[p.transactionID(p.Rows[r.index])]:
 			r.kind = p.walletMovement(r.index, r.class)
 		}
 		r.amount.Abs(r.amount)
@@ -193,9 +195,6 @@ func (p *fileReader) buildPayments(rows []*row) ([]ledger.Payment, error) {
 			occurrences[key]++
 			out = append(out, payment)
 		}
-	}
-	if !slices.ContainsFunc(out, ledger.Payment.IsReceipt) {
-		return nil, workload.Errorf(workload.Invalid, "%s: all coins are referral rewards, and none were mined", p.HeaderLocation()).Hint("export a period with mining")
 	}
 	return out, nil
 }

@@ -20,6 +20,9 @@ func TransactionOf(p ledger.Payment) Transaction {
 	return Transaction{p.Coin, strings.TrimPrefix(strings.ToLower(p.Tx), "0x")}
 }
 
+// MaySharePool reports whether two payments name the same pool, or one of them names none.
+func MaySharePool(a, b ledger.Payment) bool { return a.Pool == "" || b.Pool == "" || a.Pool == b.Pool }
+
 // MayShareTransaction reports whether two payments with different ids may still be one transaction. Two
 // chain hashes rule that out, but pools and exchanges also use shorter ids of their own.
 func MayShareTransaction(a, b ledger.Payment) bool {
@@ -27,32 +30,44 @@ func MayShareTransaction(a, b ledger.Payment) bool {
 	return len(a.Tx) < hashLength || len(b.Tx) < hashLength
 }
 
-// search describes the receipts that may be the arrival of a withdrawal or a transfer (a departure).
-type search struct {
-	kind          string           // This is the kind of the departure.
-	before, after workload.Instant // The receipt's time may be so far from the departure's.
-	feePercent    int64            // So much of the amount may be missing.
-}
-
 // MaxFeePercent is the largest part of a payment that is taken for a fee which no file states.
 const MaxFeePercent = 5
 
-// searches run in this order, so that a good match is never lost to a worse one. A receipt may seem earlier
-// than its withdrawal, as some files give only the day.
-var searches = []search{
-	{ledger.Withdrawn, 0, day / 4, 0},
-	{ledger.Sent, 0, day / 4, 0},
-	{ledger.Withdrawn, day, 14 * day, 0},
-	{ledger.Withdrawn, 0, day / 4, MaxFeePercent},
-	{ledger.Sent, 0, day / 4, 1},
-	{ledger.Withdrawn, day, 3 * day, MaxFeePercent},
+// A withdrawal or a transfer (a departure) is compared with maxCandidates receipts on each side of its time,
+// and keeps the best maxPairs of them.
+const (
+	maxCandidates = 200
+	maxPairs      = 16
+)
+
+// pair is a departure with a receipt that may be its arrival.
+type pair struct{ departure, receipt *Entry }
+
+// within reports whether the receipt's time is near the departure's, and at most feePercent is missing.
+func (p pair) within(before, after workload.Instant, feePercent int64) bool {
+	delay, fee := p.receipt.At-p.departure.At, p.departure.Nano-p.receipt.Nano
+	return -before <= delay && delay <= after && 0 <= fee && fee <= p.departure.Nano/100*feePercent
 }
 
-// doubtful finds the receipts that are too unlike a departure to be linked, and too similar to be ignored.
-var doubtful = search{before: day, after: 3 * day, feePercent: 20}
+// matches reports whether amount and time suffice to link the pair. A receipt may seem earlier than its
+// withdrawal, as some files give only the day.
+func (p pair) matches() bool {
+	if p.departure.Kind == ledger.Sent {
+		return p.within(0, day/4, 1)
+	}
+	near := p.within(day, 14*day, 0) || p.within(day, 3*day, MaxFeePercent)
+	return near && MaySharePool(p.departure.Payment, p.receipt.Payment)
+}
 
-// maxCandidates bounds the receipts that are compared with one departure, on each side of its time.
-const maxCandidates = 200
+// resembles reports whether an unlinked pair is too similar to be ignored.
+func (p pair) resembles() bool { return p.within(day, 3*day, 20) }
+
+// comparePairs puts the smaller fee first, and then the shorter delay.
+func comparePairs(a, b pair) int {
+	return cmp.Or(cmp.Compare(a.departure.Nano-a.receipt.Nano, b.departure.Nano-b.receipt.Nano),
+		cmp.Compare(distance(a.departure.At, a.receipt.At), distance(b.departure.At, b.receipt.At)),
+		cmp.Compare(a.departure.Key, b.departure.Key), cmp.Compare(a.receipt.Key, b.receipt.Key))
+}
 
 // linker pairs departures with their arrivals.
 type linker struct {
@@ -85,16 +100,19 @@ func linkArrivals(entries, reports []Entry) map[*Entry]*Entry {
 			l.linkOutputs(d, byTx[TransactionOf(d.Payment)])
 		}
 	}
-	for _, s := range searches {
-		for _, d := range departures {
-			if d.Kind == s.kind {
-				l.link(d, l.nearest(d, s))
-			}
+	var pairs []pair
+	for _, d := range departures {
+		pairs = append(pairs, l.freePairs(d, pair.matches)...)
+	}
+	slices.SortFunc(pairs, comparePairs) // A good match is never lost to a worse one.
+	for _, p := range pairs {
+		if l.partners[p.departure] == nil && l.partners[p.receipt] == nil {
+			l.link(p.departure, p.receipt)
 		}
 	}
 	for _, d := range departures {
-		if r := l.nearest(d, doubtful); r != nil {
-			r.Doubt = NearbyDeparture
+		if similar := l.freePairs(d, pair.resembles); len(similar) > 0 {
+			similar[0].receipt.Doubt = NearbyDeparture
 		}
 	}
 	return l.partners
@@ -126,24 +144,21 @@ func (l *linker) linkOutputs(d *Entry, outputs []*Entry) {
 	l.link(d, best)
 }
 
-// nearest returns the free receipt that fits a search and is nearest in time to a free departure, or nil.
-func (l *linker) nearest(d *Entry, s search) (best *Entry) {
+// freePairs returns the unlinked receipts that fit an unlinked departure, the best first.
+func (l *linker) freePairs(d *Entry, fits func(pair) bool) []pair {
 	if l.partners[d] != nil {
 		return nil
 	}
 	all := l.receipts[d.Coin]
 	middle, _ := slices.BinarySearchFunc(all, d.At, func(r *Entry, at workload.Instant) int { return cmp.Compare(r.At, at) })
-	least := d.Nano - d.Nano/100*s.feePercent
+	var pairs []pair
 	for _, r := range all[max(middle-maxCandidates, 0):min(middle+maxCandidates, len(all))] {
-		switch {
-		case r.At < d.At-s.before || r.At > d.At+s.after || r.Nano < least || r.Nano > d.Nano:
-		case l.partners[r] != nil || !MayShareTransaction(d.Payment, r.Payment) || l.inOneFile(d, r):
-		case s.kind == ledger.Withdrawn && r.Pool != "" && d.Pool != "" && r.Pool != d.Pool:
-		case best == nil || distance(r.At, d.At) < distance(best.At, d.At):
-			best = r
+		if fits(pair{d, r}) && l.partners[r] == nil && MayShareTransaction(d.Payment, r.Payment) && !l.inOneFile(d, r) {
+			pairs = append(pairs, pair{d, r})
 		}
 	}
-	return best
+	slices.SortFunc(pairs, comparePairs)
+	return pairs[:min(len(pairs), maxPairs)]
 }
 
 // inOneFile reports whether some file lists both entries. They then belong to the same wallet.
