@@ -182,6 +182,8 @@ func (p *fileReader) findAmountColumn(r tabular.Roles) error {
 	case len(found) == 1:
 	case p.opts.Amount != "":
 		return workload.Errorf(workload.Invalid, "%s: there is no column %q with amounts", p.HeaderLocation(), p.opts.Amount).Hint("columns: %s", tabular.JoinNames(p.Columns))
+	case len(found) == 0 && len(p.NumberColumns(r)) == 0:
+		return workload.Errorf(workload.Invalid, "%s: no column has a readable amount", p.RowLocation(0)).Hint("write the amount as a number, such as 0.005")
 	case len(found) == 0:
 		return workload.Errorf(workload.Invalid, "%s: which column has the coins that came in? None is called amount, value or the like", p.HeaderLocation()).Hint("--amount COLUMN; there are %s", tabular.JoinNames(p.ColumnNames(p.NumberColumns(r))))
 	default:
