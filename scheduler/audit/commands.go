@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -84,9 +83,11 @@ func fixedEntries(entries []Entry) func(state.Result) []Entry {
 func describePayments(c state.PaymentsReported) func(state.Result) []Entry {
 	counts := map[string]int{}
 	for _, p := range c.Payments {
-		if p.Kind != ledger.Sent {
-			counts[p.File]++
+		n := counts[p.File]
+		if p.IsReceipt() {
+			n++
 		}
+		counts[p.File] = n // A file of withdrawals gets an entry too.
 	}
 	var entries []Entry
 	for _, file := range slices.Sorted(maps.Keys(counts)) {
