@@ -125,11 +125,6 @@ func (f Flags) Advise(err error) error {
 	return out.Hint("give %s%s", strings.Join(settings, separator), q.comment)
 }
 
-// WithFlagHint words a question for a command that has the flags for rows, times and numbers.
-func WithFlagHint(err error) error {
-	return FlagsNamed("where", "zone", "dates", "times", "hours", "decimal").Advise(err)
-}
-
 // ShellQuote quotes a word for a POSIX shell, unless it is safe without quotes.
 func ShellQuote(s string) string {
 	if strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:=-") == "" && s != "" {

@@ -3,10 +3,12 @@ package payouts
 
 import (
 	"fmt"
+	"maps"
 	"math/big"
 	"slices"
 	"strings"
 
+	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/scheduler/tabular"
 	"github.com/sluice-project/sluice/workload"
@@ -48,26 +50,31 @@ type fileReader struct {
 	assumedKind      string // Some row got this kind without evidence in the table.
 }
 
+// importFlags are the flags of sluice payment import that answer the questions of the table reader.
+var importFlags = tabular.FlagsNamed("where", "zone", "dates")
+
 // Read returns the payments in an export of a pool, a wallet or an exchange, which is any table with a time
 // and an amount. Its notes count the rows that are no income, such as trades, transfers and unpaid rows. Those
 // that the settlement needs are returned too, with kinds of their own. Pool, wallet and entity stay empty.
 func Read(name string, data []byte, opts ReadOptions) (list []ledger.Payment, notes []string, err error) {
-	t, err := readTable(name, data, opts.Encoding)
+	selection := tabular.Options{FeedSource: config.FeedSource{Where: maps.Clone(opts.Where)}}
+	t, err := readTable(name, data, opts.Encoding, &selection)
 	if err != nil {
-		return nil, nil, tabular.WithFlagHint(err)
+		return nil, nil, importFlags.Advise(err)
 	}
-	if err := t.Filter(opts.Where); err != nil {
-		return nil, nil, tabular.WithFlagHint(err)
+	if err := t.Filter(selection.Where); err != nil {
+		return nil, nil, importFlags.Advise(err)
 	}
 	p := fileReader{Table: t, opts: opts}
 	if err := p.findColumns(); err != nil {
-		return nil, nil, tabular.WithFlagHint(err)
+		return nil, nil, importFlags.Advise(err)
 	}
 	list, err = p.readPayments()
-	return list, t.Notes, tabular.WithFlagHint(err)
+	return list, t.Notes, importFlags.Advise(err)
 }
 
-func readTable(name string, data []byte, encoding string) (*tabular.Table, error) {
+// readTable removes a workbook's sheet from the selection once it has chosen that sheet.
+func readTable(name string, data []byte, encoding string, selection *tabular.Options) (*tabular.Table, error) {
 	in, err := tabular.DecodeAs(name, data, encoding)
 	if err != nil {
 		return nil, err
@@ -79,7 +86,7 @@ func readTable(name string, data []byte, encoding string) (*tabular.Table, error
 	var t *tabular.Table
 	switch {
 	case in.IsWorkbook():
-		t, err = tabular.ReadWorkbook(name, in.Body, &tabular.Options{})
+		t, err = tabular.ReadWorkbook(name, in.Body, selection)
 	case strings.HasPrefix(head, "{"), strings.HasPrefix(head, "["):
 		var lists []*tabular.Table
 		if lists, err = tabular.ReadJSON(name, in.Body, nil); err == nil {
