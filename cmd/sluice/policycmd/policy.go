@@ -23,7 +23,7 @@ import (
 
 // Command returns the command `sluice policy`.
 func Command(a *command.App) *cobra.Command {
-	return a.WithClientFlags(command.Noun("policy", "Read, plan and change policy documents", policyApplyCommand(a), policyPlanCommand(a), policyDiffCommand(a), policyGetCommand(a), policyDeleteCommand(a), policyProposalsCommand(a), policyApproveCommand(a), policyRejectCommand(a), policyRevertCommand(a), policyRestoreCommand(a), policyFieldsCommand(a), policyDaysCommand(a)))
+	return a.WithClientFlags(command.Noun("policy", "Read, plan and change policy documents", policyApplyCommand(a), policyPlanCommand(a), policyDiffCommand(a), policyGetCommand(a), policyDeleteCommand(a), policyProposalsCommand(a), policyApproveCommand(a), policyRejectCommand(a), policyRevertCommand(a), policyRestoreCommand(a), policyFieldsCommand(a), policyDaysCommand(a), policyImportCommand(a)))
 }
 
 func policyGetCommand(a *command.App) *cobra.Command {
