@@ -75,11 +75,8 @@ func bookYear(t *testing.T, tariff string, year [12][]sample) (costs [12]workloa
 			t.Fatal(err)
 		}
 	}
-	lead := func() {
-		if c, due := leader.Quotes(s.View(), nil, s.At); due {
-			apply(c)
-		}
-		if c, due := leader.Bills(s.View(), s.At, nil); due {
+	propose := func(c state.Command, due bool) {
+		if due {
 			apply(c)
 		}
 	}
@@ -87,14 +84,18 @@ func bookYear(t *testing.T, tariff string, year [12][]sample) (costs [12]workloa
 	apply(state.Command{Policy: &state.PolicyChanged{Revision: 1, Documents: config.NewSet(documents...)}})
 	for _, samples := range year {
 		for i, sample := range samples {
-			if i%47 == 0 { // A real leader acts after every interval, which would take this test too long.
-				lead()
+			// A real leader acts after every interval, which would take this test too long.
+			if i%47 == 0 {
+				propose(leader.Quotes(s.View(), nil, s.At))
+			}
+			if i%1000 == 501 {
+				propose(leader.Bills(s.View(), s.At, nil))
 			}
 			s.Book.Set("n/0", ledger.Doing{Site: "s", Use: workload.Use{Kind: workload.Mining}, Watts: sample.watts})
 			apply(state.Command{At: workload.InstantOf(sample.at.Add(quarterHour)), Quotes: &state.QuotesObserved{}})
 		}
 	}
-	lead()
+	propose(leader.Bills(s.View(), s.At, nil))
 	for _, hour := range s.Book.HoursSince(0) {
 		total := ledger.Total(hour)
 		costs[hour.At.Time().In(start.Location()).Month()-1] += total.Energy + total.Peaks

@@ -127,7 +127,7 @@ func (c *converter) noteScope() (prose []value) {
 	}
 	var keys []string
 	for _, key := range proseKeys {
-		if v := c.fields.take(key); v.text() != "" {
+		if v := c.fields.take(key); !v.isEmpty() {
 			prose = append(prose, v)
 			keys = append(keys, v.path)
 		}

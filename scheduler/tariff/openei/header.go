@@ -2,6 +2,10 @@ package openei
 
 import (
 	"strings"
+	"unicode"
+
+	"golang.org/x/text/runes"
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -37,6 +41,7 @@ func appendComment(text []byte, comment string) []byte {
 
 // slug makes a document's name from the first words of a title.
 func slug(title string) (name string) {
+	title = runes.Remove(runes.In(unicode.Mn)).String(norm.NFKD.String(title)) // Letters lose their accents.
 	isSeparator := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	for word := range strings.FieldsFuncSeq(strings.ToLower(title), isSeparator) {
 		longer := strings.TrimPrefix(name+"-"+word, "-")

@@ -11,9 +11,10 @@ func canonicalKey(key string) string {
 	return cmp.Or(aliases[key], key)
 }
 
-// aliases maps the keys of the bulk download and of earlier API versions to today's.
+// aliases maps the keys of the bulk download and of earlier versions of the API and REopt to today's.
 var aliases = map[string]string{
 	"id":                     "label",
+	"urdbrate":               "urdbresponse",
 	"ratename":               "name",
 	"utilityname":            "utility",
 	"effectivedate":          "startdate",
@@ -49,7 +50,7 @@ var descriptiveKeys = strings.Fields(`
 	minchargeunits coincidentrateunit coincidentschedule`)
 
 // proseKeys hold free text, which often states riders and discounts.
-var proseKeys = []string{"description", "basicinformationcomments", "energycomments", "demandcomments"}
+var proseKeys = strings.Fields("description basicinformationcomments energycomments demandcomments energyattrs demandattrs fixedattrs")
 
 // unsupportedTerms describes the known keys for which a Tariff has no charge.
 var unsupportedTerms = map[string]string{
@@ -62,7 +63,4 @@ var unsupportedTerms = map[string]string{
 	"sell":                      "a price for exported energy",
 	"dgrules":                   "a rule for exported energy",
 	"usenetmetering":            "a rule for exported energy",
-	"energyattrs":               "terms in free form",
-	"demandattrs":               "terms in free form",
-	"fixedattrs":                "terms in free form",
 }

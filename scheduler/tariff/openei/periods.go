@@ -51,9 +51,8 @@ func (c *converter) readPeriods(structure value, name string) (periods []period)
 func (c *converter) readTiers(structure string, list value) (tiers []tier) {
 	entries := c.list(list, 1, maxTiers)
 	for i, entry := range entries {
-		if i > 0 && tiers[len(tiers)-1].max == 0 {
-			c.note(Omitted, entry.path, "a tier after one without a bound (%s)", entry.excerpt())
-			continue
+		if i > 0 && tiers[i-1].max == 0 {
+			c.fail(entry, "is never reached, because the tier before has no max above 0")
 		}
 		fields := parseObject(entry)
 		if fields == nil {
@@ -67,14 +66,10 @@ func (c *converter) readTiers(structure string, list value) (tiers []tier) {
 		t := tier{value: entry, unit: fields.take("unit")}
 		t.micro = c.money(structure, rate, fields.take("adj"))
 		t.max = c.number(bound, 0, math.Inf(1))
-		isLast := i == len(entries)-1
-		if bound.raw != nil && t.max == 0 && !isLast {
-			c.fail(bound, "is 0, which leaves the tier empty")
-		}
 		if t.max >= unlimited {
 			t.max = 0
 		}
-		if isLast && t.max != 0 {
+		if i == len(entries)-1 && t.max != 0 {
 			c.note(Assumed, bound.path, "the last tier's price also applies above %s", bound.excerpt())
 			t.max = 0
 		}

@@ -65,9 +65,14 @@ func findRates(raw json.RawMessage, beside object, depth int) (rates []Rate) {
 	if depth > maxNesting {
 		return nil
 	}
-	var list []json.RawMessage
-	if bytes.HasPrefix(raw, []byte("[")) && json.Unmarshal(raw, &list) == nil {
-		for _, item := range list {
+	decoder := json.NewDecoder(bytes.NewReader(raw))
+	first, _ := decoder.Token()
+	if quoted, ok := first.(string); ok && json.Valid([]byte(quoted)) { // Some programs save the API's answer as one JSON string.
+		return findRates([]byte(quoted), beside, depth+1)
+	}
+	if first == json.Delim('[') {
+		var item json.RawMessage
+		for decoder.More() && decoder.Decode(&item) == nil {
 			rates = append(rates, findRates(item, beside, depth+1)...)
 		}
 		return rates

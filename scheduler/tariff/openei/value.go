@@ -79,8 +79,11 @@ func (v value) text() string {
 	case string:
 		return oneLine(decoded)
 	default:
-		compact, _ := json.Marshal(decoded)
-		return oneLine(string(compact))
+		var compact strings.Builder
+		encoder := json.NewEncoder(&compact)
+		encoder.SetEscapeHTML(false)
+		_ = encoder.Encode(decoded) // Decoded JSON always encodes.
+		return oneLine(compact.String())
 	}
 }
 
