@@ -144,11 +144,11 @@ export function PoolBalancesCard({ from, to, period }: Days) {
 export function CorrectionsCard({ from, to, where, command }: Days) {
   const q = useBooks({ from, to, by: ['day', 'site', 'corrects'], where: [...where, 'entry=correction'] }, true);
   if (!q.error && !q.data?.rows.length) return null;
-  const figures = (r: BooksRow) => [r.mining_revenue, r.energy, r.net].map((v) => money(v, 2));
+  const figures = (r: BooksRow) => [r.mining_revenue, r.energy, r.peak_charges, r.net].map((v) => money(v, 2));
   return (
     <Card title="Corrections" sub={q.data && `${q.data.currency}; changes by mended prices`}>
       <Asked query={q} command={`sluice report corrections ${command}`}>
-        {(b) => <Table head={['Day', 'Site', 'Of the closed month', 'Mining', 'Energy cost', 'Net']} names={3} rows={b.rows.map((r) => [r.keys.day, r.keys.site, r.keys.corrects, ...figures(r)])} sum={['All', '', '', ...figures(b.total)]} />}
+        {(b) => <Table head={['Day', 'Site', 'Of the closed month', 'Mining', 'Energy cost', 'Demand charges', 'Net']} names={3} rows={b.rows.map((r) => [r.keys.day, r.keys.site, r.keys.corrects, ...figures(r)])} sum={['All', '', '', ...figures(b.total)]} />}
       </Asked>
     </Card>
   );
