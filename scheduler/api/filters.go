@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -28,7 +29,7 @@ type filter struct {
 // filterFields turns a field's value into filters. TestEveryFilterIsChecked asks about each new field.
 var filterFields = map[protoreflect.Name]func(field, value string) []filter{
 	"phases": oneOf(phaseNames), "node": oneOf(nodeIDs), "site": oneOf(siteNames), "hall": oneOf(hallNames), "coin": oneOf(coinNames),
-	"tenant": oneOf(tenantNames), "tenants": oneOf(tenantNames), "users": userFilters, "actor": oneOf(authorNames),
+	"tenant": oneOf(tenantNames), "tenants": oneOf(tenantNames), "users": oneOf(personNames), "actor": oneOf(authorNames),
 	"where": conditionFilters, "scope": scopeFilters, "object": objectFilters,
 }
 
@@ -42,22 +43,6 @@ var bookKeys = map[string]vocabulary{
 
 func oneOf(among vocabulary) func(field, value string) []filter {
 	return func(field, value string) []filter { return []filter{{field, value, among}} }
-}
-
-// userFilters checks each part between commas. REST cannot tell two people from "Doe, Jane", and sends
-// both readings.
-func userFilters(field, value string) (filters []filter) {
-	for _, part := range commaParts(value) {
-		filters = append(filters, filter{field, part, personNames})
-	}
-	return filters
-}
-
-func commaParts(text string) (parts []string) {
-	for part := range strings.SplitSeq(text, ",") {
-		parts = append(parts, strings.TrimSpace(part))
-	}
-	return parts
 }
 
 // conditionFilters reads KEY=VALUE. The books refuse an unknown key.
@@ -84,29 +69,64 @@ func objectFilters(field, object string) []filter {
 	return []filter{{field, kind, objectKinds}, {field, name, objectNames(kind)}}
 }
 
-// filtersOf lists the filters of a request.
-func filtersOf(req proto.Message) (filters []filter) {
+// filtersOf yields the filters of a request one by one. A list of them could take a hundred times the request's size.
+func filtersOf(req proto.Message) iter.Seq[filter] {
 	if r, ok := req.(*sluicev1.ListJobsRequest); ok && r.GetSpecs() {
 		// Slurm's tools ask so. They name Unix accounts, which no server knows, and report unknown ones themselves.
 		req = &sluicev1.ListJobsRequest{Phases: r.GetPhases(), Tenants: r.GetTenants()}
 	}
-	m := req.ProtoReflect()
-	fields := m.Descriptor().Fields()
-	for i := range fields.Len() {
-		f := fields.Get(i)
-		read := filterFields[f.Name()]
-		if read == nil || f.Kind() != protoreflect.StringKind {
-			continue
-		}
-		if !f.IsList() {
-			filters = append(filters, read(string(f.Name()), m.Get(f).String())...)
-			continue
-		}
-		for list, n := m.Get(f).List(), 0; n < list.Len(); n++ {
-			filters = append(filters, read(string(f.Name()), list.Get(n).String())...)
+	return func(yield func(filter) bool) {
+		m := req.ProtoReflect()
+		fields := m.Descriptor().Fields()
+		for i := range fields.Len() {
+			field := fields.Get(i)
+			read := filterFields[field.Name()]
+			if read == nil || field.Kind() != protoreflect.StringKind {
+				continue
+			}
+			for value := range filterValues(m, field) {
+				for _, f := range read(string(field.Name()), value) {
+					if !yield(f) {
+						return
+					}
+				}
+			}
 		}
 	}
-	return filters
+}
+
+// filterValues yields the values of a field. Of users it yields each part between commas, because REST cannot
+// tell two people from "Doe, Jane", and sends both readings.
+func filterValues(m protoreflect.Message, field protoreflect.FieldDescriptor) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if !field.IsList() {
+			yield(m.Get(field).String())
+			return
+		}
+		list := m.Get(field).List()
+		for n := range list.Len() {
+			text := list.Get(n).String()
+			values := slices.Values([]string{text})
+			if field.Name() == "users" {
+				values = commaParts(text)
+			}
+			for value := range values {
+				if !yield(value) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func commaParts(text string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for part := range strings.SplitSeq(text, ",") {
+			if !yield(strings.TrimSpace(part)) {
+				return
+			}
+		}
+	}
 }
 
 // hasFilters reports whether a method only reads, so that the names in its request must exist.
@@ -140,7 +160,7 @@ func (o *operator) checkFilters(ctx context.Context, req proto.Message) (excused
 	l := &lookup{ctx: ctx, core: o.core, v: o.core.View(), caller: identity.CallerFrom(ctx)}
 	known := map[string]*knownNames{} // A list of any length reads each source once.
 	strict := sync.OnceValue(func() bool { return l.v.Limits().DefaultLimitsApply() })
-	for _, f := range filtersOf(req) {
+	for f := range filtersOf(req) {
 		if f.value == "" && f.field != "phases" { // It means no filter, or the rows without such a name.
 			continue
 		}

@@ -153,7 +153,7 @@ func withParts(s source) source {
 		names := s(l)
 		for _, name := range names {
 			if strings.Contains(name, ",") {
-				names = append(names, commaParts(name)...)
+				names = slices.AppendSeq(names, commaParts(name))
 			}
 		}
 		return names

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/books"
 	"github.com/sluice-project/sluice/scheduler/ledger"
 	"github.com/sluice-project/sluice/workload"
@@ -101,5 +102,17 @@ func TestAnUnknownValueIsNoTotalOfZero(t *testing.T) {
 				t.Errorf("%s: got %s and %s, want no name of another tenant", path, unknown, got)
 			}
 		}
+	}
+}
+
+func TestFiltersAreReadOneByOne(t *testing.T) {
+	req := &sluicev1.ListJobsRequest{Users: []string{strings.Repeat("a,", 100_000)}, Tenants: make([]string, 100_000)}
+	got := testing.AllocsPerRun(10, func() {
+		for range filtersOf(req) {
+			break
+		}
+	})
+	if got > 1000 {
+		t.Errorf("the first of 200,000 filters takes %.0f allocations, want at most 1,000", got)
 	}
 }
