@@ -127,8 +127,7 @@ func (r *Replica) start(log *hclogger) error {
 	if _, err := replay(snaps, r.guard, r.fsm, r.conf.AtLeast); err != nil {
 		return r.unusable(err)
 	}
-	// The cache only serves reads of entries that were just written.
-	logs, err := raft.NewLogCache(1024, r.store)
+	logs, err := newLogCache(r.store)
 	if err != nil {
 		return err
 	}
