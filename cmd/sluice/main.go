@@ -5,6 +5,7 @@ package main
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -20,6 +21,9 @@ import (
 var early = map[string]func(args []string) int{"nvml-helper": agentcmd.RunNVMLHelper, "shim": slurmcmd.RunStep}
 
 func main() {
+	// A dependency links Go's heap profiler in, which nothing here reads. It would keep a record of every
+	// call stack that it samples, so that a daemon's memory grows for hours.
+	runtime.MemProfileRate = 0
 	if code, ran := jobproc.Run(os.Args); ran {
 		os.Exit(code)
 	}

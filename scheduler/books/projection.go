@@ -12,6 +12,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// connectionOptions give each connection a cache of 128 KiB, since the kernel caches the files too. SQLite's
+// default would let a server grow with its databases, by 4 MiB for each connection.
+const connectionOptions = "_pragma=journal_mode(wal)&_pragma=synchronous(full)&_pragma=busy_timeout(5000)&_pragma=cache_size(-128)&_txlock=immediate"
+
 // Projection is a SQLite database derived from the history. It is rebuilt if it is missing, damaged or
 // of another version.
 type Projection struct {
@@ -54,7 +58,7 @@ func (p Projection) open(path string, read func(*sql.DB) error) (_ *sql.DB, err 
 	if err := f.Close(); err != nil {
 		return nil, err
 	}
-	db, err := sql.Open("sqlite", "file:"+path+"?_pragma=journal_mode(wal)&_pragma=synchronous(full)&_pragma=busy_timeout(5000)&_txlock=immediate")
+	db, err := sql.Open("sqlite", "file:"+path+"?"+connectionOptions)
 	if err != nil {
 		return nil, err
 	}

@@ -3,9 +3,7 @@ package e2e
 import (
 	"fmt"
 	"math"
-	"os"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -59,8 +57,7 @@ func TestSoakLight(t *testing.T) {
 			bounded = at
 		}
 		server.look(t, c, at)
-		t.Logf("%s: %d jobs, %d kept; %.1f MiB resident, %.1f of them anonymous; the heap's goal is %.1f MiB", at, jobs, kept,
-			server.uses[len(server.uses)-1].rss, anonymousMiB(t, s.pid), c.metric(s, "go_memstats_next_gc_bytes")/(1<<20))
+		t.Logf("%s: %d jobs, %d kept; %s", at, jobs, kept, memoryParts(t, c, s))
 		if bounded == 0 {
 			server.uses = nil
 		}
@@ -72,22 +69,20 @@ func TestSoakLight(t *testing.T) {
 	mean, hourly := growth(server.uses, func(u use) float64 { return u.rss })
 	rise := hourly * over.Hours()
 	figure(t, "%s: %.1f MiB resident, %+.2f %% in the %s after the kept jobs reached their bound (%d jobs, n=%d)", server.name, mean, rise, over, jobs, len(server.uses))
-	if math.Abs(rise) > levelWithin {
-		t.Errorf("the server's memory moved by %+.2f %%, want at most %d %%", rise, levelWithin)
+	// The kernel may drop pages of the program's file at any time. That is no fault, and must hide no growth.
+	anonymous, hourly := growth(server.uses, func(u use) float64 { return u.anonymous })
+	anonymousRise := hourly * over.Hours() * anonymous / mean
+	figure(t, "%s: %.1f MiB of them are anonymous, and moved by %+.2f %% of the whole", server.name, anonymous, anonymousRise)
+	if got := max(rise, math.Abs(anonymousRise)); got > levelWithin {
+		t.Errorf("the server's memory moved by %.2f %%, want at most %d %%", got, levelWithin)
 	}
 }
 
-// anonymousMiB returns the resident memory of a process that no file backs.
-func anonymousMiB(t *testing.T, pid int) float64 {
+// memoryParts says where a server's resident memory lies, in MiB. SQLite allocates outside the Go runtime.
+func memoryParts(t *testing.T, c *cluster, s *server) string {
 	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, _ := strings.Cut(string(status), "RssAnon:")
-	var kib float64
-	if _, err := fmt.Sscan(rest, &kib); err != nil {
-		t.Fatal(err)
-	}
-	return kib / 1024
+	resident := func(name string) float64 { return float64(s.memory(t, name)) / 1024 }
+	runtime := func(name string) float64 { return c.metric(s, "go_memstats_"+name+"_bytes") / (1 << 20) }
+	return fmt.Sprintf("%.2f MiB of files, %.2f anonymous; the Go runtime holds %.2f, and its heap's goal is %.2f",
+		resident("RssFile"), resident("RssAnon"), runtime("sys")-runtime("heap_released"), runtime("next_gc"))
 }

@@ -28,6 +28,7 @@ var (
 type use struct {
 	at         time.Duration
 	rss        float64 // MiB
+	anonymous  float64 // It is the part of a server's rss that no file backs.
 	files      float64
 	goroutines float64 // of a server, which tells them
 	leads      bool    // a leader holds connections and goroutines for every agent
@@ -56,6 +57,7 @@ func (s *soaked) look(t *testing.T, c *cluster, at time.Duration) {
 		u.files += float64(len(open))
 	}
 	if s.page != nil {
+		u.anonymous = float64(s.page.memory(t, "RssAnon")) / 1024
 		u.leads = c.metric(s.page, "sluice_agent_sessions") > 0
 		u.goroutines = c.metric(s.page, "go_goroutines")
 	}
