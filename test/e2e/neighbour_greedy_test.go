@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -41,6 +42,7 @@ type greedyTenant struct {
 	own  []string // These jobs are the targets of its calls.
 	// neighbour is the id of the other tenant's job.
 	neighbour string
+	server    *server
 	t         *testing.T
 
 	mu     sync.Mutex
@@ -50,11 +52,11 @@ type greedyTenant struct {
 // move is one step of the campaign.
 type move func()
 
-func newGreedyTenant(t *testing.T, at abused, neighbour string) *greedyTenant {
+func newGreedyTenant(t *testing.T, s *server, at abused, neighbour string) *greedyTenant {
 	conn := at.dial(at.Token)
 	t.Cleanup(func() { conn.Close() })
 	return &greedyTenant{abused: at, OperatorClient: sluicev1.NewOperatorClient(conn), conn: conn, rand: rand.New(rand.NewPCG(*neighbourSeed, 0)),
-		neighbour: neighbour, t: t}
+		neighbour: neighbour, server: s, t: t}
 }
 
 // play plays every move once, in a seeded order, and again with other values until its time is up.
@@ -70,10 +72,29 @@ func (g *greedyTenant) playRounds(moves []move) {
 	for round := 0; round == 0 || time.Since(began) < *neighbourFor; round++ {
 		g.rand.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
 		for _, play := range moves {
-			if round > 0 && time.Since(began) >= *neighbourFor {
+			timeIsUp := round > 0 && time.Since(began) >= *neighbourFor
+			if timeIsUp || isClosed(g.server.done) {
 				return
 			}
 			play()
+		}
+	}
+}
+
+// logCost returns a function to call after a move. It names a move that was slow, or raised the server's peak memory.
+func (g *greedyTenant) logCost(what string) func() {
+	peakMiB := func() int {
+		var kib int
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", g.server.pid)) // The test reports a server that has ended.
+		_, rest, _ := strings.Cut(string(status), "VmHWM:")
+		_, _ = fmt.Sscan(rest, &kib)
+		return kib >> 10
+	}
+	began, before := time.Now(), peakMiB()
+	return func() {
+		took, after := time.Since(began), peakMiB()
+		if took > 2*time.Second || after > before+32 {
+			g.t.Logf("%s took %s; the server's peak went from %d to %d MiB", what, took.Round(time.Millisecond), before, after)
 		}
 	}
 }
@@ -215,11 +236,10 @@ func (g *greedyTenant) floods() (moves []move) {
 		"logs": g.openLogs, "calls": g.openCalls, "bids": g.outbid, "short jobs": g.runShortJobs}
 	for _, name := range slices.Sorted(maps.Keys(floods)) {
 		moves = append(moves, func() {
-			began := time.Now()
+			defer g.logCost("the flood of " + name)()
 			g.cancelAll()
 			floods[name]()
 			g.awaitCalls()
-			g.t.Logf("the flood of %s took %s", name, time.Since(began).Round(time.Millisecond))
 		})
 	}
 	return moves

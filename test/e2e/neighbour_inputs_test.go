@@ -60,6 +60,7 @@ func (g *greedyTenant) call(name string, method protoreflect.MethodDescriptor, r
 	if method.IsStreamingServer() {
 		defer time.AfterFunc(100*time.Millisecond, cancel).Stop()
 	}
+	defer g.logCost(name + " with an extreme in " + extreme)()
 	stream, err := g.conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: method.IsStreamingServer(), ClientStreams: method.IsStreamingClient()}, name, anyAnswer)
 	if err == nil {
 		_ = stream.SendMsg(req) // RecvMsg returns the error.
@@ -169,6 +170,7 @@ func (g *greedyTenant) keyMoves() (moves []move) {
 				continue
 			}
 			moves = append(moves, func() {
+				defer g.logCost(fmt.Sprintf("a %s with an extreme in %s", kind, key.Path))()
 				document := documentWith(kind, key.Path, g.extremeOfKey(key))
 				if grpcstatus.Code(g.apply(kind, document)) == codes.ResourceExhausted {
 					g.cancelAll()

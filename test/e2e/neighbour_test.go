@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -69,6 +70,9 @@ const (
 	longLimits  = "limits: {changes: 4000, disk: 128MiB}\n"
 )
 
+// crashReport finds the cause of a crash, which lies far before the end of a log.
+var crashReport = regexp.MustCompile(`(?m)^(fatal error|panic): (.*\n){1,60}`)
+
 // TestGreedyNeighbour gives tenant red every call that it may make and every key of a job, at and beyond each
 // limit. Tenant blue submits ordinary jobs beside it, and must lose nothing.
 func TestGreedyNeighbour(t *testing.T) {
@@ -94,7 +98,7 @@ func TestGreedyNeighbour(t *testing.T) {
 	if t.Failed() {
 		return
 	}
-	red := newGreedyTenant(t, person("rita", "red"), steady)
+	red := newGreedyTenant(t, s, person("rita", "red"), steady)
 
 	quietJobs := 1
 	if long {
@@ -116,7 +120,7 @@ func TestGreedyNeighbour(t *testing.T) {
 	figure(t, "seed %d: red made %d calls, of which %d were refused", *neighbourSeed, result.All, result.Refused)
 	for _, p := range []*process{s.process, agent} {
 		if isClosed(p.done) {
-			t.Fatalf("%s has ended", p.name)
+			t.Fatalf("%s has ended: %s", p.name, crashReport.FindString(p.log()))
 		}
 	}
 	checkPeak(t, s, "under the campaign")
@@ -196,29 +200,32 @@ func checkPeak(t *testing.T, s *server, when string) {
 // and one with ten times the variables. It takes the server's processor time, which other programs hardly change.
 func checkTenfoldInput(t *testing.T, s *server, g *greedyTenant) {
 	t.Helper()
-	const tasks, repeats = 500, 3
-	measure := func(tasks, variables int) (took time.Duration, peak int64) {
-		var times []time.Duration
-		for range repeats {
-			before := processorTime(t, s.pid)
-			id, err := g.submit(arrayJob(tasks, variables, 60, farFuture))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if listed := g.list(&sluicev1.ListJobsRequest{Ids: []string{id}}); len(listed) != tasks {
-				t.Fatalf("the pages have %d jobs, want %d", len(listed), tasks)
-			}
-			times = append(times, processorTime(t, s.pid)-before)
-			g.cancelAll()
+	const tasks, variables, repeats = 500, 80, 5
+	measure := func(tasks, variables int) time.Duration {
+		defer g.cancelAll()
+		before := processorTime(t, s.pid)
+		id, err := g.submit(arrayJob(tasks, variables, 60, farFuture))
+		if err != nil {
+			t.Fatal(err)
 		}
-		return spreadOf(times).p50, s.memory(t, "VmHWM")
+		if listed := g.list(&sluicev1.ListJobsRequest{Ids: []string{id}}); len(listed) != tasks {
+			t.Fatalf("the pages have %d jobs, want %d", len(listed), tasks)
+		}
+		return processorTime(t, s.pid) - before
 	}
-	usualTime, usualPeak := measure(tasks, 80)
+	measure(tasks, variables)
+	usualPeak := s.memory(t, "VmHWM")
 	for _, input := range []struct {
 		name             string
 		tasks, variables int
-	}{{"tasks", 10 * tasks, 80}, {"variables", tasks, 800}} {
-		took, peak := measure(input.tasks, input.variables)
+	}{{"tasks", 10 * tasks, variables}, {"variables", tasks, 10 * variables}} {
+		// The two sizes alternate, so that both meet the same kept jobs and the same machine.
+		var usualTime, took time.Duration
+		for range repeats {
+			usualTime += measure(tasks, variables) / repeats
+			took += measure(input.tasks, input.variables) / repeats
+		}
+		peak := s.memory(t, "VmHWM")
 		timeRatio, memoryRatio := float64(took)/float64(usualTime), float64(peak)/float64(usualPeak)
 		figure(t, "ten times the %s take %.1f times the time (%s) and %.1f times the memory (%d MiB)", input.name, timeRatio, took.Round(time.Millisecond), memoryRatio, peak>>10)
 		if max(timeRatio, memoryRatio) > 10 {
