@@ -8,12 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/audit"
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/history"
@@ -35,41 +32,27 @@ func TestWhoDidWhat(t *testing.T) {
 	g.await("both read all commands", func() bool {
 		return s2.announced() && s2.cluster.Started() && s2.machine.View().Agreed() == state.SchemaVersion
 	})
-	token, err := s1.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
-	g.await("s2 knows ann", func() bool { return len(s2.machine.View().Bearers) == 1 })
+	ctx := g.asAdmin(s1, "ann")
+	g.await("s2 knows ann", func() bool { return len(s2.machine.View().Bearers) == len(s1.machine.View().Bearers) })
 	of := func(s *Server) (sluicev1.OperatorClient, sluicev1.ClusterClient) {
-		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())))
+		conn := g.connect(s)
 		return sluicev1.NewOperatorClient(conn), sluicev1.NewClusterClient(conn)
 	}
 	op, cluster := of(s2)
 	const site = "kind: Site\nname: north\nzone: UTC\npower: {cap: 1MW}\n"
-	if _, err := op.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{Document: site, Comment: "new hall"}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := op.ApplyPolicy(ctx, &sluicev1.ApplyPolicyRequest{Delete: []string{"Site/north"}, Comment: "sold"}); err != nil {
-		t.Fatal(err)
-	}
+	g.apply(ctx, op, &sluicev1.ApplyPolicyRequest{Document: site, Comment: "new hall"})
+	g.apply(ctx, op, &sluicev1.ApplyPolicyRequest{Delete: []string{"Site/north"}, Comment: "sold"})
 	// As another program of the cluster writes it.
 	if _, err := s1.store.Apply(t.Context(), config.Batch{Edits: []config.Edit{{Put: &config.Document{Kind: config.KindTenant, Name: "t", Tenant: &config.Tenant{}}}}, Actor: "bob"}, config.AnyRevision); err != nil {
 		t.Fatal(err)
 	}
 	g.await("the tenant is in force", func() bool { return s1.machine.View().Policy.Tenant("t") != nil })
-	g.await("ann hands leadership to s2", func() bool { // only a call that succeeds is noted
-		g.elect(s1, s2)
-		_, err := cluster.TransferLeadership(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"})
-		return err == nil
-	})
-	g.await("s2 leads", s2.leads)
 	op, _ = of(s1)
 	list := func(req *sluicev1.ListAuditRequest) (out []string) {
 		t.Helper()
 		m, err := op.ListAudit(ctx, req)
 		if err != nil {
-			t.Fatal(wire.FromStatus(err))
+			t.Fatal(err)
 		}
 		for _, c := range m.GetChanges() {
 			out = append(out, c.GetActor()+"@"+c.GetFrom()+"/"+c.GetClient()+" "+c.GetWhat()+" "+c.GetObject()+" "+c.GetWhy())
@@ -78,11 +61,17 @@ func TestWhoDidWhat(t *testing.T) {
 	}
 	me := "ann@127.0.0.1/grpc "
 	want := []string{me + "made leader server/s2 ", "bob@/ added Tenant/t ", me + "removed Site/north sold", me + "added Site/north new hall"}
-	g.await("s1 has heard of all", func() bool {
-		return len(list(&sluicev1.ListAuditRequest{Limit: 4, Object: "server/s2"})) == 2 && len(list(&sluicev1.ListAuditRequest{Object: "Tenant/t"})) == 1
+	// A call is not noted if s2 has won an election just before it, or if no server leads just after it.
+	g.await("ann hands leadership to s2", func() bool {
+		g.elect(s1, s2)
+		if _, err := cluster.TransferLeadership(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"}); err != nil {
+			return false
+		}
+		return s1.cluster.CaughtUp(t.Context()) == nil && slices.Contains(list(&sluicev1.ListAuditRequest{Limit: 4, Object: "server/s2"}), want[0])
 	})
+	g.await("s1 has heard of the tenant", func() bool { return len(list(&sluicev1.ListAuditRequest{Object: "Tenant/t"})) == 1 })
 	mine := slices.DeleteFunc(list(&sluicev1.ListAuditRequest{}), func(s string) bool { return !slices.Contains(want, s) })
-	if !slices.Equal(mine, want) {
+	if !slices.Equal(slices.Compact(mine), want) { // Ann may have handed over twice.
 		t.Errorf("got %q of %q", mine, list(&sluicev1.ListAuditRequest{}))
 	}
 
@@ -92,8 +81,8 @@ func TestWhoDidWhat(t *testing.T) {
 	}
 	verify := func(op sluicev1.OperatorClient, head *sluicev1.AuditHead) (bool, workload.Kind) {
 		m, err := op.VerifyAudit(ctx, &sluicev1.VerifyAuditRequest{Head: head})
-		t.Log(m.GetOk(), m.GetText(), m.GetChanges(), wire.FromStatus(err))
-		return m.GetOk(), workload.KindOf(wire.FromStatus(err))
+		t.Log(m.GetOk(), m.GetText(), m.GetChanges(), err)
+		return m.GetOk(), workload.KindOf(err)
 	}
 	op2, _ := of(s2)
 	if ok, _ := verify(op2, head); !ok {

@@ -13,6 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/config/etcd"
@@ -157,6 +161,38 @@ func (g *testGroup) again(f func() error) error {
 		time.Sleep(10 * time.Millisecond)
 	}
 	return err
+}
+
+// connect returns a connection that repeats a call while no server leads, as Sluice's own client does.
+func (g *testGroup) connect(s *Server) *grpc.ClientConn {
+	retry := func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+		return g.again(func() error { return wire.FromStatus(invoke(ctx, method, req, reply, conn, options...)) })
+	}
+	return connect(g.t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())), grpc.WithUnaryInterceptor(retry))
+}
+
+// asAdmin returns a context with the token of a new admin.
+func (g *testGroup) asAdmin(s *Server, name string) context.Context {
+	g.t.Helper()
+	var token string
+	err := g.again(func() (err error) {
+		token, err = s.IssueToken(g.t.Context(), "person", name, []string{"admin"}, 0, "test")
+		return err
+	})
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	return metadata.AppendToOutgoingContext(g.t.Context(), "authorization", "Bearer "+token)
+}
+
+// apply changes the policy. A repeated deletion may find that its first attempt has succeeded.
+func (g *testGroup) apply(ctx context.Context, op sluicev1.OperatorClient, req *sluicev1.ApplyPolicyRequest) {
+	g.t.Helper()
+	_, err := op.ApplyPolicy(ctx, req)
+	deleted := len(req.GetDelete()) > 0 && workload.KindOf(err) == workload.NotFound
+	if err != nil && !deleted {
+		g.t.Fatal(err)
+	}
 }
 
 func (s *Server) leads() bool { return s.cluster.Leads() }

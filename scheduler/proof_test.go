@@ -10,9 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/metadata"
-
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
@@ -30,18 +27,11 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 	g.await("both read all commands", func() bool {
 		return s2.announced() && s2.cluster.Started() && s2.machine.View().Agreed() == state.SchemaVersion
 	})
-	token, err := s1.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
+	ctx := g.asAdmin(s1, "ann")
 	of := func(s *Server) sluicev1.OperatorClient {
-		return sluicev1.NewOperatorClient(connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust()))))
+		return sluicev1.NewOperatorClient(g.connect(s))
 	}
 	op := of(s1)
-	apply := func(req *sluicev1.ApplyPolicyRequest) {
-		g.await("the policy is applied", func() bool { _, err := op.ApplyPolicy(ctx, req); return err == nil })
-	}
 	measures := func(s *Server) {
 		since := workload.InstantOf(time.Now())
 		g.await(s.conf.ID+" records the draw", func() bool {
@@ -49,18 +39,18 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 			return len(places) > 0 && places[0].Until > since
 		})
 	}
-	apply(&sluicev1.ApplyPolicyRequest{Document: "{kind: Site, name: north, zone: UTC, power: {cap: 1MW}}"})
+	g.apply(ctx, op, &sluicev1.ApplyPolicyRequest{Document: "{kind: Site, name: north, zone: UTC, power: {cap: 1MW}}"})
 	if err := g.again(func() error {
 		_, _, err := s1.cluster.Propose(ctx, state.Command{Node: &state.NodeRegistered{Node: "n1", Site: "north", Devices: []workload.Device{{ID: "n1/0", Kind: workload.GPU, Model: "RTX 3080"}}}})
 		return err
 	}); err != nil {
 		t.Fatal(err)
 	}
-	apply(&sluicev1.ApplyPolicyRequest{Document: "{kind: Override, name: call, scope: {site: north}, power: {to: 4kW}, reason: ERS-10}"})
+	g.apply(ctx, op, &sluicev1.ApplyPolicyRequest{Document: "{kind: Override, name: call, scope: {site: north}, power: {to: 4kW}, reason: ERS-10}"})
 	measures(s1)
 	g.elect(s2, s1)
 	measures(s2)
-	apply(&sluicev1.ApplyPolicyRequest{Delete: []string{"Override/call"}})
+	g.apply(ctx, op, &sluicev1.ApplyPolicyRequest{Delete: []string{"Override/call"}})
 	measures(s2)
 
 	proven := func(s *Server) (facts string) {
@@ -69,6 +59,7 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 		op := of(s)
 		g.await(s.conf.ID+" has the whole record", func() bool {
 			whole := s.record.Power().Missing() == 0 && s.record.Changes().Missing() == 0
+			var err error
 			m, err = op.GetProof(ctx, &sluicev1.GetProofRequest{Id: "call", Minutes: 1})
 			return err == nil && whole && !strings.Contains(string(m.GetData()), "\nnote,") && strings.Contains(string(m.GetData()), "\naudit_id,")
 		})

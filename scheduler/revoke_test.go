@@ -34,9 +34,9 @@ func (g *testGroup) trio() []*Server {
 	return all
 }
 
-func connect(t *testing.T, s *Server, creds credentials.TransportCredentials) *grpc.ClientConn {
+func connect(t *testing.T, s *Server, creds credentials.TransportCredentials, options ...grpc.DialOption) *grpc.ClientConn {
 	t.Helper()
-	conn, err := grpc.NewClient(s.GRPCAddr(), grpc.WithTransportCredentials(creds))
+	conn, err := grpc.NewClient(s.GRPCAddr(), append(options, grpc.WithTransportCredentials(creds))...)
 	if err != nil {
 		t.Fatal(err)
 	}
