@@ -93,6 +93,7 @@ func snippet(lines []string, line int) string {
 
 // shorten bounds a line and replaces what a terminal would act on.
 func shorten(line string) string {
+	line = line[:min(len(line), 1024)] // A line of a megabyte may have thousands of faults.
 	line = strings.Map(func(r rune) rune {
 		switch {
 		case r == '\t':
