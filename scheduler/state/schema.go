@@ -23,7 +23,7 @@ const (
 	Version10 = 10
 	// Version11 is that of the release ae490730. It added the fields with the tag since:"11".
 	Version11 = 11
-	// Version12 added the fields with the tag since:"12".
+	// Version12 is that of the release 45f8d8b8. It added the fields with the tag since:"12".
 	Version12 = 12
 
 	// SchemaVersion is the newest. A new kind of command, or a new field of an old kind, needs

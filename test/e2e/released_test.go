@@ -291,6 +291,10 @@ func upgradeAndBack(t *testing.T, release released.Release) {
 	if int(was.Commands) != release.Commands {
 		t.Fatalf("the cluster raised itself: %+v", was)
 	}
+	if release.Commands == state.SchemaVersion { // No raise lies between the two programs.
+		admin.must("", "ledger", "verify")
+		return
+	}
 
 	refused := func(code int, want, stdin string, args ...string) {
 		t.Helper()
