@@ -74,7 +74,7 @@ type DeviceProfile struct {
 	// Hottest is the temperature, in millidegrees Celsius, at which a node stops mining on a device. Jobs
 	// continue. With 0, only the agent's own limit (--hot-gpu, --hot-asic) applies, which stops all work.
 	Hottest int64   `json:"hottest,omitempty" doc:"hottest,temperature,the agent's limit,the temperature at which a device stops mining; jobs continue"`
-	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use"`
+	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use; by default an ASIC warms up for 3 minutes and a GPU for 40 s"`
 	Measure bool    `json:"measure,omitempty" since:"12" doc:"measure,bool,=false,the devices measure each algorithm for which this profile has no mode, as those of a model without a profile do"`
 	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
 }

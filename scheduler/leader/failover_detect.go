@@ -18,8 +18,8 @@ const (
 	unreachableAfter = 15 * time.Second
 	// noWorkAfter is how long devices must be without a pool that the node reaches.
 	noWorkAfter = 45 * time.Second
-	// bootingNoWorkAfter replaces it for an ASIC that has not hashed for the pool yet.
-	bootingNoWorkAfter = 90 * time.Second
+	// minStartTimeout is the least time that a device gets to start hashing.
+	minStartTimeout = 90 * time.Second
 	// endpointTimeout is how long the watchdog leaves a GPU's miner with one endpoint.
 	endpointTimeout = 65 * time.Second
 	// shareFresh is how long an accepted share proves that the pool works.
@@ -45,6 +45,8 @@ type run struct {
 	// rejects counts the rejected shares since the last accepted one.
 	rejects int64
 	hashed  bool
+	// starting says that the count of shares was reset, and that the device has not hashed since.
+	starting bool
 	// Each of these is 0 while its state does not hold.
 	working  workload.Instant // It has hashed for a pool since then.
 	noPool   workload.Instant // It has had no work since then.
@@ -94,6 +96,7 @@ func (r *run) take(s workload.Sample, now workload.Instant) {
 	} else if r.rejected >= 0 {
 		r.rejects += max(s.Rejected-r.rejected, 0)
 	}
+	r.starting = (r.starting || s.Accepted < r.accepted) && rate <= 0
 	r.accepted, r.rejected = s.Accepted, s.Rejected
 	switch {
 	case s.NoPool || r.rejects >= rejectedInARow:
@@ -176,7 +179,7 @@ func (c *nodeCheck) evidence() []*poolEvidence {
 			if (reached && r.hashed) || ((reached || !remote(d)) && c.lasted(r.noHash, noWorkAfter)) {
 				e.stalled++
 			}
-			if r.hashed && c.lasted(r.noHash, max(c.noWorkLimit(d, r), bootingNoWorkAfter)) {
+			if r.hashed && c.lasted(r.noHash, max(c.noWorkLimit(d, r), c.startTimeout(d))) {
 				e.stopped++
 			}
 		case reached && r.working != 0 && c.lasted(r.shared, sharesStopped):
@@ -195,12 +198,21 @@ func (c *nodeCheck) evidence() []*poolEvidence {
 // noWorkLimit leaves a device the time to try each endpoint of its pool.
 func (c *nodeCheck) noWorkLimit(d state.Device, r *run) time.Duration {
 	switch {
-	case remote(d) && r.hashed:
+	case remote(d) && r.hashed && !r.starting:
 		return noWorkAfter
 	case remote(d):
-		return bootingNoWorkAfter
+		return c.startTimeout(d)
 	}
 	return noWorkAfter + time.Duration(c.endpoints(r.pool)-1)*endpointTimeout
+}
+
+// startTimeout is how long a device may take to start before its pool gets the blame. Starts vary, and a
+// false verdict costs every device another one, so the timeout is twice the warm-up.
+func (c *nodeCheck) startTimeout(d state.Device) time.Duration {
+	if d.Sim { // A practice miner starts at once, whatever its profile says.
+		return minStartTimeout
+	}
+	return max(minStartTimeout, 2*c.view.Rate(c.view.Policy, &d).Warmup())
 }
 
 func (c *nodeCheck) endpoints(name workload.PoolName) int {

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"time"
+
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/market"
@@ -60,6 +62,7 @@ type class struct {
 	options  []market.Option
 	pools    market.Pools // The options are those of its first device, which has these pools.
 	idle     market.Money
+	warmup   time.Duration
 	nodeRise int64 // Work on one device adds this much to its node's own draw; see node_draw.go.
 	devices  []int // positions in inventory.devices
 	banned   string
@@ -242,7 +245,7 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 	site := s.byName[d.Site]
 	pue := market.PUE(s.Policy, d.Site, d.Hall)
 	c := class{key: k, site: d.Site, pue: pue, kind: d.Kind, banned: site.ban, priced: site.known || site.micro > 0,
-		idle: s.atRest(d)}
+		idle: s.atRest(d), warmup: s.rate(d).Warmup()}
 	_, _, c.by = s.restriction(d)
 	if c.blind = !c.priced && hasTariff(s.Policy, d.Site); c.blind && !k.noTrain {
 		c.by = noEnergyPrice(d.Site)

@@ -92,9 +92,9 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 	}
 	var enter workload.Money
 	payBack := mb.Cluster.Horizon
-	if profile := mb.Policy.Profile(c.key.model); profile != nil && profile.Switch != nil {
-		enter = market.SwitchCost(profile.Switch.Warmup, money)
-		payBack = market.PayBack(profile.Switch.Warmup, market.Swing(mb.Policy, o.Coin, mb.View.Quotes), payBack)
+	if c.warmup > 0 {
+		enter = market.SwitchCost(c.warmup, money)
+		payBack = market.PayBack(c.warmup, market.Swing(mb.Policy, o.Coin, mb.View.Quotes), payBack)
 	}
 	if mb.terms.sunk {
 		enter = 0

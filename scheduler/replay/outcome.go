@@ -143,8 +143,8 @@ func (p *play) count(v *state.View, plan *state.Plan) {
 		}
 		moved(d, m.Use, m.Reason)
 		p.checkDwell(d, m)
-		if profile := p.Policy.Profile(d.Model); h != nil && m.Use.Kind == workload.Mining && profile.Switch != nil {
-			h.Risk += market.SwitchCost(profile.Switch.Warmup, market.Money{PerHour: market.PerHour{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)}})
+		if h != nil && m.Use.Kind == workload.Mining {
+			h.Risk += market.SwitchCost(v.Rate(p.Policy, d).Warmup(), market.Money{PerHour: market.PerHour{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)}})
 		}
 	}
 	for _, st := range plan.Starts {
