@@ -30,6 +30,8 @@ import (
 
 // testGroup runs servers of one cluster in this process.
 type testGroup struct {
+	doctor Doctor
+
 	host  string // of raft, for this group alone: no other test takes the port of a stopped server
 	login login.Config
 	token string // with which servers join, instead of a copy of the authority
@@ -94,7 +96,7 @@ func (g *testGroup) start(id string, join ...string) *Server {
 	}
 	mayEnd := g.mayEnd
 	conf := Config{ID: id, Dir: filepath.Join(g.dir, id), JoinToken: g.token, Login: g.login, GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: cmp.Or(g.raft[id], g.host+":0"),
-		CADir: ca, Bootstrap: len(join) == 0, Join: join, Clock: g.clock, Backup: g.backup, Log: g.log, reads: g.reads,
+		CADir: ca, Bootstrap: len(join) == 0, Join: join, Clock: g.clock, Backup: g.backup, Log: g.log, reads: g.reads, Doctor: g.doctor,
 		// Patient, as entries of 2 MiB take their time where the race detector
 		// looks on.
 		WriteDeadline: time.Minute,

@@ -121,6 +121,7 @@ type Server struct {
 	store   *policy.Store
 
 	// The parts, each made of those above it.
+	panics    *part.Panics
 	cluster   *cluster.Service
 	settings  *settings.Service
 	record    *record.Service
@@ -160,6 +161,7 @@ func New(conf Config) (*Server, error) {
 			Hint("give --etcd-endpoints; only a lone server may embed etcd")
 	}
 	s := &Server{conf: conf, env: part.Env{Self: conf.ID, Version: conf.Version, Dir: conf.Dir, Demo: conf.Demo, Clock: conf.Clock, Logger: conf.Log}}
+	s.panics = &part.Panics{Server: conf.ID, Logger: conf.Log}
 	if err := s.make(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -221,10 +223,12 @@ func (s *Server) make() error {
 	if err := s.listen(); err != nil {
 		return err
 	}
+	checks := s.panics.Restarting("doctor", s.alarms.RunChecks(s.checkRegularly))
+	shadow := s.panics.Restarting("shadow policy", s.whatIf.RunShadow)
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
-		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings},
-		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.services.Lead, s.alarms.Lead, s.alarms.RunChecks(s.checkRegularly), s.settings.After(s.record.Lead), s.grid.Lead, s.whatIf.RunShadow},
+		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.panics},
+		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.services.Lead, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead, shadow},
 	})
 	return nil
 }

@@ -49,8 +49,8 @@ func (s *Server) examine(ctx context.Context, forNode bool) *sluicev1.Checkup {
 // listen puts the services behind their ports.
 func (s *Server) listen() error {
 	conf, guard, traced := s.conf, s.authority.Guard(), s.env.Traces.ServerOptions()
-	interceptors := append([]grpc.UnaryServerInterceptor{s.cluster.StepAside}, api.Interceptors()...)
-	common := append(traced, grpc.ChainStreamInterceptor(s.cluster.StepAsideFromWatch))
+	interceptors := append([]grpc.UnaryServerInterceptor{s.panics.Unary, s.cluster.StepAside}, api.Interceptors()...)
+	common := append(traced, grpc.ChainStreamInterceptor(s.panics.Stream, s.cluster.StepAsideFromWatch))
 
 	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, interceptors), common, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)

@@ -49,7 +49,7 @@ func (s *Service) Lead(ctx context.Context) error {
 // AddStatus adds any delivery failure and the checks' faults to a server's description.
 func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	if faults := s.faults.Load(); faults != nil {
-		d.Faults = *faults
+		d.Faults = append(d.Faults, *faults...)
 	}
 	if c := s.trouble.Load(); c != nil {
 		d.NoticesTrouble, d.NoticesCondition = c.String(), wire.ConditionToProto(*c)

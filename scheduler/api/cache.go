@@ -44,13 +44,7 @@ func (l *cache[T]) get(key string, make func() T) T {
 	case m.slow:
 		if !m.renewed {
 			m.renewed = true
-			go func() {
-				begun := time.Now()
-				value := make()
-				l.mu.Lock()
-				defer l.mu.Unlock()
-				l.store(key, value, time.Since(begun))
-			}()
+			go l.renew(key, make)
 		}
 		return m.value
 	}
@@ -58,6 +52,23 @@ func (l *cache[T]) get(key string, make func() T) T {
 	value := make()
 	l.store(key, value, time.Since(begun))
 	return value
+}
+
+// renew computes a value in the background. A panic drops the stale value, so that the next caller
+// repeats the computation, and the panic fails that call instead of the server.
+func (l *cache[T]) renew(key string, compute func() T) {
+	defer func() {
+		if recover() != nil {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			delete(l.entries, key)
+		}
+	}()
+	begun := time.Now()
+	value := compute()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.store(key, value, time.Since(begun))
 }
 
 // store caches a value. The caller holds the lock.

@@ -48,3 +48,19 @@ func TestLatelyShowsWhatItHas(t *testing.T) {
 		})
 	}
 }
+
+func TestAPanicInTheBackgroundDropsTheStaleValue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := cache[int]{staleFor: time.Minute}
+		l.get("", func() int {
+			time.Sleep(time.Second)
+			return 1
+		})
+		time.Sleep(cacheMaxTTL)
+		l.get("", func() int { panic("bug") })
+		synctest.Wait()
+		if got := l.get("", func() int { return 2 }); got != 2 {
+			t.Errorf("got %d, want the new value 2", got)
+		}
+	})
+}

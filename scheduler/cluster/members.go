@@ -169,9 +169,7 @@ func (s *Service) Group(ctx context.Context) part.Group {
 	if s.Leads() {
 		g.Clocks = s.wall.wrongNodes()
 	}
-	for _, f := range own.Faults {
-		g.Faults = append(g.Faults, incident.Fault{Check: f.Check, Text: f.Text, Next: f.Next})
-	}
+	faults := make([][]*sluicev1.Finding, len(st.Servers))
 	ctx, cancel := context.WithTimeout(ctx, groupWait)
 	defer cancel()
 	var all sync.WaitGroup
@@ -181,6 +179,7 @@ func (s *Service) Group(ctx context.Context) part.Group {
 			if m.ID != s.Self {
 				d = s.Ask(ctx, m)
 			}
+			faults[i] = d.GetFaults()
 			one := part.GroupServer{ID: m.ID, Address: v.Servers[m.ID].GRPC, Voter: m.Voter, State: "follower",
 				Trouble: s.troubleOf(m.ID, d), DiskLow: d.GetDiskLow(), Store: wire.ConditionFromProto(d.GetStoreCondition(), d.GetStoreTrouble())}
 			switch {
@@ -193,6 +192,9 @@ func (s *Service) Group(ctx context.Context) part.Group {
 		})
 	}
 	all.Wait()
+	for _, f := range slices.Concat(faults...) {
+		g.Faults = append(g.Faults, incident.Fault{Check: f.Check, Text: f.Text, Next: f.Next})
+	}
 	return g
 }
 

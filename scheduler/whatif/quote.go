@@ -292,12 +292,11 @@ type Rent struct {
 // Rents returns the break-even rent of one GPU of each kind for the next hours. It assumes that a renter draws
 // as much power as a job. A kind is left out if none of its GPUs is available.
 func (w *Service) Rents(ctx context.Context, v *state.View, hours int64) ([]Rent, error) {
-	release, err := w.Acquire(ctx)
+	current := func(decided *state.View) bool { return decided.Index == v.Index }
+	kinds, err := readRound(ctx, w, v, current, (*planner.Round).GPUKinds)
 	if err != nil {
 		return nil, err
 	}
-	kinds := w.Round(v, func(decided *state.View) bool { return decided.Index == v.Index }).GPUKinds()
-	release()
 	p := w.captureBaseState(v)
 	window := workload.Window{From: p.now, Until: p.now.Add(time.Duration(hours) * time.Hour)}
 	if err := checkSize(v, window.From, window.Until, 2*len(kinds)); err != nil {

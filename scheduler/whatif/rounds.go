@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"context"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decide"
@@ -33,6 +34,16 @@ func (w *Service) Round(v *state.View, usable func(decided *state.View) bool) *p
 		w.round = cachedRound{index: v.Index, at: time.Now(), round: r}
 	}
 	return w.round.round
+}
+
+// readRound locks the service while read looks at a usable round. A panic in the planner unlocks it too.
+func readRound[T any](ctx context.Context, w *Service, v *state.View, usable func(*state.View) bool, read func(*planner.Round) T) (result T, err error) {
+	release, err := w.Acquire(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer release()
+	return read(w.Round(v, usable)), nil
 }
 
 // cachedTrial caches what the policy's targets cost in one scheduling round.

@@ -15,12 +15,11 @@ const startCheckHorizon = 3 * dayMillis
 
 // Expect returns the latest start and end of some jobs, as far as time limits determine them.
 func (w *Service) Expect(ctx context.Context, v *state.View, jobs []workload.JobID) (map[workload.JobID]planner.Expected, error) {
-	release, err := w.Acquire(ctx)
+	sameJobs := func(decided *state.View) bool { return decided.Jobs.Len() == v.Jobs.Len() }
+	all, err := readRound(ctx, w, v, sameJobs, (*planner.Round).Forecast)
 	if err != nil {
 		return nil, err
 	}
-	all := w.Round(v, func(decided *state.View) bool { return decided.Jobs.Len() == v.Jobs.Len() }).Forecast()
-	release()
 	expected := map[workload.JobID]planner.Expected{}
 	for _, id := range jobs {
 		if e, known := all[id]; known {
