@@ -58,8 +58,9 @@ type series struct {
 type watch struct {
 	watchInputs
 	subjects []subject
-	expected int64 // It is the hashrate of the mode.
-	warm     bool  // The previous sample already showed the device at this use.
+	tuned    workload.Instant // A GPU on trial has finished its warm-up then.
+	expected int64            // It is the hashrate of the mode.
+	warm     bool             // The previous sample already showed the device at this use.
 }
 
 // watchInputs are the inputs of a watch. A change in them rebuilds it.
@@ -103,6 +104,9 @@ func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][
 		shown, ok := p.figures(d, s)
 		usable := ok && p.warm
 		p.warm = ok
+		if now.Market < p.tuned { // A miner that tunes shows a rate that is steady, but too low.
+			continue
+		}
 		for _, subject := range p.subjects {
 			switch {
 			case usable:
@@ -138,6 +142,9 @@ func (r *Readings) watchOf(v *state.View, d *state.Device) *watch {
 			break
 		}
 		p.expected = o.Mode.Hashrate
+		if d.Kind == workload.GPU && o.Trial {
+			p.tuned = d.Since.Add(rating.Warmup())
+		}
 		setting, release := rating.SettingOf(o)
 		if d.Kind == workload.ASIC {
 			p.subjects = append(p.subjects, subject{device, setting, release})

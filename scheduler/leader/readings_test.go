@@ -103,3 +103,15 @@ func TestHashingForAnotherPoolEarnsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestATrialLeavesOutTheMinersTuning(t *testing.T) {
+	b := newBench(t, "new model")
+	b.mining = workload.Sample{Hashrate: 1700 * megahash, Watts: 300}
+	b.run(40 * time.Second)
+	b.mining.Hashrate = 1850 * megahash
+	b.run(time.Minute)
+	b.expect("after the trial", workload.Mining, false)
+	if got, want := b.gpu().Work.Hash, b.mining.Hashrate; got != want {
+		t.Errorf("got %d mH/s, want the tuned %d", got, want)
+	}
+}

@@ -26,7 +26,7 @@ type firstRig struct {
 // The page leads from a bare machine to mining the best of three coins, through a job and back,
 // and the books agree with the pools and the meter.
 func TestYourFirstRig(t *testing.T) {
-	longOnly(t, "each GPU measures two algorithms for a minute each")
+	longOnly(t, "each GPU measures two algorithms for 90 s each")
 	t.Parallel() // in a network of its own
 	for _, tool := range []string{"/usr/bin/python3", "/usr/bin/script"} {
 		if _, err := os.Stat(tool); err != nil {
