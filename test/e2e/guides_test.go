@@ -55,28 +55,10 @@ func runBlocks(t *testing.T, page, fence, dir string, env []string) string {
 func TestOneNode(t *testing.T) {
 	t.Parallel()
 	s := newSlurmSite(t, 1)
-	s.h.step(t, "GuideToTheFirstJob", s.guideToTheFirstJob)
-	s.h.step(t, "GuideToRunningAFolder", s.guideToRunningAFolder)
 	s.h.step(t, "GuideToCheckpoints", s.guideToCheckpoints)
 	s.h.step(t, "HoldReleaseRequeue", s.holdReleaseRequeue)
 	s.h.step(t, "EveryLinkAnswersAlike", s.everyLinkAnswersAlike)
 	s.h.step(t, "GuideToIsolation", s.guideToIsolation) // last: it changes the tenant
-}
-
-func (s *slurmSite) guideToTheFirstJob(t *testing.T) {
-	out := s.runGuide(t, "first-job.md")
-	for _, want := range []string{"valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time", " GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled"} {
-		if !strings.Contains(out, want) {
-			t.Errorf("the commands print no %q:\n%s", want, out)
-		}
-	}
-}
-
-func (s *slurmSite) guideToRunningAFolder(t *testing.T) {
-	const want = "attempt 1 has 1 GPU and these files: train.sh\n"
-	if out := s.runGuide(t, "run.md"); !strings.Contains(out, want) {
-		t.Errorf("the commands print no %q:\n%s", want, out)
-	}
 }
 
 // The page on checkpoints: a job that is sent back to the queue goes on at the

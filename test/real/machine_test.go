@@ -38,7 +38,7 @@ func onOwnMachine(t *testing.T, packages ...string) bool {
 	}
 	self, err := os.Executable()
 	check(t, err)
-	cmd := exec.Command(self, "-test.v", "-test.timeout=0", "-test.run=^"+t.Name()+"$", fmt.Sprint("-all=", *all))
+	cmd := exec.Command(self, "-test.v", "-test.timeout=0", "-test.run=^"+t.Name()+"$", fmt.Sprint("-all=", *all), fmt.Sprint("-wait=", timeout))
 	cmd.Env = append(os.Environ(), machineVariable+"="+unpackDebian(t, packages), "SLUICE_BIN="+binary)
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = t.Output(), t.Output(), 10*time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWUTS, Unshareflags: syscall.CLONE_NEWNS}
