@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/test/released"
 )
 
@@ -55,6 +56,9 @@ func releasedUsersGoOn(t *testing.T, release released.Release) {
 		u.runScripts("after going back")
 	}
 	u.changeProgram(today, "after the second upgrade")
+	if release.Commands == state.SchemaVersion { // No raise lies between the two programs.
+		return
+	}
 
 	backup := h.path("backup")
 	poll(t, time.Minute, "the cluster is raised", func() (bool, string) {
