@@ -104,7 +104,7 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 	}
 	if p.confined && a.Landlock > 0 {
 		i.Read = slices.Concat(readable, spec.Access.Readable, paths, spec.Keep)
-		i.Write = slices.Concat(writable, []string{work, spec.Checkpoints})
+		i.Write = slices.Concat(writable, []string{work, spec.Checkpoints, threadNames(file)})
 		if !everybodys(spec.Dir) {
 			i.Write = append(i.Write, spec.Dir)
 		}
@@ -113,6 +113,17 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 	}
 	i.Keep = slices.DeleteFunc(i.Keep, func(s string) bool { return s == "" })
 	return i, nil
+}
+
+// threadNames returns the part of /proc that a confined program may write. Since driver 570, CUDA fails
+// unless it can write /proc/self/task/TID/comm. Landlock cannot name that file for future processes, so an
+// account of its own gets /proc, where file modes close kernel settings and other accounts' processes.
+// Under root's or the agent's account they would not, and only the first process gets its threads.
+func threadNames(file shim.Spec) string {
+	if file.Switch && file.UID != 0 {
+		return "/proc"
+	}
+	return "/proc/self/task"
 }
 
 // slurmClients are the tools of a Slurm that this node had, or still has. A script's own

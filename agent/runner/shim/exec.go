@@ -205,12 +205,19 @@ func (k *keeper) startInNamespaces(argv []string, attr *syscall.ProcAttr, spaces
 	return guest, nil
 }
 
-// overrideEnv replaces variables of the same name instead of appending, because programs take the first.
-func overrideEnv(env, more []string) []string {
-	name := func(kv string) string { n, _, _ := strings.Cut(kv, "="); return n }
-	return append(slices.DeleteFunc(slices.Clone(env), func(kv string) bool {
-		return slices.ContainsFunc(more, func(m string) bool { return name(m) == name(kv) })
-	}), more...)
+// overrideEnv joins lists of variables and keeps the last of each name, because programs take the first.
+func overrideEnv(lists ...[]string) []string {
+	var env []string
+	seen := map[string]bool{}
+	for _, variable := range slices.Backward(slices.Concat(lists...)) {
+		name, _, _ := strings.Cut(variable, "=")
+		if !seen[name] {
+			env = append(env, variable)
+		}
+		seen[name] = true
+	}
+	slices.Reverse(env)
+	return env
 }
 
 // isOCIRuntime reports whether the workload is an OCI runtime with its container.

@@ -71,14 +71,14 @@ func becomeWorkload(dir string) error {
 			return err
 		}
 	}
-	// After the secrets, which are a mount in the work folder.
+	if err := spec.Reach.giveWork(dir); err != nil {
+		return err
+	}
+	// After the secrets, which are a mount in the work folder. The account itself looks into that folder.
 	for _, s := range i.Stage {
 		if err := s.mount(spec.Reach, i.Mountable); err != nil {
 			return fmt.Errorf("mount %s: %w", s.From, err)
 		}
-	}
-	if err := spec.Reach.giveWork(dir); err != nil {
-		return err
 	}
 	if i.Net {
 		if err := raiseLoopback(); err != nil {
@@ -96,7 +96,7 @@ func becomeWorkload(dir string) error {
 			return err
 		}
 	}
-	spec.Env = spec.numberGPUs(spec.Env)
+	spec.Env = spec.numberGPUs(overrideEnv(spec.Env))
 	path, err := lookPath(spec.Argv[0], spec.Dir, spec.Env)
 	if err != nil {
 		return err

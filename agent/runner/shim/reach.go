@@ -144,8 +144,8 @@ func resolved(path string) string {
 	return filepath.Clean(path)
 }
 
-// giveWork hands the run's work folder to the account. It comes last, so that nobody can replace a file
-// that root creates there with a link.
+// giveWork hands the run's work folder to the account. Root must create nothing there afterwards,
+// as the account could replace the file with a link.
 func (r Reach) giveWork(run string) error {
 	if !r.Switch {
 		return nil

@@ -279,7 +279,7 @@ func (k *keeper) fork(files []uintptr) (int, error) {
 		}
 		env = append(slices.Clone(env), given...)
 	}
-	attr.Dir, attr.Env = workDir(k.dir, k.spec), k.spec.numberGPUs(env)
+	attr.Dir, attr.Env = workDir(k.dir, k.spec), k.spec.numberGPUs(overrideEnv(env))
 	var path string
 	err := k.spec.Reach.As(func() (err error) {
 		path, err = lookPath(k.spec.Argv[0], k.spec.Dir, k.spec.Env)
