@@ -17,7 +17,9 @@ func TestFirstDay(t *testing.T) {
 		return
 	}
 	c := install(newHome(t), map[string]string{"/srv/python": torch})
-	c.server.start("pool", "nsenter", c.server.login("member", "sluice practice pool --listen :3333")...)
+	for _, node := range c.nodes { // The practice pool listens on loopback only.
+		node.start(node.name+"-pool", "nsenter", node.login("member", "sluice practice pool --listen 127.0.0.1:3333")...)
+	}
 	policy, err := os.ReadFile("testdata/first-day.yaml")
 	check(t, err)
 	c.server.writeFile("root", "policy.yaml", string(policy))
@@ -36,6 +38,9 @@ func TestFirstDay(t *testing.T) {
 
 func (c *installedCluster) awaitAllMining() {
 	c.server.await("root", "sluice gpu list | grep -c 'RTX 3080 *mining'", "^8$")
+	for _, node := range c.nodes {
+		node.await("root", "ss -Htn state established dport 3333 | wc -l", "^4$")
+	}
 }
 
 // onLaptop runs a script as the tenant's member, and checks what it prints.
@@ -89,10 +94,10 @@ name: hello
 job:
   gang: {gpus: 1}
   run:
-    command: [sh, -c, 'echo greetings >index.html; exec /srv/python/bin/python -m http.server --bind "$SLUICE_HOST" "$SLUICE_PORT"']
+    command: [sh, -c, 'echo greetings >index.html; echo "requests 0" >metrics; exec /srv/python/bin/python -m http.server --bind "$SLUICE_HOST" "$SLUICE_PORT"']
   value: {bid: 0.20 USD/GPU-h}
-replicas: {min: 1, max: 1}
-serve: {ready: /}
+replicas: {min: 1, max: 1, each: 16}
+serve: {ready: /, load: [requests]}
 END`)
 	c.laptop.await("member", "sluice service endpoints hello", "http://")
 	c.onLaptop(`/srv/python/bin/python -c 'import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read())' \

@@ -92,6 +92,9 @@ func Command(a *command.App) *cobra.Command {
 				return err
 			}
 			conf.Drivers = append(conf.Drivers, network...)
+			if conf.Address == "" {
+				conf.Address = defaultAddress(cmd.Context(), host, conf.Servers)
+			}
 			return Run(cmd.Context(), conf, token)
 		},
 	}
@@ -100,7 +103,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&site, "site", "", "site of this node")
 	f.StringVar(&hall, "hall", "", "hall of the site")
 	f.StringVar(&rack, "rack", "", "rack of the hall")
-	f.StringVar(&conf.Address, "address", host, "host by which other nodes reach this one")
+	f.StringVar(&conf.Address, "address", "", "host by which other nodes reach this one")
 	// Manual pages must not name the machine that generated them.
 	f.Lookup("node").DefValue, f.Lookup("address").DefValue = "this machine", "this machine"
 	addDataDirFlag(cmd, &conf.DataDir)

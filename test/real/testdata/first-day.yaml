@@ -9,7 +9,7 @@
 ---
 {kind: Wallet, name: practice, coin: RVN, address: practice}
 ---
-{kind: Pool, name: practice, coin: RVN, endpoints: ["stratum+tcp://s1:3333"], scheme: FPPS, wallet: practice}
+{kind: Pool, name: practice, coin: RVN, endpoints: ["stratum+tcp://127.0.0.1:3333"], scheme: FPPS, wallet: practice}
 ---
 kind: Miner
 name: practice
