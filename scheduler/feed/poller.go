@@ -275,26 +275,27 @@ func (p *Poller) read(ctx context.Context, ask query, today time.Time, now workl
 // series is all that a source says; one value without a time is of now. There may be
 // a series beside an error: an address that fails was read before.
 func (p *Poller) series(ctx context.Context, ask query, today time.Time, now workload.Instant) (s tabular.Series, source string, err error) {
+	source = sourceName(ask.FeedSource)
 	switch {
 	case ask.Value != "":
 		// A constant is as fresh as the moment it is asked for, to the hour, so
 		// that it does not become a new observation at every poll.
 		s, err = tabular.SingleValue(tabular.Point{At: now - now%workload.HourMillis, Value: ask.Value}, ask.Options)
-		return s, "constant", err
+		return s, source, err
 	case ask.File != "":
 		s, err = p.file(ask.Options)
-		return s, ask.File, err
+		return s, source, err
 	case ask.Public.Source != "":
 		s, err = p.public(ctx, ask, now)
-		return s, string(ask.Public.Source), err
+		return s, source, err
 	case ask.URL != "":
 		var r request
 		if r, err = p.request(ask.FeedSource, today); err != nil {
-			return tabular.Series{}, redactURL(ask.URL), err
+			return tabular.Series{}, source, err
 		}
 		a := p.web.get(ctx, r, ask.Every, now)
 		if a.version == 0 {
-			return tabular.Series{}, redactURL(ask.URL), a.err
+			return tabular.Series{}, source, a.err
 		}
 		if s, err = p.answer(ask.Options, r, a); err == nil {
 			err = a.err
@@ -302,7 +303,7 @@ func (p *Poller) series(ctx context.Context, ask query, today time.Time, now wor
 		if s.Timeless {
 			s.Points = []tabular.Point{{At: a.at, Value: s.Points[0].Value}}
 		}
-		return s, redactURL(ask.URL), err
+		return s, source, err
 	}
 	return tabular.Series{}, "", workload.Errorf(workload.Invalid, "the source names neither value, file nor url")
 }

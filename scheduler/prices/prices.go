@@ -80,6 +80,9 @@ func (s *Service) Lead(ctx context.Context) error {
 		now := s.Clock.At(v)
 		polled := feed.Convert(v.Policy, v.Quotes, s.poller.Poll(ctx, v.Policy, now), now)
 		readings := s.recordFaults(refuseTooFine(v, polled))
+		for i, o := range readings {
+			readings[i] = feed.Supersede(v.Policy.Feed(o.Feed), v.Quotes[o.Feed], o, now)
+		}
 		if cmd, some := leader.Quotes(v, readings, now); some {
 			if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("quotes were not committed", "err", err)
