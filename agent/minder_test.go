@@ -27,8 +27,9 @@ func scriptedMiner(args []string) int {
 		fmt.Fprintf(f, "%s %s\n", endpoint, wallet)
 		f.Close()
 	}
-	if to, err := os.ReadFile(filepath.Join(dir, "dial")); err == nil {
-		conn, err := net.Dial("tcp", strings.TrimSpace(string(to)))
+	addresses, _ := os.ReadFile(filepath.Join(dir, "dial"))
+	for _, to := range strings.Fields(string(addresses)) {
+		conn, err := net.Dial("tcp", to)
 		if err == nil {
 			defer conn.Close()
 		}

@@ -30,10 +30,10 @@ import (
 
 const (
 	// strangerLooks is how many looks apart a connection to no pool of the order
-	// may be seen: 15 s. That of miners which mine for their developer now and then
-	// is feeLooks, 45 s: with the pause between looks, no slice of a minute.
+	// may be seen: 15 s. A miner with a declared fee may keep such connections beside
+	// its pool's, and may leave its pool for feeLooks, 2 minutes. XMRig's fee takes one.
 	strangerLooks = 1
-	feeLooks      = 3
+	feeLooks      = 8
 	// payoutWait is before when a miner that paid a stranger does not start again.
 	payoutWait = time.Hour
 )
@@ -55,6 +55,7 @@ type payoutCheck struct {
 	port      int
 	found     string // what is wrong, for people
 	strangers []netip.AddrPort
+	atPool    bool // The miner is connected to an endpoint of its pool.
 	unread    error
 }
 
@@ -109,6 +110,9 @@ func (a *Agent) payoutsChecked(checks []*payoutCheck) {
 		limit := strangerLooks * a.config.CheckPayouts
 		if run.Mine.DevFee > 0 {
 			limit = feeLooks * a.config.CheckPayouts
+			if c.atPool {
+				c.strangers = nil
+			}
 		}
 		before, after := a.payouts.seen[run.ID], map[netip.AddrPort]time.Duration{}
 		for _, to := range c.strangers {
@@ -161,6 +165,8 @@ func (c *payoutCheck) look(pools []netip.AddrPort, tables map[string][]socket) {
 			c.strangers = append(c.strangers, s.remote)
 		} else if word := payout.FindForeignAddress(commandLine(pid), c.argv); word != "" {
 			c.found = fmt.Sprintf("its process %d is connected to the pool and names %.120q, which was not ordered", pid, word)
+		} else {
+			c.atPool = true
 		}
 	}
 }
