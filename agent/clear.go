@@ -2,9 +2,16 @@ package agent
 
 import (
 	"context"
+	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
 )
 
 // Clear ends every workload that an agent has left behind in its data directory,
@@ -16,5 +23,45 @@ func Clear(ctx context.Context, dataDir string) (ended int, err error) {
 		return 0, err
 	}
 	defer s.close()
-	return runner.Clear(ctx, filepath.Join(dataDir, "runs"))
+	root := filepath.Join(dataDir, "runs")
+	relieveASICs(s, root)
+	return runner.Clear(ctx, root)
+}
+
+// relieveASICs lets the sessions of network miners end without an order to sleep, where the stored plan
+// allows that. After any error the machine sleeps, which breaks no rule.
+func relieveASICs(s *store, root string) {
+	rec, damage, err := s.load()
+	if err != nil || damage != "" {
+		return
+	}
+	plan, err := wire.DecodePlan(rec.PlanBody) // The agent verified it before storing it.
+	if err != nil {
+		return
+	}
+	entries, _ := os.ReadDir(root)
+	for _, entry := range entries {
+		dir := filepath.Join(root, entry.Name())
+		var spec shim.Spec
+		if shim.ReadJSON(dir, shim.SpecFile, &spec) != nil {
+			continue
+		}
+		if m, err := decodeMeta(spec.Meta); err == nil && mayMineUnattended(plan, m.Run) {
+			_ = createReliefFile(dir, m.Run)
+		}
+	}
+}
+
+// mayMineUnattended reports whether a run's machine may go on without its node. A plan lists only the
+// caps that will stop a miner. A signed payout policy needs an agent that watches the machine's wallet.
+func mayMineUnattended(plan workload.NodePlan, run reconcile.Run) bool {
+	if run.Mine == nil || !mining.ControlsDevice(*run.Mine) {
+		return false
+	}
+	if len(plan.Bans) > 0 || len(plan.Caps) > 0 || plan.Payouts != nil {
+		return false
+	}
+	return slices.ContainsFunc(plan.Assignments, func(a workload.Assignment) bool {
+		return a.Device == run.Devices[0] && a.Mine != nil
+	})
 }

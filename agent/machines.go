@@ -61,17 +61,27 @@ func (c *Config) minerLocals(dev workload.Device) mining.Local {
 }
 
 // reliefFile returns the path for device.EnvRelief. A separate process sees only its working directory.
-func (w *worker) reliefFile() string {
-	if steers(w.meta.Run) {
-		return filepath.Join(w.agent.runner.Dir(string(w.meta.Run.ID)), "relieved")
+func reliefFile(runDir string, run reconcile.Run) string {
+	if steers(run) {
+		return filepath.Join(runDir, "relieved")
 	}
-	return filepath.Join(w.agent.runner.WorkDir(string(w.meta.Run.ID)), "relieved")
+	return filepath.Join(runDir, "work", "relieved")
 }
+
+func createReliefFile(runDir string, run reconcile.Run) error {
+	f, err := os.OpenFile(reliefFile(runDir, run), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}
+
+func (w *worker) runDir() string { return w.agent.runner.Dir(string(w.meta.Run.ID)) }
 
 // addDriverEnv passes the driver's environment variables to a process.
 func (w *worker) addDriverEnv(spec *runner.Spec, equipment []string) error {
 	spec.Piloted = steers(w.meta.Run)
-	spec.Env = append(append(spec.Env, equipment...), device.EnvRelief+"="+w.reliefFile())
+	spec.Env = append(append(spec.Env, equipment...), device.EnvRelief+"="+reliefFile(w.runDir(), w.meta.Run))
 	for _, v := range equipment {
 		if dir, ok := strings.CutPrefix(v, device.EnvMemory+"="); ok && !spec.Piloted {
 			spec.Checkpoints = dir // The process stores the machine's original settings there.
@@ -84,10 +94,7 @@ func (w *worker) addDriverEnv(spec *runner.Spec, equipment []string) error {
 // relieve tells a process to exit without a final order to its machine. If that fails, the machine sleeps
 // for a moment.
 func (w *worker) relieve() {
-	f, err := os.OpenFile(w.reliefFile(), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
-	if err != nil {
+	if err := createReliefFile(w.runDir(), w.meta.Run); err != nil {
 		w.agent.config.Log.Warn("workload not relieved", "run", w.meta.Run.ID, "error", err)
-		return
 	}
-	f.Close()
 }

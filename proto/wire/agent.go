@@ -119,7 +119,7 @@ func OpenPlan(verify func(body, signature []byte) error, cluster string, node wo
 	if err := verify(signed.GetBody(), signed.GetSignature()); err != nil {
 		return nil, workload.Errorf(workload.Denied, "the plan's signature is not the cluster's: %w", err)
 	}
-	plan, err := decodePlan(signed.GetBody())
+	plan, err := DecodePlan(signed.GetBody())
 	if err != nil {
 		return nil, workload.Errorf(workload.Invalid, "the plan is not readable: %w", err)
 	}

@@ -13,7 +13,7 @@ func TestAReleasedServerGetsItsOwnBehaviours(t *testing.T) {
 		`{"assignments":[{"train":{"job":1,"apart":true}}]}`:        {legacy.PlainTorchrun},
 		`{"assignments":[{"train":{"job":1}}],"names_legacy":true}`: nil,
 	} {
-		plan, err := decodePlan([]byte(body))
+		plan, err := DecodePlan([]byte(body))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -66,8 +66,8 @@ func pack(plan workload.NodePlan) packedPlan {
 	return p
 }
 
-// decodePlan reads what EncodePlan wrote.
-func decodePlan(body []byte) (workload.NodePlan, error) {
+// DecodePlan reads what EncodePlan wrote.
+func DecodePlan(body []byte) (workload.NodePlan, error) {
 	var p packedPlan
 	if err := json.Unmarshal(body, &p); err != nil {
 		return workload.NodePlan{}, err

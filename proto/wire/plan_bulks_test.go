@@ -30,10 +30,10 @@ func TestAPlanHoldsALargeDocumentOnce(t *testing.T) {
 	if err != nil || len(body) > size+10_000 {
 		t.Fatalf("the plan has %d bytes (%v), want about %d", len(body), err, size)
 	}
-	if got, err := decodePlan(body); err != nil || !reflect.DeepEqual(got, planOfTasks(size)) || !reflect.DeepEqual(got, plan) {
+	if got, err := DecodePlan(body); err != nil || !reflect.DeepEqual(got, planOfTasks(size)) || !reflect.DeepEqual(got, plan) {
 		t.Errorf("the plan does not read back: %v", err)
 	}
-	if _, err := decodePlan([]byte(`{"assignments":[{}],"bulks":[{}],"bulk_uses":[{}]}`)); workload.KindOf(err) != workload.Invalid {
+	if _, err := DecodePlan([]byte(`{"assignments":[{}],"bulks":[{}],"bulk_uses":[{}]}`)); workload.KindOf(err) != workload.Invalid {
 		t.Errorf("a bulk without a job: got %v, want an error of kind Invalid", err)
 	}
 }
