@@ -75,6 +75,9 @@ var priceSources = map[PriceSource]sourceTerms{
 		currencies: "AED ARS AUD BRL BTC CAD CHF CLP CNY CZK DKK EUR GBP HKD HUF IDR ILS INR JPY KRW MXN MYR NOK NZD PHP PLN RUB SAR SEK SGD THB TRY TWD UAH VND ZAR"},
 }
 
+// URL returns the source's own scheme and host.
+func (s PriceSource) URL() string { return priceSources[s].url }
+
 // Every returns how often the source is asked by default.
 func (s PriceSource) Every() time.Duration { return priceSources[s].every }
 

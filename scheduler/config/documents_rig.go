@@ -45,13 +45,23 @@ type RigMiner struct {
 
 // RigPool is a pool together with the wallet that it pays.
 type RigPool struct {
-	Coin     workload.CoinName `doc:"coin,coin,required,the coin that it pays in"`
-	URL      string            `doc:"url,endpoint,required,its address"`
-	Wallet   string            `doc:"wallet,word,none,your address for the coin, checked if Sluice knows its format; give this or account"`
-	Account  string            `doc:"account,word,none,your user name, at a pool that has accounts"`
-	Password string            `doc:"password,text,x,the password, as in Pool"`
-	Fee      workload.PPM      `doc:"fee,share,=0%,the pool's fee"`
-	Scheme   Scheme            `doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,=PPLNS,how it pays, as in Pool"`
+	Coin      workload.CoinName `doc:"coin,coin,required,the coin that it pays in"`
+	Algorithm string            `doc:"algorithm,word,that of a well-known coin,the coin's algorithm, spelt as in the catalogue of miners"`
+	URL       string            `doc:"url,endpoint,required,its address"`
+	Wallet    string            `doc:"wallet,word,none,your address for the coin, checked if Sluice knows its format; give this or account"`
+	Account   string            `doc:"account,word,none,your user name, at a pool that has accounts"`
+	Password  string            `doc:"password,text,x,the password, as in Pool"`
+	Fee       workload.PPM      `doc:"fee,share,=0%,the pool's fee"`
+	Scheme    Scheme            `doc:"scheme,enum:FPPS|PPS|PPLNS|SOLO,=PPLNS,how it pays, as in Pool"`
+}
+
+// CoinAlgorithm returns the algorithm of the pool's coin, or "" if it is unknown.
+func (p RigPool) CoinAlgorithm() string {
+	if p.Algorithm != "" {
+		return p.Algorithm
+	}
+	coin, _ := FindCoin(p.Coin)
+	return coin.Algorithm
 }
 
 var aboutRig = About{

@@ -95,18 +95,20 @@ func (x *expansion) checkPool(path string, p RigPool, earlier []RigPool) bool {
 	before := len(x.list)
 	coin, known := FindCoin(p.Coin)
 	switch {
-	case !known:
+	case !known && p.Algorithm == "":
 		var names []string
 		for _, c := range knownCoins {
 			names = append(names, string(c.Name))
 		}
-		x.refuse(path+".coin", "%q is not one of the known coins %s", p.Coin, strings.Join(names, ", ")).Suggestion = workload.Nearest(strings.ToUpper(string(p.Coin)), names)
+		x.refuse(path+".coin", "%q is not one of the known coins %s, so its pool needs an algorithm", p.Coin, strings.Join(names, ", ")).Suggestion = workload.Nearest(strings.ToUpper(string(p.Coin)), names)
 	case coin.IDAt(x.rig.Prices) == "":
 		x.refuse(path+".coin", "%s has no price of %s", x.rig.Prices, p.Coin)
 	case (p.Wallet == "") == (p.Account == ""):
 		x.refuse(path, "a pool needs either a wallet's address or an account")
 	case slices.ContainsFunc(earlier, func(other RigPool) bool { return other.Coin == p.Coin && other.URL == p.URL }):
 		x.refuse(path+".url", "%q is listed twice for %s", p.URL, p.Coin)
+	case slices.ContainsFunc(earlier, func(other RigPool) bool { return other.Coin == p.Coin && other.CoinAlgorithm() != p.CoinAlgorithm() }):
+		x.refuse(path, "an earlier pool of %s has another algorithm than %s", p.Coin, p.CoinAlgorithm())
 	case p.Wallet != "":
 		if err := coin.document().Address.Check(p.Wallet); err != nil {
 			x.refuse(path+".wallet", "%s; a user name at the pool is an account", err)
@@ -121,6 +123,10 @@ func (x *expansion) prices() {
 	for _, p := range x.rig.Pools {
 		if p.Account != "" && !slices.Contains(prices.Accounts, p.Coin) {
 			prices.Accounts = append(prices.Accounts, p.Coin)
+		}
+		details := CoinDetails{Coin: p.Coin, Algorithm: p.Algorithm}
+		if p.Algorithm != "" && !slices.Contains(prices.Details, details) {
+			prices.Details = append(prices.Details, details)
 		}
 		coin, _ := FindCoin(p.Coin)
 		if coin.merged != "" && prices.Source == SourceWhatToMine && !slices.Contains(prices.Coins, coin.merged) {
@@ -184,9 +190,8 @@ func (x *expansion) coins() []workload.CoinName {
 // algorithms lists the algorithms of the coins in order, each once.
 func (x *expansion) algorithms() []string {
 	var algorithms []string
-	for _, name := range x.coins() {
-		coin, _ := FindCoin(name)
-		algorithms = append(algorithms, coin.Algorithm)
+	for _, p := range x.rig.Pools {
+		algorithms = append(algorithms, p.CoinAlgorithm())
 	}
 	slices.Sort(algorithms)
 	return slices.Compact(algorithms)

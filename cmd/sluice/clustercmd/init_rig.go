@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -27,6 +28,7 @@ type rigAnswers struct {
 	// sampleGPUs reads the machine's GPUs.
 	sampleGPUs func(context.Context) (agentcmd.Machine, error)
 
+	poller     feed.Poller
 	doc        config.Rig
 	currency   string
 	asics      []agentcmd.ProbeResult
@@ -97,7 +99,7 @@ func (r *rigAnswers) collectAnswers(v setupDialogue, cluster *clusterAnswers) er
 	if v.mustAsk("pool") {
 		err = r.askPools(v)
 	} else {
-		err = r.readPools()
+		err = r.readPools(v.ctx)
 	}
 	if err != nil {
 		return err
@@ -135,12 +137,15 @@ func (r *rigAnswers) askUSDRate(v setupDialogue) error {
 }
 
 // readPools parses and validates the --pool flags, and adds their pools to the rig.
-func (r *rigAnswers) readPools() error {
+func (r *rigAnswers) readPools(ctx context.Context) error {
 	if len(r.pools) == 0 {
 		return cli.Usagef("--pool is missing: Sluice has no pool or wallet of its own").Hint("--pool '%s'", poolSyntax)
 	}
 	for _, text := range r.pools {
 		pool, err := parsePool(text)
+		if err == nil {
+			pool.Algorithm, err = r.lookUpAlgorithm(ctx, pool.Coin)
+		}
 		if err == nil {
 			err = r.checkPool(pool)
 		}
@@ -161,7 +166,13 @@ func (r *rigAnswers) askPools(v setupDialogue) error {
 		err := v.resolveAnswer(setupQuestion{"pool", "Coin to mine (Enter: no more)", "", &coin, func() error {
 			switch {
 			case coin != "":
-				return r.checkPool(config.RigPool{Coin: coinName(coin), URL: placeholderPool.URL, Account: placeholderPool.Account})
+				algorithm, err := r.lookUpAlgorithm(v.ctx, coinName(coin))
+				if err != nil {
+					return err
+				}
+				pool = placeholderPool
+				pool.Coin, pool.Algorithm = coinName(coin), algorithm
+				return r.checkPool(pool)
 			case len(r.doc.Pools) == 0:
 				return cli.Usagef("name at least one coin")
 			}
@@ -170,11 +181,10 @@ func (r *rigAnswers) askPools(v setupDialogue) error {
 		if err != nil || coin == "" {
 			return err
 		}
-		pool.Coin = coinName(coin)
 		for _, q := range []setupQuestion{
 			{"pool", "  Its pool, such as stratum+tcp://host:3333", "", &url, func() error {
 				pool.URL = poolURL(url)
-				return r.checkPool(config.RigPool{Coin: pool.Coin, URL: pool.URL, Account: placeholderPool.Account})
+				return r.checkPool(pool)
 			}},
 			{"pool", "  Your wallet's address, or account=NAME", "", &payee, func() error {
 				setPayee(&pool, payee)
@@ -249,16 +259,25 @@ func (r *rigAnswers) checkPool(pool config.RigPool) error {
 	if err := r.validateRig(doc); err != nil {
 		return err
 	}
-	if algorithm := algorithmOf(pool.Coin); !r.supportsAlgorithm(algorithm) {
+	if algorithm := pool.CoinAlgorithm(); !r.supportsAlgorithm(algorithm) {
 		return cli.Usagef("no ASIC and no installed miner of this rig computes %s, which %s needs", algorithm, pool.Coin).
 			Hint("coins for these devices: %s", r.minableCoins())
 	}
 	return nil
 }
 
-func algorithmOf(name workload.CoinName) string {
-	coin, _ := config.FindCoin(name)
-	return coin.Algorithm
+// lookUpAlgorithm asks the price source for the algorithm of a coin that Sluice does not know. It returns ""
+// for a well-known coin, and for one that the source does not list, which checkPool then refuses.
+func (r *rigAnswers) lookUpAlgorithm(ctx context.Context, coin workload.CoinName) (string, error) {
+	if _, known := config.FindCoin(coin); known || r.doc.Prices != config.SourceWhatToMine {
+		return "", nil
+	}
+	algorithm, err := r.poller.Algorithm(ctx, r.doc.PricesURL, coin)
+	if err != nil && workload.KindOf(err) != workload.NotFound {
+		return "", cli.Usagef("%s gave no algorithm for %q: %v", r.doc.Prices, coin, err).
+			Hint("check the name and this machine's connection; these coins need no look-up: %s", r.minableCoins())
+	}
+	return algorithm, nil
 }
 
 // supportsAlgorithm reports whether an installed miner or an ASIC can compute the algorithm. An ASIC
@@ -283,7 +302,7 @@ func (r *rigAnswers) minableCoins() string {
 func (r *rigAnswers) warnOfUnusedASICs(v setupDialogue) {
 	for _, machines := range display.GroupBy(r.asics, func(p agentcmd.ProbeResult) workload.ModelName { return p.Device.Model }) {
 		algorithm := machines[0].Report.Algorithm
-		served := slices.ContainsFunc(r.doc.Pools, func(p config.RigPool) bool { return algorithmOf(p.Coin) == algorithm })
+		served := slices.ContainsFunc(r.doc.Pools, func(p config.RigPool) bool { return p.CoinAlgorithm() == algorithm })
 		if algorithm != "" && !served {
 			v.printLine("No pool takes %s, so Sluice has no work for the %s machines.", algorithm, machines[0].Device.Model)
 		}

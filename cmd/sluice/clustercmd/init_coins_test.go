@@ -1,0 +1,48 @@
+package clustercmd
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+)
+
+func TestRigTakesAnyCoinOfItsSource(t *testing.T) {
+	mirror := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"coins": {"Quai": {"tag": "QUAI", "algorithm": "KawPow"}, "Beam": {"tag": "BEAM", "algorithm": "BeamHashIII"}}}`)
+	}))
+	defer mirror.Close()
+	flags := []string{"--rig", "--power-price", "0.06 USD/kWh", "--prices-url", mirror.URL}
+	const line = `  - {coin: QUAI, algorithm: kawpow, url: "stratum+tcp://pool.example:3333", account: me}`
+
+	n := bareRig(t)
+	if _, asked, err := setUpWith(t, n, "\n\n\nquai\npool.example:3333\naccount=me\n\n\n", true, flags...); err != nil {
+		t.Fatalf("%v\n%s", err, asked)
+	}
+	wantLines(t, n.machine.Root, setup.PolicyFile, line)
+
+	withCoin := func(coin string) error {
+		n = bareRig(t)
+		_, _, err := setUpWith(t, n, "", false, append(flags, "--pool", coin+" pool.example:3333 account=me")...)
+		return err
+	}
+	if err := withCoin("QUAI"); err != nil {
+		t.Fatal(err)
+	}
+	wantLines(t, n.machine.Root, setup.PolicyFile, line)
+
+	refuses := func(coin, want string) {
+		t.Helper()
+		if err := withCoin(coin); cli.CodeOf(err) != cli.ExitUsage || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want a usage error with %q", coin, err, want)
+		}
+	}
+	refuses("BEAM", "no installed miner of this rig computes beamhashiii")
+	refuses("RVM", "not one of the known coins")
+	mirror.Close()
+	refuses("QUAI", "whattomine gave no algorithm")
+}
