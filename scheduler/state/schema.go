@@ -25,14 +25,20 @@ const (
 	Version11 = 11
 	// Version12 is that of the release 45f8d8b8. It added the fields with the tag since:"12".
 	Version12 = 12
+	// Version13 is not released yet. It adds the fields with the tag since:"13".
+	Version13 = 13
 
 	// SchemaVersion is the newest. A new kind of command, or a new field of an old kind, needs
 	// a version that was not released yet, as its tag since.
-	SchemaVersion = Version12
+	SchemaVersion = Version13
 )
 
 // Needs is the version that a server must read to take the command.
 func (c Command) Needs() int {
+	tagged := newestOfCommand()(reflect.ValueOf(c))
+	if tagged >= Version12 {
+		return tagged
+	}
 	// No tag covers a new value of an old field, which older servers refuse.
 	if c.Policy != nil && (c.Policy.Documents.NamesPoolPassword() || c.Policy.Documents.ReadsRewards() || c.Policy.Documents.HasTransformerWithoutRamp()) {
 		return Version12
@@ -40,7 +46,7 @@ func (c Command) Needs() int {
 	if c.Payments.needsSettlement() {
 		return Version12
 	}
-	if tagged := newestOfCommand()(reflect.ValueOf(c)); tagged > 0 {
+	if tagged > 0 {
 		return tagged
 	}
 	if c.newKind() || c.newField() {

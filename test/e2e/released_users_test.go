@@ -69,12 +69,14 @@ func releasedUsersGoOn(t *testing.T, release released.Release) {
 	u.runScripts("after the raise")
 	u.checkOrder("after the raise")
 
-	const parks = "operator-park.sh"
-	if a := u.run(parks); !strings.Contains(a.err, "warning: deprecated (unknown-places)") {
-		t.Errorf("%s: got %q, want a warning that names the behaviour", parks, a.err)
-	}
-	if out := u.cli().run("", "doctor").out; !strings.Contains(out, "a call by operator") {
-		t.Errorf("doctor: got\n%s\nwant the caller who depends on an earlier behaviour", out)
+	if release.Commands < state.Version12 { // Later releases have no earlier behaviours.
+		const parks = "operator-park.sh"
+		if a := u.run(parks); !strings.Contains(a.err, "warning: deprecated (unknown-places)") {
+			t.Errorf("%s: got %q, want a warning that names the behaviour", parks, a.err)
+		}
+		if out := u.cli().run("", "doctor").out; !strings.Contains(out, "a call by operator") {
+			t.Errorf("doctor: got\n%s\nwant the caller who depends on an earlier behaviour", out)
+		}
 	}
 	u.cli().must("", "policy", "delete", "Override/grid-call", "--yes") // The backup still holds it.
 	u.restore(old, backup)
