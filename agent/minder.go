@@ -61,7 +61,8 @@ func (a *Agent) minded(id reconcile.RunID, d workload.DeviceID, stats mining.Sta
 		a.minders[id] = m
 	}
 	now := a.config.Boottime()
-	fault, text := m.watch.Look(a.config.Watchdog, watchdog.Look{At: now, Answered: err == nil, Stats: stats, Baseline: a.baseline(dev, *run.Mine)})
+	look := watchdog.Look{At: now, Answered: err == nil, Boots: mining.ControlsDevice(*run.Mine), Stats: stats, Baseline: a.baseline(dev, *run.Mine)}
+	fault, text := m.watch.Look(a.config.Watchdog, look)
 	switch {
 	case fault == watchdog.None:
 		a.well(m, run, dev, now)

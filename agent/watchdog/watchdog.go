@@ -66,10 +66,15 @@ const due = 24
 // two, and a miner is no more silent for that.
 const misses = 4
 
+// bootWarmUps is the number of warm-ups that a booting machine may go without a hashrate. A restart would only
+// begin its boot again, and the leader watches its pool meanwhile.
+const bootWarmUps = 5
+
 // Look is one asking of a miner.
 type Look struct {
 	At       time.Duration // monotonic
 	Answered bool
+	Boots    bool // Boots says that the miner is a machine which restarts its boards for new work.
 	Stats    mining.Stats
 	// Baseline is what the device does with this miner, in milli-hashes a
 	// second; 0 = not known.
@@ -129,6 +134,9 @@ func (w *Watch) Look(r Rules, l Look) (Fault, string) {
 	}
 	w.answer, w.missed = l.At, 0
 	s := l.Stats
+	if l.Boots && s.Hashrate <= 0 && l.At-w.began < bootWarmUps*r.WarmUp {
+		return None, ""
+	}
 	if d := w.idle.held(l.At, s.Idle); d >= r.Pool {
 		return PoolDown, "it has had no pool for " + workload.FormatSpan(d)
 	}

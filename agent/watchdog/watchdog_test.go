@@ -118,3 +118,18 @@ func TestSilenceTakesSeveralQuestions(t *testing.T) {
 		}
 	}
 }
+
+func TestABootingASICGetsTenMinutes(t *testing.T) {
+	for noPool, want := range map[bool]time.Duration{true: 11 * time.Minute, false: 12 * time.Minute} {
+		var w Watch
+		look := Look{Answered: true, Boots: true, Stats: mining.Stats{Idle: noPool}}
+		for ; look.At < time.Hour; look.At += 5 * second {
+			if fault, _ := w.Look(Rules{}, look); fault != None {
+				break
+			}
+		}
+		if look.At != want {
+			t.Errorf("without a pool %t: got a fault after %s, want %s", noPool, look.At, want)
+		}
+	}
+}
