@@ -152,6 +152,8 @@ func doesSentence(d state.Device, x planner.DeviceExplanation, now workload.Inst
 		return fmt.Sprintf("%s is %s.", d.ID, d.Use.Kind)
 	}
 	switch {
+	case d.Assigned.Kind == workload.Mining && d.Reason.Code == workload.CodeMeasuring:
+		return fmt.Sprintf("%s mines %s to measure what it earns.", d.ID, d.Assigned.Option)
 	case d.Assigned.Kind == workload.Mining:
 		return fmt.Sprintf("%s mines %s and %s.", d.ID, d.Assigned.Option, workload.EarnsInWords(net, currency))
 	case d.Assigned.Kind == workload.Training:

@@ -17,7 +17,7 @@ const (
 	// switchTimeout is how long a device may be on its way from one use to another, or be off
 	// its node's list: a change takes seconds.
 	switchTimeout = 2 * 60_000
-	// warmUp is how long a miner may take until a hashrate is observed.
+	// warmUp is the least time that a miner may take until a hashrate is observed.
 	warmUp = 10 * 60_000
 	// EndsWithin is the window in which miner exits are counted for nodes that do not report them.
 	EndsWithin = 10 * 60_000
@@ -191,6 +191,8 @@ func (l *list) fault(d state.Device) fault {
 		f.next = "check the node's processes and its agent's log"
 	case l.lacksProfile(d):
 		return l.unknownModel(d)
+	case l.lacksWork(d):
+		return l.unservedModel(d)
 	default:
 		return fault{}
 	}
@@ -245,11 +247,20 @@ func (l *list) loop(d state.Device, f fault) fault {
 	return f
 }
 
+// startTimeout is how long a device may take to obey. A slow starter gets twice its warm-up, as in the failover.
+func (l *list) startTimeout(d state.Device) workload.Instant {
+	if d.Use.Kind != workload.Mining {
+		return l.marketSpan(warmUp)
+	}
+	warmup := l.View.Rate(l.View.Policy, &d).Warmup(d.Work.Coin, d.Work.Miner)
+	return l.marketSpan(max(warmUp, 2*warmup.Milliseconds()))
+}
+
 // checkDisobedience reports whether a device is seen to act against its orders, and fills in f. The cost is its
 // booked revenue while it should mine, and otherwise its energy.
 func (l *list) checkDisobedience(d state.Device, lasts workload.Instant, f *fault) bool {
 	seen, cause := l.Seen(d), d.Defies.Cause
-	if seen == "" || ((cause == "" || cause == workload.StillAwake) && lasts < l.marketSpan(warmUp)+l.rampWait(d)) {
+	if seen == "" || ((cause == "" || cause == workload.StillAwake) && lasts < l.startTimeout(d)+l.rampWait(d)) {
 		return false
 	}
 	if cause == "" && l.hasNoPool(d) {

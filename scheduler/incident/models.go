@@ -51,3 +51,21 @@ func (l *list) unknownModel(d state.Device) fault {
 	}
 	return f
 }
+
+// lacksWork reports whether an ASIC has a profile and still works as it was found.
+func (l *list) lacksWork(d state.Device) bool {
+	if d.Reason.Code != workload.CodeNoProfile {
+		return false
+	}
+	rating := l.View.Rate(l.View.Policy, &d)
+	return rating.Profile != nil && rating.Unmanaged()
+}
+
+// unservedModel is the fault of an ASIC for whose algorithm the policy has no work.
+func (l *list) unservedModel(d state.Device) fault {
+	algorithm := l.View.Policy.Profile(d.Model).Modes[0].Algorithm
+	f := l.unknownModel(d)
+	f.text = fmt.Sprintf("The policy has no %s work for model %s: it works on unmanaged, as it was found", algorithm, d.Model)
+	f.next = "write a Coin, a Pool and a Miner for " + algorithm
+	return f
+}

@@ -34,7 +34,9 @@ type machine struct {
 	device workload.Device
 	modes  map[string]mode
 	idle   float64
-	warmUp time.Duration
+	// The machine hashes nothing until warmUp after its start, and at 86 % until tuned.
+	warmUp, tuned    time.Duration
+	bootsWithoutPool bool
 	// With a weak board, the machine has 60 % of its rate at 85 % of its draw.
 	weak, unplugged []span
 
@@ -53,11 +55,29 @@ type rig struct {
 	work      worklog.Log
 }
 
+func (r *rig) add(m *machine) {
+	m.device.ID = workload.NewDeviceID(r.name, len(r.machines))
+	m.device.UUID, m.device.Health = string(m.device.ID), workload.Healthy
+	r.machines = append(r.machines, m)
+}
+
+// scenario is what happens in one day.
+type scenario struct {
+	rigs       []*rig
+	documents  func(at time.Duration) string // They extend dayPolicy.
+	hashprice  func(coin workload.CoinName, hour float64) float64
+	poolsDown  map[workload.PoolName][]span
+	serversOff []span
+}
+
+func faultsScenario() scenario {
+	return scenario{rigs: newRigs(), documents: func(time.Duration) string { return typedProfiles }, hashprice: hashprice,
+		poolsDown: map[workload.PoolName][]span{"btc": {{3, 5}}, "rvn": {{13, 14}}, "etc": {{13.5, 14.5}}}, serversOff: []span{{20.2, 20.9}}}
+}
+
 var (
-	poolFees   = map[workload.PoolName]float64{"btc": 0.02, "btc-spare": 0.04, "rvn": 0.01, "etc": 0.01}
-	poolsDown  = map[workload.PoolName][]span{"btc": {{3, 5}}, "rvn": {{13, 14}}, "etc": {{13.5, 14.5}}}
-	minerFees  = map[string]float64{"rex": 0.01, "lol": 0.007, "steer": 0}
-	serversOff = []span{{20.2, 20.9}}
+	poolFees  = map[workload.PoolName]float64{"btc": 0.02, "bch": 0.02, "btc-spare": 0.04, "rvn": 0.01, "etc": 0.01}
+	minerFees = map[string]float64{"rex": 0.01, "lol": 0.007, "steer": 0}
 	// lol is a twentieth slower than rex.
 	minerSpeed = map[string]float64{"rex": 1, "lol": 0.95, "steer": 1}
 )
@@ -108,9 +128,10 @@ func newRigs() []*rig {
 		}},
 	}
 	for _, r := range rigs {
-		for slot, m := range r.machines {
-			m.device.ID = workload.NewDeviceID(r.name, slot)
-			m.device.UUID, m.device.Health = string(m.device.ID), workload.Healthy
+		machines := r.machines
+		r.machines = nil
+		for _, m := range machines {
+			r.add(m)
 		}
 	}
 	return rigs
@@ -161,7 +182,7 @@ func (m *machine) mode(algorithm string, hour float64) mode {
 }
 
 // does returns what the machine does at a time of the day.
-func (m *machine) does(at time.Duration) (now mode, noPool bool) {
+func (m *machine) does(day scenario, at time.Duration) (now mode, noPool bool) {
 	hour, order := at.Hours(), m.order.Mine
 	switch {
 	case during(hour, m.unplugged...):
@@ -169,24 +190,27 @@ func (m *machine) does(at time.Duration) (now mode, noPool bool) {
 		return mode{}, false
 	case order == nil:
 		return mode{0, m.idle}, false
-	case during(hour, poolsDown[order.Pool]...):
+	case during(hour, day.poolsDown[order.Pool]...):
 		m.started = at
 		return mode{0, m.idle * 4}, true
 	case at-m.started < m.warmUp:
-		return mode{0, m.mode(order.Algorithm, hour).watts / 2}, false
+		return mode{0, m.mode(order.Algorithm, hour).watts / 2}, m.bootsWithoutPool
 	}
 	now = m.mode(order.Algorithm, hour)
 	now.rate *= minerSpeed[order.Miner]
+	if at-m.started < m.tuned {
+		now.rate *= 0.86
+	}
 	return now, false
 }
 
 // sample is what the machine's driver and miner say, with their noise.
-func (m *machine) sample(at time.Duration, noise *rand.Rand) workload.Sample {
+func (m *machine) sample(day scenario, at time.Duration, noise *rand.Rand) workload.Sample {
 	s := workload.UnknownSample(m.device.ID, 0)
 	if during(at.Hours(), m.unplugged...) {
 		return s
 	}
-	now, noPool := m.does(at)
+	now, noPool := m.does(day, at)
 	s.Hashrate = int64(now.rate * 1000 * (0.94 + 0.12*noise.Float64()))
 	s.Watts = int64(math.Round(now.watts * (0.98 + 0.04*noise.Float64())))
 	s.NoPool, s.Utilisation = noPool, 0
@@ -196,15 +220,15 @@ func (m *machine) sample(at time.Duration, noise *rand.Rand) workload.Sample {
 // accounts are what the pools credit and what the meter counts.
 type accounts struct{ income, kWh, cost float64 }
 
-func (a *accounts) count(m *machine, at, step time.Duration) {
-	now, _ := m.does(at)
-	kWh := now.watts * dayPUE / 1000 * step.Hours()
+func (a *accounts) count(day scenario, m *machine, at time.Duration) {
+	now, _ := m.does(day, at)
+	kWh := now.watts * dayPUE / 1000 * dayStep.Hours()
 	a.kWh += kWh
 	a.cost += kWh * powerPrice(at.Hours())
 	if order := m.order.Mine; order != nil {
-		unit := map[bool]float64{true: 1e12, false: 1e6}[order.Coin == "BTC"]
+		unit := map[bool]float64{true: 1e12, false: 1e6}[order.Algorithm == "sha256d"]
 		paid := now.rate * (1 - poolFees[order.Pool]) * (1 - minerFees[order.Miner])
-		a.income += paid / unit * hashprice(order.Coin, at.Hours()) * step.Hours() / 24
+		a.income += paid / unit * day.hashprice(order.Coin, at.Hours()) * dayStep.Hours() / 24
 	}
 }
 
@@ -241,11 +265,11 @@ func (r *rig) registration() *state.NodeRegistered {
 }
 
 // probesAt returns the results of the node's attempts to reach the pools.
-func probesAt(hour float64) []workload.ProbeResult {
+func (day scenario) probesAt(hour float64) []workload.ProbeResult {
 	var results []workload.ProbeResult
-	for _, pool := range []workload.PoolName{"btc", "btc-spare", "rvn", "etc"} {
+	for _, pool := range []workload.PoolName{"btc", "bch", "btc-spare", "rvn", "etc"} {
 		result := workload.ProbeResult{Pool: pool}
-		if during(hour, poolsDown[pool]...) {
+		if during(hour, day.poolsDown[pool]...) {
 			result.Error = "connection refused"
 		}
 		results = append(results, result)

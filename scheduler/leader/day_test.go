@@ -25,9 +25,9 @@ var daySeeds = flag.Uint64("days", 1, "how many days TestADayOfFaults plays, eac
 func TestADayOfFaults(t *testing.T) {
 	t.Parallel()
 	for seed := range *daySeeds {
-		measured, informed := newDay(t, seed, false), newDay(t, seed, true)
-		measured.play()
-		informed.play()
+		measured, informed := newDay(t, faultsScenario(), seed, false), newDay(t, faultsScenario(), seed, true)
+		measured.playUntil(24 * time.Hour)
+		informed.playUntil(24 * time.Hour)
 
 		booked := measured.s.Book.Totals()
 		income, cost, kWh := float64(booked.Revenue)/1e6, float64(booked.Energy)/1e6, float64(booked.WattHours)/1000
@@ -86,20 +86,22 @@ bands: [{price: 0.12 USD/kWh, hours: "17:00-20:00"}, {price: 0.06 USD/kWh, hours
 		text += fmt.Sprintf("---\n{kind: Feed, name: %s, sources: [{file: /prices.csv}], currency: USD, unit: USD/%s/day}\n", strings.ToLower(c[0]), c[2])
 		text += fmt.Sprintf("---\n{kind: Wallet, name: %s, coin: %s, address: practice}\n", strings.ToLower(c[0]), c[0])
 	}
-	for pool, fee := range poolFees {
+	for _, pool := range []workload.PoolName{"btc", "btc-spare", "rvn", "etc"} {
 		text += fmt.Sprintf("---\n{kind: Pool, name: %s, coin: %s, endpoints: [\"stratum+tcp://%s.example:3333\"], scheme: FPPS, fee: %.0f%%, wallet: %s}\n",
-			pool, strings.ToUpper(string(pool[:3])), pool, fee*100, pool[:3])
+			pool, strings.ToUpper(string(pool[:3])), pool, poolFees[pool]*100, pool[:3])
 	}
 	return text
 }
 
 // day runs the leader's own rules over the emulated hall, in virtual time.
 type day struct {
+	scenario
+	afterStep func()
+
 	t *testing.T
 	s *state.State
 	// An informed leader measures nothing, and gets each machine's true profile whenever it changes.
 	informed bool
-	rigs     []*rig
 	noise    *rand.Rand
 	at       time.Duration
 
@@ -118,8 +120,8 @@ type day struct {
 
 const dayStep = 2 * time.Second
 
-func newDay(t *testing.T, seed uint64, informed bool) *day {
-	d := &day{t: t, s: state.New(), informed: informed, rigs: newRigs(), noise: rand.New(rand.NewPCG(seed, 0)), leads: true,
+func newDay(t *testing.T, s scenario, seed uint64, informed bool) *day {
+	d := &day{t: t, s: state.New(), informed: informed, scenario: s, afterStep: func() {}, noise: rand.New(rand.NewPCG(seed, 0)), leads: true,
 		samples: map[workload.DeviceID]workload.Sample{}}
 	for _, r := range d.rigs {
 		for slot, m := range r.machines {
@@ -157,9 +159,9 @@ func (d *day) commitIf(c state.Command, some bool) {
 	}
 }
 
-func (d *day) play() {
-	for ; d.at < 24*time.Hour; d.at += dayStep {
-		leads := !during(d.at.Hours(), serversOff...)
+func (d *day) playUntil(end time.Duration) {
+	for ; d.at < end; d.at += dayStep {
+		leads := !during(d.at.Hours(), d.serversOff...)
 		if leads && !d.leads { // A new leader knows only the log.
 			d.draws, d.readings, d.failover = Draws{}, Readings{}, Failover{}
 			d.commit(state.Command{At: d.s.At, Unwatched: &state.FleetUnwatched{Until: d.now().Market}})
@@ -174,17 +176,18 @@ func (d *day) play() {
 		if leads {
 			d.lead()
 		}
+		d.afterStep()
 	}
 	d.commit(state.Command{Noted: &state.DeedNoted{}})
 }
 
 // publish enters the policy and the prices.
 func (d *day) publish() {
-	profiles := typedProfiles
+	profiles := d.documents(d.at)
 	if d.informed {
 		profiles = trueProfiles(d.rigs, d.at.Hours())
 	}
-	if profiles != d.profiles {
+	if profiles != d.profiles || d.at == 0 {
 		docs, err := config.Parse("day.yaml", []byte(dayPolicy()+profiles))
 		if err != nil {
 			d.t.Fatal(err)
@@ -194,7 +197,7 @@ func (d *day) publish() {
 	}
 	var quotes []market.Observation
 	for doc := range d.s.Policy.OfKind(config.KindFeed) {
-		price := hashprice(workload.CoinName(strings.ToUpper(doc.Name)), d.at.Hours())
+		price := d.hashprice(workload.CoinName(strings.ToUpper(doc.Name)), d.at.Hours())
 		o, err := market.ConvertQuote(doc.Name, fmt.Sprintf("%.6f", price), doc.Feed.Unit, "USD", market.HourOf(d.now().Market), "test")
 		if err != nil {
 			d.t.Fatal(err)
@@ -234,12 +237,12 @@ func (d *day) runNode(r *rig) {
 		d.sendPlan(r)
 	}
 	for _, m := range r.machines {
-		s := m.sample(d.at, d.noise)
+		s := m.sample(d.scenario, d.at, d.noise)
 		r.work.Add(s, activityOf(m.order), d.now().Market, 1)
 		if reaches {
 			d.samples[m.device.ID] = s
 		}
-		d.accounts.count(m, d.at, dayStep)
+		d.accounts.count(d.scenario, m, d.at)
 	}
 }
 
@@ -267,8 +270,14 @@ func (d *day) lead() {
 		s, ok := d.samples[id]
 		return s, ok
 	}
-	probes := func(workload.NodeID) []workload.ProbeResult { return probesAt(d.at.Hours()) }
+	probes := func(workload.NodeID) []workload.ProbeResult { return d.probesAt(d.at.Hours()) }
 	d.commit(d.failover.Check(d.s.View(), d.now(), sample, probes)...)
+	if !d.informed {
+		for _, c := range d.draws.ObserveStarts(d.s.View(), d.now().Market, sample) {
+			d.entries += len(c.Drew.Devices)
+			d.commit(c)
+		}
+	}
 	if d.at%DrawsEvery == 0 && !d.informed {
 		v := d.s.View()
 		for _, c := range d.draws.Observe(v, d.now().Market, sample) {

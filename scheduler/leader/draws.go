@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -25,13 +26,13 @@ type Sampler func(workload.DeviceID) (workload.Sample, bool)
 // device takes up a use, and again when the booked figures go wrong. The zero value is ready.
 type Draws struct {
 	devices map[workload.DeviceID]*usage
-	round   int
 }
 
 // usage follows one device during one use.
 type usage struct {
 	since       workload.Instant
-	round       int
+	warm        workload.Instant // warm is the end of the warm-up; see ObserveStarts.
+	unreported  bool             // unreported says that the booked rate of 0 is only assumed for the warm-up.
 	watts, hash tracker
 	node        tracker // It follows the share of the node's own draw.
 	// pool is the last address that the device named. It is foreign if the policy lacks it.
@@ -43,31 +44,38 @@ type usage struct {
 // Observe takes a round of samples at an instant of the market clock, and returns the commands
 // that correct the booked figures.
 func (d *Draws) Observe(v *state.View, now workload.Instant, sample Sampler) []state.Command {
-	if d.devices == nil {
-		d.devices = map[workload.DeviceID]*usage{}
-	}
-	d.round++
 	var changed []state.DeviceDrew
 	for _, id := range v.DeviceIDs() {
 		device := v.Devices.Ref(id)
 		if !measurable(device, now) {
 			continue
 		}
-		u := d.devices[id]
-		if u == nil || u.since != device.Since {
-			u = &usage{since: device.Since}
-			d.devices[id] = u
+		u := d.usageOf(device)
+		if now < u.warm {
+			continue
 		}
-		u.round = d.round
 		if drew, ok := u.observe(v, device, freshSample(sample, id)); ok {
 			changed = append(changed, drew)
 		}
 	}
-	for id, u := range d.devices { // Each entry stands alone, so the order does not matter.
-		if u.round != d.round {
-			delete(d.devices, id)
-		}
+	maps.DeleteFunc(d.devices, func(id workload.DeviceID, _ *usage) bool { return v.Devices.Ref(id) == nil })
+	return drewCommands(changed)
+}
+
+// usageOf returns the record of a device's present use.
+func (d *Draws) usageOf(device *state.Device) *usage {
+	if d.devices == nil {
+		d.devices = map[workload.DeviceID]*usage{}
 	}
+	u := d.devices[device.ID]
+	if u == nil || u.since != device.Since {
+		u = &usage{since: device.Since}
+		d.devices[device.ID] = u
+	}
+	return u
+}
+
+func drewCommands(changed []state.DeviceDrew) []state.Command {
 	var commands []state.Command
 	for some := range slices.Chunk(changed, maxEntries) {
 		commands = append(commands, state.Command{Actor: "scheduler", Drew: &state.DevicesDrew{Devices: some}})
@@ -105,9 +113,10 @@ func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (stat
 // hashing returns what the books should hold of a device's mining. It returns the device's own
 // pointer if that is still right.
 func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *state.Hashing {
-	rate, booked := s.Hashrate, int64(unknown)
-	if !market.Plausible(rate, d.Work.Hash) {
-		rate = unknown
+	rate, booked := rateOf(d, s), int64(unknown)
+	u.unreported = u.unreported && rate == unknown
+	if u.unreported && d.Defies.Cause != workload.NoAnswer {
+		return nil // The warm-up is over and the miner may never report a rate, so the plan's figure counts.
 	}
 	if d.Hashing != nil && !d.Hashing.Lost {
 		booked = d.Hashing.Hashrate
@@ -130,6 +139,14 @@ func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *stat
 		return d.Hashing
 	}
 	return &next
+}
+
+// rateOf returns the hashrate of a sample, or unknown if it cannot be true.
+func rateOf(d *state.Device, s workload.Sample) int64 {
+	if s.Hashrate < 0 || !market.Plausible(s.Hashrate, d.Work.Hash) {
+		return unknown
+	}
+	return s.Hashrate
 }
 
 // forOthers reports whether a device names a pool that the policy lacks.

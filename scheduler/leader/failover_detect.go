@@ -212,7 +212,7 @@ func (c *nodeCheck) startTimeout(d state.Device) time.Duration {
 	if d.Sim { // A practice miner starts at once, whatever its profile says.
 		return minStartTimeout
 	}
-	return max(minStartTimeout, 2*c.view.Rate(c.view.Policy, &d).Warmup())
+	return max(minStartTimeout, 2*c.view.Rate(c.view.Policy, &d).Warmup(d.Work.Coin, d.Work.Miner))
 }
 
 func (c *nodeCheck) endpoints(name workload.PoolName) int {

@@ -57,7 +57,7 @@ func newFarm(t *testing.T, devices int, more string) *farm {
 	t.Helper()
 	f := &farm{cluster: ready(t, devices), now: noon, dead: map[workload.PoolName]bool{}, mute: map[workload.PoolName]bool{},
 		cutOff: map[workload.DeviceID]bool{}, missing: map[string]bool{}, faults: func(state.Device) state.WorkloadEvent { return state.WorkloadEvent{} }}
-	f.do(state.Command{Raise: &state.SchemaRaised{To: state.Version12}})
+	f.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	if more != "" {
 		f.write(2, policy+more)
 	}

@@ -27,12 +27,12 @@ const (
 	idleUtilisation workload.PPM = 50_000
 )
 
-// Readings turns samples into the figures by which the decision values devices. GPUs are measured
-// by model, so that they stay interchangeable for gangs. ASICs are measured one by one, as
-// their boards fail one by one. The zero value is ready.
+// Readings turns samples into the figures by which the decision values devices. It measures each
+// device, each model and the warm-ups. The zero value is ready.
 type Readings struct {
 	devices map[workload.DeviceID]*watch
 	series  map[subject]*series
+	warmups warmups
 }
 
 // owner is a model or a device.
@@ -58,7 +58,9 @@ type series struct {
 type watch struct {
 	watchInputs
 	subjects []subject
-	tuned    workload.Instant // A GPU on trial has finished its warm-up then.
+	tuned    workload.Instant // A GPU has finished its warm-up then.
+	trial    bool             // trial says that the GPU is on trial.
+	recent   []figures        // recent holds the last samples of the trial.
 	expected int64            // It is the hashrate of the mode.
 	warm     bool             // The previous sample already showed the device at this use.
 }
@@ -82,13 +84,53 @@ func (r *Readings) Observe(v *state.View, now Now, sample Sampler) []state.Comma
 	}
 	lists := readingLists{view: v, changed: map[owner]market.Readings{}}
 	samples := r.collect(v, now, sample)
+	addAbsentCards(v, samples)
 	for _, s := range slices.SortedFunc(maps.Keys(samples), compareSubjects) {
 		if reading, ok := r.update(s, samples[s], lists.of(s.owner), now.Real); ok {
 			lists.changed[s.owner] = lists.of(s.owner).With(reading)
 		}
 	}
+	r.finishTrials(lists, now.Real)
 	r.expire(lists, now.Real)
-	return lists.commands()
+	commands := lists.commands()
+	if warmups := r.warmups.observe(v, now, sample); len(warmups) > 0 {
+		commands = append(commands, state.Command{Actor: "scheduler", Readings: &state.ReadingsChanged{Warmups: warmups}})
+	}
+	return commands
+}
+
+// finishTrials gives each GPU its own reading when its model's trial ends. The GPU may never run that option again.
+func (r *Readings) finishTrials(lists readingLists, now workload.Instant) {
+	for id, p := range r.devices { // Each device stands alone, so the order does not matter.
+		if len(p.recent) == 0 || lists.view.Devices.Ref(id) == nil {
+			continue
+		}
+		model, card := p.subjects[0], owner{device: id}
+		if lists.of(model.owner).Index(model.setting, model.release) < 0 {
+			continue
+		}
+		level := meanOf(p.recent)
+		lists.changed[card] = lists.of(card).With(market.Reading{Setting: model.setting, Release: model.release, Hashrate: level.hashrate, Watts: level.watts, At: now})
+		delete(r.devices, id) // The next watch measures the card too.
+	}
+}
+
+// addAbsentCards adds the readings of the GPUs that now do something else to their model's samples. Otherwise the
+// model would take on the figures of its best cards, which mine longest.
+func addAbsentCards(v *state.View, samples map[subject][]figures) {
+	for _, id := range v.DeviceIDs() {
+		d := v.Devices.Ref(id)
+		if d.Kind != workload.GPU {
+			continue
+		}
+		for _, reading := range d.Readings {
+			model := subject{owner{model: d.Model}, reading.Setting, reading.Release}
+			card := subject{owner{device: id}, reading.Setting, reading.Release}
+			if len(samples[model]) > 0 && len(samples[card]) == 0 && v.Readings[d.Model].Index(model.setting, model.release) >= 0 {
+				samples[model] = append(samples[model], figures{reading.Hashrate, reading.Watts})
+			}
+		}
+	}
 }
 
 // collect sorts the samples by subject. A GPU on trial counts even if it shows no figures.
@@ -106,6 +148,9 @@ func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][
 		p.warm = ok
 		if now.Market < p.tuned { // A miner that tunes shows a rate that is steady, but too low.
 			continue
+		}
+		if usable && p.trial && v.MeasuresCards() {
+			p.recent = append(p.recent[max(len(p.recent)+1-steadyWindow, 0):], shown)
 		}
 		for _, subject := range p.subjects {
 			switch {
@@ -142,11 +187,11 @@ func (r *Readings) watchOf(v *state.View, d *state.Device) *watch {
 			break
 		}
 		p.expected = o.Mode.Hashrate
-		if d.Kind == workload.GPU && o.Trial {
-			p.tuned = d.Since.Add(rating.Warmup())
+		if d.Kind == workload.GPU {
+			p.tuned, p.trial = d.Since.Add(rating.Warmup(o.Coin, o.Miner)), o.Trial
 		}
 		setting, release := rating.SettingOf(o)
-		if d.Kind == workload.ASIC {
+		if d.Kind == workload.ASIC || (v.MeasuresCards() && !o.Trial) {
 			p.subjects = append(p.subjects, subject{device, setting, release})
 		}
 		if d.Kind == workload.GPU || o.Learned {
@@ -186,14 +231,18 @@ func (r *Readings) update(s subject, samples []figures, list market.Readings, no
 		level = figures{list[i].Hashrate, list[i].Watts}
 	}
 	if len(samples) > 0 {
-		if next, changed := series.add(typical(samples), level, i >= 0); changed {
+		next, changed := series.add(typical(samples), level, i >= 0)
+		if !changed && i < 0 && s.setting.Miner != "" { // A GPU's samples begin after its warm-up.
+			next, changed = series.agreed()
+		}
+		if changed {
 			reading.Hashrate, reading.Watts = next.hashrate, next.watts
 			series.onTrial = 0
 			// Weak machines must not lower the figure that serves as their model's profile.
 			return reading, !s.isASICModel() || next.hashrate >= level.hashrate || level.watts == 0
 		}
 	}
-	if i >= 0 || s.setting.Miner == "" {
+	if i >= 0 || s.setting.Miner == "" || s.device != "" {
 		return reading, false
 	}
 	series.onTrial++
@@ -240,7 +289,11 @@ func (r *Readings) expire(lists readingLists, now workload.Instant) {
 
 func ttlOf(v *state.View, s subject, reading market.Reading) time.Duration {
 	if s.device != "" {
-		return asicTTL
+		d := v.Devices.Ref(s.device)
+		if d.Kind == workload.ASIC {
+			return asicTTL
+		}
+		s.model = d.Model
 	}
 	if s.setting.Miner != "" && reading.Hashrate == 0 {
 		return failedTTL

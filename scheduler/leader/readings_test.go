@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/market"
 	"github.com/sluice-project/sluice/scheduler/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -43,6 +44,9 @@ func (b *bench) sample(id workload.DeviceID) (workload.Sample, bool) {
 
 func (b *bench) run(span time.Duration) {
 	b.farm.run(span, func() {
+		for _, c := range b.draws.ObserveStarts(b.s.View(), b.now, b.sample) {
+			b.commit(c)
+		}
 		if b.now.Sub(noon)%DrawsEvery != 0 {
 			return
 		}
@@ -113,5 +117,52 @@ func TestATrialLeavesOutTheMinersTuning(t *testing.T) {
 	b.expect("after the trial", workload.Mining, false)
 	if got, want := b.gpu().Work.Hash, b.mining.Hashrate; got != want {
 		t.Errorf("got %d mH/s, want the tuned %d", got, want)
+	}
+}
+
+func TestASlowStartReplacesTheDefaultWarmup(t *testing.T) {
+	b := newBench(t, "new")
+	b.mining = workload.Sample{Hashrate: 1500 * megahash, Watts: 200}
+	b.run(2 * time.Minute)
+	b.mining.Hashrate = 2000 * megahash
+	b.run(5 * time.Minute)
+	d := b.gpu()
+	got := b.s.Rate(b.s.Policy, &d).Warmup(d.Work.Coin, d.Work.Miner)
+	if (got - 2*time.Minute).Abs() > DrawsEvery {
+		t.Errorf("got a warm-up of %s, want 2 minutes within one sample", got)
+	}
+}
+
+func TestAMinerWithoutARateIsBookedAfterItsWarmup(t *testing.T) {
+	b := newBench(t, "g1")
+	b.mining = workload.UnknownSample(benchGPU, 0)
+	b.run(20 * time.Second)
+	if got := b.s.Book.Open.Of(benchGPU).Hash; got != 0 {
+		t.Errorf("during the warm-up: got the rate %d, want 0", got)
+	}
+	b.run(2 * time.Minute)
+	if got, want := b.s.Book.Open.Of(benchGPU).Hash, b.gpu().Work.Hash; got != want || got == 0 {
+		t.Errorf("after the warm-up: got the rate %d, want the plan's %d", got, want)
+	}
+}
+
+// The model must keep the mean of all cards, as gangs and new cards count by it.
+func TestATrialMeasuresEachCard(t *testing.T) {
+	cards := &rig{name: "gpus"}
+	for _, watts := range []float64{200, 500, 500} {
+		cards.add(&machine{device: workload.Device{Kind: workload.GPU, Model: "gpu", Driver: "nvml"}, idle: 25,
+			modes: map[string]mode{"kawpow": {20e6, watts}, "etchash": {20e6, watts}}})
+	}
+	d := newDay(t, scenario{rigs: []*rig{cards}, documents: func(time.Duration) string { return "" }, hashprice: hashprice}, 0, false)
+	for _, until := range []time.Duration{5 * time.Minute, time.Hour} {
+		d.playUntil(until)
+		for slot, m := range cards.machines {
+			if got, want := m.order.Mine != nil, slot == 0; got != want {
+				t.Errorf("after %s: card %d mines: got %t, want %t", until, slot, got, want)
+			}
+		}
+	}
+	if got, _ := d.s.Readings["gpu"].Find(market.Setting{Algorithm: "kawpow", Miner: "rex"}); distance(got.Watts, 400) > 10 {
+		t.Errorf("the model's draw: got %d W, want about 400", got.Watts)
 	}
 }

@@ -13,6 +13,8 @@ const (
 	longWindows = 12
 	// creep is the change of a ten-minute mean that replaces a reading.
 	creep workload.PPM = 30_000
+	// agreement is the distance from their mean within which samples end a trial early.
+	agreement workload.PPM = 20_000
 	// minWatts is the least change of a draw that counts. A resting GPU wavers by a few watts.
 	minWatts = 5
 )
@@ -44,6 +46,13 @@ func meanOf(list []figures) figures {
 type steady struct {
 	samples []figures
 	windows []figures // They hold the means since the level last changed.
+}
+
+// agreed returns the mean of the first three samples if they hardly differ, as two more would add nothing.
+func (s *steady) agreed() (figures, bool) {
+	level := meanOf(s.samples)
+	differs := func(f figures) bool { return f.differs(level, agreement) }
+	return level, len(s.samples) == firstWindow && !slices.ContainsFunc(s.samples, differs)
 }
 
 // add takes a sample. It returns a new level if there is none yet, if two windows in a row lie

@@ -28,6 +28,8 @@ type tracker struct {
 	window  mean
 	since   mean // It holds the full windows since the figure last changed.
 	missing int
+	// rough counts the means that will replace the booked figure in any case. After a warm-up it rests on one sample.
+	rough int
 }
 
 // add takes a sample and returns the figure that should be booked from now on.
@@ -46,7 +48,7 @@ func (t *tracker) add(sample, booked int64) int64 {
 		return t.reset(sample)
 	}
 	t.window.add(sample)
-	if booked == unknown && t.window.count >= firstWindow {
+	if (booked == unknown || t.rough > 1) && t.window.count >= firstWindow {
 		return t.reset(t.window.value)
 	}
 	if t.window.count < laterWindow {
@@ -58,7 +60,7 @@ func (t *tracker) add(sample, booked int64) int64 {
 	t.since.add(t.window.value)
 	t.window = mean{}
 	drift := workload.MulDiv(distance(t.since.value, booked), t.since.count*laterWindow, maxDrift, workload.Down)
-	if drift > booked {
+	if drift > booked || (t.rough > 0 && t.since.count > 1) {
 		return t.reset(t.since.value)
 	}
 	return booked
@@ -69,8 +71,26 @@ func (t *tracker) addWatts(sample, booked int64) int64 {
 	return max(t.add(cmp.Or(sample, unknown), cmp.Or(booked, unknown)), 0)
 }
 
+// follow is add for a figure that still moves. It books each jump at once.
+func (t *tracker) follow(sample, booked int64) int64 {
+	t.rough = 2
+	if differs(sample, booked, jump) {
+		return sample
+	}
+	return booked
+}
+
+// followWatts is follow for a draw.
+func (t *tracker) followWatts(sample, booked int64) int64 {
+	if sample <= 0 {
+		return booked
+	}
+	return t.follow(sample, booked)
+}
+
 func (t *tracker) reset(figure int64) int64 {
 	t.window, t.since = mean{}, mean{}
+	t.rough = max(t.rough-1, 0)
 	return figure
 }
 

@@ -29,7 +29,7 @@ func Trusted(m workload.Measured) bool {
 // Any rate is plausible if nothing is expected.
 func Plausible(reported, expected int64) bool { return expected <= 0 || reported/maxExcess <= expected }
 
-// Measure sets an option's figures. The readings of a GPU's model, or of an ASIC itself, replace
+// Measure sets an option's figures. The device's own readings, or else those of a GPU's model, replace
 // those of the mode. Accepted shares then check the rate.
 func (r Rating) Measure(o Option) Option {
 	o.Hashrate, o.Watts = o.Mode.Hashrate, o.Mode.Power
@@ -48,20 +48,37 @@ func (r Rating) Measure(o Option) Option {
 	return o
 }
 
-// reading finds the fresh reading of an option. That of a single ASIC comes in steps, with the
+// reading finds the fresh reading of an option. That of a single device comes in steps, with the
 // draw rounded up for the sake of caps.
 func (r Rating) reading(o Option) (Reading, bool) {
 	if len(r.Model)+len(r.Own) == 0 {
 		return Reading{}, false
 	}
-	setting, _ := r.SettingOf(o)
+	setting := r.setting(o)
 	reading, ok := r.Model.Find(setting)
 	if r.Device.Kind == workload.ASIC {
 		reading, ok = r.Own.Find(setting)
 		reading.Hashrate = nearestStep(reading.Hashrate, o.Mode.Hashrate)
 		reading.Watts = stepAbove(reading.Watts, o.Mode.Power)
+	} else if own, measured := r.Own.Find(setting); measured {
+		reading = cardReading(own, reading)
 	}
 	return reading, ok && reading.Hashrate > 0 && Plausible(reading.Hashrate, o.Mode.Hashrate)
+}
+
+// cardReading gives a GPU its model's figures unless its own are more than a step of the rate away. A smaller
+// difference is mostly noise, and would give each card a class.
+func cardReading(own, model Reading) Reading {
+	differs := func(own, model int64) bool {
+		return own > 0 && max(own-model, model-own) > rateStep.Of(model, workload.Down)
+	}
+	if model.Hashrate > 0 && differs(own.Hashrate, model.Hashrate) {
+		model.Hashrate = nearestStep(own.Hashrate, model.Hashrate)
+	}
+	if differs(own.Watts, model.Watts) {
+		model.Watts = stepAbove(own.Watts, model.Watts)
+	}
+	return model
 }
 
 // accepted returns the rate that pools have accepted, if it clearly differs from the option's.

@@ -163,12 +163,18 @@ func (r Rating) learn(o Option) Option {
 
 // SettingOf names the setting and the release under which an option's readings are kept.
 func (r Rating) SettingOf(o Option) (Setting, string) {
-	setting := Setting{Algorithm: o.Mode.Algorithm, PowerCap: o.Mode.PowerCap, Clocks: o.Mode.Clocks}
 	if r.Device.Kind == workload.ASIC {
-		return setting, ""
+		return r.setting(o), ""
 	}
-	setting.Miner = o.Miner
-	return setting, releaseOf(r.Device.Version, r.Policy.Miner(o.Miner))
+	return r.setting(o), releaseOf(r.Device.Version, r.Policy.Miner(o.Miner))
+}
+
+func (r Rating) setting(o Option) Setting {
+	setting := Setting{Algorithm: o.Mode.Algorithm, PowerCap: o.Mode.PowerCap, Clocks: o.Mode.Clocks}
+	if r.Device.Kind != workload.ASIC {
+		setting.Miner = o.Miner
+	}
+	return setting
 }
 
 // AfterFees returns the part of a hashrate that neither the pool nor the miner's developer takes.

@@ -15,10 +15,13 @@ type Rating struct {
 
 	// Measures says that the cluster decides by readings.
 	Measures bool
+	// SparesASICs says that an ASIC with a profile also works on as found while the policy has no work for it.
+	SparesASICs bool
 	// NoTrials keeps a GPU without a profile from measuring itself, as in earlier releases.
 	NoTrials bool
-	// Model holds the readings of the device's model, and Own those of an ASIC itself.
+	// Model holds the readings of the device's model, and Own those of the device itself.
 	Model, Own Readings
+	Warmups    Warmups
 	// Shares holds the rates that pools have accepted from the device.
 	Shares []workload.Measured
 }

@@ -108,7 +108,7 @@ func (as *excluded) setAside() {
 				continue
 			}
 			as.asFound[id] = true
-			why = whyNoProfile(as.Policy, d.Model) // Any other reason would put it to sleep.
+			why = whyNoWork(as.Policy, d.Model) // Any other reason would put it to sleep.
 		}
 		as.fixed[id] = why
 	}
@@ -128,6 +128,8 @@ func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
 		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
 	case as.Policy.Profile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
 		return whyNoProfile(as.Policy, d.Model), true
+	case d.Kind == workload.ASIC && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0 && as.rate(d).AsFound():
+		return whyNoWork(as.Policy, d.Model), true
 	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
 		why := workload.Why(workload.CodeStartFailed, workload.Count("failures", int64(d.Failures)))
 		if d.Reason.Code == workload.CodeStartFailed {
@@ -136,6 +138,14 @@ func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
 		return why, true
 	}
 	return workload.Reason{}, false
+}
+
+// whyNoWork says what the policy lacks for a model to mine.
+func whyNoWork(policy *config.Set, model workload.ModelName) workload.Reason {
+	if policy.Profile(model) == nil {
+		return whyNoProfile(policy, model)
+	}
+	return workload.Why(workload.CodeNoProfile, workload.Name("missing", "a coin, pool and miner for "+string(model)))
 }
 
 // unhealthy names what is wrong with a device.

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/admission"
@@ -28,6 +29,8 @@ type base struct {
 	gate     *admission.Gate
 	// barred holds the queued jobs that their tenants no longer admit. They are in no queue.
 	barred map[workload.JobID]workload.Reason
+	// forGangs holds the kinds of GPUs that count by their model's figures; see cards.go.
+	forGangs map[kindKey]bool
 }
 
 // newBase lists the jobs that a decision can affect; most of the ten thousand in a state have ended. It also
@@ -60,6 +63,7 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	}
 	slices.Sort(b.active)
 	slices.Sort(b.reserved)
+	b.forGangs = b.kindsForGangs(waiting)
 	return b, waiting
 }
 
@@ -85,10 +89,27 @@ type terms struct {
 	sunk bool
 	// spared leaves out the devices that a stopped job has yet to leave; see leaving.go.
 	spared bool
+	// started holds the jobs that an earlier solve has placed, and granted their devices. quoted is a job for
+	// which somebody asks a quote or a reservation. See cards.go.
+	started map[workload.JobID]bool
+	granted map[workload.DeviceID]bool
+	quoted  *workload.Spec
 
 	rule      Rule
 	forecasts map[workload.SiteName]siteForecast // Nil means not computed yet; see site_forecast.go.
 	contracts map[workload.SiteName]siteContract // They are computed with the forecasts; see contract.go.
+}
+
+// withholding returns the terms with further jobs left out, each for its reason.
+func (t terms) withholding(reasons map[workload.JobID]workload.Reason) terms {
+	withheld, because := map[workload.JobID]bool{}, map[workload.JobID]workload.Reason{}
+	maps.Copy(withheld, t.withheld)
+	maps.Copy(because, t.because)
+	for id, why := range reasons { // The order does not matter for a set.
+		withheld[id], because[id] = true, why
+	}
+	t.withheld, t.because = withheld, because
+	return t
 }
 
 // attempt returns a job's attempt if it holds devices that may be decided on.

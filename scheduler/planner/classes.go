@@ -1,8 +1,6 @@
 package planner
 
 import (
-	"time"
-
 	"github.com/sluice-project/sluice/scheduler/config"
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/market"
@@ -62,7 +60,6 @@ type class struct {
 	options  []market.Option
 	pools    market.Pools // The options are those of its first device, which has these pools.
 	idle     market.Money
-	warmup   time.Duration
 	nodeRise int64 // Work on one device adds this much to its node's own draw; see node_draw.go.
 	devices  []int // positions in inventory.devices
 	banned   string
@@ -86,7 +83,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 	k.slow = d.Slow()
 	switch {
 	case k.noMine:
-	case len(d.Measured)+len(d.Readings) > 0:
+	case s.usesOwnFigures(d):
 		k.figures = optionsKey(m.options, s.View.Rate(s.Policy, d).Rating)
 	default:
 		k.figures = m.figures
@@ -193,7 +190,7 @@ func newInventory(in *base, sites *sites, zs *zones, as *excluded) *inventory {
 		id, d := in.ids[at], in.refs[at]
 		s.undecided[st.zone] += st.undecided
 		if st.key == nil {
-			if k := (kindKey{d.Kind, d.Model, d.Memory, d.Site}); !kinds[k] {
+			if k := kindKeyOf(d); !kinds[k] {
 				kinds[k] = true
 				s.asideKind = append(s.asideKind, *d)
 			}
@@ -241,18 +238,24 @@ type kindKey struct {
 	site   workload.SiteName
 }
 
+func kindKeyOf(d *state.Device) kindKey { return kindKey{d.Kind, d.Model, d.Memory, d.Site} }
+
 func (s *sites) newClass(k classKey, d state.Device) class {
 	site := s.byName[d.Site]
 	pue := market.PUE(s.Policy, d.Site, d.Hall)
 	c := class{key: k, site: d.Site, pue: pue, kind: d.Kind, banned: site.ban, priced: site.known || site.micro > 0,
-		idle: s.atRest(d), warmup: s.rate(d).Warmup()}
+		idle: s.atRest(d)}
 	_, _, c.by = s.restriction(d)
 	if c.blind = !c.priced && hasTariff(s.Policy, d.Site); c.blind && !k.noTrain {
 		c.by = noEnergyPrice(d.Site)
 	}
 	if !k.noMine {
 		c.pools = d.Pools(s.Policy)
-		c.options = s.rate(d).Options(c.pools)
+		rating := s.rate(d)
+		if !s.usesOwnFigures(&d) {
+			rating.Own, rating.Shares = nil, nil
+		}
+		c.options = rating.Options(c.pools)
 	}
 	return c
 }

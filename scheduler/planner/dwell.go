@@ -225,12 +225,18 @@ func (r *Round) settled(w *solve.Warm, budget decide.Budget) (*Round, *solve.War
 	result, next := solve.Solve(&again.Problem, w, budget)
 	s := again.settle(result)
 	s.warm = next
-	for pos, id := range b.offering.jobs {
-		if at, ok := again.offering.jobAt[id]; len(r.Jobs[pos]) > 0 && (!ok || len(s.Jobs[at]) != len(r.Jobs[pos])) {
-			return nil, nil, false
+	return s, next, s.placesJobsOf(r) && len(s.vain()) == 0
+}
+
+// placesJobsOf reports whether the round places every job that another round places, at the same width.
+func (r *Round) placesJobsOf(other *Round) bool {
+	for pos, id := range other.Board.offering.jobs {
+		at, offered := r.Board.offering.jobAt[id]
+		if width := len(other.Jobs[pos]); width > 0 && (!offered || len(r.Jobs[at]) != width) {
+			return false
 		}
 	}
-	return s, next, len(s.vain()) == 0
+	return true
 }
 
 // minutes rounds a time up to what a decision counts in.

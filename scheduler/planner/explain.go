@@ -201,6 +201,10 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 		if alt.Now || alt.Reason.Code != "" {
 			continue
 		}
+		if recorded.Code == workload.CodeMeasuring { // The device's income is not known yet.
+			alt.Reason = recorded
+			continue
+		}
 		alt.Reason = r.whyNot(ci, own, assigned, *alt)
 		if alt.Reason.Code == workload.CodeHeld && b.Inventory.Devices[i].Dwell && assigned.Kind != workload.Training {
 			alt.Reason = workload.Why(workload.CodeDwell, append(alt.Reason.Figures, workload.Span("dwell", b.Cluster.MinDwell))...)

@@ -1,8 +1,6 @@
 package planner
 
 import (
-	"maps"
-
 	"github.com/sluice-project/sluice/scheduler/decide"
 	"github.com/sluice-project/sluice/scheduler/decide/solve"
 	"github.com/sluice-project/sluice/workload"
@@ -45,6 +43,9 @@ func (b *Board) decideNow(w *solve.Warm, budget decide.Budget) (*Round, *solve.W
 	}); s != r {
 		r, next = s, s.warm
 	}
+	if s := r.decideByCard(budget); s != r {
+		r, next = s, s.warm
+	}
 	return r, next
 }
 
@@ -73,31 +74,16 @@ func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 			}
 			return r, next
 		}
-		withheld := maps.Clone(b.terms.withheld)
-		if withheld == nil {
-			withheld = map[workload.JobID]bool{}
-		}
+		t := b.terms.withholding(because)
 		for _, id := range vain {
-			withheld[id] = true
-		}
-		for id := range because { // a set: order does not matter
-			withheld[id] = true
+			t.withheld[id] = true
 		}
 		if try >= gateTries {
 			for id, j := range b.View.Jobs.All() { // a set: order does not matter
 				if j.Phase == workload.Queued && (try > gateTries || !b.inWindow(&j)) {
-					withheld[id] = true
+					t.withheld[id] = true
 				}
 			}
-		}
-		t := b.terms
-		t.withheld = withheld
-		if len(because) > 0 {
-			t.because = maps.Clone(t.because)
-			if t.because == nil {
-				t.because = map[workload.JobID]workload.Reason{}
-			}
-			maps.Copy(t.because, because)
 		}
 		b = compose(b.View, b.Policy, b.Now, b.Wall, t)
 	}

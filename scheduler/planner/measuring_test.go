@@ -208,3 +208,23 @@ func TestASecondChoiceKeepsADeviceInItsGangsClass(t *testing.T) {
 	w.run()
 	w.wantUses(map[string]int{"job 1": 2})
 }
+
+func TestAnASICWithAProfileButNoCoinMinesOn(t *testing.T) {
+	w := newWorld(t, realMiners, "kind: DeviceProfile\nmodel: a-l9\nmodes: [{algorithm: scrypt, hashrate: 16GH/s, power: 3360W}]\nidle: 25W\n")
+	w.realNode("n", "a-l9", "scrypt", 1)
+	check := func(when string, want bool) {
+		t.Helper()
+		w.run()
+		w.run()
+		if got := w.s.Rate(w.s.Policy, w.s.Devices.Ref("n/0")).Unmanaged(); got != want {
+			t.Errorf("%s: got unmanaged %t, want %t", when, got, want)
+		}
+	}
+	check("at first", true)
+	w.set("kind: Override\nname: rule\nscope: {site: north}\npower: {to: 3kW}\nreason: test\n")
+	check("under a cap", false)
+	w.drop(config.KindOverride, "rule")
+	check("after the cap", true)
+	w.set("kind: Calendar\nname: rule\nterritory: DE\nforbids: [mine]\nfrom: 2026-01-01\n")
+	check("under a ban", false)
+}

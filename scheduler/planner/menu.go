@@ -95,8 +95,8 @@ func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy, 
 // remeasured reports whether a measurement contradicts the figures by which a device was assigned to mine. Its
 // dwell then ends, as a dwell guards only against price changes.
 func (m *menus) remeasured(d *state.Device, menu *menu) bool {
-	if len(d.Measured)+len(d.Readings) > 0 {
-		return m.differsFromOrder(d, menu)
+	if hasOwnFigures(d) {
+		return m.usesOwnFigures(d) && m.differsFromOrder(d, menu)
 	}
 	key := orderKey{menu, d.Kind, d.Site, d.Hall, d.Assigned.Option, d.Work.Hash, d.Work.Watts}
 	if key != m.compared.orderKey {

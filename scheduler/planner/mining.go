@@ -92,9 +92,9 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 	}
 	var enter workload.Money
 	payBack := mb.Cluster.Horizon
-	if c.warmup > 0 {
-		enter = market.SwitchCost(c.warmup, money)
-		payBack = market.PayBack(c.warmup, market.Swing(mb.Policy, o.Coin, mb.View.Quotes), payBack)
+	if warmup := mb.View.Rate(mb.Policy, mb.inventory.states[c.devices[0]]).Warmup(o.Coin, o.Miner); warmup > 0 {
+		enter = market.SwitchCost(warmup, money)
+		payBack = market.PayBack(warmup, market.Swing(mb.Policy, o.Coin, mb.View.Quotes), payBack)
 	}
 	if mb.terms.sunk {
 		enter = 0

@@ -28,7 +28,7 @@ func (r *Round) TrySubmit(v *state.View, spec workload.Spec, replaces workload.J
 		with.Jobs.Delete(replaces)
 	}
 	with.Jobs.Put(job.ID, job)
-	next, _ := Compose(&with, v.Policy, now, wall).Decide(r.warm, decide.Budget{})
+	next, _ := compose(&with, v.Policy, now, wall, terms{quoted: &job.Spec}).Decide(r.warm, decide.Budget{})
 	return Submission{Job: job, Round: next, last: r}
 }
 

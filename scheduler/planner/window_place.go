@@ -22,7 +22,7 @@ func PlaceReservation(v *state.View, spec workload.Spec, now, wall workload.Inst
 		return JobPlace{}, workload.FieldErrorf(workload.Invalid, "reserve", "the window ends in more than %d days, for which no price is known", market.CurveAhead/dayMillis).
 			Hint("reserve it later, or for a shorter time")
 	}
-	b := Compose(v, v.Policy, now, wall)
+	b := compose(v, v.Policy, now, wall, terms{quoted: &spec})
 	j := state.Job{ID: v.NextJob, Spec: spec, Phase: workload.Queued}
 	w, money, err := b.placeNewWindow(j)
 	if err == nil {

@@ -144,7 +144,7 @@ func (p *play) count(v *state.View, plan *state.Plan) {
 		moved(d, m.Use, m.Reason)
 		p.checkDwell(d, m)
 		if h != nil && m.Use.Kind == workload.Mining {
-			h.Risk += market.SwitchCost(v.Rate(p.Policy, d).Warmup(), market.Money{PerHour: market.PerHour{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)}})
+			h.Risk += market.SwitchCost(v.Rate(p.Policy, d).Warmup(m.Work.Coin, m.Work.Miner), market.Money{PerHour: market.PerHour{Gross: v.Book.Yields[m.Work.Coin].Now.Gross(m.Work.Hash)}})
 		}
 	}
 	for _, st := range plan.Starts {

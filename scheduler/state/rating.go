@@ -24,12 +24,14 @@ func (s *State) Rate(policy *config.Set, d *Device) Rating {
 // rateModel returns the part of a rating that the devices of one model and hall share.
 func (s *State) rateModel(policy *config.Set, d *Device) market.Rating {
 	return market.Rating{
-		Policy:   policy,
-		Profile:  policy.Profile(d.Model),
-		PUE:      market.PUE(policy, d.Site, d.Hall),
-		Measures: s.Measures(),
-		NoTrials: s.Keeps(legacy.NoTrials),
-		Model:    s.Readings[d.Model],
+		Policy:      policy,
+		Profile:     policy.Profile(d.Model),
+		PUE:         market.PUE(policy, d.Site, d.Hall),
+		Measures:    s.Measures(),
+		NoTrials:    s.Keeps(legacy.NoTrials),
+		Model:       s.Readings[d.Model],
+		Warmups:     s.Warmups,
+		SparesASICs: s.Agreed() >= Version13,
 	}
 }
 
@@ -97,18 +99,26 @@ func (r Rating) Option() (market.Option, bool) {
 	return o, true
 }
 
-// AsFound reports whether the device is an ASIC for which Sluice has neither a profile nor work.
+// AsFound reports whether the device is an ASIC for which the policy has no work.
 // It then works on as it was found, and rests only for a ban, a cap or a person. A signed payout
 // policy allows no such work.
 func (r Rating) AsFound() bool {
 	d := r.device
-	if d.Kind != workload.ASIC || r.Profile != nil || !r.Learns() {
+	if d.Kind != workload.ASIC || !r.meantToMine() {
 		return false
 	}
 	if d.Assigned.Kind != workload.Parked || d.Left != "" || r.Policy.Cluster().Payout != nil {
 		return false
 	}
 	return len(r.AllChoices()) == 0
+}
+
+// meantToMine reports whether a real device should mine. A profile without modes says that it should not.
+func (r Rating) meantToMine() bool {
+	if r.Profile == nil {
+		return r.Learns()
+	}
+	return r.SparesASICs && !r.device.Sim && len(r.Profile.Modes) > 0
 }
 
 // Unmanaged reports whether the device is as it was found, because no plan has it rest.

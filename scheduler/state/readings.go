@@ -7,9 +7,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// ReadingsChanged records the steady figures by which the decision values models and ASICs.
+// ReadingsChanged records the steady figures by which the decision values models and devices.
 type ReadingsChanged struct {
-	Lists []ReadingList `json:"lists"`
+	Lists   []ReadingList  `json:"lists"`
+	Warmups market.Warmups `json:"warmups,omitempty" since:"13"`
 }
 
 // ReadingList replaces all readings of one model, or of one device.
@@ -26,6 +27,14 @@ func (s *State) applyReadings(c ReadingsChanged) Result {
 				return refuse(workload.Errorf(workload.Invalid, "the readings of %s%s are negative or too many", list.Model, list.Device))
 			}
 		}
+	}
+	for _, w := range c.Warmups {
+		if w.Duration < 0 {
+			return refuse(workload.Errorf(workload.Invalid, "the warm-up of %s is negative", w.Model))
+		}
+	}
+	for _, w := range c.Warmups {
+		s.Warmups = s.Warmups.With(w)
 	}
 	models := map[workload.ModelName]market.Readings{}
 	maps.Copy(models, s.Readings) // Views share the old map.

@@ -152,6 +152,9 @@ func (s *State) HoldsOrders() bool { return s.Agreed() >= Version11 }
 // raise to version 12 they follow orders and profiles, as the older servers do.
 func (s *State) Measures() bool { return s.Agreed() >= Version12 }
 
+// MeasuresCards reports whether the log holds warm-ups, and the readings of single GPUs.
+func (s *State) MeasuresCards() bool { return s.Agreed() >= Version13 }
+
 // Acted is the policy in force as every server of the cluster acts on it.
 func (s *State) Acted() *config.Set { return s.Acting(s.Policy) }
 

@@ -42,6 +42,8 @@ type State struct {
 	Curves map[string]market.Curve `json:"curves,omitempty"`
 	// Readings are the steady figures of each model. The map is replaced, never edited.
 	Readings map[workload.ModelName]market.Readings `json:"readings,omitempty"`
+	// Warmups are the measured times from a start to a steady rate.
+	Warmups market.Warmups `json:"warmups,omitempty"`
 	// Shadow is the record of the second policy; replaced, never edited.
 	Shadow *Shadow `json:"shadow,omitempty"`
 	// JobLoads is set in views only, for the sites that look ahead.
@@ -180,7 +182,7 @@ type Device struct {
 	// Measured is what the device has been seen to do, as far as it is better
 	// known than its model's profile; ascending by algorithm, miner and cap.
 	Measured []workload.Measured `json:"measured,omitempty"`
-	// Readings are the steady figures of an ASIC. Those of a GPU count for its model.
+	// Readings are the device's own steady figures.
 	Readings market.Readings `json:"readings,omitempty"`
 	// Released is the log index of the last word that it was looked after.
 	Released uint64 `json:"released,omitempty"`
