@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
+	"github.com/sluice-project/sluice/agent/device/startup"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -37,11 +38,14 @@ type Config struct {
 	Name   string
 	Models []Model
 	Now    func() time.Time // default time.Now
+	// Startup follows each start of a miner. The device draws its full power meanwhile.
+	Startup startup.Phases
 }
 
 // Driver simulates devices.
 type Driver struct {
 	now     func() time.Time
+	startup startup.Phases
 	devices []workload.Device
 
 	mu     sync.Mutex
@@ -52,6 +56,7 @@ type Driver struct {
 type unit struct {
 	model    Model
 	activity device.Activity
+	since    time.Time // This is when the device began its present use.
 	cap      int64
 }
 
@@ -66,7 +71,7 @@ var (
 
 // New models devices. They are idle until SetUse.
 func New(config Config) *Driver {
-	d := &Driver{now: config.Now, state: map[string]*unit{}}
+	d := &Driver{now: config.Now, startup: config.Startup, state: map[string]*unit{}}
 	if d.now == nil {
 		d.now = time.Now
 	}
@@ -105,6 +110,9 @@ func (d *Driver) SetUse(uuid string, a device.Activity) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if u, ok := d.state[uuid]; ok {
+		if a.Use != u.activity.Use {
+			u.since = d.now()
+		}
 		u.activity = a
 	}
 }
@@ -174,7 +182,8 @@ func (d *Driver) Sample(ctx context.Context, uuid string) (workload.Sample, erro
 	s.Utilisation, s.MemoryUsed = 0, 0
 	switch u.activity.Use {
 	case workload.Mining:
-		watts, hashrate = max(u.activity.Watts, u.model.Idle), u.activity.Hashrate
+		watts = max(u.activity.Watts, u.model.Idle)
+		hashrate = d.startup.Pace(now.Sub(u.since)).Of(u.activity.Hashrate, workload.Down)
 		s.Utilisation, s.MemoryUsed = workload.One, u.model.Memory/4
 	case workload.Training:
 		watts = max(u.activity.Watts, u.model.Idle)

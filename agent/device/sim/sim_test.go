@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/devicetest"
+	"github.com/sluice-project/sluice/agent/device/startup"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -63,5 +64,20 @@ func TestWeakDeviceMinesLessAtFullDraw(t *testing.T) {
 	want := workload.Shortfall{Usual: 4000, Missing: 1000, Since: 5}
 	if err != nil || s.Shortfall != want || s.Hashrate > 3000 || s.Watts < 3480 {
 		t.Errorf("got %+v and %v, want at most 3000 at the full draw, and %+v", s, err, want)
+	}
+}
+
+func TestEachMinerStartsAndTunes(t *testing.T) {
+	at := time.Unix(1_800_000_000, 0)
+	d := New(Config{Name: "n1", Now: func() time.Time { return at }, Models: []Model{{Count: 1}}, Startup: startup.Phases{Start: 20 * time.Second, Tune: 40 * time.Second}})
+	for range 2 {
+		d.SetUse("sim-n1-000", device.Activity{Use: workload.Mining, Hashrate: 100})
+		for i, want := range []int64{0, 85, 85, 100} {
+			if got, err := d.Sample(t.Context(), "sim-n1-000"); err != nil || got.Hashrate != want {
+				t.Errorf("after %d s: got %d and %v, want %d", 20*i, got.Hashrate, err, want)
+			}
+			at = at.Add(20 * time.Second)
+		}
+		d.SetUse("sim-n1-000", device.Activity{Use: workload.Parked})
 	}
 }

@@ -10,8 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/sluice-project/sluice/agent/device/startup"
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Pacing of the miner. Bursts are short so that a neighbour on the core waits
@@ -35,6 +37,9 @@ type MinerConfig struct {
 	DutyPPM        int64
 	TargetHashrate uint64
 
+	Startup startup.Phases
+	Fee     Fee
+
 	API   string // loopback host:port of the statistics API; empty = none
 	Token string // bearer token of the API; required with API
 
@@ -45,19 +50,21 @@ type MinerConfig struct {
 
 // Miner mines SHA-256d on one goroutine.
 type Miner struct {
-	cfg    MinerConfig
-	client *stratum.Client
-	log    *slog.Logger
-	out    *minerapi.Lines
-	api    *minerapi.Server // nil = none
-	rate   rateMeter
-	began  time.Time
-	finds  chan find
-	lost   atomic.Uint64 // finds dropped because the submitter was behind
-	ping   atomic.Int64  // of the last submit, in milliseconds
+	cfg       MinerConfig
+	client    *stratum.Client
+	developer *stratum.Client // nil = no fee
+	log       *slog.Logger
+	out       *minerapi.Lines
+	api       *minerapi.Server // nil = none
+	rate      rateMeter
+	began     time.Time
+	finds     chan find
+	lost      atomic.Uint64 // finds dropped because the submitter was behind
+	ping      atomic.Int64  // of the last submit, in milliseconds
 }
 
 type find struct {
+	payee *stratum.Client
 	from  stratum.Assignment
 	share stratum.Share
 }
@@ -81,6 +88,9 @@ func NewMiner(cfg MinerConfig) (*Miner, error) {
 		return nil, fmt.Errorf("practice: miner: %w", err)
 	}
 	if m.client, err = stratum.NewClient(sc); err != nil {
+		return nil, fmt.Errorf("practice: miner: %w", err)
+	}
+	if m.developer, err = cfg.Fee.newClient(sc); err != nil {
 		return nil, fmt.Errorf("practice: miner: %w", err)
 	}
 	if cfg.API != "" {
@@ -111,6 +121,12 @@ func (m *Miner) Run(ctx context.Context) error {
 	wg.Go(func() { m.client.Run(ctx) })
 	wg.Go(func() { m.submitAll(ctx) })
 	wg.Go(func() { m.api.Serve(ctx, m.log, m.summary) })
+	if m.developer != nil {
+		wg.Go(func() { m.developer.Run(ctx) })
+	}
+	if !pause(ctx, m.cfg.Startup.Start) {
+		return nil
+	}
 	return m.mine(ctx)
 }
 
@@ -118,7 +134,8 @@ func (m *Miner) Run(ctx context.Context) error {
 func (m *Miner) mine(ctx context.Context) error {
 	var work uint64 // extranonce 2; never repeats within a session
 	for ctx.Err() == nil {
-		a, ok := m.client.Assignment()
+		payee := m.payee()
+		a, ok := payee.Assignment()
 		if !ok {
 			select {
 			case <-ctx.Done():
@@ -131,7 +148,7 @@ func (m *Miner) mine(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := m.exhaust(ctx, a, s); err != nil {
+		if err := m.exhaust(ctx, payee, a, s); err != nil {
 			return err
 		}
 	}
@@ -139,11 +156,11 @@ func (m *Miner) mine(ctx context.Context) error {
 }
 
 // exhaust hashes the nonces of one work until they are used up, the
-// assignment changes or ctx ends.
-func (m *Miner) exhaust(ctx context.Context, a stratum.Assignment, s *scanner) error {
+// assignment or the payee changes, or ctx ends.
+func (m *Miner) exhaust(ctx context.Context, payee *stratum.Client, a stratum.Assignment, s *scanner) error {
 	found := func(nonce uint32) {
 		select {
-		case m.finds <- find{a, s.work.Share(nonce)}:
+		case m.finds <- find{payee, a, s.work.Share(nonce)}:
 		default:
 			m.lost.Add(1)
 		}
@@ -151,7 +168,7 @@ func (m *Miner) exhaust(ctx context.Context, a stratum.Assignment, s *scanner) e
 	for nonce := uint64(0); nonce < 1<<32; {
 		var hashed uint64
 		start := time.Now()
-		for !m.enough(hashed, time.Since(start)) && nonce < 1<<32 && m.client.Generation() == a.Generation {
+		for !m.enough(hashed, time.Since(start)) && nonce < 1<<32 && payee.Generation() == a.Generation {
 			if err := s.scan(uint32(nonce), burstHashes, found); err != nil {
 				return err
 			}
@@ -159,7 +176,7 @@ func (m *Miner) exhaust(ctx context.Context, a stratum.Assignment, s *scanner) e
 			hashed += burstHashes
 		}
 		m.rate.add(m.second(), hashed)
-		if !pause(ctx, m.rest(hashed, time.Since(start))) || m.client.Generation() != a.Generation {
+		if !pause(ctx, m.rest(hashed, time.Since(start))) || payee.Generation() != a.Generation || m.payee() != payee {
 			return nil
 		}
 	}
@@ -182,6 +199,9 @@ func (m *Miner) rest(hashed uint64, took time.Duration) time.Duration {
 	} else {
 		d = time.Duration(mulDiv(uint64(took), uint64(1_000_000-m.cfg.DutyPPM), uint64(m.cfg.DutyPPM)))
 	}
+	if pace := m.cfg.Startup.Pace(time.Since(m.began)); pace > 0 {
+		d = time.Duration(mulDiv(uint64(took+d), uint64(workload.One), uint64(pace))) - took
+	}
 	return min(max(d, 0), longestRest)
 }
 
@@ -199,7 +219,10 @@ func (m *Miner) submitAll(ctx context.Context) {
 
 func (m *Miner) submit(ctx context.Context, f find) {
 	start := time.Now()
-	err := m.client.Submit(ctx, f.from, f.share)
+	err := f.payee.Submit(ctx, f.from, f.share)
+	if f.payee == m.developer {
+		return
+	}
 	took := time.Since(start).Milliseconds()
 	m.ping.Store(took)
 	st := m.client.Stats()

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/device/serial"
 	"github.com/sluice-project/sluice/agent/device/sim"
+	"github.com/sluice-project/sluice/agent/device/startup"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -33,6 +34,7 @@ func Command(a *command.App) *cobra.Command {
 	var conf agent.Config
 	var node, site, hall, rack, token, places string
 	var logs command.LogFlags
+	var simStartup startup.Phases
 	var simulate, miners, serialPorts, shares []string
 	var reach MinerFlags
 	var hotGPU, hotASIC int64
@@ -81,7 +83,7 @@ func Command(a *command.App) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				conf.Drivers = append(conf.Drivers, sim.New(sim.Config{Name: node, Models: models}))
+				conf.Drivers = append(conf.Drivers, sim.New(sim.Config{Name: node, Models: models, Startup: simStartup}))
 			}
 			where, err := readLocations(places)
 			if err != nil {
@@ -110,6 +112,8 @@ func Command(a *command.App) *cobra.Command {
 	f.StringSliceVar(&conf.Servers, "servers", []string{"127.0.0.1:7070"}, "gRPC addresses of the scheduler's servers")
 	f.StringVar(&token, "join-token", "", "join token for the first start")
 	f.StringArrayVar(&simulate, "sim", nil, "simulated devices, as COUNTxMODEL, such as '4xRTX 3080'; repeat for more")
+	f.DurationVar(&simStartup.Start, "sim-start", 0, "how long a simulated device has no hashrate after its miner starts")
+	f.DurationVar(&simStartup.Tune, "sim-tune", 0, "how long a simulated device then tunes at a lower hashrate")
 	f.StringSliceVar(&shares, "gpu-shares", nil, "divide each GPU into this many shares for small jobs, or one GPU as UUID=NUMBER; 1 leaves it whole")
 	f.StringSliceVar(&miners, "miners", nil, "ASIC miners of this node, as addresses, ranges (10.0.1.0/24, 10.0.1.10-10.0.1.99) and CSV files; nothing else is looked at")
 	f.StringVar(&places, "miner-places", "", "CSV file of addresses or MACs with the hall, rack and place of each miner; without it they share this node's place")

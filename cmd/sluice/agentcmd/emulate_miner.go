@@ -13,8 +13,10 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/agent/device/startup"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // emulatedMiner describes one running emulator.
@@ -26,11 +28,18 @@ type emulatedMiner struct {
 	Serves []string     `json:"serves,omitempty"`
 }
 
+// modelFlags set how the models of --model behave.
+type modelFlags struct {
+	delay   time.Duration
+	startup startup.Phases
+	feePPM  int64
+}
+
 func emulateMinerCommand(a *command.App) *cobra.Command {
 	var replay, listen, ports, format string
 	var play []string
 	var faults emulate.Faults
-	var delay time.Duration
+	var models modelFlags
 	cmd := &cobra.Command{
 		Use: "miner", Short: "Serve recorded replies of miners, or models that obey orders", Args: cobra.NoArgs,
 		Long: "Serve ASIC miners on loopback: with --replay one device for each recorded reply\n" +
@@ -41,7 +50,7 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			list, names, err := buildEmulatedMiners(a, replay, play, delay)
+			list, names, err := buildEmulatedMiners(a, replay, play, models)
 			if err != nil {
 				return err
 			}
@@ -62,14 +71,21 @@ func emulateMinerCommand(a *command.App) *cobra.Command {
 	f.BoolVar(&faults.NoNUL, "no-nul", false, "end replies without NUL")
 	f.BoolVar(&faults.Hold, "hold", false, "keep connections open after the reply")
 	f.BoolVar(&faults.Silent, "silent", false, "take requests and never answer")
-	f.DurationVar(&delay, "delay", 3*time.Second, "how long a model takes to obey")
+	f.DurationVar(&models.delay, "delay", 3*time.Second, "how long a model takes to obey")
+	f.DurationVar(&models.startup.Start, "start", 0, "how long a model has no hashrate after a wake or a change of pools, such as 3m")
+	f.DurationVar(&models.startup.Tune, "tune", 0, "how long a model then tunes at a lower hashrate")
+	f.Int64Var(&models.feePPM, "fee-ppm", 0, "developer fee of a model's firmware in parts per million")
 	f.StringVarP(&format, "output", "o", "table", "table or json, a line for each device")
 	return cmd
 }
 
-func buildEmulatedMiners(a *command.App, replayDir string, families []string, delay time.Duration) (list []emulate.Miner, names []string, err error) {
+func buildEmulatedMiners(a *command.App, replayDir string, families []string, flags modelFlags) (list []emulate.Miner, names []string, err error) {
 	if (replayDir == "") == (len(families) == 0) {
 		return nil, nil, cli.Usagef("give either --replay DIR or --model FAMILY")
+	}
+	fee := workload.PPM(flags.feePPM)
+	if fee < 0 || fee > workload.One {
+		return nil, nil, cli.Usagef("--fee-ppm: %d is not in 0..1000000", flags.feePPM)
 	}
 	for _, word := range families {
 		family, v3 := strings.CutSuffix(word, "3")
@@ -77,7 +93,7 @@ func buildEmulatedMiners(a *command.App, replayDir string, families []string, de
 		if err != nil {
 			return nil, nil, err
 		}
-		m.Delay = delay
+		m.Delay, m.Startup, m.DevFee = flags.delay, flags.startup, fee
 		list, names = append(list, m), append(names, m.Name)
 	}
 	if replayDir != "" {

@@ -54,6 +54,11 @@ func practiceMinerCommand(a *command.App) *cobra.Command {
 	f.StringVar(&conf.Password, "password", "", "password for the pool")
 	f.StringVar(&conf.API, "api", "", "loopback address of the statistics API; its token comes from "+minerapi.TokenEnv)
 	f.Int64Var(&conf.DutyPPM, "duty-ppm", 0, "share of one core in parts per million; default 2000")
+	f.DurationVar(&conf.Startup.Start, "start", 0, "how long the miner has no hashrate, as if it built a DAG")
+	f.DurationVar(&conf.Startup.Tune, "tune", 0, "how long the miner then tunes at a lower hashrate")
+	f.Int64Var((*int64)(&conf.Fee.Share), "fee-ppm", 0, "developer fee in parts per million; needs --fee-pool")
+	f.StringVar(&conf.Fee.Pool, "fee-pool", "", "endpoint of the developer's pool")
+	f.DurationVar(&conf.Fee.Cycle, "fee-cycle", practice.DefaultFeeCycle, "how often the developer gets a turn")
 	return cmd
 }
 

@@ -269,6 +269,7 @@ func (m *Model) axe(w http.ResponseWriter, r *http.Request) {
 	case "POST /api/system/restart":
 		m.mu.Lock()
 		defer m.mu.Unlock()
+		m.resumed = m.Now()
 		if m.staged != nil {
 			m.pools, m.staged = m.staged, nil
 		}

@@ -3,6 +3,7 @@ package emulate
 import (
 	"fmt"
 	"hash/fnv"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/agent/device/startup"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -26,6 +28,10 @@ type Model struct {
 	Idle     int64         // watts asleep
 	Delay    time.Duration // until an order takes effect
 	Slow     time.Duration // until an order is answered, which is carried out at once
+	// Startup follows each wake and each change of pools. The device draws its full power meanwhile.
+	Startup startup.Phases
+	// DevFee is the firmware's share of the hashrate. The device reports it, but the pool does not get it.
+	DevFee workload.PPM
 	// Stubborn devices take orders, hold the settings, and go on as before.
 	Stubborn bool
 	// Forgetful devices answer an order with success and hold nothing.
@@ -52,6 +58,7 @@ type Model struct {
 	told    []time.Time // of every order, heeded or not
 	was     setting     // what it did before
 	started time.Time
+	resumed time.Time     // This is when the newest Startup began.
 	worked  time.Duration // until counted
 	counted time.Time
 	Orders  []string // every order that came, for tests
@@ -107,8 +114,15 @@ func (m *Model) order(text string, change func()) {
 		return
 	}
 	asleep, target := m.effect()
-	last := m.asleep
+	last, pools, first := m.asleep, slices.Clone(m.pools), m.first
 	change()
+	switch {
+	case m.Stubborn:
+	case last && !m.asleep:
+		m.resumed = m.Now().Add(m.Delay)
+	case first != m.first || !slices.Equal(pools, m.pools):
+		m.resumed = m.Now()
+	}
 	if m.asleep == last && m.asleep != asleep {
 		return // it is on its way there
 	}
@@ -154,8 +168,9 @@ func (m *Model) state() state {
 	asleep, target := m.effect()
 	s := state{asleep: m.asleep, watts: m.Idle, target: m.target, elapsed: int64(m.Now().Sub(m.started) / time.Second), pools: append([]control.PoolSetting(nil), m.pools...), first: m.first}
 	now := m.Now()
+	pace := m.Startup.Pace(now.Sub(m.resumed))
 	if !asleep && !m.counted.IsZero() {
-		m.worked += now.Sub(m.counted)
+		m.worked += time.Duration(m.lessFee(pace.Of(int64(now.Sub(m.counted)), workload.Down)))
 	}
 	m.counted, s.shares = now, 7+int64(m.worked/shareEvery)
 	if !asleep {
@@ -163,7 +178,7 @@ func (m *Model) state() state {
 		if m.Low || m.Efficient || m.asleep && m.thrifty {
 			s.watts = s.watts * 4 / 5
 		}
-		s.ghs = m.Rated * s.watts / m.Watts
+		s.ghs = pace.Of(m.Rated*s.watts/m.Watts, workload.Down)
 	}
 	s.low, s.efficient = m.Low, m.Efficient
 	return s
@@ -175,6 +190,11 @@ func (m *Model) Seen() (asleep bool, pools []control.PoolSetting, watts, ghs int
 	s := m.state()
 	return s.asleep, s.pools, s.watts, s.ghs
 }
+
+// Delivered returns the hashrate that the device's pool gets, in GH/s.
+func (m *Model) Delivered() int64 { return m.lessFee(m.state().ghs) }
+
+func (m *Model) lessFee(work int64) int64 { return work - m.DevFee.Of(work, workload.Down) }
 
 // Ordered lists the orders that came.
 func (m *Model) Ordered() []string {
@@ -199,6 +219,9 @@ func (m *Model) Told(after time.Time) (time.Time, bool) {
 func (m *Model) Rouse() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.asleep {
+		m.resumed = m.Now()
+	}
 	m.asleep, m.since = false, time.Time{}
 }
 
@@ -213,7 +236,7 @@ func (m *Model) Lull() {
 func (m *Model) Meddle(pools ...control.PoolSetting) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.pools = pools
+	m.pools, m.resumed = pools, m.Now()
 }
 
 // mac is the address of a device that does not answer by HTTP.
