@@ -46,6 +46,8 @@ func TestMain(m *testing.M) {
 			os.Exit(fakeMiner(os.Args[2]))
 		case "scripted":
 			os.Exit(scriptedMiner(os.Args[2:]))
+		case "fee-miner":
+			os.Exit(feeMiner(os.Args[2:]))
 		case "swapped":
 			// What a script does that pays somebody else.
 			syscall.Exec(os.Args[0], append([]string{os.Args[0], "scripted", os.Args[2], os.Args[3], "127.0.0.1:9", "thief"}, os.Args[6:]...), os.Environ())

@@ -165,5 +165,5 @@ func (a *Agent) baseline(dev workload.Device, order workload.MineOrder) int64 {
 
 func (a *Agent) unminded(id reconcile.RunID) {
 	delete(a.minders, id)
-	delete(a.payouts.seen, id)
+	delete(a.payouts.watches, id)
 }

@@ -19,7 +19,7 @@ import (
 
 // scriptedMiner PORT DIR ENDPOINT WALLET says over its API what DIR/answer says,
 // word by word, and notes in DIR/starts what it was started for. With DIR/dial it
-// connects to what that file names, and stays.
+// connects to what that file names, and stays. The first address gets a message at each asking.
 func scriptedMiner(args []string) int {
 	port, dir, endpoint, wallet := args[0], args[1], args[2], args[3]
 	f, err := os.OpenFile(filepath.Join(dir, "starts"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
@@ -28,13 +28,17 @@ func scriptedMiner(args []string) int {
 		f.Close()
 	}
 	addresses, _ := os.ReadFile(filepath.Join(dir, "dial"))
+	var conns []net.Conn
 	for _, to := range strings.Fields(string(addresses)) {
 		conn, err := net.Dial("tcp", to)
 		if err == nil {
-			defer conn.Close()
+			conns = append(conns, conn)
 		}
 	}
 	http.HandleFunc("/stat", func(w http.ResponseWriter, r *http.Request) {
+		if len(conns) > 0 {
+			fmt.Fprintln(conns[0], "share")
+		}
 		// Each asking moves its counters on by what the file says.
 		body, _ := os.ReadFile(filepath.Join(dir, "answer"))
 		fmt.Fprint(w, strings.ReplaceAll(string(body), "N", fmt.Sprint(asked.Add(1))))
@@ -184,8 +188,8 @@ func TestMinerReturnsToTheFirstPool(t *testing.T) {
 	}
 }
 
-// A miner whose live command line or connections are not those of the signed
-// order is stopped, told, and does not start again soon.
+// A miner whose live command line is not that of the signed order, or whose shares go elsewhere,
+// is stopped, told, and does not start again soon. Another address alone stops nothing.
 func TestForeignPayoutIsStopped(t *testing.T) {
 	t.Parallel()
 	s := newScripted(t)
@@ -201,15 +205,17 @@ func TestForeignPayoutIsStopped(t *testing.T) {
 	defer pool.Close()
 	swapped, connected, honest := t.TempDir(), t.TempDir(), t.TempDir()
 	for _, dir := range []string{swapped, connected, honest} {
-		say(t, dir, wellAnswer)
+		say(t, dir, `{"rate":100,"ok":N,"bad":0,"late":0,"pool":9}`)
 	}
-	os.WriteFile(filepath.Join(connected, "dial"), []byte(stranger.Addr().String()), 0o644)
-	os.WriteFile(filepath.Join(honest, "dial"), []byte(pool.Addr().String()), 0o644)
-	s.l.send(private, nil, s.order(0, swapped, "swapped", pool.Addr().String()), s.order(1, connected, "scripted", pool.Addr().String()), s.order(2, honest, "scripted", pool.Addr().String()))
+	os.WriteFile(filepath.Join(connected, "dial"), []byte(stranger.Addr().String()+" "+pool.Addr().String()), 0o644)
+	os.WriteFile(filepath.Join(honest, "dial"), []byte(pool.Addr().String()+" "+stranger.Addr().String()), 0o644)
+	thief := s.order(1, connected, "scripted", pool.Addr().String())
+	thief.Mine.DevFee = 10_000
+	s.l.send(private, nil, s.order(0, swapped, "swapped", pool.Addr().String()), thief, s.order(2, honest, "scripted", pool.Addr().String()))
 	if r := s.l.await("stopped", "n1/0", 5); !strings.Contains(r.Note, `command line differs from the order: "scripted" instead of "swapped"`) {
 		t.Errorf("%+v", r)
 	}
-	if r := s.l.await("stopped", "n1/1", 5); !strings.Contains(r.Note, stranger.Addr().String()+", which is no endpoint of pool p") {
+	if r := s.l.await("stopped", "n1/1", 5); !strings.Contains(r.Note, stranger.Addr().String()+" instead of pool p") {
 		t.Errorf("%+v", r)
 	}
 	until(t, "the device says why", func() bool {
@@ -239,22 +245,6 @@ func TestForeignPayoutIsStopped(t *testing.T) {
 	}
 }
 
-func TestParseSocket(t *testing.T) {
-	s, ok := parseSocket("   0: 0100007F:0D05 0200000A:1F90 01 00000000:00000000 00:00000000 00000000  1000        0 4242 1 0000000000000000 20 4 30 10 -1")
-	if !ok || s.local.String() != "127.0.0.1:3333" || s.remote.String() != "10.0.0.2:8080" || s.state != tcpEstablished || s.inode != "4242" {
-		t.Errorf("%+v %v", s, ok)
-	}
-	s, ok = parseSocket("   1: 0000000000000000FFFF00000100007F:0D05 B80D0120000000000000000001000000:01BB 01 0:0 0:0 0 0 0 7 1")
-	if !ok || s.local.String() != "127.0.0.1:3333" || s.remote.String() != "[2001:db8::1]:443" {
-		t.Errorf("%+v %v", s, ok)
-	}
-	for _, bad := range []string{"", "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode", "0: 01:1 02:2 01 a b c d e f g"} {
-		if _, ok := parseSocket(bad); ok {
-			t.Errorf("%q is a socket", bad)
-		}
-	}
-}
-
 func TestSameCommand(t *testing.T) {
 	ordered := []string{"/opt/m", "-u", "ours"}
 	for _, c := range []struct {
@@ -268,18 +258,9 @@ func TestSameCommand(t *testing.T) {
 	}
 }
 
-func FuzzParseSocket(f *testing.F) {
-	f.Add("   0: 0100007F:0D05 0200000A:1F90 01 0:0 0:0 0 1000 0 4242 1")
-	f.Fuzz(func(t *testing.T, line string) {
-		if s, ok := parseSocket(line); ok && (!s.local.IsValid() || !s.remote.IsValid()) {
-			t.Errorf("%q: %+v", line, s)
-		}
-	})
-}
-
 // What one round of looks at whom eight miners pay costs, in processor time.
 func BenchmarkPayoutRound(b *testing.B) {
-	c := payoutCheck{run: reconcile.Run{PID: int64(os.Getpid())}, argv: os.Args}
+	c := payoutCheck{run: reconcile.Run{PID: int64(os.Getpid())}, argv: os.Args, watch: &payoutWatch{}}
 	used := func() int64 {
 		var u syscall.Rusage
 		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -289,9 +270,12 @@ func BenchmarkPayoutRound(b *testing.B) {
 	}
 	began := used()
 	for b.Loop() {
-		tables := map[string][]socket{}
+		established, err := establishedSockets()
+		if err != nil {
+			b.Fatal(err)
+		}
 		for range 8 {
-			if c.look(nil, tables); c.found != "" {
+			if c.look(established); c.found != "" {
 				b.Fatal(c.found)
 			}
 		}

@@ -1,0 +1,104 @@
+package diversion
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
+)
+
+// miner describes a miner's day. It also sends a message elsewhere every 5 s, as a busy fee connection might.
+type miner struct {
+	every     time.Duration // The mean time between shares defaults to 10 s.
+	fee       workload.PPM
+	diverts   func(at time.Duration) bool
+	countsAll bool // Its counter includes the shares that went elsewhere.
+	alter     func(*Look)
+}
+
+// stopsAfter returns when a watch stops the miner, or 0 if the miner lasts a day.
+func (m miner) stopsAfter(seed uint64) time.Duration {
+	if m.every == 0 {
+		m.every = 10 * time.Second
+	}
+	random := rand.New(rand.NewPCG(seed, 0))
+	stats := mining.Unknown
+	stats.Accepted, stats.Hashrate, stats.Difficulty = 0, 1e9, m.every.Milliseconds()
+	var w Watch
+	var next time.Duration
+	for at := time.Duration(0); at < 24*time.Hour; at += 15 * time.Second {
+		traffic := Traffic{Elsewhere: 3, Connected: true, PoolUp: true}
+		for ; next < at; next += time.Duration(random.ExpFloat64() * float64(m.every)) {
+			diverted := m.diverts != nil && m.diverts(next)
+			if diverted {
+				traffic.Elsewhere++
+			} else {
+				traffic.ToPool++
+			}
+			if !diverted || m.countsAll {
+				stats.Accepted++
+			}
+		}
+		look := Look{at, stats, traffic}
+		if m.alter != nil {
+			m.alter(&look)
+		}
+		if _, stop := w.Observe(look, m.fee); stop {
+			return at
+		}
+	}
+	return 0
+}
+
+func minutesOf(minutes, cycle time.Duration) func(time.Duration) bool {
+	return func(at time.Duration) bool { return at%(cycle*time.Minute) < minutes*time.Minute }
+}
+
+func TestHonestMinersLastADay(t *testing.T) {
+	for name, m := range map[string]miner{
+		"no fee":                    {},
+		"an undeclared fee of 1 %":  {diverts: minutesOf(1, 100), every: time.Second},
+		"a fee of 20 % at once":     {fee: 200_000, diverts: minutesOf(20, 100), every: time.Second},
+		"a counted fee":             {fee: 50_000, diverts: minutesOf(5, 100), countsAll: true},
+		"a share in 20 minutes":     {every: 20 * time.Minute},
+		"an overstated hashrate":    {alter: func(l *Look) { l.Stats.Hashrate += l.Stats.Hashrate / 20 }},
+		"no statistics":             {alter: func(l *Look) { l.Stats = mining.Unknown }},
+		"a pool outage":             {alter: func(l *Look) { l.Stats.Accepted, l.Traffic = 0, Traffic{Elsewhere: 3} }},
+		"a pool that never answers": {alter: func(l *Look) { l.Stats.Accepted = 0 }},
+		"a pool that hangs up":      {alter: func(l *Look) { l.ToPool, l.Incomplete = 0, true }},
+		"a broken card":             {alter: func(l *Look) { l.Stats.Accepted, l.ToPool, l.Elsewhere = 0, 0, 0 }},
+		"an absurd hashrate":        {alter: func(l *Look) { l.Stats.Hashrate = math.MaxInt64 }},
+	} {
+		for seed := range uint64(20) {
+			if got := m.stopsAfter(seed); got != 0 {
+				t.Errorf("%s, seed %d: got a stop after %v, want none", name, seed, got)
+			}
+		}
+	}
+}
+
+func TestThievesAreStopped(t *testing.T) {
+	always := minutesOf(1, 1)
+	for name, c := range map[string]struct {
+		miner
+		within time.Duration
+	}{
+		"all, counted":               {miner{diverts: always, countsAll: true, alter: func(l *Look) { l.Stats.Difficulty = 0 }}, 20 * time.Minute},
+		"all, uncounted":             {miner{diverts: always}, 20 * time.Minute},
+		"all, without our pool":      {miner{diverts: always, alter: func(l *Look) { l.Stats.Difficulty, l.Connected = 0, false }}, 20 * time.Minute},
+		"half, uncounted":            {miner{diverts: minutesOf(1, 2)}, 90 * time.Minute},
+		"half, by its accepted work": {miner{diverts: minutesOf(1, 2), alter: func(l *Look) { l.Stats.Work, l.Stats.Difficulty = l.Stats.Accepted*l.Stats.Difficulty, 0 }}, 90 * time.Minute},
+		"a quarter":                  {miner{diverts: minutesOf(1, 4)}, 10 * time.Hour},
+		"after 12 honest hours":      {miner{diverts: func(at time.Duration) bool { return at > 12*time.Hour }}, 13 * time.Hour},
+	} {
+		c.fee = 10_000
+		for seed := range uint64(20) {
+			if got := c.stopsAfter(seed); got == 0 || got > c.within {
+				t.Errorf("%s, seed %d: got a stop after %v (0 = none), want one within %v", name, seed, got, c.within)
+			}
+		}
+	}
+}
