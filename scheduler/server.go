@@ -121,7 +121,6 @@ type Server struct {
 	store   *policy.Store
 
 	// The parts, each made of those above it.
-	panics    *part.Panics
 	cluster   *cluster.Service
 	settings  *settings.Service
 	record    *record.Service
@@ -161,7 +160,7 @@ func New(conf Config) (*Server, error) {
 			Hint("give --etcd-endpoints; only a lone server may embed etcd")
 	}
 	s := &Server{conf: conf, env: part.Env{Self: conf.ID, Version: conf.Version, Dir: conf.Dir, Demo: conf.Demo, Clock: conf.Clock, Logger: conf.Log}}
-	s.panics = &part.Panics{Server: conf.ID, Logger: conf.Log}
+	s.env.Panics = &part.Panics{Server: conf.ID, Logger: conf.Log}
 	if err := s.make(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -217,17 +216,17 @@ func (s *Server) make() error {
 	s.grid.ReportFrom(s.record.Power().Drawn)
 	s.prices.AddFaultSource(s.grid.Faults)
 	s.operator = api.NewOperator(s.core(), conf.Log)
-	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected, Host: s.host})
+	s.metrics = metrics.New(s.core(), metrics.Config{Incidents: s.operator.Incidents, Summary: s.draws.Summary, Services: s.sessions, Sessions: s.sessions.Connected, Host: s.host, Panics: s.env.Panics})
 	s.alarms = alarms.New(s.env, s.cluster, s.operator.Incidents, shared.notifications)
 	s.admin = admin.New(s.env, s.cluster, s.record, s.authority, s.policy)
 	if err := s.listen(); err != nil {
 		return err
 	}
-	checks := s.panics.Restarting("doctor", s.alarms.RunChecks(s.checkRegularly))
-	shadow := s.panics.Restarting("shadow policy", s.whatIf.RunShadow)
+	checks := s.env.Panics.Restarting("doctor", s.alarms.RunChecks(s.checkRegularly))
+	shadow := s.env.Panics.Restarting("shadow policy", s.whatIf.RunShadow)
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
-		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.panics},
+		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics},
 		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.services.Lead, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead, shadow},
 	})
 	return nil
@@ -310,7 +309,8 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, s.draws.Run, s.inheritStore)
+	draws := s.env.Panics.Restarting("power chart", s.draws.Run)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, draws, s.inheritStore)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -330,7 +330,7 @@ func (s *Server) Close() error {
 // core gives the API each part that it reads.
 func (s *Server) core() api.Core {
 	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
-		WhatIf: s.whatIf, Draws: s.draws, Services: s.sessions}
+		WhatIf: s.whatIf, Draws: s.draws, Services: s.sessions, Panics: s.env.Panics}
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.

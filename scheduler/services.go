@@ -49,8 +49,8 @@ func (s *Server) examine(ctx context.Context, forNode bool) *sluicev1.Checkup {
 // listen puts the services behind their ports.
 func (s *Server) listen() error {
 	conf, guard, traced := s.conf, s.authority.Guard(), s.env.Traces.ServerOptions()
-	interceptors := append([]grpc.UnaryServerInterceptor{s.panics.Unary, s.cluster.StepAside}, api.Interceptors()...)
-	common := append(traced, grpc.ChainStreamInterceptor(s.panics.Stream, s.cluster.StepAsideFromWatch))
+	interceptors := append([]grpc.UnaryServerInterceptor{s.env.Panics.Unary, s.cluster.StepAside}, api.Interceptors()...)
+	common := append(traced, grpc.ChainStreamInterceptor(s.env.Panics.Stream, s.cluster.StepAsideFromWatch))
 
 	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, interceptors), common, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)
@@ -85,7 +85,7 @@ func (s *Server) listen() error {
 	s.undo = append(s.undo, handler.Close)
 
 	s.listeners, err = listeners.New(listeners.Config{GRPC: conf.GRPC, HTTP: conf.HTTP, HTTPCert: conf.HTTPCert, HTTPKey: conf.HTTPKey, Metrics: conf.Metrics, Advertise: conf.Advertise,
-		Credential: s.keys.Credential(), Services: services, Handler: handler, Scrapes: handler.Scrapes(), Logger: conf.Log})
+		Credential: s.keys.Credential(), Services: services, Handler: s.env.Panics.Handler(handler), Scrapes: s.env.Panics.Handler(handler.Scrapes()), Logger: conf.Log})
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/policy"
 	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/workers"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -52,10 +53,12 @@ func onLeader[Q, R any](ctx context.Context, s *Service, req Q, here func(contex
 
 // GetMembers asks every server about itself, and the members of etcd.
 func (s *Service) GetMembers(ctx context.Context, _ *sluicev1.GetMembersRequest) (*sluicev1.GetMembersResponse, error) {
-	store := make(chan []*sluicev1.StoreMember, 1)
-	go func() { store <- s.policy.StoreMembers(ctx) }()
+	var store []*sluicev1.StoreMember
+	var asking workers.Group
+	asking.Go(func() { store = s.policy.StoreMembers(ctx) })
 	out := s.group.Members(ctx)
-	out.Store = <-store
+	asking.Wait()
+	out.Store = store
 	v := s.group.View()
 	if doc, frozen := leader.FreezeOverride(v, s.Clock.At(v)); frozen {
 		out.Frozen, out.FrozenBy, out.FrozenBecause = true, doc.Name, doc.Override.Reason

@@ -43,7 +43,17 @@ func New(env part.Env, group Group, find func(context.Context) []incident.Incide
 
 // Lead records incidents and sends notifications during a term.
 func (s *Service) Lead(ctx context.Context) error {
-	return part.Run(ctx, s.recordIncidents, func(ctx context.Context) error { return s.conf.Follow(ctx, s.notify) })
+	return part.Run(ctx, s.Panics.Restarting("incidents", s.recordIncidents), s.notifying(s.notify))
+}
+
+// notifying runs a loop with the present notification settings, and restarts it after a panic.
+func (s *Service) notifying(loop func(context.Context, *notify.Config) error) part.Loop {
+	return func(ctx context.Context) error {
+		return s.conf.Follow(ctx, func(ctx context.Context, conf *notify.Config) error {
+			configured := func(ctx context.Context) error { return loop(ctx, conf) }
+			return s.Panics.Restarting("notifications", configured)(ctx)
+		})
+	}
 }
 
 // AddStatus adds any delivery failure and the checks' faults to a server's description.

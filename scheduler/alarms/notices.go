@@ -40,7 +40,7 @@ func (s *Service) notify(ctx context.Context, conf *notify.Config) error {
 }
 
 // Run makes a server that finds no leader report that itself, since no leader can.
-func (s *Service) Run(ctx context.Context) error { return s.conf.Follow(ctx, s.reportNoLeader) }
+func (s *Service) Run(ctx context.Context) error { return s.notifying(s.reportNoLeader)(ctx) }
 
 func (s *Service) reportNoLeader(ctx context.Context, conf *notify.Config) error {
 	routes := conf.Routes()
@@ -69,6 +69,8 @@ func (s *Service) sendLoop(ctx context.Context, box *outbox, look func() []deliv
 	outcomes := make(chan outcome)
 	var sending sync.WaitGroup
 	defer sending.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // After a panic nobody takes the senders' outcomes.
 	for {
 		due := look()
 		if ctx.Err() != nil {
@@ -76,8 +78,12 @@ func (s *Service) sendLoop(ctx context.Context, box *outbox, look func() []deliv
 		}
 		for _, l := range due {
 			sending.Go(func() {
+				var err error
+				if bug := s.Panics.Do("notifications", func() { err = s.deliver(ctx, l.receiver.Route, l.Message) }); bug != nil {
+					err = bug
+				}
 				select {
-				case outcomes <- outcome{l, s.deliver(ctx, l.receiver.Route, l.Message)}:
+				case outcomes <- outcome{l, err}:
 				case <-ctx.Done():
 				}
 			})

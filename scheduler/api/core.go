@@ -37,6 +37,7 @@ type Core struct {
 	Rounds
 	Sessions
 	Keys
+	Panics *part.Panics
 	WhatIf *whatif.Service
 	Draws  *metering.Recorder
 	// Services has the load of replicas and the demand of guests. Only the leader knows them.

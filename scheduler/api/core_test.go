@@ -502,7 +502,7 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, whatif.New(f, quiet()), metering.NewRecorder(f, quiet()), reports{}}
+	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f, quiet()), metering.NewRecorder(f, quiet()), reports{}}
 }
 
 func newMetrics(core Core, conf metrics.Config) *metrics.Metrics {

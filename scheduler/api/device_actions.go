@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/workers"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -55,7 +55,7 @@ func (o *operator) TendDevices(ctx context.Context, req *sluicev1.TendDevicesReq
 		return nil, err
 	}
 	said := make([][]*sluicev1.TendedDevice, len(nodes))
-	var wg sync.WaitGroup
+	var wg workers.Group
 	for i, node := range nodes {
 		wg.Go(func() {
 			said[i] = o.sendAction(ctx, node, &sluicev1.DeviceTend{Devices: byNode[node], Action: req.GetAction()})

@@ -8,7 +8,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -19,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/sessions"
 	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/workers"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -63,7 +63,7 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 		if err != nil {
 			return err
 		}
-		return relayStreams(stream, there, first)
+		return o.relayStreams(stream, there, first, cancel)
 	}
 	at, nodes, err := runningAttempt(j)
 	if err != nil {
@@ -94,7 +94,7 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 	defer hangUp()
 	defer context.AfterFunc(ctx, hangUp)() // the caller has gone: so does the command
 	c.Id, c.Attempt = j.ID.String(), int32(at.Number)
-	return relayStreams(stream, line, first)
+	return o.relayStreams(stream, line, first, cancel)
 }
 
 // recordAction writes an action to the history before it takes effect. An action that cannot be recorded is
@@ -124,21 +124,33 @@ func commandText(argv []string) string {
 
 func clipped(s string) string { return s[:min(len(s), 80)] }
 
+func relayInput(caller sluicev1.Operator_ExecJobServer, node sessions.ExecStream) {
+	for {
+		m, err := caller.Recv()
+		if err != nil || node.Send(m) != nil {
+			return // the context of a caller who has gone ends the visit
+		}
+	}
+}
+
 // relayStreams passes messages both ways until the end has come or either side is gone.
-func relayStreams(caller sluicev1.Operator_ExecJobServer, node sessions.ExecStream, first *sluicev1.Visit) error {
+func (o *operator) relayStreams(caller sluicev1.Operator_ExecJobServer, node sessions.ExecStream, first *sluicev1.Visit, hangUp func()) error {
 	if err := node.Send(first); err != nil {
 		return lostNode(err)
 	}
+	// The caller's Recv ends only after the handler, so no workers.Group can wait for it.
+	bug := make(chan error, 1)
 	go func() {
-		for {
-			m, err := caller.Recv()
-			if err != nil || node.Send(m) != nil {
-				return // the context of a caller who has gone ends the visit
-			}
+		if err := o.core.Panics.Do("ExecJob", func() { relayInput(caller, node) }); err != nil {
+			bug <- err
+			hangUp()
 		}
 	}()
 	for {
 		m, err := node.Recv()
+		if len(bug) > 0 {
+			return <-bug
+		}
 		if err != nil {
 			return lostNode(err)
 		}
@@ -220,7 +232,7 @@ func (o *operator) SignalJob(ctx context.Context, req *sluicev1.SignalJobRequest
 	}
 	order := &sluicev1.JobSignal{RequestId: id, Job: uint64(j.ID), Attempt: int32(at.Number), Signal: int32(sig), Scope: req.GetScope(), Step: req.Step}
 	ends, errs := make([]*sluicev1.VisitEnd, len(nodes)), make([]error, len(nodes))
-	var wg sync.WaitGroup
+	var wg workers.Group
 	for i, node := range nodes {
 		wg.Go(func() { ends[i], errs[i] = o.signalNode(ctx, node, order) })
 	}

@@ -22,8 +22,15 @@ import (
 // incidentsTTL is the longest time for which the pages of a large fleet share one list.
 const incidentsTTL = 2 * time.Second
 
-func (o *operator) Incidents(ctx context.Context) []incident.Incident {
+func (o *operator) Incidents(ctx context.Context) (found []incident.Incident) {
 	v := o.core.View()
+	if o.core.Panics.Do("incidents", func() { found = o.findIncidents(ctx, v) }) != nil {
+		return incident.Unchecked(v, o.core.Panics.Faults())
+	}
+	return found
+}
+
+func (o *operator) findIncidents(ctx context.Context, v *state.View) []incident.Incident {
 	list := func() []incident.Incident { return incident.List(o.facts(ctx, v)) }
 	if v.Devices.Len() < metering.LargeFleet {
 		return list()

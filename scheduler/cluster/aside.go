@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/workers"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -170,19 +171,21 @@ func (s *Service) StepAsideFromWatch(srv any, stream grpc.ServerStream, info *gr
 	if info.FullMethod != sluicev1.Operator_Watch_FullMethodName {
 		return next(srv, stream)
 	}
+	var probing workers.Group
+	defer probing.Wait()
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
 	if conn, out, aside := s.leaderForCaller(ctx); aside {
 		return relayWatch(out, conn, stream)
 	}
-	go func() {
+	probing.Go(func() {
 		defer cancel()
 		for part.Wait(ctx, nil, probeEvery) {
 			if _, _, aside := s.leaderForCaller(ctx); aside {
 				return
 			}
 		}
-	}()
+	})
 	err := next(srv, streamWithContext{stream, ctx})
 	if why := s.Aside(); why != nil && ctx.Err() != nil {
 		return wire.ToStatus(why)

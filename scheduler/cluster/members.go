@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -12,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/incident"
 	"github.com/sluice-project/sluice/scheduler/part"
 	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/workers"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -21,7 +21,7 @@ func (s *Service) Members(ctx context.Context) *sluicev1.GetMembersResponse {
 	out := &sluicev1.GetMembersResponse{Cluster: s.Cluster, Leader: st.Leader.ID, Term: st.Term, CommitIndex: st.Commit, Self: s.Self,
 		Members: make([]*sluicev1.Member, len(st.Servers))}
 	commits := make([]uint64, len(st.Servers))
-	var all sync.WaitGroup
+	var all workers.Group
 	for i, m := range st.Servers {
 		all.Go(func() { out.Members[i], commits[i] = s.describeMember(ctx, m, v.Servers[m.ID].GRPC) })
 	}
@@ -172,7 +172,7 @@ func (s *Service) Group(ctx context.Context) part.Group {
 	faults := make([][]*sluicev1.Finding, len(st.Servers))
 	ctx, cancel := context.WithTimeout(ctx, groupWait)
 	defer cancel()
-	var all sync.WaitGroup
+	var all workers.Group
 	for i, m := range st.Servers {
 		all.Go(func() {
 			d := own

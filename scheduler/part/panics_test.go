@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -66,4 +67,18 @@ func TestALoopRestartsAfterAPanicButNotAfterAnError(t *testing.T) {
 			t.Errorf("got %v after %v, want EOF after 2m", err, took)
 		}
 	})
+}
+
+func TestAnHTTPHandlersPanicIsAFaultButItsAbortIsNot(t *testing.T) {
+	for value, want := range map[any]int{"bug": 1, http.ErrAbortHandler: 0} {
+		p := &Panics{Logger: slog.New(slog.DiscardHandler)}
+		func() {
+			defer func() {
+				if got := recover(); got != http.ErrAbortHandler || len(p.Faults()) != want {
+					t.Errorf("%v: got %v and the faults %v, want an abort and %d", value, got, p.Faults(), want)
+				}
+			}()
+			p.Handler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(value) })).ServeHTTP(nil, nil)
+		}()
+	}
 }

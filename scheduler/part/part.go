@@ -42,6 +42,7 @@ type Env struct {
 	Demo      bool   // A demo needs neither downgrades nor backups.
 	Clock     *Clock
 	Logger    *slog.Logger
+	Panics    *Panics
 	Traces    *tracing.Tracer // Traces is nil if tracing is off.
 }
 

@@ -68,7 +68,7 @@ func (s *Service) Begin() { close(s.begun) }
 // Lead decides rounds, starts arrivals between them, and records how the targets stand.
 func (s *Service) Lead(ctx context.Context) error {
 	s.arrivals.reset()
-	return part.Run(ctx, s.decide, s.watchArrivals, s.recordTargets, s.giveTurns)
+	return part.Run(ctx, s.decide, s.watchArrivals, s.Panics.Restarting("target costs", s.recordTargets), s.giveTurns)
 }
 
 // decide runs the global round at every change and, since dwell, calendars and

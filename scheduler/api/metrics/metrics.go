@@ -44,7 +44,8 @@ type Config struct {
 	// Sessions counts the agents that are connected to this server. It may be nil.
 	Sessions func() int
 	// Host describes the server's machine. It may be nil.
-	Host func() part.Host
+	Host   func() part.Host
+	Panics *part.Panics
 }
 
 // Metrics is a Prometheus collector. It computes most metrics from the state at each scrape. Only scheduling
@@ -122,6 +123,12 @@ func (m *Metrics) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector. It computes the metrics from one snapshot of the state.
 func (m *Metrics) Collect(out chan<- prometheus.Metric) {
+	if err := m.conf.Panics.Do("metrics", func() { m.collect(out) }); err != nil {
+		out <- prometheus.NewInvalidMetric(prometheus.NewInvalidDesc(err), err)
+	}
+}
+
+func (m *Metrics) collect(out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/workers"
 )
 
 const (
@@ -19,6 +20,8 @@ const (
 // serveEvents sends the Watch stream as server-sent events. An event's id is its log index. A client that
 // reconnects is told to list everything again. An event named "end" says why the stream ends.
 func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
+	var receiving workers.Group
+	defer receiving.Wait()
 	ctx, cancel := context.WithCancel(callContext(r))
 	defer cancel()
 	stream, err := h.client.Watch(ctx, &sluicev1.WatchRequest{})
@@ -51,7 +54,7 @@ func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
 	}
 	messages := make(chan *sluicev1.WatchResponse)
 	var ended error // Read this only after messages is closed.
-	go func() {
+	receiving.Go(func() {
 		defer close(messages)
 		for {
 			m, err := stream.Recv()
@@ -65,7 +68,7 @@ func (h *Handler) serveEvents(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
-	}()
+	})
 	beat := time.NewTicker(heartbeatInterval)
 	defer beat.Stop()
 	for {

@@ -3,7 +3,8 @@ package etcd
 import (
 	"context"
 	"slices"
-	"sync"
+
+	"github.com/sluice-project/sluice/scheduler/workers"
 )
 
 // Member is the status that one etcd member reports.
@@ -33,7 +34,7 @@ func (s *Source) Members(ctx context.Context) []Member {
 	defer cancel()
 	endpoints := s.client.Endpoints()
 	out := make([]Member, len(endpoints))
-	var all sync.WaitGroup
+	var all workers.Group
 	for i, endpoint := range endpoints {
 		all.Go(func() {
 			out[i].Endpoint = endpoint
