@@ -46,7 +46,7 @@ func TestSleepWakeAndPools(t *testing.T) {
 	for _, f := range minertest.Families {
 		t.Run(f.Name, func(t *testing.T) {
 			t.Parallel()
-			model, m := serve(t, f.Kind, f.V3, func(m *emulate.Model) { m.Delay = 20 * time.Millisecond }, emulate.Faults{})
+			model, m := serve(t, f.Kind, f.V3, func(m *emulate.Model) { m.Delay, m.Startup.Start = 20*time.Millisecond, 40*time.Millisecond }, emulate.Faults{})
 			out, err := m.Apply(t.Context(), control.Sleep(), minertest.Quick)
 			if err != nil || !out.Changed || (out.Report.Hashrate != nil && out.Report.Hashrate.Milli != 0) { // a rate that was read before the watts fell is left out
 				t.Fatalf("sleep: %+v, %v", out, err)

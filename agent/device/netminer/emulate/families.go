@@ -69,7 +69,7 @@ func refusal(text string) []byte {
 func poolsJSON(s state) string {
 	var parts []string
 	for i, p := range s.pools {
-		parts = append(parts, fmt.Sprintf(`{"POOL":%d,"URL":%q,"User":%q,"Status":"Alive","Priority":%d,"Stratum Active":%t,"Accepted":%d,"Rejected":0}`, i, p.URL, p.User, (i-s.first+len(s.pools))%len(s.pools), i == s.first && s.ghs > 0, s.shares))
+		parts = append(parts, fmt.Sprintf(`{"POOL":%d,"URL":%q,"User":%q,"Status":"Alive","Priority":%d,"Stratum Active":%t,"Accepted":%d,"Rejected":0}`, i, p.URL, p.User, (i-s.first+len(s.pools))%len(s.pools), i == s.first && s.running, s.shares))
 	}
 	return "[" + strings.Join(parts, ",") + "]"
 }
@@ -222,7 +222,7 @@ func (m *Model) braiins(w http.ResponseWriter, r *http.Request) {
 	case "GET pools":
 		var pools []map[string]any
 		for i, p := range s.pools {
-			pools = append(pools, map[string]any{"url": p.URL, "user": p.User, "active": i == 0 && s.ghs > 0, "alive": true})
+			pools = append(pools, map[string]any{"url": p.URL, "user": p.User, "active": i == 0 && s.running, "alive": true})
 		}
 		json.NewEncoder(w).Encode([]map[string]any{{"name": "default", "pools": pools}})
 	case "PUT pools/batch":
@@ -492,7 +492,7 @@ func (m *Model) v3(request []byte) []byte {
 		case "pools":
 			var pools []map[string]any
 			for i, p := range s.pools {
-				pools = append(pools, map[string]any{"url": p.URL, "account": p.User, "status": "alive", "stratum-active": i == 0 && s.ghs > 0})
+				pools = append(pools, map[string]any{"url": p.URL, "account": p.User, "status": "alive", "stratum-active": i == 0 && s.running})
 			}
 			body, _ := json.Marshal(map[string]any{"code": 0, "when": 1, "msg": map[string]any{"pools": pools}, "desc": ""})
 			return body

@@ -193,7 +193,7 @@ func (m *Model) vnish(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(io.LimitReader(r.Body, 1<<20))
 	s := m.state()
 	what := r.Method + " " + path
-	state := map[bool]string{true: "mining", false: "stopped"}[s.ghs > 0]
+	state := s.phase("stopped", "initializing", "mining")
 	switch {
 	case !api:
 		io.WriteString(w, "<html><title>AnthillOS</title></html>")
@@ -208,7 +208,7 @@ func (m *Model) vnish(w http.ResponseWriter, r *http.Request) {
 		return
 	case what == "GET summary":
 		fmt.Fprintf(w, `{"miner":{"miner_status":{"miner_state":%q},"miner_type":"%s (Vnish 1.3.4)","hr_realtime":%d.0,"hr_nominal":%d.0,"power_usage":%d,"power_efficiency":%d.0,"power_consumption":%d,"pools":[{"id":0,"url":%q,"user":%q,"status":%q,"pool_type":"UserPool","accepted":%d,"rejected":0}]}}`,
-			state, m.Name, s.ghs, m.Rated, m.Watts*1000/m.Rated, m.Watts*1000/m.Rated, s.watts, s.pools[0].URL, s.pools[0].User, map[bool]string{true: "active", false: "offline"}[s.ghs > 0], s.shares)
+			state, m.Name, s.ghs, m.Rated, m.Watts*1000/m.Rated, m.Watts*1000/m.Rated, s.watts, s.pools[0].URL, s.pools[0].User, map[bool]string{true: "active", false: "offline"}[s.running], s.shares)
 		return
 	case what == "GET info":
 		fmt.Fprintf(w, `{"miner":%q,"fw_name":"Vnish","fw_version":"1.3.4","system":{"network_status":{"mac":%q,"hostname":"Antminer"}}}`, m.Name, m.macAt(r.Host))
@@ -309,7 +309,7 @@ func (m *Model) epic(w http.ResponseWriter, r *http.Request) {
 		configs, _ := json.Marshal(pools)
 		fmt.Fprintf(w, `{"Status":{"Operating State":%q,"Last Error":null},"Software":"PowerPlay-BM v1.18.0","Mining":{"Coin":"BTC","Algorithm":"SHA-256"},"Stratum":{"Current Pool":%q,"Current User":%q,"IsPoolConnected":%t},"StratumConfigs":%s,
 			"Session":{"Uptime":%d,"Average MHs":%d,"Accepted":%d,"Rejected":0},"HBs":[{"Index":0,"Hashrate":[%d,100,0],"Temperature":60}],"Power Supply Stats":{"Input Power":%d},"PerpetualTune":{"Running":true,"Algorithm":{"PowerTune":{"Target":%d,"Min Throttle Target":1500,"Throttle Step":100,"Unit":"W"}}}}`,
-			map[bool]string{true: "Mining", false: "Idling"}[s.ghs > 0], s.pools[0].URL, s.pools[0].User, s.ghs > 0, configs, s.elapsed, s.ghs*1000, s.shares, s.ghs*1000, s.watts, s.target)
+			s.phase("Idling", "Initializing", "Mining"), s.pools[0].URL, s.pools[0].User, s.running, configs, s.elapsed, s.ghs*1000, s.shares, s.ghs*1000, s.watts, s.target)
 		return
 	case "POST /coin":
 		var c struct {

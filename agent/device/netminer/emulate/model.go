@@ -157,6 +157,18 @@ type state struct {
 	first   int
 
 	low, efficient bool
+	running        bool // The device is at its pool, though it may not hash yet.
+}
+
+// phase picks a firmware's word for what the device does.
+func (s state) phase(stopped, starting, mining string) string {
+	switch {
+	case s.ghs > 0:
+		return mining
+	case s.running:
+		return starting
+	}
+	return stopped
 }
 
 // shareEvery is how often a model has a share accepted while it hashes.
@@ -174,6 +186,7 @@ func (m *Model) state() state {
 	}
 	m.counted, s.shares = now, 7+int64(m.worked/shareEvery)
 	if !asleep {
+		s.running = true
 		s.watts = min(target, m.Watts)
 		if m.Low || m.Efficient || m.asleep && m.thrifty {
 			s.watts = s.watts * 4 / 5
