@@ -2,12 +2,14 @@
 # into `sha256`, then: sluice policy apply -f more.yaml
 #
 # Source: the README of GMiner 3.43, April 2025.
+# Its release names the program `miner`. The set-up of a rig finds it under either name.
 kind: Miner
 name: gminer
 program: /opt/miners/gminer
-algorithms: [kawpow, autolykos2, etchash]
+algorithms: [kawpow, autolykos2, etchash, ethash, beamhashiii, cortex, cuckoocycle]
 devices: [cuda]
-args: [--algo, "{algorithm}", --server, "{pool.host}:{pool.port}", --ssl, "{pool.tls yes=1 no=0}", --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}",
+args: [--algo, "{algorithm beamhashiii=beamhash cuckoocycle=aeternity}",
+  --server, "{pool.host}:{pool.port}", --ssl, "{pool.tls yes=1 no=0}", --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}",
   --watchdog, "0", --pec, "0", --nvml, "1", --color, "0", --api, "127.0.0.1:{api.port}"]
 api:
   path: /stat
@@ -17,13 +19,21 @@ api:
   stale: devices[*].stale_shares
   power: devices[*].power_usage W
   uptime: uptime s
-devFee: 2%
+devFee: 5%
+devFees:
+  - {algorithm: kawpow, fee: 2%}
+  - {algorithm: autolykos2, fee: 2%}
+  - {algorithm: etchash, fee: 2%}
+  - {algorithm: ethash, fee: 2%}
+  - {algorithm: beamhashiii, fee: 2%}
+  - {algorithm: cuckoocycle, fee: 2%}
 ---
 # Source: the README of Rigel 1.23.2, April 2026.
 kind: Miner
 name: rigel
 program: /opt/miners/rigel
-algorithms: [kawpow, autolykos2, etchash, nexapow]
+algorithms: [kawpow, autolykos2, etchash, nexapow, abelian, ethash, fishhash, karlsenhashv2, octopus, progpowz, sha256ton, sha3x,
+  xelishashv3]
 devices: [cuda]
 args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}", -w, "{node}-{device.slot}", -p, "{pool.password}", -d, "{device.index}",
   --no-tui, --no-watchdog, --no-colour, --api-bind, "127.0.0.1:{api.port}"]
@@ -36,15 +46,26 @@ api:
   power: power_usage W
   uptime: uptime s
 devFee: 2%
-devFees: [{algorithm: kawpow, fee: 1%}, {algorithm: autolykos2, fee: 1%}, {algorithm: etchash, fee: 0.7%}]
+devFees:
+  - {algorithm: kawpow, fee: 1%}
+  - {algorithm: autolykos2, fee: 1%}
+  - {algorithm: etchash, fee: 0.7%}
+  - {algorithm: abelian, fee: 1%}
+  - {algorithm: ethash, fee: 0.7%}
+  - {algorithm: fishhash, fee: 1%}
+  - {algorithm: karlsenhashv2, fee: 1%}
+  - {algorithm: progpowz, fee: 1%}
+  - {algorithm: sha256ton, fee: 1%}
+  - {algorithm: sha3x, fee: 1%}
 ---
 # Source: the README of BzMiner 24.0.1, April 2026.
 kind: Miner
 name: bzminer
 program: /opt/miners/bzminer
-algorithms: [kawpow, etchash]
+algorithms: [kawpow, etchash, autolykos2, ethash, fishhash, nexapow]
 devices: [cuda]
-args: [-a, "{algorithm}", -p, "{pool.endpoint}", -w, "{wallet.address}", -r, "{node}-{device.slot}", --pool_password, "{pool.password}", --nvidia, "1", --amd, "0", --intel, "0",
+args: [-a, "{algorithm autolykos2=ergo fishhash=ironfish nexapow=nexa}",
+  -p, "{pool.endpoint}", -w, "{wallet.address}", -r, "{node}-{device.slot}", --pool_password, "{pool.password}", --nvidia, "1", --amd, "0", --intel, "0",
   --nc, "1", --no_watchdog, --http_enabled, "1", --http_address, 127.0.0.1, --http_port, "{api.port}"]
 # Each device has lists: what it mines first, and what it mines beside it.
 api:
@@ -55,17 +76,24 @@ api:
   stale: devices[*].stale_solutions[0]
   power: devices[*].power W
   uptime: uptime_s s
-devFee: 1%
-devFees: [{algorithm: etchash, fee: 0.5%}]
+devFee: 2%
+devFees:
+  - {algorithm: kawpow, fee: 1%}
+  - {algorithm: etchash, fee: 0.5%}
+  - {algorithm: autolykos2, fee: 1%}
+  - {algorithm: ethash, fee: 0.5%}
+  - {algorithm: fishhash, fee: 1%}
 ---
 # Source: the Readme and Parameters of SRBMiner-MULTI 3.3, June 2026.
 # It cannot be told on which address to answer: keep its port off the network.
 kind: Miner
 name: srbminer-gpu
 program: /opt/miners/SRBMiner-MULTI
-algorithms: [autolykos2, etchash, kawpow]
+algorithms: [autolykos2, etchash, kawpow, cryptonightgpu, ethash, evrprogpow, firopow, fishhash, karlsenhashv2, meowpow,
+  pearlhash, phihash, progpowz, qhash, verthash, walahash, xelishashv3, xhash]
 devices: [cuda]
-args: [--algorithm, "{algorithm}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, "{pool.password}",
+args: [--algorithm, "{algorithm cryptonightgpu=cryptonight_gpu progpowz=progpow_zano}",
+  --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=true no=false}", --wallet, "{wallet.address}", --worker, "{node}-{device.slot}", --password, "{pool.password}",
   --disable-cpu, --disable-gpu-amd, --disable-gpu-intel, --disable-worker-watchdog, --api-enable, --api-port, "{api.port}", --api-rig-name, "{node}"]
 api:
   path: /
@@ -74,5 +102,21 @@ api:
   rejected: algorithms[0].shares.rejected
   power: gpu_devices[*].asic_power W
   uptime: mining_time s
-devFee: 1%
-devFees: [{algorithm: etchash, fee: 0.65%}, {algorithm: kawpow, fee: 0.85%}]
+devFee: 3%
+devFees:
+  - {algorithm: autolykos2, fee: 1%}
+  - {algorithm: etchash, fee: 0.65%}
+  - {algorithm: kawpow, fee: 0.85%}
+  - {algorithm: cryptonightgpu, fee: 0.85%}
+  - {algorithm: ethash, fee: 0.65%}
+  - {algorithm: evrprogpow, fee: 0.85%}
+  - {algorithm: firopow, fee: 0.85%}
+  - {algorithm: fishhash, fee: 0.85%}
+  - {algorithm: karlsenhashv2, fee: 1%}
+  - {algorithm: meowpow, fee: 0.85%}
+  - {algorithm: phihash, fee: 0.85%}
+  - {algorithm: progpowz, fee: 0.85%}
+  - {algorithm: qhash, fee: 1.5%}
+  - {algorithm: verthash, fee: 1%}
+  - {algorithm: walahash, fee: 1%}
+  - {algorithm: xelishashv3, fee: 1.5%}

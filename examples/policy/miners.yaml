@@ -47,11 +47,11 @@ args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}.{node}-{d
 api: {kind: xmrig}
 devFee: 1%
 ---
-# Source: the README of T-Rex 0.26.8, October 2022.
+# Source: the README of T-Rex 0.26.8, October 2022. It has had no release since, and predates RTX 50 cards.
 kind: Miner
 name: trex
 program: /opt/miners/t-rex
-algorithms: [kawpow, autolykos2, etchash]
+algorithms: [kawpow, autolykos2, etchash, ethash, firopow, octopus, progpowz]
 devices: [cuda]
 # Its own watchdog and restarts are off: the agent does that, and counts it.
 args: [-a, "{algorithm}", -o, "{pool.endpoint}", -u, "{wallet.address}", -w, "{node}-{device.slot}", -p, "{pool.password}", -d, "{device.index}",
@@ -66,15 +66,21 @@ api:
   uptime: uptime s
   pool: active_pool.uptime s
 devFee: 2%
-devFees: [{algorithm: kawpow, fee: 1%}, {algorithm: etchash, fee: 1%}]
+devFees:
+  - {algorithm: kawpow, fee: 1%}
+  - {algorithm: etchash, fee: 1%}
+  - {algorithm: ethash, fee: 1%}
+  - {algorithm: firopow, fee: 1%}
+  - {algorithm: progpowz, fee: 1%}
 ---
 # Source: the README of lolMiner 1.97, June 2025.
 kind: Miner
 name: lolminer
 program: /opt/miners/lolMiner
-algorithms: [autolykos2, etchash]
+algorithms: [autolykos2, etchash, beamhashiii, cortex, ethash, fishhash, karlsenhashv2, nexapow, octopus, sha3x]
 devices: [cuda]
-args: [--algo, "{algorithm autolykos2=AUTOLYKOS2 etchash=ETCHASH}", --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=on no=off}",
+args: [--algo, "{algorithm autolykos2=AUTOLYKOS2 etchash=ETCHASH beamhashiii=BEAM-III cortex=C30CTX ethash=ETHASH fishhash=FISHHASH karlsenhashv2=KARLSENV2 nexapow=NEXA octopus=OCTOPUS sha3x=SHA3X}",
+  --pool, "{pool.host}:{pool.port}", --tls, "{pool.tls yes=on no=off}",
   --user, "{wallet.address}.{node}-{device.slot}", --pass, "{pool.password}", --devices, "{device.index}", --watchdog, exit, --nocolor, "on", --apihost, 127.0.0.1, --apiport, "{api.port}"]
 api:
   path: /summary
@@ -85,8 +91,17 @@ api:
   stale: Algorithms[0].Total_Stales
   power: Workers[*].Power W
   uptime: Session.Uptime s
-devFee: 1.5%
-devFees: [{algorithm: etchash, fee: 0.7%}]
+devFee: 2.5%
+devFees:
+  - {algorithm: autolykos2, fee: 1.5%}
+  - {algorithm: etchash, fee: 0.7%}
+  - {algorithm: beamhashiii, fee: 1%}
+  - {algorithm: ethash, fee: 0.7%}
+  - {algorithm: fishhash, fee: 1%}
+  - {algorithm: karlsenhashv2, fee: 1%}
+  - {algorithm: nexapow, fee: 2%}
+  - {algorithm: octopus, fee: 2%}
+  - {algorithm: sha3x, fee: 1%}
 ---
 # Source: the README and API-README of cgminer 4.13.
 kind: Miner

@@ -34,16 +34,20 @@ func (d Document) Unmatched(s *Set) (notes []string) {
 			known = append(known, other.algorithms()...)
 		}
 		some := slices.ContainsFunc(d.algorithms(), func(a string) bool { return slices.Contains(known, a) })
+		var unlike []string // They share one note, as a miner may have a dozen.
 		for _, a := range d.algorithms() {
 			near := nearAlgorithm(a, known)
 			if len(known) == 0 || slices.Contains(known, a) || (some && normalizeAlgorithm(near) != normalizeAlgorithm(a)) {
 				continue
 			}
-			note := d.Key().String() + ": " + fmt.Sprintf(format, a)
-			if near != "" {
-				note += "; did you mean " + near + "?"
+			if near == "" {
+				unlike = append(unlike, a)
+				continue
 			}
-			notes = append(notes, note)
+			notes = append(notes, d.Key().String()+": "+fmt.Sprintf(format, a)+"; did you mean "+near+"?")
+		}
+		if len(unlike) > 0 {
+			notes = append(notes, d.Key().String()+": "+fmt.Sprintf(format, strings.Join(unlike, ", ")))
 		}
 	}
 	if d.Coin != nil {

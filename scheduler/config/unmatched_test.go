@@ -20,6 +20,7 @@ func TestUnmatched(t *testing.T) {
 	}{
 		{profile("SHA-256"), []string{"DeviceProfile/S19j Pro: no coin is mined by SHA-256; did you mean sha256d?"}},
 		{profile("scrypt"), []string{"DeviceProfile/S19j Pro: no coin is mined by scrypt"}},
+		{profile("scrypt", "x11"), []string{"DeviceProfile/S19j Pro: no coin is mined by scrypt, x11"}},
 		{profile("sha256d", "scrypt"), nil},
 		{profile(), nil},
 	} {

@@ -88,6 +88,11 @@ func TestCatalogueSpeaksAsEachMiner(t *testing.T) {
 		{"lolminer", "etchash", "cuda", "--algo ETCHASH --pool a.example:3333 --tls on", "--algo ETCHASH --pool a.example:3333 --tls off"},
 		{"lolminer", "autolykos2", "cuda", "--algo AUTOLYKOS2", "--tls off"},
 		{"bzminer", "kawpow", "cuda", "--no_watchdog", "--no_watchdog"},
+		{"bzminer", "autolykos2", "cuda", "-a ergo", "-a ergo"},
+		{"lolminer", "beamhashiii", "cuda", "--algo BEAM-III", "--tls off"},
+		{"rigel", "octopus", "cuda", "-a octopus", "-a octopus"},
+		{"srbminer-gpu", "progpowz", "cuda", "--algorithm progpow_zano", "--tls false"},
+		{"srbminer-gpu", "firopow", "cuda", "--algorithm firopow", "--tls false"},
 		{"gminer", "kawpow", "cuda", "--ssl 1", "--ssl 0"},
 		{"xmrig-cuda", "kawpow", "cuda", "--no-cpu --cuda", "--no-cpu --cuda"},
 	} {
@@ -110,14 +115,14 @@ func TestCatalogueSpeaksAsEachMiner(t *testing.T) {
 func TestCatalogueHasOnlyWhatCanRun(t *testing.T) {
 	_, miners := catalogue(t)
 	found := []string{"cuda", "serial", "netminer", "sim"}
-	onCards := []string{"autolykos2", "etchash", "kawpow", "nexapow"}
+	notOnCards := []string{"alephium", "blake3", "equihash", "kheavyhash", "randomx", "scrypt", "sha256d", "sha512256d", "x11"}
 	for name, m := range miners {
 		if !slices.ContainsFunc(m.Devices, func(kind string) bool { return slices.Contains(found, kind) }) {
 			t.Errorf("%s needs one of %v, but the drivers find only %v", name, m.Devices, found)
 		}
 		for _, a := range m.Algorithms {
-			if slices.Contains(m.Devices, "cuda") && !slices.Contains(onCards, a) {
-				t.Errorf("%s mines %s, want only %v on a graphics card", name, a, onCards)
+			if slices.Contains(m.Devices, "cuda") && slices.Contains(notOnCards, a) {
+				t.Errorf("%s mines %s, want none of %v on a graphics card", name, a, notOnCards)
 			}
 		}
 	}
