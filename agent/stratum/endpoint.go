@@ -16,14 +16,15 @@ type Endpoint struct {
 }
 
 // ParseEndpoint reads "stratum+tcp://host:port", "stratum+ssl://host:port"
-// (also +tls) or a bare "host:port", which is without TLS.
+// (also +tls) or a bare "host:port", which is without TLS. T-Rex's stratum2
+// is a dialect of Stratum v1, and reads as stratum.
 func ParseEndpoint(s string) (Endpoint, error) {
 	var e Endpoint
 	rest := s
 	if scheme, after, ok := strings.Cut(s, "://"); ok {
 		switch scheme {
-		case "stratum+tcp":
-		case "stratum+ssl", "stratum+tls":
+		case "stratum+tcp", "stratum2+tcp":
+		case "stratum+ssl", "stratum+tls", "stratum2+ssl":
 			e.TLS = true
 		default:
 			return Endpoint{}, fmt.Errorf("stratum: endpoint %q: unknown scheme %q", s, scheme)

@@ -263,6 +263,7 @@ func (p *DeviceProfile) check(bad report) {
 	if len(p.Modes) == 0 && p.Training == nil && !p.Measure {
 		bad("", "needs modes, training or measure")
 	}
+	p.checkTuning(bad)
 	for i, m := range p.Modes {
 		at := fmt.Sprintf("modes[%d]", i)
 		if m.Hashrate == 0 {

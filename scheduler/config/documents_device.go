@@ -77,6 +77,8 @@ type DeviceProfile struct {
 	Switch  *Switch `json:"switch,omitempty" doc:"switch,,none,the cost of changing its use; by default an ASIC warms up for 3 minutes and a GPU for 40 s"`
 	Measure bool    `json:"measure,omitempty" since:"12" doc:"measure,bool,=false,the devices measure each algorithm for which this profile has no mode, as those of a model without a profile do"`
 	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
+
+	Tuning []Tuning `json:"tuning,omitempty" since:"13" doc:"tuning,,none,the power limits and clocks under which the devices measure and mine the algorithms without a mode; it needs measure"`
 }
 
 // Mode is one way to mine: hashrate in milli-hashes/s, watts at the board.

@@ -5,13 +5,17 @@ import "github.com/sluice-project/sluice/workload"
 // KindRig is a short form of several documents. Parse expands it, so it is never part of a Set.
 const KindRig Kind = "Rig"
 
+// OverridesRig reports whether a written document of the kind replaces the one that a Rig stands for.
+// A forgotten Pool or Wallet must not hide a new payee in the Rig.
+func (k Kind) OverridesRig() bool { return k != KindPool && k != KindWallet }
+
 // Rig describes a small site in one document: its power price, devices, miners and pools.
 type Rig struct {
 	Zone       string      `doc:"zone,zone,required,the time zone of the site's days"`
 	Cap        int64       `doc:"cap,watts,no limit,the most that the site may draw"`
 	PowerPrice Amount      `doc:"powerPrice,energyPrice,required,the price of energy at all hours, in the cluster's currency"`
 	Prices     PriceSource `doc:"prices,enum:whattomine|nicehash|mempool,required,the public source of coin prices; a coin that is merged with a pool's coin counts too, such as DOGE with LTC"`
-	PricesURL  string      `doc:"pricesUrl,url,the source's own,the address of a mirror of that source"`
+	PricesURL  string      `doc:"pricesUrl,url,the source's own,the address of a mirror of that source, and of NiceHash for coins such as NH-KAWPOW"`
 	USDRate    string      `doc:"usdRate,number,none,the price of one US dollar in the cluster's currency, for a source that does not quote in it"`
 	GPUs       []RigGPU    `doc:"gpus,,none,the GPU models; each measures its own hashrates and takes jobs"`
 	ASICs      []RigASIC   `doc:"asics,,none,the ASIC models whose firmware reports no draw; other ASICs need no entry"`
@@ -24,6 +28,9 @@ type RigGPU struct {
 	Model string `doc:"model,model,required,the model, as sluice gpu list shows it"`
 	Idle  int64  `doc:"idle,watts,required,the draw of a resting card"`
 	Limit int64  `doc:"limit,watts,required,the card's power limit, which plans assume for a job"`
+
+	Speed  *workload.PPM `doc:"speed,factor,1,its speed for jobs, as in DeviceProfile; the set-up estimates it from the power limits"`
+	Tuning []Tuning      `doc:"tuning,,none,its power limits and clocks for mining; a change is measured again"`
 }
 
 // RigASIC is the profile of an ASIC model that cannot report a whole one itself.
@@ -45,8 +52,9 @@ type RigMiner struct {
 
 // RigPool is a pool together with the wallet that it pays.
 type RigPool struct {
-	Coin      workload.CoinName `doc:"coin,coin,required,the coin that it pays in"`
+	Coin      workload.CoinName `doc:"coin,coin,required,the coin that it pays in, or work that NiceHash buys, such as NH-KAWPOW"`
 	Algorithm string            `doc:"algorithm,word,that of a well-known coin,the coin's algorithm, spelt as in the catalogue of miners"`
+	ID        string            `doc:"id,text,its ticker,the coin's name at the source, for a coin with several algorithms"`
 	URL       string            `doc:"url,endpoint,required,its address"`
 	Wallet    string            `doc:"wallet,word,none,your address for the coin, checked if Sluice knows its format; give this or account"`
 	Account   string            `doc:"account,word,none,your user name, at a pool that has accounts"`
@@ -66,6 +74,7 @@ func (p RigPool) CoinAlgorithm() string {
 
 var aboutRig = About{
 	For: "A small site in one document. It is a short form: Sluice reads it as a Site, a Tariff and Prices of its name, and as Pools, Wallets, Miners and DeviceProfiles. " +
+		"A written document that is applied with it replaces the one of the same name, except a Pool or a Wallet. " +
 		"`sluice cluster init --rig` writes it, and `sluice policy get` lists what it stands for.",
 	Name: "the name of its Site",
 	See:  "first-rig.md",
@@ -77,7 +86,7 @@ prices: whattomine
 gpus:
   - {model: RTX 4090, idle: 20W, limit: 450W}
 miners:
-  - {name: trex, program: /opt/miners/t-rex}
+  - {name: rigel, program: /opt/miners/rigel}
 pools:
   - {coin: RVN, url: "stratum+tcp://rvn.pool.example:3333", account: your-name, fee: 1%}
 `,

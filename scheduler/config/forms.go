@@ -62,7 +62,7 @@ var Forms = []Form{
 	{Unit: "path", Name: "path", Example: "/data/shared", Accepts: "absolute"},
 	{Unit: "nodePath", Name: "path", Example: "ckpt/{job}"},
 	{Unit: "url", Name: "address", Example: "https://prices.example/btc", Accepts: "http or https"},
-	{Unit: "endpoint", Name: "endpoint", Example: "stratum+tcp://pool.example:3333", Accepts: "stratum+tcp or stratum+ssl"},
+	{Unit: "endpoint", Name: "endpoint", Example: "stratum+tcp://pool.example:3333", Accepts: "stratum+tcp or stratum+ssl; for T-Rex also stratum2+tcp or stratum2+ssl"},
 	{Unit: "sha256", Name: "64 hexadecimal digits", Example: strings.Repeat("0a", 32), Plain: true},
 	{Unit: "word", Name: "word", Example: "kawpow", Accepts: "without blanks", Plain: true},
 	{Unit: "text", Name: "text", Example: "call 4711", Plain: true},

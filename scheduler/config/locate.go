@@ -17,14 +17,20 @@ func LocateJob(file string, data []byte, path, text string) error {
 // Locate does the same for one document of a file that Parse accepted. A
 // document that the file does not hold is named without a place.
 func Locate(file string, data []byte, key Key, path, text string) error {
-	return locate(file, data, text, func(r *reader, n ast.Node) (string, bool) {
-		for _, d := range r.documents(n) {
-			if d.Key() == key {
-				return d.writtenPath(path), true
+	search := func(inRigs bool) error {
+		return locate(file, data, text, func(r *reader, n ast.Node) (string, bool) {
+			for _, d := range r.documents(n) {
+				if d.Key() == key && d.fromRig() == inRigs {
+					return d.writtenPath(path), true
+				}
 			}
-		}
-		return "", false
-	})
+			return "", false
+		})
+	}
+	if written := search(false); written != nil {
+		return written
+	}
+	return search(true)
 }
 
 // locate places text at the path that read returns for the first YAML document that it accepts.

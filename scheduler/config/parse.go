@@ -41,28 +41,29 @@ type reader struct {
 // The error is an *Errors with every fault up to MaxErrors; each document is
 // complete and valid by itself when there is none. References between
 // documents are checked by Validate. A Rig is returned as the documents that it
-// stands for.
+// stands for, less those that the file also has in writing.
 func Parse(file string, data []byte) ([]Document, error) {
 	r, nodes, err := open(file, data)
 	if err != nil {
 		return nil, err
 	}
-	var docs []Document
-	seen := map[Key]bool{}
+	var all []parsed
 	for _, n := range nodes {
 		before := len(r.list)
 		found := r.documents(n)
-		if len(r.list) > before {
+		if len(r.list) == before {
+			all = append(all, found...)
+		}
+	}
+	var docs []Document
+	seen := map[Key]bool{}
+	for _, d := range withoutOverridden(all) {
+		if seen[d.Key()] {
+			r.fault(d.at, "", "a second document named %s in this file", d.Key())
 			continue
 		}
-		for _, d := range found {
-			if seen[d.Key()] {
-				r.fault(d.at, "", "a second document named %s in this file", d.Key())
-				continue
-			}
-			seen[d.Key()] = true
-			docs = append(docs, d.Document)
-		}
+		seen[d.Key()] = true
+		docs = append(docs, d.Document)
 	}
 	if len(nodes) == 0 {
 		r.fault(place{1, 1}, "", "contains no document")

@@ -18,6 +18,9 @@ func (r *reader) rig(all []entry) []parsed {
 	if len(r.list) > before {
 		return nil
 	}
+	for i, p := range x.rig.Pools { // Pools and price sources write KawPow for the catalogue's kawpow.
+		x.rig.Pools[i].Algorithm = strings.ToLower(p.Algorithm)
+	}
 	x.site()
 	x.pools()
 	x.prices()
@@ -101,14 +104,16 @@ func (x *expansion) checkPool(path string, p RigPool, earlier []RigPool) bool {
 			names = append(names, string(c.Name))
 		}
 		x.refuse(path+".coin", "%q is not one of the known coins %s, so its pool needs an algorithm", p.Coin, strings.Join(names, ", ")).Suggestion = workload.Nearest(strings.ToUpper(string(p.Coin)), names)
-	case coin.IDAt(x.rig.Prices) == "":
-		x.refuse(path+".coin", "%s has no price of %s", x.rig.Prices, p.Coin)
+	case coin.IDAt(x.sourceOf(p.Coin)) == "":
+		x.refuse(path+".coin", "%s has no price of %s", x.sourceOf(p.Coin), p.Coin)
 	case (p.Wallet == "") == (p.Account == ""):
 		x.refuse(path, "a pool needs either a wallet's address or an account")
 	case slices.ContainsFunc(earlier, func(other RigPool) bool { return other.Coin == p.Coin && other.URL == p.URL }):
 		x.refuse(path+".url", "%q is listed twice for %s", p.URL, p.Coin)
 	case slices.ContainsFunc(earlier, func(other RigPool) bool { return other.Coin == p.Coin && other.CoinAlgorithm() != p.CoinAlgorithm() }):
 		x.refuse(path, "an earlier pool of %s has another algorithm than %s", p.Coin, p.CoinAlgorithm())
+	case slices.ContainsFunc(earlier, func(other RigPool) bool { return other.Coin == p.Coin && other.ID != p.ID }):
+		x.refuse(path, "an earlier pool of %s has another id", p.Coin)
 	case p.Wallet != "":
 		if err := coin.document().Address.Check(p.Wallet); err != nil {
 			x.refuse(path+".wallet", "%s; a user name at the pool is an account", err)
@@ -117,37 +122,74 @@ func (x *expansion) checkPool(path string, p RigPool, earlier []RigPool) bool {
 	return len(x.list) == before
 }
 
-// prices adds the source of the pools' coins, and the exchange rate if the rig has one.
+// sourceOf returns the source that prices a coin. Only NiceHash prices the work that it buys.
+func (x *expansion) sourceOf(coin workload.CoinName) PriceSource {
+	if strings.HasPrefix(string(coin), niceHashPrefix) {
+		return SourceNiceHash
+	}
+	return x.rig.Prices
+}
+
+// prices adds the sources of the pools' coins, and the exchange rate if the rig has one.
 func (x *expansion) prices() {
-	prices := &Prices{Source: x.rig.Prices, Coins: x.coins(), URL: x.rig.PricesURL}
+	currency := x.rig.PowerPrice.Currency
+	fx := x.exchangeRate()
+	for _, source := range slices.Compact([]PriceSource{x.rig.Prices, SourceNiceHash}) {
+		prices := x.pricesFrom(source)
+		if len(prices.Coins) == 0 {
+			continue
+		}
+		if x.rig.USDRate == "" && prices.currency(currency) != currency {
+			x.refuse("powerPrice", "%s quotes in USD: give the price of one US dollar in %s as usdRate", source, currency)
+		}
+		prices.FX = fx
+		name := x.name
+		if source != x.rig.Prices {
+			name += "-" + string(source)
+		}
+		x.add(Document{Kind: KindPrices, Name: name, Prices: prices}, "prices", "url", "pricesUrl")
+	}
+}
+
+// pricesFrom returns the Prices of the coins that one source prices.
+func (x *expansion) pricesFrom(source PriceSource) *Prices {
+	elsewhere := func(coin workload.CoinName) bool { return x.sourceOf(coin) != source }
+	prices := &Prices{Source: source, Coins: slices.DeleteFunc(x.coins(), elsewhere), URL: x.rig.PricesURL}
 	for _, p := range x.rig.Pools {
+		if elsewhere(p.Coin) {
+			continue
+		}
 		if p.Account != "" && !slices.Contains(prices.Accounts, p.Coin) {
 			prices.Accounts = append(prices.Accounts, p.Coin)
 		}
-		details := CoinDetails{Coin: p.Coin, Algorithm: p.Algorithm}
-		if p.Algorithm != "" && !slices.Contains(prices.Details, details) {
+		details := CoinDetails{Coin: p.Coin, Algorithm: p.Algorithm, ID: p.ID}
+		if (p.Algorithm != "" || p.ID != "") && !slices.Contains(prices.Details, details) {
 			prices.Details = append(prices.Details, details)
 		}
 		coin, _ := FindCoin(p.Coin)
-		if coin.merged != "" && prices.Source == SourceWhatToMine && !slices.Contains(prices.Coins, coin.merged) {
+		if coin.merged != "" && source == SourceWhatToMine && !slices.Contains(prices.Coins, coin.merged) {
 			prices.Coins = append(prices.Coins, coin.merged)
 		}
 	}
+	return prices
+}
+
+// exchangeRate adds the Feed with the rig's price of the US dollar. It returns its name, or "".
+func (x *expansion) exchangeRate() string {
+	const name = "usd-rate"
 	currency := x.rig.PowerPrice.Currency
 	rate, hasRate := parseNumber(x.rig.USDRate)
 	switch {
-	case !hasRate && prices.currency(currency) != currency:
-		x.refuse("powerPrice", "%s quotes in USD: give the price of one US dollar in %s as usdRate", prices.Source, currency)
-	case hasRate && currency == "USD":
+	case !hasRate:
+		return ""
+	case currency == "USD":
 		x.refuse("usdRate", "a rig that pays for its power in USD needs no exchange rate")
-	case hasRate && rate.Sign() == 0:
+	case rate.Sign() == 0:
 		x.refuse("usdRate", "an exchange rate cannot be zero")
-	case hasRate:
-		prices.FX = "usd-rate"
-		feed := &Feed{Sources: []FeedSource{{Value: x.rig.USDRate}}, Currency: currency, Unit: currency + "/USD"}
-		x.add(Document{Kind: KindFeed, Name: prices.FX, Feed: feed}, "usdRate")
 	}
-	x.add(Document{Kind: KindPrices, Name: x.name, Prices: prices}, "prices", "url", "pricesUrl")
+	feed := &Feed{Sources: []FeedSource{{Value: x.rig.USDRate}}, Currency: currency, Unit: currency + "/USD"}
+	x.add(Document{Kind: KindFeed, Name: name, Feed: feed}, "usdRate")
+	return name
 }
 
 // miners copies the listed entries from the catalogue.
@@ -203,8 +245,17 @@ func (x *expansion) profiles() {
 		if g.Idle >= g.Limit {
 			x.refuse(path+".limit", "%s is not above the idle draw of %s", showWatts(g.Limit), showWatts(g.Idle))
 		}
-		profile := &DeviceProfile{Measure: true, Idle: g.Idle, Training: &TrainingProfile{Speed: workload.One, Power: g.Limit}}
-		x.add(Document{Kind: KindDeviceProfile, Name: g.Model, DeviceProfile: profile}, path)
+		profile := &DeviceProfile{Measure: true, Idle: g.Idle, Training: &TrainingProfile{Speed: workload.One, Power: g.Limit}, Tuning: g.Tuning}
+		if g.Speed != nil {
+			profile.Training.Speed = *g.Speed
+		}
+		var origins []string
+		for n, t := range g.Tuning {
+			key := fmt.Sprintf("tuning[%d]", n)
+			origins = append(origins, key, path+"."+key)
+			x.checkTuning(path+"."+key, t, g.Limit)
+		}
+		x.add(Document{Kind: KindDeviceProfile, Name: g.Model, DeviceProfile: profile}, path, origins...)
 	}
 	for i, a := range x.rig.ASICs {
 		path := fmt.Sprintf("asics[%d]", i)
@@ -213,6 +264,35 @@ func (x *expansion) profiles() {
 			"modes[0].hashrate", path+".hashrate", "modes[0].power", path+".power")
 	}
 }
+
+// checkTuning refuses an entry that could have no effect.
+func (x *expansion) checkTuning(path string, t Tuning, limit int64) {
+	if t.PowerCap > limit {
+		x.refuse(path+".powerCap", "%s is above the card's limit of %s, which Sluice only lowers", showWatts(t.PowerCap), showWatts(limit))
+	}
+	known := x.algorithms()
+	for _, d := range x.docs {
+		if d.Miner != nil {
+			known = append(known, d.Miner.Algorithms...)
+		}
+	}
+	if t.Algorithm != "" && !slices.Contains(known, t.Algorithm) {
+		x.refuse(path+".algorithm", "no pool and no miner of this rig has the algorithm %q", t.Algorithm).Suggestion = workload.Nearest(strings.ToLower(t.Algorithm), known)
+	}
+}
+
+// withoutOverridden drops the documents of Rigs that a written document replaces.
+func withoutOverridden(all []parsed) []parsed {
+	written := map[Key]bool{}
+	for _, d := range all {
+		if !d.fromRig() && d.Kind.OverridesRig() {
+			written[d.Key()] = true
+		}
+	}
+	return slices.DeleteFunc(all, func(d parsed) bool { return d.fromRig() && written[d.Key()] })
+}
+
+func (d parsed) fromRig() bool { return d.origins != nil }
 
 // Render writes the Rig as a document, with one line for each model, miner and pool.
 func (rig Rig) Render(name string) string {
@@ -239,7 +319,7 @@ func HasRig(data []byte) bool {
 		return false
 	}
 	for _, n := range nodes {
-		if docs := r.documents(n); len(docs) > 0 && docs[0].origins != nil {
+		if docs := r.documents(n); len(docs) > 0 && docs[0].fromRig() {
 			return true
 		}
 	}

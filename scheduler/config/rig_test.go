@@ -122,7 +122,7 @@ func TestRigFaultsPointAtItsLines(t *testing.T) {
 		{"b.example:3333", "b.example", "pools[1].url", 16},
 		{"GrYU}", "GrYV}", "pools[1].wallet", 16},
 		{"stratum+ssl://c.example", "stratum+tcp://b.example", "pools[2].url", 17},
-		{"kind: Rig", "{kind: Tariff, name: main, currency: USD, bands: [{price: 0 USD/kWh}]}\n---\nkind: Rig", "", 7},
+		{"kind: Rig", "{kind: Wallet, name: main-btc, coin: BTC, address: bob}\n---\nkind: Rig", "", 17},
 	} {
 		if got := firstFault(strings.Replace(testRig, c.old, c.new, 1)); got.Path != c.path || got.Line != c.line {
 			t.Errorf("%q: got %v, want a fault of %q in line %d", c.new, got, c.path, c.line)
@@ -168,5 +168,79 @@ func TestPricesAreNamedAfterTheirSource(t *testing.T) {
 	docs, err := Parse("prices.yaml", []byte("{kind: Prices, source: whattomine, coins: [BTC]}"))
 	if err != nil || docs[0].Name != "whattomine" {
 		t.Errorf("got %v, %v; want Prices/whattomine", docs, err)
+	}
+}
+
+func validRig(t *testing.T, text string) *Set {
+	t.Helper()
+	docs, err := Parse("rig.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	set := NewSet(docs...)
+	for _, i := range Validate(set) {
+		t.Error(i)
+	}
+	return set
+}
+
+func TestRigTunesWithoutAHashrate(t *testing.T) {
+	tuned := func(entries string) string {
+		return strings.Replace(testRig, "450W}", "450W, speed: 0.5, tuning: ["+entries+"]}", 1)
+	}
+	profile := validRig(t, tuned("{algorithm: kawpow, clocks: {core: 1500MHz}}, {powerCap: 300W}")).Profile("RTX 4090")
+	for _, want := range []Mode{{Algorithm: "kawpow", Clocks: Clocks{Core: 1500}}, {Algorithm: "etchash", PowerCap: 300}} {
+		if got := profile.TunedMode(want.Algorithm); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+	if got := profile.Training.Speed; got != 500_000 {
+		t.Errorf("got the speed %d, want 500000", got)
+	}
+	for entries, want := range map[string]string{
+		"{algorithm: KawPow, powerCap: 300W}": "no pool and no miner",
+		"{powerCap: 500W}":                    "above the card's limit",
+		"{powerCap: 10W}":                     "not above the idle draw",
+		"{powerCap: 300W}, {powerCap: 310W}":  "the second entry",
+	} {
+		if _, err := Parse("rig.yaml", []byte(tuned(entries))); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", entries, err, want)
+		}
+	}
+}
+
+func TestAWrittenDocumentOverridesTheRigs(t *testing.T) {
+	const profile = "{kind: DeviceProfile, model: RTX 4090, measure: true, idle: 33W}\n"
+	for _, text := range []string{testRig + "---\n" + profile, profile + "---\n" + testRig} {
+		if got := validRig(t, text).Profile("RTX 4090").Idle; got != 33 {
+			t.Errorf("got %d W at rest, want the written 33 W", got)
+		}
+		if got := Locate("rig.yaml", []byte(text), Key{KindDeviceProfile, "RTX 4090"}, "idle", "wrong"); !strings.Contains(got.Error(), "33W") {
+			t.Errorf("got %v, want the fault at the written profile", got)
+		}
+	}
+	for _, more := range []string{profile + "---\n" + profile, "{kind: Wallet, name: main-btc, coin: BTC, address: bob}"} {
+		if _, err := Parse("rig.yaml", []byte(testRig+"---\n"+more)); err == nil || !strings.Contains(err.Error(), "a second document") {
+			t.Errorf("%s: got %v, want a second document refused", more, err)
+		}
+	}
+}
+
+func TestRigComparesNiceHashWithPools(t *testing.T) {
+	text := testRig + `  - {coin: NH-KAWPOW, url: "stratum2+tcp://d.example:9200", account: ann}` + "\n"
+	inEuros := strings.Replace(text, "USD/kWh", "EUR/kWh\nusdRate: 0.9", 1) + "---\n{kind: Cluster, name: default, currency: EUR}"
+	for _, set := range []*Set{validRig(t, text), validRig(t, inEuros)} {
+		for feed, want := range map[string]PriceSource{"rvn-price": SourceWhatToMine, "nh-kawpow-hashprice": SourceNiceHash} {
+			if got := set.Feed(feed); got == nil || got.Sources[0].Public.Source != want {
+				t.Errorf("%s: got %+v, want a Feed from %s", feed, got, want)
+			}
+		}
+	}
+}
+
+func TestRigReadsAnAlgorithmInAnyCase(t *testing.T) {
+	set := validRig(t, testRig+`  - {coin: QUAI, algorithm: KawPow, url: "stratum+tcp://d.example:3333", account: ann}`)
+	if got := set.Coin("QUAI").Algorithm; got != "kawpow" {
+		t.Errorf("got %q, want kawpow", got)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"path"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -373,9 +374,12 @@ func checkUse(text string) error {
 	return bad("use %q is not one of training, mining, coin/NAME, tenant/NAME%s", text, didYouMean(text, []string{"training", "mining"}))
 }
 
+// endpointSchemes include stratum2, which is T-Rex's name for NiceHash's dialect of Stratum v1.
+var endpointSchemes = []string{"stratum+tcp", "stratum+ssl", "stratum2+tcp", "stratum2+ssl"}
+
 func checkEndpoint(text string) error {
 	u, err := url.Parse(text)
-	if err == nil && (u.Scheme == "stratum+tcp" || u.Scheme == "stratum+ssl") && u.Path == "" && u.User == nil && u.RawQuery == "" && u.Fragment == "" {
+	if err == nil && slices.Contains(endpointSchemes, u.Scheme) && u.Path == "" && u.User == nil && u.RawQuery == "" && u.Fragment == "" {
 		host, port, err := net.SplitHostPort(u.Host)
 		if n, err2 := strconv.ParseUint(port, 10, 16); err == nil && err2 == nil && n > 0 && host != "" {
 			return nil

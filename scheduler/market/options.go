@@ -54,7 +54,7 @@ func (r Rating) Options(pools Pools) []Option {
 			continue
 		}
 		algorithm := doc.Coin.Algorithm
-		base := Option{ID: workload.OptionID(coin), Coin: coin, Pool: pool, Mode: config.Mode{Algorithm: algorithm}}
+		base := Option{ID: workload.OptionID(coin), Coin: coin, Pool: pool, Mode: r.Profile.TunedMode(algorithm)}
 		miners := r.miners(pools, algorithm)
 		modes := r.modes(algorithm)
 		switch {

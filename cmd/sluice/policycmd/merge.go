@@ -19,9 +19,15 @@ type mergedFile struct {
 	text  strings.Builder
 	lines int // lines is the number of lines in text.
 	parts []excerpt
-	known map[config.Key]sourcedDocument
+	known map[mergeKey]sourcedDocument
 
 	faults config.Errors
+}
+
+// mergeKey keeps a Rig's document apart from the written one that overrides it.
+type mergeKey struct {
+	config.Key
+	overridable bool
 }
 
 // excerpt is the range of lines in a source that holds one document.
@@ -42,7 +48,7 @@ type sourcedDocument struct {
 // joinSources merges the sources. It reports all errors that can be found without a server, each
 // with its file and line.
 func joinSources(name string, sources []Source) (*mergedFile, error) {
-	j := &mergedFile{name: name, known: map[config.Key]sourcedDocument{}}
+	j := &mergedFile{name: name, known: map[mergeKey]sourcedDocument{}}
 	for i := range sources {
 		s := &sources[i]
 		if s.fromFolder && s.Text != "" && hasOnlyComments(s.Text) {
@@ -73,11 +79,13 @@ func (j *mergedFile) addSource(s *Source) error {
 		if err != nil { // The whole file parsed above, so the split must have cut through a value.
 			return workload.Errorf(workload.Invalid, "%s:%d: a line of --- is inside a value", s.File, p.line).Hint("indent the lines of the value")
 		}
+		isRig := config.HasRig([]byte(p.text))
 		allDuplicates := true // This stays true if every document of the excerpt was already added.
 		for _, d := range docs {
-			first, seen := j.known[d.Key()]
+			key := mergeKey{d.Key(), isRig && d.Kind.OverridesRig()}
+			first, seen := j.known[key]
 			if !seen {
-				j.known[d.Key()], allDuplicates = sourcedDocument{d, s}, false
+				j.known[key], allDuplicates = sourcedDocument{d, s}, false
 			} else if !reflect.DeepEqual(first.Document, d) {
 				if err := j.collectErrors(first.conflictError(sourcedDocument{d, s})); err != nil {
 					return err

@@ -51,7 +51,7 @@ func TestPlacesOfAJointAreThoseOfItsFiles(t *testing.T) {
 		t.Errorf("%d documents of %d", len(docs), len(j.known))
 	}
 	for _, d := range docs {
-		of := j.known[d.Key()]
+		of := j.known[mergeKey{Key: d.Key()}]
 		said := config.Locate("policy", []byte(j.text.String()), d.Key(), "name", "is odd")
 		want := config.Locate(of.File, []byte(of.Text), d.Key(), "name", "is odd")
 		for server, sent := range map[string]*workload.Error{
@@ -100,5 +100,19 @@ func TestFaultsOfSeveralFilesAreToldTogether(t *testing.T) {
 				t.Errorf("%s: no %q in\n%v", c.name, want, err)
 			}
 		}
+	}
+}
+
+func TestAProfileInAnotherFileOverridesTheRigs(t *testing.T) {
+	j, err := joinSources("all", []Source{
+		{File: "card.yaml", Text: "{kind: DeviceProfile, model: RTX 4090, measure: true, idle: 33W}\n"},
+		{File: "rig.yaml", Text: config.AboutKind(config.KindRig).Example},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	docs, err := config.Parse("all", []byte(j.text.String()))
+	if got := config.NewSet(docs...).Profile("RTX 4090"); err != nil || got.Idle != 33 {
+		t.Errorf("got %+v, %v; want the written 33 W at rest", got, err)
 	}
 }
