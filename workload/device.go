@@ -102,6 +102,8 @@ type Device struct {
 	Seat Seat `json:"seat,omitzero"`
 	// Card names the hardware of a GPU. The parts of one GPU have the same Card.
 	Card Card `json:"card,omitzero" since:"12"`
+	// PowerLimit is the limit in watts that a GPU has without a cap from Sluice. It is 0 if unknown.
+	PowerLimit int64 `json:"power_limit,omitempty" since:"13"`
 	// NodeDraw is its share of its node's own draw. It is zero unless the node states or measures that draw.
 	NodeDraw NodeDraw `json:"node_draw,omitzero" since:"12"`
 }

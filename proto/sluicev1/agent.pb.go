@@ -890,17 +890,18 @@ type Device struct {
 	Sim           bool                   `protobuf:"varint,7,opt,name=sim,proto3" json:"sim,omitempty"`
 	Health        string                 `protobuf:"bytes,8,opt,name=health,proto3" json:"health,omitempty"` // healthy | degraded | probation | failing | quarantined
 	Note          string                 `protobuf:"bytes,9,opt,name=note,proto3" json:"note,omitempty"`
-	Code          string                 `protobuf:"bytes,20,opt,name=code,proto3" json:"code,omitempty"`                         // names the fault behind the health
-	Foreign       string                 `protobuf:"bytes,21,opt,name=foreign,proto3" json:"foreign,omitempty"`                   // processes on the device that are not ours
-	Island        string                 `protobuf:"bytes,22,opt,name=island,proto3" json:"island,omitempty"`                     // common to closely linked devices of the node
-	PacePpm       int64                  `protobuf:"varint,60,opt,name=pace_ppm,json=pacePpm,proto3" json:"pace_ppm,omitempty"`   // of a slow GPU, beside its equals; 0 = not known
-	Defies        *Defiance              `protobuf:"bytes,30,opt,name=defies,proto3" json:"defies,omitempty"`                     // absent where it obeys
-	Seat          *Seat                  `protobuf:"bytes,31,opt,name=seat,proto3" json:"seat,omitempty"`                         // absent where it stands in its node
-	Version       string                 `protobuf:"bytes,70,opt,name=version,proto3" json:"version,omitempty"`                   // of a GPU's driver or an ASIC's firmware; empty = not known
-	Algorithm     string                 `protobuf:"bytes,71,opt,name=algorithm,proto3" json:"algorithm,omitempty"`               // of an ASIC; empty = not known
-	Partitioned   bool                   `protobuf:"varint,72,opt,name=partitioned,proto3" json:"partitioned,omitempty"`          // a GPU whose MIG instances work in its place
-	Card          *Card                  `protobuf:"bytes,73,opt,name=card,proto3" json:"card,omitempty"`                         // absent if not known
-	NodeDraw      *NodeDraw              `protobuf:"bytes,90,opt,name=node_draw,json=nodeDraw,proto3" json:"node_draw,omitempty"` // absent unless the node states or measures its own draw
+	Code          string                 `protobuf:"bytes,20,opt,name=code,proto3" json:"code,omitempty"`                                     // names the fault behind the health
+	Foreign       string                 `protobuf:"bytes,21,opt,name=foreign,proto3" json:"foreign,omitempty"`                               // processes on the device that are not ours
+	Island        string                 `protobuf:"bytes,22,opt,name=island,proto3" json:"island,omitempty"`                                 // common to closely linked devices of the node
+	PacePpm       int64                  `protobuf:"varint,60,opt,name=pace_ppm,json=pacePpm,proto3" json:"pace_ppm,omitempty"`               // of a slow GPU, beside its equals; 0 = not known
+	Defies        *Defiance              `protobuf:"bytes,30,opt,name=defies,proto3" json:"defies,omitempty"`                                 // absent where it obeys
+	Seat          *Seat                  `protobuf:"bytes,31,opt,name=seat,proto3" json:"seat,omitempty"`                                     // absent where it stands in its node
+	Version       string                 `protobuf:"bytes,70,opt,name=version,proto3" json:"version,omitempty"`                               // of a GPU's driver or an ASIC's firmware; empty = not known
+	Algorithm     string                 `protobuf:"bytes,71,opt,name=algorithm,proto3" json:"algorithm,omitempty"`                           // of an ASIC; empty = not known
+	Partitioned   bool                   `protobuf:"varint,72,opt,name=partitioned,proto3" json:"partitioned,omitempty"`                      // a GPU whose MIG instances work in its place
+	Card          *Card                  `protobuf:"bytes,73,opt,name=card,proto3" json:"card,omitempty"`                                     // absent if not known
+	PowerLimitW   int64                  `protobuf:"varint,74,opt,name=power_limit_w,json=powerLimitW,proto3" json:"power_limit_w,omitempty"` // of a GPU without a cap from Sluice; 0 = not known
+	NodeDraw      *NodeDraw              `protobuf:"bytes,90,opt,name=node_draw,json=nodeDraw,proto3" json:"node_draw,omitempty"`             // absent unless the node states or measures its own draw
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1066,6 +1067,13 @@ func (x *Device) GetCard() *Card {
 		return x.Card
 	}
 	return nil
+}
+
+func (x *Device) GetPowerLimitW() int64 {
+	if x != nil {
+		return x.PowerLimitW
+	}
+	return 0
 }
 
 func (x *Device) GetNodeDraw() *NodeDraw {
@@ -3501,7 +3509,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\fown_accounts\x18\x01 \x01(\bR\vownAccounts\x12#\n" +
 	"\rpid_namespace\x18\x02 \x01(\bR\fpidNamespace\x12'\n" +
 	"\x0fmount_namespace\x18\x03 \x01(\bR\x0emountNamespace\x12%\n" +
-	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xa8\x04\n" +
+	"\x0etenant_network\x18\x04 \x01(\bR\rtenantNetwork\"\xcc\x04\n" +
 	"\x06Device\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04uuid\x18\x02 \x01(\tR\x04uuid\x12\x12\n" +
@@ -3521,7 +3529,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\aversion\x18F \x01(\tR\aversion\x12\x1c\n" +
 	"\talgorithm\x18G \x01(\tR\talgorithm\x12 \n" +
 	"\vpartitioned\x18H \x01(\bR\vpartitioned\x12#\n" +
-	"\x04card\x18I \x01(\v2\x0f.sluice.v1.CardR\x04card\x120\n" +
+	"\x04card\x18I \x01(\v2\x0f.sluice.v1.CardR\x04card\x12\"\n" +
+	"\rpower_limit_w\x18J \x01(\x03R\vpowerLimitW\x120\n" +
 	"\tnode_draw\x18Z \x01(\v2\x13.sluice.v1.NodeDrawR\bnodeDraw\"H\n" +
 	"\bNodeDraw\x12\x1d\n" +
 	"\n" +

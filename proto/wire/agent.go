@@ -11,7 +11,8 @@ import (
 func DeviceToProto(d workload.Device) *pb.Device {
 	return &pb.Device{Id: string(d.ID), Uuid: d.UUID, Kind: string(d.Kind), Model: string(d.Model), Memory: d.Memory, Driver: d.Driver, Sim: d.Sim,
 		Health: string(d.Health), Note: d.Note, Code: d.Code, PacePpm: int64(d.Pace), Foreign: d.Foreign, Island: d.Island, Defies: defianceToProto(d.Defies), Seat: seatToProto(d.Seat),
-		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card), NodeDraw: nodeDrawToProto(d.NodeDraw)}
+		Version: d.Version, Algorithm: d.Algorithm, Partitioned: d.Partitioned, Card: CardToProto(d.Card), NodeDraw: nodeDrawToProto(d.NodeDraw),
+		PowerLimitW: d.PowerLimit}
 }
 
 // DeviceFromProto converts a device. What it holds is as trustworthy as the
@@ -20,7 +21,17 @@ func DeviceFromProto(d *pb.Device) workload.Device {
 	return workload.Device{ID: workload.DeviceID(d.GetId()), UUID: d.GetUuid(), Kind: workload.DeviceKind(d.GetKind()), Model: workload.ModelName(d.GetModel()),
 		Memory: d.GetMemory(), Driver: d.GetDriver(), Sim: d.GetSim(), Health: workload.Health(d.GetHealth()), Note: d.GetNote(), Code: d.GetCode(), Pace: paceFromProto(d.GetPacePpm()), Foreign: d.GetForeign(), Island: d.GetIsland(),
 		Defies: defianceFromProto(d.GetDefies()), Seat: seatFromProto(d.GetSeat()),
-		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned(), Card: cardFromProto(d.GetCard()), NodeDraw: nodeDrawFromProto(d.GetNodeDraw())}
+		Version: clip(d.GetVersion()), Algorithm: clip(d.GetAlgorithm()), Partitioned: d.GetPartitioned(), Card: cardFromProto(d.GetCard()), NodeDraw: nodeDrawFromProto(d.GetNodeDraw()),
+		PowerLimit: powerLimitFromProto(d.GetPowerLimitW())}
+}
+
+// powerLimitFromProto treats a limit that no GPU has as unknown.
+func powerLimitFromProto(watts int64) int64 {
+	const maxWatts = 5000
+	if watts < 0 || watts > maxWatts {
+		return 0
+	}
+	return watts
 }
 
 // CardToProto converts a card. It returns nil for an unknown one.

@@ -179,8 +179,10 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 				way("ask for at most %d GPUs, which fit under the cap, and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
 			}
 			switch x.Reasons[0].Code {
-			case workload.CodeNoModel, workload.CodeNoFit, workload.CodeNoProfile:
+			case workload.CodeNoModel, workload.CodeNoFit:
 				way("list the devices: sluice gpu list")
+			case workload.CodeNoProfile:
+				way("have an admin give the model a DeviceProfile with training: sluice example profiles")
 			case workload.CodeDataLocal:
 				out = append(out, checkpointRemedies(v, j)...)
 			case workload.CodeQuota, workload.CodeCap, workload.CodeTarget:

@@ -19,6 +19,8 @@ type Set struct {
 	holds    bool       // see HoldingPrices
 	limits   bool       // see LimitingTenants
 	from     int        // see UpgradedFrom
+
+	powerLimits map[workload.ModelName]int64 // see WithPowerLimits
 }
 
 // clone returns a copy that shares the documents.

@@ -109,7 +109,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		a.Hold = at.Phase == workload.Reserved
 		a.Lease, a.StopGrace = spec.Limits.Lease, spec.Checkpoint.Grace
 		a.Train = &workload.TrainOrder{Job: j.ID, Attempt: at.Number, Spec: spec, Rank: d.Assigned.Rank, World: len(at.Devices),
-			Devices: at.Devices, Master: v.Nodes.At(at.Devices[0].Node()).Address, Watts: trainingWatts(v.Policy, d), PowerCap: d.Work.PowerCap, Key: j.Key,
+			Devices: at.Devices, Master: v.Nodes.At(at.Devices[0].Node()).Address, Watts: trainingWatts(v, d), PowerCap: d.Work.PowerCap, Key: j.Key,
 			Isolation: isolation(v.Policy, spec)}
 		a.Train.Course = course(v, j, at, d.Assigned.Rank)
 		applyLimits(v, a.Train, d.Node)
@@ -136,11 +136,11 @@ func isolation(set *config.Set, spec workload.Spec) workload.Profile {
 	return tenant.Tighter(spec.Run.Isolation)
 }
 
-func trainingWatts(set *config.Set, d state.Device) int64 {
+func trainingWatts(v *state.View, d state.Device) int64 {
 	if d.Work.PowerCap > 0 {
 		return d.Work.PowerCap
 	}
-	if p := set.Profile(d.Model); p != nil && p.Training != nil {
+	if p := v.JobProfile(d.Model); p != nil && p.Training != nil {
 		return p.Training.Power
 	}
 	return 0

@@ -126,7 +126,7 @@ func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
 		return unhealthy(d), true
 	case d.Defies.Cause == workload.NoAnswer:
 		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
-	case as.Policy.Profile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
+	case as.Policy.JobProfile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
 		return whyNoProfile(as.Policy, d.Model), true
 	case d.Kind == workload.ASIC && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0 && as.rate(d).AsFound():
 		return whyNoWork(as.Policy, d.Model), true
@@ -214,7 +214,7 @@ func (as *excluded) standsAside(a state.Attempt) (workload.Reason, bool) {
 			return workload.Why(workload.CodeJob), true
 		}
 	}
-	if p := as.Policy.Profile(first.Model); p == nil || p.Training == nil {
+	if p := as.Policy.JobProfile(first.Model); p == nil || p.Training == nil {
 		return workload.Why(workload.CodeJob), true // what it nets is no longer known
 	}
 	return workload.Reason{}, false

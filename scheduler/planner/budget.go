@@ -86,7 +86,7 @@ func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[
 	for _, j := range v.Jobs.Refs() { // Order does not matter for sums.
 		if u, has := out[j.Spec.Tenant]; has && j.Phase != workload.Active && prepaid(j, wall) {
 			rate := market.Bid(policy, j.Spec)
-			if p := policy.Profile(v.Devices.At(j.Reserved[0]).Model); p != nil && p.Training != nil {
+			if p := policy.JobProfile(v.Devices.At(j.Reserved[0]).Model); p != nil && p.Training != nil {
 				rate = workload.Rate(p.Training.Speed.Of(int64(rate), workload.Up))
 			}
 			u.committed = u.committed.plus(reservationCost(j, rate, now, until, wall))

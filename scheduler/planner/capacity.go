@@ -152,7 +152,7 @@ func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, b
 	if s.widest < width {
 		return s, false
 	}
-	profile := c.policy.Profile(g.kind.Model)
+	profile := c.policy.JobProfile(g.kind.Model)
 	if profile == nil || profile.Training == nil {
 		return s, true // The draw is unknown, so a round reports NO_PROFILE.
 	}

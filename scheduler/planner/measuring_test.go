@@ -99,7 +99,7 @@ func TestAnUnknownGPUTriesEachAlgorithmAndKeepsTheBest(t *testing.T) {
 	job := w.submit("j", 1, "1")
 	w.run()
 	if got := w.s.Jobs.At(job).Reason.Code; got != workload.CodeNoProfile {
-		t.Errorf("a job: got %s, want NO_PROFILE, as no reading tells the speed for jobs", got)
+		t.Errorf("a job: got %s, want NO_PROFILE, as the driver gives no power limit", got)
 	}
 }
 

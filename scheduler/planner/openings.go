@@ -246,7 +246,7 @@ func (o *Openings) leave(spec workload.Spec) {
 	b, n := o.round.Board, widest(spec.Gang)
 	o.held[spec.Tenant] += n
 	for ci, c := range b.inventory.classes {
-		if p := b.Policy.Profile(c.key.model); p != nil && p.Training != nil && b.inventory.suits(spec, c) {
+		if p := b.Policy.JobProfile(c.key.model); p != nil && p.Training != nil && b.inventory.suits(spec, c) {
 			o.classes[ci].kept += n
 			o.add(c.key.zone, int64(n)*max(market.MeterWatts(p.Training.Power, c.pue)+c.nodeRise-c.idle.Watts, 0))
 		}

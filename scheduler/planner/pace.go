@@ -41,7 +41,7 @@ func newPaces(in *base, sites *sites, s *inventory) *paces {
 	}
 	for ci, c := range s.classes {
 		if ps.bySite[c.site] != (pace{}) && s.paceable(c) {
-			ps.steps[ci] = in.Policy.Profile(c.key.model).Training.Slower()
+			ps.steps[ci] = in.Policy.JobProfile(c.key.model).Training.Slower()
 		}
 	}
 	return ps
@@ -71,7 +71,7 @@ func (ps *paces) step(ci int, flex workload.PPM) config.PowerStep {
 // paceable reports whether jobs on a class can be slowed: its profile lists slower steps, and all its nodes
 // support power limits.
 func (s *inventory) paceable(c class) bool {
-	p := s.Policy.Profile(c.key.model)
+	p := s.Policy.JobProfile(c.key.model)
 	return p != nil && len(p.Training.Slower()) > 0 &&
 		!slices.ContainsFunc(c.devices, func(i int) bool { return !s.View.Nodes.At(s.states[i].Node).Paces })
 }
@@ -83,7 +83,7 @@ func (ps *paces) standingPaces() map[workload.SiteName]pace {
 		if d.Work.PowerCap == 0 || d.Assigned.Kind != workload.Training {
 			continue
 		}
-		if p := ps.Policy.Profile(d.Model); p != nil {
+		if p := ps.Policy.JobProfile(d.Model); p != nil {
 			at := slices.IndexFunc(p.Training.Slower(), func(s config.PowerStep) bool { return s.Cap == d.Work.PowerCap })
 			now := out[d.Site]
 			if ps.flexOf(ps.View.Jobs.At(d.Assigned.Job).Spec) > 0 {
@@ -101,7 +101,7 @@ func (ps *paces) standingPaces() map[workload.SiteName]pace {
 func (ps *paces) training(ci int, bid workload.Rate, flex workload.PPM) (market.Money, bool) {
 	c := ps.inventory.classes[ci]
 	micro := ps.sites.byName[c.site].micro
-	money, ok := market.SlowedMoney(ps.Policy.Profile(c.key.model), ps.step(ci, flex), bid, c.pue, micro)
+	money, ok := market.SlowedMoney(ps.Policy.JobProfile(c.key.model), ps.step(ci, flex), bid, c.pue, micro)
 	return money.WithNode(c.nodeRise, micro), ok
 }
 
@@ -175,7 +175,7 @@ func (r *Round) leftOut(site workload.SiteName) iter.Seq[offer] {
 			if !paceable[o.class] {
 				continue
 			}
-			watts := market.MeterWatts(slowestPower(b.Policy.Profile(c.key.model)), c.pue) + c.nodeRise
+			watts := market.MeterWatts(slowestPower(b.Policy.JobProfile(c.key.model)), c.pue) + c.nodeRise
 			if b.headroom.canPower(o.class, int64(o.width), watts) && !yield(o) {
 				return
 			}
@@ -236,7 +236,7 @@ func (b *Board) maxSlowdown(site workload.SiteName) int {
 	n := 0
 	for ci, c := range b.inventory.classes {
 		if c.site == site && len(b.Problem.Offers) > 0 && c.kind == workload.GPU && b.inventory.paceable(b.inventory.classes[ci]) {
-			n = max(n, len(b.Policy.Profile(c.key.model).Training.Slower()))
+			n = max(n, len(b.Policy.JobProfile(c.key.model).Training.Slower()))
 		}
 	}
 	return n

@@ -324,7 +324,7 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 func (b *Board) bidFor(l solve.Line) workload.Rate {
 	speed := workload.One
 	if l.Offer != decide.None {
-		if p := b.Policy.Profile(b.inventory.classes[b.offering.offers[l.Offer].class].key.model); p != nil && p.Training != nil {
+		if p := b.Policy.JobProfile(b.inventory.classes[b.offering.offers[l.Offer].class].key.model); p != nil && p.Training != nil {
 			speed = p.Training.Speed
 			if s := b.paces.step(b.offering.offers[l.Offer].class, b.offering.offers[l.Offer].flex); s.Cap > 0 {
 				speed = workload.PPM(s.Speed.Of(int64(speed), workload.Down))

@@ -174,7 +174,7 @@ func (ws *windows) placeWindow(w *window, taken [][]int) {
 	}
 	for _, ci := range order {
 		c := ws.inventory.classes[ci]
-		if p := ws.Policy.Profile(c.key.model); p == nil || p.Training == nil || !ws.inventory.trains(w.job.Spec, c) {
+		if p := ws.Policy.JobProfile(c.key.model); p == nil || p.Training == nil || !ws.inventory.trains(w.job.Spec, c) {
 			continue
 		}
 		if devices, nodes := ws.chooseDevices(w, c, taken, granted); len(devices) > len(w.devices) {

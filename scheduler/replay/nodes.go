@@ -174,7 +174,7 @@ func (p *play) runs(id workload.JobID) {
 }
 
 func (p *play) speed(a state.Attempt) workload.PPM {
-	return speedOf(p.Policy, p.s.Devices.Ref(a.Devices[0]).Model)
+	return speedOf(p.s, p.s.Devices.Ref(a.Devices[0]).Model)
 }
 
 // carryOut is the nodes' part of a plan that was decided on a view. A job that is stopped

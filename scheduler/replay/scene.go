@@ -134,7 +134,7 @@ func JobOf(v *state.View, j *state.Job, from workload.Instant) (job Job, ok bool
 	for _, a := range j.Attempts {
 		if span := cmp.Or(a.Ended, j.Ended) - max(a.Started, from); a.Started != 0 && span > 0 {
 			ran += span
-			job.Work += time.Duration(speedOf(v.Policy, v.Devices.At(a.Devices[0]).Model).Of(int64(span), workload.Up)) * time.Millisecond
+			job.Work += time.Duration(speedOf(v, v.Devices.At(a.Devices[0]).Model).Of(int64(span), workload.Up)) * time.Millisecond
 		}
 	}
 	if job.Spec.Limits.Time > 0 { // a market clock may run faster than the limit's
@@ -143,8 +143,8 @@ func JobOf(v *state.View, j *state.Job, from workload.Instant) (job Job, ok bool
 	return job, job.Work > 0
 }
 
-func speedOf(policy *config.Set, model workload.ModelName) workload.PPM {
-	if p := policy.Profile(model); p != nil && p.Training != nil {
+func speedOf(v *state.View, model workload.ModelName) workload.PPM {
+	if p := v.JobProfile(model); p != nil && p.Training != nil {
 		return max(p.Training.Speed, 1)
 	}
 	return workload.One

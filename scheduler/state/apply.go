@@ -330,6 +330,7 @@ func (s *State) put(d Device) {
 	} else if old.Work.Rate != d.Work.Rate && s.Measures() {
 		d.Recharged = s.At
 	}
+	s.notePowerLimit(&d.Device)
 	s.trackGaps(&d)
 	s.Devices.Put(d.ID, d)
 	s.invalidateRowCache(d)

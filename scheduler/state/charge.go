@@ -14,7 +14,7 @@ func (s *State) Bid(spec workload.Spec) workload.Rate { return market.Bid(s.limi
 
 // Charge returns what a device of a running job earns at a bid, under its present power limit.
 func (s *State) Charge(d Device, bid workload.Rate) workload.Rate {
-	profile := s.Policy.Profile(d.Model)
+	profile := s.JobProfile(d.Model)
 	if profile == nil || profile.Training == nil {
 		return d.Work.Rate
 	}

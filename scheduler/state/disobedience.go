@@ -23,13 +23,18 @@ func anyDisobeys(devices []workload.Device) bool {
 	return slices.ContainsFunc(devices, func(d workload.Device) bool { return d.Defies != workload.Defiance{} })
 }
 
-// LoggableDevices returns the devices without the fields that older servers cannot read.
+// LoggableDevices returns the devices without the fields that older servers cannot read. An upgraded
+// cluster never logs power limits: its admin may have left a profile out to keep jobs off a model.
 func (s *State) LoggableDevices(devices []workload.Device) []workload.Device {
-	if s.Measures() {
+	if s.Founded >= Version13 {
 		return devices
 	}
 	out := slices.Clone(devices)
 	for i := range out {
+		out[i].PowerLimit = 0
+		if s.Measures() {
+			continue
+		}
 		out[i].Version, out[i].Algorithm, out[i].Partitioned = "", "", false
 		out[i].Card, out[i].NodeDraw = workload.Card{}, workload.NodeDraw{}
 		if s.Agreed() < Version11 {

@@ -167,7 +167,7 @@ func (s *State) Acting(policy *config.Set) *config.Set {
 	if s.Measures() && (!s.Keeps(legacy.NoPriceHold) || policy.Cluster().PriceHold != nil) {
 		policy = policy.HoldingPrices()
 	}
-	return market.Converted(s.limiting(policy), s.Quotes)
+	return market.Converted(s.limiting(policy), s.Quotes).WithPowerLimits(s.PowerLimits)
 }
 
 // limiting marks the policy of a cluster that began with version 12, which enforces tenant limits.

@@ -44,6 +44,8 @@ type State struct {
 	Readings map[workload.ModelName]market.Readings `json:"readings,omitempty"`
 	// Warmups are the measured times from a start to a steady rate.
 	Warmups market.Warmups `json:"warmups,omitempty"`
+	// PowerLimits holds the highest limit, in watts, that a GPU of each model has reported.
+	PowerLimits map[workload.ModelName]int64 `json:"power_limits,omitempty"`
 	// Shadow is the record of the second policy; replaced, never edited.
 	Shadow *Shadow `json:"shadow,omitempty"`
 	// JobLoads is set in views only, for the sites that look ahead.

@@ -210,14 +210,16 @@ func (d *Driver) restoreLater(uuid string, adminMW uint32) {
 	}
 }
 
-// noteLimits tells people of each healthy GPU that the administrator has limited.
+// noteLimits adds each GPU's power limit, and a note to each healthy GPU that the administrator has limited.
 func (d *Driver) noteLimits(devices []workload.Device) {
 	for i, dev := range devices {
 		g, err := d.find(dev.UUID)
-		if err != nil || dev.Health != workload.Healthy {
+		if err != nil {
 			continue
 		}
-		if admin := d.adminLimit(g); admin > 0 && admin < g.facts.DefaultMW {
+		admin := d.adminLimit(g)
+		devices[i].PowerLimit = int64(admin / 1000)
+		if dev.Health == workload.Healthy && admin > 0 && admin < g.facts.DefaultMW {
 			devices[i].Note = fmt.Sprintf("its node limits it to %d of %d W", admin/1000, g.facts.DefaultMW/1000)
 		}
 	}

@@ -59,6 +59,9 @@ func TestTheAdminsLimitIsNeverRaised(t *testing.T) {
 	r.capAt(t, 0, 300)
 	r.capAt(t, 310, 300)
 	r.capAt(t, 200, 200)
+	if got := r.discover(t)["GPU-a"].PowerLimit; got != 300 {
+		t.Errorf("under a cap: got the power limit %d W, want the admin's 300 W", got)
+	}
 	if got, want := r.discover(t)["GPU-a"].Note, "its node limits it to 300 of 320 W"; got != want {
 		t.Errorf("got the note %q, want %q", got, want)
 	}

@@ -1,0 +1,51 @@
+package config
+
+import "github.com/sluice-project/sluice/workload"
+
+// WithPowerLimits returns the same policy for a fleet whose GPU models have these limits, in watts.
+func (s *Set) WithPowerLimits(limits map[workload.ModelName]int64) *Set {
+	if len(limits) == 0 {
+		return s
+	}
+	c := s.clone()
+	c.powerLimits = limits
+	return c
+}
+
+// JobProfile returns a model's profile, or else one whose training figures are estimated from the
+// model's power limit. It returns nil if neither is known.
+func (s *Set) JobProfile(model workload.ModelName) *DeviceProfile {
+	if written := s.Profile(model); written != nil || s == nil {
+		return written
+	}
+	limit := s.powerLimits[model]
+	if limit == 0 {
+		return nil
+	}
+	training := &TrainingProfile{Speed: workload.One, Power: limit}
+	if fastest := s.fastestTraining(); fastest != nil {
+		training.Speed = fastest.EstimateSpeed(limit)
+	}
+	return &DeviceProfile{Training: training}
+}
+
+func (s *Set) fastestTraining() *TrainingProfile {
+	var fastest *TrainingProfile
+	for d := range s.OfKind(KindDeviceProfile) {
+		t := d.DeviceProfile.Training
+		if t != nil && (fastest == nil || t.Speed > fastest.Speed) {
+			fastest = t
+		}
+	}
+	return fastest
+}
+
+// EstimateSpeed scales the speed to another model by that model's power limit, in whole percent.
+// Tenants pay by speed, so an estimate never exceeds the speed that it comes from.
+func (t TrainingProfile) EstimateSpeed(limit int64) workload.PPM {
+	if limit >= t.Power {
+		return t.Speed
+	}
+	percent := workload.MulDiv(limit, 100, t.Power, workload.Up)
+	return workload.PPM(workload.MulDiv(int64(t.Speed), percent, 100, workload.Up))
+}
