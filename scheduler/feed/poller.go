@@ -42,6 +42,10 @@ type Poller struct {
 	last map[string]believed
 }
 
+func (p *Poller) useClient() {
+	p.once.Do(func() { p.web.client = p.Client })
+}
+
 // kept is a series that was read, as long as its text is the same.
 type kept struct {
 	version any
@@ -74,7 +78,7 @@ func (p *Poller) Poll(ctx context.Context, set *config.Set, now workload.Instant
 
 // poll reads some feeds of a policy, and forgets the answers of all others.
 func (p *Poller) poll(ctx context.Context, set *config.Set, docs []config.Document, now workload.Instant) []Reading {
-	p.once.Do(func() { p.web.client = p.Client })
+	p.useClient()
 	named := map[request]bool{}
 	for _, d := range docs {
 		for _, src := range d.Feed.Sources {

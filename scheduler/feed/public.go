@@ -80,6 +80,19 @@ type publicQuery struct {
 	fault error            // A page failed, and its last answer was used.
 }
 
+// newPublicQuery begins a reading of a source's pages.
+func (p *Poller) newPublicQuery(ctx context.Context, src config.FeedSource, pages []config.FeedSource, now workload.Instant) *publicQuery {
+	p.useClient()
+	fetch := func(page int) answer {
+		r, err := p.request(pages[page], time.Time{})
+		if err != nil {
+			return answer{err: err}
+		}
+		return p.web.get(ctx, r, cmp.Or(src.Every, src.Public.Source.Every()), now)
+	}
+	return &publicQuery{id: src.Public.ID, fetch: fetch, at: now}
+}
+
 // find returns the objects of a page that match.
 func (q *publicQuery) find(page int, match func(tabular.Object) bool) ([]tabular.Object, error) {
 	a := q.fetch(page)
@@ -130,17 +143,11 @@ func (q *publicQuery) applyTimestamp(o tabular.Object, field string) {
 
 // public reads a figure from a public source. It may return a series beside an error.
 func (p *Poller) public(ctx context.Context, ask query, now workload.Instant) (tabular.Series, error) {
-	q := &publicQuery{figure: ask.figure, id: ask.Public.ID, currency: ask.Currency, at: now}
+	q := p.newPublicQuery(ctx, ask.FeedSource, ask.pages, now)
+	q.figure, q.currency = ask.figure, ask.Currency
 	want, _ := tabular.ParseUnit(ask.Unit, "")
 	if ask.figure == config.FigureHashprice {
 		q.currency, _, _ = strings.Cut(ask.Unit, "/")
-	}
-	q.fetch = func(page int) answer {
-		r, err := p.request(ask.pages[page], time.Time{})
-		if err != nil {
-			return answer{err: err}
-		}
-		return p.web.get(ctx, r, cmp.Or(ask.Every, ask.Public.Source.Every()), now)
 	}
 	api, known := publicAPIs[ask.Public.Source]
 	if !known {

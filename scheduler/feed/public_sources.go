@@ -66,11 +66,23 @@ func readWhatToMine(q *publicQuery) (*big.Rat, error) {
 	return price, q.inCurrency(quoted)
 }
 
-// whatToMineCoin finds a coin by its name or ticker, on the first page that lists it.
+// whatToMineCoin finds a coin by its name or ticker. A name such as Quai goes first, because the
+// ticker QUAI may stand for another algorithm on an earlier page.
 func whatToMineCoin(q *publicQuery, id string) (tabular.Object, error) {
+	if isName := id != strings.ToUpper(id) && id != strings.ToLower(id); isName {
+		coin, err := whatToMineRow(q, id, func(o tabular.Object) bool { return o.Key == id })
+		if err == nil || workload.KindOf(err) != workload.NotFound {
+			return coin, err
+		}
+	}
+	return whatToMineRow(q, id, func(o tabular.Object) bool { return strings.EqualFold(o.Key, id) || o.FieldIs("tag", id) })
+}
+
+// whatToMineRow returns the row that matches, from the first page that has one.
+func whatToMineRow(q *publicQuery, id string, match func(tabular.Object) bool) (tabular.Object, error) {
 	var failed error
 	for page := range whatToMinePaths {
-		found, err := q.find(page, func(o tabular.Object) bool { return strings.EqualFold(o.Key, id) || o.FieldIs("tag", id) })
+		found, err := q.find(page, match)
 		failed = cmp.Or(failed, err)
 		if len(found) == 0 {
 			continue
@@ -122,10 +134,13 @@ func readNiceHash(q *publicQuery) (*big.Rat, error) {
 	if err != nil {
 		return nil, err
 	}
-	// An algorithm without buyers pays 0, and that is a price.
-	paying, err := workload.ParseDecimal(algorithm.Fields["paying"])
-	if err != nil || paying.Sign() < 0 {
-		return nil, workload.Errorf(workload.Unavailable, "paying is %.40q, which is no price", algorithm.Fields["paying"])
+	// An algorithm without buyers pays 0, and that is a price. While work is sold, a 0 comes from rounding.
+	if isZero(algorithm, "paying") && isZero(algorithm, "speed") {
+		return new(big.Rat), nil
+	}
+	paying, err := algorithm.Positive("paying")
+	if err != nil {
+		return nil, err
 	}
 	paying.Quo(paying, big.NewRat(satoshisPerBitcoin, 1))
 	if q.currency == "BTC" {
@@ -142,6 +157,11 @@ func readNiceHash(q *publicQuery) (*big.Rat, error) {
 		return nil, err
 	}
 	return paying.Mul(paying, rate), nil
+}
+
+func isZero(o tabular.Object, field string) bool {
+	value, err := workload.ParseDecimal(o.Fields[field])
+	return err == nil && value.Sign() == 0
 }
 
 // readMempool reads Bitcoin's price, its difficulty, and the mean reward of a day's blocks. The

@@ -236,3 +236,27 @@ func FuzzPublicReplies(f *testing.F) {
 		}
 	})
 }
+
+func TestNiceHashPaysNothingOnlyWithoutBuyers(t *testing.T) {
+	for speed, wantPrice := range map[string]bool{"0.00000000": true, "9e18": false} {
+		mock := publicMock{change: func(_, body string) (int, string) {
+			return http.StatusOK, strings.NewReplacer("9e18", speed, "0.00000000005", "0").Replace(body)
+		}}
+		quotes, faults := pollQuotes(t, mock.poller(), pricesPolicy(t, "@nicehash\ncoins: [BTC]"))
+		if (len(quotes) == 1) != wantPrice || (len(faults) == 0) != wantPrice {
+			t.Errorf("speed %s: got %v and the faults %v, want a price: %t", speed, quotes, faults, wantPrice)
+		}
+	}
+}
+
+func TestACoinsNameGoesBeforeItsTickerOnAnotherPage(t *testing.T) {
+	set := pricesPolicy(t, "@whattomine\ncoins: [NEXA]\ndetails: [{coin: NEXA, id: Nexa}]")
+	want, _ := pollQuotes(t, new(publicMock).poller(), set)
+	mock := publicMock{change: func(_, body string) (int, string) {
+		return http.StatusOK, strings.Replace(body, `"LTC"`, `"NEXA"`, 1)
+	}}
+	got, faults := pollQuotes(t, mock.poller(), set)
+	if got["nexa-reward"].Value != want["nexa-reward"].Value || len(faults) > 0 {
+		t.Errorf("got %+v, %v; want %+v", got["nexa-reward"], faults, want["nexa-reward"])
+	}
+}

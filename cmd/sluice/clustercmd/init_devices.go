@@ -65,7 +65,22 @@ func (r *rigAnswers) findGPUs(v setupDialogue, m setup.Machine) error {
 		v.printLine("Found no NVIDIA GPU.")
 		return nil
 	}
+	if len(r.doc.GPUs) > 1 {
+		estimateSpeeds(r.doc.GPUs)
+		v.printLine("Each model's speed for jobs is estimated from its power limit: correct speed in the policy if you know better.")
+	}
 	return r.findMiners(v, m)
+}
+
+// estimateSpeeds gives speed 1 to the model with the highest power limit, and less to the others.
+func estimateSpeeds(gpus []config.RigGPU) {
+	reference := config.TrainingProfile{Speed: workload.One}
+	for _, g := range gpus {
+		reference.Power = max(reference.Power, g.Limit)
+	}
+	for i, g := range gpus {
+		gpus[i].Speed = new(reference.EstimateSpeed(g.Limit))
+	}
 }
 
 // summariseGPUPower returns the highest power limit and the lowest idle power among cards of one model. If no
@@ -96,13 +111,13 @@ func (r *rigAnswers) findMiners(v setupDialogue, m setup.Machine) error {
 	if err != nil {
 		return err
 	}
-	dirs := []string{dir}
+	var dirs []string
 	for _, path := range filepath.SplitList(v.a.Env("PATH")) {
 		if filepath.IsAbs(path) {
 			dirs = append(dirs, path)
 		}
 	}
-	miners, err := m.InstalledMiners("cuda", dirs)
+	miners, err := m.InstalledMiners("cuda", dir, dirs)
 	if err != nil {
 		return err
 	}
@@ -154,6 +169,7 @@ func (r *rigAnswers) findASICs(v setupDialogue) error {
 	}
 	if len(r.asics) > 0 {
 		r.doc.Miners = append(r.doc.Miners, config.RigMiner{Name: asicMiner})
+		v.printLine("When Sluice takes an ASIC over, it replaces its worker name and all its pools. For a spare pool, name the coin twice.")
 	}
 	return nil
 }

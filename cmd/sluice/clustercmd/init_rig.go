@@ -104,6 +104,11 @@ func (r *rigAnswers) collectAnswers(v setupDialogue, cluster *clusterAnswers) er
 	if err != nil {
 		return err
 	}
+	for _, p := range r.doc.Pools {
+		if p.ID != "" {
+			v.printLine("%s has several algorithms. If %s does not take %s, change its algorithm and id in the policy.", p.Coin, p.URL, p.Algorithm)
+		}
+	}
 	r.warnOfUnusedASICs(v)
 	return nil
 }
@@ -144,7 +149,7 @@ func (r *rigAnswers) readPools(ctx context.Context) error {
 	for _, text := range r.pools {
 		pool, err := parsePool(text)
 		if err == nil {
-			pool.Algorithm, err = r.lookUpAlgorithm(ctx, pool.Coin)
+			err = r.lookUpCoin(ctx, &pool)
 		}
 		if err == nil {
 			err = r.checkPool(pool)
@@ -159,19 +164,18 @@ func (r *rigAnswers) readPools(ctx context.Context) error {
 
 // askPools asks for pools until the person has given at least one and names no further coin.
 func (r *rigAnswers) askPools(v setupDialogue) error {
-	v.printLine("Coins for these devices: %s.", r.minableCoins())
+	r.suggestCoins(v)
 	for {
 		var coin, url, payee, options string
 		var pool config.RigPool
 		err := v.resolveAnswer(setupQuestion{"pool", "Coin to mine (Enter: no more)", "", &coin, func() error {
 			switch {
 			case coin != "":
-				algorithm, err := r.lookUpAlgorithm(v.ctx, coinName(coin))
-				if err != nil {
+				pool = placeholderPool
+				pool.Coin = coinName(coin)
+				if err := r.lookUpCoin(v.ctx, &pool); err != nil {
 					return err
 				}
-				pool = placeholderPool
-				pool.Coin, pool.Algorithm = coinName(coin), algorithm
 				return r.checkPool(pool)
 			case len(r.doc.Pools) == 0:
 				return cli.Usagef("name at least one coin")
@@ -264,20 +268,6 @@ func (r *rigAnswers) checkPool(pool config.RigPool) error {
 			Hint("coins for these devices: %s", r.minableCoins())
 	}
 	return nil
-}
-
-// lookUpAlgorithm asks the price source for the algorithm of a coin that Sluice does not know. It returns ""
-// for a well-known coin, and for one that the source does not list, which checkPool then refuses.
-func (r *rigAnswers) lookUpAlgorithm(ctx context.Context, coin workload.CoinName) (string, error) {
-	if _, known := config.FindCoin(coin); known || r.doc.Prices != config.SourceWhatToMine {
-		return "", nil
-	}
-	algorithm, err := r.poller.Algorithm(ctx, r.doc.PricesURL, coin)
-	if err != nil && workload.KindOf(err) != workload.NotFound {
-		return "", cli.Usagef("%s gave no algorithm for %q: %v", r.doc.Prices, coin, err).
-			Hint("check the name and this machine's connection; these coins need no look-up: %s", r.minableCoins())
-	}
-	return algorithm, nil
 }
 
 // supportsAlgorithm reports whether an installed miner or an ASIC can compute the algorithm. An ASIC

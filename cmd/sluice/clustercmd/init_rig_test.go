@@ -2,6 +2,8 @@ package clustercmd
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +21,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/feed"
 	"github.com/sluice-project/sluice/scheduler/identity"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -40,7 +43,17 @@ func bareRig(t *testing.T) *clusterAnswers {
 	gpus := func(context.Context) (agentcmd.Machine, error) {
 		return agentcmd.Machine{Devices: []agentcmd.ObservedDevice{card(400, workload.One), card(21, 0)}}, nil
 	}
-	return &clusterAnswers{machine: setup.Machine{Root: root}, rig: rigAnswers{sampleGPUs: gpus}}
+	return &clusterAnswers{machine: setup.Machine{Root: root}, rig: rigAnswers{sampleGPUs: gpus, poller: feed.Poller{Client: &http.Client{Transport: loopbackOnly{}}}}}
+}
+
+// loopbackOnly keeps a set-up without a mirror from asking the real price source.
+type loopbackOnly struct{}
+
+func (loopbackOnly) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Hostname() != "127.0.0.1" {
+		return nil, errors.New("offline")
+	}
+	return http.DefaultTransport.RoundTrip(r)
 }
 
 func put(t *testing.T, root, path, text string, mode os.FileMode) string {
@@ -100,6 +113,11 @@ func TestRigAsksAndAsksAgain(t *testing.T) {
 	}
 	if got := strings.Count(asked, "error:"); got != 11 {
 		t.Errorf("got %d errors, want one for each of 11 wrong answers:\n%s", got, asked)
+	}
+	for _, want := range []string{"replaces its worker name and all its pools", "gave no ranking", "Coins for these devices: BCH, BTC"} {
+		if !strings.Contains(asked, want) {
+			t.Errorf("got\n%swant %q", asked, want)
+		}
 	}
 	root := n.machine.Root
 	wantLines(t, root, setup.PolicyFile, "zone: Europe/Berlin", "powerPrice: 0.06 USD/kWh",
@@ -217,5 +235,23 @@ func TestRigFileCountsAsTheWholePolicy(t *testing.T) {
 		if got := strings.Contains(said.String(), "Pool/garage-rvn-2"); got != want {
 			t.Errorf("got %q, want the absent pool named: %t, for\n%s", &said, want, document)
 		}
+	}
+}
+
+func TestAProgramNamedMinerIsGMinerOnlyInTheMinersFolder(t *testing.T) {
+	for path, want := range map[string]int{"/opt/miners/miner": 1, "/opt/miners/gminer_3_44/miner": 1, "/usr/bin/gminer": 1, "/usr/bin/miner": 0} {
+		m := setup.Machine{Root: t.TempDir()}
+		put(t, m.Root, path, "", 0o755)
+		if got, err := m.InstalledMiners("cuda", setup.MinerDir, []string{"/usr/bin"}); err != nil || len(got) != want {
+			t.Errorf("%s: got %d miners, %v; want %d", path, len(got), err, want)
+		}
+	}
+}
+
+func TestSpeedsFollowThePowerLimits(t *testing.T) {
+	gpus := []config.RigGPU{{Limit: 220}, {Limit: 450}}
+	estimateSpeeds(gpus)
+	if slow, fast := *gpus[0].Speed, *gpus[1].Speed; slow != 490_000 || fast != workload.One {
+		t.Errorf("got %d and %d ppm, want 490000 and 1000000", slow, fast)
 	}
 }

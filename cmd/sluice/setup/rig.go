@@ -55,10 +55,14 @@ func (m Machine) rigFiles(c Cluster, token string) ([]file, error) {
 	return append(files, settings), err
 }
 
+// releaseNames maps miners to the file name in their maker's release, where that name is too common
+// to identify a program on the PATH.
+var releaseNames = map[string]string{"gminer": "miner"}
+
 // InstalledMiners returns the catalogue's miners for a kind of device whose program is on this
-// machine, each with its path here. It looks in each of dirs and in the folders directly below
-// them, where an unpacked release lies. It starts no program.
-func (m Machine) InstalledMiners(devices string, dirs []string) ([]config.Document, error) {
+// machine, each with its path here. It looks in minerDir, in pathDirs and in the folders directly
+// below them, where an unpacked release lies. It starts no program.
+func (m Machine) InstalledMiners(devices, minerDir string, pathDirs []string) ([]config.Document, error) {
 	catalogue, err := config.Catalogue()
 	if err != nil {
 		return nil, err
@@ -68,7 +72,11 @@ func (m Machine) InstalledMiners(devices string, dirs []string) ([]config.Docume
 		if !slices.Contains(d.Miner.Devices, devices) || !filepath.IsAbs(d.Miner.Program) {
 			continue
 		}
-		if path := m.findProgram(filepath.Base(d.Miner.Program), dirs); path != "" {
+		path := m.findProgram(filepath.Base(d.Miner.Program), append([]string{minerDir}, pathDirs...))
+		if name, renamed := releaseNames[d.Name]; renamed && path == "" {
+			path = m.findProgram(name, []string{minerDir})
+		}
+		if path != "" {
 			d.Miner.Program = path
 			found = append(found, d)
 		}
