@@ -2,10 +2,9 @@ package oci
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/environ"
 )
 
 // Container is what one container is to be.
@@ -131,7 +130,7 @@ type (
 func Configure(c Container) Spec {
 	s := Spec{Version: "1.0.2", Hostname: c.Hostname, Root: Root{Path: c.Root}}
 	none := []string{}
-	env := c.Edits.withLibraryDir(mergeEnv(c.Image.Config.Env, c.Edits.Env, c.Env))
+	env := c.Edits.withLibraryDir(environ.Merge(c.Image.Config.Env, c.Edits.Env, c.Env))
 	s.Process = Process{User: User{UID: c.UID, GID: c.GID, Additional: c.Edits.Groups}, Args: c.Args, Env: env,
 		Cwd: cmp.Or(c.Cwd, c.Image.Config.WorkingDir, "/"), NoNewPrivs: true,
 		Capabilities: Capabilities{Bounding: none, Effective: none, Inheritable: none, Permitted: none, Ambient: none}}
@@ -176,26 +175,4 @@ func Configure(c Container) Spec {
 
 func bind(from, to, how string) Mount {
 	return Mount{to, "bind", from, []string{"rbind", "nosuid", "nodev", how}}
-}
-
-// mergeEnv puts environments over one another; the later wins.
-func mergeEnv(lists ...[]string) []string {
-	values := map[string]string{}
-	var names []string
-	for _, kv := range slices.Concat(lists...) {
-		k, v, ok := strings.Cut(kv, "=")
-		if !ok || k == "" {
-			continue
-		}
-		if _, twice := values[k]; !twice {
-			names = append(names, k)
-		}
-		values[k] = v
-	}
-	slices.Sort(names)
-	out := make([]string, len(names))
-	for i, n := range names {
-		out[i] = n + "=" + values[n]
-	}
-	return out
 }

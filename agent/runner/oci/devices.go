@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/environ"
 )
 
 // Edits are what devices add to a container.
@@ -145,7 +146,7 @@ func (e Edits) withLibraryDir(env []string) []string {
 			path = own + ":" + path
 		}
 	}
-	return mergeEnv(env, []string{prefix + path})
+	return environ.Merge(env, []string{prefix + path})
 }
 
 // hooks sorts by the moment at which the runtime runs them. Their environment

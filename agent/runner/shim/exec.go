@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-project/sluice/workload/environ"
 	"github.com/sluice-project/sluice/workload/proctree"
 )
 
@@ -158,9 +159,9 @@ func (k *keeper) forkCommand(files []*os.File) (*execProcess, *os.File, error) {
 	}
 	// Prefer the live environment to the spec's: only it has the secrets and the guard's additions.
 	if env, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(k.state.Work.PID), "environ")); err == nil && len(env) > 0 && !k.isOCIRuntime() {
-		c.Env = overrideEnv(strings.Split(strings.TrimSuffix(string(env), "\x00"), "\x00"), c.Env)
+		c.Env = environ.Merge(strings.Split(strings.TrimSuffix(string(env), "\x00"), "\x00"), c.Env)
 	} else if !k.isOCIRuntime() {
-		c.Env = overrideEnv(k.spec.Env, c.Env)
+		c.Env = environ.Merge(k.spec.Env, c.Env)
 	}
 	spec, err := inMemory(c)
 	if err != nil {
@@ -203,21 +204,6 @@ func (k *keeper) startInNamespaces(argv []string, attr *syscall.ProcAttr, spaces
 	}
 	k.execs[pid] = guest
 	return guest, nil
-}
-
-// overrideEnv joins lists of variables and keeps the last of each name, because programs take the first.
-func overrideEnv(lists ...[]string) []string {
-	var env []string
-	seen := map[string]bool{}
-	for _, variable := range slices.Backward(slices.Concat(lists...)) {
-		name, _, _ := strings.Cut(variable, "=")
-		if !seen[name] {
-			env = append(env, variable)
-		}
-		seen[name] = true
-	}
-	slices.Reverse(env)
-	return env
 }
 
 // isOCIRuntime reports whether the workload is an OCI runtime with its container.

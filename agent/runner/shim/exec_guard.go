@@ -14,6 +14,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload/environ"
 )
 
 // execGuard joins a workload's namespaces, drops the same privileges as the workload, and executes the
@@ -143,7 +145,7 @@ func execInContainer(dir string, spec Spec, c Command) error {
 			env = append(env, text)
 		}
 	}
-	config.Process["args"], config.Process["env"], config.Process["terminal"] = c.Argv, overrideEnv(env, c.Env), c.Terminal
+	config.Process["args"], config.Process["env"], config.Process["terminal"] = c.Argv, environ.Merge(env, c.Env), c.Terminal
 	if c.Dir != "" {
 		config.Process["cwd"] = c.Dir
 	}

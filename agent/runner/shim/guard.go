@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload/environ"
 )
 
 // guardPrefix marks, in place of a run directory, the call of this program
@@ -96,7 +98,7 @@ func becomeWorkload(dir string) error {
 			return err
 		}
 	}
-	spec.Env = spec.numberGPUs(overrideEnv(spec.Env))
+	spec.Env = spec.numberGPUs(environ.Merge(spec.Env))
 	path, err := lookPath(spec.Argv[0], spec.Dir, spec.Env)
 	if err != nil {
 		return err

@@ -21,6 +21,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/workload/environ"
 )
 
 // ReadyFD is the descriptor on which a shim answers its starter: "ok" and a
@@ -279,7 +281,7 @@ func (k *keeper) fork(files []uintptr) (int, error) {
 		}
 		env = append(slices.Clone(env), given...)
 	}
-	attr.Dir, attr.Env = workDir(k.dir, k.spec), k.spec.numberGPUs(overrideEnv(env))
+	attr.Dir, attr.Env = workDir(k.dir, k.spec), k.spec.numberGPUs(environ.Merge(env))
 	var path string
 	err := k.spec.Reach.As(func() (err error) {
 		path, err = lookPath(k.spec.Argv[0], k.spec.Dir, k.spec.Env)
