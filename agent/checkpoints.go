@@ -7,9 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -42,6 +44,34 @@ func (a *Agent) openSaves(d checkpointDir) (*runner.Saves, error) {
 		spec.UID = d.Tenant.Account()
 	}
 	return a.runner.OpenSaves(spec, d.Dir, d.Tenant, d.Job, d.Legacy)
+}
+
+// namesCheckpointDir reports whether a run belongs to a job with a checkpoint.dir.
+func namesCheckpointDir(run reconcile.Run) bool {
+	return run.Train != nil && run.Train.Spec.Checkpoint.Dir != ""
+}
+
+// emptyCheckTimeout bounds the time for which a file server that hangs delays the report of a job's end.
+const emptyCheckTimeout = 5 * time.Second
+
+// savedNothing reports whether a job's checkpoint directory is known to be empty.
+func (a *Agent) savedNothing(order workload.TrainOrder) bool {
+	answer := make(chan bool, 1)
+	go func() {
+		saves, err := a.openSaves(checkpointDirOf(order))
+		if err != nil {
+			answer <- false
+			return
+		}
+		defer saves.Close()
+		answer <- saves.Empty()
+	}()
+	select {
+	case empty := <-answer:
+		return empty
+	case <-time.After(emptyCheckTimeout):
+		return false
+	}
 }
 
 // inEpoch runs f as the job's account in the directory of one of its epochs. It does nothing if the

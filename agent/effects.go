@@ -455,6 +455,7 @@ func (a *Agent) exitOf(id reconcile.RunID, end runner.Ended) reconcile.Exited {
 		e.Note = fmt.Sprintf("%d processes outlived it and were ended", end.Exit.Strays)
 	}
 	e.Progress = end.Exit.Progress
+	e.SavedNothing = end.SavedNothing
 	e.Used = a.usage.total(id, end)
 	lastWords(&e, end)
 	return e

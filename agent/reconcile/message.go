@@ -51,6 +51,8 @@ type (
 		// Progress is how far the workload came, nil where it never said.
 		Progress *checkpoint.Progress
 		Used     *workload.Usage // nil where nobody counted
+		// SavedNothing says that the job's checkpoint directory is empty.
+		SavedNothing bool
 		// Said and Refused are what a miner that ended by itself leaves behind; see
 		// workload.Quit.
 		Said    string
@@ -203,6 +205,8 @@ type Report struct {
 	// Progress of a run that has ended, nil where it never said.
 	Progress *checkpoint.Progress `json:"progress,omitempty"`
 	Used     *workload.Usage      `json:"used,omitempty"` // by a job's run that has ended
+	// SavedNothing is as in Exited.
+	SavedNothing bool `json:"saved_nothing,omitempty"`
 	// Quit of mining that failed; nil for everything else.
 	Quit *workload.Quit `json:"quit,omitempty"`
 }

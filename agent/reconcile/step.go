@@ -211,7 +211,7 @@ func (s *step) exited(e Exited) {
 		s.backOff(run, e.Refused)
 		quit = s.quit(run, e)
 	}
-	s.emitRun(run, Report{Kind: kind, ExitCode: e.Code, Cause: e.Cause, Progress: e.Progress, Used: e.Used, Note: e.Note, Quit: quit})
+	s.emitRun(run, Report{Kind: kind, ExitCode: e.Code, Cause: e.Cause, Progress: e.Progress, Used: e.Used, SavedNothing: e.SavedNothing, Note: e.Note, Quit: quit})
 	s.end(run)
 }
 

@@ -132,6 +132,8 @@ type Ended struct {
 	Dir  string
 	Exit shim.Exit
 	Meta json.RawMessage
+	// SavedNothing is set by the agent once it has found the job's checkpoint directory empty.
+	SavedNothing bool
 }
 
 // Runner owns the run directories of one agent.

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -265,6 +266,35 @@ func (s *Saves) asOwner(f func() error) error {
 		return f()
 	}
 	return s.reach.As(f)
+}
+
+// Empty reports whether the folder holds only empty epochs and their records. A job may write beside its
+// epochs too, so any other file counts, and so does whatever cannot be read.
+func (s *Saves) Empty() bool {
+	empty := false
+	err := s.reach.As(func() error {
+		entries, err := os.ReadDir(shim.Via(s.dir))
+		empty = !slices.ContainsFunc(entries, s.holdsData)
+		return err
+	})
+	return err == nil && empty
+}
+
+// holdsData reports whether an entry of the folder is more than Begin has made.
+func (s *Saves) holdsData(e fs.DirEntry) bool {
+	if name, isRecord := strings.CutSuffix(e.Name(), recordSuffix); isRecord {
+		return !training.IsEpochDir(strings.TrimPrefix(name, "."))
+	}
+	if !training.IsEpochDir(e.Name()) {
+		return true
+	}
+	epoch, err := os.OpenFile(filepath.Join(shim.Via(s.dir), e.Name()), os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return true
+	}
+	defer epoch.Close()
+	_, err = epoch.Readdirnames(1)
+	return err != io.EOF
 }
 
 // RemoveIfEmpty removes one of the job's epochs if nothing is left in it.

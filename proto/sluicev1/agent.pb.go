@@ -2575,10 +2575,12 @@ type WorkloadEvent struct {
 	AtMs       int64                  `protobuf:"varint,11,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`       // real clock of the node
 	WaitMs     int64                  `protobuf:"varint,60,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // before which a registry wants no further request
 	// cause says who ended it: order | lease | self | reboot | node | image
-	Cause         string       `protobuf:"bytes,13,opt,name=cause,proto3" json:"cause,omitempty"`
-	Progress      *JobProgress `protobuf:"bytes,20,opt,name=progress,proto3" json:"progress,omitempty"` // of a run that has ended; absent where it never said
-	Usage         *Usage       `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`       // of a job's run that has ended
-	Quit          *Quit        `protobuf:"bytes,30,opt,name=quit,proto3" json:"quit,omitempty"`         // of mining that ended by itself, or never began
+	Cause    string       `protobuf:"bytes,13,opt,name=cause,proto3" json:"cause,omitempty"`
+	Progress *JobProgress `protobuf:"bytes,20,opt,name=progress,proto3" json:"progress,omitempty"` // of a run that has ended; absent where it never said
+	Usage    *Usage       `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`       // of a job's run that has ended
+	Quit     *Quit        `protobuf:"bytes,30,opt,name=quit,proto3" json:"quit,omitempty"`         // of mining that ended by itself, or never began
+	// saved_nothing says that a job's run has ended with no file in its checkpoint directory.
+	SavedNothing  bool `protobuf:"varint,61,opt,name=saved_nothing,json=savedNothing,proto3" json:"saved_nothing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2723,6 +2725,13 @@ func (x *WorkloadEvent) GetQuit() *Quit {
 		return x.Quit
 	}
 	return nil
+}
+
+func (x *WorkloadEvent) GetSavedNothing() bool {
+	if x != nil {
+		return x.SavedNothing
+	}
+	return false
 }
 
 // Quit is what a node knows of mining that failed.
@@ -3668,7 +3677,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"lowSinceMs\x12\x17\n" +
 	"\ano_pool\x18F \x01(\bR\x06noPool\x12\x1d\n" +
 	"\n" +
-	"node_watts\x18Z \x01(\x03R\tnodeWatts\"\xbe\x03\n" +
+	"node_watts\x18Z \x01(\x03R\tnodeWatts\"\xe3\x03\n" +
 	"\rWorkloadEvent\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -3687,7 +3696,8 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x05cause\x18\r \x01(\tR\x05cause\x122\n" +
 	"\bprogress\x18\x14 \x01(\v2\x16.sluice.v1.JobProgressR\bprogress\x12&\n" +
 	"\x05usage\x18( \x01(\v2\x10.sluice.v1.UsageR\x05usage\x12#\n" +
-	"\x04quit\x18\x1e \x01(\v2\x0f.sluice.v1.QuitR\x04quitJ\x04\b\f\x10\r\"z\n" +
+	"\x04quit\x18\x1e \x01(\v2\x0f.sluice.v1.QuitR\x04quit\x12#\n" +
+	"\rsaved_nothing\x18= \x01(\bR\fsavedNothingJ\x04\b\f\x10\r\"z\n" +
 	"\x04Quit\x12\x14\n" +
 	"\x05miner\x18\x01 \x01(\tR\x05miner\x12\x12\n" +
 	"\x04said\x18\x02 \x01(\tR\x04said\x12\x18\n" +

@@ -20,7 +20,7 @@ func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
 		return nil, false
 	}
 	saved := j.SavedOn()
-	if len(saved) == 0 {
+	if len(saved) == 0 || b.movesCheckpoint(j, saved) {
 		return nil, false
 	}
 	shared := map[workload.SiteName]bool{}
@@ -44,6 +44,25 @@ func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
 	}
 	slices.Sort(nodes)
 	return slices.Compact(nodes), true
+}
+
+// movesCheckpoint reports whether a job leaves a drained node, and has its next nodes copy the checkpoint.
+// A failed copy holds the job for a person, so no source may be silent or due to update or reboot.
+func (b *base) movesCheckpoint(j state.Job, saved []workload.NodeID) bool {
+	drained := func(id workload.NodeID) bool { return staysDrained(b.View.Nodes.At(id)) }
+	if b.View.Agreed() < state.Version13 || !slices.ContainsFunc(saved, drained) {
+		return false
+	}
+	sources := j.CopySources()
+	return len(sources) > 0 && !slices.ContainsFunc(sources, func(id workload.NodeID) bool {
+		n, known := b.View.Nodes.Get(id)
+		return !known || n.Silent || (n.Drain != nil && !staysDrained(n))
+	})
+}
+
+// staysDrained reports whether a node is drained, and does nothing more until a person acts.
+func staysDrained(n state.Node) bool {
+	return n.Drained() && (!n.Drain.Serviced() || n.Drain.Step == workload.StepFailed)
 }
 
 // under reports whether a directory is one of the paths or lies below one. A

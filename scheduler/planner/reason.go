@@ -350,7 +350,7 @@ func (b *base) whyLocal(j state.Job) workload.Reason {
 			names += fmt.Sprintf(" and %d more", len(nodes)-i)
 		}
 		for _, id := range b.View.Nodes.At(n).Devices {
-			if d := b.View.Devices.At(id); state.Eligible(j.Spec, d) && d.Usable() && d.Assigned.Kind != workload.Training {
+			if d := b.View.Devices.At(id); state.Eligible(j.Spec, d) && d.Usable() && d.Assigned.Kind != workload.Training && !b.View.Nodes.At(n).Drained() {
 				free++
 			}
 		}

@@ -187,7 +187,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 func (s *Service) event(node workload.NodeID, e *sluicev1.WorkloadEvent) state.WorkloadEvent {
 	return state.WorkloadEvent{Seq: e.Seq, Kind: state.EventKind(e.Kind), Device: workload.DeviceID(e.Device), Epoch: workload.Epoch(e.Epoch),
 		Job: workload.JobID(e.Job), Attempt: int(e.Attempt), Pid: e.Pid, Code: int(e.ExitCode), Saved: e.GetProgress().GetAnswered(), Cause: e.Cause, Note: part.Clip(e.Note),
-		Told: s.finalProgress(node, e.Progress), Quit: s.quit(e), Used: s.finalUsage(e), Wait: workload.Instant(max(e.WaitMs, 0))}
+		Told: s.finalProgress(node, e.Progress), Quit: s.quit(e), Used: s.finalUsage(e), Wait: workload.Instant(max(e.WaitMs, 0)), SavedNothing: e.SavedNothing}
 }
 
 // queue lets an event be committed. A session that reports nothing, as most do

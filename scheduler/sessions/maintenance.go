@@ -33,6 +33,9 @@ func compatibleEvent(v *state.View, e state.WorkloadEvent) state.WorkloadEvent {
 		told.Save = &save
 		e.Told = &told
 	}
+	if v.Agreed() < state.Version13 {
+		e.SavedNothing = false
+	}
 	if v.Agreed() >= state.Version11 {
 		return e
 	}

@@ -130,6 +130,8 @@ type ending struct {
 	used  *workload.Usage
 	// noProgram says that the start failed because the command cannot run.
 	noProgram bool
+	// savedNothing says that the checkpoint directory is empty.
+	savedNothing bool
 }
 
 // endedOn notes that a job's process on a node is gone. The gang policy: when
@@ -298,11 +300,7 @@ func (s *State) finish(id workload.JobID, phase workload.AttemptPhase, why workl
 	s.attempt(id, a)
 	s.release(id, a, workload.Why(workload.CodeFreed, workload.Name("job", id.String())))
 	j := s.Jobs.At(id)
-	for _, dev := range a.Devices {
-		if a.Started != 0 && !slices.Contains(j.CheckpointNodes, dev.Node()) {
-			j.CheckpointNodes = append(slices.Clone(j.CheckpointNodes), dev.Node())
-		}
-	}
+	j.CheckpointNodes = s.checkpointNodesAfter(j, a)
 	concluded := false
 	if !j.Phase.Final() {
 		s.concludeJob(&j, a)

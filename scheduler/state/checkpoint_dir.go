@@ -1,6 +1,11 @@
 package state
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/training"
+)
 
 // UsesCheckpointDir reports whether the job resumes from a directory that Sluice keeps. Every batch script
 // has a default directory, which counts only once the job has saved there: other scripts may run anywhere.
@@ -10,5 +15,45 @@ func (j Job) UsesCheckpointDir() bool {
 	}
 	return j.Spec.Run.Script != "" && slices.ContainsFunc(j.history(), func(a Attempt) bool {
 		return slices.ContainsFunc(a.Saves, func(s Save) bool { return s.Path != "" })
+	})
+}
+
+// checkpointNodesAfter returns a job's CheckpointNodes once its newest attempt has ended. A gang counts
+// as a whole, because it would not fit on just those of its nodes that wrote files.
+func (s *State) checkpointNodesAfter(j Job, a Attempt) []workload.NodeID {
+	gang := training.Nodes(a.Devices)
+	if a.Started == 0 || (a.Outcome.EmptyDirs == len(gang) && len(a.Saves) == 0) {
+		return j.CheckpointNodes
+	}
+	added := slices.DeleteFunc(slices.Clone(gang), func(n workload.NodeID) bool { return slices.Contains(j.CheckpointNodes, n) })
+	if len(added) > 0 && s.Agreed() >= Version13 && len(j.before().CopySources()) > 0 {
+		return gang // The job has moved with its checkpoint, and the nodes that it left fall behind.
+	}
+	return slices.Concat(j.CheckpointNodes, added)
+}
+
+// CopySources lists the nodes from which others can copy the job's newest complete checkpoint. It is empty
+// unless the job has reported the checkpoint's path, because nobody else knows which files belong to it.
+func (j Job) CopySources() (nodes []workload.NodeID) {
+	a, _ := lastCompleteCheckpoint(j.history())
+	if !slices.ContainsFunc(a.Saves, func(s Save) bool { return s.Path != "" }) {
+		return nil
+	}
+	for _, s := range a.Saves {
+		nodes = append(nodes, s.Node)
+	}
+	return nodes
+}
+
+// SavedOn lists the nodes that may hold a job's checkpoints. It omits a node on which the job only
+// failed quickly without saving.
+func (j Job) SavedOn() []workload.NodeID {
+	if len(j.Attempts) == 0 || j.Attempts[0].Number > 1 { // Older attempts have been forgotten.
+		return j.CheckpointNodes
+	}
+	return slices.DeleteFunc(slices.Clone(j.CheckpointNodes), func(node workload.NodeID) bool {
+		return !slices.ContainsFunc(j.Attempts, func(a Attempt) bool {
+			return a.on(node) && a.Started != 0 && (a.FailedOn() == "" || a.Ran >= quickFailureMillis || a.Saved || len(a.Saves) > 0)
+		})
 	})
 }

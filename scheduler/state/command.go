@@ -290,6 +290,9 @@ type WorkloadEvent struct {
 	Quit *workload.Quit `json:"quit,omitempty"`
 	// Used is what a job's run that has ended used on its node; nil = nobody counted.
 	Used *workload.Usage `json:"used,omitempty"`
+	// SavedNothing says that the run has ended with an empty checkpoint directory. Without it, the
+	// directory may hold files that the job never reported.
+	SavedNothing bool `json:"saved_nothing,omitempty" since:"13"`
 }
 
 // Told is how a node's part of an attempt ended, by its own account.

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/sluice-project/sluice/workload"
@@ -107,5 +108,35 @@ func TestAnEndedJobContinuesFromItsCheckpoint(t *testing.T) {
 	c.run(job, "n1/0", "n2/0")
 	if j := c.s.Jobs.At(job); j.Resume().Step != 9 || j.Renewed != 1 {
 		t.Errorf("got %+v and a time limit from attempt %d, want step 9 and attempt 2", j.Resume(), j.Renewed+1)
+	}
+}
+
+func TestAJobIsBoundUnlessAllItsNodesSavedNothing(t *testing.T) {
+	for name, tt := range map[string]struct {
+		first, second bool
+		want          int
+	}{"both empty": {true, true, 0}, "one empty": {false, true, 2}, "older agents": {false, false, 2}} {
+		c, job := newGang(t)
+		c.do(Command{Steer: &JobSteered{Job: job, Requeue: true}})
+		for range 2 { // Each device of a node reports the same end.
+			c.report(c.event(EventStopped, "n2/0", c.rank(job), func(e *WorkloadEvent) { e.SavedNothing = tt.second }))
+		}
+		c.report(c.event(EventStopped, "n1/0", c.rank(job), func(e *WorkloadEvent) { e.SavedNothing = tt.first }))
+		if got := c.s.Jobs.At(job).SavedOn(); len(got) != tt.want {
+			t.Errorf("%s: got the nodes %v, want %d", name, got, tt.want)
+		}
+	}
+}
+
+func TestAMovedJobForgetsTheNodesThatItLeft(t *testing.T) {
+	c, job := newGang(t)
+	c.register("n3", 1)
+	c.savePart(job, "n1", 9, 0, 1)
+	c.requeued(job, nil, nil)
+	c.run(job, "n2/0", "n3/0")
+	c.do(Command{Steer: &JobSteered{Job: job, Requeue: true}})
+	c.ended(job, EventStopped, 75, nil)
+	if got, want := c.s.Jobs.At(job).SavedOn(), []workload.NodeID{"n2", "n3"}; !slices.Equal(got, want) {
+		t.Errorf("got the nodes %v, want %v", got, want)
 	}
 }

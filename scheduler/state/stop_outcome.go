@@ -17,12 +17,17 @@ type StopOutcome struct {
 	Unfinished bool `json:"unfinished,omitempty"`
 	// NoProgram says that some node could not run the job's command.
 	NoProgram bool `json:"no_program,omitempty"`
+	// EmptyDirs counts the nodes that found the checkpoint directory empty.
+	EmptyDirs int `json:"empty_dirs,omitempty"`
 }
 
 // add records the end of one node.
 func (o *StopOutcome) add(e ending) {
 	o.Finished = o.Finished || (e.told != nil && e.told.Finished)
 	o.NoProgram = o.NoProgram || e.noProgram
+	if e.savedNothing {
+		o.EmptyDirs++
+	}
 	if !e.lost && e.cause == causeSelf {
 		return // Attempt.Code has its exit code.
 	}

@@ -134,19 +134,6 @@ func (s *State) nodeFigure(node workload.NodeID) workload.Figure {
 	return f
 }
 
-// SavedOn lists the nodes that may hold a job's checkpoints. It omits a node on which the job only
-// failed quickly without saving.
-func (j Job) SavedOn() []workload.NodeID {
-	if len(j.Attempts) == 0 || j.Attempts[0].Number > 1 { // Older attempts have been forgotten.
-		return j.CheckpointNodes
-	}
-	return slices.DeleteFunc(slices.Clone(j.CheckpointNodes), func(node workload.NodeID) bool {
-		return !slices.ContainsFunc(j.Attempts, func(a Attempt) bool {
-			return a.on(node) && a.Started != 0 && (a.FailedOn() == "" || a.Ran >= quickFailureMillis || a.Saved || len(a.Saves) > 0)
-		})
-	})
-}
-
 // handleNodeFault handles a node's report that an attempt ends through no fault of its job. The job waits as
 // long as the node asks, and longer after each such end in a row.
 func (s *State) handleNodeFault(e WorkloadEvent) {
