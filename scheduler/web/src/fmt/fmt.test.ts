@@ -96,6 +96,7 @@ describe('uses', () => {
     expect(packIds(['s/n1/gpu-a', 's/n1/gpu-b'])).toBe('n1/gpu-a, gpu-b');
     expect(packIds(['lone'])).toBe('lone');
     expect(shortId('bratsk-1/n07/3')).toBe('n07/3');
+    expect(optionText('ETC#trex')).toBe('ETC with trex');
     expect(optionText('RVN')).toBe('RVN');
   });
 });

@@ -43,10 +43,11 @@ export function useText(u: Use): string {
 /** useValue is a use in a CSV file, which keeps the API's names. */
 export const useValue = (u: Use): string => (u.kind === 'mining' ? useText(u) : u.kind === 'training' && u.job ? 'training job ' + u.job : u.kind);
 
-/** optionText spells a variant: KAS#1 is the second way the profile gives for KAS. */
+/** optionText spells a variant: KAS#1 is the second way the profile gives for KAS, and KAS#rigel a measured miner. */
 export function optionText(option: string): string {
-  const [coin, n] = option.split('#');
-  return n === undefined ? coin : `${coin}, mode ${Number(n) + 1}`;
+  const [coin, variant] = option.split('#');
+  if (variant === undefined) return coin;
+  return /^\d+$/.test(variant) ? `${coin}, mode ${Number(variant) + 1}` : `${coin} with ${variant}`;
 }
 
 /** colourKey names the fill of a use; keys are CSS custom properties --u-<key>. */
