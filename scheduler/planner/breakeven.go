@@ -94,6 +94,9 @@ func figureValue(why workload.Reason, name string) (value int64, found bool) {
 // advise tries the changes that could start a waiting job, and keeps those that do.
 func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 	b, why := r.Board, x.Reasons[0]
+	if why.Code == workload.CodeDataLocal {
+		return // A trial submits the job anew, and so without its checkpoint.
+	}
 	if b.View.Devices.Len() > bidLimit {
 		if posted, asked := figureValue(why, postedPrice); asked {
 			x.BreakEvenBid = workload.Rate(posted)
