@@ -8,15 +8,18 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/agent/runner/oci/ocitest"
 )
 
 // A tenant's member does the first errands from a laptop, while the cluster mines.
 func TestFirstDay(t *testing.T) {
 	torch := filepath.Dir(environment(t, "torch"))
-	if !onOwnMachine(t, "busybox-static", "iproute2") {
+	if !onOwnMachine(t, "busybox-static", "crun", "iproute2") {
 		return
 	}
-	c := install(newHome(t), map[string]string{"/srv/python": torch})
+	c := bootCluster(newHome(t), torch)
+	c.install()
 	for _, node := range c.nodes { // The practice pool listens on loopback only.
 		node.start(node.name+"-pool", "nsenter", node.login("member", "sluice practice pool --listen 127.0.0.1:3333")...)
 	}
@@ -29,8 +32,9 @@ func TestFirstDay(t *testing.T) {
 	c.followPage("first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time",
 		" GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled")
 	c.followPage("run.md", "attempt 1 has 1 GPU and these files: train.sh\n")
-	c.trainInVirtualEnvironment()
+	c.runInImage()
 	c.callService()
+	c.drainUnderJobs()
 
 	c.awaitAllMining()
 	c.server.shell("root", "sluice ledger verify")
@@ -66,24 +70,17 @@ func (c *installedCluster) followPage(page string, wants ...string) {
 	c.onLaptop(script.String(), wants...)
 }
 
-// trainInVirtualEnvironment fits a weight to a value that only the environment's own package knows.
-func (c *installedCluster) trainInVirtualEnvironment() {
-	c.onLaptop(`/srv/python/bin/python -m venv --without-pip --system-site-packages /srv/venv
-. /srv/venv/bin/activate
-echo 'TARGET = 3.0' >"$(python -c 'import sysconfig; print(sysconfig.get_path("purelib"))')/dataset.py"
-mkdir model
-cd model
-cat >train.py <<'END'
-import os, dataset, torch
-weight = torch.zeros(1, requires_grad=True)
-optimizer = torch.optim.SGD([weight], lr=0.1)
-for _ in range(100):
-    optimizer.zero_grad()
-    (weight - dataset.TARGET).square().backward()
-    optimizer.step()
-print(f"weight {weight.item():.2f}, as root: {os.getuid() == 0}")
-END
-sluice run --gpus 2 -- python train.py`, "weight 3.00, as root: False")
+// runInImage runs a folder in a container, whose image the nodes import without a registry.
+func (c *installedCluster) runInImage() {
+	c.server.run("cp", "-r", ocitest.Machine(c.server.t), "/srv/image")
+	var digest string
+	for _, node := range c.nodes {
+		digest = node.types("sluice agent image import /srv/image")
+	}
+	c.onLaptop(`mkdir contained
+cd contained
+echo 'echo weights >model; [ -e /usr/bin/apt ] || echo "the container has" *' >train.sh
+sluice run --image registry.example/llm@`+digest+` -- sh train.sh`, "the container has model train.sh")
 }
 
 // callService fetches a file from the endpoint that Sluice lists for a replica.
@@ -103,4 +100,30 @@ END`)
 	c.onLaptop(`/srv/python/bin/python -c 'import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read())' \
   "$(sluice service endpoints hello | grep -o 'http://[^ ]*')"
 sluice service delete --yes hello`, "greetings")
+}
+
+// drainUnderJobs drains n1 while jobs run there. Only those with files that they never reported wait for it.
+func (c *installedCluster) drainUnderJobs() {
+	c.server.types("sluice node drain n2 --reason repair --yes")
+	start := func(save string) string {
+		c.laptop.writeFile("member", "drain/job.sh", `[ -z "$SLUICE_RESUME_PATH" ] || found=$(cat "$SLUICE_RESUME_PATH")
+cd "$SLUICE_CHECKPOINT_DIR"
+`+save+`
+echo "$SLUICE_NODE has ${found:-nothing}"
+exec sleep 900`)
+		job := c.laptop.shell("member", "cd drain; sluice run --detach -- sh -e job.sh")
+		c.laptop.await("member", "sluice job logs "+job, "n1 has nothing")
+		return job
+	}
+	c.onLaptop("mkdir drain")
+	empty := start("")
+	reported := start(`echo weights >model; echo '{"step":1,"checkpoint":true,"path":"model"}' >>"$SLUICE_PROGRESS"`)
+	unreported := start("echo weights >model")
+
+	c.server.types("sluice node resume n2", "sluice node drain n1 --within 0s --reason repair --yes")
+	c.laptop.await("member", "sluice job logs "+empty, "n2 has nothing")
+	c.laptop.await("member", "sluice job logs "+reported, "n2 has weights")
+	c.laptop.await("member", "sluice explain job "+unreported, "(?s)checkpoint is on n1.*can have 0.*not tried which bid")
+	c.onLaptop("sluice job cancel " + strings.Join([]string{empty, reported, unreported}, " "))
+	c.server.types("sluice node resume n1")
 }

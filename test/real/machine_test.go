@@ -29,6 +29,19 @@ const machineAddress = "192.0.2.1"
 // The packages are laid over /usr there. The host therefore gets neither their daemons nor their commands.
 func onOwnMachine(t *testing.T, packages ...string) bool {
 	t.Helper()
+	return runAgain(t, packages, func() {})
+}
+
+// onOwnMachineInBackground is onOwnMachine for a test that mostly waits. The second run starts at once and
+// overlaps all later tests, whereas t.Parallel alone would delay it until the serial ones have ended.
+func onOwnMachineInBackground(t *testing.T, packages ...string) bool {
+	t.Helper()
+	return runAgain(t, packages, t.Parallel)
+}
+
+// runAgain does the work of onOwnMachine, and calls meanwhile once the second run has started.
+func runAgain(t *testing.T, packages []string, meanwhile func()) bool {
+	t.Helper()
 	if root := os.Getenv(machineVariable); root != "" {
 		setUpMachine(t, root)
 		return true
@@ -49,6 +62,7 @@ func onOwnMachine(t *testing.T, packages ...string) bool {
 	defer network.Close()
 	name, err := os.Readlink(fmt.Sprintf("/proc/self/fd/%d", network.Fd()))
 	check(t, err)
+	meanwhile()
 	err = cmd.Wait()
 	endNetwork(name)
 	check(t, err)

@@ -1,10 +1,12 @@
-package e2e
+//go:build real
+
+package real
 
 import (
 	"bufio"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
 	"net/http"
@@ -12,7 +14,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/devicetest/nvmlfake"
@@ -42,7 +43,8 @@ const (
 	bitcoinUSD  = 84_000
 	rigPoolFee  = 0.01
 	shareHashes = 20e6 // as in testdata/t-rex
-	mirrorAddr  = "127.0.0.1:3301"
+	mirrorAddr  = switchAddress + ":3301"
+	driverDir   = "/srv/nvml"
 	cardIdle    = 20 // W
 )
 
@@ -51,11 +53,11 @@ func (c rigCoin) pays(hashes float64) float64 {
 	return hashes / (c.nethash * c.blockTime) * c.reward * c.bitcoins * bitcoinUSD * (1 - rigPoolFee)
 }
 
-// rigWorld is what surrounds a rig: two GPUs, four ASICs, a mirror of WhatToMine, the pools and
+// rigWorld is what surrounds a rig: two GPUs in each machine, four ASICs, a mirror of WhatToMine, the pools and
 // the meter. The pools and the meter count by themselves, and use no code of the books.
 type rigWorld struct {
-	asics  []*emulate.Model
-	script *nvmlfake.Script
+	asics   []*emulate.Model
+	drivers map[string]*nvmlfake.Script // by machine
 
 	mu      sync.Mutex
 	cards   map[string]int64   // the draw in W, by device
@@ -69,45 +71,33 @@ type tally struct{ usd, wh float64 }
 
 func (t tally) minus(before tally) tally { return tally{t.usd - before.usd, t.wh - before.wh} }
 
-// newRigWorld starts the world on the machine's own loopback, and installs its driver and its miner.
-func newRigWorld(t *testing.T, m *machine) *rigWorld {
+// newRigWorld starts the world on the switch, and equips the machines. The ASICs are on the first
+// machine's loopback, because their emulator listens nowhere else.
+func newRigWorld(h *home, machines []*host) *rigWorld {
+	t := h.t
 	t.Helper()
-	w := &rigWorld{script: nvmlfake.NewScript(t), cards: map[string]int64{"rig/0": cardIdle, "rig/1": cardIdle}, credits: map[string]float64{}}
-	dir := m.h.path("machines", m.name, "lib", "nvml") // The machine sees it below /var/lib.
-	miner, err := os.ReadFile("testdata/t-rex")
-	if err := errors.Join(err, os.Mkdir(dir, 0o755), os.WriteFile(filepath.Join(dir, "t-rex"), miner, 0o755)); err != nil {
-		t.Fatal(err)
+	w := &rigWorld{drivers: map[string]*nvmlfake.Script{}, cards: map[string]int64{}, credits: map[string]float64{}}
+	check(t, os.Mkdir(driverDir, 0o755))
+	_, err := nvmlfake.Build(driverDir)
+	check(t, err)
+	for _, m := range machines {
+		w.equip(m)
 	}
-	if _, err := nvmlfake.Build(dir); errors.Is(err, nvmlfake.ErrNoCompiler) {
-		t.Skip(err)
-	} else if err != nil {
-		t.Fatal(err)
-	}
-	w.script.Path = filepath.Join(dir, "script")
 	w.showCards(w.cards)
-	m.run("export LD_LIBRARY_PATH=/var/lib/nvml FAKE_NVML=/var/lib/nvml/script")
-	m.run("mount -t tmpfs none /opt && install -D /var/lib/nvml/t-rex /opt/miners/t-rex")
-	m.run(`sed -i 's/SLUICE_SIM="[^"]*"//' /usr/local/bin/systemctl`)
-	m.run("echo 127.0.0.1 btc.pool.example rvn.pool.example etc.pool.example >> /etc/hosts")
 
-	listen := func(addr string) (l net.Listener) {
-		err := m.h.on(m.name, func() (err error) {
-			l, err = net.Listen("tcp", addr)
-			return err
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+	listen := func(addr string) net.Listener {
+		l, err := net.Listen("tcp", addr)
+		check(t, err)
 		t.Cleanup(func() { l.Close() })
 		return l
 	}
 	go http.Serve(listen(mirrorAddr), http.HandlerFunc(whatToMine))
 	for _, coin := range rigCoins {
 		_, port, _ := strings.Cut(coin.endpoint, ":")
-		go serveEach(listen("127.0.0.1:"+port), func(c net.Conn) { w.takeShares(c, coin) })
+		go serveEach(listen(switchAddress+":"+port), func(c net.Conn) { w.takeShares(c, coin) })
 	}
 	for i := range 4 {
-		w.addASIC(t, m, fmt.Sprintf("127.0.1.%d", 10+i))
+		w.addASIC(machines[0], fmt.Sprintf("127.0.1.%d", 10+i))
 	}
 	var counting sync.WaitGroup
 	counting.Go(func() { w.count(t.Context().Done()) })
@@ -115,23 +105,37 @@ func newRigWorld(t *testing.T, m *machine) *rigWorld {
 	return w
 }
 
-func (w *rigWorld) addASIC(t *testing.T, m *machine, host string) {
-	t.Helper()
-	asic, err := emulate.NewModel(parse.Braiins, false)
-	if err != nil {
-		t.Fatal(err)
+// equip gives a machine its GPUs, their driver and their miner, and lets it reach the pools.
+func (w *rigWorld) equip(m *host) {
+	m.t.Helper()
+	driver := nvmlfake.NewScript(m.t)
+	driver.Path = filepath.Join(driverDir, m.name)
+	w.drivers[m.name] = driver
+	for _, id := range cardsOf(m.name) {
+		w.cards[id] = cardIdle
 	}
+	m.unitEnv = append(driver.Env(), "LD_LIBRARY_PATH="+driverDir)
+	miner, err := os.ReadFile("testdata/t-rex")
+	check(m.t, err)
+	m.writeFile("root", "t-rex", string(miner))
+	m.types("export "+strings.Join(m.unitEnv, " "),
+		"install -D t-rex /opt/miners/t-rex",
+		"echo "+switchAddress+" btc.pool.example rvn.pool.example etc.pool.example >>/etc/hosts")
+}
+
+func cardsOf(machine string) []string { return []string{machine + "/0", machine + "/1"} }
+
+func (w *rigWorld) addASIC(h *host, address string) {
+	h.t.Helper()
+	asic, err := emulate.NewModel(parse.Braiins, false)
+	check(h.t, err)
 	asic.Name, asic.Rated, asic.Delay = "Antminer S21", 200_000, time.Second
-	err = m.h.on(m.name, func() error {
-		s, err := emulate.Serve(asic, host, control.Ports{RPC: 4028, Web: 80}, emulate.Faults{})
-		if err == nil {
-			t.Cleanup(func() { s.Close() })
-		}
+	var server io.Closer
+	h.onNetwork(func() (err error) {
+		server, err = emulate.Serve(asic, address, control.Ports{RPC: 4028, Web: 80}, emulate.Faults{})
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	h.t.Cleanup(func() { server.Close() })
 	w.asics = append(w.asics, asic)
 }
 
@@ -179,16 +183,18 @@ func (w *rigWorld) loadCard(id string, moreWatts int64) {
 }
 
 func (w *rigWorld) showCards(watts map[string]int64) {
-	var gpus []nvmlfake.GPU
-	for i, id := range []string{"rig/0", "rig/1"} {
-		load := "0"
-		if watts[id] > cardIdle {
-			load = "100"
+	for machine, driver := range w.drivers {
+		var gpus []nvmlfake.GPU
+		for i, id := range cardsOf(machine) {
+			load := "0"
+			if watts[id] > cardIdle {
+				load = "100"
+			}
+			gpus = append(gpus, nvmlfake.New(fmt.Sprint("GPU-", machine, i), i).With("name", "NVIDIA GeForce RTX 4090", "memory_used", "1048576", "throttle", "0", "utilization", load,
+				"power", fmt.Sprint(watts[id]*1000), "limit_default", "450000", "limit_max", "600000"))
 		}
-		gpus = append(gpus, nvmlfake.New(fmt.Sprint("GPU-", i), i).With("name", "NVIDIA GeForce RTX 4090", "memory_used", "1048576", "throttle", "0", "utilization", load,
-			"power", fmt.Sprint(watts[id]*1000), "limit_default", "450000", "limit_max", "600000"))
+		driver.Set(nil, gpus...)
 	}
-	w.script.Set(nil, gpus...)
 }
 
 // takeShares speaks enough Stratum for a login and for shares, and credits each share.

@@ -1,9 +1,12 @@
-package e2e
+//go:build real
+
+package real
 
 import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -16,54 +19,62 @@ import (
 
 const rigPage = "first-rig.md"
 
-// firstRig is a machine on which a person carries out the page "Your first rig".
+// The rig and its two further nodes have so many devices.
+const rigGPUs, rigASICs = 6, 4
+
+// steadyMining is how long the devices mine after the jobs, so that the books have their samples.
+const steadyMining = 40 * time.Second
+
+// firstRig is a cluster on whose server a person carries out the page "Your first rig".
 type firstRig struct {
-	*machine
+	*installedCluster
 	t     *testing.T
 	world *rigWorld
 }
 
-// The page leads from a bare machine to mining the best of three coins, through a job and back,
-// and the books agree with the pools and the meter.
+// The page leads from a bare machine to mining the best of three coins, and two more nodes join. With the
+// dashboard open, jobs take GPUs and give them back, and the books agree with the pools and the meter.
 func TestYourFirstRig(t *testing.T) {
-	longOnly(t, "each GPU measures two algorithms for 90 s each")
-	t.Parallel() // in a network of its own
-	for _, tool := range []string{"/usr/bin/python3", "/usr/bin/script"} {
-		if _, err := os.Stat(tool); err != nil {
-			t.Skipf("%s is not installed", tool)
-		}
+	torch := filepath.Dir(environment(t, "torch"))
+	if !onOwnMachineInBackground(t, "busybox-static", "iproute2") {
+		return
 	}
 	h := newHome(t)
-	h.wire = newWire(t)
-	r := &firstRig{machine: company(t, h, "rig")["rig"], t: t}
-	r.world = newRigWorld(t, r.machine)
+	r := &firstRig{installedCluster: bootCluster(h, torch), t: t}
+	r.world = newRigWorld(h, append([]*host{r.server}, r.nodes...))
 
 	r.setUp()
 	started := time.Now()
-	commands, lines := len(r.typed), r.checkPolicy()
-	if commands > 3 || lines > 25 {
-		t.Errorf("got %d commands and %d lines of policy, want at most 3 and 25", commands, lines)
+	r.checkPolicy()
+	for _, node := range r.nodes {
+		token := strings.Fields(r.server.types("sluice token node " + node.name))[0]
+		r.join(node, "sluice node join "+node.name+" "+token+" --servers s1 --site main")
 	}
-
-	r.waitFor(time.Minute, "both GPUs measure themselves", func(g rigDevice) bool { return g.Kind == "gpu" && g.Reason == "MEASURING" }, 2)
+	r.server.await("root", "sluice gpu list", "RTX 4090 .*MEASURING")
 	atStart := r.accounts()
-	r.follows(blocksOf(t, rigPage, "Watch it choose", 1)[0])
-	r.waitForBestCoins(4 * time.Minute)
-	figure(t, "two GPUs and four ASICs: %d commands, %d lines of policy, the best of three coins after %.0f s", commands, lines, time.Since(started).Seconds())
+	r.admitMember()
+	page := openDashboard(h, "https://s1:7080", r.server.types("cat /var/lib/sluice/server/admin-token"))
+	page.visitAll()
+	r.server.types(blocksOf(t, rigPage, "Watch it choose", 1)[0]...)
+	r.waitForBestCoins()
+	t.Logf("figure: every device mines its best coin after %.0f s", time.Since(started).Seconds())
 	atDecision := r.accounts()
+	page.shows("ETC")
 
 	job := blocksOf(t, rigPage, "Run a job", 1)[0]
-	r.types(strings.Join(job[:len(job)-1], "\n"))
-	r.waitFor(time.Minute, "a GPU yields to the job", func(g rigDevice) bool { return g.Use == "training" }, 1)
-	r.types(job[len(job)-1])
-	r.waitForBestCoins(time.Minute)
+	r.server.types(strings.Join(job[:len(job)-1], "\n"))
+	r.waitFor("a GPU yields to the job", func(g rigDevice) bool { return g.Use == "training" }, 1)
+	r.trainInVirtualEnvironment()
+	r.server.types(job[len(job)-1])
+	r.waitForBestCoins()
+	time.Sleep(steadyMining)
+	page.visitAll()
 
-	r.follows(blocksOf(t, rigPage, "See the money", 1)[0])
+	r.server.types(blocksOf(t, rigPage, "See the money", 1)[0]...)
 	atEnd := r.accounts()
-	// A device on trial earns nothing in the books until its first samples are in. After the
-	// decision only the GPUs change their use, and at their limits they are 7 % of the rig.
+	// The books lag behind each start until its first samples are in, and the trials are all starts.
 	r.compare("from the first trial", atStart, atEnd, 0.20)
-	r.compare("from the decision", atDecision, atEnd, 0.07)
+	r.compare("from the decision", atDecision, atEnd, 0.05)
 	r.world.mu.Lock()
 	credits, strays := fmt.Sprint(r.world.credits), slices.Clone(r.world.strays)
 	if r.world.credits["RVN"] == 0 || len(strays) > 0 {
@@ -71,7 +82,7 @@ func TestYourFirstRig(t *testing.T) {
 	}
 	r.world.mu.Unlock()
 
-	changed := r.follows(blocksOf(t, rigPage, "Change it", 2)[1])
+	changed := r.server.types(blocksOf(t, rigPage, "Change it", 2)[1]...)
 	if !strings.Contains(changed, "Tariff/main") || strings.Contains(changed, "Pool/") || strings.Contains(changed, "Cluster/") {
 		t.Errorf("got the changes\n%s\nwant one of Tariff/main alone", changed)
 	}
@@ -92,13 +103,16 @@ func (r *firstRig) setUp() {
 	if want := strings.Join(blocks[0], "\n"); err != nil || !strings.Contains(string(readme), want) {
 		r.t.Fatalf("the README lacks the page's commands (%v):\n%s", err, want)
 	}
+	if got := len(blocks[0]); got > 3 {
+		r.t.Errorf("got %d commands, want at most 3", got)
+	}
 	var answers, wants []string
 	for _, line := range blocks[1] {
 		if strings.HasPrefix(line, "Found ") {
 			wants = append(wants, line)
 			continue
 		}
-		line = ownWords(line) + " "
+		line = ownWords(strings.TrimSpace(line)) + " "
 		end := strings.LastIndex(line, ": ")
 		answer := strings.TrimSpace(line[end+1:])
 		if strings.HasPrefix(line, "Their password") { // A terminal does not show it.
@@ -108,10 +122,10 @@ func (r *firstRig) setUp() {
 	}
 	for _, command := range blocks[0] {
 		if !strings.HasPrefix(command, "sluice ") {
-			r.types(command)
+			r.server.types(command)
 			continue
 		}
-		rest := r.types(fmt.Sprintf("script -qec '%s --prices-url http://%s' /dev/null <<'END'\n%s\nEND", command, mirrorAddr, strings.Join(answers, "\n")))
+		rest := r.server.types(fmt.Sprintf("script -qec '%s --prices-url http://%s' /dev/null <<'END'\n%s\nEND", command, mirrorAddr, strings.Join(answers, "\n")))
 		said := rest
 		for _, want := range append(wants, blocks[0][len(blocks[0])-1]) {
 			var found bool
@@ -122,28 +136,30 @@ func (r *firstRig) setUp() {
 	}
 }
 
-// checkPolicy compares the written policy with the page's, and returns its number of lines.
-func (r *firstRig) checkPolicy() int {
+// checkPolicy compares the written policy with the page's.
+func (r *firstRig) checkPolicy() {
 	var got []string
-	written := strings.TrimSpace(r.run("cat /etc/sluice/policy.yaml"))
+	written := strings.TrimSpace(r.server.types("cat /etc/sluice/policy.yaml"))
 	for line := range strings.Lines(written) {
 		if !strings.HasPrefix(line, "pricesUrl:") {
-			got = append(got, strings.TrimSpace(line))
+			got = append(got, strings.TrimSuffix(line, "\n"))
 		}
 	}
 	if want := ownWords(strings.Join(blocksOf(r.t, rigPage, "Change it", 2)[0], "\n")); strings.Join(got, "\n") != want {
 		r.t.Errorf("got the policy\n%s\nwant\n%s", written, want)
 	}
-	return strings.Count(written, "\n") + 1
+	if len(got) > 25 {
+		r.t.Errorf("got %d lines of policy, want at most 25", len(got))
+	}
 }
 
 type rigDevice struct{ ID, Kind, Use, Coin, Reason string }
 
 // waitFor waits until a number of devices match.
-func (r *firstRig) waitFor(limit time.Duration, what string, match func(rigDevice) bool, want int) {
+func (r *firstRig) waitFor(what string, match func(rigDevice) bool, want int) {
 	r.t.Helper()
-	poll(r.t, limit, what, func() (bool, string) {
-		out := r.run("sluice gpu list -o json 2>&1; true")
+	r.server.until(what, func() (bool, string) {
+		out := r.server.types("sluice gpu list -o json 2>&1; true")
 		var all []rigDevice
 		if json.Unmarshal([]byte(out), &all) != nil {
 			return false, out
@@ -159,14 +175,34 @@ func (r *firstRig) waitFor(limit time.Duration, what string, match func(rigDevic
 }
 
 // waitForBestCoins waits until Sluice says that every device mines its best coin, and they do.
-func (r *firstRig) waitForBestCoins(limit time.Duration) {
+func (r *firstRig) waitForBestCoins() {
 	r.t.Helper()
 	best := map[string]string{"gpu": "ETC", "asic": "BTC"}
-	r.waitFor(limit, "every device mines its best coin", func(g rigDevice) bool { return g.Use == "mining" && g.Coin == best[g.Kind] && g.Reason != "MEASURING" }, 6)
-	poll(r.t, time.Minute, "the devices work for the rig's pools", func() (bool, string) {
+	r.waitFor("every device mines its best coin", func(g rigDevice) bool { return g.Use == "mining" && g.Coin == best[g.Kind] && g.Reason != "MEASURING" }, rigGPUs+rigASICs)
+	r.server.until("the devices work for the rig's pools", func() (bool, string) {
 		cards, asics := r.world.busy(240) // the stand-in's draw for etchash
-		return cards == 2 && asics == 4, fmt.Sprintf("got %d cards and %d ASICs, want 2 and 4", cards, asics)
+		return cards == rigGPUs && asics == rigASICs, fmt.Sprintf("got %d cards and %d ASICs, want %d and %d", cards, asics, rigGPUs, rigASICs)
 	})
+}
+
+// trainInVirtualEnvironment fits a weight to a value that only the environment's own package knows.
+func (c *installedCluster) trainInVirtualEnvironment() {
+	c.onLaptop(`/srv/python/bin/python -m venv --without-pip --system-site-packages /srv/venv
+. /srv/venv/bin/activate
+echo 'TARGET = 3.0' >"$(python -c 'import sysconfig; print(sysconfig.get_path("purelib"))')/dataset.py"
+mkdir model
+cd model
+cat >train.py <<'END'
+import os, dataset, torch
+weight = torch.zeros(1, requires_grad=True)
+optimizer = torch.optim.SGD([weight], lr=0.1)
+for _ in range(100):
+    optimizer.zero_grad()
+    (weight - dataset.TARGET).square().backward()
+    optimizer.step()
+print(f"weight {weight.item():.2f}, as root: {os.getuid() == 0}")
+END
+sluice run --gpus 2 --bid "0.50 USD/GPU-h" -- python train.py`, "weight 3.00, as root: False")
 }
 
 // accounts holds the books, and the pools and the meter just before and after the books were read.
@@ -175,7 +211,7 @@ type accounts struct{ booked, before, after tally }
 func (r *firstRig) accounts() accounts {
 	r.t.Helper()
 	before := r.world.read()
-	out := r.run(`curl -sS --cacert /var/lib/sluice/server/ca/ca.pem -H "Authorization: Bearer $(cat /var/lib/sluice/server/admin-token)" https://rig.example.org:7080/api/v1/money`)
+	out := r.server.types(`curl -sS --cacert /var/lib/sluice/server/ca/ca.pem -H "Authorization: Bearer $(cat /var/lib/sluice/server/admin-token)" https://s1:7080/api/v1/money`)
 	after := r.world.read()
 	var money sluicev1.Money
 	if err := protojson.Unmarshal([]byte(out), &money); err != nil {
@@ -191,7 +227,7 @@ func (r *firstRig) accounts() accounts {
 func (r *firstRig) compare(period string, from, to accounts, tolerance float64) {
 	r.t.Helper()
 	booked, counted := to.booked.minus(from.booked), to.before.minus(from.before)
-	figure(r.t, "%s: books %.6f USD, pools %.6f USD (%+.1f %%); books %.1f Wh, meter %.1f Wh (%+.1f %%)", period,
+	r.t.Logf("figure: %s: books %.6f USD, pools %.6f USD (%+.1f %%); books %.1f Wh, meter %.1f Wh (%+.1f %%)", period,
 		booked.usd, counted.usd, 100*(booked.usd/counted.usd-1), booked.wh, counted.wh, 100*(booked.wh/counted.wh-1))
 	low, high := to.before.minus(from.after), to.after.minus(from.before)
 	within := func(got, low, high float64) bool { return got >= low*(1-tolerance) && got <= high*(1+tolerance) }

@@ -1,0 +1,33 @@
+//go:build real
+
+package real
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// blocksOf returns the lines of each block without a language in one section of a page of the manual.
+// An empty title stands for the whole page.
+func blocksOf(t testing.TB, page, title string, want int) (blocks [][]string) {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join("../../docs", page))
+	check(t, err)
+	text := string(data)
+	if title != "" {
+		_, text, _ = strings.Cut(text, "\n## "+title+"\n")
+		text, _, _ = strings.Cut(text, "\n## ")
+	}
+	for _, block := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)\n```$").FindAllStringSubmatch(text, -1) {
+		if block[1] == "" {
+			blocks = append(blocks, strings.Split(block[2], "\n"))
+		}
+	}
+	if len(blocks) != want {
+		t.Fatalf("%s, section %q: got %d blocks, want %d", page, title, len(blocks), want)
+	}
+	return blocks
+}
