@@ -161,7 +161,7 @@ func (l *list) fault(d state.Device) fault {
 	case d.Code == payoutCode && d.Use.Kind != workload.Training:
 		f.kind, f.code, f.cause = Payout, "PAYOUT", d.Code
 		f.text = "Its miner was set to pay somebody else: " + strings.Join(strings.Fields(d.Note), " ")
-		f.next, f.command = "find the change to the wallet, pool or miner; if the change was right, sign it", "sluice audit list --from 24h"
+		f.next, f.command = "find the change to the wallet, pool or miner; if the change was right, sign it; if nothing changed, replace the miner", "sluice audit list --from 24h"
 	case blamesPool(d) && d.Usable() && d.Defies.Cause == "":
 		return fault{}
 	case d.NeedsAttention(l.Wall):

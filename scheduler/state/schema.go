@@ -36,10 +36,13 @@ const (
 // Needs is the version that a server must read to take the command.
 func (c Command) Needs() int {
 	tagged := newestOfCommand()(reflect.ValueOf(c))
+	// No tag covers a new value of an old field, which older servers refuse.
+	if c.Policy != nil && c.Policy.Documents.NamesStratum2() {
+		return max(tagged, Version13)
+	}
 	if tagged >= Version12 {
 		return tagged
 	}
-	// No tag covers a new value of an old field, which older servers refuse.
 	if c.Policy != nil && (c.Policy.Documents.NamesPoolPassword() || c.Policy.Documents.ReadsRewards() || c.Policy.Documents.HasTransformerWithoutRamp()) {
 		return Version12
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/agent/device/startup"
 )
 
 // rigCoin is a coin's network with made-up figures, and the rig's pool and wallet for it.
@@ -130,6 +131,7 @@ func (w *rigWorld) addASIC(h *host, address string) {
 	asic, err := emulate.NewModel(parse.Braiins, false)
 	check(h.t, err)
 	asic.Name, asic.Rated, asic.Delay = "Antminer S21", 200_000, time.Second
+	asic.Startup = startup.Phases{Start: time.Minute, Tune: 20 * time.Second}
 	var server io.Closer
 	h.onNetwork(func() (err error) {
 		server, err = emulate.Serve(asic, address, control.Ports{RPC: 4028, Web: 80}, emulate.Faults{})
