@@ -84,12 +84,12 @@ HANGS ?= $(if $(filter 0,$(shell id -u)),5,0)
 faults: deps
 	@$(PRIVATE) failed=0; play() { $(GO) test -v -count=1 -timeout 0 "$$@"; }; \
 	play ./test/faultsim -run 'TestSeeds$$' -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
-	play ./scheduler/replica -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)) || failed=1; \
+	play ./scheduler/store/raftlog -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)) || failed=1; \
 	wait $$! || failed=1; \
-	play ./scheduler/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
+	play ./scheduler/parts/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
 	play ./test/e2e -run 'TestReleasedUsersGoOn$$' -args -every-leg || failed=1; \
-	play ./scheduler/grid -run 'TestProofsAgreeWithAJudge$$' -args -events 1000 || failed=1; \
-	play ./scheduler/alarms -run 'EveryAlarm' -args -schedules 1000 || failed=1; \
+	play ./scheduler/parts/grid -run 'TestProofsAgreeWithAJudge$$' -args -events 1000 || failed=1; \
+	play ./scheduler/parts/alarms -run 'EveryAlarm' -args -schedules 1000 || failed=1; \
 	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
 	play ./agent -run 'TestHallCampaign$$' -args -hall-day || failed=1; \
 	play ./agent/runner -run '^TestF7' -args -adopt.workloads 64 -adopt.restarts 200 || failed=1; \
@@ -151,8 +151,8 @@ deps:
 BENCH = $(GO) test -run '^$$' -bench
 ## bench: the figures of decision, log, agent and a running cluster
 bench: build
-	@$(PRIVATE) $(BENCH) '^Benchmark(Solve1k|Solve10k|Warm10k|Hold10k)$$' ./scheduler/decide/solve && \
-	$(BENCH) '^BenchmarkPropose$$//clients=64$$' ./scheduler/replica && \
+	@$(PRIVATE) $(BENCH) '^Benchmark(Solve1k|Solve10k|Warm10k|Hold10k)$$' ./scheduler/decision/decide/solve && \
+	$(BENCH) '^BenchmarkPropose$$//clients=64$$' ./scheduler/store/raftlog && \
 	$(BENCH) '^BenchmarkStart$$' -benchtime 20x ./agent && \
 	$(BENCH) '^BenchmarkAgentMemory$$' -benchtime 3x ./agent && \
 	$(GO) run ./test/bench -sluice ./sluice $(ARGS)
@@ -202,7 +202,7 @@ pictures:
 
 ## reference: rewrite the manual's generated pages and tables from the code
 reference:
-	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/config ./scheduler/api ./cmd/sluice -run 'TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
+	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/model/config ./scheduler/api ./cmd/sluice -run 'TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
 
 ## generate: rebuild the generated code
 generate:

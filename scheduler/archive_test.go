@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/backup"
-	"github.com/sluice-project/sluice/scheduler/backup/place"
-	"github.com/sluice-project/sluice/scheduler/books/trail"
-	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/backup/place"
+	"github.com/sluice-project/sluice/scheduler/store/books/trail"
 	"github.com/sluice-project/sluice/workload"
 )
 

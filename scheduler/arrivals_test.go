@@ -18,12 +18,12 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/config/configtest"
-	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/replica"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/config/configtest"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -154,7 +154,7 @@ func arrivalServers(b *testing.B, ctx context.Context) *Server {
 		conf := Config{ID: id, Dir: filepath.Join(dir, id), GRPC: "127.0.0.1:0", HTTP: "127.0.0.1:0", Raft: "127.0.0.1:0", CADir: filepath.Join(dir, "ca"),
 			Bootstrap: i == 0, Etcd: etcd.Options{Endpoints: []string{e.Endpoint()}}, Fatal: func(err error) { b.Errorf("server %s: %v", id, err) },
 			WriteDeadline: time.Minute, // patient: how fast servers give up is not measured
-			Timers:        replica.Timers{Heartbeat: 10 * time.Second, Election: 10 * time.Second, Lease: 5 * time.Second, Commit: 25 * time.Millisecond}}
+			Timers:        raftlog.Timers{Heartbeat: 10 * time.Second, Election: 10 * time.Second, Lease: 5 * time.Second, Commit: 25 * time.Millisecond}}
 		if leader != nil {
 			conf.Join = []string{leader.GRPCAddr()}
 		}

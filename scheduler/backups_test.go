@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/audit"
-	"github.com/sluice-project/sluice/scheduler/backup"
-	"github.com/sluice-project/sluice/scheduler/backup/place"
-	"github.com/sluice-project/sluice/scheduler/books/trail"
-	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/report/audit"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/backup/place"
+	"github.com/sluice-project/sluice/scheduler/store/books/trail"
 )
 
 // A leader takes the backup that is due, keeps as many as it was told, and a cluster that is

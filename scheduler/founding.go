@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/backup"
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -27,7 +27,7 @@ const (
 )
 
 // founds reports whether this start would begin a new cluster.
-func (c Config) founds() bool { return c.Bootstrap && !replica.HasState(cluster.Dir(c.Dir)) }
+func (c Config) founds() bool { return c.Bootstrap && !raftlog.HasState(cluster.Dir(c.Dir)) }
 
 // checkFounding refuses to found a cluster over the marks of another. It writes nothing.
 func (c Config) checkFounding() error {

@@ -19,12 +19,12 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/login"
-	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/record"
-	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/login"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -101,8 +101,8 @@ func (g *testGroup) start(id string, join ...string) *Server {
 		// looks on.
 		WriteDeadline: time.Minute,
 		Etcd:          etcd.Options{Endpoints: slices.DeleteFunc([]string{g.store}, func(e string) bool { return e == "" }), Timeout: 8 * time.Second},
-		Timers:        replica.Timers{Heartbeat: time.Second, Election: time.Second, Lease: time.Second, Commit: 25 * time.Millisecond},
-		Snapshots:     replica.Snapshots{Interval: 20 * time.Millisecond, Threshold: 8, Trailing: 2},
+		Timers:        raftlog.Timers{Heartbeat: time.Second, Election: time.Second, Lease: time.Second, Commit: 25 * time.Millisecond},
+		Snapshots:     raftlog.Snapshots{Interval: 20 * time.Millisecond, Threshold: 8, Trailing: 2},
 		Fatal: func(err error) {
 			if !mayEnd {
 				g.t.Errorf("server %s: %v", id, err)
@@ -204,7 +204,7 @@ func (s *Server) announced() bool { return s.cluster.View().Servers[s.conf.ID].G
 
 // described is what the server tells others of itself.
 func (s *Server) described() *sluicev1.DescribeResponse {
-	return s.cluster.Ask(context.Background(), replica.Server{ID: s.conf.ID})
+	return s.cluster.Ask(context.Background(), raftlog.Server{ID: s.conf.ID})
 }
 
 func (s *Server) caDir() string { return cmp.Or(s.conf.CADir, filepath.Join(s.conf.Dir, "ca")) }

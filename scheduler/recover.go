@@ -15,14 +15,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/backup"
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/durable"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/record"
-	"github.com/sluice-project/sluice/scheduler/replica"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // Disk is the data directory of a stopped server.
@@ -33,28 +33,28 @@ type Disk struct {
 }
 
 // Save writes a backup of all that the directory holds, with the history.
-func (d Disk) Save(w io.Writer) (_ replica.Found, err error) {
-	if !replica.HasState(cluster.Dir(d.Dir)) { // before anything is made in it
-		return replica.ReplayDir(cluster.Dir(d.Dir), nil)
+func (d Disk) Save(w io.Writer) (_ raftlog.Found, err error) {
+	if !raftlog.HasState(cluster.Dir(d.Dir)) { // before anything is made in it
+		return raftlog.ReplayDir(cluster.Dir(d.Dir), nil)
 	}
 	ca, err := identity.LoadCA(Restore{Dir: d.Dir, CADir: d.CADir}.caDir())
 	if err != nil {
-		return replica.Found{}, workload.Errorf(workload.KindOf(err), "the cluster's authority: %w", err).Hint("--ca-dir names its directory, as for the server")
+		return raftlog.Found{}, workload.Errorf(workload.KindOf(err), "the cluster's authority: %w", err).Hint("--ca-dir names its directory, as for the server")
 	}
 	id, err := ca.ClusterID()
 	if err != nil {
-		return replica.Found{}, err
+		return raftlog.Found{}, err
 	}
 	defer func() { err = errors.Join(err, giveToOwner(d.Dir)) }() // opening a log may make files
-	return record.Salvage(w, backup.Header{Cluster: ca.Cluster, ClusterID: id, Version: d.Version}, d.Dir, func(m replica.Machine) (replica.Found, error) {
-		return replica.ReplayDir(cluster.Dir(d.Dir), m)
+	return record.Salvage(w, backup.Header{Cluster: ca.Cluster, ClusterID: id, Version: d.Version}, d.Dir, func(m raftlog.Machine) (raftlog.Found, error) {
+		return raftlog.ReplayDir(cluster.Dir(d.Dir), m)
 	})
 }
 
 // Recover makes the directory that of a lone server which begins a new cluster with all that it
 // holds. The former log stays below it. Without force it refuses while so many of the other servers
 // listen that no recovery is needed. It returns the server as the old group knew it.
-func (d Disk) Recover(ctx context.Context, force bool) (self replica.Server, r Restored, err error) {
+func (d Disk) Recover(ctx context.Context, force bool) (self raftlog.Server, r Restored, err error) {
 	if _, err := installStagedLog(d.Dir); err != nil {
 		return self, r, err
 	}
@@ -75,7 +75,7 @@ func (d Disk) Recover(ctx context.Context, force bool) (self replica.Server, r R
 	if err != nil {
 		return self, r, err
 	}
-	self = replica.Server{ID: found.ID, Address: f.State.Servers[found.ID].Raft} // where it was removed
+	self = raftlog.Server{ID: found.ID, Address: f.State.Servers[found.ID].Raft} // where it was removed
 	var others []string
 	for _, s := range found.Servers {
 		if s.ID == found.ID {
@@ -104,9 +104,9 @@ func (d Disk) Recover(ctx context.Context, force bool) (self replica.Server, r R
 // anew. All that it held stays below it. A server that may still be a member is refused.
 func SetAside(dir string) error {
 	switch log := cluster.Dir(dir); {
-	case !replica.HasState(log):
+	case !raftlog.HasState(log):
 		return nil
-	case !replica.Dismissed(log):
+	case !raftlog.Dismissed(log):
 		return workload.Errorf(workload.Conflict, "this machine is a server already: %s holds a log", dir).
 			Hint("start it: a server that was removed then finds that out, and may join anew; if it cannot start, remove it and move that directory away; for another address: sluice cluster move")
 	}
@@ -174,7 +174,7 @@ func installStagedLog(dir string) (kept string, err error) {
 	}
 	move := func(from, to, name string) error {
 		if err := os.Rename(filepath.Join(from, name), filepath.Join(to, name)); !errors.Is(err, fs.ErrNotExist) {
-			return errors.Join(err, durable.SyncDir(to), durable.SyncDir(from))
+			return errors.Join(err, atomicfile.SyncDir(to), atomicfile.SyncDir(from))
 		}
 		return nil
 	}
@@ -198,5 +198,5 @@ func installStagedLog(dir string) (kept string, err error) {
 			return "", err
 		}
 	}
-	return kept, errors.Join(os.Remove(staged), durable.SyncDir(dir))
+	return kept, errors.Join(os.Remove(staged), atomicfile.SyncDir(dir))
 }

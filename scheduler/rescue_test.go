@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/backup"
-	"github.com/sluice-project/sluice/scheduler/books/trail"
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/replica"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/books/trail"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -108,7 +108,7 @@ func TestRecoveryFromOneDisk(t *testing.T) {
 	g.stop["s3"]()
 
 	self, r, err := disk.Recover(t.Context(), false)
-	if err != nil || self.ID != "s3" || r.From != last || !r.History || !replica.HasState(cluster.Dir(r.Kept)) {
+	if err != nil || self.ID != "s3" || r.From != last || !r.History || !raftlog.HasState(cluster.Dir(r.Kept)) {
 		t.Fatalf("%+v, %+v, %v; the log ended with %d", self, r, err, last)
 	}
 	former := g.store
@@ -232,7 +232,7 @@ func TestARemovedServerStaysOut(t *testing.T) {
 			if err != nil {
 				t.Logf("removing %s: %v", id, err)
 			}
-			return err == nil || !slices.ContainsFunc(s1.cluster.Servers(), func(m replica.Server) bool { return m.ID == id })
+			return err == nil || !slices.ContainsFunc(s1.cluster.Servers(), func(m raftlog.Server) bool { return m.ID == id })
 		})
 	}
 	g.stop["s3"]()

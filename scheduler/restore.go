@@ -13,18 +13,18 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/authority"
-	"github.com/sluice-project/sluice/scheduler/backup"
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/scheduler/durable"
-	"github.com/sluice-project/sluice/scheduler/history"
-	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/policy"
-	"github.com/sluice-project/sluice/scheduler/replica"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/authority"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/parts/policy"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/scheduler/store/history"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // Restore says how a backup becomes the data directory of a lone server.
@@ -138,10 +138,10 @@ func (o Restore) stage(ctx context.Context, f *backup.File, note state.DeedNoted
 	if err = errors.Join(err, h.Close()); err != nil {
 		return r, err
 	}
-	if err := replica.Plant(cluster.Dir(dir), replica.Seed{ID: o.ID, Address: o.Raft, Index: r.Index, Term: f.Term, State: f.Body}); err != nil {
+	if err := raftlog.Plant(cluster.Dir(dir), raftlog.Seed{ID: o.ID, Address: o.Raft, Index: r.Index, Term: f.Term, State: f.Body}); err != nil {
 		return r, err
 	}
-	return r, errors.Join(os.Rename(dir, filepath.Join(o.Dir, stagedDir)), durable.SyncDir(o.Dir))
+	return r, errors.Join(os.Rename(dir, filepath.Join(o.Dir, stagedDir)), atomicfile.SyncDir(o.Dir))
 }
 
 func (o Restore) caDir() string { return cmp.Or(o.CADir, filepath.Join(o.Dir, "ca")) }

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"os"
 
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/record"
-	"github.com/sluice-project/sluice/scheduler/replica"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 )
 
 const (
@@ -72,5 +72,5 @@ func plant(machine *record.Machine, conf Config, dir string) error {
 	if err != nil {
 		return err
 	}
-	return replica.Plant(cluster.Dir(dir), replica.Seed{ID: conf.ID, Address: conf.Raft, Index: machine.Recorded(), Term: seedTerm, State: snapshot})
+	return raftlog.Plant(cluster.Dir(dir), raftlog.Seed{ID: conf.ID, Address: conf.Raft, Index: machine.Recorded(), Term: seedTerm, State: snapshot})
 }

@@ -11,32 +11,32 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/admin"
-	"github.com/sluice-project/sluice/scheduler/alarms"
 	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/api/admin"
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
-	"github.com/sluice-project/sluice/scheduler/authority"
-	"github.com/sluice-project/sluice/scheduler/books/postgres"
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/codestore"
-	"github.com/sluice-project/sluice/scheduler/config/etcd"
-	"github.com/sluice-project/sluice/scheduler/grid"
-	"github.com/sluice-project/sluice/scheduler/listeners"
-	"github.com/sluice-project/sluice/scheduler/login"
-	"github.com/sluice-project/sluice/scheduler/metering"
-	"github.com/sluice-project/sluice/scheduler/notify"
-	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/policy"
-	"github.com/sluice-project/sluice/scheduler/prices"
-	"github.com/sluice-project/sluice/scheduler/record"
-	"github.com/sluice-project/sluice/scheduler/replica"
-	"github.com/sluice-project/sluice/scheduler/rounds"
-	"github.com/sluice-project/sluice/scheduler/services"
-	"github.com/sluice-project/sluice/scheduler/sessions"
-	"github.com/sluice-project/sluice/scheduler/settings"
-	"github.com/sluice-project/sluice/scheduler/state"
-	"github.com/sluice-project/sluice/scheduler/tracing"
-	"github.com/sluice-project/sluice/scheduler/whatif"
+	"github.com/sluice-project/sluice/scheduler/auth/login"
+	"github.com/sluice-project/sluice/scheduler/connect/notify"
+	"github.com/sluice-project/sluice/scheduler/connect/tracing"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/alarms"
+	"github.com/sluice-project/sluice/scheduler/parts/authority"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/codestore"
+	"github.com/sluice-project/sluice/scheduler/parts/grid"
+	"github.com/sluice-project/sluice/scheduler/parts/listeners"
+	"github.com/sluice-project/sluice/scheduler/parts/metering"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/parts/policy"
+	"github.com/sluice-project/sluice/scheduler/parts/prices"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/parts/rounds"
+	"github.com/sluice-project/sluice/scheduler/parts/services"
+	"github.com/sluice-project/sluice/scheduler/parts/sessions"
+	"github.com/sluice-project/sluice/scheduler/parts/settings"
+	"github.com/sluice-project/sluice/scheduler/parts/whatif"
+	"github.com/sluice-project/sluice/scheduler/store/books/postgres"
+	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -76,12 +76,12 @@ type Config struct {
 	Clock  *part.Clock // default: the real clock
 	Replay bool        // recorded feeds are shifted onto the market clock
 	Held   bool        // decide nothing before Begin: who brings a fleet and its work in wants one first plan for all of it
-	Timers replica.Timers
+	Timers raftlog.Timers
 	// WriteDeadline bounds a write to the log; 3 s when zero. Tests of other things
 	// than disks are patient.
 	WriteDeadline time.Duration
 	// Snapshots says when the log is folded; tests use low thresholds.
-	Snapshots replica.Snapshots
+	Snapshots raftlog.Snapshots
 
 	Notify *notify.Config    // who is told what happens; nil: nobody
 	Backup record.BackupPlan // where the leader puts backups by itself; zero: nowhere

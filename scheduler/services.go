@@ -9,15 +9,15 @@ import (
 	"google.golang.org/grpc/reflection"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/admin"
-	"github.com/sluice-project/sluice/scheduler/alarms"
 	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/api/admin"
 	"github.com/sluice-project/sluice/scheduler/api/rest"
-	"github.com/sluice-project/sluice/scheduler/authority"
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/listeners"
-	"github.com/sluice-project/sluice/scheduler/record"
-	"github.com/sluice-project/sluice/scheduler/sessions"
+	"github.com/sluice-project/sluice/scheduler/parts/alarms"
+	"github.com/sluice-project/sluice/scheduler/parts/authority"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/listeners"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/parts/sessions"
 	"github.com/sluice-project/sluice/scheduler/web"
 )
 

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/backup/place"
-	"github.com/sluice-project/sluice/scheduler/login"
-	"github.com/sluice-project/sluice/scheduler/notify"
-	"github.com/sluice-project/sluice/scheduler/part"
-	"github.com/sluice-project/sluice/scheduler/record"
-	"github.com/sluice-project/sluice/scheduler/settings"
+	"github.com/sluice-project/sluice/scheduler/auth/login"
+	"github.com/sluice-project/sluice/scheduler/connect/notify"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/parts/settings"
+	"github.com/sluice-project/sluice/scheduler/store/backup/place"
 )
 
 // These are the settings that the cluster keeps. Their names and the JSON of their values are stored data.

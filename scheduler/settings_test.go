@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/backup/place"
-	"github.com/sluice-project/sluice/scheduler/login"
-	"github.com/sluice-project/sluice/scheduler/notify"
-	"github.com/sluice-project/sluice/scheduler/record"
+	"github.com/sluice-project/sluice/scheduler/auth/login"
+	"github.com/sluice-project/sluice/scheduler/connect/notify"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/store/backup/place"
 )
 
 // A server without flags takes the cluster's backups and offers its login.

@@ -24,44 +24,44 @@ var forbidden = []struct {
 }{
 	{"workload", nil, []string{"golang.org/", "google.golang.org/", "go.etcd.io/", module + "scheduler", module + "agent", module + "proto", module + "cmd"},
 		"the vocabulary imports only the standard library: reading it must be enough to describe the product"},
-	{"scheduler/decide", nil, []string{"time", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/decide", nil, []string{"time", "math/rand", "os", "net", "sync"},
 		"the decision is a function of values: no clock, entropy, input or output"},
-	{"scheduler/decide", []string{"scheduler/decide/solve", "scheduler/decide/verify", "scheduler/decide/decidetest"}, []string{module},
+	{"scheduler/decision/decide", []string{"scheduler/decision/decide/solve", "scheduler/decision/decide/verify", "scheduler/decision/decide/decidetest"}, []string{module},
 		"the words of the decision, and its simplex method, stand alone"},
-	{"scheduler/decide/verify", nil, []string{module, "!" + module + "scheduler/decide"},
+	{"scheduler/decision/decide/verify", nil, []string{module, "!" + module + "scheduler/decision/decide"},
 		"the checker shares the words with the solver and nothing else: a mistake of the one cannot hide in the other"},
-	{"scheduler/decide/solve", nil, []string{module, "!" + module + "scheduler/decide", "!" + module + "scheduler/decide/lp"},
+	{"scheduler/decision/decide/solve", nil, []string{module, "!" + module + "scheduler/decision/decide", "!" + module + "scheduler/decision/decide/lp"},
 		"the solver knows the words and its simplex method: neither its checker nor the product around it"},
-	{"scheduler/state", nil, []string{module + "scheduler/decide", module + "scheduler/planner", module + "proto", "math/rand", "os", "net"},
+	{"scheduler/model/state", nil, []string{module + "scheduler/decision/decide", module + "scheduler/decision/planner", module + "proto", "math/rand", "os", "net"},
 		"the log records outcomes: applying a command never decides, and reads nothing of the machine"},
-	{"scheduler/ledger", nil, []string{module + "scheduler", "time", "math/rand", "os"},
+	{"scheduler/model/ledger", nil, []string{module + "scheduler", "time", "math/rand", "os"},
 		"the accounts are integers and market time alone"},
-	{"scheduler/books/settle", nil, []string{module + "scheduler", "!" + module + "scheduler/ledger", module + "proto", "time", "math/rand", "os"},
+	{"scheduler/report/settle", nil, []string{module + "scheduler", "!" + module + "scheduler/model/ledger", module + "proto", "time", "math/rand", "os"},
 		"income is a function of the payments alone"},
-	{"scheduler/market", nil, []string{module + "proto", "math/rand", "os", "net"},
+	{"scheduler/model/market", nil, []string{module + "proto", "math/rand", "os", "net"},
 		"what things earn is a function of policy and quotes"},
-	{"scheduler/tariff", nil, []string{module + "proto", module + "scheduler/planner", "math/rand", "os", "net", "sync"},
+	{"scheduler/model/tariff", nil, []string{module + "proto", module + "scheduler/decision/planner", "math/rand", "os", "net", "sync"},
 		"the planner, previews and books price a contract by the same function of the view"},
-	{"scheduler/planner", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/planner", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
 		"a round is a function of view and instant"},
-	{"scheduler/admission", nil, []string{module + "proto", module + "scheduler/identity", module + "scheduler/planner", "context", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/admission", nil, []string{module + "proto", module + "scheduler/auth/identity", module + "scheduler/decision/planner", "context", "math/rand", "os", "net", "sync"},
 		"the handlers and the planner admit a job by the same function of the view"},
-	{"scheduler/scaling", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/scaling", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
 		"the leader and the replay scale a service by the same function of numbers"},
-	{"scheduler/grid/headroom", nil, []string{module + "proto", module + "scheduler/part", "context", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/headroom", nil, []string{module + "proto", module + "scheduler/parts/part", "context", "math/rand", "os", "net", "sync"},
 		"a meter's bound is a function of readings and instants, so that a test plays a day in seconds"},
-	{"scheduler/lookahead", nil, []string{module, "time", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/lookahead", nil, []string{module, "time", "math/rand", "os", "net", "sync"},
 		"the prices of the future are a function of numbers"},
 	{"scheduler/replay", []string{"scheduler/replay/scenario"}, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
 		"a play is a function of its scene"},
 	{"scheduler", []string{"scheduler/replay/plot"}, []string{"golang.org/x/image/"}, "pictures are drawn in scheduler/replay/plot"},
-	{"scheduler/nodeplan", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/nodeplan", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
 		"what nodes are told is a function of view and instants, so that the simulator runs the same"},
-	{"scheduler/leader", nil, []string{module + "proto", module + "scheduler/replica", "google.golang.org/", "context", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/leader", nil, []string{module + "proto", module + "scheduler/store/raftlog", "google.golang.org/", "context", "math/rand", "os", "net", "sync"},
 		"what a leader does is a function of views and instants, so that the simulator plays the same"},
-	{"scheduler/incident", nil, []string{module + "proto", module + "scheduler/api", "context", "math/rand", "os", "net", "sync"},
+	{"scheduler/report/incident", nil, []string{module + "proto", module + "scheduler/api", "context", "math/rand", "os", "net", "sync"},
 		"what is broken is a function of the view and of what a leader measures"},
-	{"scheduler/audit", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
+	{"scheduler/report/audit", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
 		"who changed what is a function of the log, so that every server and every replay says the same"},
 	{"test/faultsim", nil, []string{module + "proto", "os", "net", "sync"},
 		"a simulated cluster is a function of its seed"},
@@ -73,24 +73,24 @@ var forbidden = []struct {
 		"a miner's report is a function of its replies"},
 	{"agent/device/health", nil, []string{module + "agent", module + "proto", "math/rand", "os", "net", "sync"},
 		"what a fault means and what is done about it are tables and a function"},
-	{"scheduler", []string{"scheduler/replica"}, []string{"github.com/hashicorp/raft"},
-		"hashicorp/raft lives in scheduler/replica, so that upgrades and outages stay local"},
-	{"cmd", nil, []string{"github.com/hashicorp/raft"}, "hashicorp/raft lives in scheduler/replica"},
+	{"scheduler", []string{"scheduler/store/raftlog"}, []string{"github.com/hashicorp/raft"},
+		"hashicorp/raft lives in scheduler/store/raftlog, so that upgrades and outages stay local"},
+	{"cmd", nil, []string{"github.com/hashicorp/raft"}, "hashicorp/raft lives in scheduler/store/raftlog"},
 	{"agent", nil, []string{"github.com/hashicorp/raft", "go.etcd.io/"}, "agents have no access to Raft or etcd"},
-	{"scheduler", []string{"scheduler/config/etcd"}, []string{"go.etcd.io/"}, "etcd lives in scheduler/config/etcd"},
-	{"cmd", nil, []string{"go.etcd.io/"}, "etcd lives in scheduler/config/etcd"},
-	{"scheduler", []string{"scheduler/books"}, []string{"database/sql", "modernc.org/"}, "the books' database lives in scheduler/books"},
-	{"scheduler", []string{"scheduler/books/postgres"}, []string{"github.com/jackc/"}, "PostgreSQL is spoken to in scheduler/books/postgres"},
-	{"scheduler", []string{"scheduler/tracing"}, []string{"go.opentelemetry.io/"}, "OpenTelemetry lives in scheduler/tracing"},
-	{"scheduler", []string{"scheduler/login"}, []string{"github.com/coreos/go-oidc"}, "login providers are spoken to in scheduler/login"},
-	{"scheduler", []string{"scheduler/login", "scheduler/grid/openadr"}, []string{"golang.org/x/oauth2"}, "tokens of others are fetched for logins and for OpenADR"},
-	{"scheduler", []string{"scheduler/grid/mqtt", "scheduler/grid/gridtest"}, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/grid/mqtt"},
-	{"agent", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/grid/mqtt"},
-	{"cmd", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/grid/mqtt"},
-	{"scheduler/proof", nil, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
+	{"scheduler", []string{"scheduler/store/etcd"}, []string{"go.etcd.io/"}, "etcd lives in scheduler/store/etcd"},
+	{"cmd", nil, []string{"go.etcd.io/"}, "etcd lives in scheduler/store/etcd"},
+	{"scheduler", []string{"scheduler/store/books"}, []string{"database/sql", "modernc.org/"}, "the books' database lives in scheduler/store/books"},
+	{"scheduler", []string{"scheduler/store/books/postgres"}, []string{"github.com/jackc/"}, "PostgreSQL is spoken to in scheduler/store/books/postgres"},
+	{"scheduler", []string{"scheduler/connect/tracing"}, []string{"go.opentelemetry.io/"}, "OpenTelemetry lives in scheduler/connect/tracing"},
+	{"scheduler", []string{"scheduler/auth/login"}, []string{"github.com/coreos/go-oidc"}, "login providers are spoken to in scheduler/auth/login"},
+	{"scheduler", []string{"scheduler/auth/login", "scheduler/connect/openadr"}, []string{"golang.org/x/oauth2"}, "tokens of others are fetched for logins and for OpenADR"},
+	{"scheduler", []string{"scheduler/connect/mqtt", "scheduler/connect/gridtest"}, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/connect/mqtt"},
+	{"agent", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/connect/mqtt"},
+	{"cmd", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/connect/mqtt"},
+	{"scheduler/report/proof", nil, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
 		"a proof is a function of the log, so that every server and every replay gives the same"},
-	{"scheduler", []string{"scheduler/config/ical"}, []string{"github.com/arran4/", "github.com/teambition/"}, "calendar files are read in scheduler/config/ical"},
-	{"scheduler", []string{"scheduler/config"}, []string{"github.com/rickar/"}, "holidays are known in scheduler/config"},
+	{"scheduler", []string{"scheduler/format/ical"}, []string{"github.com/arran4/", "github.com/teambition/"}, "calendar files are read in scheduler/format/ical"},
+	{"scheduler", []string{"scheduler/model/config"}, []string{"github.com/rickar/"}, "holidays are known in scheduler/model/config"},
 	{"agent", []string{"agent/device/nvml"}, []string{"github.com/NVIDIA/"}, "NVML lives in agent/device/nvml"},
 	{"scheduler", nil, []string{"github.com/NVIDIA/"}, "the scheduler builds without cgo"},
 	{"agent", []string{"agent/runner/oci"}, []string{"oras.land/"}, "registries are spoken to in agent/runner/oci"},
@@ -104,13 +104,13 @@ var forbidden = []struct {
 		"a shim runs beside every workload and must stay small"},
 	{"proto/sluicev1", nil, []string{module, "github.com/grpc-ecosystem/"}, "generated messages know nothing of us, nor of REST"},
 	{"proto", []string{"proto/gateway"}, []string{"net/http", "github.com/grpc-ecosystem/"}, "REST lives in proto/gateway, which only servers need"},
-	{"scheduler/books/payouts", nil, []string{module + "proto"}, "the rules of payouts do not know the wire"},
-	{"scheduler/tabular", nil, []string{module + "scheduler/feed", module + "scheduler/books", "net"}, "a table is read without knowing who fetched it or books it"},
+	{"scheduler/store/books/payouts", nil, []string{module + "proto"}, "the rules of payouts do not know the wire"},
+	{"scheduler/format/tabular", nil, []string{module + "scheduler/connect/feed", module + "scheduler/store/books", "net"}, "a table is read without knowing who fetched it or books it"},
 	{"cmd/sluice/setup", nil, []string{module + "cmd", "github.com/spf13/", "go.etcd.io/"}, "other programs can set up a machine; flags and questions are the verbs'"},
 	{"cmd/sluice/cli", nil, []string{module + "cmd", module + "scheduler", module + "agent", "google.golang.org/grpc", "crypto/tls"},
 		"the common parts of both programs know neither program, and reach the servers through proto/client"},
 	{"cmd/sluice/slurmtools", nil, []string{"google.golang.org/grpc", "crypto/tls"}, "Slurm's tools reach the servers through proto/client"},
-	{"scheduler/config", []string{"scheduler/config/etcd"}, []string{module + "proto", module + "scheduler/state", "os", "net/http", "math/rand"},
+	{"scheduler/model/config", []string{"scheduler/store/etcd"}, []string{module + "proto", module + "scheduler/model/state", "os", "net/http", "math/rand"},
 		"documents are read and judged without looking at the machine"},
 }
 
@@ -166,7 +166,7 @@ func TestIndirectImports(t *testing.T) {
 // heavy are the libraries of servers and agents. Each takes milliseconds to initialise, and
 // comes along with whatever imports it, through any number of others.
 var heavy = []string{"github.com/grpc-ecosystem/", "github.com/spf13/", "github.com/prometheus/", "github.com/hashicorp/", "go.etcd.io/", "go.opentelemetry.io/", "modernc.org/", "oras.land/", "github.com/eclipse/", "database/sql",
-	module + "agent/device", module + "proto/gateway", module + "scheduler/state", module + "scheduler/api"}
+	module + "agent/device", module + "proto/gateway", module + "scheduler/model/state", module + "scheduler/api"}
 
 // The small program stays small: Slurm's tools and shims start by the thousand.
 func TestSlurmsToolsStartLight(t *testing.T) {
@@ -231,10 +231,10 @@ func TestImportRule(t *testing.T) {
 func TestPartsKnowNoOtherPart(t *testing.T) {
 	t.Parallel()
 	var parts []string
-	for _, name := range strings.Fields("admin alarms authority cluster codestore grid listeners policy prices record rounds services sessions settings") {
-		parts = append(parts, module+"scheduler/"+name)
+	for _, name := range strings.Fields("alarms authority cluster codestore grid listeners policy prices record rounds services sessions settings") {
+		parts = append(parts, module+"scheduler/parts/"+name)
 	}
-	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts[1:]...)...).Output()
+	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts...)...).Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}

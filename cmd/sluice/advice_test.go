@@ -13,7 +13,7 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
-	"github.com/sluice-project/sluice/scheduler/books/payouts"
+	"github.com/sluice-project/sluice/scheduler/store/books/payouts"
 	"github.com/sluice-project/sluice/workload"
 )
 

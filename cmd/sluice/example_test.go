@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/minercmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
-	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 )
 
 const examplesDir = "../../examples"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
-	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 )
 
 // A step in another job runs there or nowhere: a job of its own would show other devices.

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/audit"
-	"github.com/sluice-project/sluice/scheduler/books/trail"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/part"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/report/audit"
+	"github.com/sluice-project/sluice/scheduler/store/books/trail"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books/export"
+	"github.com/sluice-project/sluice/scheduler/store/books/export"
 	"github.com/sluice-project/sluice/workload"
 )
 

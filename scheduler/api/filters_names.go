@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/audit"
-	"github.com/sluice-project/sluice/scheduler/books"
-	"github.com/sluice-project/sluice/scheduler/books/trail"
-	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/report/audit"
+	"github.com/sluice-project/sluice/scheduler/store/books"
+	"github.com/sluice-project/sluice/scheduler/store/books/trail"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books"
-	"github.com/sluice-project/sluice/scheduler/books/payouts"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/store/books"
+	"github.com/sluice-project/sluice/scheduler/store/books/payouts"
 	"github.com/sluice-project/sluice/workload"
 )
 

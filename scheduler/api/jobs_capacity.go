@@ -3,8 +3,8 @@ package api
 import (
 	"sync"
 
-	"github.com/sluice-project/sluice/scheduler/planner"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 )
 
 func (o *operator) VerifyLedger(ctx context.Context, _ *sluicev1.VerifyLedgerRequest) (*sluicev1.LedgerVerification, error) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/api/rest"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 )
 
 // addresses lists every described endpoint as method and address, with names that the site has.

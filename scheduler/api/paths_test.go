@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 )
 
 // paths says of every pattern that the HTTP face answers by itself who gets through. What is

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books"
-	"github.com/sluice-project/sluice/scheduler/books/payouts"
-	"github.com/sluice-project/sluice/scheduler/books/settle"
-	"github.com/sluice-project/sluice/scheduler/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/report/settle"
+	"github.com/sluice-project/sluice/scheduler/store/books"
+	"github.com/sluice-project/sluice/scheduler/store/books/payouts"
 	"github.com/sluice-project/sluice/workload"
 )
 

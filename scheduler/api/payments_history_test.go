@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books/export"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/store/books/export"
 )
 
 var payoutHistories = flag.Int("payout-histories", 8, "how many histories TestExportedIncomeIsTheCoinsEarned plays")

@@ -5,10 +5,10 @@ import (
 	"context"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/metering"
-	nodeplan "github.com/sluice-project/sluice/scheduler/nodeplan"
-	"github.com/sluice-project/sluice/scheduler/state"
+	nodeplan "github.com/sluice-project/sluice/scheduler/decision/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 )
 
 // previews remembers the newest previews, so that a change is recorded with the effect that its preview

@@ -1,8 +1,8 @@
 package api
 
 import (
-	"github.com/sluice-project/sluice/scheduler/policy/change"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
 )
 
 // edited is a request that plans or applies documents.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/api/metrics"
-	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 )
 
 // swaggerCall is an operation in the served Swagger document.

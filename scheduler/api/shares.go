@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/api/rest"
-	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 )
 
 // ask sends a GET with headers as they are, and reads the body as it comes.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 )
 
 // maxEvents bounds each list of an event. Every open page gets four events a second, and a

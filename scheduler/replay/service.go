@@ -3,9 +3,9 @@ package replay
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/leader"
-	"github.com/sluice-project/sluice/scheduler/scaling"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/decision/scaling"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 

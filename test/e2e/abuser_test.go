@@ -25,7 +25,7 @@ import (
 	grpcstatus "google.golang.org/grpc/status"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 )
 
 // abuseVerb has the test's program do one of the abuseNames to the server that the test started.

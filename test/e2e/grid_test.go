@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/grid/gridtest"
+	"github.com/sluice-project/sluice/scheduler/connect/gridtest"
 )
 
 // The page about the grid: a call is proven, openssl checks the file, an event and a meter bound

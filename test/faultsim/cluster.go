@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/scheduler/config"
-	"github.com/sluice-project/sluice/scheduler/config/configtest"
-	"github.com/sluice-project/sluice/scheduler/ledger"
-	"github.com/sluice-project/sluice/scheduler/market"
-	"github.com/sluice-project/sluice/scheduler/state"
-	"github.com/sluice-project/sluice/scheduler/tariff"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/config/configtest"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/model/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 

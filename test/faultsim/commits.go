@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -6,6 +6,6 @@
 //
 // Real here are packages state, planner, decide, leader, nodeplan, ledger and
 // agent/reconcile; a total order of commits that may lose its leader stands for
-// Raft (whose own behaviour scheduler/replica tests), delayed, cut and stalled
+// Raft (whose own behaviour scheduler/store/raftlog tests), delayed, cut and stalled
 // streams for gRPC, and timed processes for workloads.
 package faultsim

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 	"github.com/sluice-project/sluice/workload/slurm"

@@ -3,8 +3,8 @@ package faultsim
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/leader"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -112,7 +112,7 @@ func (w *world) fault() {
 			n.skew += w.between(-2*time.Hour, 2*time.Hour)
 			return
 		}
-		// A leader that notices more steps down; see scheduler/replica.
+		// A leader that notices more steps down; see scheduler/store/raftlog.
 		pick(w, w.servers).skew += w.between(-20*time.Second, 20*time.Second)
 	}
 }

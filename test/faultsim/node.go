@@ -7,9 +7,9 @@ import (
 
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/worklog"
-	"github.com/sluice-project/sluice/scheduler/leader"
-	"github.com/sluice-project/sluice/scheduler/nodeplan"
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 

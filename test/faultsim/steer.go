@@ -3,7 +3,7 @@ package faultsim
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/state"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/sim"
-	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
 )
 

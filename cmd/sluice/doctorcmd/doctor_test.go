@@ -5,7 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/scheduler/parts/doctor"
 )
 
 func TestContainmentVerdicts(t *testing.T) {

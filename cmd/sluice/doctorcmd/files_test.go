@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/doctor"
+	"github.com/sluice-project/sluice/scheduler/parts/doctor"
 )
 
 // What root put down for the packaged server, the server's account has to reach.

@@ -3,8 +3,8 @@ package doctorcmd
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/doctor"
-	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/doctor"
 	"github.com/sluice-project/sluice/workload/display"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
-	"github.com/sluice-project/sluice/scheduler/tariff/openei"
+	"github.com/sluice-project/sluice/scheduler/format/openei"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -3,7 +3,7 @@ package policycmd
 import (
 	"testing"
 
-	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 )
 
 func TestTargetFlagsMakeTheDocument(t *testing.T) {

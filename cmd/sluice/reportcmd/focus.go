@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books/export"
-	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/scheduler/format/sheet"
+	"github.com/sluice-project/sluice/scheduler/store/books/export"
 )
 
 // writeFocusCSV writes monthly charges as CSV in the FOCUS billing format, with one line for each account. A

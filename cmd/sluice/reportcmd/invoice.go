@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/feedcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books/invoice"
-	"github.com/sluice-project/sluice/scheduler/tabular"
+	"github.com/sluice-project/sluice/scheduler/format/tabular"
+	"github.com/sluice-project/sluice/scheduler/store/books/invoice"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
 )

@@ -15,12 +15,12 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
 	"github.com/sluice-project/sluice/scheduler"
-	backupplace "github.com/sluice-project/sluice/scheduler/backup/place"
-	"github.com/sluice-project/sluice/scheduler/doctor"
-	"github.com/sluice-project/sluice/scheduler/notify"
-	"github.com/sluice-project/sluice/scheduler/record"
-	"github.com/sluice-project/sluice/scheduler/replica"
-	"github.com/sluice-project/sluice/scheduler/sessions"
+	"github.com/sluice-project/sluice/scheduler/connect/notify"
+	"github.com/sluice-project/sluice/scheduler/parts/doctor"
+	"github.com/sluice-project/sluice/scheduler/parts/record"
+	"github.com/sluice-project/sluice/scheduler/parts/sessions"
+	backupplace "github.com/sluice-project/sluice/scheduler/store/backup/place"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -62,7 +62,7 @@ func Command(a *command.App) *cobra.Command {
 			if conf.Backup.To, err = openBackupLocation(conf.Backup); err != nil {
 				return err
 			}
-			conf.Log, conf.Version, conf.Timers = log, release.Version(), replica.TimersFor(election)
+			conf.Log, conf.Version, conf.Timers = log, release.Version(), raftlog.TimersFor(election)
 			return runServer(cmd.Context(), conf)
 		},
 	}
@@ -104,7 +104,7 @@ func Command(a *command.App) *cobra.Command {
 	command.DurationVar(f, &conf.Login.Life, "oidc-life", 8*time.Hour, "lifetime of a login")
 	f.StringVar(&conf.Login.URL, "public-url", "", "address of the dashboard as browsers reach it, behind a proxy with TLS")
 	f.StringVar(&conf.Postgres, "postgres", "", "PostgreSQL database that gets a copy of the books, such as postgres://sluice@db.example/finance; the password comes from SLUICE_POSTGRES_PASSWORD")
-	f.DurationVar(&election, "election-timeout", replica.ShippedElection, "how long a leader may be silent; the same on all servers")
+	f.DurationVar(&election, "election-timeout", raftlog.ShippedElection, "how long a leader may be silent; the same on all servers")
 	logs.Add(f)
 	return cmd
 }

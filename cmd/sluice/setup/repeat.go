@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/cluster"
-	"github.com/sluice-project/sluice/scheduler/identity"
-	"github.com/sluice-project/sluice/scheduler/replica"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -76,7 +76,7 @@ func (m Machine) RepeatInit(c Cluster) (Tokens, error) {
 // HasJoined reports whether this machine already runs as this server of the token's cluster, and
 // returns that cluster's name. The error is of kind Conflict if it is another server.
 func (m Machine) HasJoined(me Server, token identity.JoinToken, etcd Etcd) (name string, joined bool, err error) {
-	if log := cluster.Dir(m.rooted(ServerData)); !replica.HasState(log) || replica.Dismissed(log) {
+	if log := cluster.Dir(m.rooted(ServerData)); !raftlog.HasState(log) || raftlog.Dismissed(log) {
 		return "", false, nil
 	}
 	trust, err := m.checkSameServer(me, etcd)

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler"
-	"github.com/sluice-project/sluice/scheduler/authority"
-	"github.com/sluice-project/sluice/scheduler/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/authority"
 	"github.com/sluice-project/sluice/workload"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
-	"github.com/sluice-project/sluice/scheduler/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
 )
@@ -25,7 +25,7 @@ func DecideCommand(a *command.App) *cobra.Command {
 // maxIssues is the largest number of validation errors that one message lists for a problem file.
 const maxIssues = 10
 
-const fileFormatDocPath = "scheduler/decide/FILES.md"
+const fileFormatDocPath = "scheduler/decision/decide/FILES.md"
 
 // addProblemFlag registers --in, the problem file that every `sluice decide` command except generate reads.
 func addProblemFlag(cmd *cobra.Command, in *string) {

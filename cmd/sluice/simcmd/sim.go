@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/feedcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
-	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/replay/scenario"
 )
 

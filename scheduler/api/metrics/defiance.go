@@ -1,7 +1,7 @@
 package metrics
 
 import (
-	"github.com/sluice-project/sluice/scheduler/metering"
+	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/workload"
 )
 

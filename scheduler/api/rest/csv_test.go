@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
-	"github.com/sluice-project/sluice/scheduler/books/sheet"
+	"github.com/sluice-project/sluice/scheduler/format/sheet"
 )
 
 func TestTablesHaveUnits(t *testing.T) {

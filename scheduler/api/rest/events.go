@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/gateway"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/workers"
+	"github.com/sluice-project/sluice/workload/workers"
 )
 
 const (

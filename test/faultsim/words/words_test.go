@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/config"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 )
 
 // Each promise is seen to be broken, and words that were said at once may come in any

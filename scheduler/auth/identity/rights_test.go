@@ -1,0 +1,166 @@
+package identity
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func bindings(t *testing.T, texts ...string) *config.Set {
+	t.Helper()
+	all := []string{"{kind: Tenant, name: lab, users: [{name: ann, account: a}, {name: shared, account: s}, {name: zoe, account: z}]}", "{kind: Tenant, name: open}",
+		"{kind: Site, name: s, zone: UTC, power: {cap: 1kW}}"}
+	for _, text := range texts {
+		all = append(all, "{kind: RoleBinding, name: b"+string(rune('a'+len(all)))+", "+text+"}")
+	}
+	docs, err := config.Parse("policy", []byte(strings.Join(all, "\n---\n")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	set := config.NewSet(docs...)
+	if issues := config.Validate(set); len(issues) > 0 {
+		t.Fatal(issues)
+	}
+	return set
+}
+
+// Bindings decide who may submit for which tenant, and as which of its users.
+func TestSubmits(t *testing.T) {
+	policy := bindings(t, "role: user, subjects: [ann, bob], users: [shared], scope: {tenant: lab}", "role: operator, subjects: [lea], scope: {tenant: lab}",
+		"role: viewer, subjects: [vic], scope: {tenant: open}", "role: user, subjects: [all]")
+	for _, c := range []struct {
+		name   string
+		role   Role
+		tenant workload.TenantName
+		user   string
+		want   string // The refusal begins with this text.
+	}{
+		{"ann", Submitter, "lab", "", ""}, {"ann", Submitter, "lab", "ann", ""}, {"ann", Submitter, "lab", "shared", ""},
+		{"ann", Submitter, "lab", "zoe", "run.user: ann may not run jobs as zoe"}, {"bob", Submitter, "lab", "ann", "run.user: "},
+		{"ann", Submitter, "open", "", "tenant: ann may not submit jobs of tenant open"}, // A binding names her, so only bindings count.
+		{"lea", Submitter, "lab", "zoe", ""}, {"lea", Submitter, "open", "", "tenant: "},
+		{"vic", Submitter, "open", "", "tenant: "},
+		{"all", Submitter, "lab", "", ""}, {"all", Submitter, "open", "", ""}, {"all", Submitter, "lab", "zoe", "run.user: "},
+		{"eve", Submitter, "lab", "", "tenant: "}, {"eve", Submitter, "open", "", ""}, // No binding names her, so she may use tenants without their own people.
+		{"oscar", Operator, "lab", "zoe", ""}, {"lea", Operator, "open", "", "tenant: "},
+	} {
+		err := RightsOf(Caller{Name: c.name, Roles: []Role{c.role}, TokenID: "t"}, policy).CheckSubmit(c.tenant, c.user)
+		if (err == nil) != (c.want == "") || (err != nil && (workload.KindOf(err) != workload.Denied || !strings.HasPrefix(err.Error(), c.want) || workload.NextOf(err) == "")) {
+			t.Errorf("%s (%s) for %s as %q: %v, want %q", c.name, c.role, c.tenant, c.user, err, c.want)
+		}
+	}
+	// Without bindings the role of the token is all that counts.
+	if err := RightsOf(Caller{Name: "eve", Roles: []Role{Submitter}, TokenID: "t"}, bindings(t)).CheckSubmit("lab", "zoe"); err != nil {
+		t.Error(err)
+	}
+}
+
+// A token narrows what bindings give, and bindings what a token gives.
+func TestRolesAreWhatBothGive(t *testing.T) {
+	for _, c := range []struct {
+		token   Role
+		binding string
+		want    string // It is the highest of the roles.
+	}{
+		{Admin, "role: viewer", "viewer"}, {Viewer, "role: admin", "viewer"}, {Admin, "role: operator", "operator"}, {Operator, "role: finance", "finance"},
+		{Submitter, "role: finance", "viewer"}, {Admin, "role: admin, scope: {tenant: lab}", "submitter"}, {Finance, "role: finance, scope: {tenant: lab}", "viewer"},
+		{Operator, "role: viewer, scope: {site: s}", "operator"}, // This binding has no effect.
+		{Operator, "role: operator, scope: {site: s}", "viewer"}, // This is her role outside the site.
+	} {
+		r := RightsOf(Caller{Name: "ann", Roles: []Role{c.token}, TokenID: "t"}, bindings(t, c.binding+", subjects: [ann]"))
+		got := ""
+		for _, role := range PeopleRoles() {
+			if r.Has(role) && got == "" {
+				got = string(role)
+			}
+		}
+		if got != c.want {
+			t.Errorf("a token of %s with %s: %v, want %s", c.token, c.binding, r.Roles, c.want)
+		}
+	}
+	node := Caller{Name: "n1", Roles: []Role{Agent}}
+	if r := RightsOf(node, bindings(t, "role: viewer, subjects: [n1]")); !r.Has(Agent) {
+		t.Error("a binding took a machine's role")
+	}
+}
+
+func TestJobsWithoutAnOwnerAreTheOperators(t *testing.T) {
+	j := Job{ID: 7, Tenant: "lab"}
+	for role, want := range map[Role]bool{Operator: true, Admin: true, Submitter: false, Viewer: false} {
+		r := RightsOf(Caller{Name: "x", Roles: []Role{role}, TokenID: "t"}, bindings(t))
+		if err := r.Check(Control, j); (err == nil) != want || !r.Can(See, j) {
+			t.Errorf("%s: %v", role, err)
+		}
+	}
+	if (Rights{}).Can(Read, j) {
+		t.Error("who has shown nothing reads it")
+	}
+}
+
+func TestMayBind(t *testing.T) {
+	ada := Caller{Name: "ada", Roles: []Role{Admin}, TokenID: "t"}
+	for binding, want := range map[string]bool{"role: user, subjects: [bob]": true, "role: admin, subjects: [ada]": true, "role: operator, subjects: [ada]": false} {
+		if err := MayBind(ada, bindings(t, binding)); (err == nil) != want {
+			t.Errorf("%s: %v", binding, err)
+		}
+	}
+	if MayBind(Caller{Name: "oscar", Roles: []Role{Operator}, TokenID: "t"}, bindings(t)) == nil {
+		t.Error("an operator says who may do what")
+	}
+}
+
+// A site's operator gives orders only there, and only with an operator's token.
+func TestOperatorsOfASite(t *testing.T) {
+	policy := bindings(t, "role: operator, subjects: [ann], scope: {site: s}")
+	const order, remove = "/sluice.v1.Operator/ApplyPolicy", "/sluice.v1.Cluster/FenceNode"
+	for _, c := range []struct {
+		caller Caller
+		north  bool
+		south  bool
+	}{
+		{Caller{Name: "ann", Roles: []Role{Operator}, TokenID: "t"}, true, false}, {Caller{Name: "ann", Roles: []Role{Viewer}, TokenID: "t"}, false, false},
+		{Caller{Name: "ann", Roles: []Role{Operator}, TokenID: "t", Tenant: "lab"}, false, false}, {Caller{Name: "bob", Roles: []Role{Operator}, TokenID: "t"}, true, true},
+	} {
+		r := RightsOf(RightsOf(c.caller, policy).Caller, policy).Caller // A request evaluates the rights twice.
+		if r.Operates("s") != c.north || r.Operates("other") != c.south || (Authorize(order, r) == nil) != c.north || Authorize(remove, r) == nil {
+			t.Errorf("%+v: north %v, south %v, may order: %v", c.caller, r.Operates("s"), r.Operates("other"), Authorize(order, r))
+		}
+	}
+}
+
+// A token for one tenant is good for nothing outside it, whatever its role.
+func TestTokenOfOneTenant(t *testing.T) {
+	policy := bindings(t, "role: user, subjects: [zoe], scope: {tenant: open}")
+	for role, leads := range map[Role]bool{Admin: true, Operator: true, Submitter: false} {
+		c := Caller{Name: "ann", Roles: []Role{role}, TokenID: "t", Tenant: "lab"}
+		r := RightsOf(RightsOf(c, policy).Caller, policy)
+		its, others := Job{ID: 1, Owner: "zoe", Tenant: "lab"}, Job{ID: 2, Owner: "ann", Tenant: "open"}
+		if r.Can(Control, its) != leads || r.Can(Control, others) || r.Can(Read, others) || !r.Can(See, others) {
+			t.Errorf("%s: its tenant's job %v, another's %v", role, r.Can(Control, its), r.Can(Control, others))
+		}
+		if r.CheckSubmit("lab", "") != nil || r.CheckSubmit("open", "") == nil || r.CheckSubmit("free", "") == nil || r.Has(Admin) || r.Has(Operator) {
+			t.Errorf("%s: submits for others: %v, roles %v", role, r.CheckSubmit("free", ""), r.Roles)
+		}
+		if (r.CheckSecretAccess("lab") == nil) != true || r.CheckSecretAccess("open") == nil {
+			t.Errorf("%s: secrets: %v, %v", role, r.CheckSecretAccess("lab"), r.CheckSecretAccess("open"))
+		}
+	}
+	if r := RightsOf(Caller{Name: "ann", Roles: []Role{Viewer}, TokenID: "t", Tenant: "lab"}, policy); r.Has(Submitter) {
+		t.Error("a viewer's token submits")
+	}
+}
+
+func TestAnOperatorClosesNoMonth(t *testing.T) {
+	policy := bindings(t, "role: operator, subjects: [oscar, both]", "role: finance, subjects: [both]")
+	for _, c := range []Caller{
+		{Name: "oscar", Roles: []Role{Operator}}, {Name: "oscar", Roles: []Role{Admin}, Login: true}, {Name: "both", Roles: []Role{Operator}},
+	} {
+		c.TokenID = "t"
+		if roles := RightsOf(c, policy).Roles; !slices.Contains(roles, Operator) || slices.Contains(roles, Finance) != (c.Name == "both") {
+			t.Errorf("%+v has %v", c, roles)
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package identity
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+type policyShelf struct {
+	shelf
+	policy *config.Set
+}
+
+func (s policyShelf) Policy() *config.Set { return s.policy }
+
+func TestATenantsPeopleShareItsCallsAndChanges(t *testing.T) {
+	docs, err := config.Parse("tenants.yaml", []byte("{kind: Tenant, name: red, limits: {openCalls: 2, changes: 1}}\n---\n{kind: Tenant, name: blue, limits: {openCalls: 2, changes: 1}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := &Guard{Tokens: policyShelf{policy: config.NewSet(docs...)}}
+	person := func(name string, tenants ...workload.TenantName) Caller {
+		return Caller{Name: name, TokenID: name, Roles: []Role{Submitter}, Tenants: tenants}
+	}
+	rita, ron, bob, both := person("rita", "red"), person("ron", "red"), person("bob", "blue"), person("bea", "blue", "red")
+	olga := Caller{Name: "olga", TokenID: "olga", Roles: []Role{Operator}}
+	for i, step := range []struct { // No call ends.
+		who     Caller
+		method  string
+		refused bool
+	}{
+		{rita, "SubmitJob", false}, {ron, "UpdateJob", true}, {ron, "Watch", false}, {rita, "GetJob", true},
+		{rita, "CancelJob", false}, {ron, "SignalJob", true},
+		{both, "SubmitJob", false}, {bob, "SubmitJob", false}, {olga, "SubmitJob", false}, {olga, "SubmitJob", false},
+	} {
+		guard := []*Guard{g, g.Behind(nil)}[i%2] // REST and gRPC count together.
+		_, err := guard.takeCall(step.who, "/sluice.v1.Operator/"+step.method, time.Unix(1000, 0))
+		if refused := workload.KindOf(err) == workload.Exhausted && workload.WaitOf(err) > 0; refused != step.refused {
+			t.Errorf("%s calls %s: got %v, want a refusal with a wait: %v", step.who.Name, step.method, err, step.refused)
+		}
+	}
+	for _, method := range slices.Concat(changingMethods, stoppingMethods) {
+		if !slices.Contains(tenantMethods, method) {
+			t.Errorf("%s is counted, but is no method of tenants", method)
+		}
+	}
+}
+
+func TestACallWaitsOnlyForItsOwnShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var turns Turns
+		await := func(share string) (func(), error) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			return turns.Await(ctx, share, 1)
+		}
+		first, _ := await("red")
+		if _, err := await("red"); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("red's second call: got %v, want it to wait", err)
+		}
+		for _, share := range []string{"blue", "red"} {
+			release, err := await(share)
+			if err != nil {
+				t.Fatalf("%s: got %v, want its turn", share, err)
+			}
+			release()
+			if share == "blue" {
+				first()
+			}
+		}
+		if len(turns.shares) > 0 {
+			t.Errorf("got %d shares in memory, want none", len(turns.shares))
+		}
+	})
+}

@@ -1,0 +1,219 @@
+package notify
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"mime/quotedprintable"
+	"net"
+	"net/mail"
+	"net/smtp"
+	"net/textproto"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/auth/login"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// connSlots bounds the connections to each mail server, as Microsoft 365 accepts only three at once.
+var connSlots sync.Map // It maps host:port to a chan struct{}.
+
+const maxMailConns = 2
+
+// mail sends a message to a mail server. It uses TLS if available, and a remote login requires TLS.
+func (s Sender) mail(ctx context.Context, r Route, m Message) error {
+	err := s.sendSMTP(ctx, r, m)
+	if err == nil {
+		return nil
+	}
+	kind, next := workload.Unavailable, workload.NextOf(err)
+	if workload.KindOf(err) == workload.NotFound {
+		kind = workload.NotFound
+	}
+	return &workload.Error{Kind: kind, Text: fmt.Sprintf("%s by %s: %s", r.Name(), r.Server, sanitize(err.Error())), Next: next}
+}
+
+func (s Sender) sendSMTP(ctx context.Context, r Route, m Message) error {
+	slots, _ := connSlots.LoadOrStore(r.Server, make(chan struct{}, maxMailConns))
+	select {
+	case slots.(chan struct{}) <- struct{}{}:
+		defer func() { <-slots.(chan struct{}) }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	host, port, err := net.SplitHostPort(r.Server)
+	if err != nil {
+		return err
+	}
+	raw, err := dialer.DialContext(ctx, "tcp", r.Server)
+	if err != nil {
+		return err
+	}
+	defer raw.Close()
+	defer context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Now()) })() // The connection is closed anyway.
+	conn, security := raw, &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}
+	if port == "465" { // This port uses TLS from the first byte.
+		conn = tls.Client(raw, security)
+	}
+	c, err := smtp.NewClient(conn, host)
+	if err != nil {
+		return err
+	}
+	hello := cmp.Or(r.Hello, ownName(raw.LocalAddr()))
+	if err := c.Hello(hello); err != nil {
+		return workload.Errorf(workload.Unavailable, "the greeting as %s: %w", hello, err).Hint("hello in the file of notifications gives another name")
+	}
+	if offered, _ := c.Extension("STARTTLS"); offered && conn == raw {
+		if err := c.StartTLS(security); err != nil {
+			return err
+		}
+	}
+	if r.User != "" {
+		if err := r.logIn(ctx, c, host); err != nil {
+			return err
+		}
+	}
+	from, err := mail.ParseAddress(r.From)
+	if err != nil {
+		return err
+	}
+	to, err := mail.ParseAddress(r.recipient)
+	if err != nil {
+		return err
+	}
+	if err := c.Mail(from.Address); err != nil {
+		return err
+	}
+	if err := c.Rcpt(to.Address); err != nil {
+		if reply, ok := errors.AsType[*textproto.Error](err); ok && reply.Code >= 500 {
+			return workload.Errorf(workload.NotFound, "%w", err).Hint("correct the address, or take it out of the file of notifications")
+		}
+		return err
+	}
+	w, err := c.Data()
+	if err != nil {
+		return err
+	}
+	if _, err := w.Write(s.formatMail(r, m, time.Now())); err != nil {
+		return err
+	}
+	if err := w.Close(); err != nil {
+		return err
+	}
+	_ = c.Quit() // The server has accepted the mail (RFC 5321, 4.2.5).
+	return nil
+}
+
+// ownName is the greeting that RFC 5321 asks for: the host's full name, or else its address.
+func ownName(own net.Addr) string {
+	if name, err := os.Hostname(); err == nil && strings.Contains(name, ".") && !strings.HasPrefix(name, "localhost") {
+		return name
+	}
+	host, _, _ := net.SplitHostPort(own.String())
+	if strings.Contains(host, ":") {
+		return "[IPv6:" + host + "]"
+	}
+	return "[" + host + "]"
+}
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+// logIn uses the first mechanism that the server offers and the route has a secret for.
+func (r Route) logIn(ctx context.Context, c *smtp.Client, host string) error {
+	if _, secure := c.TLSConnectionState(); !secure && !isLoopback(host) {
+		return workload.Errorf(workload.Unavailable, "it offers no TLS, and a login would travel in the clear").Hint("take its port 587 or 465")
+	}
+	_, list := c.Extension("AUTH")
+	offers := func(mechanism string) bool { return slices.Contains(strings.Fields(strings.ToUpper(list)), mechanism) }
+	if r.OAuth != nil && offers("XOAUTH2") {
+		token, err := r.OAuth.token(ctx)
+		if err != nil {
+			return err
+		}
+		// A refusal comes as a challenge, and its verdict after an empty answer.
+		return c.Auth(&scriptedAuth{mechanism: "XOAUTH2", first: "user=" + r.User + "\x01auth=Bearer " + token + "\x01\x01", later: []string{""}})
+	}
+	if r.OAuth != nil || (!offers("PLAIN") && !offers("LOGIN")) {
+		return workload.Errorf(workload.Unavailable, "its ways to log in are: %s", cmp.Or(list, "none")).
+			Hint("passwordFile needs PLAIN or LOGIN, oauth needs XOAUTH2; leave user out where the server takes mail without a login")
+	}
+	password, err := readSecret(r.PasswordFile)
+	if err != nil {
+		return err
+	}
+	if offers("PLAIN") {
+		return c.Auth(&scriptedAuth{mechanism: "PLAIN", first: "\x00" + r.User + "\x00" + password})
+	}
+	return c.Auth(&scriptedAuth{mechanism: "LOGIN", later: []string{r.User, password}})
+}
+
+// scriptedAuth is an SMTP authentication whose responses are known in advance.
+type scriptedAuth struct {
+	mechanism, first string
+	later            []string
+}
+
+func (a *scriptedAuth) Start(*smtp.ServerInfo) (string, []byte, error) {
+	return a.mechanism, []byte(a.first), nil
+}
+
+func (a *scriptedAuth) Next(_ []byte, more bool) ([]byte, error) {
+	if !more {
+		return nil, nil
+	}
+	if len(a.later) == 0 {
+		return nil, fmt.Errorf("it asks for more than %s has to say", a.mechanism)
+	}
+	next := a.later[0]
+	a.later = a.later[1:]
+	return []byte(next), nil
+}
+
+func readSecret(file string) (string, error) {
+	text, err := os.ReadFile(file)
+	return strings.TrimSpace(string(text)), err
+}
+
+// token fetches a new token for each mail, because mails are rare and a token lasts only an hour.
+func (o *OAuth) token(ctx context.Context) (string, error) {
+	key, err := readSecret(o.SecretFile)
+	if err != nil {
+		return "", err
+	}
+	app := login.App{TokenURL: o.URL, Client: o.Client, Secret: key, Scopes: strings.Fields(o.Scope)}
+	if o.RefreshTokenFile != "" {
+		if app.RefreshToken, err = readSecret(o.RefreshTokenFile); err != nil {
+			return "", err
+		}
+	}
+	return app.Token(ctx, client)
+}
+
+// formatMail returns the message with its header. User text cannot inject a header line.
+func (s Sender) formatMail(r Route, m Message, at time.Time) []byte {
+	var b bytes.Buffer
+	head := func(name, value string) { fmt.Fprintf(&b, "%s: %s\r\n", name, value) }
+	head("From", r.From)
+	head("To", strings.Join(r.Mail, ", "))
+	head("Subject", mime.QEncoding.Encode("utf-8", subject(s.Cluster, m.Notices)))
+	head("Date", at.Format(time.RFC1123Z))
+	head("Message-ID", fmt.Sprintf("<%s.%s@sluice>", m.ID(), s.Cluster))
+	head("Auto-Submitted", "auto-generated") // This suppresses out-of-office replies.
+	head("MIME-Version", "1.0")
+	head("Content-Type", "text/plain; charset=utf-8")
+	head("Content-Transfer-Encoding", "quoted-printable")
+	b.WriteString("\r\n")
+	q := quotedprintable.NewWriter(&b)
+	_, _ = io.WriteString(q, strings.ReplaceAll(body(s.Page, m.Notices, m.LeftOut), "\n", "\r\n")) // Writes to a buffer cannot fail.
+	_ = q.Close()
+	return b.Bytes()
+}

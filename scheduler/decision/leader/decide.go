@@ -1,0 +1,77 @@
+package leader
+
+import (
+	"fmt"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Decide runs one round: it composes the problem, validates it, solves it and verifies the result. So
+// nothing reaches the log without an independent check. The round is nil if nothing may be decided. The
+// warm start that it also returns speeds up the next round.
+func Decide(v *state.View, warm *solve.Warm, now Now) (*planner.Round, *solve.Warm, error) {
+	if !decidable(v) || frozen(v, now) {
+		return nil, warm, nil
+	}
+	board := planner.Compose(v, v.Policy, now.Market, now.Real)
+	return solveAndVerify(board, warm, board.Budget(warm))
+}
+
+// Explain returns the round that a leader would reach from this view without a time limit. A follower
+// uses it to answer requests. It returns nil if there is nothing to decide.
+func Explain(v *state.View, now Now) (*planner.Round, error) {
+	if !decidable(v) {
+		return nil, nil
+	}
+	r, _, err := solveAndVerify(planner.Compose(v, v.Policy, now.Market, now.Real), nil, decide.Budget{})
+	return r, err
+}
+
+// decidable reports whether the cluster has a policy and at least one node.
+func decidable(v *state.View) bool { return v.Revision != 0 && v.Nodes.Len() > 0 }
+
+// solveAndVerify validates a board's problem, solves it and verifies the result.
+func solveAndVerify(board *planner.Board, warm *solve.Warm, budget decide.Budget) (*planner.Round, *solve.Warm, error) {
+	if issues := decide.Validate(&board.Problem); len(issues) > 0 {
+		return nil, nil, fmt.Errorf("the problem to decide is not valid: %s: %s (%d issues)", issues[0].Path, issues[0].Problem, len(issues))
+	}
+	r, next := board.Decide(warm, budget)
+	if r.Result.Stage != decide.StageHeld { // A held plan was verified when it was new.
+		if err := verify.Verify(&r.Board.Problem, &r.Result); err != nil {
+			return nil, nil, fmt.Errorf("the plan did not pass its own check: %w", err)
+		}
+	}
+	return r, next, nil
+}
+
+// FreezeOverride returns the Override that freezes the whole cluster, if any. A frozen cluster carries out
+// only required stops, and starts no job.
+func FreezeOverride(v *state.View, market workload.Instant) (config.Document, bool) {
+	for d := range v.Policy.OfKind(config.KindOverride) {
+		if o := d.Override; o.Freeze && o.Scope == nil && o.ActiveAt(market) {
+			return d, true
+		}
+	}
+	return config.Document{}, false
+}
+
+// requiredStops returns the plan that a frozen cluster still carries out: the stops that caps, bans and people
+// require. Nothing starts.
+func requiredStops(v *state.View, now Now) (state.Command, bool) {
+	if !decidable(v) || !frozen(v, now) {
+		return state.Command{}, false
+	}
+	plan, some := planner.FrozenPlan(v, v.Policy, now.Market, now.Real)
+	return state.Command{Actor: "scheduler", Plan: &plan}, some
+}
+
+func frozen(v *state.View, now Now) bool {
+	_, is := FreezeOverride(v, now.Market)
+	return is
+}

@@ -1,0 +1,159 @@
+package leader
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	// DrawsEvery is the time between two rounds of samples.
+	DrawsEvery = 10 * time.Second
+	// settleTime is how long after a change of use a sample may still show the use before.
+	settleTime = 5 * time.Second
+	// maxEntries bounds the devices of one command.
+	maxEntries = 5000
+)
+
+// Sampler returns the newest sample of a device.
+type Sampler func(workload.DeviceID) (workload.Sample, bool)
+
+// Draws averages samples for the books. It reports a device's draw and hashrate soon after the
+// device takes up a use, and again when the booked figures go wrong. The zero value is ready.
+type Draws struct {
+	devices map[workload.DeviceID]*usage
+}
+
+// usage follows one device during one use.
+type usage struct {
+	since       workload.Instant
+	warm        workload.Instant // warm is the end of the warm-up; see ObserveStarts.
+	unreported  bool             // unreported says that the booked rate of 0 is only assumed for the warm-up.
+	watts, hash tracker
+	node        tracker // It follows the share of the node's own draw.
+	// pool is the last address that the device named. It is foreign if the policy lacks it.
+	pool    string
+	foreign bool
+	edition state.Edition
+}
+
+// Observe takes a round of samples at an instant of the market clock, and returns the commands
+// that correct the booked figures.
+func (d *Draws) Observe(v *state.View, now workload.Instant, sample Sampler) []state.Command {
+	var changed []state.DeviceDrew
+	for _, id := range v.DeviceIDs() {
+		device := v.Devices.Ref(id)
+		if !measurable(device, now) {
+			continue
+		}
+		u := d.usageOf(device)
+		if now < u.warm {
+			continue
+		}
+		if drew, ok := u.observe(v, device, freshSample(sample, id)); ok {
+			changed = append(changed, drew)
+		}
+	}
+	maps.DeleteFunc(d.devices, func(id workload.DeviceID, _ *usage) bool { return v.Devices.Ref(id) == nil })
+	return drewCommands(changed)
+}
+
+// usageOf returns the record of a device's present use.
+func (d *Draws) usageOf(device *state.Device) *usage {
+	if d.devices == nil {
+		d.devices = map[workload.DeviceID]*usage{}
+	}
+	u := d.devices[device.ID]
+	if u == nil || u.since != device.Since {
+		u = &usage{since: device.Since}
+		d.devices[device.ID] = u
+	}
+	return u
+}
+
+func drewCommands(changed []state.DeviceDrew) []state.Command {
+	var commands []state.Command
+	for some := range slices.Chunk(changed, maxEntries) {
+		commands = append(commands, state.Command{Actor: "scheduler", Drew: &state.DevicesDrew{Devices: some}})
+	}
+	return commands
+}
+
+// measurable reports whether a device's samples belong to the use that the log knows.
+func measurable(d *state.Device, now workload.Instant) bool {
+	return !d.Sim && d.Settled() && now.Sub(d.Since) >= settleTime
+}
+
+// freshSample returns a device's sample without the figures that its node merely repeats.
+func freshSample(sample Sampler, id workload.DeviceID) workload.Sample {
+	s, ok := sample(id)
+	if !ok || s.Age > 0 {
+		return workload.UnknownSample(id, 0)
+	}
+	return s
+}
+
+// observe returns the device's figures, and reports whether they differ from the booked ones.
+func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (state.DeviceDrew, bool) {
+	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: d.Draw, Hashing: d.Hashing}
+	drew.Watts = u.watts.addWatts(s.Watts, d.Draw)
+	if v.Measures() {
+		drew.NodeWatts = u.node.addWatts(s.NodeWatts, d.NodeWatts)
+	}
+	if v.Measures() && d.Use.Kind == workload.Mining {
+		drew.Hashing = u.hashing(v, d, s)
+	}
+	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || drew.Hashing != d.Hashing
+}
+
+// hashing returns what the books should hold of a device's mining. It returns the device's own
+// pointer if that is still right.
+func (u *usage) hashing(v *state.View, d *state.Device, s workload.Sample) *state.Hashing {
+	rate, booked := rateOf(d, s), int64(unknown)
+	u.unreported = u.unreported && rate == unknown
+	if u.unreported && d.Defies.Cause != workload.NoAnswer {
+		return nil // The warm-up is over and the miner may never report a rate, so the plan's figure counts.
+	}
+	if d.Hashing != nil && !d.Hashing.Lost {
+		booked = d.Hashing.Hashrate
+	}
+	if booked == unknown && d.Work.Hash == 0 && rate > 0 {
+		booked = 0 // A trial has no planned figure, so its first sample counts at once.
+	}
+	next := state.Hashing{Hashrate: u.hash.add(rate, booked)}
+	switch {
+	case next.Hashrate == unknown && d.Hashing == nil && d.Defies.Cause != workload.NoAnswer:
+		return nil // Its miner may never report a rate, so the plan's figure stands.
+	case next.Hashrate == unknown:
+		next = state.Hashing{Lost: true}
+	case rate == unknown:
+		next.Unpaid = d.Hashing != nil && d.Hashing.Unpaid
+	default:
+		next.Unpaid = s.NoPool || u.forOthers(v, s.Pool)
+	}
+	if d.Hashing != nil && *d.Hashing == next {
+		return d.Hashing
+	}
+	return &next
+}
+
+// rateOf returns the hashrate of a sample, or unknown if it cannot be true.
+func rateOf(d *state.Device, s workload.Sample) int64 {
+	if s.Hashrate < 0 || !market.Plausible(s.Hashrate, d.Work.Hash) {
+		return unknown
+	}
+	return s.Hashrate
+}
+
+// forOthers reports whether a device names a pool that the policy lacks.
+func (u *usage) forOthers(v *state.View, pool string) bool {
+	if pool != u.pool || v.Edition() != u.edition {
+		u.pool, u.edition = pool, v.Edition()
+		u.foreign = pool != "" && !market.OwnPool(v.Policy, pool)
+	}
+	return u.foreign
+}

@@ -1,0 +1,60 @@
+package leader
+
+import (
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// StartsEvery is the time between two samples of a device that is warming up.
+const StartsEvery = 2 * time.Second
+
+// ObserveStarts books devices sample by sample during their warm-up, as a mean would trail the rising rate.
+// Observe leaves those devices alone meanwhile.
+func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sampler) []state.Command {
+	if !v.Measures() {
+		return nil
+	}
+	var changed []state.DeviceDrew
+	rater := v.Rater(v.Policy)
+	for _, id := range v.DeviceIDs() {
+		device := v.Devices.Ref(id)
+		if now.Sub(device.Since) > maxWarmup+DrawsEvery || device.Use.Kind != workload.Mining || device.Sim || !device.Settled() {
+			continue
+		}
+		u := d.usageOf(device)
+		if u.warm == 0 && justStarted(device, now) {
+			warmup := rater.Rate(device).Warmup(device.Work.Coin, device.Work.Miner)
+			u.warm = device.Since.Add(min(warmup, maxWarmup) + DrawsEvery)
+		}
+		if now >= u.warm {
+			continue
+		}
+		if drew, ok := u.observeStart(v, device, now, freshSample(sample, id)); ok {
+			changed = append(changed, drew)
+		}
+	}
+	return drewCommands(changed)
+}
+
+// observeStart is observe for a device that is warming up. The device earns nothing until it reports a rate.
+func (u *usage) observeStart(v *state.View, d *state.Device, now workload.Instant, s workload.Sample) (state.DeviceDrew, bool) {
+	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: d.Draw, NodeWatts: d.NodeWatts}
+	next := state.Hashing{}
+	if d.Hashing != nil {
+		next = *d.Hashing
+	} else {
+		u.unreported = true
+	}
+	if measurable(d, now) {
+		drew.Watts = u.watts.followWatts(s.Watts, d.Draw)
+		drew.NodeWatts = u.node.followWatts(s.NodeWatts, d.NodeWatts)
+		if rate := rateOf(d, s); rate != unknown {
+			u.unreported = false
+			next = state.Hashing{Hashrate: u.hash.follow(rate, next.Hashrate), Unpaid: s.NoPool || u.forOthers(v, s.Pool)}
+		}
+	}
+	drew.Hashing = &next
+	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || d.Hashing == nil || *d.Hashing != next
+}

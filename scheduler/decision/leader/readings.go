@@ -1,0 +1,343 @@
+package leader
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	// asicTTL is how long the reading of an ASIC stays fresh once the machine no longer confirms
+	// it. A weak machine that was parked then gets another try, as somebody may have repaired it.
+	asicTTL = 6 * time.Hour
+	// modelTTL is the same for a GPU model with typed figures, and learnedTTL for one that has
+	// to repeat its trial.
+	modelTTL   = 24 * time.Hour
+	learnedTTL = 7 * 24 * time.Hour
+	// failedTTL is the wait before a trial without result is repeated.
+	failedTTL = 6 * time.Hour
+	// trialRounds is the number of rounds of samples after which a trial has no result.
+	trialRounds = 30
+	// idleUtilisation is the highest utilisation of a GPU at rest.
+	idleUtilisation workload.PPM = 50_000
+)
+
+// Readings turns samples into the figures by which the decision values devices. It measures each
+// device, each model and the warm-ups. The zero value is ready.
+type Readings struct {
+	devices map[workload.DeviceID]*watch
+	series  map[subject]*series
+	warmups warmups
+}
+
+// owner is a model or a device.
+type owner struct {
+	model  workload.ModelName
+	device workload.DeviceID
+}
+
+// subject identifies what one reading measures.
+type subject struct {
+	owner
+	setting market.Setting
+	release string
+}
+
+type series struct {
+	steady
+	confirmed workload.Instant // It is the real time of the newest sample.
+	onTrial   int              // It counts the rounds of a trial without result.
+}
+
+// watch remembers what a device is being measured for, which takes some work to find.
+type watch struct {
+	watchInputs
+	subjects []subject
+	tuned    workload.Instant // A GPU has finished its warm-up then.
+	trial    bool             // trial says that the GPU is on trial.
+	recent   []figures        // recent holds the last samples of the trial.
+	expected int64            // It is the hashrate of the mode.
+	warm     bool             // The previous sample already showed the device at this use.
+}
+
+// watchInputs are the inputs of a watch. A change in them rebuilds it.
+type watchInputs struct {
+	since   workload.Instant
+	edition state.Edition
+	work    state.Work
+	reason  workload.Code
+	version string
+}
+
+// Observe takes a round of samples, and returns the commands that add, change and remove readings.
+func (r *Readings) Observe(v *state.View, now Now, sample Sampler) []state.Command {
+	if !v.Measures() {
+		return nil
+	}
+	if r.series == nil {
+		r.devices, r.series = map[workload.DeviceID]*watch{}, map[subject]*series{}
+	}
+	lists := readingLists{view: v, changed: map[owner]market.Readings{}}
+	samples := r.collect(v, now, sample)
+	addAbsentCards(v, samples)
+	for _, s := range slices.SortedFunc(maps.Keys(samples), compareSubjects) {
+		if reading, ok := r.update(s, samples[s], lists.of(s.owner), now.Real); ok {
+			lists.changed[s.owner] = lists.of(s.owner).With(reading)
+		}
+	}
+	r.finishTrials(lists, now.Real)
+	r.expire(lists, now.Real)
+	commands := lists.commands()
+	if warmups := r.warmups.observe(v, now, sample); len(warmups) > 0 {
+		commands = append(commands, state.Command{Actor: "scheduler", Readings: &state.ReadingsChanged{Warmups: warmups}})
+	}
+	return commands
+}
+
+// finishTrials gives each GPU its own reading when its model's trial ends. The GPU may never run that option again.
+func (r *Readings) finishTrials(lists readingLists, now workload.Instant) {
+	for id, p := range r.devices { // Each device stands alone, so the order does not matter.
+		if len(p.recent) == 0 || lists.view.Devices.Ref(id) == nil {
+			continue
+		}
+		model, card := p.subjects[0], owner{device: id}
+		if lists.of(model.owner).Index(model.setting, model.release) < 0 {
+			continue
+		}
+		level := meanOf(p.recent)
+		lists.changed[card] = lists.of(card).With(market.Reading{Setting: model.setting, Release: model.release, Hashrate: level.hashrate, Watts: level.watts, At: now})
+		delete(r.devices, id) // The next watch measures the card too.
+	}
+}
+
+// addAbsentCards adds the readings of the GPUs that now do something else to their model's samples. Otherwise the
+// model would take on the figures of its best cards, which mine longest.
+func addAbsentCards(v *state.View, samples map[subject][]figures) {
+	for _, id := range v.DeviceIDs() {
+		d := v.Devices.Ref(id)
+		if d.Kind != workload.GPU {
+			continue
+		}
+		for _, reading := range d.Readings {
+			model := subject{owner{model: d.Model}, reading.Setting, reading.Release}
+			card := subject{owner{device: id}, reading.Setting, reading.Release}
+			if len(samples[model]) > 0 && len(samples[card]) == 0 && v.Readings[d.Model].Index(model.setting, model.release) >= 0 {
+				samples[model] = append(samples[model], figures{reading.Hashrate, reading.Watts})
+			}
+		}
+	}
+}
+
+// collect sorts the samples by subject. A GPU on trial counts even if it shows no figures.
+func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][]figures {
+	out := map[subject][]figures{}
+	for _, id := range v.DeviceIDs() {
+		d := v.Devices.Ref(id)
+		if !measurable(d, now.Market) {
+			delete(r.devices, id)
+			continue
+		}
+		p, s := r.watchOf(v, d), freshSample(sample, id)
+		shown, ok := p.figures(d, s)
+		usable := ok && p.warm
+		p.warm = ok
+		if now.Market < p.tuned { // A miner that tunes shows a rate that is steady, but too low.
+			continue
+		}
+		if usable && p.trial && v.MeasuresCards() {
+			p.recent = append(p.recent[max(len(p.recent)+1-steadyWindow, 0):], shown)
+		}
+		for _, subject := range p.subjects {
+			switch {
+			case usable:
+				out[subject] = append(out[subject], shown)
+			case d.Reason.Code == workload.CodeMeasuring && d.Kind == workload.GPU && !s.NoPool:
+				out[subject] = slices.Grow(out[subject], 1)
+			}
+		}
+	}
+	return out
+}
+
+func (r *Readings) watchOf(v *state.View, d *state.Device) *watch {
+	now := watchInputs{d.Since, v.Edition(), d.Work, d.Reason.Code, d.Version}
+	old := r.devices[d.ID]
+	if old != nil && old.watchInputs == now {
+		return old
+	}
+	p := &watch{watchInputs: now, warm: old != nil && old.since == d.Since && old.warm}
+	r.devices[d.ID] = p
+	rating := v.Rate(v.Policy, d)
+	model, device := owner{model: d.Model}, owner{device: d.ID}
+	_, part := workload.PartOf(d.Model)
+	switch {
+	case part:
+	case rating.Unmanaged():
+		p.subjects = []subject{{owner: device, setting: market.Setting{Algorithm: cmp.Or(d.Algorithm, "unknown")}}}
+	case d.Use.Kind == workload.Parked:
+		p.subjects = []subject{{owner: model}}
+	case d.Use.Kind == workload.Mining:
+		o, ok := rating.Option()
+		if !ok {
+			break
+		}
+		p.expected = o.Mode.Hashrate
+		if d.Kind == workload.GPU {
+			p.tuned, p.trial = d.Since.Add(rating.Warmup(o.Coin, o.Miner)), o.Trial
+		}
+		setting, release := rating.SettingOf(o)
+		if d.Kind == workload.ASIC || (v.MeasuresCards() && !o.Trial) {
+			p.subjects = append(p.subjects, subject{device, setting, release})
+		}
+		if d.Kind == workload.GPU || o.Learned {
+			p.subjects = append(p.subjects, subject{model, setting, release})
+		}
+	}
+	return p
+}
+
+// figures returns what a sample shows, if the device does what the watch is for.
+func (p *watch) figures(d *state.Device, s workload.Sample) (figures, bool) {
+	if len(p.subjects) == 0 || d.Foreign != "" {
+		return figures{}, false
+	}
+	if p.subjects[0].setting != (market.Setting{}) {
+		hashes := s.Hashrate > 0 && !s.NoPool && market.Plausible(s.Hashrate, p.expected)
+		return figures{s.Hashrate, max(s.Watts, 0)}, hashes
+	}
+	rests := s.Hashrate == 0
+	if d.Kind == workload.GPU { // A card with MIG instances has no utilisation, and draws for them.
+		rests = s.Utilisation >= 0 && s.Utilisation <= idleUtilisation
+	}
+	return figures{watts: s.Watts}, rests && s.Watts > 0
+}
+
+// update adds a round's samples to a subject's series. It returns a reading if one is due.
+func (r *Readings) update(s subject, samples []figures, list market.Readings, now workload.Instant) (market.Reading, bool) {
+	if old := r.series[s]; old == nil || now.Sub(old.confirmed) > trialRounds*DrawsEvery {
+		r.series[s] = &series{}
+	}
+	series := r.series[s]
+	series.confirmed = now
+	reading := market.Reading{Setting: s.setting, Release: s.release, At: now}
+	var level figures
+	i := list.Index(s.setting, s.release)
+	if i >= 0 {
+		level = figures{list[i].Hashrate, list[i].Watts}
+	}
+	if len(samples) > 0 {
+		next, changed := series.add(typical(samples), level, i >= 0)
+		if !changed && i < 0 && s.setting.Miner != "" { // A GPU's samples begin after its warm-up.
+			next, changed = series.agreed()
+		}
+		if changed {
+			reading.Hashrate, reading.Watts = next.hashrate, next.watts
+			series.onTrial = 0
+			// Weak machines must not lower the figure that serves as their model's profile.
+			return reading, !s.isASICModel() || next.hashrate >= level.hashrate || level.watts == 0
+		}
+	}
+	if i >= 0 || s.setting.Miner == "" || s.device != "" {
+		return reading, false
+	}
+	series.onTrial++
+	return reading, series.onTrial >= trialRounds
+}
+
+func (s subject) isASICModel() bool {
+	return s.model != "" && s.setting.Algorithm != "" && s.setting.Miner == ""
+}
+
+// typical sums up the devices of a model. One odd miner cannot move the median rate, and the
+// mean draw adds up right under a cap.
+func typical(samples []figures) figures {
+	slices.SortFunc(samples, func(a, b figures) int { return cmp.Compare(a.hashrate, b.hashrate) })
+	return figures{samples[len(samples)/2].hashrate, meanOf(samples).watts}
+}
+
+// expire removes the readings that no sample has confirmed for their time.
+func (r *Readings) expire(lists readingLists, now workload.Instant) {
+	check := func(o owner) {
+		stale := func(reading market.Reading) bool {
+			s := subject{o, reading.Setting, reading.Release}
+			confirmed := reading.At
+			if series := r.series[s]; series != nil {
+				confirmed = max(confirmed, series.confirmed)
+			}
+			return !s.isASICModel() && now.Sub(confirmed) > ttlOf(lists.view, s, reading)
+		}
+		if list := lists.of(o); slices.ContainsFunc(list, stale) {
+			lists.changed[o] = slices.DeleteFunc(slices.Clone(list), stale)
+		}
+	}
+	// Each owner and each series stands alone, so the order does not matter.
+	for model := range lists.view.Readings {
+		check(owner{model: model})
+	}
+	for id, d := range lists.view.Devices.Refs() {
+		if len(d.Readings) > 0 {
+			check(owner{device: id})
+		}
+	}
+	maps.DeleteFunc(r.series, func(_ subject, s *series) bool { return now.Sub(s.confirmed) > learnedTTL })
+}
+
+func ttlOf(v *state.View, s subject, reading market.Reading) time.Duration {
+	if s.device != "" {
+		d := v.Devices.Ref(s.device)
+		if d.Kind == workload.ASIC {
+			return asicTTL
+		}
+		s.model = d.Model
+	}
+	if s.setting.Miner != "" && reading.Hashrate == 0 {
+		return failedTTL
+	}
+	if profile := v.Policy.Profile(s.model); profile != nil && !profile.Measure {
+		return modelTTL
+	}
+	return learnedTTL
+}
+
+// readingLists are the lists of a view with one round's changes.
+type readingLists struct {
+	view    *state.View
+	changed map[owner]market.Readings
+}
+
+func (l readingLists) of(o owner) market.Readings {
+	if list, ok := l.changed[o]; ok {
+		return list
+	}
+	if o.device != "" {
+		return l.view.Devices.Ref(o.device).Readings
+	}
+	return l.view.Readings[o.model]
+}
+
+func (l readingLists) commands() []state.Command {
+	var lists []state.ReadingList
+	for _, o := range slices.SortedFunc(maps.Keys(l.changed), compareOwners) {
+		lists = append(lists, state.ReadingList{Model: o.model, Device: o.device, Readings: l.changed[o]})
+	}
+	var commands []state.Command
+	for some := range slices.Chunk(lists, maxEntries/5) {
+		commands = append(commands, state.Command{Actor: "scheduler", Readings: &state.ReadingsChanged{Lists: some}})
+	}
+	return commands
+}
+
+func compareOwners(a, b owner) int {
+	return cmp.Or(cmp.Compare(a.model, b.model), cmp.Compare(a.device, b.device))
+}
+
+// compareSubjects orders subjects far enough that the lists come out the same for the same samples.
+func compareSubjects(a, b subject) int {
+	return cmp.Or(compareOwners(a.owner, b.owner), cmp.Compare(a.setting.Algorithm, b.setting.Algorithm), cmp.Compare(a.setting.Miner, b.setting.Miner),
+		cmp.Compare(a.setting.PowerCap, b.setting.PowerCap), cmp.Compare(a.release, b.release))
+}

@@ -1,0 +1,168 @@
+package leader
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const cudaMiner = `---
+{kind: Miner, name: rex, algorithms: [kheavyhash], devices: [cuda], args: [mine]}
+`
+
+// bench is a farm with one real GPU, whose samples the test chooses.
+type bench struct {
+	*farm
+	readings Readings
+	draws    Draws
+	mining   workload.Sample
+}
+
+const (
+	benchGPU workload.DeviceID = "n2/0"
+	megahash                   = 1e9 // Rates count in mH/s.
+)
+
+func newBench(t *testing.T, model workload.ModelName) *bench {
+	b := &bench{farm: newFarm(t, 0, cudaMiner)}
+	gpu := workload.Device{ID: benchGPU, UUID: "u", Kind: workload.GPU, Model: model, Memory: 24 << 30, Driver: "nvml", Health: workload.Healthy}
+	b.commit(state.Command{Node: &state.NodeRegistered{Node: "n2", Site: "north", Boot: "b", Instance: "i", Devices: []workload.Device{gpu}}})
+	return b
+}
+
+func (b *bench) gpu() state.Device { return b.s.Devices.At(benchGPU) }
+
+func (b *bench) sample(id workload.DeviceID) (workload.Sample, bool) {
+	if b.gpu().Use.Kind == workload.Mining {
+		return b.mining, true
+	}
+	return workload.Sample{Device: id, Watts: 20}, true
+}
+
+func (b *bench) run(span time.Duration) {
+	b.farm.run(span, func() {
+		for _, c := range b.draws.ObserveStarts(b.s.View(), b.now, b.sample) {
+			b.commit(c)
+		}
+		if b.now.Sub(noon)%DrawsEvery != 0 {
+			return
+		}
+		commands := b.readings.Observe(b.s.View(), Now{Real: b.now, Market: b.now, Speed: 1}, b.sample)
+		for _, c := range append(commands, b.draws.Observe(b.s.View(), b.now, b.sample)...) {
+			b.commit(c)
+		}
+	})
+}
+
+func (b *bench) expect(when string, use workload.UseKind, measuring bool) {
+	b.t.Helper()
+	d := b.gpu()
+	if d.Use.Kind != use || (d.Reason.Code == workload.CodeMeasuring) != measuring {
+		b.t.Fatalf("%s: got %v for the reason %s, want %v (on trial: %t)", when, d.Use.Kind, d.Reason.Code, use, measuring)
+	}
+}
+
+func TestAMeasuredLossParksAGPUUntilTheReadingExpires(t *testing.T) {
+	b := newBench(t, "g1")
+	b.mining = workload.Sample{Hashrate: 200 * megahash, Watts: 400}
+	b.run(30 * time.Second)
+	b.expect("by the profile", workload.Mining, false)
+	b.run(2 * time.Minute)
+	b.expect("by the measurement", workload.Parked, false)
+
+	b.now = b.now.Add(modelTTL - 5*time.Minute)
+	b.run(time.Minute)
+	b.expect("while the reading is fresh", workload.Parked, false)
+	b.now = b.now.Add(5 * time.Minute)
+	b.run(30 * time.Second)
+	b.expect("after it", workload.Mining, false)
+}
+
+func TestATrialWithoutARateEndsAndIsRepeatedLater(t *testing.T) {
+	b := newBench(t, "new model")
+	b.mining = workload.Sample{Hashrate: -1, Watts: 300, Accepted: -1}
+	b.run(4 * time.Minute)
+	b.expect("in the trial", workload.Mining, true)
+	b.run(2 * time.Minute)
+	b.expect("after five minutes", workload.Parked, false)
+
+	b.mining = workload.Sample{Hashrate: 2000 * megahash, Watts: 300}
+	b.now = b.now.Add(failedTTL)
+	b.run(30 * time.Second)
+	b.expect("in the second trial", workload.Mining, true)
+	b.run(2 * time.Minute)
+	b.expect("with a result", workload.Mining, false)
+}
+
+func TestHashingForAnotherPoolEarnsNothing(t *testing.T) {
+	for pool, earns := range map[string]bool{"stratum+tcp://127.0.0.1:3333": true, "stratum+tcp://stranger.example:3333": false} {
+		b := newBench(t, "g1")
+		b.mining = workload.Sample{Hashrate: 2000 * megahash, Watts: 300, Pool: pool}
+		b.run(2 * time.Minute)
+		if got := b.s.Book.Open.Of(benchGPU).Hash; (got > 0) != earns {
+			t.Errorf("%s: got %d mH/s in the books, want some: %t", pool, got, earns)
+		}
+	}
+}
+
+func TestATrialLeavesOutTheMinersTuning(t *testing.T) {
+	b := newBench(t, "new model")
+	b.mining = workload.Sample{Hashrate: 1700 * megahash, Watts: 300}
+	b.run(40 * time.Second)
+	b.mining.Hashrate = 1850 * megahash
+	b.run(time.Minute)
+	b.expect("after the trial", workload.Mining, false)
+	if got, want := b.gpu().Work.Hash, b.mining.Hashrate; got != want {
+		t.Errorf("got %d mH/s, want the tuned %d", got, want)
+	}
+}
+
+func TestASlowStartReplacesTheDefaultWarmup(t *testing.T) {
+	b := newBench(t, "new")
+	b.mining = workload.Sample{Hashrate: 1500 * megahash, Watts: 200}
+	b.run(2 * time.Minute)
+	b.mining.Hashrate = 2000 * megahash
+	b.run(5 * time.Minute)
+	d := b.gpu()
+	got := b.s.Rate(b.s.Policy, &d).Warmup(d.Work.Coin, d.Work.Miner)
+	if (got - 2*time.Minute).Abs() > DrawsEvery {
+		t.Errorf("got a warm-up of %s, want 2 minutes within one sample", got)
+	}
+}
+
+func TestAMinerWithoutARateIsBookedAfterItsWarmup(t *testing.T) {
+	b := newBench(t, "g1")
+	b.mining = workload.UnknownSample(benchGPU, 0)
+	b.run(20 * time.Second)
+	if got := b.s.Book.Open.Of(benchGPU).Hash; got != 0 {
+		t.Errorf("during the warm-up: got the rate %d, want 0", got)
+	}
+	b.run(2 * time.Minute)
+	if got, want := b.s.Book.Open.Of(benchGPU).Hash, b.gpu().Work.Hash; got != want || got == 0 {
+		t.Errorf("after the warm-up: got the rate %d, want the plan's %d", got, want)
+	}
+}
+
+// The model must keep the mean of all cards, as gangs and new cards count by it.
+func TestATrialMeasuresEachCard(t *testing.T) {
+	cards := &rig{name: "gpus"}
+	for _, watts := range []float64{200, 500, 500} {
+		cards.add(&machine{device: workload.Device{Kind: workload.GPU, Model: "gpu", Driver: "nvml"}, idle: 25,
+			modes: map[string]mode{"kawpow": {20e6, watts}, "etchash": {20e6, watts}}})
+	}
+	d := newDay(t, scenario{rigs: []*rig{cards}, documents: func(time.Duration) string { return "" }, hashprice: hashprice}, 0, false)
+	for _, until := range []time.Duration{5 * time.Minute, time.Hour} {
+		d.playUntil(until)
+		for slot, m := range cards.machines {
+			if got, want := m.order.Mine != nil, slot == 0; got != want {
+				t.Errorf("after %s: card %d mines: got %t, want %t", until, slot, got, want)
+			}
+		}
+	}
+	if got, _ := d.s.Readings["gpu"].Find(market.Setting{Algorithm: "kawpow", Miner: "rex"}); distance(got.Watts, 400) > 10 {
+		t.Errorf("the model's draw: got %d W, want about 400", got.Watts)
+	}
+}

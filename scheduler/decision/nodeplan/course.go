@@ -1,0 +1,43 @@
+package nodeplan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
+)
+
+// endingAttempts lists the attempts that leave a node and will not resume.
+func endingAttempts(v *state.View, node state.Node) []workload.AttemptID {
+	var out []workload.AttemptID
+	for _, dev := range node.Devices {
+		id := v.Devices.At(dev).Leaving
+		if id == 0 {
+			continue
+		}
+		j := v.Jobs.At(id)
+		if j.Spec.Run.Script == "" && j.Spec.Replica == nil && v.Keeps(legacy.CancelSignal) {
+			continue
+		}
+		a, _ := j.Current()
+		// A script had its --signal before the time limit. Other jobs get theirs now, to save.
+		late := a.Reason.Code == workload.CodeTimeLimit && j.Spec.Run.Script != ""
+		if at := (workload.AttemptID{Job: id, Attempt: a.Number}); (j.Phase.Final() || late) && !slices.Contains(out, at) {
+			out = append(out, at)
+		}
+	}
+	return out
+}
+
+// course returns the state of an attempt that is sent to the device with the given rank.
+func course(v *state.View, j state.Job, a state.Attempt, rank int) workload.Course {
+	c := workload.Course{Resume: j.Resume(), Saved: j.Saved(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
+	c.Legacy = legacyOnNodes(v, j.Spec)
+	c.Retention = v.Policy.Cluster().KeepCheckpoints
+	if c.Retention == 0 && v.Founded >= state.Version12 { // An upgrade must not begin to delete what its users expect to stay.
+		c.Retention = workload.CheckpointRetention
+	}
+	return c
+}

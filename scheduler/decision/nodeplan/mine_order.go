@@ -1,0 +1,29 @@
+package nodeplan
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/mining"
+)
+
+// mineOrder tells a node how to mine an option. It returns nil if the pool has no wallet.
+func mineOrder(set *config.Set, o market.Option) *workload.MineOrder {
+	pool, coin := set.Pool(o.Pool), set.Coin(o.Coin)
+	wallet := set.Wallet(pool.Wallet)
+	if wallet == nil {
+		return nil
+	}
+	order := new(set.MinerOrder(o.Miner))
+	order.Coin, order.Algorithm, order.Pool, order.Endpoints, order.Wallet = o.Coin, coin.Algorithm, o.Pool, pool.Endpoints, wallet.Address
+	order.Password = pool.Password
+	order.PowerCap, order.Hashrate, order.Watts = o.Mode.PowerCap, o.Mode.Hashrate, o.Mode.Power
+	order.Clocks = workload.Clocks(o.Mode.Clocks)
+	if len(wallet.Miners) > 0 {
+		return order // The node compares the command with what was signed.
+	}
+	if command, err := mining.Resolved(*order); err == nil { // Otherwise the node reports the error.
+		order.Command = command
+	}
+	return order
+}

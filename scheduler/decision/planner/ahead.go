@@ -1,0 +1,261 @@
+package planner
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A target may begin at a later date, or ask for more then. Its cost on that day is computed with the day's
+// calendars, tariffs and published feed values. Today's prices stand in for those that are not published.
+
+// Ahead holds feed values that the log has no quotes for: future values, and the present values of feeds that a
+// change adds or edits. The caller must read them before anything is decided.
+type Ahead map[workload.Instant][]market.Observation
+
+// Basis says which prices a figure uses.
+type Basis struct {
+	Energy, Coins bool // True means the prices of that day, and false today's.
+}
+
+// viewAt returns the cluster as it would be at an instant if only prices and the calendar changed until then.
+func (a Ahead) viewAt(v *state.View, policy *config.Set, now, at workload.Instant) (*state.View, Basis) {
+	out := *v
+	out.Quotes = market.Quotes{}
+	hour := at - at%workload.HourMillis
+	for name, q := range v.Quotes { // Each quote is independent, so order does not matter.
+		if at > now && !q.Stale(policy.Feed(name), now) {
+			q.At = max(q.At, hour) // This lets a constant, which is stamped to the hour, replace it.
+		}
+		out.Quotes[name] = q
+	}
+	told := map[string]bool{}
+	for _, o := range a[at] {
+		if q := (market.Quote{Observation: o}); at == now || !q.Stale(policy.Feed(o.Feed), at) {
+			q.At = min(max(q.At, hour), at)
+			if at == now {
+				q.At = o.At // The age of a present value matters.
+			}
+			out.Quotes[o.Feed], told[o.Feed] = q, true
+		}
+	}
+	return reprice(&out, policy, at), priceBasis(policy, told)
+}
+
+// priceBasis reports whether all energy and all coins have the prices of the day.
+func priceBasis(policy *config.Set, told map[string]bool) Basis {
+	basis := Basis{Energy: true, Coins: true}
+	for d := range policy.OfKind(config.KindSite) {
+		if slices.ContainsFunc(policy.Tariff(d.Site.Tariff).Feeds(), func(feed string) bool { return !told[feed] }) {
+			basis.Energy = false
+		}
+	}
+	for d := range policy.OfKind(config.KindCoin) {
+		for _, ref := range d.Coin.Earns() {
+			if ref != nil && !told[ref.Feed] {
+				basis.Coins = false
+			}
+		}
+	}
+	return basis
+}
+
+// TargetDate is a day on which a target begins or changes its bounds, with the outcome on that day.
+type TargetDate struct {
+	Date   config.Date
+	At     workload.Instant // At is the start of the day.
+	Target Target           // Its cost is the mean of the day.
+	Moved  int              // Moved counts the devices whose use the target changes.
+	Prices Basis
+}
+
+// targetDates lists the future days on which a target begins or its glide path has a point.
+func targetDates(policy *config.Set, t *config.Target, now workload.Instant) []TargetDate {
+	zone := TargetZone(policy, t)
+	today := config.Date(now.Time().In(zone).Format(time.DateOnly))
+	days := []config.Date{t.From}
+	for _, g := range t.Glide {
+		days = append(days, g.Date)
+	}
+	slices.Sort(days)
+	var out []TargetDate
+	for _, day := range slices.Compact(days) {
+		if begins, err := time.ParseInLocation(time.DateOnly, string(day), zone); err == nil && day > today && day >= t.From && (t.Until == "" || day <= t.Until) {
+			out = append(out, TargetDate{Date: day, At: workload.InstantOf(begins)})
+		}
+	}
+	return out
+}
+
+// maxDates and maxPeriods limit how much of the future is solved. The last dates of a glide path matter most, and
+// prices that change all day are sampled.
+const (
+	maxDates    = 12
+	maxPeriods  = 8
+	hoursPerDay = 24
+)
+
+// pricingEffort returns how many dates of a target are priced, and in how many periods each.
+func pricingEffort(devices int) (dates, spells int) {
+	if devices > QuickFleet {
+		return 2, 1
+	}
+	return maxDates, maxPeriods
+}
+
+// PricedAt lists the future instants whose prices the preview of a change needs.
+func PricedAt(v *state.View, changed *config.Set, now workload.Instant) []workload.Instant {
+	var out []workload.Instant
+	names, _ := editedTargets(v.Policy, changed)
+	for _, name := range names {
+		out = append(out, HoursAhead(v, changed, name, now)...)
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// HoursAhead lists the future instants whose prices one target needs.
+func HoursAhead(v *state.View, policy *config.Set, name string, now workload.Instant) []workload.Instant {
+	var out []workload.Instant
+	most, _ := pricingEffort(v.Devices.Len())
+	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: name})
+	dates := targetDates(policy, d.Target, now)
+	for _, date := range dates[max(0, len(dates)-most):] {
+		for h := range workload.Instant(hoursPerDay) {
+			out = append(out, date.At+h*workload.HourMillis)
+		}
+	}
+	return out
+}
+
+// InactiveTarget describes a target that has no effect now: it has not begun, is over, or has an empty scope.
+func InactiveTarget(policy *config.Set, d config.Document, now workload.Instant) Target {
+	t := Target{Name: d.Name, Use: d.Target.Use, Min: -1, Max: -1, Code: TargetEmpty}
+	if _, _, hasMin, hasMax := d.Target.BoundsAt(now, TargetZone(policy, d.Target)); hasMin || hasMax {
+		return t
+	}
+	t.Code = TargetOver
+	if dates := targetDates(policy, d.Target, now); len(dates) > 0 {
+		t.Code, t.From = TargetAhead, dates[0].Date
+	}
+	return t
+}
+
+// Price computes the outcome and cost of a target on each of its dates.
+func (a Ahead) Price(v *state.View, policy *config.Set, name string, now, wall workload.Instant) []TargetDate {
+	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: name})
+	dates := targetDates(policy, d.Target, now)
+	most, _ := pricingEffort(v.Devices.Len())
+	for i := range dates {
+		date := &dates[i]
+		date.Target = Target{Name: name, Use: d.Target.Use, Min: -1, Max: -1}
+		if lo, hi, hasMin, hasMax := d.Target.BoundsAt(date.At, TargetZone(policy, d.Target)); hasMin || hasMax {
+			if hasMin {
+				date.Target.Min = lo
+			}
+			if hasMax {
+				date.Target.Max = hi
+			}
+		}
+		if i >= len(dates)-most && v.Devices.Len() <= costLimit {
+			a.priceDay(date, v, policy, now, wall)
+		}
+	}
+	return dates
+}
+
+// priceDay solves each period of a day with and without the target.
+func (a Ahead) priceDay(date *TargetDate, v *state.View, policy *config.Set, now, wall workload.Instant) {
+	name := date.Target.Name
+	cost := Cost{Known: true}
+	var sum, reached int64
+	for _, sp := range a.pricePeriods(v, policy, now, date.At) {
+		s := runTrial(sp.view, policy, sp.at, wall, nil, []string{name})
+		c := s.Cost(name)
+		sum += int64(c.Rate) * sp.hours
+		cost.Known, cost.Unclear = cost.Known && c.Known, cost.Unclear || c.Unclear
+		for _, site := range c.Unpriced {
+			if !slices.Contains(cost.Unpriced, site) {
+				cost.Unpriced = append(cost.Unpriced, site)
+			}
+		}
+		date.Prices = sp.basis
+		for _, t := range s.With.Targets() {
+			if t.Name != name {
+				continue
+			}
+			reached += int64(t.Actual) * sp.hours
+			if date.Target.Code == "" || rank(decide.TargetCode(t.Code)) > rank(decide.TargetCode(date.Target.Code)) {
+				date.Target.Code, date.Target.Best, date.Target.Limits = t.Code, t.Best, t.Limits
+			}
+		}
+		moved := 0
+		for _, stake := range s.Stakes(nil) {
+			moved += stake.Devices
+		}
+		date.Moved = max(date.Moved, moved)
+	}
+	date.Target.Actual = workload.PPM(reached / hoursPerDay)
+	cost.Rate = workload.Rate(workload.MulDiv(sum, 1, hoursPerDay, workload.Up))
+	date.Target.Price(cost)
+}
+
+// pricePeriod groups the hours of a day that have the same prices and rules.
+type pricePeriod struct {
+	view  *state.View
+	at    workload.Instant // at is the first of these hours.
+	hours int64
+	basis Basis
+}
+
+func (a Ahead) pricePeriods(v *state.View, policy *config.Set, now, from workload.Instant) []pricePeriod {
+	_, most := pricingEffort(v.Devices.Len())
+	for step := int64(1); ; step++ {
+		if out := a.samplePeriods(v, policy, now, from, step); len(out) <= most || step == hoursPerDay {
+			return out
+		}
+	}
+}
+
+// samplePeriods samples a day every step hours, and groups equal samples.
+func (a Ahead) samplePeriods(v *state.View, policy *config.Set, now, from workload.Instant, step int64) []pricePeriod {
+	var out []pricePeriod
+	at := map[string]int{}
+	for h := int64(0); h < hoursPerDay; h += step {
+		s := pricePeriod{at: from + workload.Instant(h*workload.HourMillis), hours: min(step, hoursPerDay-h)}
+		s.view, s.basis = a.viewAt(v, policy, now, s.at)
+		key := conditionsKey(s.view, policy, s.at)
+		if i, seen := at[key]; seen {
+			out[i].hours += s.hours
+			continue
+		}
+		at[key] = len(out)
+		out = append(out, s)
+	}
+	return out
+}
+
+// conditionsKey encodes the inputs of a decision that change with time.
+func conditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
+	s := newSites(&base{View: v, Policy: policy, Now: at})
+	var text strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(s.byName)) {
+		fmt.Fprintf(&text, "%s %+v\n", name, s.byName[name])
+	}
+	for _, o := range s.overrides {
+		text.WriteString(o.Name + "\n")
+	}
+	for d := range policy.OfKind(config.KindCoin) {
+		yield, _, ok := market.Yield(policy, workload.CoinName(d.Name), v.Quotes, at)
+		fmt.Fprintf(&text, "%s %v %t\n", d.Name, yield, ok)
+	}
+	return text.String()
+}

@@ -1,0 +1,279 @@
+package planner
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// excluded are what the decision is not asked about: devices and jobs that it must
+// leave alone, and those that stop whatever it says.
+type excluded struct {
+	*base
+	sites *sites
+	zones *zones
+
+	// forced are devices that must park; fixed are left alone, with why nothing
+	// may be decided for them. A device is in one of them at most. mates are the
+	// fixed ones that stand aside only because a device of their gang does.
+	forced map[workload.DeviceID]workload.Reason
+	fixed  map[workload.DeviceID]workload.Reason
+	mates  map[workload.DeviceID]bool
+	frozen map[workload.DeviceID]bool // by a person, see freeze.go
+	// asFound are the fixed ASICs that work on as Sluice found them.
+	asFound map[workload.DeviceID]bool
+	menus   *menus
+	budgets map[workload.TenantName]Budget // The first replica of a tenant with a budget fills it in.
+	// ends are running jobs that stop: a time limit is over, or a device of theirs
+	// must park.
+	ends    map[workload.JobID]workload.Reason
+	outside map[workload.TenantName]int64 // devices of jobs that stand aside
+}
+
+// newExcluded looks at devices one by one, then at the caps above frozen ones, then at gangs.
+func newExcluded(in *base, s *sites, zs *zones) *excluded {
+	as := &excluded{base: in, sites: s, zones: zs, asFound: map[workload.DeviceID]bool{}, menus: &menus{base: in}}
+	as.setAside()
+	as.yieldToCaps()
+	as.setAsideGangs()
+	return as
+}
+
+// setAside fixes what the decision must leave alone, and forces what must park
+// whatever it nets.
+func (as *excluded) setAside() {
+	as.forced, as.fixed = map[workload.DeviceID]workload.Reason{}, map[workload.DeviceID]workload.Reason{}
+	for i, id := range as.ids {
+		d := *as.refs[i]
+		if d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
+			as.fixed[id] = as.whyUnreachable(d)
+			continue
+		}
+		if d.Health == workload.InQuarantine { // what runs there is moved, and nothing follows it
+			as.forced[id] = unhealthy(d)
+			continue
+		}
+		if why, stops := as.whyDrained(d); stops {
+			as.forced[id] = why
+			continue
+		}
+		why, aside := as.unfit(d)
+		if !aside {
+			why, aside = as.sites.whyFinishing(d)
+		}
+		if !aside && as.terms.spared && beingLeft(d) {
+			why, aside = d.Reason, true
+		}
+		frozen := false
+		for _, doc := range as.sites.overrides {
+			o := doc.Override
+			if !o.Freeze && o.Use != config.OverridePark || !inScope(o.Scope, d) {
+				continue
+			}
+			by := workload.Why(workload.CodeOverride, workload.Name("override", doc.Name), workload.Name("because", o.Reason))
+			if o.Freeze {
+				why, aside, frozen = by, true, true
+			} else if _, twice := as.forced[id]; !twice {
+				as.forced[id] = by
+			}
+		}
+		if frozen {
+			if as.frozen == nil {
+				as.frozen = map[workload.DeviceID]bool{}
+			}
+			as.frozen[id] = true
+		}
+		if _, forced := as.forced[id]; forced || !aside {
+			continue
+		}
+		// Neither a fault nor a person may let a device mine where it is
+		// forbidden, and what no profile describes cannot be told how to mine.
+		if d.Assigned.Kind == workload.Mining {
+			if ban := as.sites.banOn(d.Site, d.Work.Coin); ban != "" {
+				as.forced[id] = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
+				continue
+			}
+			if why.Code == workload.CodeNoProfile {
+				as.forced[id] = why
+				continue
+			}
+			if loss, stops := as.sites.whyUnprofitable(d); stops && !frozen {
+				as.forced[id] = loss
+				continue
+			}
+		}
+		if d.Kind == workload.ASIC && as.rate(d).AsFound() {
+			if ban := as.sites.banOn(d.Site, ""); ban != "" {
+				as.forced[id] = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
+				continue
+			}
+			as.asFound[id] = true
+			why = whyNoWork(as.Policy, d.Model) // Any other reason would put it to sleep.
+		}
+		as.fixed[id] = why
+	}
+}
+
+// unfit says why a device can be given no work, if so.
+func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
+	if worksBesideForeign(d) {
+		d.Foreign = "" // See foreign.go.
+	}
+	switch {
+	case d.Foreign != "":
+		return whyForeign(d), true
+	case !d.Usable():
+		return unhealthy(d), true
+	case d.Defies.Cause == workload.NoAnswer:
+		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
+	case as.Policy.JobProfile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
+		return whyNoProfile(as.Policy, d.Model), true
+	case d.Kind == workload.ASIC && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0 && as.rate(d).AsFound():
+		return whyNoWork(as.Policy, d.Model), true
+	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
+		why := workload.Why(workload.CodeStartFailed, workload.Count("failures", int64(d.Failures)))
+		if d.Reason.Code == workload.CodeStartFailed {
+			why = d.Reason
+		}
+		return why, true
+	}
+	return workload.Reason{}, false
+}
+
+// whyNoWork says what the policy lacks for a model to mine.
+func whyNoWork(policy *config.Set, model workload.ModelName) workload.Reason {
+	if policy.Profile(model) == nil {
+		return whyNoProfile(policy, model)
+	}
+	return workload.Why(workload.CodeNoProfile, workload.Name("missing", "a coin, pool and miner for "+string(model)))
+}
+
+// unhealthy names what is wrong with a device.
+func unhealthy(d state.Device) workload.Reason {
+	if d.Code == "" {
+		return workload.Why(workload.CodeUnhealthy, workload.Name("note", d.Note))
+	}
+	return workload.Why(workload.CodeUnhealthy, workload.Name("fault", d.Code), workload.Name("note", d.Note))
+}
+
+// setAsideGangs treats every gang as one: it ends as a whole where a time limit
+// or a forced device ends it, and is left alone as a whole where one device is,
+// or where no single class describes it.
+func (as *excluded) setAsideGangs() {
+	as.mates, as.ends, as.outside = map[workload.DeviceID]bool{}, map[workload.JobID]workload.Reason{}, map[workload.TenantName]int64{}
+	for _, id := range as.active {
+		j, a, ok := as.attempt(id)
+		if !ok {
+			continue
+		}
+		if why, ends := as.endOf(j, a); ends {
+			as.ends[id] = why
+			continue
+		}
+		why, aside := as.standsAside(a)
+		if !aside {
+			continue
+		}
+		as.outside[j.Spec.Tenant] += int64(len(a.Devices))
+		for _, dev := range a.Devices {
+			if _, also := as.fixed[dev]; !also {
+				as.fixed[dev], as.mates[dev] = why, true
+			}
+		}
+	}
+}
+
+// endOf says why a running job must stop whatever the decision.
+func (as *excluded) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) {
+	for _, dev := range a.Devices {
+		if why, ok := as.forced[dev]; ok {
+			return why, true
+		}
+	}
+	if why, over := as.whyOverBudget(j); over {
+		return why, true
+	}
+	limit := j.Spec.Limits.Time
+	if a.Phase == workload.Running && limit > 0 && ranFor(j, as.Wall) >= workload.Instant(limit.Milliseconds()) {
+		return workload.Why(workload.CodeTimeLimit, workload.Span("limit", limit)), true
+	}
+	return workload.Reason{}, false
+}
+
+func (as *excluded) standsAside(a state.Attempt) (workload.Reason, bool) {
+	for _, dev := range a.Devices {
+		if why, ok := as.fixed[dev]; ok {
+			return why, true
+		}
+	}
+	first := as.View.Devices.At(a.Devices[0])
+	key, _ := as.sites.classKey(&first, as.zones.of(first), as.menus)
+	for _, dev := range a.Devices[1:] {
+		d := as.View.Devices.At(dev)
+		if other, _ := as.sites.classKey(&d, as.zones.of(d), as.menus); other != key {
+			return workload.Why(workload.CodeJob), true
+		}
+	}
+	if p := as.Policy.JobProfile(first.Model); p == nil || p.Training == nil {
+		return workload.Why(workload.CodeJob), true // what it nets is no longer known
+	}
+	return workload.Reason{}, false
+}
+
+// ranFor adds up a job's run time over its attempts, by the real clock. A batch
+// script has its limit anew at each start, as under Slurm: many end themselves
+// shortly before it and ask to be queued again.
+func ranFor(j state.Job, wall workload.Instant) workload.Instant {
+	var sum workload.Instant
+	for _, a := range j.Attempts {
+		switch {
+		case a.Started == 0 || (j.Renewed > 0 && a.Number <= j.Renewed):
+		case a.Ended == 0:
+			sum += a.RunTime(wall)
+		case j.Spec.Run.Script == "":
+			sum += a.Ran
+		}
+	}
+	return sum
+}
+
+// draw is what a device outside the decision takes from its zone.
+func (as *excluded) draw(id workload.DeviceID) int64 {
+	return as.deviceDraw(id) + as.nodeDraw(as.View.Devices.Ref(id))
+}
+
+// deviceDraw is draw without the share of the node's own draw.
+func (as *excluded) deviceDraw(id workload.DeviceID) int64 {
+	d := as.View.Devices.At(id)
+	rating := as.View.Rate(as.Policy, &d)
+	watts := rating.Ordered()
+	if _, forced := as.forced[id]; forced {
+		watts = rating.Rest()
+	} else if as.asFound[id] {
+		watts = rating.Working()
+	}
+	return max(watts, as.disobedientWatts(d))
+}
+
+func (as *excluded) has(id workload.DeviceID) bool {
+	if _, fixed := as.fixed[id]; fixed {
+		return true
+	}
+	_, forced := as.forced[id]
+	return forced
+}
+
+// watts is what the devices of a site draw whatever is decided.
+func (as *excluded) watts(site workload.SiteName) int64 {
+	var watts int64
+	for _, id := range as.ids {
+		switch d := as.View.Devices.At(id); {
+		case d.Site != site:
+		case as.has(id):
+			watts += as.draw(id)
+		default:
+			watts += as.sites.excessWatts(d) + as.nodeIdle(&d)
+		}
+	}
+	return watts
+}

@@ -1,0 +1,140 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// avoidance is what a queued job avoids while it has room elsewhere: the nodes that have just failed it, and slow
+// GPUs. The zero value avoids nothing.
+type avoidance struct {
+	open  map[int]bool // These classes remain; nil means all.
+	nodes []int        // These nodes are avoided, in ascending order.
+}
+
+func (s avoidance) avoidsClass(ci int) bool { return s.open != nil && !s.open[ci] }
+
+// avoidanceOf finds what a job avoids. A price or a cap may still keep the job from the room elsewhere. It
+// therefore avoids a node only for state.StrikeLife, and slow GPUs only until a round has made it wait.
+func (ob *offerBuilder) avoidanceOf(j state.Job, local []workload.NodeID, bound bool) avoidance {
+	failed := ob.failedOn(j)
+	picky := !answered(j.Reason.Code) && slices.ContainsFunc(ob.inventory.classes, func(c class) bool { return c.key.slow && ob.inventory.trains(j.Spec, c) })
+	if len(failed) == 0 && !picky {
+		return avoidance{}
+	}
+	only := ob.inventory.positions(local)
+	for { // If all nodes have failed it, the oldest failure is forgotten first.
+		s, off := avoidance{open: map[int]bool{}}, ob.inventory.positions(failed)
+		for ci, c := range ob.inventory.classes {
+			if ob.inventory.trains(j.Spec, c) && !(picky && c.key.slow) && ob.vacancy(ci).fitsGang(j.Spec.Gang, only, bound, off) {
+				s.open[ci] = true
+			}
+		}
+		switch {
+		case len(s.open) > 0:
+			s.nodes = off
+			return s
+		case len(failed) == 0:
+			return avoidance{}
+		case picky:
+			picky = false
+		default:
+			failed = failed[1:]
+		}
+	}
+}
+
+// failedOn lists the nodes that have just failed a job, the oldest failure first.
+func (b *base) failedOn(j state.Job) (nodes []workload.NodeID) {
+	if b.Wall >= j.NotBefore.Add(state.StrikeTTL) {
+		return nil
+	}
+	for _, a := range slices.Backward(j.Attempts) {
+		n := a.FailedOn()
+		if n == "" {
+			break
+		}
+		if !slices.Contains(nodes, n) {
+			nodes = append(nodes, n)
+		}
+	}
+	slices.Reverse(nodes)
+	return nodes
+}
+
+// vacancy counts the devices of a class that no job holds.
+type vacancy struct {
+	byNode map[int]int
+	nodes  map[int]int // nodes[n] is the number of nodes with n free devices.
+}
+
+// vacancy is counted once a round, for the classes that some job asks about.
+func (ob *offerBuilder) vacancy(ci int) vacancy {
+	if v, counted := ob.vacancies[ci]; counted {
+		return v
+	}
+	v := vacancy{byNode: map[int]int{}, nodes: map[int]int{}}
+	for _, i := range ob.inventory.classes[ci].devices {
+		if ob.View.Devices.At(ob.inventory.devices[i]).Assigned.Kind != workload.Training {
+			v.byNode[ob.inventory.units[i].node]++
+		}
+	}
+	for _, n := range v.byNode { // Order does not matter for counts.
+		v.nodes[n]++
+	}
+	if ob.vacancies == nil {
+		ob.vacancies = map[int]vacancy{}
+	}
+	ob.vacancies[ci] = v
+	return v
+}
+
+// fitsGang reports whether a gang fits outside the nodes in off. A bound gang may use only the nodes in only.
+func (v vacancy) fitsGang(g workload.Gang, only []int, bound bool, off []int) bool {
+	width := max(narrowest(g), 1)
+	share := func(vacant int) int {
+		switch perNode := min(g.PerNode, width); {
+		case perNode == 0:
+			return vacant
+		case vacant >= perNode:
+			return perNode
+		}
+		return 0
+	}
+	room := 0
+	if bound {
+		for _, node := range only {
+			room += share(v.byNode[node])
+		}
+	} else {
+		for vacant, nodes := range v.nodes { // Order does not matter for a sum.
+			room += nodes * share(vacant)
+		}
+	}
+	for _, node := range off {
+		if !bound || contains(only, node) {
+			room -= share(v.byNode[node])
+		}
+	}
+	return room >= width
+}
+
+// keepAway restricts Place to the nodes that a job does not avoid.
+func (ob *offerBuilder) keepAway(pos int, s avoidance) {
+	if len(s.nodes) == 0 {
+		return
+	}
+	var left []int
+	if pos < len(ob.numbers.local) && ob.numbers.local[pos] != nil {
+		left = slices.Clone(ob.numbers.local[pos])
+	} else {
+		for node := range ob.inventory.nodes {
+			left = append(left, node)
+		}
+	}
+	if left = slices.DeleteFunc(left, func(node int) bool { return contains(s.nodes, node) }); len(left) > 0 {
+		ob.setLocal(pos, left)
+	}
+}

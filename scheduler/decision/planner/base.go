@@ -1,0 +1,122 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/admission"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// base holds what every step reads: the cluster, its policy, the clocks and the terms of the problem.
+type base struct {
+	View    *state.View
+	Policy  *config.Set
+	Cluster config.Cluster
+	// Now is the market clock, Wall the real one.
+	Now, Wall workload.Instant
+
+	refs   []*state.Device     // refs is parallel to ids.
+	ids    []workload.DeviceID // ids lists the view's devices in natural order.
+	active []workload.JobID    // active lists the jobs that have an attempt, ascending.
+	// reserved lists the jobs whose window is not over, ascending.
+	reserved []workload.JobID
+	terms    terms
+	closed   closures
+	gate     *admission.Gate
+	// barred holds the queued jobs that their tenants no longer admit. They are in no queue.
+	barred map[workload.JobID]workload.Reason
+	// forGangs holds the kinds of GPUs that count by their model's figures; see cards.go.
+	forGangs map[kindKey]bool
+}
+
+// newBase lists the jobs that a decision can affect; most of the ten thousand in a state have ended. It also
+// returns the waiting jobs, so that a long queue is read only once.
+func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) (*base, lineup) {
+	b := &base{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t, closed: closuresOf(v, wall)}
+	b.gate, b.barred = admission.NewGate(v, policy), map[workload.JobID]workload.Reason{}
+	b.refs = refsOf(v, b.ids)
+	if t.forecasts == nil {
+		b.terms.contracts = b.siteContracts()
+		b.terms.forecasts = b.forecastSites()
+	}
+	waiting := lineup{at: map[kinKey]int{}}
+	for id, j := range v.Jobs.All() { // The lists are sorted below and in newQueue.
+		if j.Reserved != nil && wall < j.Spec.NotBefore.Add(j.Spec.Limits.Time) {
+			b.reserved = append(b.reserved, id)
+		}
+		switch {
+		case j.Phase == workload.Active:
+			b.active = append(b.active, id)
+			waiting.topBid = max(waiting.topBid, market.Bid(policy, j.Spec))
+		case j.Phase == workload.Queued && j.NotBefore <= wall && !t.withheld[id]:
+			// Other queued jobs back off or have no placement, as their reason says.
+			if err := b.gate.CheckStart(&j); err != nil {
+				b.barred[id] = workload.Why(workload.CodeTenant, workload.Name("tenant", string(j.Spec.Tenant)), workload.Name(workload.Because, err.Error()))
+			} else {
+				waiting.add(b, &j)
+			}
+		}
+	}
+	slices.Sort(b.active)
+	slices.Sort(b.reserved)
+	b.forGangs = b.kindsForGangs(waiting)
+	return b, waiting
+}
+
+// terms modify the problem when a round has to solve it again.
+type terms struct {
+	withheld map[workload.JobID]bool            // These queued jobs are left out.
+	lent     map[workload.DeviceID]bool         // Jobs may end the dwell of these devices only; nil allows any.
+	because  map[workload.JobID]workload.Reason // It says why a job is withheld, unless for lack of room.
+	evicted  map[workload.JobID]workload.Reason // These running jobs block a reservation or a coming cap.
+	yielding map[workload.JobID]bool            // These running jobs lose their protection to a guarantee; see protection.go.
+	declined map[workload.SiteName]bool         // These sites decline an offer to draw less.
+	pace     map[workload.SiteName]pace         // Nil keeps the present paces; see pace.go.
+	sides    map[workload.SiteName]side         // A missing site keeps the side of its present draw; see peak.go.
+	// capsUntil makes the caps up to that instant count now, and tooSlow holds the running jobs that could not save
+	// by then. coming lists the caps that limit the starts of jobs. See coming.go.
+	capsUntil workload.Instant
+	tooSlow   map[workload.JobID]bool
+	coming    []comingCap
+	// later asks for the long-run outcome of a policy: it ignores dwell and the limits on changes per round.
+	later bool
+	// sunk leaves out the one-time costs of a change. Otherwise a target would look free once its work has run for
+	// long.
+	sunk bool
+	// spared leaves out the devices that a stopped job has yet to leave; see leaving.go.
+	spared bool
+	// started holds the jobs that an earlier solve has placed, and granted their devices. quoted is a job for
+	// which somebody asks a quote or a reservation. See cards.go.
+	started map[workload.JobID]bool
+	granted map[workload.DeviceID]bool
+	quoted  *workload.Spec
+
+	rule      Rule
+	forecasts map[workload.SiteName]siteForecast // Nil means not computed yet; see site_forecast.go.
+	contracts map[workload.SiteName]siteContract // They are computed with the forecasts; see contract.go.
+}
+
+// withholding returns the terms with further jobs left out, each for its reason.
+func (t terms) withholding(reasons map[workload.JobID]workload.Reason) terms {
+	withheld, because := map[workload.JobID]bool{}, map[workload.JobID]workload.Reason{}
+	maps.Copy(withheld, t.withheld)
+	maps.Copy(because, t.because)
+	for id, why := range reasons { // The order does not matter for a set.
+		withheld[id], because[id] = true, why
+	}
+	t.withheld, t.because = withheld, because
+	return t
+}
+
+// attempt returns a job's attempt if it holds devices that may be decided on.
+func (b *base) attempt(id workload.JobID) (state.Job, state.Attempt, bool) {
+	j := b.View.Jobs.At(id)
+	a, ok := j.Current()
+	return j, a, ok && j.Phase == workload.Active && !a.Phase.Final() && a.Phase != workload.Stopping
+}
+
+func (b *base) horizonMinutes() int64 { return max(int64(b.Cluster.Horizon.Minutes()), 1) }

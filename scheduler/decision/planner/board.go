@@ -1,0 +1,138 @@
+// Package planner stands between names and numbers: it turns a View of the
+// cluster into a decide.Problem, and what decide answers into a state.Plan, a
+// forecast of a policy change, or an explanation. It is pure: the same view,
+// instant and warm state give the same plan. It is a package of its own so that
+// decide stays free of names, and because the leader's loop, the preview of a
+// policy and the explanations all need it.
+package planner
+
+import (
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Board is one round's question with the names behind its numbers. It does not change
+// once compose returns it, so the leader and the API may read it at the same time.
+type Board struct {
+	*base
+
+	Problem   decide.Problem
+	Inventory decide.Inventory
+
+	// The findings of the steps, in their order. A step writes its own alone, while it is built.
+	sites        *sites
+	zones        *zones
+	budgets      *budgets
+	excluded     *excluded
+	inventory    *inventory
+	windows      *windows
+	headroom     *headroom
+	paces        *paces
+	queue        *queue
+	dwell        *dwell
+	mining       *mining
+	values       *values
+	later        *later
+	calls        *calls
+	reservations *reservations
+	exchanges    exchanges
+	offering     *offering
+	energy       *energy
+	rows         []rowName             // as Problem.Rows
+	tenants      []workload.TenantName // as Problem numbers them
+}
+
+// Compose builds the question. policy is usually the view's own; a preview
+// passes another.
+func Compose(v *state.View, policy *config.Set, now, wall workload.Instant) *Board {
+	return compose(v, policy, now, wall, terms{})
+}
+
+// compose builds the question on such terms. Each step gets the earlier ones that it
+// reads and returns its numbers; compose alone puts them into the Problem.
+func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) *Board {
+	policy = v.Acting(policy)
+	in, waiting := newBase(v, policy, now, wall, t)
+	b := &Board{base: in}
+	p := &b.Problem
+
+	// 1. What each site and each tenant may do now.
+	b.sites = newSites(in)
+	b.zones = newZones(in, b.sites)
+	b.budgets = &budgets{base: in, byTenant: Budgets(v, policy, now, wall)}
+
+	// 2. The devices that are decided on, and the power that is left for them.
+	b.excluded = newExcluded(in, b.sites, b.zones)
+	b.excluded.evict(t.evicted)
+	b.inventory = newInventory(in, b.sites, b.zones, b.excluded)
+	if b.windows = newWindows(in, b.excluded, b.inventory); b.windows.evicted != nil && t.evicted == nil {
+		t = in.terms
+		t.evicted = b.windows.evicted
+		return compose(v, policy, now, wall, t)
+	}
+	b.headroom = newHeadroom(b.zones, b.inventory)
+	b.paces = newPaces(in, b.sites, b.inventory)
+	p.Zones = b.headroom.problemZones(b.sites)
+
+	// 3. The queue, and the dwells that give way to it.
+	b.queue = newQueue(in, waiting, b.excluded, b.inventory)
+	b.dwell = newDwell(in, b.sites, b.excluded, b.inventory, b.queue)
+	p.Classes, b.Inventory.Devices = b.dwell.problemClasses(), b.dwell.placeDevices()
+
+	// 4. What each class could mine, which a job has to beat.
+	b.mining, p.Mining = newMining(in, b.sites, b.inventory, b.dwell)
+	b.values = newValues(b.inventory, b.paces, b.mining, in.agingBid(b.queue.topBid))
+
+	// 5. Jobs and where they could run.
+	b.later = newLater(in, b.inventory, b.paces, b.queue, b.values)
+	b.calls = newCalls(in, b.inventory)
+	reserve := reservationBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
+		queue: b.queue, values: b.values}
+	b.reservations = reserve.build()
+	match := exchangeBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
+		queue: b.queue, dwell: b.dwell, values: b.values}
+	b.exchanges = match.build()
+	offers := offerBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, paces: b.paces, queue: b.queue,
+		dwell: b.dwell, values: b.values, later: b.later, calls: b.calls, windows: b.windows, reservations: b.reservations, exchanges: b.exchanges}
+	var jobs jobNumbers
+	b.offering, jobs = offers.build()
+	p.Jobs, p.Offers, b.Inventory.Local = jobs.jobs, jobs.offers, jobs.local
+
+	// 6. What a kWh costs beyond its tariff, and the rules that couple all of it.
+	prices := energyBuilder{headroom: b.headroom, values: b.values, offering: b.offering, problem: p,
+		energy: &energy{base: in, sites: b.sites, zones: b.zones, excluded: b.excluded, inventory: b.inventory}}
+	b.energy, p.Zones = prices.build()
+	p.Mining = b.energy.withHorizons(p.Mining)
+	b.excuseJobs()
+	rows := rowBuilder{base: in, zones: b.zones, excluded: b.excluded, inventory: b.inventory, energy: b.energy}
+	rules := rows.build(b.mining.coins, jobs.tenants)
+	p.Rows, p.Coins, p.Tenants = rules.rows, len(rules.coins), len(rules.tenants)
+	b.tenants = rules.tenants
+
+	// 7. Figures that a decision can count.
+	p.Policy = in.problemPolicy()
+	if b.mining.measuring() {
+		p.Policy.HoldGapPPM = 0
+	}
+	clamp(p)
+	b.rows, p.Rows = countableRows(rules.names, p)
+	return b
+}
+
+// problemPolicy is the operator's part of the question.
+func (b *base) problemPolicy() decide.Policy {
+	p := decide.Policy{HorizonMinutes: b.horizonMinutes(), HoldGapPPM: holdGapPPM, MaxMoves: int64(min(b.Cluster.MaxMoves, decide.MaxCount))}
+	if b.terms.later {
+		p.MaxMoves = 0
+	}
+	if b.terms.sunk || b.terms.rule.Myopic || b.terms.yielding != nil {
+		p.HoldGapPPM = 0
+	}
+	return p
+}
+
+// holdGapPPM is the limit of the hold test: a standing plan within 0.5 % of the
+// proven best is kept.
+const holdGapPPM = 5_000

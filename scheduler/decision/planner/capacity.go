@@ -1,0 +1,268 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Capacity is what the registered devices could run under the sites' configured caps if nothing else ran. It
+// ignores whatever is temporary: overrides, calendars, faults and present work.
+type Capacity struct {
+	view   *state.View
+	policy *config.Set
+	groups []group
+	zones  map[zoneKey]zonePower
+}
+
+// group is a set of devices that one gang may use together.
+type group struct {
+	key    groupKey
+	kind   state.Device // kind is a sample device.
+	nodes  map[workload.NodeID]int
+	n      int
+	listed bool // listed says that a node still reports one of the devices.
+}
+
+type groupKey struct {
+	zone     zoneKey
+	hall     workload.HallName
+	model    workload.ModelName
+	devices  string
+	memory   int64
+	nodeSize int
+}
+
+// zonePower is a zone's cap and the idle draw of its devices.
+type zonePower struct {
+	cap, idle int64
+}
+
+// CapacityOf computes the capacity of a fleet under a policy.
+func CapacityOf(v *state.View, policy *config.Set) *Capacity {
+	c := &Capacity{view: v, policy: policy, zones: map[zoneKey]zonePower{}}
+	at := map[groupKey]int{}
+	for _, id := range v.DeviceIDs() {
+		d := v.Devices.At(id)
+		zone := c.add(d)
+		if !d.Trainable() {
+			continue
+		}
+		k := groupKey{zone: zone, hall: d.Hall, model: d.Model, devices: market.DeviceClassOf(d.Device), memory: d.Memory, nodeSize: len(v.Nodes.At(d.Node).Devices)}
+		i, ok := at[k]
+		if !ok {
+			i = len(c.groups)
+			at[k] = i
+			c.groups = append(c.groups, group{key: k, kind: d, nodes: map[workload.NodeID]int{}})
+		}
+		c.groups[i].nodes[d.Node]++
+		c.groups[i].n++
+		c.groups[i].listed = c.groups[i].listed || d.Use.Kind != workload.Offline
+	}
+	return c
+}
+
+// add counts a device's idle draw in its capped zones, and returns the smallest of them.
+func (c *Capacity) add(d state.Device) zoneKey {
+	rating := c.view.Rate(c.policy, &d)
+	idle := rating.Rest() + rating.NodeIdle()
+	lowest := zoneKey{site: d.Site}
+	for _, z := range c.cappedZones(d) {
+		p := c.zones[z.key]
+		c.zones[z.key] = zonePower{cap: z.capW, idle: p.idle + idle}
+		lowest = z.key
+	}
+	return lowest
+}
+
+// cappedZones lists the capped zones that contain a device, the largest first.
+func (c *Capacity) cappedZones(d state.Device) []zone {
+	site := c.policy.Site(d.Site)
+	if site == nil {
+		return nil
+	}
+	var out []zone
+	if site.Power.Cap > 0 {
+		out = append(out, zone{zoneKey{site: d.Site}, site.Power.Cap})
+	}
+	hall := site.Hall(d.Hall)
+	if hall == nil {
+		return out
+	}
+	if hall.Cap > 0 {
+		out = append(out, zone{zoneKey{site: d.Site, hall: d.Hall}, hall.Cap})
+	}
+	for _, r := range hall.Racks {
+		if r.Name == d.Rack && r.Cap > 0 {
+			out = append(out, zone{zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack}, r.Cap})
+		}
+	}
+	return out
+}
+
+// shortage says why a gang can never start in a group, and how wide a gang could be.
+type shortage struct {
+	widest int
+	group  *group
+	zone   zoneKey // zone has the cap. Without a site, the devices are too few.
+	needs  int64   // needs is in watts at the meter.
+	left   int64   // left is the cap less the idle draw of all other devices.
+	cap    int64
+}
+
+// CheckFits refuses a job that could not start even in an idle fleet, and says what would fit. It assumes that
+// state.Fits has found enough devices in total.
+func (c *Capacity) CheckFits(spec workload.Spec) *workload.Error {
+	width := narrowest(spec.Gang)
+	if t := c.policy.Tenant(spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && width > t.Guarantee+t.Borrow {
+		most := t.Guarantee + t.Borrow
+		return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job needs %d GPUs at once, and tenant %s may use %d", width, spec.Tenant, most).
+			Hint("ask for at most %d GPUs, or have an admin raise guarantee or borrow: sluice policy get tenant/%s", most, spec.Tenant)
+	}
+	var best *shortage
+	for i := range c.groups {
+		if !mayHave(c.policy, spec, c.groups[i].kind) {
+			continue
+		}
+		s, ok := c.fitGang(spec, &c.groups[i], width)
+		if ok {
+			return nil
+		}
+		if best == nil || s.widest > best.widest {
+			best = &s
+		}
+	}
+	if best == nil {
+		return c.refuseOnlyParts(spec) // state.Fits reports any other cause.
+	}
+	return best.refusal(c, spec, width)
+}
+
+// fitGang finds how wide a gang could be in a group, and whether this one could start.
+func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, bool) {
+	share := min(max(spec.Gang.PerNode, 1), width)
+	s := shortage{group: g}
+	for _, n := range g.nodes { // Order does not matter for a sum.
+		s.widest += n / share * share
+	}
+	if s.widest < width {
+		return s, false
+	}
+	profile := c.policy.JobProfile(g.kind.Model)
+	if profile == nil || profile.Training == nil {
+		return s, true // The draw is unknown, so a round reports NO_PROFILE.
+	}
+	rating := c.view.Rate(c.policy, &g.kind)
+	watts, rest := rating.AtMeter(slowestPower(profile))+rating.NodeRise(), rating.Rest()
+	for _, z := range c.cappedZones(g.kind) {
+		left := z.capW - c.zones[z.key].idle
+		if more := watts - rest; more > 0 && int64(width)*more > left {
+			if fit := int(max(left, 0)/more) / share * share; fit < s.widest {
+				s.widest, s.zone, s.cap, s.needs = fit, z.key, z.capW, int64(width)*watts
+				s.left = max(left+int64(width)*rest, 0)
+			}
+		}
+	}
+	return s, s.zone.site == ""
+}
+
+func (s *shortage) refusal(c *Capacity, spec workload.Spec, width int) *workload.Error {
+	where := string(s.group.kind.Model)
+	if place := (zoneKey{site: s.group.kind.Site, hall: s.group.kind.Hall}).name(); place != "" {
+		where += " of " + place
+	}
+	fits := fmt.Sprintf("ask for at most %d GPUs", s.widest)
+	if s.widest == 0 {
+		fits = "nothing fits"
+		if p := spec.Gang.PerNode; p > 1 {
+			fits = "ask for fewer GPUs per node"
+		}
+	}
+	if s.zone.site == "" {
+		return workload.FieldErrorf(workload.Invalid, "gang.gpus", "the job needs %d GPUs of one model in one hall, and the most that fit together are %d (%s)", width, s.widest, where).
+			Hint("%s; sluice gpu list shows the devices", fits)
+	}
+	return workload.FieldErrorf(workload.Invalid, "gang.gpus", "%d GPUs (%s) draw %s together, and of the power cap of %s, %s, at most %s are left for them: the job could never start",
+		width, where, workload.FormatWatts(s.needs), s.zone.name(), workload.FormatWatts(s.cap), workload.FormatWatts(s.left)).
+		Hint("%s, or have an admin raise the cap: sluice policy get site/%s", fits, s.zone.site)
+}
+
+// name returns the zone's name for messages.
+func (k zoneKey) name() string {
+	if own := cmp.Or(string(k.device), string(k.node)); own != "" {
+		return own // The zone is a single node or device.
+	}
+	name := string(k.site)
+	if k.hall != "" {
+		name += "/" + string(k.hall)
+	}
+	if k.rack != "" {
+		name += "/" + string(k.rack)
+	}
+	return name
+}
+
+// widestUnder returns how many devices of a class a gang could have under a zone's cap if all others in the zone
+// idled. It rounds down to a multiple of perNode.
+func (b *Board) widestUnder(zone, ci int, watts int64, perNode int) int64 {
+	limit, more, share := b.Problem.Zones[zone].CapW, watts-b.inventory.classes[ci].idle.Watts, int64(max(perNode, 1))
+	if limit < 0 || more <= 0 {
+		return int64(len(b.inventory.classes[ci].devices))
+	}
+	return max(limit-b.headroom.idle[zone], 0) / more / share * share
+}
+
+// WouldFit names the figure of a reason that says how many devices a cap leaves power for.
+const WouldFit = "would fit"
+
+// whyCapped returns the reason for a job that a cap keeps from starting. It gives the gang's draw, the cap, the
+// power left, and the period for which the cap is lowered.
+func (b *Board) whyCapped(zone int, o offer) workload.Reason {
+	watts := max(o.money.Watts, b.inventory.classes[o.class].idle.Watts)
+	figures := []workload.Figure{workload.Name("zone", b.zones.name(zone)), workload.Power("needs", watts*int64(o.width))}
+	if limit := b.Problem.Zones[zone].CapW; limit >= 0 {
+		left := limit - b.headroom.idle[zone] + int64(o.width)*b.inventory.classes[o.class].idle.Watts
+		figures = append(figures, workload.Power("may draw", b.zones.list[zone].capW), workload.Power("left for it", max(left, 0)),
+			workload.Count(WouldFit, b.widestUnder(zone, o.class, watts, b.View.Jobs.At(b.offering.jobs[o.job]).Spec.Gang.PerNode)))
+	}
+	by, from, until := b.zones.cappedBy(zone)
+	if by != "" {
+		figures = append(figures, workload.Name(capBy, by))
+	}
+	if from != 0 {
+		figures = append(figures, workload.When("lowered since", from))
+	}
+	if until != 0 {
+		figures = append(figures, workload.When("until", until))
+	}
+	return workload.Why(workload.CodeCap, figures...)
+}
+
+// cappedBy returns the document that lowers a zone's cap, and the period. An unknown instant is 0.
+func (zs *zones) cappedBy(z int) (by string, from, until workload.Instant) {
+	k := zs.list[z].key
+	for _, doc := range zs.sites.overrides {
+		o := doc.Override
+		if o.Power == nil || o.Power.To != zs.list[z].capW {
+			continue
+		}
+		if s := o.Scope; s == nil || ((s.Site == "" || s.Site == k.site) && s.Hall == k.hall && s.Rack == k.rack && s.Node == k.node && s.Device == k.device) {
+			return doc.Name, o.From, o.Until
+		}
+	}
+	if by = zs.sites.byName[k.site].by; by == "" || k.hall != "" {
+		return "", 0, 0
+	}
+	for _, at := range zs.Policy.CapEdges(k.site, zs.Now, zs.Now+yearAhead) { // The edges ascend.
+		if limit, _ := zs.Policy.SiteCap(k.site, at, nil); limit < 0 || limit > zs.list[z].capW {
+			return by, 0, at
+		}
+	}
+	return by, 0, 0
+}
+
+const yearAhead = 366 * 24 * workload.HourMillis

@@ -1,0 +1,543 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/lp"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A target may be missed for lack of jobs or good prices, which can change. Other rules contradict each other
+// whatever the jobs and prices, such as a floor above another target's ceiling. A small linear program finds
+// these: can each group of like devices be divided among the uses so that every rule holds? If not, dropping one
+// rule after another yields a minimal set of rules in conflict.
+
+// Conflict is a set of documents that cannot all hold.
+type Conflict struct {
+	Documents []config.Key
+	From      config.Date // From is the first day, or empty for now.
+	Text      string
+	Next      string // Next suggests a fix.
+	// Settled says that it is clear which rule yields: the tiers differ, or one rule is no target and never yields.
+	Settled bool
+}
+
+// Conflicts finds the rules of a policy that cannot hold together, today or later. It reports only conflicts that
+// involve a document in about.
+func Conflicts(v *state.View, policy *config.Set, about []config.Key, now workload.Instant) []Conflict {
+	var out []Conflict
+	fleet := deviceGroups(v, policy)
+	for _, day := range changeDays(policy, now) {
+		p := newFeasibility(policy, fleet, about, day.at)
+		if len(fleet) == 0 { // Before the first node joins, only shares can be compared.
+			p.constraints = slices.DeleteFunc(p.constraints, func(c constraint) bool { return c.target == nil })
+		}
+		if len(p.constraints) == 0 {
+			continue
+		}
+		for _, core := range p.minimalConflicts(about) {
+			c := p.describe(core)
+			c.From = day.date
+			if !slices.ContainsFunc(out, func(o Conflict) bool { return slices.Equal(o.Documents, c.Documents) }) {
+				out = append(out, c)
+			}
+		}
+	}
+	return out
+}
+
+// markConflicts gives each missed target the names of the targets that it conflicts with.
+func (r *Round) markConflicts(list []Target) {
+	b := r.Board
+	var missed []config.Key
+	for _, t := range list {
+		if len(t.Limits) > 0 {
+			missed = append(missed, config.Key{Kind: config.KindTarget, Name: t.Name})
+		}
+	}
+	if len(missed) == 0 || len(list) < 2 {
+		return
+	}
+	var fleet []deviceGroup
+	for _, c := range b.inventory.classes {
+		fleet = addDeviceGroup(fleet, b.Policy, c.site, c.key.hall, c.key.model, c.kind, len(c.devices))
+	}
+	for _, core := range newFeasibility(b.Policy, fleet, missed, b.Now).minimalConflicts(missed) {
+		if slices.ContainsFunc(core, func(c constraint) bool { return c.target == nil }) {
+			continue // The decision itself explains caps and quotas more precisely.
+		}
+		for i := range list {
+			var others []string
+			for _, c := range core {
+				if c.doc.Name != list[i].Name {
+					others = append(others, c.doc.String())
+				}
+			}
+			if len(list[i].Limits) > 0 && len(others) < len(core) {
+				list[i].Code, list[i].Limits = string(decide.TargetConflict), others
+			}
+		}
+	}
+}
+
+// changeDay is a day on which a target begins, ends or has a point of its glide path. Bounds change linearly in
+// between, so rules that hold on two successive such days also hold between them.
+type changeDay struct {
+	date config.Date // It is empty for today.
+	at   workload.Instant
+}
+
+// maxChangeDays limits how many days are checked, the nearest first.
+const maxChangeDays = 100
+
+func changeDays(policy *config.Set, now workload.Instant) []changeDay {
+	out := []changeDay{{at: now}}
+	for d := range policy.OfKind(config.KindTarget) {
+		zone := TargetZone(policy, d.Target)
+		days := []config.Date{d.Target.From, d.Target.Until}
+		for _, g := range d.Target.Glide {
+			days = append(days, g.Date)
+		}
+		for _, day := range days {
+			if begins, err := time.ParseInLocation(time.DateOnly, string(day), zone); err == nil && workload.InstantOf(begins) > now {
+				out = append(out, changeDay{day, workload.InstantOf(begins)})
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b changeDay) int { return cmp.Compare(a.at, b.at) })
+	out = slices.Compact(out)
+	return out[:min(len(out), maxChangeDays)]
+}
+
+// deviceGroup is a set of devices that all rules treat alike.
+type deviceGroup struct {
+	site   workload.SiteName
+	hall   workload.HallName
+	model  workload.ModelName
+	trains bool
+	n      float64
+	// These are one device's minimum and maximum draw in each use, in kW at the meter.
+	rests, mines, jobs [2]float64
+}
+
+func deviceGroups(v *state.View, policy *config.Set) []deviceGroup {
+	type place struct {
+		site  workload.SiteName
+		hall  workload.HallName
+		model workload.ModelName
+		kind  workload.DeviceKind
+	}
+	counts := map[place]int{}
+	for _, d := range v.Devices.All() { // The groups are sorted below.
+		counts[place{d.Site, d.Hall, d.Model, d.Kind}]++
+	}
+	var out []deviceGroup
+	for p, n := range counts {
+		out = addDeviceGroup(out, policy, p.site, p.hall, p.model, p.kind, n)
+	}
+	slices.SortFunc(out, func(a, b deviceGroup) int {
+		return cmp.Or(cmp.Compare(a.site, b.site), cmp.Compare(a.hall, b.hall), cmp.Compare(a.model, b.model), cmp.Compare(a.n, b.n))
+	})
+	return out
+}
+
+// anyWatts is the range for a model without a profile, which may draw anything.
+var anyWatts = [2]float64{0, 100}
+
+func addDeviceGroup(list []deviceGroup, policy *config.Set, site workload.SiteName, hall workload.HallName, model workload.ModelName, kind workload.DeviceKind, n int) []deviceGroup {
+	g := deviceGroup{site: site, hall: hall, model: model, trains: kind == workload.GPU, n: float64(n), rests: anyWatts, mines: anyWatts, jobs: anyWatts}
+	i := slices.IndexFunc(list, func(o deviceGroup) bool {
+		return o.site == site && o.hall == hall && o.model == model && o.trains == g.trains
+	})
+	if i >= 0 {
+		list[i].n += g.n
+		return list
+	}
+	if profile := policy.Profile(model); profile != nil {
+		kW := func(board int64) float64 {
+			return float64(market.MeterWatts(board, market.PUE(policy, site, hall))) / 1000
+		}
+		g.rests = [2]float64{kW(profile.Idle), kW(profile.Idle)}
+		for i, m := range profile.Modes {
+			w := kW(m.Power)
+			if i == 0 {
+				g.mines = [2]float64{w, w}
+			} else {
+				g.mines = [2]float64{min(g.mines[0], w), max(g.mines[1], w)}
+			}
+		}
+		if t := profile.Training; t != nil {
+			g.jobs = [2]float64{kW(t.Power), kW(t.Power)}
+		}
+	}
+	return append(list, g)
+}
+
+func (g deviceGroup) in(s *config.Scope) bool {
+	return s == nil || ((s.Site == "" || s.Site == g.site) && (s.Hall == "" || s.Hall == g.hall) && (s.Model == "" || s.Model == g.model))
+}
+
+// constraint is one bound that a rule sets.
+type constraint struct {
+	doc    config.Key
+	target *config.Target // It is nil if the rule is no target.
+	text   string
+	use    string // An empty use stands for all that draws power.
+	scope  *config.Scope
+	unit   int // It is inDevices, inPower or inMoney.
+	isMin  bool
+	share  workload.PPM // Targets and a coin's own ceiling set a share.
+	amount float64      // Other rules set an amount of devices or kW.
+	// ofMining says that the share refers to the revenue of mining.
+	ofMining bool
+}
+
+// isShareOf reports whether a use is part of the total that the share refers to.
+func (c constraint) isShareOf(use string) bool {
+	switch {
+	case c.ofMining:
+		return isPart(use, allMine)
+	case c.target == nil: // The rule sets an amount.
+		return false
+	case use == allRest: // Only a share of all owned devices counts those at rest.
+		return c.target.Measure == config.MeasureDevices && c.target.Of != config.OfActive
+	}
+	return true
+}
+
+// feasibility checks whether rules can hold together on one day.
+type feasibility struct {
+	groups      []deviceGroup
+	all         float64
+	uses        []string
+	constraints []constraint
+}
+
+const (
+	allRest  = "parked"
+	allMine  = "mining"
+	allTrain = "training"
+	ofCoin   = "coin/"
+	ofTenant = "tenant/"
+)
+
+// isPart reports whether one use equals the other or is a part of it.
+func isPart(use, of string) bool {
+	return of == "" || use == of || (of == allMine && strings.HasPrefix(use, ofCoin)) || (of == allTrain && strings.HasPrefix(use, ofTenant))
+}
+
+// fewTenants is the number of tenants up to which all guarantees are checked, and not only those in question.
+const fewTenants = 16
+
+// newFeasibility lists the rules of a day. Those in about come last, so that a conflict is attributed to them.
+func newFeasibility(policy *config.Set, fleet []deviceGroup, about []config.Key, at workload.Instant) *feasibility {
+	p := &feasibility{groups: slices.Clone(fleet), uses: []string{allRest, allMine, allTrain}}
+	for d := range policy.OfKind(config.KindTarget) {
+		if Unsupported(d) == "" {
+			p.addTarget(policy, d, at)
+		}
+	}
+	for d := range policy.OfKind(config.KindSite) {
+		p.addSite(d, at)
+	}
+	tenants := slices.Collect(policy.OfKind(config.KindTenant))
+	for _, d := range tenants {
+		if slices.Contains(p.uses, ofTenant+d.Name) || slices.Contains(about, d.Key()) || len(tenants) <= fewTenants {
+			p.addTenant(d)
+		}
+	}
+	for d := range policy.OfKind(config.KindCoin) {
+		if limit := d.Coin.Risk.MaxShare; limit != nil && slices.Contains(p.uses, ofCoin+d.Name) {
+			p.constraints = append(p.constraints, constraint{doc: d.Key(), text: "at most " + showShare(*limit) + " of what mining brings", use: ofCoin + d.Name, unit: inMoney, share: *limit, ofMining: true})
+		}
+	}
+	for _, g := range p.groups {
+		p.all += g.n
+	}
+	weight := func(c constraint) int {
+		switch {
+		case slices.Contains(about, c.doc):
+			return 2
+		case c.target != nil:
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(p.constraints, func(a, b constraint) int { return weight(a) - weight(b) })
+	return p
+}
+
+func (p *feasibility) addUse(use string) {
+	if !slices.Contains(p.uses, use) {
+		p.uses = append(p.uses, use)
+	}
+}
+
+func (p *feasibility) addTarget(policy *config.Set, d config.Document, at workload.Instant) {
+	t := d.Target
+	lo, hi, hasMin, hasMax := t.BoundsAt(at, TargetZone(policy, t))
+	if !hasMin && !hasMax {
+		return
+	}
+	p.addUse(t.Use)
+	if !slices.ContainsFunc(p.groups, func(g deviceGroup) bool { return g.in(t.Scope) && g.trains }) { // Its devices have yet to join.
+		g := deviceGroup{trains: true, n: 1, rests: anyWatts, mines: anyWatts, jobs: anyWatts}
+		if t.Scope != nil {
+			g.site, g.hall, g.model = t.Scope.Site, t.Scope.Hall, t.Scope.Model
+		}
+		p.groups = append(p.groups, g)
+	}
+	c := constraint{doc: d.Key(), target: t, use: t.Use, scope: t.Scope, unit: unitOf(t.Measure)}
+	of := " of " + string(t.Measure)
+	if t.Scope != nil {
+		of += " in " + strings.Trim(fmt.Sprintf("%s/%s/%s", t.Scope.Site, t.Scope.Hall, t.Scope.Model), "/")
+	}
+	if hasMin {
+		c.isMin, c.share, c.text = true, lo, t.Use+" at least "+showShare(lo)+of
+		p.constraints = append(p.constraints, c)
+	}
+	if hasMax {
+		c.isMin, c.share, c.text = false, hi, t.Use+" at most "+showShare(hi)+of
+		c.ofMining = c.unit == inMoney && t.Scope == nil && strings.HasPrefix(t.Use, ofCoin)
+		p.constraints = append(p.constraints, c)
+	}
+}
+
+func showShare(s workload.PPM) string { return workload.Share("", s).Show("") }
+
+// addSite adds the caps of a site and its halls, and the mean draw that its quota allows.
+func (p *feasibility) addSite(d config.Document, at workload.Instant) {
+	limit := func(hall workload.HallName, watts int64, of string) {
+		if watts > 0 {
+			p.constraints = append(p.constraints, constraint{doc: d.Key(), text: of + " " + workload.FormatWatts(watts), scope: &config.Scope{Site: workload.SiteName(d.Name), Hall: hall},
+				unit: inPower, amount: float64(watts) / 1000})
+		}
+	}
+	limit("", d.Site.Power.Cap, "power cap")
+	for _, h := range d.Site.Power.Halls {
+		limit(h.Name, h.Cap, "power cap of "+string(h.Name))
+	}
+	if q := d.Site.EnergyQuota; q != nil {
+		from, until := d.Site.QuotaPeriod(at)
+		limit("", workload.MulDiv(q.Amount, workload.HourMillis, max(int64(until-from), 1), workload.Down), "energy quota, on average")
+	}
+}
+
+// addTenant adds a tenant's guarantee and limit.
+func (p *feasibility) addTenant(d config.Document) {
+	t := d.Tenant
+	if t.Guarantee+t.Borrow == 0 {
+		return
+	}
+	use := ofTenant + d.Name
+	p.addUse(use)
+	able := 0.0
+	for _, g := range p.groups {
+		if g.trains {
+			able += g.n
+		}
+	}
+	p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("at most %d GPUs", t.Guarantee+t.Borrow), use: use, unit: inDevices, amount: float64(t.Guarantee + t.Borrow)})
+	if t.Guarantee > 0 {
+		p.constraints = append(p.constraints, constraint{doc: d.Key(), text: fmt.Sprintf("%d GPUs guaranteed", t.Guarantee), use: use, unit: inDevices, isMin: true, amount: min(float64(t.Guarantee), able)})
+	}
+}
+
+// minimalConflicts lists the sets of rules that cannot hold together although every smaller part can. It keeps the
+// sets that involve a document in about.
+func (p *feasibility) minimalConflicts(about []config.Key) [][]constraint {
+	var out [][]constraint
+	demands := p.constraints
+	for len(demands) > 0 && !p.feasible(demands) {
+		core := slices.Clone(demands)
+		for i := 0; i < len(core); {
+			if rest := slices.Delete(slices.Clone(core), i, i+1); p.feasible(rest) {
+				i++
+			} else {
+				core = rest
+			}
+		}
+		if len(core) == 0 {
+			return out // The program is infeasible even without rules.
+		}
+		docs := map[config.Key]bool{}
+		concerns := false
+		for _, c := range core {
+			docs[c.doc] = true
+			concerns = concerns || slices.Contains(about, c.doc)
+		}
+		if concerns && len(docs) > 1 {
+			out = append(out, core)
+		}
+		last := core[len(core)-1]
+		demands = slices.DeleteFunc(slices.Clone(demands), func(c constraint) bool { return c.doc == last.doc && c.text == last.text })
+	}
+	return out
+}
+
+// minActiveShare is the minimum work per device where a share refers to active work. Without it all devices would
+// rest, and any share of nothing would hold.
+const minActiveShare = 0.001
+
+// slack is the tolerance of a share, which is counted in millionths.
+const slack = 2e-6
+
+// feasible reports whether the devices can be divided so that the constraints hold. The unknowns are devices,
+// kilowatts and revenue for each group and use, all as fractions of the fleet.
+func (p *feasibility) feasible(demands []constraint) bool {
+	var m lp.Model
+	type cell struct {
+		g      deviceGroup
+		use    string
+		rows   [3][]int32
+		values [3][]float64
+	}
+	cells := make([]cell, 0, len(p.groups)*len(p.uses))
+	for _, g := range p.groups {
+		sharedOut := m.AddRow(g.n/p.all, g.n/p.all)
+		for _, use := range p.uses {
+			if !g.trains && isPart(use, allTrain) {
+				continue
+			}
+			c := cell{g: g, use: use}
+			put := func(u, row int, v float64) {
+				c.rows[u], c.values[u] = append(c.rows[u], int32(row)), append(c.values[u], v)
+			}
+			put(inDevices, sharedOut, 1)
+			draws := g.drawsAt(use)
+			least, most := m.AddRow(0, lp.Inf), m.AddRow(-lp.Inf, 0)
+			put(inPower, least, 1)
+			put(inDevices, least, -draws[0])
+			put(inPower, most, 1)
+			put(inDevices, most, -draws[1])
+			cells = append(cells, c)
+		}
+	}
+	for _, c := range demands {
+		row, atWork := p.addRows(&m, c)
+		for i := range cells {
+			x := &cells[i]
+			if !x.g.in(c.scope) || (c.unit == inDevices && !x.g.trains) {
+				continue
+			}
+			v := 0.0
+			if isPart(x.use, c.use) {
+				v = 1
+			}
+			if c.isShareOf(x.use) {
+				v -= float64(c.share) / float64(workload.One)
+			}
+			if v != 0 {
+				x.rows[c.unit], x.values[c.unit] = append(x.rows[c.unit], int32(row)), append(x.values[c.unit], v)
+			}
+			if atWork >= 0 && x.use != allRest {
+				x.rows[c.unit], x.values[c.unit] = append(x.rows[c.unit], int32(atWork)), append(x.values[c.unit], 1)
+			}
+		}
+	}
+	for _, c := range cells {
+		for u := range c.rows {
+			m.AddCol(0, 0, lp.Inf, c.rows[u], c.values[u])
+		}
+	}
+	return lp.Solve(&m, nil, 0).Status != lp.Infeasible
+}
+
+// addRows adds the row of a constraint. If its share refers to active work, a second row keeps some devices
+// working; otherwise atWork is -1.
+func (p *feasibility) addRows(m *lp.Model, c constraint) (row, atWork int) {
+	limit, atWork := c.amount/p.all, -1
+	if c.isMin {
+		row = m.AddRow(limit-slack, lp.Inf)
+	} else {
+		row = m.AddRow(-lp.Inf, limit+slack)
+	}
+	if c.target != nil && !c.ofMining && (c.unit != inDevices || c.target.Of == config.OfActive) {
+		n := 0.0
+		for _, g := range p.groups {
+			if g.in(c.scope) {
+				n += g.n
+			}
+		}
+		atWork = m.AddRow(minActiveShare*n/p.all, lp.Inf)
+	}
+	return row, atWork
+}
+
+func (g deviceGroup) drawsAt(use string) [2]float64 {
+	switch {
+	case use == allRest:
+		return g.rests
+	case isPart(use, allMine):
+		return g.mines
+	}
+	return g.jobs
+}
+
+// describe names the rules of a conflict, and suggests for each target a share that fits the other rules.
+func (p *feasibility) describe(core []constraint) Conflict {
+	c := Conflict{}
+	var names, ways []string
+	low, high := 101, 0
+	yields := ""
+	for i, x := range core {
+		c.Documents = append(c.Documents, x.doc)
+		names = append(names, fmt.Sprintf("%s (%s)", x.doc, x.text))
+		if x.target == nil {
+			c.Settled = true
+			continue
+		}
+		tier := TierOf(x.target)
+		low = min(low, tier)
+		if tier > high {
+			high, yields = tier, x.doc.String()
+		}
+		others := slices.Delete(slices.Clone(core), i, i+1)
+		word := "max"
+		if x.isMin {
+			word = "min"
+		}
+		ways = append(ways, fmt.Sprintf("%s %s in %s", word, showShare(p.nearestShare(x, others)), x.doc))
+	}
+	slices.SortFunc(c.Documents, func(a, b config.Key) int { return cmp.Compare(a.String(), b.String()) })
+	c.Documents = slices.Compact(c.Documents)
+	slices.Sort(names)
+	slices.Sort(ways)
+	both := "both"
+	if len(names) > 2 {
+		both = "all"
+	}
+	c.Text = strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1] + " cannot " + both + " hold"
+	if c.Settled = c.Settled || low < high; c.Settled {
+		c.Text += "; " + yields + " yields"
+	}
+	c.Next = strings.Join(ways, ", or ") + " would do"
+	return c
+}
+
+// nearestShare returns the share closest to a target's bound that can hold with the other constraints.
+func (p *feasibility) nearestShare(x constraint, others []constraint) workload.PPM {
+	const step = 100 // Shares are shown with two decimals of a percent.
+	good, bad := workload.PPM(0), x.share/step
+	if !x.isMin {
+		good = workload.One / step
+	}
+	for good-bad > 1 || bad-good > 1 {
+		mid := (good + bad) / 2
+		x.share = mid * step
+		if p.feasible(append(slices.Clone(others), x)) {
+			good = mid
+		} else {
+			bad = mid
+		}
+	}
+	return good * step
+}

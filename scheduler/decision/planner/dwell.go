@@ -1,0 +1,243 @@
+package planner
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// dwell is the devices and jobs that are too new to move, after those have given way that
+// queued jobs need.
+type dwell struct {
+	*base
+	sites     *sites
+	excluded  *excluded
+	inventory *inventory
+	queue     *queue
+
+	locked []bool        // by device: it keeps its dwell
+	lifted []bool        // by class: a newly queued job may break the dwell of its devices
+	roomy  []bool        // by kind of the queue: it found no room, and there is some now
+	freed  bool          // a device left its dwell for a job
+	vacant []map[int]int // by class, see countVacant
+}
+
+// dwells reports whether a device changed too recently to be moved by a price, or
+// mines where the price was just lost. A ban is no price.
+func (s *sites) dwells(d state.Device) bool {
+	site, mines := s.byName[d.Site], d.Assigned.Kind == workload.Mining
+	if s.terms.later || d.Reason.Code == workload.CodeMeasuring || site.ban != "" || mines && s.banOn(d.Site, d.Work.Coin) != "" {
+		return false
+	}
+	if !mines && slices.ContainsFunc(site.floors, func(f Floor) bool { return f.Hall == "" || f.Hall == d.Hall }) {
+		return false
+	}
+	if mines && site.lost {
+		return true
+	}
+	if s.Now-d.AssignedAt >= workload.Instant(s.Cluster.MinDwell.Milliseconds()) {
+		return false
+	}
+	return d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Parked && d.Left != "" && s.parkedByPrice(d)
+}
+
+// parkedByPrice reports whether it was the money that parked a device, so that
+// more of it shall not wake the device at once. What a job left, what a ban, a
+// person, a fault or a missing price stopped may work again as soon as it can,
+// and so may what a curtailment or an offer stopped that is over.
+func (s *sites) parkedByPrice(d state.Device) bool {
+	switch d.Reason.Code {
+	case workload.CodeUnprofit, workload.CodeStable, workload.CodeHeld, workload.CodeTarget, workload.CodeDwell, workload.CodePeak, workload.CodeEnergyQuota:
+		return true
+	case workload.CodeCap:
+		by := figure(d.Reason, capBy)
+		order, _ := s.View.Order(by) // one that was given anew since, as for a solar surplus, is another curtailment
+		return by == s.curtailedBy(d) && order.Index <= uint64(d.Epoch)
+	case workload.CodeOffer:
+		return figure(d.Reason, offerBy) == s.byName[d.Site].offer.name
+	}
+	return false
+}
+
+// figure is the text of a figure of a reason, or "".
+func figure(why workload.Reason, name string) string {
+	for _, f := range why.Figures {
+		if f.Name == name {
+			return f.Text
+		}
+	}
+	return ""
+}
+
+// capBy and offerBy name, in a reason, what lowers a cap for a while and what
+// pays for the power not drawn.
+const (
+	capBy   = "lowered by"
+	offerBy = "offer"
+)
+
+// curtailedBy is the calendar or the override that lowers the power a device
+// may draw now, or "".
+func (s *sites) curtailedBy(d state.Device) string {
+	for _, doc := range s.overrides {
+		if o := doc.Override; o.Power != nil && levelOf(o.Scope) != ofSite && inScope(o.Scope, d) {
+			return doc.Name
+		}
+	}
+	return s.byName[d.Site].by
+}
+
+// newDwell frees the devices of every class that a newly queued job could run
+// on: dwell keeps prices from moving a device to and fro, and is no reason to
+// let a job wait. Once the job has been answered, it holds again, but for jobs
+// that go before all bids, and for those that found no room and would have it
+// now. Where terms.lent is set, only the devices named there are freed.
+func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwell {
+	dw := &dwell{base: in, sites: sites, excluded: as, inventory: s, queue: q, locked: make([]bool, len(s.units)),
+		lifted: make([]bool, len(s.classes)), roomy: make([]bool, len(q.kins)), vacant: make([]map[int]int, len(s.classes))}
+	for i, u := range s.units {
+		dw.locked[i] = u.dwells
+	}
+	for _, k := range q.unanswered() {
+		for ci, c := range s.classes {
+			dw.lifted[ci] = dw.lifted[ci] || s.trains(k.spec, c)
+		}
+	}
+	counted := make([]bool, len(s.classes))
+	opened := dw.openForRoom(counted)
+	for i, u := range s.units {
+		if (dw.lifted[u.class] || opened[u.class]) && (in.terms.lent == nil || in.terms.lent[s.devices[i]]) {
+			dw.freed = dw.freed || dw.locked[i]
+			dw.locked[i] = false
+		}
+	}
+	// The reasons of waiting jobs ask about the other classes, which count as the lift leaves them.
+	for ci, c := range s.classes {
+		if len(q.asked) > 0 && !counted[ci] && c.trainable() {
+			dw.vacant[ci] = dw.countVacant(c)
+		}
+	}
+	return dw
+}
+
+// openForRoom finds the classes where a gang that was told NO_FIT would fit if
+// devices without a job left their dwell: the first of them went back to mining
+// while the gang waited for the last. Jobs that run keep what protects them.
+// It marks the classes whose vacant devices it has counted.
+func (dw *dwell) openForRoom(counted []bool) []bool {
+	opened := make([]bool, len(dw.inventory.classes))
+	for i := range dw.queue.kins {
+		k := &dw.queue.kins[i]
+		if k.asked == 0 || dw.View.Jobs.At(k.members[0].id).Reason.Code != workload.CodeNoFit {
+			continue
+		}
+		for ci, c := range dw.inventory.classes {
+			if !dw.inventory.trains(k.spec, c) {
+				continue
+			}
+			if !counted[ci] {
+				dw.vacant[ci], counted[ci] = dw.countVacant(c), true
+			}
+			if hasRoom(dw.vacant[ci], k.spec.Gang) {
+				opened[ci], dw.roomy[i] = true, true
+			}
+		}
+	}
+	return opened
+}
+
+// inTheWay reports whether some class would have room for a queued gang if nothing
+// there kept its dwell.
+func (dw *dwell) inTheWay(spec workload.Spec) bool {
+	for ci, c := range dw.inventory.classes {
+		if dw.inventory.trains(spec, c) && hasRoom(dw.vacant[ci], spec.Gang) {
+			return true
+		}
+	}
+	return false
+}
+
+// countVacant counts the devices of a class that no job has, by node; none where
+// nothing keeps its dwell, as then no dwell is in the way.
+func (dw *dwell) countVacant(c class) map[int]int {
+	if !slices.ContainsFunc(c.devices, func(i int) bool { return dw.locked[i] }) {
+		return nil
+	}
+	out := map[int]int{}
+	for _, i := range c.devices {
+		if dw.View.Devices.At(dw.inventory.devices[i]).Assigned.Kind != workload.Training {
+			out[dw.inventory.units[i].node]++
+		}
+	}
+	return out
+}
+
+func hasRoom(vacant map[int]int, g workload.Gang) bool {
+	width := max(narrowest(g), 1)
+	perNode := min(g.PerNode, width)
+	room := 0
+	for _, n := range vacant { // a sum: order does not matter
+		if perNode == 0 {
+			room += n
+		} else if n >= perNode {
+			room += perNode
+		}
+	}
+	return room >= width
+}
+
+// strays tells whether the round moves a device inside its dwell that no job
+// takes: freed for a job, it would go after a price.
+func (r *Round) strays() bool {
+	b := r.Board
+	if !b.dwell.freed {
+		return false
+	}
+	now := b.placement().Uses
+	return slices.ContainsFunc(b.ids, func(id workload.DeviceID) bool {
+		i, ok := b.inventory.place[id]
+		return ok && r.Placed.Uses[i] != now[i] && r.Placed.Uses[i].Kind != decide.UseJob && b.sites.dwells(b.View.Devices.At(id))
+	})
+}
+
+// taken lists the devices that jobs get.
+func (r *Round) taken() map[workload.DeviceID]bool {
+	out := map[workload.DeviceID]bool{}
+	for i, use := range r.Placed.Uses {
+		if use.Kind == decide.UseJob {
+			out[r.Board.inventory.devices[i]] = true
+		}
+	}
+	return out
+}
+
+// settled decides anew with the dwell lifted only from what the jobs of this
+// round took. The answer stands if it starts and keeps the same jobs.
+func (r *Round) settled(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm, bool) {
+	b := r.Board
+	t := b.terms
+	t.lent = r.taken()
+	again := compose(b.View, b.Policy, b.Now, b.Wall, t)
+	result, next := solve.Solve(&again.Problem, w, budget)
+	s := again.settle(result)
+	s.warm = next
+	return s, next, s.placesJobsOf(r) && len(s.vain()) == 0
+}
+
+// placesJobsOf reports whether the round places every job that another round places, at the same width.
+func (r *Round) placesJobsOf(other *Round) bool {
+	for pos, id := range other.Board.offering.jobs {
+		at, offered := r.Board.offering.jobAt[id]
+		if width := len(other.Jobs[pos]); width > 0 && (!offered || len(r.Jobs[at]) != width) {
+			return false
+		}
+	}
+	return true
+}
+
+// minutes rounds a time up to what a decision counts in.
+func minutes(d time.Duration) int64 { return max(1, int64((d+time.Minute-1)/time.Minute)) }

@@ -1,0 +1,255 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// maxExchanges bounds the work of one round on jobs that are bound to nodes.
+const maxExchanges = 4
+
+// exchange gives a job that is bound to the nodes of its checkpoint their
+// devices, in place of running jobs there. The decision counts devices of a
+// class and knows no nodes, so that left to it a victim elsewhere could fall in
+// vain; this names successor, devices and victims together.
+type exchange struct {
+	job     workload.JobID
+	class   int
+	devices []int            // of the inventory, in rank order
+	victims []workload.JobID // none of them is stopped without the others
+	money   market.Money
+}
+
+// exchanges are those of one round.
+type exchanges []exchange
+
+// exchangeBuilder matches bound jobs with their victims.
+type exchangeBuilder struct {
+	*base
+	budgets   *budgets
+	excluded  *excluded
+	inventory *inventory
+	headroom  *headroom
+	paces     *paces
+	queue     *queue
+	dwell     *dwell
+	values    *values
+
+	gone map[workload.JobID]bool // victims of earlier exchanges
+	used map[int]bool            // devices of earlier exchanges
+}
+
+// build finds exchanges for the strongest bound jobs that find no room
+// where their checkpoints lie.
+func (xb *exchangeBuilder) build() exchanges {
+	xb.gone, xb.used = map[workload.JobID]bool{}, map[int]bool{}
+	var out exchanges
+	for i := range xb.queue.kins {
+		k := &xb.queue.kins[i]
+		if k.key.bound == "" || k.asked == 0 {
+			continue
+		}
+		if len(out) == maxExchanges {
+			break
+		}
+		j := xb.View.Jobs.At(k.members[0].id)
+		if x, ok := xb.exchangeFor(&j, k.members[0]); ok {
+			if _, capped := xb.inventory.whyComingCap(&j, x.class, len(x.devices)); capped {
+				continue
+			}
+			for _, id := range x.victims {
+				xb.gone[id] = true
+			}
+			for _, i := range x.devices {
+				xb.used[i] = true
+			}
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) {
+	local, _ := xb.localTo(*j)
+	width := narrowest(j.Spec.Gang)
+	share := min(j.Spec.Gang.PerNode, width)
+	if !xb.withinLimit(j.Spec.Tenant, width) {
+		return exchange{}, false
+	}
+	for ci, c := range xb.inventory.classes {
+		if !xb.inventory.trains(j.Spec, c) || xb.dwell.room(ci, local, share) >= width {
+			continue // where there is room the decision offers it
+		}
+		money, ok := xb.paces.training(ci, xb.queue.claims[m.id].bid, xb.flexOf(j.Spec))
+		if !ok || money.Net() < xb.values.others[ci] && m.level != guaranteed {
+			continue
+		}
+		if !xb.budgets.pays(j, money, width) {
+			continue
+		}
+		free, running := xb.onNodes(ci, local)
+		victims, devices, ok := xb.cheapest(free, running, width, share)
+		if !ok {
+			continue
+		}
+		gain := workload.Rate(workload.MulDiv(int64(xb.queue.claims[m.id].worth(money, xb.values.others[ci], xb.values.top)), int64(width), 1, workload.Down))
+		loss, watts := workload.Rate(0), int64(0)
+		for _, v := range victims {
+			loss += v.loss
+		}
+		for _, i := range devices {
+			watts += xb.View.OrderedWatts(xb.inventory.states[i])
+		}
+		if m.level != guaranteed && gain <= loss || xb.headroom.capped(ci) && money.Watts*int64(width) > watts {
+			continue
+		}
+		x := exchange{job: j.ID, class: ci, devices: devices, money: money}
+		for _, v := range victims {
+			x.victims = append(x.victims, v.id)
+		}
+		return x, true
+	}
+	return exchange{}, false
+}
+
+// victim is a running job that could give way, with what stopping it loses per
+// hour of the horizon.
+type victim struct {
+	id    workload.JobID
+	frees []int // inventory devices on the nodes in question
+	loss  workload.Rate
+}
+
+// onNodes lists a class's free devices on some nodes and the jobs there that may
+// be preempted, those that lose least for each device they free first.
+func (xb *exchangeBuilder) onNodes(ci int, nodes []workload.NodeID) (free []int, running []victim) {
+	at := map[workload.JobID]int{}
+	for _, n := range nodes {
+		for _, dev := range xb.View.Nodes.At(n).Devices {
+			i, inside := xb.inventory.place[dev]
+			if !inside || xb.inventory.units[i].class != ci || xb.used[i] {
+				continue
+			}
+			use := xb.View.Devices.At(dev).Assigned
+			_, ends := xb.excluded.ends[use.Job]
+			if use.Kind != workload.Training || ends || xb.gone[use.Job] {
+				if !xb.dwell.locked[i] {
+					free = append(free, i)
+				}
+				continue
+			}
+			v, seen := at[use.Job]
+			if !seen {
+				j, a, runs := xb.attempt(use.Job)
+				if !runs || xb.dwell.protected(j, a, ci) {
+					continue
+				}
+				v = len(running)
+				at[use.Job] = v
+				running = append(running, victim{id: use.Job, loss: xb.lossOf(&j, a, ci)})
+			}
+			running[v].frees = append(running[v].frees, i)
+		}
+	}
+	slices.SortFunc(running, func(x, y victim) int {
+		return cmp.Or(cmp.Compare(workload.MulDiv(int64(x.loss), int64(workload.One), int64(len(x.frees)), workload.Up),
+			workload.MulDiv(int64(y.loss), int64(workload.One), int64(len(y.frees)), workload.Up)), -cmp.Compare(x.id, y.id))
+	})
+	return free, running
+}
+
+// lossOf is what stopping a running job costs per hour of the horizon: what it
+// brings, and its lost work.
+func (xb *exchangeBuilder) lossOf(j *state.Job, a state.Attempt, ci int) workload.Rate {
+	cl := xb.claimOf(j)
+	money, _ := xb.paces.training(ci, cl.bid, xb.flexOf(j.Spec))
+	rate := workload.MulDiv(int64(cl.worth(money, xb.values.others[ci], xb.values.top)), int64(len(a.Devices)), 1, workload.Up)
+	kill := workload.MulDiv(xb.killMicro(j, a, money), 60, xb.horizonMinutes(), workload.Up)
+	return workload.Rate(min(rate, 1<<61) + min(kill, 1<<61))
+}
+
+// cheapest takes victims in order until a gang fits, and lets those off again
+// that turn out not to be needed. It returns the gang's devices, or false when
+// even all victims make no complete placement.
+func (xb *exchangeBuilder) cheapest(free []int, running []victim, width, share int) ([]victim, []int, bool) {
+	fit := func(victims []victim) []int {
+		open := slices.Clone(free)
+		for _, v := range victims {
+			open = append(open, v.frees...)
+		}
+		return xb.inventory.pack(open, width, share)
+	}
+	n := 0
+	for n < len(running) && fit(running[:n]) == nil {
+		n++
+	}
+	victims := slices.Clone(running[:n])
+	devices := fit(victims)
+	for i := len(victims) - 1; i >= 0 && devices != nil; i-- {
+		if fewer := fit(slices.Delete(slices.Clone(victims), i, i+1)); fewer != nil {
+			victims, devices = slices.Delete(victims, i, i+1), fewer
+		}
+	}
+	return victims, devices, devices != nil && len(victims) > 0
+}
+
+// pack picks width devices, in shares of nodes where share is not 0, or nil.
+func (s *inventory) pack(open []int, width, share int) []int {
+	slices.Sort(open)
+	byNode := map[int][]int{}
+	var nodes []int
+	for _, i := range open {
+		n := s.units[i].node
+		if byNode[n] == nil {
+			nodes = append(nodes, n)
+		}
+		byNode[n] = append(byNode[n], i)
+	}
+	var out []int
+	for _, n := range nodes {
+		take := min(len(byNode[n]), width-len(out))
+		if share > 0 {
+			if take < share {
+				continue
+			}
+			take = share
+		}
+		out = append(out, byNode[n][:take]...)
+		if len(out) == width {
+			return out
+		}
+	}
+	return nil
+}
+
+// addExchanged puts an exchange's job on the board as if it ran already, since
+// its place is certain.
+func (ob *offerBuilder) addExchanged(x *exchange) {
+	on := map[int]int64{}
+	for _, i := range x.devices {
+		on[ob.inventory.units[i].node]++
+	}
+	j := ob.View.Jobs.At(x.job)
+	pos := ob.addJob(j, decide.Job{Current: len(ob.offers), On: nodeUses(on), Protected: true})
+	ob.addOffer(pos, ob.queue.claims[j.ID], x.class, len(x.devices), j.Spec.Gang.PerNode, x.money)
+}
+
+// of is the exchange that a job starts with, if any.
+func (xs exchanges) of(id workload.JobID) *exchange {
+	for i := range xs {
+		if xs[i].job == id {
+			return &xs[i]
+		}
+	}
+	return nil
+}
+
+// yields reports whether a running job gives way in an exchange.
+func (xs exchanges) yields(id workload.JobID) bool {
+	return slices.ContainsFunc(xs, func(x exchange) bool { return slices.Contains(x.victims, id) })
+}

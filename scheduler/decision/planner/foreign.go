@@ -1,0 +1,35 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A process that is not Sluice's keeps new work from its GPU, but it does not protect the work that runs
+// there. Such a GPU therefore stays in the decision while it works, and caps and bids act on it as on any
+// other. Whatever the decision gives it next, it parks. From the next round on, it stands aside.
+
+// worksBesideForeign reports whether a GPU has both work of Sluice's and a foreign process.
+func worksBesideForeign(d state.Device) bool {
+	works := d.Assigned.Kind == workload.Training || d.Assigned.Kind == workload.Mining
+	return d.Foreign != "" && d.Kind == workload.GPU && works
+}
+
+func whyForeign(d state.Device) workload.Reason {
+	return workload.Why(workload.CodeForeign, workload.Name("by", d.Foreign))
+}
+
+// parkForeign takes from a plan the new work that it gives to GPUs with a foreign process. The stops stay.
+func (b *Board) parkForeign(p *state.Plan) {
+	for i, m := range p.Moves {
+		if d := b.View.Devices.At(m.Device); worksBesideForeign(d) && m.Use.Kind != workload.Parked && m.Use != d.Assigned {
+			p.Moves[i].Use, p.Moves[i].Reason = workload.Use{Kind: workload.Parked}, whyForeign(d)
+			p.Moves[i].Work = state.Work{Watts: b.rate(d).Rest()}
+		}
+	}
+	p.Starts = slices.DeleteFunc(p.Starts, func(st state.Start) bool {
+		return slices.ContainsFunc(st.Devices, func(s state.Seat) bool { return b.View.Devices.At(s.Device).Foreign != "" })
+	})
+}

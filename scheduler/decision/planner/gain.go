@@ -1,0 +1,222 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A running cluster states its gain over the hall without Sluice, whose ASICs mine below their break-even price and
+// whose GPUs run jobs or idle. A replay plays that hall with a past of its own. A round has only the present, and
+// decides what it cannot know in that hall's favour:
+//
+//   - A job that waits for cheaper hours earns Sluice nothing, as both halls run it at the same time.
+//   - A day's budget is the even share of the quota, or of what Sluice has left if that is more.
+//   - That hall's highest draw is today's, while Sluice answers for the highest of the period.
+
+// usage is what a fleet does: its net per hour from mining and jobs, above that of rest, and each class's draw.
+type usage struct {
+	net   workload.Rate
+	watts []int64
+}
+
+func (b *Board) atRest() usage {
+	u := usage{watts: make([]int64, len(b.inventory.classes))}
+	for i, c := range b.inventory.classes {
+		u.watts[i] = int64(len(c.devices)) * c.idle.Watts
+	}
+	return u
+}
+
+// tenthsPerDevice is how finely devices are counted. Finer parts would change the gain, and so write to the log, in every round.
+const tenthsPerDevice = 10
+
+// put gives some tenths of a class's resting devices a use.
+func (b *Board) put(u *usage, class int, tenths int64, m market.Money) {
+	idle := b.inventory.classes[class].idle
+	u.net += workload.Rate(workload.MulDiv(int64(m.Gross-m.Energy+idle.Energy), tenths, tenthsPerDevice, workload.Down))
+	u.watts[class] += tenths * (m.Watts - idle.Watts) / tenthsPerDevice
+}
+
+// Gain is what the plan nets per hour above the hall without Sluice, at the present prices.
+func (r *Round) Gain() workload.Rate {
+	b := r.Board
+	own, other := r.usages()
+	highest := b.mineWithASICs(&other)
+	gain := own.net - other.net
+	gain += b.energy.undrawn(func(i int) int64 { return own.watts[i] }) - b.energy.undrawn(func(i int) int64 { return other.watts[i] })
+	for site, p := range b.energy.peaks { // Order does not matter for a sum.
+		c := b.terms.contracts[site]
+		gain += c.steadyCost(highest[site]+p.aside) - c.costAt(b.Now, b.siteWatts(own, site)+p.aside)
+	}
+	return gain
+}
+
+// usages returns the plan's usage, and that of the other hall's jobs. Those are the plan's jobs, and the jobs that
+// mining has outbid.
+func (r *Round) usages() (own, other usage) {
+	b := r.Board
+	own, other = b.atRest(), b.atRest()
+	for i, cell := range r.Result.Plan.Cells {
+		b.put(&own, b.mining.cells[i].class, tenthsPerDevice*(cell.Keep+cell.Enter), b.mining.cells[i].money)
+	}
+	busy, runs := make([]int, len(b.inventory.classes)), make([]bool, len(b.offering.jobs))
+	for _, f := range r.Result.Plan.Jobs {
+		if f != decide.None {
+			o := b.offering.offers[f]
+			b.put(&own, o.class, tenthsPerDevice*int64(o.width), o.money)
+			b.put(&other, o.class, tenthsPerDevice*int64(o.width), o.money)
+			busy[o.class] += o.width
+			runs[o.job] = true
+		}
+	}
+	for _, o := range b.offering.offers {
+		c := &b.inventory.classes[o.class]
+		outbid := o.money.Net() > -c.idle.Energy && o.money.Net() <= b.values.others[o.class]
+		if outbid && !runs[o.job] && busy[o.class]+o.width <= len(c.devices) {
+			b.put(&other, o.class, tenthsPerDevice*int64(o.width), o.money)
+			busy[o.class] += o.width
+			runs[o.job] = true
+		}
+	}
+	return own, other
+}
+
+func (b *Board) siteWatts(u usage, site workload.SiteName) (watts int64) {
+	for i := range b.inventory.classes {
+		if b.inventory.classes[i].site == site {
+			watts += u.watts[i]
+		}
+	}
+	return watts
+}
+
+// miners are the ASICs of one class that the caps have room for.
+type miners struct {
+	class        int
+	count, watts int64 // watts is what each draws above rest.
+	worth        int64 // worth is what a kWh earns before its price.
+	money        market.Money
+}
+
+// mineWithASICs adds the other hall's miners to its jobs. It returns each site's highest draw of the day.
+func (b *Board) mineWithASICs(u *usage) (highest map[workload.SiteName]int64) {
+	highest = map[workload.SiteName]int64{}
+	bySite := b.asicsBeside(*u)
+	for site, now := range b.sites.byName { // Sites share no class, so order does not matter.
+		list, floor := bySite[site], b.siteWatts(*u, site)
+		quota, lowest := b.budgetToday(site, list, floor)
+		room := quota.Watts
+		highest[site] = floor
+		for _, m := range list {
+			tenths := tenthsPerDevice * m.count
+			if quota.Shared { // A miner that fits in part runs for that part of the time.
+				tenths = min(tenths, workload.MulDiv(max(room, 0), tenthsPerDevice, m.watts, workload.Up))
+				room -= workload.MulDiv(tenths, m.watts, tenthsPerDevice, workload.Up)
+			}
+			if m.worth > now.micro+quota.Price {
+				b.put(u, m.class, tenths, m.money)
+			}
+			if m.worth > lowest+quota.Price {
+				highest[site] += tenths * m.watts / tenthsPerDevice
+			}
+		}
+	}
+	return highest
+}
+
+// asicsBeside lists each site's miners, the best first, in the room that jobs leave under the caps.
+func (b *Board) asicsBeside(jobs usage) map[workload.SiteName][]miners {
+	zones, rest := b.headroom.problemZones(b.sites), b.atRest()
+	best, watts := make([]market.PerHour, len(b.inventory.classes)), make([]int64, len(b.inventory.classes))
+	for i, c := range b.inventory.classes {
+		best[i], watts[i] = market.PerHour{Energy: c.idle.Energy}, c.idle.Watts
+		for z := c.key.zone; z != decide.None; z = zones[z].Parent {
+			if zones[z].CapW >= 0 {
+				zones[z].CapW = max(zones[z].CapW-(jobs.watts[i]-rest.watts[i]), 0)
+			}
+		}
+	}
+	chosen := make([]*cell, len(b.inventory.classes))
+	for i := range b.mining.cells {
+		m := &b.mining.cells[i]
+		c := &b.inventory.classes[m.class]
+		money := market.PerHour{Gross: m.money.Gross, Energy: m.money.Energy}
+		mines := c.kind != workload.GPU && !m.banned && m.money.Gross > 0
+		if mines && (chosen[m.class] == nil || money.Net() > best[m.class].Net()) {
+			chosen[m.class], best[m.class], watts[m.class] = m, money, m.money.Watts
+		}
+	}
+	out := map[workload.SiteName][]miners{}
+	for i, count := range b.minersUnderCaps(zones, best, watts) {
+		if m := chosen[i]; m != nil {
+			c := &b.inventory.classes[i]
+			more := max(m.money.Watts-c.idle.Watts, 1)
+			earns := m.money.Gross - market.EnergyRate(m.money.Watts, m.money.Levy)
+			out[c.site] = append(out[c.site], miners{class: i, count: count, watts: more, money: m.money, worth: workload.MulDiv(int64(earns), 1000, more, workload.Down)})
+		}
+	}
+	for _, list := range out { // Each list stands alone.
+		slices.SortStableFunc(list, func(a, b miners) int { return cmp.Compare(b.worth, a.worth) })
+	}
+	return out
+}
+
+// budgetToday spends today's share of a site's quota on its miners, beside a floor of other draw. It also returns the
+// lowest price of the day.
+func (b *Board) budgetToday(name workload.SiteName, list []miners, floor int64) (quota lookahead.Quota, lowest int64) {
+	now := b.sites.byName[name]
+	left, limited := b.energy.quotas[name]
+	_, charged := b.energy.peaks[name]
+	if len(list) == 0 || (!limited && !charged) {
+		return quota, now.micro
+	}
+	begin, midnight := config.PeriodOf("day", b.Now, now.doc.Location())
+	day := b.wholeDay(name, begin, midnight)
+	lowest = now.micro
+	for _, s := range day.Spans {
+		if !s.Banned && s.Metered != 0 {
+			lowest = min(lowest, s.Price)
+		}
+	}
+	if !limited {
+		return quota, lowest
+	}
+	from, until, amount := b.terms.rule.Quota(now.doc, b.Now)
+	length := int64(midnight - begin)
+	budget := max(workload.MulDiv(amount, length, int64(until-from), workload.Down), workload.MulDiv(left.LeftWh, length, int64(until-begin), workload.Down))
+	floor += b.energy.fixedWatts(name)
+	uses := make([]lookahead.Use, len(list))
+	for i, m := range list {
+		uses[i] = lookahead.Use{Watts: m.count * m.watts, Worth: m.worth}
+	}
+	spare := budget - workload.MulDiv(floor, length, workload.HourMillis, workload.Up)
+	return day.Outcomes().Quota(lookahead.NewDemand(floor, lookahead.Use{}, uses), spare, nil), lowest
+}
+
+// withoutOffers returns a copy that stands at another instant and ignores the grid's offers.
+func (b base) withoutOffers(now workload.Instant) *base {
+	b.Now = now
+	b.terms.rule.IgnoresOffers = true
+	return &b
+}
+
+// wholeDay lists a site's spans from now to midnight, and then the earlier ones of the day.
+func (b *Board) wholeDay(site workload.SiteName, begin, midnight workload.Instant) *lookahead.Future {
+	day := b.withoutOffers(b.Now).newForecaster(site).futureUntil(midnight, true)
+	// A forecast gives its first hour the present price, so this one begins an hour early.
+	in := b.withoutOffers(begin - workload.HourMillis)
+	at := in.Now
+	for _, s := range in.newForecaster(site).futureUntil(b.Now, true).Spans {
+		if at >= begin {
+			day.Add(s)
+		}
+		at += workload.Instant(s.Seconds * 1000)
+	}
+	return day
+}

@@ -1,0 +1,73 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+)
+
+// headroom is the power that each zone leaves to the decision. Its slices are indexed by zone.
+type headroom struct {
+	zones     *zones
+	inventory *inventory
+
+	capW  []int64 // A negative value means no cap.
+	spare []int64 // This much was taken off capW; see spare.go.
+	idle  []int64 // This is the idle draw of all classes in the zone.
+}
+
+func newHeadroom(zs *zones, s *inventory) *headroom {
+	n := len(zs.list)
+	h := &headroom{zones: zs, inventory: s, capW: make([]int64, n), spare: make([]int64, n), idle: make([]int64, n)}
+	for z := range zs.list {
+		h.capW[z] = zs.list[z].capW
+	}
+	for z, watts := range s.undecided {
+		h.deduct(z, watts)
+	}
+	h.keepSpare()
+	for _, c := range s.classes {
+		for z := c.key.zone; z != decide.None; z = zs.parent[z] {
+			h.idle[z] += int64(len(c.devices)) * c.idle.Watts
+		}
+	}
+	return h
+}
+
+// problemZones lists the zones with these caps, at the prices of their tariffs.
+func (h *headroom) problemZones(s *sites) []decide.Zone {
+	out := slices.Grow([]decide.Zone(nil), len(h.capW))
+	for z, zone := range h.zones.list {
+		out = append(out, decide.Zone{Parent: h.zones.parent[z], CapW: h.capW[z], EnergyMicroPerKWh: s.byName[zone.key.site].micro})
+	}
+	return out
+}
+
+// deduct subtracts a fixed draw from the caps of a zone and its parents.
+func (h *headroom) deduct(zone int, watts int64) {
+	for z := zone; z != decide.None; z = h.zones.parent[z] {
+		if limit := &h.capW[z]; *limit >= 0 {
+			*limit = max(*limit-watts, 0)
+		}
+	}
+}
+
+// canPower reports whether the caps above a class could supply a gang if all other devices under them idled.
+func (h *headroom) canPower(ci int, width, watts int64) bool {
+	for z := h.inventory.classes[ci].key.zone; z != decide.None; z = h.zones.parent[z] {
+		if limit := h.capW[z]; limit >= 0 && h.idle[z]+width*(watts-h.inventory.classes[ci].idle.Watts) > limit {
+			return false
+		}
+	}
+	return true
+}
+
+// capped reports whether any power cap stands above a class.
+func (h *headroom) capped(ci int) bool {
+	for z := h.inventory.classes[ci].key.zone; z != decide.None; z = h.zones.parent[z] {
+		if h.capW[z] >= 0 {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,103 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// GPUKind is the GPUs of one model in one hall.
+type GPUKind struct {
+	Site  workload.SiteName
+	Hall  workload.HallName
+	Model workload.ModelName
+	// Reserved directs a reservation to these GPUs. It is the whole gang only for a job that reserves.
+	Reserved []workload.DeviceID
+	// QuotaPrice is what a kWh of the site's energy quota would earn in other hours, in micro-units.
+	QuotaPrice int64
+	Devices    int
+}
+
+// JobPlace is where and when a job would start, by one round. Its Devices are those of the job.
+type JobPlace struct {
+	GPUKind
+	Pays     workload.Money   // It covers the whole time limit.
+	StartsBy workload.Instant // It is 0 if unknown.
+	Waits    workload.Reason  // It is empty if the job starts at once.
+}
+
+const dayMillis = 24 * workload.HourMillis
+
+// kindOf describes some devices of a class.
+func (b *Board) kindOf(class, devices int, reserved ...workload.DeviceID) GPUKind {
+	c := b.inventory.classes[class]
+	return GPUKind{Site: c.site, Hall: c.key.hall, Model: c.key.model, Devices: devices, Reserved: reserved, QuotaPrice: b.energy.quotas[c.site].MicroPerKWh}
+}
+
+// PlaceJob finds the GPUs for one more job, which has a time limit and no reservation. A job that must wait gets the
+// class on which it gains most.
+func (r *Round) PlaceJob(v *state.View, spec workload.Spec, now, wall workload.Instant) (JobPlace, error) {
+	spec = spec.Default()
+	s := r.TrySubmit(v, spec, 0, now, wall)
+	b, p := s.Round.Board, JobPlace{StartsBy: now}
+	class, money, width := decide.None, market.Money{}, narrowest(spec.Gang)
+	if s.Starts() {
+		o := b.offering.offers[s.Round.Placed.Uses[s.placed()[0]].Index]
+		class, money, width = o.class, o.money, o.width
+	} else {
+		why, expected := s.Wait()
+		p.Waits, p.StartsBy = why, expected.Start
+		for ci, c := range b.inventory.classes {
+			m, ok := b.paces.training(ci, market.Bid(b.Policy, spec), 0)
+			if ok && b.inventory.trains(spec, c) && len(c.devices) >= width && (class == decide.None || m.Net()-b.values.others[ci] > money.Net()-b.values.others[class]) {
+				class, money = ci, m
+			}
+		}
+	}
+	if class == decide.None {
+		return p, workload.Errorf(workload.Unavailable, "no devices could take the job now: %s", p.Waits.Sentence(b.Cluster.Currency))
+	}
+	if spec.NotBefore > wall && p.StartsBy < now+spec.NotBefore-wall {
+		p.StartsBy, p.Waits = 0, workload.Why(workload.CodeQueue, workload.When("not before", spec.NotBefore))
+	}
+	p.GPUKind = b.kindOf(class, width, b.inventory.devices[b.inventory.classes[class].devices[0]])
+	p.Pays = money.Gross.Over(spec.Limits.Time.Milliseconds(), workload.Up) * workload.Money(width)
+	return p, nil
+}
+
+// GPUKinds lists the GPUs that could run a job at a known price of energy. Each kind's Reserved is
+// a device without a job, or else that of the job which pays least.
+func (r *Round) GPUKinds() []GPUKind {
+	b := r.Board
+	var kinds []GPUKind
+	var pays []workload.Rate // It holds what the job on each kind's device pays.
+	for ci, c := range b.inventory.classes {
+		if _, trains := b.paces.training(ci, 0, 0); !trains || !c.trainable() || !b.sites.byName[c.site].known {
+			continue
+		}
+		k := slices.IndexFunc(kinds, func(o GPUKind) bool { return o.Site == c.site && o.Hall == c.key.hall && o.Model == c.key.model })
+		if k < 0 {
+			k = len(kinds)
+			kinds, pays = append(kinds, b.kindOf(ci, 0)), append(pays, 0)
+		}
+		kinds[k].Devices += len(c.devices)
+		for _, i := range c.devices {
+			pay := workload.Rate(0)
+			if use := r.Placed.Uses[i]; use.Kind == decide.UseJob {
+				o := b.offering.offers[use.Index]
+				pay = o.money.Gross * workload.Rate(o.width)
+			}
+			if kinds[k].Reserved == nil || pay < pays[k] {
+				kinds[k].Reserved, pays[k] = []workload.DeviceID{b.inventory.devices[i]}, pay
+			}
+		}
+	}
+	slices.SortFunc(kinds, func(a, b GPUKind) int {
+		return cmp.Or(cmp.Compare(a.Site, b.Site), cmp.Compare(a.Hall, b.Hall), cmp.Compare(a.Model, b.Model))
+	})
+	return kinds
+}

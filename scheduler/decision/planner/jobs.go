@@ -1,0 +1,420 @@
+package planner
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// offering is the jobs on the board, running and queued, and where they could run.
+type offering struct {
+	jobs   []workload.JobID
+	jobAt  map[workload.JobID]int
+	offers []offer
+	waits  map[workload.JobID]workload.Reason // jobs kept out of the problem
+	bound  map[int]bool                       // by position: held to the nodes of its checkpoint
+}
+
+// jobNumbers is an offering as a decision sees it.
+type jobNumbers struct {
+	jobs    []decide.Job
+	offers  []decide.Offer
+	local   [][]int // see decide.Inventory
+	tenants []workload.TenantName
+}
+
+// offerBuilder passes each job through all that may keep it from a class.
+type offerBuilder struct {
+	*base
+	budgets      *budgets
+	excluded     *excluded
+	inventory    *inventory
+	paces        *paces
+	queue        *queue
+	dwell        *dwell
+	values       *values
+	later        *later
+	calls        *calls
+	windows      *windows
+	reservations *reservations
+	exchanges    exchanges
+
+	*offering
+	numbers   jobNumbers
+	vacancies map[int]vacancy // by class; see avoid.go
+	outsideOf [][]int         // nodes that the first n reservations leave
+}
+
+type offer struct {
+	job   int
+	class int
+	width int
+	money market.Money // of one device
+	flex  workload.PPM // see pace.go
+}
+
+// build puts the running jobs on the board, and those of the queue that this
+// round asks about, in order of id.
+func (ob *offerBuilder) build() (*offering, jobNumbers) {
+	ob.offering = &offering{jobAt: map[workload.JobID]int{}, waits: map[workload.JobID]workload.Reason{}, bound: map[int]bool{}}
+	ob.addWithheld()
+	ids := slices.Concat(ob.active, ob.queue.asked)
+	slices.Sort(ids)
+	for _, id := range ids {
+		j, _, runs := ob.attempt(id)
+		switch {
+		case runs:
+			ob.addRunning(j)
+		case j.Phase == workload.Queued:
+			if x := ob.exchanges.of(id); x != nil {
+				ob.addExchanged(x)
+			} else {
+				ob.addQueued(j)
+			}
+		}
+	}
+	ob.leaveRoomForLift()
+	ob.putFirst()
+	return ob.offering, ob.numbers
+}
+
+// addQueued offers a job to every class it may run on. Where there is none, the
+// filter that it came furthest through is the reason.
+func (ob *offerBuilder) addQueued(j state.Job) {
+	if t := ob.Policy.Tenant(j.Spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && narrowest(j.Spec.Gang) > t.Guarantee+t.Borrow {
+		ob.waits[j.ID] = workload.Why(workload.CodeQuota, workload.Name("rule", string(config.KindTenant)+"/"+string(j.Spec.Tenant)),
+			workload.Count("needs", int64(narrowest(j.Spec.Gang))), workload.Count("may have", int64(t.Guarantee+t.Borrow)))
+		return
+	}
+	own := ob.windows.windowOf(&j)
+	if why, waits := ob.later.whyWait(&j); waits && own == nil {
+		ob.waits[j.ID] = why
+		return
+	}
+	bid := market.Bid(ob.Policy, j.Spec)
+	pos := -1
+	why := obstacle{j: j}
+	local, bound := ob.localTo(j)
+	var away avoidance
+	if own == nil {
+		away = ob.avoidanceOf(j, local, bound)
+	}
+	for ci := range ob.inventory.classes {
+		c := ob.inventory.classes[ci]
+		if !ob.inventory.trains(j.Spec, c) || away.avoidsClass(ci) {
+			continue
+		}
+		money, ok := ob.paces.training(ci, bid, ob.flexOf(j.Spec))
+		if !ok {
+			why.noProfile = c.key.model
+			continue
+		}
+		admitted := ob.reservations.admittedWidth(j.ID, ci)
+		room, kept := ob.windows.room(&j, ci)
+		for _, w := range widths(j.Spec.Gang, len(c.devices)) {
+			why.place(w, len(c.devices))
+			if w > len(c.devices) {
+				continue
+			}
+			if kept != nil && w > room {
+				why.window = kept
+				continue
+			}
+			if w > admitted && own == nil {
+				why.reserved = true
+				continue
+			}
+			if cost := ob.budgets.costOf(&j, money, w); !cost.fits(ob.budgets.byTenant[j.Spec.Tenant].left()) {
+				why.dear(cost)
+				continue
+			}
+			if unready, is := ob.calls.whyBreaksPromise(&j, ci, money.Watts*int64(w), w); is {
+				why.unready = unready
+				continue
+			}
+			if capped, is := ob.inventory.whyComingCap(&j, ci, w); is {
+				why.unready = capped
+				continue
+			}
+			if bound && ob.dwell.room(ci, local, min(j.Spec.Gang.PerNode, w)) < w {
+				why.local = true
+				continue
+			}
+			if pos < 0 {
+				pos = ob.addJob(j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || ob.dwell.roomy[ob.queue.kinAt[j.ID]]})
+			}
+			ob.addOffer(pos, ob.queue.claims[j.ID], ci, w, j.Spec.Gang.PerNode, money)
+		}
+	}
+	if pos < 0 {
+		ob.waits[j.ID] = ob.whyWaits(&why)
+		return
+	}
+	switch {
+	case bound:
+		ob.setLocal(pos, ob.inventory.positions(local))
+		ob.bound[pos] = true
+	case own == nil:
+		ob.keepOff(pos, j.ID)
+	case own.nodes != nil:
+		ob.setLocal(pos, own.nodes)
+	}
+	ob.keepAway(pos, avoidance{nodes: ob.windows.closedTo(&j)})
+	ob.keepAway(pos, away)
+}
+
+// obstacle remembers how far a job came through the filters.
+type obstacle struct {
+	j          state.Job
+	noProfile  workload.ModelName
+	need, have int
+	local      bool
+	reserved   bool
+	window     *window         // that needs the devices
+	unready    workload.Reason // a promise to the grid, or a coming cap, that could not be kept
+	cost       budgetCost      // the least that its tenant's budget does not carry
+}
+
+func (o *obstacle) dear(cost budgetCost) {
+	if o.cost == (budgetCost{}) || cost.now+cost.later < o.cost.now+o.cost.later {
+		o.cost = cost
+	}
+}
+
+func (o *obstacle) place(need, have int) {
+	if o.need == 0 || have > o.have || have == o.have && need < o.need {
+		o.need, o.have = need, have
+	}
+}
+
+func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
+	switch {
+	case o.cost != budgetCost{}:
+		return ob.budgets.whyBudget(&o.j, o.cost, ob.budgets.byTenant[o.j.Spec.Tenant].left())
+	case o.unready.Code != "":
+		return o.unready
+	case o.window != nil:
+		return ob.windows.why(o.j.ID, o.window)
+	case o.reserved:
+		if why, ok := ob.reservations.whyReserved(o.j.ID); ok {
+			return why
+		}
+		return workload.Why(workload.CodeReserved)
+	case o.local:
+		if h, ok := ob.reservations.holdOf(o.j.ID); ok && h.known() && o.j.Spec.Lending() == nil {
+			return workload.Why(workload.CodeDataLocal, workload.Count("needs", int64(h.width)), workload.Count("reserved", int64(h.free)), workload.When("starts by", h.at))
+		}
+		return ob.whyLocal(o.j)
+	case o.need > 0:
+		return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(o.need)), workload.Count("best place has", int64(o.have)))
+	case o.noProfile != "":
+		return workload.Why(workload.CodeNoProfile, workload.Name("model", string(o.noProfile)))
+	}
+	for _, d := range ob.inventory.asideKind { // there are such devices, but they stand aside
+		if state.Eligible(o.j.Spec, d) {
+			if c, closed := ob.closed[d.Node]; closed {
+				return c.why
+			}
+			return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(o.j.Spec.Gang.GPUs)), workload.Count("best place has", 0))
+		}
+	}
+	for _, c := range ob.inventory.classes {
+		if (c.key.noTrain || c.blind || c.key.slow) && ob.inventory.suits(o.j.Spec, c) {
+			return c.by
+		}
+	}
+	return workload.Why(workload.CodeNoModel, asksFor(o.j.Spec.Gang)...)
+}
+
+// asksFor names the devices that a gang takes.
+func asksFor(g workload.Gang) []workload.Figure {
+	var figures []workload.Figure
+	if len(g.Models) > 0 {
+		names := make([]string, len(g.Models))
+		for i, m := range g.Models {
+			names[i] = string(m)
+		}
+		figures = append(figures, workload.Name("asks for", strings.Join(names, " or ")))
+	}
+	if g.Memory > 0 {
+		figures = append(figures, workload.Name("memory", workload.FormatBytes(g.Memory)))
+	}
+	if g.Site != "" {
+		figures = append(figures, workload.Name("at site", string(g.Site)))
+	}
+	return figures
+}
+
+// maxWidths is how many widths of an elastic gang are offered to one class.
+const maxWidths = 12
+
+// widths lists at most maxWidths widths, ascending: all of them, or the ends,
+// the one asked for and steps between, with the widest that room allows. At
+// least one is returned, so that a gang that is too wide is told so.
+func widths(g workload.Gang, room int) []int {
+	e := g.Elastic
+	if e == nil || e.Step <= 0 || e.Min <= 0 {
+		return []int{g.GPUs}
+	}
+	last := max(0, (min(e.Max, max(room, e.Min))-e.Min)/e.Step)
+	var out []int
+	if last < maxWidths {
+		for i := range last + 1 {
+			out = append(out, e.Min+i*e.Step)
+		}
+		return out
+	}
+	const even = maxWidths - 1
+	for i := range even {
+		out = append(out, e.Min+i*last/(even-1)*e.Step)
+	}
+	if g.GPUs <= e.Min+last*e.Step && !slices.Contains(out, g.GPUs) {
+		out = append(out, g.GPUs)
+		slices.Sort(out)
+	}
+	return out
+}
+
+// addRunning offers a running job what it holds, and nothing else: it is kept
+// or stopped, never moved under way.
+func (ob *offerBuilder) addRunning(j state.Job) {
+	if _, ends := ob.excluded.ends[j.ID]; ends || ob.exchanges.yields(j.ID) {
+		return
+	}
+	a, _ := j.Current()
+	on := map[int]int64{}
+	ci := decide.None
+	for _, dev := range a.Devices {
+		i, inside := ob.inventory.place[dev]
+		if !inside {
+			return // left alone as a whole
+		}
+		u := ob.inventory.units[i]
+		ci = u.class
+		on[u.node]++
+	}
+	money, _ := ob.paces.training(ci, market.Bid(ob.Policy, j.Spec), ob.flexOf(j.Spec))
+	width := len(a.Devices)
+	job := decide.Job{KillMicro: ob.killMicro(&j, a, money), Current: len(ob.offers), On: nodeUses(on), Protected: ob.dwell.protected(j, a, ci)}
+	if ob.terms.sunk {
+		job.KillMicro = 0
+	}
+	pos := ob.addJob(j, job)
+	ob.addOffer(pos, ob.claimOf(&j), ci, width, j.Spec.Gang.PerNode, money)
+}
+
+func nodeUses(on map[int]int64) []decide.NodeUse {
+	out := make([]decide.NodeUse, 0, len(on))
+	for node, n := range on { // sorted below
+		out = append(out, decide.NodeUse{Node: node, Devices: n})
+	}
+	slices.SortFunc(out, func(x, y decide.NodeUse) int { return x.Node - y.Node })
+	return out
+}
+
+// protected reports whether a running job may not be preempted: within its
+// tenant's guarantee, inside its own protected time, still starting, out of
+// preemptions, or inside the minimum dwell, or at a site whose energy price was just
+// lost, with no new job to make room for.
+// Without the dwell a job that has only just started would be stopped again for
+// any better idea of the next round.
+func (dw *dwell) protected(j state.Job, a state.Attempt, class int) bool {
+	if dw.terms.tooSlow[j.ID] {
+		return true
+	}
+	young := dw.Now-a.Started < workload.Instant(dw.Cluster.MinDwell.Milliseconds())
+	return !dw.queue.preemptible(&j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.inventory.classes[class].site].lost)
+}
+
+// preemptible is what the job itself allows, whatever the dwell says.
+func (q *queue) preemptible(j *state.Job, a state.Attempt) bool {
+	if q.owed[j.ID] {
+		return false
+	}
+	return q.terms.yielding[j.ID] || (a.Phase == workload.Running && q.Now >= a.Started.Add(q.protection(j)))
+}
+
+// preemptions counts how often a job gave way while it ran.
+func preemptions(j *state.Job) int {
+	n := 0
+	for _, old := range j.Attempts {
+		if old.Phase == workload.Preempted && old.Reason.Code != workload.CodeRequeued && old.Reason.Code != workload.CodeDrain {
+			n++
+		}
+	}
+	return n
+}
+
+func (ob *offerBuilder) addJob(j state.Job, job decide.Job) int {
+	job.Priority = priorityOf(j.Spec.Value.Priority.AtMost(ob.gate.TermsOf(&j).MaxPriority))
+	job.Tenant = enlist(&ob.numbers.tenants, j.Spec.Tenant)
+	job.Key = uint64(j.ID)
+	pos := len(ob.jobs)
+	ob.jobs = append(ob.jobs, j.ID)
+	ob.jobAt[j.ID] = pos
+	ob.numbers.jobs = append(ob.numbers.jobs, job)
+	return pos
+}
+
+func (ob *offerBuilder) addOffer(job int, cl claim, ci, width, perNode int, money market.Money) {
+	c := ob.inventory.classes[ci]
+	ob.offers = append(ob.offers, offer{job: job, class: ci, width: width, money: money, flex: ob.flexOf(ob.View.Jobs.At(ob.jobs[job]).Spec)})
+	if perNode > width {
+		perNode = width
+	}
+	ob.numbers.offers = append(ob.numbers.offers, decide.Offer{Job: job, Class: ci, Width: int64(width), PerNode: int64(perNode),
+		NetMicroPerHour: ob.worth(cl, ci, money) * int64(width), WattsMeter: max(money.Watts, c.idle.Watts) * int64(width)})
+}
+
+// worth is what one device counts for in a job's offers, gross per hour.
+func (ob *offerBuilder) worth(cl claim, ci int, money market.Money) int64 {
+	return min(int64(cl.worth(money, ob.values.others[ci], ob.values.top)), maxBidMicro)
+}
+
+// putFirst lifts the queued jobs that a guarantee covers above all else that the
+// devices could do: by more, for each device, than any one job that would have
+// to give way brings, its lost work included. Once they run they are protected
+// and count for their bid alone, so that the lift leaves the figures again.
+func (ob *offerBuilder) putFirst() {
+	p := &ob.numbers
+	lift := int64(0)
+	owed := func(pos int) bool { return p.jobs[pos].Current == decide.None && ob.queue.owed[ob.jobs[pos]] }
+	any := false
+	best := int64(0)
+	for i, o := range p.offers {
+		if owed(o.Job) { // a bid of nothing has to carry the energy, too
+			any = true
+			lift = max(lift, int64(ob.values.others[ob.offers[i].class]+ob.offers[i].money.Energy))
+		}
+		borrows := !owed(o.Job) || o.Width > int64(narrowest(ob.View.Jobs.Ref(ob.jobs[o.Job]).Spec.Gang))
+		if j := p.jobs[o.Job]; borrows && !j.Protected {
+			kill := int64(0)
+			if j.Current == i {
+				kill = workload.MulDiv(j.KillMicro, 60, ob.horizonMinutes(), workload.Up)
+			}
+			best = max(best, o.NetMicroPerHour+kill)
+		}
+	}
+	if lift = min(lift+best+1, maxBidMicro); !any {
+		return
+	}
+	for i := range p.offers {
+		if o := &p.offers[i]; owed(o.Job) {
+			j, more := ob.View.Jobs.Ref(ob.jobs[o.Job]), lift
+			if ob.inWindow(j) {
+				more = min(lift+windowLift, maxBidMicro)
+			}
+			o.NetMicroPerHour += more * int64(narrowest(j.Spec.Gang))
+		}
+	}
+}
+
+// uplift is by how much an offer counts for more than its money, per hour.
+func (b *Board) uplift(f int) int64 {
+	return b.Problem.Offers[f].NetMicroPerHour - min(int64(b.offering.offers[f].money.Gross), maxBidMicro)*int64(b.offering.offers[f].width)
+}

@@ -1,0 +1,63 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// beingLeft reports whether a stopped job may still be saving on a device that has no new job yet.
+func beingLeft(d state.Device) bool { return d.Leaving != 0 && d.Assigned.Kind != workload.Training }
+
+// countWaiters counts the jobs that the round places on a device which is being left. Each would have to wait
+// until the stopped job has saved.
+func (r *Round) countWaiters() (n int) {
+	b := r.Board
+	for _, on := range r.Jobs {
+		if slices.ContainsFunc(on, func(i int) bool { return beingLeft(*b.View.Devices.Ref(b.inventory.devices[i])) }) {
+			n++
+		}
+	}
+	return n
+}
+
+// decideWithoutLeaving solves again without the devices that are being left. The result is accepted if it stops no
+// further job and more jobs start at once. A job that it cannot place takes such a device in the next round.
+func (r *Round) decideWithoutLeaving(budget decide.Budget) (*Round, *solve.Warm, bool) {
+	b := r.Board
+	t := b.terms
+	t.spared = true
+	s, next := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
+	left := 0
+	for pos, id := range b.offering.jobs {
+		if at, ok := s.Board.offering.jobAt[id]; len(r.Jobs[pos]) == 0 || (ok && len(s.Jobs[at]) >= len(r.Jobs[pos])) {
+			continue
+		}
+		if b.Problem.Jobs[pos].Current != decide.None {
+			return nil, nil, false
+		}
+		left++
+	}
+	return s, next, left < r.countWaiters()
+}
+
+// survivors maps devices to the queued jobs that had them before losing a node. Each job returns there, to its
+// data and caches, and replaces only the lost node.
+func (dw *dwell) survivors() map[int]uint64 {
+	out := map[int]uint64{}
+	for _, id := range dw.queue.asked {
+		a, _ := dw.View.Jobs.Ref(id).Current()
+		if a.Phase != workload.Lost {
+			continue
+		}
+		for _, dev := range a.Devices {
+			if i, inside := dw.inventory.place[dev]; inside {
+				out[i] = uint64(id)
+			}
+		}
+	}
+	return out
+}

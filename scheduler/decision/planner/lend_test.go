@@ -1,0 +1,50 @@
+package planner
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// offers reports that a node can lend so many GPUs to a guest.
+func (w *world) offers(node workload.NodeID, to workload.Guest, gpus int) {
+	w.t.Helper()
+	drivers := []workload.DriverStatus{{Driver: string(to), State: workload.DriverOK, Devices: gpus}}
+	w.do(state.Command{Actor: "node/" + string(node), Devices: &state.DevicesChanged{Node: node, Drivers: drivers}})
+}
+
+func lendsTo(to workload.Guest) func(*workload.Spec) {
+	return func(s *workload.Spec) {
+		s.Gang.PerNode = s.Gang.GPUs
+		s.Replica = &workload.Replica{Service: s.Name, Revision: 1, Lend: &workload.Lend{To: to}}
+	}
+}
+
+// A replica gets only a whole node that names its guest, and displaces cheaper work there.
+func TestOnlyAWholeNodeWithItsGuestIsLent(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1", 2)
+	w.node("n2", "north", "g1", 2)
+	w.node("n3", "north", "g1", 2)
+	w.node("n4", "north", "g1", 4)
+	w.offers("n2", workload.GuestSlurm, 2)
+	w.offers("n4", workload.GuestKubernetes, 4)
+	replica := w.submit("guest", 2, "3", lendsTo(workload.GuestKubernetes))
+	w.run()
+	w.wantJob(replica, workload.Queued, workload.CodeNoFit)
+
+	for range 10 {
+		w.submit("cheap", 1, "0.5")
+	}
+	w.run()
+	w.pass(20 * time.Minute)
+	w.offers("n3", workload.GuestKubernetes, 2)
+	for range 3 {
+		w.run()
+	}
+	if a, _ := w.s.Jobs.At(replica).Current(); len(a.Devices) != 2 || a.Devices[0].Node() != "n3" {
+		t.Errorf("got the devices %v (%s), want those of n3", a.Devices, w.s.Jobs.At(replica).Reason.Code)
+	}
+}

@@ -1,0 +1,70 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// An option on trial is an ordinary cell that counts as slightly better than all else that its
+// class could do without a job. Trials therefore obey bans and caps, and yield to any job that pays.
+
+// minTrialLead is the minimum lead of a trial over the next best use.
+const minTrialLead workload.Rate = 1000
+
+// favourTrials raises the value of the trials among a class's cells, which begin at from. A running trial gets the
+// lead twice, so that it ends before the next begins.
+func (mb *miningBuilder) favourTrials(c *class, from int) {
+	var trials []int
+	best, bestTrial := -c.idle.Energy, workload.Rate(-1<<62)
+	for i := from; i < len(mb.cells); i++ {
+		switch cell := mb.cells[i]; {
+		case cell.banned || cell.option.ID == c.key.fails:
+		case cell.option.Trial:
+			trials = append(trials, i)
+			bestTrial = max(bestTrial, cell.money.Net())
+		default:
+			best = max(best, cell.money.Net())
+		}
+	}
+	for _, i := range trials {
+		money, numbers := mb.cells[i].money, &mb.numbers[i]
+		lead := max(money.Energy/10, minTrialLead)
+		net := money.Net() + max(best+lead-bestTrial, 0)
+		if numbers.Current > 0 {
+			net += lead
+		}
+		energy := market.EnergyRate(numbers.WattsMeter, mb.sites.byName[c.site].micro)
+		numbers.GrossMicroPerHour = int64(max(net+energy, 0))
+		numbers.HaircutPPM, numbers.EnterMicro = 0, 0
+	}
+}
+
+// measuring reports whether a trial is due or has just ended. The present plan is not held then, or a few new
+// devices in a large fleet would never finish their trials.
+func (m *mining) measuring() bool {
+	return m.inventory.onTrial || slices.ContainsFunc(m.cells, func(c cell) bool {
+		return c.option.Trial && !c.banned && m.inventory.classes[c.class].kind == workload.GPU
+	})
+}
+
+// trialOf returns a cell of a class that is on trial, or None.
+func (m *mining) trialOf(class int) int {
+	for i, c := range m.cells {
+		if c.class == class && c.option.Trial && !c.banned {
+			return i
+		}
+	}
+	return decide.None
+}
+
+// whyOnTrial gives the reason of a device that mines an option on trial. An ASIC that never
+// reports its draw stays there until a profile states it.
+func whyOnTrial(c *class, o market.Option) workload.Reason {
+	if c.kind == workload.ASIC && o.HashrateMeasured {
+		return workload.Why(workload.CodeNoProfile, workload.Name("model", string(c.key.model)), workload.Name("missing", "its power, which it does not report"))
+	}
+	return workload.Why(workload.CodeMeasuring, workload.Name("algorithm", o.Mode.Algorithm), workload.Name("miner", o.Miner))
+}

@@ -1,0 +1,119 @@
+package planner
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A menu lists the mining options of like devices, before any device's own measurements apply.
+type menu struct {
+	key     menuKey
+	options []market.Option
+	figures string // See optionsKey.
+}
+
+type menuKey struct {
+	model                     workload.ModelName
+	class, version, algorithm string
+	pools                     market.Pools
+}
+
+// menus builds each menu once. It is not safe for concurrent use.
+type menus struct {
+	*base
+	rater *state.Rater
+	known map[menuKey]*menu
+	last  *menu // Neighbours are mostly alike.
+	// compared is the last answer of remeasured for a device without figures of its own.
+	compared struct {
+		orderKey
+		differs bool
+	}
+}
+
+// orderKey is all that remeasured reads of a device without figures of its own.
+type orderKey struct {
+	menu        *menu
+	kind        workload.DeviceKind
+	site        workload.SiteName
+	hall        workload.HallName
+	option      workload.OptionID
+	hash, watts int64
+}
+
+func (m *menus) of(d *state.Device, pools market.Pools) *menu {
+	key := menuKey{d.Model, market.DeviceClassOf(d.Device), d.Version, d.Algorithm, pools}
+	if m.last != nil && m.last.key == key {
+		return m.last
+	}
+	if m.known == nil {
+		m.known = map[menuKey]*menu{}
+	}
+	if m.known[key] == nil {
+		rating := m.rate(*d).Rating
+		rating.Own, rating.Shares = nil, nil
+		options := rating.Options(pools)
+		m.known[key] = &menu{key: key, options: options, figures: optionsKey(options, rating)}
+	}
+	m.last = m.known[key]
+	return m.last
+}
+
+// option finds an option by its id.
+func (m *menu) option(id workload.OptionID) (market.Option, bool) {
+	i := slices.IndexFunc(m.options, func(o market.Option) bool { return o.ID == id })
+	if i < 0 {
+		return market.Option{}, false
+	}
+	return m.options[i], true
+}
+
+// optionsKey encodes a device's hashrate and draw on each option. It leaves out pools and miners, so a device that
+// needs a fallback stays in its class, where gangs can use it.
+func optionsKey(options []market.Option, rating market.Rating) string {
+	text := make([]byte, 0, 64)
+	for _, o := range options {
+		o = rating.Measure(o)
+		text = append(text, o.ID...)
+		text = strconv.AppendInt(append(text, ' '), o.Hashrate, 36)
+		text = strconv.AppendInt(append(text, ' '), o.Watts, 36)
+		if o.Trial {
+			text = append(text, '?')
+		}
+		text = append(text, ';')
+	}
+	return string(text)
+}
+
+// rate rates a device under the board's policy.
+func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy, &d) }
+
+// remeasured reports whether a measurement contradicts the figures by which a device was assigned to mine. Its
+// dwell then ends, as a dwell guards only against price changes.
+func (m *menus) remeasured(d *state.Device, menu *menu) bool {
+	if hasOwnFigures(d) {
+		return m.usesOwnFigures(d) && m.differsFromOrder(d, menu)
+	}
+	key := orderKey{menu, d.Kind, d.Site, d.Hall, d.Assigned.Option, d.Work.Hash, d.Work.Watts}
+	if key != m.compared.orderKey {
+		m.compared.orderKey, m.compared.differs = key, m.differsFromOrder(d, menu)
+	}
+	return m.compared.differs
+}
+
+func (m *menus) differsFromOrder(d *state.Device, menu *menu) bool {
+	o, offered := menu.option(d.Assigned.Option)
+	if !offered || !m.View.Measures() {
+		return false
+	}
+	if m.rater == nil {
+		m.rater = m.View.Rater(m.Policy)
+	}
+	rating := m.rater.Rate(d)
+	o = rating.Measure(o)
+	return o.HashrateMeasured && (o.Hash != d.Work.Hash || rating.AtMeter(o.Watts) != d.Work.Watts)
+}

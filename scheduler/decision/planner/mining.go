@@ -1,0 +1,211 @@
+package planner
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// mining is what the classes could mine.
+type mining struct {
+	inventory *inventory
+
+	cells []cell
+	coins []workload.CoinName
+}
+
+type cell struct {
+	class  int
+	option market.Option
+	money  market.Money
+	banned bool // devices run it and may not keep it
+}
+
+// miningBuilder makes the cells, with their names and with their numbers.
+type miningBuilder struct {
+	*base
+	sites *sites
+	dwell *dwell
+
+	*mining
+	numbers   []decide.MiningCell // as cells
+	optionIDs map[workload.OptionID]int
+}
+
+// newMining makes a cell per class and option that may be mined now, and banned
+// cells for options that devices run but may not keep.
+func newMining(in *base, sites *sites, s *inventory, dw *dwell) (*mining, []decide.MiningCell) {
+	mb := miningBuilder{base: in, sites: sites, dwell: dw, mining: &mining{inventory: s}, optionIDs: map[workload.OptionID]int{}}
+	for ci := range s.classes {
+		mb.addClass(ci)
+	}
+	return mb.mining, mb.numbers
+}
+
+func (mb *miningBuilder) addClass(ci int) {
+	c := &mb.inventory.classes[ci]
+	current, locked := mb.onOptions(c)
+	var runs []market.Option
+	first := len(mb.cells)
+	for _, o := range c.options {
+		money, ok := mb.miningMoney(c, o)
+		open := ok && c.priced && mb.sites.banOn(c.site, o.Coin) == ""
+		if !open && current[o.ID] == 0 {
+			continue
+		}
+		if !ok {
+			money = c.miningMoney(o, workload.Hashprice{}, 0, mb.sites.byName[c.site].priceOf(workload.Mining))
+		}
+		runs = append(runs, o)
+		mb.addCell(ci, o, money, current[o.ID], locked[o.ID], !open)
+	}
+	mb.addStray(ci, runs, current)
+	mb.favourTrials(c, first)
+}
+
+// addStray adds banned cells for what devices mine though the policy no longer
+// offers it: a coin, pool or profile that is gone.
+func (mb *miningBuilder) addStray(ci int, offered []market.Option, current map[workload.OptionID]int64) {
+	ids := make([]workload.OptionID, 0, len(current))
+	for id := range current {
+		if !slices.ContainsFunc(offered, func(o market.Option) bool { return o.ID == id }) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	c := mb.inventory.classes[ci]
+	for _, id := range ids {
+		stray := market.Option{ID: id, Coin: id.Coin()}
+		mb.addCell(ci, stray, market.Money{Watts: c.idle.Watts, PerHour: market.PerHour{Energy: c.idle.Energy}}, current[id], 0, true)
+	}
+}
+
+func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, current, locked int64, banned bool) {
+	c := mb.inventory.classes[ci]
+	id, ok := mb.optionIDs[o.ID]
+	if !ok {
+		id = len(mb.optionIDs)
+		mb.optionIDs[o.ID] = id
+	}
+	var enter workload.Money
+	payBack := mb.Cluster.Horizon
+	if warmup := mb.View.Rate(mb.Policy, mb.inventory.states[c.devices[0]]).Warmup(o.Coin, o.Miner); warmup > 0 {
+		enter = market.SwitchCost(warmup, money)
+		payBack = market.PayBack(warmup, market.Swing(mb.Policy, o.Coin, mb.View.Quotes), payBack)
+	}
+	if mb.terms.sunk {
+		enter = 0
+	}
+	if rule := mb.terms.rule; rule.Myopic {
+		enter, payBack = workload.Money(rule.Threshold.Of(int64(money.Gross), workload.Up)), time.Hour
+	}
+	haircut := market.Haircut(mb.Policy, o.Coin, mb.View.Quotes)
+	gross := money.Gross
+	if o.ID == c.key.fails { // to try again is worth as much as to rest, and yields to everything else
+		money = c.failedMoney(money)
+		gross, haircut, enter = max(market.EnergyRate(money.Watts, mb.sites.byName[c.site].micro)-c.idle.Energy, 0), 0, 0
+	} else if money.Levy = mb.sites.byName[c.site].levy; money.Levy > 0 && gross > 0 {
+		// A decision has one price for a zone's energy, so the levy comes off the gross as the haircut does.
+		levy := market.EnergyRate(money.Watts, money.Levy)
+		haircut = min(haircut+workload.PPM(workload.MulDiv(int64(min(levy, gross)), int64(workload.One), int64(gross), workload.Up)), workload.One)
+	}
+	mb.cells = append(mb.cells, cell{class: ci, option: o, money: money, banned: banned})
+	mb.numbers = append(mb.numbers, decide.MiningCell{Class: ci, Option: id, Coin: enlist(&mb.coins, o.Coin),
+		GrossMicroPerHour: int64(gross), HaircutPPM: int64(haircut), WattsMeter: max(money.Watts, c.idle.Watts),
+		EnterMicro: int64(enter), HorizonMinutes: minutes(payBack), Current: current, Locked: locked, Banned: banned})
+	// Cells ascend by option within a class, as Problem wants.
+	for i := len(mb.cells) - 1; i > 0 && mb.cells[i-1].class == ci && mb.numbers[i-1].Option > mb.numbers[i].Option; i-- {
+		mb.cells[i-1], mb.cells[i] = mb.cells[i], mb.cells[i-1]
+		mb.numbers[i-1], mb.numbers[i] = mb.numbers[i], mb.numbers[i-1]
+	}
+}
+
+// onOptions counts a class's devices by the option they are ordered to, and
+// those still inside their dwell.
+func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.OptionID]int64) {
+	current, locked = map[workload.OptionID]int64{}, map[workload.OptionID]int64{}
+	for _, i := range c.devices {
+		d := mb.inventory.states[i]
+		if d.Assigned.Kind == workload.Mining {
+			current[d.Assigned.Option]++
+			if mb.dwell.locked[i] {
+				locked[d.Assigned.Option]++
+			}
+		}
+	}
+	return current, locked
+}
+
+// miningMoney values an option for a class at the prices now; ok is false when
+// a price is missing or stale.
+func (mb *miningBuilder) miningMoney(c *class, o market.Option) (market.Money, bool) {
+	price, _, ok := market.Yield(mb.Policy, o.Coin, mb.View.Quotes, mb.Now)
+	return c.miningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), mb.sites.byName[c.site].priceOf(workload.Mining)), ok
+}
+
+// Baseline is what two simpler rules would net now with the same devices: mine
+// the best coin always, and park always.
+func (b *Board) Baseline() (allMining, allParked workload.Rate) {
+	mining, parked := b.Counterfactuals()
+	return mining.Net(), parked.Net()
+}
+
+// Counterfactuals are the totals of both rules.
+func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
+	best, watts := make([]market.PerHour, len(b.inventory.classes)), make([]int64, len(b.inventory.classes))
+	for i, c := range b.inventory.classes {
+		best[i], watts[i] = market.PerHour{Energy: c.idle.Energy}, c.idle.Watts // what cannot mine is parked
+	}
+	seen := make([]bool, len(b.inventory.classes))
+	for _, c := range b.mining.cells {
+		f := market.PerHour{Gross: c.money.Gross, Energy: c.money.Energy}
+		if !c.banned && c.option.Hash > 0 && (!seen[c.class] || f.Net() > best[c.class].Net()) {
+			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
+		}
+	}
+	mine := b.minersUnderCaps(b.Problem.Zones, best, watts) // a rule that breaks the caps would be no comparison
+	for i, c := range b.inventory.classes {
+		n, on := workload.Rate(len(c.devices)), workload.Rate(mine[i])
+		allParked.Energy += n * c.idle.Energy
+		allMining.Gross += on * best[i].Gross
+		allMining.Energy += on*best[i].Energy + (n-on)*c.idle.Energy
+	}
+	nodes := b.nodeIdleCost()
+	allMining.Energy, allParked.Energy = allMining.Energy+nodes, allParked.Energy+nodes
+	rest := func(i int) int64 {
+		return int64(len(b.inventory.classes[i].devices)) * b.inventory.classes[i].idle.Watts
+	}
+	allMining.Gross += b.energy.undrawn(func(i int) int64 { return rest(i) + mine[i]*(watts[i]-b.inventory.classes[i].idle.Watts) })
+	allParked.Gross += b.energy.undrawn(rest)
+	paid := b.sites.gridPay()
+	allMining.Gross, allParked.Gross = allMining.Gross+paid, allParked.Gross+paid
+	for name, p := range b.energy.peaks { // sums: order does not matter
+		resting, working := p.aside, p.aside
+		for i, c := range b.inventory.classes {
+			if c.site == name {
+				resting, working = resting+rest(i), working+rest(i)+mine[i]*(watts[i]-c.idle.Watts)
+			}
+		}
+		allMining.Peaks += b.terms.contracts[name].steadyCost(working)
+		allParked.Peaks += b.terms.contracts[name].steadyCost(resting)
+	}
+	return allMining, allParked
+}
+
+// bestOther is the best a device of a class could net on another use than the
+// given one, among those that are open now.
+func (m *mining) bestOther(ci int, use decide.Use) (other decide.Use, net workload.Rate) {
+	other, net = decide.Use{Kind: decide.UseParked, Index: decide.None}, -m.inventory.classes[ci].idle.Energy
+	if use.Kind == decide.UseParked {
+		net = -1 << 62
+	}
+	for i, c := range m.cells {
+		if c.class == ci && !c.banned && (use.Kind != decide.UseMining || use.Index != i) && c.money.Net() > net {
+			other, net = decide.Use{Kind: decide.UseMining, Index: i}, c.money.Net()
+		}
+	}
+	return other, net
+}

@@ -1,0 +1,52 @@
+package planner
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A node's own draw enters the decision in two parts. The idle part is undecided: it comes off the caps. The
+// rise is added to every kind of work, so that work must fit it and pay for it. A class takes the highest
+// rise of its devices. Thus nodes with different figures stay in one class, and a gang can span them.
+
+// nodeIdle returns a device's share of what its node draws under any plan.
+func (b *base) nodeIdle(d *state.Device) int64 {
+	if d.NodeDraw.Idle == 0 {
+		return 0
+	}
+	return b.View.Rate(b.Policy, d).NodeIdle()
+}
+
+// nodeRise returns what work on a device adds to its node's own draw.
+func (b *base) nodeRise(d *state.Device) int64 {
+	if d.NodeDraw.Busy == d.NodeDraw.Idle {
+		return 0
+	}
+	return b.View.Rate(b.Policy, d).NodeRise()
+}
+
+// nodeDraw returns the share of its node's own draw that a device outside the decision bears.
+func (as *excluded) nodeDraw(d *state.Device) int64 {
+	_, forced := as.forced[d.ID]
+	ordered := d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training
+	if (ordered && !forced) || as.disobedientWatts(*d) > 0 {
+		return as.nodeIdle(d) + as.nodeRise(d)
+	}
+	return as.nodeIdle(d)
+}
+
+// nodeIdleCost returns what the idle draw of their nodes costs for the devices that are decided on.
+func (b *Board) nodeIdleCost() (cost workload.Rate) {
+	for _, d := range b.inventory.states {
+		if watts := b.nodeIdle(d); watts > 0 {
+			cost += market.EnergyRate(watts, b.sites.byName[d.Site].micro)
+		}
+	}
+	return cost
+}
+
+// miningMoney values an option for one device of the class.
+func (c *class) miningMoney(o market.Option, price workload.Hashprice, haircut workload.PPM, microPerKWh int64) market.Money {
+	return market.MiningMoney(o, price, haircut, c.pue, microPerKWh).WithNode(c.nodeRise, microPerKWh)
+}

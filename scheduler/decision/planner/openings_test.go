@@ -1,0 +1,194 @@
+package planner
+
+import (
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// leaves is what the last step's round left to jobs that arrive.
+func (w *world) leaves() *Openings {
+	w.t.Helper()
+	o, fits := w.round.Openings(w.s.View())
+	if !fits {
+		w.t.Fatal("nothing was inserted, and the round is overtaken all the same")
+	}
+	return o
+}
+
+// What is started on arrival while nobody else waits is what a round would have started
+// that finds the best plan. It applies in full, keeps caps and limits, and the next round lets it run.
+func TestInsertedIsWhatARoundWouldStart(t *testing.T) {
+	inserted := 0
+	property := func(rt *rapid.T) {
+		w := fleet(rt, 12)
+		for i := range rapid.IntRange(0, 3).Draw(rt, "before") {
+			offerJob(rt, w, i)
+		}
+		w.run()
+		w.pass(time.Duration(rapid.IntRange(0, 30).Draw(rt, "minutes")) * time.Minute)
+		w.step()
+		o := w.leaves()
+		for i := range rapid.IntRange(1, 4).Draw(rt, "arrivals") {
+			if o == nil {
+				return
+			}
+			var id workload.JobID
+			if rapid.IntRange(0, 3).Draw(rt, "any") == 0 {
+				id, _ = offerJob(rt, w, 10+i)
+			} else if w.s.Fits(workload.Spec{Gang: workload.Gang{GPUs: 1}}) == nil {
+				id = w.submit("modest", 1, workload.Decimal(int64(rapid.IntRange(1, 400).Draw(rt, "bid"))*1000, 6))
+			}
+			v := w.s.View()
+			p, some := o.Insert(v, []workload.JobID{id}, w.at)
+			if !some {
+				continue
+			}
+			r, _ := Compose(v, v.Policy, w.at, w.at).Decide(nil, decide.Budget{})
+			// Where others wait, a round may leave a job out for them, or for longer.
+			alone := true
+			for other, j := range v.Jobs.All() {
+				alone = alone && (other == id || j.Phase != workload.Queued)
+			}
+			// Under a floor on the share of power each job lets more mine, and a round may give
+			// the last watts of a cap to that.
+			for d := range v.Policy.OfKind(config.KindTarget) {
+				alone = alone && d.Target.Measure != "power"
+			}
+			if pos, asked := r.Board.offering.jobAt[id]; alone && r.Result.GapMicroPerHour == 0 && (!asked || len(r.Jobs[pos]) == 0) {
+				rt.Fatalf("job %d was inserted on %v, a round would start %v of %v where devices do %v", id, p.Starts[0].Devices, r.Jobs, r.Board.offering.jobs, w.uses())
+			}
+			inserted++
+			w.do(state.Command{Plan: &p})
+			w.checkCaps()
+			held := 0
+			for _, d := range w.s.Devices.All() {
+				if d.Assigned.Kind == workload.Training && d.Work.Tenant == "lab" {
+					held++
+				}
+			}
+			if held > 3 {
+				rt.Fatalf("lab may hold 3 devices and has %d", held)
+			}
+			if _, fits := w.round.Openings(w.s.View()); !fits {
+				rt.Fatalf("job %d does not fit beside the round that left it room", id)
+			}
+		}
+		w.step()
+		for _, id := range w.s.JobIDs() {
+			if a, ok := w.s.Jobs.At(id).Current(); ok && a.Phase == workload.Preempted && a.Number == 1 && a.Created == w.at {
+				rt.Fatalf("job %d was taken back at once", id)
+			}
+		}
+	}
+	for round := range rounds(20) { // many of the drawn clusters have no room
+		if rapid.Check(t, anew(round, property)); inserted >= 50 {
+			return
+		}
+	}
+	t.Fatalf("only %d jobs were inserted", inserted)
+}
+
+// A round that was decided while an arrival was started must not go beyond the
+// tenant's limit together with it.
+func TestRoundOvertakenByAnArrival(t *testing.T) {
+	lab := func(s *workload.Spec) { s.Tenant = "lab" }
+	for name, limit := range map[string]string{"the tenant's limit": "1 GPU", "nothing": "2 GPU"} {
+		w := newWorld(t, "\nkind: Tenant\nname: lab\nborrow: "+limit+"\n")
+		w.node("n1", "north", "g1", 4)
+		w.run()
+		o := w.leaves()
+		w.submit("queued", 1, "1", lab)
+		v := w.s.View()
+		r, _ := Compose(v, v.Policy, w.at, w.at).Decide(nil, decide.Budget{})
+		late := w.submit("late", 1, "1", lab)
+		p, some := o.Insert(w.s.View(), []workload.JobID{late}, w.at)
+		if !some {
+			t.Fatal("a job that fits was not inserted")
+		}
+		w.do(state.Command{Plan: &p})
+		if _, fits := r.Openings(w.s.View()); fits != (name == "nothing") {
+			t.Errorf("with %s in the way the round fits: %v", name, fits)
+		}
+	}
+}
+
+// A gang that waits keeps what is free of it, and a target that bounds jobs is for
+// rounds alone to weigh.
+func TestArrivalsKeepOff(t *testing.T) {
+	for name, tt := range map[string]struct {
+		policy string
+		gang   int
+		want   bool
+	}{
+		"free devices":            {"", 0, true},
+		"free, but for a gang":    {"", 4, false},
+		"a ceiling on all jobs":   {target("measure: devices\nmax: 50%"), 0, false},
+		"a floor under them":      {target("measure: devices\nmin: 50%"), 0, true},
+		"an energy quota":         {"\nkind: Site\nname: north\nzone: Europe/Berlin\nterritory: DE\npower: {cooling: {pue: 1.0}}\ntariff: flat\nenergyQuota: {amount: 90MWh, per: month}\n", 0, false},
+		"the whole node draws it": {"\nkind: Site\nname: north\nzone: Europe/Berlin\nterritory: DE\npower: {cap: 1050W, cooling: {pue: 1.0}}\ntariff: flat\n", 0, false},
+	} {
+		w := newWorld(t)
+		if tt.policy != "" {
+			w.set(tt.policy)
+		}
+		w.node("n1", "north", "g1", 4)
+		w.submit("runs", 2, "1")
+		w.run()
+		if tt.gang > 0 {
+			w.submit("gang", tt.gang, "1")
+		}
+		w.run()
+		id := w.submit("late", 1, "0.5")
+		some := false
+		if o := w.leaves(); o != nil {
+			_, some = o.Insert(w.s.View(), []workload.JobID{id}, w.at)
+		}
+		if some != tt.want {
+			t.Errorf("%s: inserted %v", name, some)
+		}
+	}
+}
+
+// A job that lost its devices to an arrival is looked at again, once: where it still
+// waits after that the next round has the fleet to itself.
+func TestOwedJobs(t *testing.T) {
+	for name, tt := range map[string]struct {
+		gang       int
+		runs       bool // it has started as an arrival itself
+		want, late bool // it is started, and so is one that comes later
+	}{
+		"fits":         {gang: 2, want: true, late: true},
+		"does not fit": {gang: 4},
+		"runs already": {gang: 2, runs: true, late: true},
+	} {
+		w := newWorld(t)
+		w.node("n1", "north", "g1", 4)
+		w.run()
+		o := w.leaves()
+		insert := func(arrived ...workload.JobID) bool {
+			p, some := o.Insert(w.s.View(), arrived, w.at)
+			if some {
+				w.do(state.Command{Plan: &p})
+			}
+			return some
+		}
+		early, owed := w.submit("early", 1, "1"), w.submit("owed", tt.gang, "1")
+		if !insert(early) || tt.runs && !insert(owed) {
+			t.Fatal("a job that fits was not inserted")
+		}
+		o.Owe(owed)
+		if got := insert(); got != tt.want || o.Owes() || o.Waits() == tt.late {
+			t.Errorf("%s: started %v, looked at again %v, waits %v", name, got, o.Owes(), o.Waits())
+		}
+		if got := insert(w.submit("late", 1, "9")); got != tt.late {
+			t.Errorf("%s: a later one started %v", name, got)
+		}
+	}
+}

@@ -1,0 +1,280 @@
+package planner
+
+import (
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Under a binding power cap, jobs can run slower instead of stopping. A profile lists its devices' speed at each
+// lower power limit. Jobs with a value.flex slow down first, each as far as it allows. All other jobs of a site
+// share one pace, which is their number of steps down, so that none is slowed for another's sake. A round solves
+// at the present pace, and at neighbouring paces where that may pay.
+
+// paces holds the steps by which jobs are slowed, for each site and class.
+type paces struct {
+	*base
+	sites     *sites
+	inventory *inventory
+
+	bySite map[workload.SiteName]pace
+	steps  [][]config.PowerStep // Each class lists its steps, fastest first. None means full speed.
+}
+
+// pace counts the steps down. All jobs take at least all steps, and flexible jobs up to willing.
+type pace struct{ all, willing int }
+
+// Another pace must gain more than 1/paceGain of the plan's value, so that power limits do not flap.
+const paceGain = 1000
+
+// newPaces finds the power limit of jobs for every class.
+func newPaces(in *base, sites *sites, s *inventory) *paces {
+	ps := &paces{base: in, sites: sites, inventory: s, bySite: in.terms.pace, steps: make([][]config.PowerStep, len(s.classes))}
+	if ps.bySite == nil {
+		ps.bySite = ps.standingPaces()
+	}
+	for ci, c := range s.classes {
+		if ps.bySite[c.site] != (pace{}) && s.paceable(c) {
+			ps.steps[ci] = in.Policy.JobProfile(c.key.model).Training.Slower()
+		}
+	}
+	return ps
+}
+
+// flexOf returns how much a job may be slowed before others are.
+func (b *base) flexOf(s workload.Spec) workload.PPM {
+	if b.View.AtVersion4() {
+		return 0
+	}
+	return s.Value.Flex
+}
+
+// step returns the power limit of a job on a class. A step without a cap means full speed.
+func (ps *paces) step(ci int, flex workload.PPM) config.PowerStep {
+	steps, p := ps.steps[ci], ps.bySite[ps.inventory.classes[ci].site]
+	n := min(p.all, len(steps))
+	for n < min(p.willing, len(steps)) && steps[n].Speed >= workload.One-flex {
+		n++
+	}
+	if n == 0 {
+		return config.PowerStep{}
+	}
+	return steps[n-1]
+}
+
+// paceable reports whether jobs on a class can be slowed: its profile lists slower steps, and all its nodes
+// support power limits.
+func (s *inventory) paceable(c class) bool {
+	p := s.Policy.JobProfile(c.key.model)
+	return p != nil && len(p.Training.Slower()) > 0 &&
+		!slices.ContainsFunc(c.devices, func(i int) bool { return !s.View.Nodes.At(s.states[i].Node).Paces })
+}
+
+// standingPaces returns the paces of the running jobs.
+func (ps *paces) standingPaces() map[workload.SiteName]pace {
+	out := map[workload.SiteName]pace{}
+	for _, d := range ps.inventory.states {
+		if d.Work.PowerCap == 0 || d.Assigned.Kind != workload.Training {
+			continue
+		}
+		if p := ps.Policy.JobProfile(d.Model); p != nil {
+			at := slices.IndexFunc(p.Training.Slower(), func(s config.PowerStep) bool { return s.Cap == d.Work.PowerCap })
+			now := out[d.Site]
+			if ps.flexOf(ps.View.Jobs.At(d.Assigned.Job).Spec) > 0 {
+				now.willing = max(now.willing, at+1)
+			} else {
+				now.all = max(now.all, at+1)
+			}
+			out[d.Site] = now
+		}
+	}
+	return out
+}
+
+// training returns the revenue and cost of one device of a class for a bid, at the pace of its site.
+func (ps *paces) training(ci int, bid workload.Rate, flex workload.PPM) (market.Money, bool) {
+	c := ps.inventory.classes[ci]
+	micro := ps.sites.byName[c.site].micro
+	money, ok := market.SlowedMoney(ps.Policy.JobProfile(c.key.model), ps.step(ci, flex), bid, c.pue, micro)
+	return money.WithNode(c.nodeRise, micro), ok
+}
+
+// work is what a device of an offer draws and earns, for the ledger and its node.
+func (ps *paces) work(o offer, tenant workload.TenantName) state.Work {
+	return state.Work{Watts: o.money.DeviceWatts(), Rate: o.money.Gross, Tenant: tenant, PowerCap: ps.step(o.class, o.flex).Cap}
+}
+
+// choosePaces solves at other paces where those may be better, and returns the best round.
+func (r *Round) choosePaces(ask func(terms) *Round) *Round {
+	for _, site := range slices.Sorted(maps.Keys(r.Board.sites.byName)) {
+		slowest := r.Board.maxSlowdown(site)
+		if slowest == 0 {
+			continue
+		}
+		binds := r.powerBinds(site)
+		if r.Result.Stage == decide.StageHeld && binds && !r.needsSlowerPace(site) {
+			continue // A change of the cap ends the hold.
+		}
+		pressed := binds || r.crowdsOut(site)
+		other := r.searchPaces(site, pace{all: -1}, slowest, ask).searchPaces(site, pace{willing: -1}, slowest, ask)
+		if other == r && pressed {
+			if r.Board.flexible(site) {
+				other = r.searchPaces(site, pace{willing: 1}, slowest, ask)
+			}
+			if other == r || other.powerBinds(site) || other.crowdsOut(site) {
+				other = other.searchPaces(site, pace{all: 1}, slowest, ask).searchPaces(site, pace{willing: -1}, slowest, ask)
+			}
+		}
+		r = other
+	}
+	return r
+}
+
+// flexible reports whether a job that may run at a site is willing to be slowed.
+func (b *Board) flexible(site workload.SiteName) bool {
+	return slices.ContainsFunc(b.offering.offers, func(o offer) bool { return o.flex > 0 && b.inventory.classes[o.class].site == site })
+}
+
+// searchPaces changes a site's pace step by step while each result clearly beats the best so far. On the way down it
+// goes on while a job lacks power, because a gang may fit only at a later step.
+func (r *Round) searchPaces(site workload.SiteName, step pace, slowest int, ask func(terms) *Round) *Round {
+	next, slower := r.Board.paces.bySite[site], step.all+step.willing > 0
+	for {
+		next.all, next.willing = next.all+step.all, next.willing+step.willing
+		if min(next.all, next.willing) < 0 || max(next.all, next.willing) > slowest {
+			return r
+		}
+		switch o := ask(r.Board.paces.termsWith(site, next)); {
+		case o.clearlyBeats(r):
+			r = o
+		case !slower || !o.crowdsOut(site):
+			return r
+		}
+	}
+}
+
+// leftOut yields the offers at a site of the jobs that the round does not run, if a slower pace could power them.
+func (r *Round) leftOut(site workload.SiteName) iter.Seq[offer] {
+	b := r.Board
+	return func(yield func(offer) bool) {
+		paceable := map[int]bool{} // The keys are classes.
+		for _, o := range b.offering.offers {
+			c := &b.inventory.classes[o.class]
+			if c.site != site || len(r.Jobs[o.job]) > 0 {
+				continue
+			}
+			if _, known := paceable[o.class]; !known {
+				paceable[o.class] = b.inventory.paceable(*c)
+			}
+			if !paceable[o.class] {
+				continue
+			}
+			watts := market.MeterWatts(slowestPower(b.Policy.JobProfile(c.key.model)), c.pue) + c.nodeRise
+			if b.headroom.canPower(o.class, int64(o.width), watts) && !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// slowestPower returns the draw of a device that trains at its profile's lowest power limit.
+func slowestPower(p *config.DeviceProfile) int64 {
+	watts := p.Training.Power
+	for _, step := range p.Training.Steps {
+		watts = min(watts, step.Cap)
+	}
+	return watts
+}
+
+// crowdsOut reports whether a cap leaves too little power for a job that the round does not run. A gang that does
+// not fit makes no cap bind, so powerBinds misses it.
+func (r *Round) crowdsOut(site workload.SiteName) bool {
+	b := r.Board
+	for o := range r.leftOut(site) {
+		c := &b.inventory.classes[o.class]
+		more := int64(o.width) * (o.money.Watts - c.idle.Watts)
+		for z := c.key.zone; z != decide.None; z = b.zones.parent[z] {
+			if isLower(b.Problem.Zones[z].CapW, r.draw[z]+more) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// needsSlowerPace reports whether a gang exceeds a cap by itself at the present pace, but not at a slower one.
+func (r *Round) needsSlowerPace(site workload.SiteName) bool {
+	for o := range r.leftOut(site) {
+		if !r.Board.headroom.canPower(o.class, int64(o.width), o.money.Watts) {
+			return true
+		}
+	}
+	return false
+}
+
+// termsWith returns the board's terms with another pace at one site.
+func (ps *paces) termsWith(site workload.SiteName, n pace) terms {
+	t := ps.terms
+	t.pace = maps.Clone(ps.bySite)
+	t.pace[site] = n
+	return t
+}
+
+func (r *Round) clearlyBeats(o *Round) bool {
+	was := o.worth()
+	return r.worth()-was > max(was, -was)/paceGain
+}
+
+// maxSlowdown returns the maximum number of steps by which a site's jobs can be slowed, or 0 without jobs.
+func (b *Board) maxSlowdown(site workload.SiteName) int {
+	n := 0
+	for ci, c := range b.inventory.classes {
+		if c.site == site && len(b.Problem.Offers) > 0 && c.kind == workload.GPU && b.inventory.paceable(b.inventory.classes[ci]) {
+			n = max(n, len(b.Policy.JobProfile(c.key.model).Training.Slower()))
+		}
+	}
+	return n
+}
+
+// powerBinds reports whether more power would be worth something at a site.
+func (r *Round) powerBinds(site workload.SiteName) bool {
+	return slices.ContainsFunc(r.Result.Binding, func(bind decide.RowReport) bool {
+		return bind.Scope == "zone" && r.Board.zones.list[bind.Index].key.site == site && (bind.PriceMicroUnit > 0 || bind.Used >= bind.Limit)
+	})
+}
+
+// addPaced adds the changed power limits of continuing jobs to the plan. It also corrects the price of a job
+// that was started by a policy which had changed meanwhile.
+func (r *Round) addPaced(p *state.Plan) {
+	b := r.Board
+	for pos, id := range b.offering.jobs {
+		current := b.Problem.Jobs[pos].Current
+		if current == decide.None || len(r.Jobs[pos]) == 0 || b.exchanges.of(id) != nil {
+			continue
+		}
+		o := b.offering.offers[current]
+		for _, i := range r.Jobs[pos] {
+			d := b.inventory.states[i]
+			priced := !b.View.Measures() || d.Work.Rate == b.View.Charge(*d, market.Bid(b.Policy, b.View.Jobs.Ref(id).Spec))
+			if priced && d.Work.PowerCap == b.paces.step(o.class, o.flex).Cap {
+				continue
+			}
+			work := b.paces.work(o, b.View.Jobs.At(id).Spec.Tenant)
+			p.Reasons = append(p.Reasons, state.DeviceReason{Device: d.ID, Epoch: d.Epoch, Reason: r.whyTrains(current), Work: &work})
+		}
+	}
+}
+
+// limitFigures returns the power limit and speed of an offer for its reason, or nil at full speed.
+func (ps *paces) limitFigures(o offer) []workload.Figure {
+	if s := ps.step(o.class, o.flex); s.Cap > 0 {
+		return []workload.Figure{workload.Power("power limit", s.Cap), workload.Share("speed under it", s.Speed)}
+	}
+	return nil
+}

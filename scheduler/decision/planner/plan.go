@@ -1,0 +1,398 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Round is a decided board.
+type Round struct {
+	Board  *Board
+	Result decide.Result
+	Placed decide.Placement
+	// Jobs says, by position on the board, which devices each placed job gets.
+	Jobs [][]int
+	// draw is what the plan draws in each zone with all below it, in watts.
+	draw []int64
+	warm *solve.Warm // to ask further questions from
+}
+
+// settle maps the counts of an answer to devices.
+func (b *Board) settle(result decide.Result) *Round {
+	r := &Round{Board: b, Result: result, Jobs: make([][]int, len(b.offering.jobs))}
+	r.Placed, _ = solve.Place(b.Inventory, b.placeOnReserved(b.placement(), result.Plan), &b.Problem, result.Plan)
+	for i, use := range r.Placed.Uses {
+		if use.Kind == decide.UseJob {
+			job := b.offering.offers[use.Index].job
+			r.Jobs[job] = append(r.Jobs[job], i)
+		}
+	}
+	r.draw = r.drawn()
+	return r
+}
+
+// drawn adds up what the placement draws, by zone.
+func (r *Round) drawn() []int64 {
+	b := r.Board
+	draw := make([]int64, len(b.zones.list))
+	for i := range r.Placed.Uses {
+		draw[b.inventory.classes[b.Inventory.Devices[i].Class].key.zone] += r.watts(i)
+	}
+	for z := len(draw) - 1; z >= 0; z-- { // a parent stands before its children
+		if up := b.Problem.Zones[z].Parent; up != decide.None {
+			draw[up] += draw[z]
+		}
+	}
+	return draw
+}
+
+// QuickFleet is the size, in devices, above which the linear relaxation from
+// cold takes longer than a person who submits a job should wait.
+const QuickFleet = 2_000
+
+// Budget is how much work a round of the leader may do. From cold, an arrival on
+// a large fleet gets the first certified plan, which takes a fraction of the
+// time; the round after it improves on that in full. From a warm start the full
+// round is as fast.
+func (b *Board) Budget(w *solve.Warm) decide.Budget {
+	if w == nil && len(b.inventory.devices) > QuickFleet && slices.ContainsFunc(b.Problem.Jobs, func(j decide.Job) bool { return j.Arrived }) {
+		return solve.Quick
+	}
+	return decide.Budget{}
+}
+
+// placement is what the inventory is ordered to do now.
+func (b *Board) placement() decide.Placement {
+	uses := make([]decide.Use, len(b.inventory.devices))
+	cellOf := map[classOption]int{}
+	for i, c := range b.mining.cells {
+		cellOf[classOption{c.class, c.option.ID}] = i
+	}
+	for i, d := range b.inventory.states {
+		uses[i] = decide.Use{Kind: decide.UseParked, Index: decide.None}
+		switch d.Assigned.Kind {
+		case workload.Mining:
+			if c, ok := cellOf[classOption{b.Inventory.Devices[i].Class, d.Assigned.Option}]; ok {
+				uses[i] = decide.Use{Kind: decide.UseMining, Index: c}
+			}
+		case workload.Training:
+			if j, ok := b.offering.jobAt[d.Assigned.Job]; ok {
+				if o := b.Problem.Jobs[j].Current; o != decide.None {
+					uses[i] = decide.Use{Kind: decide.UseJob, Index: o}
+				}
+			}
+		}
+	}
+	for _, x := range b.exchanges {
+		for _, i := range x.devices {
+			uses[i] = decide.Use{Kind: decide.UseJob, Index: b.Problem.Jobs[b.offering.jobAt[x.job]].Current}
+		}
+	}
+	return decide.Placement{Uses: uses}
+}
+
+// watts is what one device draws by the placement.
+func (r *Round) watts(i int) int64 {
+	b := r.Board
+	switch use := r.Placed.Uses[i]; use.Kind {
+	case decide.UseMining:
+		return b.Problem.Mining[use.Index].WattsMeter
+	case decide.UseJob:
+		return b.Problem.Offers[use.Index].WattsMeter / b.Problem.Offers[use.Index].Width
+	}
+	return b.inventory.classes[b.Inventory.Devices[i].Class].idle.Watts
+}
+
+type classOption struct {
+	class  int
+	option workload.OptionID
+}
+
+// Plan names what has to change, or returns false when nothing does.
+func (r *Round) Plan() (state.Plan, bool) {
+	b := r.Board
+	p := state.Plan{Basis: b.View.Index, PlanSummary: state.PlanSummary{
+		Stage: string(r.Result.Stage), GapPPM: r.Result.GapPPM, Gap: workload.Rate(r.Result.GapMicroPerHour),
+		Objective: workload.Rate(r.worth() - r.uplift()), Bound: workload.Rate(r.Result.BoundMicroPerHour + b.energy.relieved() - r.uplift())}}
+	mining, parked := b.Baseline()
+	p.Baseline = &ledger.Baseline{AllMining: mining, AllParked: parked}
+
+	groups := r.addStops(&p)
+	r.addMoves(&p, groups)
+	r.addStarts(&p, groups)
+	b.parkForeign(&p)
+	r.addPaced(&p)
+	r.addWaits(&p)
+	changes := len(p.Stops)+len(p.Moves)+len(p.Starts)+len(p.Waits)+len(p.Reasons) > 0
+	return p, changes
+}
+
+// uplift is what the plan's jobs count for beyond their money; people are told
+// money.
+func (r *Round) uplift() int64 {
+	sum := int64(0)
+	for _, f := range r.Result.Plan.Jobs {
+		if f != decide.None {
+			sum += r.Board.uplift(f)
+		}
+	}
+	return sum
+}
+
+// addStops preempts the running jobs that the plan does not keep, each as a
+// group of its own, and returns the group of every device so freed.
+func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
+	b := r.Board
+	groups := map[workload.DeviceID]int{}
+	for pos, id := range b.offering.jobs {
+		if b.Problem.Jobs[pos].Current == decide.None || len(r.Jobs[pos]) > 0 || b.exchanges.of(id) != nil {
+			continue
+		}
+		a, _ := b.View.Jobs.At(id).Current()
+		group := len(p.Stops) + 1
+		why := workload.Why(workload.CodePreempted, workload.RateOf("bid", market.Bid(b.Policy, b.View.Jobs.At(id).Spec)))
+		if c := b.inventory.classes[b.offering.offers[b.Problem.Jobs[pos].Current].class]; c.key.noTrain {
+			why = c.by
+		}
+		p.Stops = append(p.Stops, state.Stop{Group: group, Job: id, Attempt: a.Number, Reason: why})
+		for _, dev := range a.Devices {
+			groups[dev] = group
+		}
+	}
+	for _, x := range b.exchanges {
+		group := len(p.Stops) + 1
+		for _, id := range x.victims {
+			a, _ := b.View.Jobs.At(id).Current()
+			p.Stops = append(p.Stops, state.Stop{Group: group, Job: id, Attempt: a.Number,
+				Reason: workload.Why(workload.CodePreempted, workload.Count("for job", int64(x.job)))})
+			for _, dev := range a.Devices {
+				groups[dev] = group
+			}
+		}
+	}
+	b.excluded.addEnds(p)
+	return groups
+}
+
+// addEnds stops the jobs that end whatever is decided. They stand in no group: nothing
+// that takes the devices may hinder it.
+func (as *excluded) addEnds(p *state.Plan) {
+	for _, id := range as.active {
+		if why, ends := as.ends[id]; ends {
+			a, _ := as.View.Jobs.At(id).Current()
+			p.Stops = append(p.Stops, state.Stop{Job: id, Attempt: a.Number, Reason: why})
+		}
+	}
+}
+
+func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
+	b := r.Board
+	known := map[reasonKey]workload.Reason{}
+	for i, id := range b.inventory.devices {
+		use := r.Placed.Uses[i]
+		if use.Kind == decide.UseJob {
+			continue
+		}
+		d := *b.inventory.states[i]
+		want, work := b.useOf(i, use)
+		key := r.keyOf(i, d, use)
+		why, ok := known[key]
+		if !ok {
+			why = r.reason(key)
+			known[key] = why
+		}
+		switch {
+		case d.Assigned != want:
+			p.Moves = append(p.Moves, state.Move{Group: groups[id], Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
+		case work != d.Work && want.Kind == workload.Mining && b.View.Measures() && sameChoice(work, d.Work):
+			// The miner goes on under its epoch, by other figures.
+			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why, Work: &work})
+		case work != d.Work && want.Kind == workload.Mining:
+			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
+		case tellsOtherwise(d.Reason, why):
+			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
+		}
+	}
+	b.excluded.addForced(p)
+	for _, id := range b.ids {
+		if !b.excluded.has(id) {
+			continue
+		}
+		d := b.View.Devices.At(id)
+		why, forced := b.excluded.forced[id]
+		if !forced {
+			if why, forced = b.excluded.fixed[id]; !forced || b.excluded.mates[id] {
+				continue
+			}
+		} else if d.Assigned.Kind != workload.Parked {
+			continue
+		}
+		r.note(p, d, why)
+	}
+}
+
+// addForced parks what must park whatever is decided.
+func (as *excluded) addForced(p *state.Plan) {
+	for _, id := range as.ids {
+		why, forced := as.forced[id]
+		if !forced {
+			continue
+		}
+		if d := as.View.Devices.Ref(id); d.Assigned.Kind != workload.Parked {
+			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: workload.Use{Kind: workload.Parked},
+				Work: state.Work{Watts: as.deviceDraw(id)}, Reason: why})
+		}
+	}
+}
+
+// note records why a device that is not moved does what it does.
+func (r *Round) note(p *state.Plan, d state.Device, why workload.Reason) {
+	if d.Reason.Code == workload.CodeNew && r.Board.excluded.frozen[d.ID] {
+		return // nothing is decided: what it does by itself goes on
+	}
+	if tellsOtherwise(d.Reason, why) {
+		p.Reasons = append(p.Reasons, state.DeviceReason{Device: d.ID, Epoch: d.Epoch, Reason: why})
+	}
+}
+
+// useOf translates a use back into names, with the work it comes to.
+func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
+	c := b.inventory.classes[b.Inventory.Devices[i].Class]
+	if use.Kind != decide.UseMining {
+		return workload.Use{Kind: workload.Parked}, state.Work{Watts: c.idle.Watts}
+	}
+	cell := b.mining.cells[use.Index]
+	option := cell.option
+	if menu := b.inventory.units[i].menu; menu.key.pools != c.pools { // Other choices fail on this device.
+		if own, ok := menu.option(option.ID); ok {
+			option.Miner, option.Pool = own.Miner, own.Pool
+			option.Hash = market.AfterFees(b.Policy, own.Pool, own.Miner, option.Hashrate)
+		}
+	}
+	work := state.Work{Watts: cell.money.DeviceWatts(), Hash: option.Hash, Coin: option.Coin}
+	if b.View.Measures() {
+		work.Miner, work.Pool = option.Miner, option.Pool
+	}
+	return workload.Use{Kind: workload.Mining, Option: option.ID}, work
+}
+
+func sameChoice(a, b state.Work) bool { return a.Miner == b.Miner && a.Pool == b.Pool }
+
+// addStarts grants gangs to the jobs that the plan newly places. A gang that
+// takes devices from a stopped job shares that stop's group: neither happens
+// without the other.
+func (r *Round) addStarts(p *state.Plan, groups map[workload.DeviceID]int) {
+	b := r.Board
+	for pos, id := range b.offering.jobs {
+		if b.Problem.Jobs[pos].Current != decide.None && b.exchanges.of(id) == nil || len(r.Jobs[pos]) == 0 {
+			continue
+		}
+		f := r.Placed.Uses[r.Jobs[pos][0]].Index
+		o := b.offering.offers[f]
+		st := state.Start{Job: id, Reason: r.whyTrains(f)}
+		for _, i := range r.Jobs[pos] {
+			dev := b.inventory.devices[i]
+			if g := groups[dev]; g > 0 {
+				st.Group = merge(p, groups, st.Group, g)
+			}
+			st.Devices = append(st.Devices, state.Seat{Device: dev, Epoch: b.View.Devices.At(dev).Epoch,
+				Work: b.paces.work(o, b.View.Jobs.At(id).Spec.Tenant)})
+		}
+		p.Starts = append(p.Starts, st)
+	}
+	for i := range p.Starts { // a later merge may have renamed a group
+		for _, seat := range p.Starts[i].Devices {
+			if g := groups[seat.Device]; g > 0 {
+				p.Starts[i].Group = g
+			}
+		}
+	}
+}
+
+// merge makes two groups one and returns it.
+func merge(p *state.Plan, groups map[workload.DeviceID]int, a, b int) int {
+	if a == 0 || a == b {
+		return b
+	}
+	for dev, g := range groups {
+		if g == a {
+			groups[dev] = b
+		}
+	}
+	for i := range p.Stops {
+		if p.Stops[i].Group == a {
+			p.Stops[i].Group = b
+		}
+	}
+	for i := range p.Moves {
+		if p.Moves[i].Group == a {
+			p.Moves[i].Group = b
+		}
+	}
+	return b
+}
+
+// addWaits says of every job that stays queued why it does. While a plan is
+// held nothing has changed much, so that only jobs without a reason are asked
+// about.
+func (r *Round) addWaits(p *state.Plan) {
+	b := r.Board
+	note := func(id workload.JobID, why workload.Reason) {
+		if b.View.Jobs.At(id).Reason.Code != why.Code {
+			p.Waits = append(p.Waits, state.Wait{Job: id, Reason: why})
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(b.barred)) {
+		if len(p.Waits) < maxAsked {
+			note(id, b.barred[id])
+		}
+	}
+	var x *solve.Explainer
+	asked := slices.Concat(b.queue.asked, slices.Collect(maps.Keys(b.terms.withheld)))
+	slices.Sort(asked)
+	for _, id := range slices.Compact(asked) {
+		if why, ok := b.offering.waits[id]; ok {
+			note(id, why)
+			continue
+		}
+		pos, ok := b.offering.jobAt[id]
+		if !ok || b.Problem.Jobs[pos].Current != decide.None || len(r.Jobs[pos]) > 0 {
+			continue
+		}
+		if r.Result.Stage == decide.StageHeld && answered(b.View.Jobs.At(id).Reason.Code) {
+			continue
+		}
+		if x == nil {
+			x = solve.NewExplainer(&b.Problem, &r.Result)
+		}
+		// A dwell hides what a job waits for: the answer that it has stands.
+		j := b.View.Jobs.At(id)
+		if why := r.whyJob(x, pos); !answered(j.Reason.Code) || !b.dwell.hides(why, j.Spec) {
+			note(id, why)
+		}
+	}
+}
+
+// hides reports whether a dwell stands between a job and its reason to wait: it found no
+// room because devices without a job keep theirs.
+func (dw *dwell) hides(why workload.Reason, spec workload.Spec) bool {
+	return why.Code == workload.CodeDwell || why.Code == workload.CodeNoFit && dw.inTheWay(spec)
+}
+
+// answered reports whether a queued job's code is one that a round gave it: it
+// has been decided on since it was queued.
+func answered(c workload.Code) bool {
+	switch c {
+	case workload.CodeNoFit, workload.CodeNoModel, workload.CodeNoProfile, workload.CodeOverride, workload.CodePrice, workload.CodeCap,
+		workload.CodeQuota, workload.CodeDataLocal, workload.CodeHeld, workload.CodeIntegrality, workload.CodeReserved, workload.CodeQueue, workload.CodePeak, workload.CodeBudget, workload.CodeNotice, workload.CodeLater:
+		return true
+	}
+	return false
+}

@@ -1,0 +1,327 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// queue is the jobs that wait, by their claims.
+type queue struct {
+	*base
+
+	kins   []kin                    // the strongest claim first
+	kinAt  map[workload.JobID]int   // of the jobs asked about
+	asked  []workload.JobID         // ascending
+	claims map[workload.JobID]claim // of those asked about
+	owed   map[workload.JobID]bool  // within their tenants' guarantees; see guarantee.go
+	cut    bool                     // some that could start are not asked about
+	topBid workload.Rate
+}
+
+// Bounds of one round's question. A queue is asked about from its head; what
+// stands behind is asked about once the head has moved.
+const (
+	maxAsked = workload.MaxRoundJobs // queued jobs in all
+	kinSpare = 2                     // of one kind, beyond what could start
+)
+
+// kinKey is all that a decision sees of a queued job: jobs that share it are
+// interchangeable but for their place in the queue.
+type kinKey struct {
+	tenant   workload.TenantName
+	priority workload.Priority
+	bid      workload.Rate
+	flex     workload.PPM
+	gpus     int
+	perNode  int
+	memory   int64
+	site     workload.SiteName
+	models   string
+	elastic  workload.Elastic
+	limit    time.Duration
+	bound    string // the nodes that hold its checkpoint
+}
+
+// kin are queued jobs of one kind, the strongest claim first.
+type kin struct {
+	key     kinKey
+	members []member
+	spec    workload.Spec // of one of them
+	asked   int           // how many, from the head, this round asks about
+}
+
+// member is one job of a kind, kept small: a queue may hold 100,000.
+type member struct {
+	id     workload.JobID
+	base   int64 // its bid with its factor
+	age    workload.PPM
+	level  claimLevel
+	score  int64
+	behind int // This many tenants go before its own; see fair_share.go.
+}
+
+// stronger orders members of one kind and of several alike.
+func stronger(x, y member) int {
+	return cmp.Or(cmp.Compare(y.level, x.level), cmp.Compare(y.score, x.score), cmp.Compare(x.behind, y.behind), cmp.Compare(x.id, y.id))
+}
+
+// lineup is the queued jobs by kind, in no order. newQueue takes it over.
+type lineup struct {
+	kins   []kin
+	at     map[kinKey]int
+	topBid workload.Rate // of running jobs as well
+}
+
+// add puts a queued job among its kind.
+func (l *lineup) add(in *base, j *state.Job) {
+	k := in.kinOf(j)
+	i, ok := l.at[k]
+	if !ok {
+		i = len(l.kins)
+		l.at[k] = i
+		l.kins = append(l.kins, kin{key: k, spec: j.Spec})
+	}
+	c := in.claimOf(j)
+	l.topBid = max(l.topBid, c.bid)
+	l.kins[i].members = append(l.kins[i].members, member{id: j.ID, base: c.base(), age: c.age, level: c.level})
+}
+
+// newQueue orders the queue: jobs of one kind together, kinds by the claim of
+// their head. It picks those that this round asks about: of each kind as many as
+// could start if every device it may use were free, and of all kinds no more
+// than a decision can weigh in good time. Each tenant has a share of those places,
+// and fills it with its strongest, but each kind once before any kind twice.
+func newQueue(in *base, waiting lineup, as *excluded, s *inventory) *queue {
+	q := &queue{base: in, kins: waiting.kins, topBid: waiting.topBid}
+	q.addGuarantees()
+	q.applyFairShare()
+	for i := range q.kins {
+		k := &q.kins[i]
+		for n := range k.members {
+			m := &k.members[n]
+			m.score = score(m.base, m.age, q.topBid)
+			if q.owed[m.id] {
+				m.level = guaranteed
+			}
+		}
+		slices.SortFunc(k.members, stronger)
+	}
+	slices.SortFunc(q.kins, func(x, y kin) int { return stronger(x.members[0], y.members[0]) })
+	q.ask(as, s)
+	return q
+}
+
+func (q *queue) ask(as *excluded, s *inventory) {
+	q.kinAt, q.claims = map[workload.JobID]int{}, map[workload.JobID]claim{}
+	wanted, wants := q.wanted(as, s)
+	left := workload.ShareOut(maxAsked, wants)
+	grant := func(k *kin, want int) {
+		more := min(want-k.asked, left[q.shareOf(k)])
+		k.asked += more
+		left[q.shareOf(k)] -= more
+	}
+	for i := range q.kins {
+		grant(&q.kins[i], 1)
+	}
+	for i := range q.kins {
+		grant(&q.kins[i], wanted[i])
+		q.cut = q.cut || q.kins[i].asked < wanted[i]
+	}
+	for i := range q.kins {
+		for _, m := range q.kins[i].members[:q.kins[i].asked] {
+			j := q.View.Jobs.At(m.id)
+			q.claims[m.id] = m.claim(q.claimOf(&j))
+			q.kinAt[m.id] = i
+			q.asked = append(q.asked, m.id)
+		}
+	}
+	slices.Sort(q.asked)
+}
+
+// wanted returns how many places each kind and each share could use. It stops counting for a share that
+// wants more than there are.
+func (q *queue) wanted(as *excluded, s *inventory) (byKind []int, byShare map[workload.TenantName]int) {
+	byKind, byShare = make([]int, len(q.kins)), map[workload.TenantName]int{}
+	var open []int
+	for i := range q.kins {
+		k := &q.kins[i]
+		byKind[i] = 1
+		if len(k.members) > 1 && byShare[q.shareOf(k)] <= maxAsked {
+			if open == nil {
+				open = q.openDevices(as, s)
+			}
+			byKind[i] = min(q.couldStart(k, s, open)+kinSpare, len(k.members))
+		}
+		byShare[q.shareOf(k)] += byKind[i]
+	}
+	return byKind, byShare
+}
+
+// couldStart is how many of a kind the devices that no protected job holds
+// could carry, each class on its own.
+func (q *queue) couldStart(k *kin, s *inventory, open []int) int {
+	n, width := 0, max(narrowest(k.spec.Gang), 1)
+	for ci, c := range s.classes {
+		if s.trains(k.spec, c) {
+			n += open[ci] / width
+		}
+	}
+	if t := q.Policy.Tenant(k.key.tenant); t != nil && t.Guarantee+t.Borrow > 0 {
+		n = min(n, (t.Guarantee+t.Borrow)/width)
+	}
+	return n
+}
+
+// openDevices counts by class the devices that a queued job could have: all but
+// those of jobs that nothing may preempt now.
+func (q *queue) openDevices(as *excluded, s *inventory) []int {
+	open := make([]int, len(s.classes))
+	for i, c := range s.classes {
+		open[i] = len(c.devices)
+	}
+	for _, id := range q.active {
+		j, a, runs := q.attempt(id)
+		if _, ends := as.ends[id]; !runs || ends || q.preemptible(&j, a) {
+			continue
+		}
+		for _, dev := range a.Devices {
+			if i, inside := s.place[dev]; inside {
+				open[s.units[i].class]--
+			}
+		}
+	}
+	return open
+}
+
+func (b *base) kinOf(j *state.Job) kinKey {
+	g := j.Spec.Gang
+	k := kinKey{tenant: j.Spec.Tenant, priority: j.Spec.Value.Priority, bid: j.Spec.Value.Bid, flex: b.flexOf(j.Spec), gpus: g.GPUs, perNode: g.PerNode, memory: g.Memory,
+		site: g.Site, limit: j.Spec.Limits.Time}
+	if g.Elastic != nil {
+		k.elastic = *g.Elastic
+	}
+	switch len(g.Models) {
+	case 0:
+	case 1:
+		k.models = string(g.Models[0])
+	default:
+		names := make([]string, len(g.Models))
+		for i, m := range g.Models {
+			names[i] = string(m)
+		}
+		k.models = strings.Join(names, ",")
+	}
+	if lend := j.Spec.Lending(); lend != nil {
+		k.bound = "guest " + string(lend.To) // With the gang, the guest decides the nodes.
+		return k
+	}
+	if len(j.CheckpointNodes) == 0 || !j.UsesCheckpointDir() {
+		return k
+	}
+	if nodes, bound := b.localTo(*j); bound {
+		names := make([]string, len(nodes))
+		for i, n := range nodes {
+			names[i] = string(n)
+		}
+		k.bound = strings.Join(names, ",")
+	}
+	return k
+}
+
+// Standing is where a queued job stands among those that wait.
+type Standing struct {
+	Position int // in the whole queue, from 1
+	Queue    int // jobs that wait for devices
+	OfKind   int // position among the jobs of its kind, from 1
+	Kind     int // jobs of its kind
+	Asked    bool
+	// TenantsAhead counts the tenants whose equal jobs go first, because they have used less.
+	TenantsAhead int
+}
+
+// Standing tells a queued job's place, by the claims of this round; ok is false
+// for a job that is not in the queue, or backs off.
+func (b *Board) Standing(id workload.JobID) (Standing, bool) { return b.queue.standing(id) }
+
+func (q *queue) standing(id workload.JobID) (Standing, bool) {
+	s := Standing{}
+	var own member
+	found := false
+	for i := range q.kins {
+		s.Queue += len(q.kins[i].members)
+		if n := slices.IndexFunc(q.kins[i].members, func(m member) bool { return m.id == id }); n >= 0 {
+			own, found = q.kins[i].members[n], true
+			s.TenantsAhead = own.behind
+			s.OfKind, s.Kind, s.Asked = n+1, len(q.kins[i].members), n < q.kins[i].asked
+		}
+	}
+	if !found {
+		return s, false
+	}
+	s.Position = 1
+	for i := range q.kins {
+		for _, m := range q.kins[i].members {
+			if stronger(m, own) >= 0 {
+				break // they are in order
+			}
+			s.Position++
+		}
+	}
+	return s, true
+}
+
+// standingReason says where a queued job stands and what its claim is made of.
+func (q *queue) standingReason(id workload.JobID) (workload.Reason, bool) {
+	s, ok := q.standing(id)
+	if !ok {
+		return workload.Reason{}, false
+	}
+	j := q.View.Jobs.At(id)
+	c := q.claimOf(&j)
+	figures := []workload.Figure{workload.Count("position", int64(s.Position)), workload.Count("of", int64(s.Queue))}
+	if s.Kind > 1 {
+		figures = append(figures, workload.Count("among its kind", int64(s.OfKind)), workload.Count("alike", int64(s.Kind)))
+	}
+	if c.factor != workload.One {
+		figures = append(figures, workload.Share("bid counts", c.factor))
+	}
+	figures = append(figures, workload.Span("waited", time.Duration(c.waited)*time.Millisecond))
+	switch {
+	case c.dated:
+		figures = append(figures, workload.Span("laxity", max(time.Duration(c.slack)*time.Millisecond, 0)))
+	case j.Spec.Value.Deadline != 0:
+		figures = append(figures, workload.When("too late for", j.Spec.Value.Deadline))
+	}
+	if s.TenantsAhead > 0 {
+		figures = append(figures, workload.Count("tenants ahead", int64(s.TenantsAhead)))
+	}
+	if q.owed[id] {
+		figures = append(figures, workload.Name("guarantee of", string(j.Spec.Tenant)))
+	}
+	return workload.Why(workload.CodeQueue, figures...), true
+}
+
+// unanswered lists the kinds with a job that no round has answered yet.
+func (q *queue) unanswered() []*kin {
+	var out []*kin
+	for i := range q.kins {
+		k := &q.kins[i]
+		fresh := func(m member) bool {
+			return m.level != plain || !answered(q.View.Jobs.At(m.id).Reason.Code)
+		}
+		if slices.ContainsFunc(k.members[:k.asked], fresh) {
+			out = append(out, k)
+		}
+	}
+	return out
+}
+
+func (q *queue) memberOf(id workload.JobID) member {
+	k := &q.kins[q.kinAt[id]]
+	return k.members[slices.IndexFunc(k.members[:k.asked], func(m member) bool { return m.id == id })]
+}

@@ -1,0 +1,510 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func (m *mining) nameOf(use decide.Use) string {
+	if use.Kind == decide.UseMining {
+		return "mining " + string(m.cells[use.Index].option.ID)
+	}
+	return "parked"
+}
+
+// reasonKey is all that the reason of a mining or parked device depends on.
+type reasonKey struct {
+	class int
+	use   decide.Use
+	kept  bool   // it does the same already
+	cap   string // what lowers the power that it may draw, see curtailedBy
+	dwell bool
+	// capped: a cap stopped it that still holds, and its dwell keeps it at rest.
+	capped bool
+	// avoids is the device itself if pools or miners fail on it, as each may fail in its own way.
+	avoids *state.Device
+}
+
+func (r *Round) keyOf(i int, d state.Device, use decide.Use) reasonKey {
+	k := reasonKey{class: r.Board.Inventory.Devices[i].Class, use: use}
+	if use.Kind == decide.UseMining {
+		k.kept = d.Assigned.Kind == workload.Mining && d.Assigned.Option == r.Board.mining.cells[use.Index].option.ID
+	} else {
+		k.kept = d.Assigned.Kind == workload.Parked
+		k.cap = r.Board.sites.curtailedBy(d)
+		if _, avoids := d.WhyAvoided(); avoids && len(r.Board.inventory.classes[k.class].options) == 0 {
+			k.avoids = r.Board.inventory.states[i]
+		}
+	}
+	k.dwell = k.kept && r.Board.Inventory.Devices[i].Dwell
+	k.capped = k.dwell && use.Kind == decide.UseParked && d.Reason.Code == workload.CodeCap
+	return k
+}
+
+// reason says why a device mines or parks, with the figures that made it so.
+func (r *Round) reason(k reasonKey) workload.Reason {
+	other, net := r.Board.mining.bestOther(k.class, k.use)
+	if k.use.Kind == decide.UseMining {
+		return r.whyMining(k, other, net)
+	}
+	return r.whyParked(k, other, net)
+}
+
+func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
+	b := r.Board
+	own := b.mining.cells[k.use.Index].money.Net()
+	c := b.inventory.classes[k.class]
+	if o := b.mining.cells[k.use.Index].option; o.Trial {
+		return whyOnTrial(&c, o)
+	}
+	if pays, _ := b.energy.paid(c.site, b.mining.cells[k.use.Index].money.Watts-c.idle.Watts); pays > 0 && pays-c.idle.Energy > otherNet {
+		other, otherNet = decide.Use{Kind: decide.UseParked, Index: decide.None}, pays-c.idle.Energy
+	}
+	gain := otherNet - own
+	if gain <= 0 {
+		return workload.Why(workload.CodePrice, workload.RateOf("net", own), workload.Name("next", b.mining.nameOf(other)), workload.RateOf("next nets", otherNet))
+	}
+	figures := []workload.Figure{workload.RateOf("net", own), workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain)}
+	more := c.idle.Watts - b.mining.cells[k.use.Index].money.Watts
+	if other.Kind == decide.UseMining {
+		more = b.mining.cells[other.Index].money.Watts - b.mining.cells[k.use.Index].money.Watts
+	}
+	if why, ok := r.whyNeededForFloor(k.class, -more, figures...); ok {
+		return why
+	}
+	if site := b.inventory.classes[k.class].site; k.dwell && b.sites.byName[site].lost {
+		return workload.Why(workload.CodeDwell, append(figures, noEnergyPrice(site).Figures...)...)
+	}
+	if k.dwell {
+		return workload.Why(workload.CodeDwell, append(figures, workload.Span("dwell", b.Cluster.MinDwell))...)
+	}
+	if k.kept && other.Kind == decide.UseMining {
+		if late, ok := r.late(other.Index, gain); ok {
+			return workload.Why(workload.CodeStable, append(figures, late...)...)
+		}
+	}
+	if why, ok := r.dearer(k.class, more, gain, figures...); ok {
+		return why
+	}
+	cell := decide.None
+	if other.Kind == decide.UseMining {
+		cell = other.Index
+	}
+	return r.whyLimited(k.class, cell, other.Kind == decide.UseMining, figures...)
+}
+
+// late says that a change to a cell does not pay back within the horizon, if so.
+func (r *Round) late(cell int, gain workload.Rate) ([]workload.Figure, bool) {
+	cost := workload.Money(r.Board.Problem.Mining[cell].EnterMicro)
+	payback := time.Duration(workload.MulDiv(int64(cost), workload.HourMillis, int64(gain), workload.Up)) * time.Millisecond
+	horizon := time.Duration(r.Board.Problem.Mining[cell].HorizonMinutes) * time.Minute
+	return []workload.Figure{workload.Amount("switch costs", cost), workload.Span("pays back in", payback), workload.Span("horizon", horizon)}, payback > horizon
+}
+
+func noEnergyPrice(site workload.SiteName) workload.Reason {
+	return workload.Why(workload.CodeNoPrice, workload.Name("missing", "energy price of site "+string(site)))
+}
+
+func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
+	b, ci := r.Board, k.class
+	c := b.inventory.classes[ci]
+	idle := -c.idle.Energy
+	switch {
+	case c.key.noMine:
+		return c.by
+	case c.banned != "":
+		return workload.Why(workload.CodeBan, workload.Name("calendar", c.banned))
+	case b.sites.byName[c.site].pools != "" && other.Kind != decide.UseMining:
+		return workload.Why(workload.CodeBan, workload.Name("calendar", b.sites.byName[c.site].pools), workload.Name("forbids", "to take part in pools"))
+	case !c.priced:
+		return noEnergyPrice(c.site)
+	case len(c.options) == 0 && k.avoids != nil:
+		why, _ := k.avoids.WhyAvoided()
+		return why
+	case len(c.options) == 0:
+		return workload.Why(workload.CodeNoProfile, workload.Name("missing", "a coin, pool and miner for "+string(c.key.model)))
+	case other.Kind != decide.UseMining:
+		return workload.Why(workload.CodeNoPrice, workload.Name("missing", "a fresh price of any coin for "+string(c.key.model)))
+	case otherNet <= idle && b.mining.trialOf(ci) != decide.None:
+		return r.whyLimited(ci, b.mining.trialOf(ci), true, workload.Name("waits to measure", string(b.mining.cells[b.mining.trialOf(ci)].option.ID)))
+	case otherNet <= idle:
+		return workload.Why(workload.CodeUnprofit, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet), workload.RateOf("parked nets", idle))
+	}
+	gain := otherNet - idle
+	more := b.mining.cells[other.Index].money.Watts - c.idle.Watts
+	if why, ok := r.dearer(ci, more, gain, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain)); ok {
+		return why
+	}
+	pays, _ := b.energy.paid(c.site, more)
+	if late, ok := r.late(other.Index, gain-pays); ok {
+		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain-pays)}, late...)...)
+	}
+	figures := []workload.Figure{workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet)}
+	why := r.whyLimited(ci, other.Index, true, figures...)
+	if k.capped && why.Code != workload.CodeCap { // there is room by now, but it shall be known by what stopped it, see parkedByPrice
+		if why = workload.Why(workload.CodeCap, figures...); k.cap != "" {
+			why.Figures = append(why.Figures, workload.Name(capBy, k.cap))
+		}
+	}
+	if k.dwell && why.Code != workload.CodeCap {
+		return workload.Why(workload.CodeDwell, workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain), workload.Span("dwell", b.Cluster.MinDwell))
+	}
+	return why
+}
+
+// dearer says that an offer, a quota or the highest draw takes the gain of a use that draws so
+// much more, if so.
+func (r *Round) dearer(ci int, more int64, gain workload.Rate, figures ...workload.Figure) (workload.Reason, bool) {
+	site, figures := r.Board.inventory.classes[ci].site, slices.Clip(figures)
+	pays, offer := r.Board.energy.paid(site, more)
+	if pays >= gain {
+		return workload.Why(workload.CodeOffer, append(figures, workload.Name(offerBy, offer), workload.RateOf("pays to leave it", pays))...), true
+	}
+	if quota, ok := r.Board.energy.saves(site, more, gain-pays); ok {
+		return workload.Why(workload.CodeEnergyQuota, append(figures, quota...)...), true
+	}
+	peak, ok := r.whyPeakTooHigh(ci, more, gain-pays)
+	return workload.Why(workload.CodePeak, append(figures, peak...)...), ok
+}
+
+// fullZone is the zone above a class that has no room for one more device at work, or None. A zone
+// that a calendar or an order lowers goes first, and by names that document.
+func (r *Round) fullZone(ci int) (full int, by string) {
+	b := r.Board
+	full = decide.None
+	for z := b.inventory.classes[ci].key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
+		if limit := b.Problem.Zones[z].CapW; limit < 0 || r.draw[z]+b.headroomStep(ci) <= limit {
+			continue
+		}
+		if by = b.lowers(z, ci); by != "" {
+			return z, by
+		}
+		if full == decide.None {
+			full = z
+		}
+	}
+	return full, ""
+}
+
+// lowers names the calendar or order that sets the cap of a zone above a class, or "".
+func (b *Board) lowers(z, ci int) string {
+	k, d := b.zones.list[z].key, b.View.Devices.At(b.inventory.devices[b.inventory.classes[ci].devices[0]])
+	at := ofHall
+	switch {
+	case b.zones.parent[z] == decide.None:
+		return b.sites.byName[k.site].by
+	case k.device != "":
+		at = ofDevice
+	case k.node != "":
+		at = ofNode
+	case k.rack != "":
+		at = ofRack
+	}
+	for _, doc := range b.sites.overrides {
+		if o := doc.Override; o.Power != nil && levelOf(o.Scope) == at && inScope(o.Scope, d) && o.Power.To == b.zones.list[z].capW {
+			return doc.Name
+		}
+	}
+	return ""
+}
+
+// tellsOtherwise reports whether a reason has another code, or names another rule, than the recorded one.
+func tellsOtherwise(recorded, why workload.Reason) bool {
+	return recorded.Code != why.Code || slices.ContainsFunc([]string{"calendar", "override", "target", "rule", capBy, offerBy},
+		func(name string) bool { return figure(recorded, name) != figure(why, name) })
+}
+
+// whyLimited is the reason where a rule keeps a class from its better use; of a
+// target it gives the name. works tells that the better use draws more than
+// parking.
+// cell is that use where it mines, else None.
+func (r *Round) whyLimited(ci, cell int, works bool, figures ...workload.Figure) workload.Reason {
+	b := r.Board
+	if z, by := r.fullZone(ci); works && z != decide.None {
+		if limit := b.zones.list[z].capW; limit >= 0 && b.Problem.Zones[z].CapW == b.headroom.capW[z] {
+			figures = append(figures, workload.Power("cap of "+b.zones.name(z), limit))
+		}
+		if b.headroom.spare[z] > 0 {
+			figures = append(figures, workload.Power(spareName, b.headroom.spare[z]))
+		}
+		if by != "" {
+			figures = append(figures, workload.Name(capBy, by))
+		}
+		return workload.Why(workload.CodeCap, figures...)
+	}
+	if row := r.decidingRow(ci, cell, works); row != decide.None {
+		name := workload.Name("rule", b.rowText(row))
+		if n := b.rows[row]; n.kind == config.KindTarget {
+			name = workload.Name("target", n.name)
+		}
+		return workload.Why(workload.CodeTarget, append(figures, name)...)
+	}
+	return workload.Why(workload.CodeHeld, figures...)
+}
+
+// headroomStep is the least that one more working device of a class would add.
+func (b *Board) headroomStep(ci int) int64 {
+	step := int64(-1)
+	for i, c := range b.mining.cells {
+		if c.class == ci && !b.Problem.Mining[i].Banned {
+			if more := b.Problem.Mining[i].WattsMeter - b.inventory.classes[ci].idle.Watts; step < 0 || more < step {
+				step = more
+			}
+		}
+	}
+	return max(step, 0)
+}
+
+// postedPrice names what a job's devices, power and shares cost per GPU at the
+// prices of a decision. Those move with its bid, so it is close to the bid that
+// would start it and not the same: only ExplainJob, which tries bids out, names
+// that.
+const postedPrice = "prices ask"
+
+// whyJob says why a queued job is not placed.
+func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
+	b := r.Board
+	id := b.offering.jobs[pos]
+	if b.offering.bound[pos] && r.Result.Plan.Jobs[pos] != decide.None {
+		return b.whyLocal(b.View.Jobs.At(id))
+	}
+	lines := x.Explain(solve.Query{Class: decide.None, Cell: decide.None, Job: pos}).Lines
+	if len(lines) == 0 {
+		return workload.Why(workload.CodeNoFit)
+	}
+	l := lines[0]
+	bid := market.Bid(b.Policy, b.View.Jobs.At(id).Spec)
+	if h, ok := b.reservations.holdOf(id); ok && l.Code != solve.CodeQuota {
+		return h.why()
+	}
+	switch l.Code {
+	case solve.CodeNoFit, solve.CodeEligibility, solve.CodeRunning:
+		if why, ok := b.reservations.whyReserved(id); ok {
+			return why
+		}
+	}
+	switch l.Code {
+	case solve.CodeNoFit, solve.CodeEligibility:
+		if spec := b.View.Jobs.At(id).Spec; b.dwell.inTheWay(spec) {
+			return workload.Why(workload.CodeDwell, workload.Count("needs", l.Need), workload.Span("dwell", b.Cluster.MinDwell))
+		}
+		return workload.Why(workload.CodeNoFit, workload.Count("needs", l.Need), workload.Count("best place has", l.Have))
+	case solve.CodePrice, solve.CodeStable:
+		return workload.Why(workload.CodePrice, workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
+	case solve.CodeQuota:
+		if l.Zone != decide.None {
+			if p := b.energy.peaks[b.zones.list[l.Zone].key.site]; p.capped() && p.root == l.Zone {
+				return workload.Why(workload.CodePeak, p.figures(p.side.beyond)...)
+			}
+			if l.Offer == decide.None {
+				return workload.Why(workload.CodeCap, workload.Name("zone", b.zones.name(l.Zone)))
+			}
+			return b.whyCapped(l.Zone, b.offering.offers[l.Offer])
+		}
+		return r.whyQuota(l, pos)
+	case solve.CodeRunning: // the counts place it, the concrete nodes do not
+		return workload.Why(workload.CodeNoFit, workload.Count("needs", l.Need))
+	case solve.CodeHeld:
+		return workload.Why(workload.CodeHeld, workload.Share("gap", workload.PPM(r.Result.GapPPM)), workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
+	}
+	return workload.Why(workload.CodeIntegrality, workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
+}
+
+// bidFor converts a break-even per device and hour into the bid for a
+// reference GPU, rounded up.
+func (b *Board) bidFor(l solve.Line) workload.Rate {
+	speed := workload.One
+	if l.Offer != decide.None {
+		if p := b.Policy.JobProfile(b.inventory.classes[b.offering.offers[l.Offer].class].key.model); p != nil && p.Training != nil {
+			speed = p.Training.Speed
+			if s := b.paces.step(b.offering.offers[l.Offer].class, b.offering.offers[l.Offer].flex); s.Cap > 0 {
+				speed = workload.PPM(s.Speed.Of(int64(speed), workload.Down))
+			}
+		}
+	}
+	return workload.Rate(workload.MulDiv(l.BidMicro, int64(workload.One), int64(max(speed, 1)), workload.Up))
+}
+
+// whyLocal says on which nodes a job's checkpoint lies, and how many of their devices no
+// job holds.
+func (b *base) whyLocal(j state.Job) workload.Reason {
+	if j.Spec.Lending() != nil {
+		return b.whyNotLent(j)
+	}
+	nodes, _ := b.localTo(j)
+	names, free := "", int64(0)
+	for i, n := range nodes {
+		switch {
+		case i < 3:
+			names += ", " + string(n)
+		case i == 3:
+			names += fmt.Sprintf(" and %d more", len(nodes)-i)
+		}
+		for _, id := range b.View.Nodes.At(n).Devices {
+			if d := b.View.Devices.At(id); state.Eligible(j.Spec, d) && d.Usable() && d.Assigned.Kind != workload.Training && !b.View.Nodes.At(n).Drained() {
+				free++
+			}
+		}
+	}
+	return workload.Why(workload.CodeDataLocal, workload.Count("needs", int64(narrowest(j.Spec.Gang))), workload.Count("free there", free),
+		workload.Name("checkpoint on", strings.TrimPrefix(names, ", ")))
+}
+
+// whyQuota says which rule is full: of a tenant's limit how many devices it has in use.
+func (r *Round) whyQuota(l solve.Line, pos int) workload.Reason {
+	b := r.Board
+	if l.Row == decide.None || l.Row >= len(b.rows) {
+		return workload.Why(workload.CodeQuota, workload.Name("rule", ""))
+	}
+	figures := []workload.Figure{workload.Name("rule", string(b.rows[l.Row].kind)+"/"+b.rows[l.Row].name)}
+	if b.rows[l.Row].kind == config.KindTenant {
+		tenant := b.View.Jobs.At(b.offering.jobs[pos]).Spec.Tenant
+		used := b.excluded.outside[tenant]
+		for other, id := range b.offering.jobs {
+			if b.View.Jobs.At(id).Spec.Tenant == tenant {
+				used += int64(len(r.Jobs[other]))
+			}
+		}
+		figures = append(figures, workload.Count("needs", int64(narrowest(b.View.Jobs.At(b.offering.jobs[pos]).Spec.Gang))), workload.Count("in use", used), workload.Count("may have", int64(b.limit(tenant))))
+	}
+	return workload.Why(workload.CodeQuota, figures...)
+}
+
+// whyTrains says why a gang gets devices of a class: it pays best there, or a
+// target asks for it at a loss against the better use.
+func (r *Round) whyTrains(f int) workload.Reason {
+	o := r.Board.offering.offers[f]
+	other, net := r.Board.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
+	if less := net - o.money.Net(); less > 0 {
+		if target := r.floorOver(f); target != "" {
+			return workload.Why(workload.CodeTarget, append(r.Board.paces.figures(o), workload.Name("target", target), workload.Name("instead of", r.Board.mining.nameOf(other)),
+				workload.RateOf("gives up", less))...)
+		}
+	}
+	return workload.Why(workload.CodeJob, r.Board.paces.figures(o)...)
+}
+
+// figures are what an offer brings and costs, as parts of a reason.
+func (ps *paces) figures(o offer) []workload.Figure {
+	return append([]workload.Figure{workload.RateOf("pays", o.money.Gross), workload.RateOf("energy", o.money.Energy), workload.Count("devices", int64(o.width))}, ps.limitFigures(o)...)
+}
+
+// whyRuns says why a running job goes on: it pays best where it is, or why it
+// stays though another use would pay more there now.
+func (r *Round) whyRuns(pos int) workload.Reason {
+	f := r.Board.Problem.Jobs[pos].Current
+	o := r.Board.offering.offers[f]
+	_, net := r.Board.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
+	if gain := net - o.money.Net(); gain > 0 {
+		return r.whyKept(r.Board.offering.jobs[pos], gain)
+	}
+	return r.whyTrains(f)
+}
+
+// floorOver names the target that would be missed, or missed by more, without the
+// job of an offer; empty when none would.
+func (r *Round) floorOver(f int) string {
+	b := r.Board
+	for _, rep := range r.Result.Targets {
+		row, n := b.Problem.Rows[rep.Row], b.rows[rep.Row]
+		if n.kind != config.KindTarget || row.Sense != decide.AtLeast || !b.counts(row, f) {
+			continue
+		}
+		if rep.Code != decide.TargetNotBinding || r.reachedWithout(rep, f) < rep.WantedPPM {
+			return n.name
+		}
+	}
+	return ""
+}
+
+// counts tells whether the job of an offer is part of what a target's share counts.
+func (b *Board) counts(row decide.Row, f int) bool {
+	o := b.Problem.Offers[f]
+	if len(row.Classes) > 0 && !slices.Contains(row.Classes, o.Class) {
+		return false
+	}
+	return row.Kind == decide.RowAIShare || row.Part == decide.PartJobs || row.Part == decide.PartTenant && b.Problem.Jobs[o.Job].Tenant == row.Tenant
+}
+
+// reachedWithout is about the share that a target would reach if the job of an
+// offer ended: its part of what is counted goes, the whole stays.
+func (r *Round) reachedWithout(rep decide.TargetReport, f int) int64 {
+	b := r.Board
+	row := b.Problem.Rows[rep.Row]
+	size := func(f int) int64 {
+		switch row.Measure {
+		case decide.MeasurePower:
+			return b.Problem.Offers[f].WattsMeter
+		case decide.MeasureRevenue:
+			return int64(b.offering.offers[f].money.Gross) * int64(b.offering.offers[f].width)
+		}
+		return int64(b.offering.offers[f].width)
+	}
+	all := int64(0)
+	for _, placed := range r.Result.Plan.Jobs {
+		if placed != decide.None && b.counts(row, placed) {
+			all += size(placed)
+		}
+	}
+	return workload.MulDiv(rep.AchievedPPM, max(all-size(f), 0), max(all, 1), workload.Down)
+}
+
+// whyKept says why a device stays with its job while another use pays more.
+func (r *Round) whyKept(job workload.JobID, gain workload.Rate) workload.Reason {
+	b := r.Board
+	figures := []workload.Figure{workload.Count("job", int64(job)), workload.RateOf("gain", gain)}
+	pos, ok := b.offering.jobAt[job]
+	if !ok || b.Problem.Jobs[pos].Current == decide.None {
+		return workload.Why(workload.CodeJob, figures...)
+	}
+	switch target := r.floorOver(b.Problem.Jobs[pos].Current); {
+	case target != "":
+		return workload.Why(workload.CodeTarget, append(figures, workload.Name("target", target))...)
+	case b.Problem.Jobs[pos].Protected:
+		return workload.Why(workload.CodeDwell, figures...)
+	case r.Result.Stage == decide.StageHeld:
+		return workload.Why(workload.CodeHeld, figures...)
+	}
+	return workload.Why(workload.CodeStable, append(figures, workload.Amount("stopping costs", workload.Money(b.Problem.Jobs[pos].KillMicro)),
+		workload.Span("horizon", b.Cluster.Horizon))...)
+}
+
+// decidingRow is the target, quota or coin's share that keeps a class from a cell, or None. The share
+// of the cell's own coin goes first. A floor that nothing counts for is missed, and holds nothing back.
+func (r *Round) decidingRow(ci, cell int, works bool) int {
+	b := r.Board
+	var rows []int
+	for _, bind := range r.Result.Binding {
+		if bind.Scope == "row" && b.rows[bind.Index].kind != config.KindTenant {
+			rows = append(rows, bind.Index)
+		}
+	}
+	empty := map[int]bool{}
+	for _, rep := range r.Result.Targets {
+		row := b.Problem.Rows[rep.Row]
+		empty[rep.Row] = row.Sense == decide.AtLeast && rep.AchievedPPM == 0 && (row.Kind == decide.RowAIShare || row.Kind == decide.RowShare)
+		if rep.Code != decide.TargetNotBinding {
+			rows = append(rows, rep.Row)
+		}
+	}
+	first := decide.None
+	for _, i := range rows {
+		switch row := b.Problem.Rows[i]; {
+		case empty[i] || !b.inRowScope(row, ci) || row.Kind == decide.RowPower && (row.Sense == decide.AtLeast || !works):
+		case cell != decide.None && row.Kind == decide.RowCoin && row.Coin == b.Problem.Mining[cell].Coin:
+			return i
+		case first == decide.None:
+			first = i
+		}
+	}
+	return first
+}

@@ -1,0 +1,283 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// rules are the policy's rules that couple classes and jobs.
+type rules struct {
+	names []rowName
+	rows  []decide.Row
+	// A floor may name a coin that nothing mines, or a tenant without a job, so these lists
+	// go on from those of the cells and the jobs.
+	coins   []workload.CoinName
+	tenants []workload.TenantName
+}
+
+// rowBuilder turns the documents into rules.
+type rowBuilder struct {
+	*base
+	zones     *zones
+	excluded  *excluded
+	inventory *inventory
+	energy    *energy
+
+	rules
+}
+
+type rowName struct {
+	kind   config.Kind
+	name   string
+	target *config.Target
+}
+
+// Step is an energy price from an instant on.
+type Step = ledger.Step
+
+// defaultTier is that of a target that names none; a coin's own ceiling yields
+// before it.
+const defaultTier = 3
+
+// Rows of one tier are summed, so those of another unit need one of their own:
+// of the same tier by document, devices come before power and power before
+// money.
+const (
+	inDevices = iota
+	inPower
+	inMoney
+	inJobs
+	units
+)
+
+// The tiers of the rules that are no targets, as in the design: the quota of
+// energy goes before targets, the floor of cash after them and after the coins'
+// own ceilings, the limit on preemptions last.
+const (
+	quotaTier   = 2
+	cashTier    = defaultTier + 2
+	preemptTier = defaultTier + 3
+)
+
+// TierOf is the tier of a target, also of one that names none.
+func TierOf(t *config.Target) int { return cmp.Or(t.Tier, defaultTier) }
+
+func tierOf(tier, unit int) int {
+	if tier <= 0 {
+		tier = defaultTier
+	}
+	return min(tier, decide.MaxCount/units-1)*units + unit
+}
+
+// Unsupported names what a document asks for that this version cannot decide,
+// or returns "". It is asked before a policy is stored, so that nothing is
+// accepted and then ignored.
+func Unsupported(d config.Document) string {
+	if t := d.Target; t != nil {
+		if t.Scope != nil && t.Scope.Tenant != "" {
+			return "scope.tenant of a target is not decided by this version; use: tenant/NAME bounds a tenant"
+		}
+	}
+	if o := d.Override; o != nil && o.Scope != nil && o.Scope.Tenant != "" {
+		return "scope.tenant of an override names no device: devices belong to nobody; use sluice job hold for the tenant's jobs, or guarantee and borrow of Tenant/" +
+			string(o.Scope.Tenant)
+	}
+	return ""
+}
+
+func (rb *rowBuilder) build(coins []workload.CoinName, tenants []workload.TenantName) rules {
+	rb.coins, rb.tenants = slices.Clone(coins), slices.Clone(tenants)
+	for d := range rb.Policy.OfKind(config.KindTarget) {
+		rb.addTarget(d.Name, d.Target)
+	}
+	for d := range rb.Policy.OfKind(config.KindCoin) {
+		if limit := d.Coin.Risk.MaxShare; limit != nil {
+			if coin := indexOf(rb.coins, workload.CoinName(d.Name)); coin >= 0 {
+				rb.row(rowName{kind: config.KindCoin, name: d.Name}, decide.Row{Kind: decide.RowCoin, Tier: tierOf(defaultTier+1, inMoney),
+					Sense: decide.AtMost, SharePPM: int64(*limit), Coin: coin})
+			}
+		}
+	}
+	for i, name := range rb.tenants {
+		t := rb.Policy.Tenant(name)
+		if t != nil && t.Guarantee+t.Borrow > 0 {
+			rb.row(rowName{kind: config.KindTenant, name: string(name)}, decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost,
+				Limit: rb.left(name, int64(t.Guarantee)+int64(t.Borrow)), Tenant: i})
+		}
+	}
+	rb.addQuotas()
+	rb.addFloors()
+	rb.addBudgets()
+	return rb.rules
+}
+
+// addBudgets adds the rules of the cluster as a whole: a floor of cash and a
+// limit on preemptions. The limit on moves is hard and stands in the policy of
+// the problem.
+func (rb *rowBuilder) addBudgets() {
+	n := rowName{kind: config.KindCluster, name: config.ClusterName}
+	if floor := rb.Cluster.CashFloor; floor != nil {
+		row := decide.Row{Kind: decide.RowCash, Tier: tierOf(cashTier, inMoney), Sense: decide.AtLeast, Limit: min(max(floor.Micro, 0), maxMiningMicro)}
+		for i, name := range rb.coins {
+			if c := rb.Policy.Coin(name); c != nil && c.Risk.Convert != "never" {
+				row.Coins = append(row.Coins, i)
+			}
+		}
+		rb.row(n, row)
+	}
+	if limit := rb.Cluster.MaxPreemptions; limit != nil && !rb.terms.later {
+		rb.row(n, decide.Row{Kind: decide.RowPreempt, Tier: tierOf(preemptTier, inJobs), Sense: decide.AtMost, Limit: int64(min(max(*limit, 0), decide.MaxCount))})
+	}
+}
+
+// left is what a tenant's limit leaves beside its jobs that stand outside the
+// decision.
+func (rb *rowBuilder) left(name workload.TenantName, limit int64) int64 {
+	return min(max(limit-rb.excluded.outside[name], 0), decide.MaxCount)
+}
+
+func (rb *rowBuilder) row(n rowName, r decide.Row) {
+	rb.names, rb.rows = append(rb.names, n), append(rb.rows, r)
+}
+
+func (rb *rowBuilder) addTarget(name string, t *config.Target) {
+	if Unsupported(config.Document{Target: t}) != "" {
+		return // stored by hand or by a later version; listed as such on the targets page
+	}
+	lo, hi, hasMin, hasMax := t.BoundsAt(rb.Now, TargetZone(rb.Policy, t))
+	n := rowName{kind: config.KindTarget, name: name, target: t}
+	classes, ok := rb.inventory.scopeOf(t.Scope)
+	if ok && t.Use != "training" {
+		classes, ok = rb.inventory.withoutFailing(classes)
+	}
+	if !ok {
+		return
+	}
+	row, ok := rb.shareRow(t, classes, hasMin)
+	if !ok {
+		return
+	}
+	row = rb.scopeToMachines(t, row)
+	if hasMin {
+		row.Sense, row.SharePPM = decide.AtLeast, int64(lo)
+		rb.row(n, row)
+	}
+	if !hasMax {
+		return
+	}
+	row.Sense, row.SharePPM = decide.AtMost, int64(hi)
+	if row.Part == decide.PartTenant && row.Measure == decide.MeasureOwned && t.Scope == nil {
+		// A plain ceiling on a tenant is a contract and does not yield.
+		trainable := int64(0)
+		for _, c := range rb.inventory.classes {
+			if c.trainable() {
+				trainable += int64(len(c.devices))
+			}
+		}
+		row = decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost, Limit: rb.left(rb.tenants[row.Tenant], hi.Of(trainable, workload.Down)), Tenant: row.Tenant}
+	}
+	rb.row(n, row)
+}
+
+func unitOf(m config.Measure) int {
+	return map[config.Measure]int{config.MeasureDevices: inDevices, config.MeasurePower: inPower, config.MeasureRevenue: inMoney}[m]
+}
+
+// shareRow is a target's row without its bound; ok is false where nothing that
+// it speaks of exists, and a ceiling is kept by itself.
+func (rb *rowBuilder) shareRow(t *config.Target, classes []int, floor bool) (row decide.Row, ok bool) {
+	kind, subject, _ := strings.Cut(t.Use, "/")
+	row = decide.Row{Kind: decide.RowShare, Tier: tierOf(t.Tier, unitOf(t.Measure)), Measure: measureOf(t), Classes: classes}
+	switch kind {
+	case "training":
+		if row.Part = decide.PartJobs; t.Measure != config.MeasureRevenue {
+			row.Kind, row.Part = decide.RowAIShare, ""
+		}
+	case "mining":
+		row.Part = decide.PartMining
+	case "coin":
+		row.Part, row.Coin = decide.PartCoin, indexOf(rb.coins, workload.CoinName(subject))
+		if row.Coin < 0 && floor { // a floor on what nothing can mine is missed, and has to be seen
+			row.Coin = enlist(&rb.coins, workload.CoinName(subject))
+		}
+		if t.Measure == config.MeasureRevenue && t.Scope == nil && !floor { // of mining alone
+			row = decide.Row{Kind: decide.RowCoin, Tier: row.Tier, Coin: row.Coin}
+		}
+		return row, row.Coin >= 0
+	case "tenant":
+		row.Part, row.Tenant = decide.PartTenant, indexOf(rb.tenants, workload.TenantName(subject))
+		if row.Tenant < 0 && floor {
+			row.Tenant = enlist(&rb.tenants, workload.TenantName(subject))
+		}
+		return row, row.Tenant >= 0
+	}
+	return row, true
+}
+
+func indexOf[T comparable](list []T, v T) int {
+	for i, l := range list {
+		if l == v {
+			return i
+		}
+	}
+	return -1
+}
+
+// enlist returns the position of a name in a list, at whose end a new one goes.
+func enlist[T comparable](list *[]T, name T) int {
+	if i := slices.Index(*list, name); i >= 0 {
+		return i
+	}
+	*list = append(*list, name)
+	return len(*list) - 1
+}
+
+func measureOf(t *config.Target) decide.Measure {
+	switch {
+	case t.Measure == config.MeasurePower:
+		return decide.MeasurePower
+	case t.Measure == config.MeasureRevenue:
+		return decide.MeasureRevenue
+	case t.Of == config.OfActive:
+		return decide.MeasureActive
+	}
+	return decide.MeasureOwned
+}
+
+// TargetZone is the zone by which a target counts days: its site's or, where it
+// spans sites, that of the first by name.
+func TargetZone(set *config.Set, t *config.Target) *time.Location {
+	if t.Scope != nil && t.Scope.Site != "" {
+		if s := set.Site(t.Scope.Site); s != nil {
+			return s.Location()
+		}
+	}
+	for d := range set.OfKind(config.KindSite) {
+		return d.Site.Location()
+	}
+	return time.UTC
+}
+
+// scopeOf translates a target's scope into classes, where empty means all; ok is
+// false when the scope holds nothing, which must not turn into all.
+func (s *inventory) scopeOf(in *config.Scope) (classes []int, ok bool) {
+	if in == nil {
+		return nil, len(s.classes) > 0
+	}
+	for i, c := range s.classes {
+		if (in.Site == "" || c.site == in.Site) && (in.Hall == "" || c.key.hall == in.Hall) && (in.Model == "" || c.key.model == in.Model) {
+			classes = append(classes, i)
+		}
+	}
+	if len(classes) == len(s.classes) {
+		return nil, len(classes) > 0
+	}
+	return classes, len(classes) > 0
+}

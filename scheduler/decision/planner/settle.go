@@ -1,0 +1,95 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// maxFollowUps limits the rounds that a trial plays after a submission's first plan.
+const maxFollowUps = 5
+
+// Outcome is a submission once the rounds have come to rest. Its Round is the last of them.
+type Outcome struct {
+	Submission
+	// Devices are those that the job then has. There are none if it waits.
+	Devices []workload.DeviceID
+	// Stops lists the running jobs that were stopped on the way, even if they run again.
+	Stops []workload.JobID
+}
+
+// Settle plays the leader's steps after a submission until no device moves. One round is not enough:
+// a stopped job returns to the queue, and may take the devices of a third job or of the new one. A
+// start may also fill a target that another job was running for.
+func (s Submission) Settle() Outcome {
+	b := s.Round.Board
+	v, out := b.View, Outcome{Submission: s}
+	plan, warm := s.insertion(), s.last.warm
+	if len(plan.Starts) == 0 {
+		plan, _ = s.Round.Plan()
+		warm = s.Round.warm
+	}
+	for round := 0; len(plan.Stops)+len(plan.Moves)+len(plan.Starts) > 0; round++ {
+		for _, stop := range plan.Stops {
+			if slices.Contains(b.active, stop.Job) && !s.last.stops(stop.Job) {
+				out.Stops = append(out.Stops, stop.Job)
+			}
+		}
+		v = viewAfter(v, plan, b.Now, b.Wall)
+		if round == maxFollowUps {
+			break
+		}
+		out.Round, warm = Compose(v, v.Policy, b.Now, b.Wall).Decide(warm, decide.Budget{})
+		plan, _ = out.Round.Plan()
+	}
+	slices.Sort(out.Stops)
+	out.Stops, out.Job = slices.Compact(out.Stops), v.Jobs.At(s.Job.ID)
+	if out.Job.Phase == workload.Active {
+		a, _ := out.Job.Current()
+		out.Devices = a.Devices
+	}
+	return out
+}
+
+// insertion returns the plan that starts the job in the openings of the last round, which the leader
+// tries first. The plan has no start if the job must wait for a round.
+func (s Submission) insertion() state.Plan {
+	b := s.Round.Board
+	openings, fits := s.last.Openings(b.View)
+	if openings == nil || !fits {
+		return state.Plan{}
+	}
+	plan, _ := openings.Insert(b.View, []workload.JobID{s.Job.ID}, b.Wall)
+	return plan
+}
+
+// viewAfter returns the view that follows a plan if the nodes carry it out at once.
+func viewAfter(v *state.View, plan state.Plan, now, wall workload.Instant) *state.View {
+	s := state.Fork(v, nil, now)
+	apply := func(c state.Command) {
+		c.At, c.Wall = now, wall
+		s.Apply(s.Index+1, c)
+	}
+	apply(state.Command{Plan: &plan})
+	epoch := workload.Epoch(s.Index)
+	ordered := slices.DeleteFunc(s.DeviceIDs(), func(id workload.DeviceID) bool { return s.Devices.Ref(id).Epoch != epoch })
+	report := func(d state.Device, e state.WorkloadEvent) {
+		e.Seq, e.Device, e.Epoch = s.Nodes.Ref(d.Node).LastSeq+1, d.ID, d.Epoch
+		apply(state.Command{Events: &state.WorkloadsReported{Node: d.Node, Events: []state.WorkloadEvent{e}}})
+	}
+	for _, id := range ordered {
+		report(s.Devices.At(id), state.WorkloadEvent{Kind: state.EventFreed})
+	}
+	for _, id := range ordered {
+		if d := s.Devices.At(id); d.Assigned.Kind != workload.Parked {
+			a, _ := s.Jobs.At(d.Assigned.Job).Current()
+			report(d, state.WorkloadEvent{Kind: state.EventStarted, Job: d.Assigned.Job, Attempt: a.Number})
+		}
+	}
+	// No time has passed, so the prices and accounts that a fork leaves out still hold.
+	after := s.View()
+	after.Book, after.JobLoads, after.Targets, after.Schema = v.Book, v.JobLoads, v.Targets, v.Schema
+	return after
+}

@@ -1,0 +1,106 @@
+package planner
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const netminers = `
+kind: Miner
+name: remote
+program: sluice
+algorithms: [sha256d]
+devices: [netminer]
+args: [agent, steer, --pool, "{pool.endpoint}", --worker, "{wallet.address}", --api, "127.0.0.1:{api.port}"]
+api: {kind: xmrig}
+`
+
+const gridCall = "\nkind: Override\nname: call\nscope: {site: north}\npower: {to: 61kW}\nreason: the grid\n"
+
+// hall registers n miners of 3 kW that mine by themselves, and has them mine.
+func (w *world) hall(n int) {
+	w.t.Helper()
+	reg := &state.NodeRegistered{Node: "n1", Boot: "b1", Instance: "i1", Address: "n1:1", Site: "north"}
+	for i := range n {
+		d := device("n1", i, "a1")
+		d.UUID, d.Driver, d.Sim = fmt.Sprint("mac-", i), "netminer", false
+		reg.Devices = append(reg.Devices, d)
+	}
+	w.do(state.Command{Node: reg})
+	w.run()
+	if got := w.uses()["BTC"]; got != n {
+		w.t.Fatalf("%d mine: %v", got, w.uses())
+	}
+}
+
+// A call to half the draw stops some more of the miners that may go on by themselves than
+// it needs, so that nothing has to follow when two of them do.
+func TestACallKeepsRoomForWhoGoesOn(t *testing.T) {
+	w := newWorld(t, netminers)
+	w.hall(40)
+	w.set(gridCall)
+	w.run()
+	called := w.uses()["BTC"]
+	if called != 18 {
+		t.Fatalf("%d mine under a call that leaves 20, of which two are to be spare: %v", called, w.uses())
+	}
+	w.pass(5 * time.Second)
+	defiant := 0
+	for _, id := range w.s.DeviceIDs() {
+		if d := w.s.Devices.At(id); d.Assigned.Kind == workload.Parked && defiant < 2 {
+			defiant++
+			w.judge(id, func(d *workload.Device) { d.Defies = workload.Defiance{Cause: workload.StillAwake, Watts: 3000} })
+		}
+	}
+	w.run()
+	if got := w.uses()["BTC"]; got != called {
+		t.Errorf("%d mine once two go on, %d before: they were to have room", got, called)
+	}
+	w.drop(config.KindOverride, "call")
+	w.run()
+	if got := w.uses()["BTC"]; got < 38 {
+		t.Errorf("%d mine after the call: what it stopped is to work at once", got)
+	}
+}
+
+// What turns out not to be needed goes back to work after the dwell, and no sooner.
+func TestSparesGoBackToWork(t *testing.T) {
+	w := newWorld(t, netminers)
+	w.hall(40)
+	w.set(gridCall)
+	w.run()
+	w.pass(time.Minute)
+	w.run()
+	if got := w.uses()["BTC"]; got != 18 {
+		t.Errorf("%d mine after a minute", got)
+	}
+	w.pass(10 * time.Minute)
+	w.run()
+	if got := w.uses()["BTC"]; got != 20 {
+		t.Errorf("%d mine after the dwell", got)
+	}
+}
+
+// What certainly stops needs no spare, nor does a call for less than ten miners.
+func TestNoSpareWhereNoneIsNeeded(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "a1", 40)
+	w.run()
+	w.set(gridCall)
+	w.run()
+	if got := w.uses()["BTC"]; got != 20 {
+		t.Errorf("%d of 40 simulated ones mine", got)
+	}
+	w = newWorld(t, netminers)
+	w.hall(25)
+	w.set(gridCall)
+	w.run()
+	if got := w.uses()["BTC"]; got != 20 {
+		t.Errorf("%d of 25 mine", got)
+	}
+}

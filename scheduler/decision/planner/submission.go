@@ -1,0 +1,68 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Submission is the round that follows the submission of a job. Previews, quotes and advice about a
+// job all begin with it.
+type Submission struct {
+	Job   state.Job
+	Round *Round
+	last  *Round
+}
+
+// TrySubmit decides the round after this one, on a view with one more job. If replaces is not 0, that
+// queued job is cancelled first. The round begins from this one, as it would on the leader.
+func (r *Round) TrySubmit(v *state.View, spec workload.Spec, replaces workload.JobID, now, wall workload.Instant) Submission {
+	job := state.Job{ID: v.NextJob, Spec: spec.Default(), Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now}
+	with := *v
+	with.Jobs, with.NextJob = v.Jobs.Clone(), job.ID+1
+	if replaces != 0 {
+		job.Waived = v.Jobs.At(replaces).Waived
+		with.Jobs.Delete(replaces)
+	}
+	with.Jobs.Put(job.ID, job)
+	next, _ := compose(&with, v.Policy, now, wall, terms{quoted: &job.Spec}).Decide(r.warm, decide.Budget{})
+	return Submission{Job: job, Round: next, last: r}
+}
+
+// Warm returns what the next round begins from.
+func (r *Round) Warm() *solve.Warm { return r.warm }
+
+// placed returns the positions of the devices that the round gives the job.
+func (s Submission) placed() []int {
+	if pos, on := s.Round.Board.offering.jobAt[s.Job.ID]; on {
+		return s.Round.Jobs[pos]
+	}
+	return nil
+}
+
+// Starts reports whether the round starts the job.
+func (s Submission) Starts() bool { return len(s.placed()) > 0 }
+
+// Wait returns why the job does not start, and its latest start and end as far as time limits
+// determine them.
+func (s Submission) Wait() (workload.Reason, Expected) {
+	var plan state.Plan
+	s.Round.addWaits(&plan)
+	why := s.Job.Reason // A round repeats no reason that the job has already.
+	if why.Code == workload.CodeNew {
+		why = workload.Why(workload.CodeQueue)
+	}
+	if i := slices.IndexFunc(plan.Waits, func(w state.Wait) bool { return w.Job == s.Job.ID }); i >= 0 {
+		why = plan.Waits[i].Reason
+	}
+	switch {
+	case why.Code == workload.CodeLater:
+		return why, Expected{Start: workload.Instant(why.Figures[0].Value)}
+	case hasKnownEnd(why.Code):
+		return why, s.Round.Forecast()[s.Job.ID]
+	}
+	return why, Expected{}
+}

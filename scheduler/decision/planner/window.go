@@ -1,0 +1,372 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A job with a reservation has its GPUs for a window of time. Until then they mine, or run jobs that can leave in
+// time. Three rules keep the promise. A job that could not leave in time gets only GPUs that no window needs. Jobs
+// in the way are stopped early enough to save. Inside its window the job goes before all others. All times here
+// use the real clock.
+
+const (
+	// clearMargin is the time that a stop may take beyond the job's grace.
+	clearMargin = time.Minute
+	// windowLift is added to the value of each device of a job that starts in its window, in micro-units an hour. It
+	// far exceeds any price of a quota or a peak.
+	windowLift = 1_000_000_000
+)
+
+// windows are the reservations that are not over, with the devices that this round keeps for them.
+type windows struct {
+	*base
+	inventory *inventory
+
+	list    []window // The list is ordered by start.
+	tenures []tenure // tenures is indexed by device.
+	// keptFor gives each device the first window that needs it, or decide.None.
+	keptFor []int
+	evicted map[workload.JobID]workload.Reason
+}
+
+// window is one reservation that has not started yet.
+type window struct {
+	job         *state.Job
+	from, until workload.Instant
+	class       int   // It is decide.None if no class has room.
+	devices     []int // They are fewer than the gang if the promise cannot be kept.
+	nodes       []int // They ascend, and are set only for a gang with PerNode.
+}
+
+func (w *window) complete() bool { return len(w.devices) == w.job.Spec.Gang.GPUs }
+
+// tenure is how long a job has a device. The zero value is a device without a job.
+type tenure struct {
+	job   workload.JobID
+	firm  workload.Instant // The job cannot be stopped before then.
+	clear workload.Instant // The device is free by then if the job is stopped as early as allowed.
+	end   workload.Instant // The device is free by then without a stop.
+}
+
+// inWindow reports whether a job's window is open.
+func (b *base) inWindow(j *state.Job) bool {
+	from, until := j.Spec.Window()
+	return j.Reserved != nil && from <= b.Wall && b.Wall < until
+}
+
+// tenureOf returns the tenure of a running job, or of a queued one if it started now.
+func (b *base) tenureOf(j *state.Job) tenure {
+	t := tenure{job: j.ID, end: never}
+	protection := b.protection(j)
+	protected := b.Wall.Add(protection)
+	grace, begins := j.Grace(b.Cluster.MaxGrace), b.Wall.Add(startMargin)
+	if a, ok := j.Current(); ok && j.Phase == workload.Active && a.Started != 0 {
+		protected, grace, begins = protected-(b.Now-a.Started), j.StopGrace(a, b.Cluster.MaxGrace), b.Wall
+	} else if j.Phase != workload.Active || protection > 0 { // No job starts only to be stopped.
+		protected = protected.Add(startMargin)
+	}
+	if j.Spec.Limits.Time > 0 {
+		t.end = (begins + runLeft(j, b.Wall)).Add(grace)
+	}
+	tenant := b.Policy.Tenant(j.Spec.Tenant)
+	switch _, until := j.Spec.Window(); {
+	case j.Reserved != nil && b.Wall < until: // The next window may begin where this one ends.
+		t.firm, t.clear = until, until
+		return t
+	case j.Reserved != nil:
+		t.firm = b.Wall
+	case tenant != nil && tenant.Guarantee > 0, protection == config.Forever:
+		t.firm = never // A guarantee may come to cover any job of its tenant.
+	default:
+		t.firm = max(protected, b.Wall)
+	}
+	t.firm, t.clear = min(t.firm, t.end), min(t.firm.Add(grace+clearMargin), t.end)
+	return t
+}
+
+// newWindows places the view's reservations, and those of the jobs in more.
+func newWindows(in *base, as *excluded, s *inventory, more ...*state.Job) *windows {
+	ws := &windows{base: in, inventory: s}
+	var jobs []*state.Job
+	for _, id := range in.reserved {
+		if j, _, runs := in.attempt(id); !runs {
+			jobs = append(jobs, &j)
+		}
+	}
+	for _, j := range append(jobs, more...) {
+		from, until := j.Spec.Window()
+		ws.list = append(ws.list, window{job: j, from: from, until: until, class: decide.None})
+	}
+	if len(ws.list) == 0 {
+		return ws
+	}
+	ws.tenures = make([]tenure, len(s.devices))
+	for _, id := range in.active {
+		j, a, runs := in.attempt(id)
+		if _, ends := as.ends[id]; !runs || ends {
+			continue
+		}
+		t := in.tenureOf(&j)
+		for _, dev := range a.Devices {
+			if i, inside := s.place[dev]; inside {
+				ws.tenures[i] = t
+			}
+		}
+	}
+	slices.SortStableFunc(ws.list, func(x, y window) int { return cmp.Compare(x.from, y.from) })
+	ws.placeAll()
+	return ws
+}
+
+// placeAll gives each window its devices. Gangs that are bound to nodes choose first. The others follow by start
+// time; in that order, like devices always suffice if their number does.
+func (ws *windows) placeAll() {
+	ws.keptFor = slices.Repeat([]int{decide.None}, len(ws.inventory.devices))
+	taken := make([][]int, len(ws.inventory.devices)) // It lists the windows of each device.
+	for _, bound := range []bool{true, false} {
+		for n := range ws.list {
+			if w := &ws.list[n]; w.job.Spec.Gang.PerNode > 0 == bound {
+				ws.placeWindow(w, taken)
+				for _, i := range ws.covered(w) {
+					taken[i] = append(taken[i], n)
+					if ws.keptFor[i] == decide.None || n < ws.keptFor[i] {
+						ws.keptFor[i] = n
+					}
+				}
+				ws.evict(w)
+			}
+		}
+	}
+}
+
+// covered lists the devices that a window keeps from others. A gang with PerNode covers whole nodes.
+func (ws *windows) covered(w *window) []int {
+	if len(w.nodes) == 0 {
+		return w.devices
+	}
+	return slices.DeleteFunc(slices.Clone(ws.inventory.classes[w.class].devices), func(i int) bool { return !contains(w.nodes, ws.inventory.units[i].node) })
+}
+
+// placeWindow keeps a window in the class where it was granted, as later windows rely on that. It takes another
+// class if devices have failed.
+func (ws *windows) placeWindow(w *window, taken [][]int) {
+	var order []int
+	granted := map[int]bool{} // The keys are nodes.
+	for _, dev := range w.job.Reserved {
+		if i, inside := ws.inventory.place[dev]; inside {
+			granted[ws.inventory.units[i].node] = true
+			if !slices.Contains(order, ws.inventory.units[i].class) {
+				order = append(order, ws.inventory.units[i].class)
+			}
+		}
+	}
+	for ci := range ws.inventory.classes {
+		if !slices.Contains(order, ci) {
+			order = append(order, ci)
+		}
+	}
+	for _, ci := range order {
+		c := ws.inventory.classes[ci]
+		if p := ws.Policy.JobProfile(c.key.model); p == nil || p.Training == nil || !ws.inventory.trains(w.job.Spec, c) {
+			continue
+		}
+		if devices, nodes := ws.chooseDevices(w, c, taken, granted); len(devices) > len(w.devices) {
+			w.class, w.devices, w.nodes = ci, devices, nodes
+			if w.complete() {
+				return
+			}
+		}
+	}
+}
+
+// chooseDevices picks as many devices of a class as the window needs, or as are available.
+func (ws *windows) chooseDevices(w *window, c class, taken [][]int, granted map[int]bool) (devices, nodes []int) {
+	gang, from := w.job.Spec.Gang, max(w.from, ws.Wall)
+	overlaps := func(n int) bool { return ws.list[n].from < w.until && w.from < ws.list[n].until }
+	open := slices.DeleteFunc(slices.Clone(c.devices), func(i int) bool { return ws.tenures[i].firm > from || slices.ContainsFunc(taken[i], overlaps) })
+	// Devices that others cannot have anyway come first, and those whose job would be stopped last.
+	rank := func(i int) int {
+		switch t := ws.tenures[i]; {
+		case t.job != 0 && t.end > from:
+			return 2
+		case t.job == 0 && len(taken[i]) == 0:
+			return 1
+		}
+		return 0
+	}
+	elsewhere := func(i int) int {
+		if gang.PerNode > 0 && !granted[ws.inventory.units[i].node] {
+			return 1
+		}
+		return 0
+	}
+	// A device that a later window needs soonest is of least use to longer windows.
+	needed := func(i int) workload.Instant {
+		at := never
+		for _, n := range taken[i] {
+			if ws.list[n].from >= w.until && gang.PerNode == 0 {
+				at = min(at, ws.list[n].from)
+			}
+		}
+		return at
+	}
+	slices.SortStableFunc(open, func(x, y int) int {
+		return cmp.Or(elsewhere(x)-elsewhere(y), cmp.Compare(needed(x), needed(y)), rank(x)-rank(y), cmp.Compare(ws.tenures[y].job, ws.tenures[x].job))
+	})
+	if gang.PerNode == 0 {
+		return open[:min(len(open), gang.GPUs)], nil
+	}
+	byNode := map[int][]int{}
+	for _, i := range open {
+		n := ws.inventory.units[i].node
+		if byNode[n] = append(byNode[n], i); len(byNode[n]) == gang.PerNode && len(devices) < gang.GPUs {
+			devices, nodes = append(devices, byNode[n]...), append(nodes, n)
+		}
+	}
+	slices.Sort(nodes)
+	return devices, nodes
+}
+
+// evict stops the jobs that have to save now to be gone when a window begins. No job is stopped
+// for a gang that could not start.
+func (ws *windows) evict(w *window) {
+	if !w.complete() || w.job.Held {
+		return
+	}
+	for _, i := range w.devices {
+		if t := ws.tenures[i]; t.job != 0 && t.firm <= ws.Wall && t.end > w.from && max(t.clear, ws.Wall) >= w.from {
+			if ws.evicted == nil {
+				ws.evicted = map[workload.JobID]workload.Reason{}
+			}
+			ws.evicted[t.job] = workload.Why(workload.CodePreempted, workload.Count("for job", int64(w.job.ID)))
+		}
+	}
+}
+
+// room returns how many devices of a class a queued job may have, and the first window in its way. There is no
+// limit if w is nil.
+func (ws *windows) room(j *state.Job, ci int) (n int, w *window) {
+	if len(ws.list) == 0 {
+		return 0, nil
+	}
+	if own := ws.windowOf(j); own != nil {
+		if own.complete() && own.class == ci {
+			return 0, nil
+		}
+		return 0, own
+	}
+	clear := ws.tenureOf(j).clear
+	at := slices.IndexFunc(ws.list, func(w window) bool { return w.class == ci && w.from < clear })
+	if at < 0 {
+		return 0, nil
+	}
+	// A device with a job counts if the window could take it in the place of a free one.
+	w = &ws.list[at]
+	for _, i := range ws.inventory.classes[ci].devices {
+		t, kept := ws.tenures[i], ws.keptFor[i]
+		if (t.job == 0 || (t.firm <= ws.Wall && t.clear < w.from)) && (kept == decide.None || ws.list[kept].from >= clear) {
+			n++
+		}
+	}
+	return n, w
+}
+
+// windowOf returns a job's window, or nil.
+func (ws *windows) windowOf(j *state.Job) *window {
+	if j.Reserved == nil {
+		return nil
+	}
+	if at := slices.IndexFunc(ws.list, func(w window) bool { return w.job.ID == j.ID }); at >= 0 {
+		return &ws.list[at]
+	}
+	return nil
+}
+
+// closedTo lists the nodes that a queued job must keep off, ascending.
+func (ws *windows) closedTo(j *state.Job) (nodes []int) {
+	if len(ws.list) == 0 {
+		return nil
+	}
+	clear, own := ws.tenureOf(j).clear, ws.windowOf(j)
+	for n := range ws.list {
+		if w := &ws.list[n]; w != own && w.from < clear {
+			nodes = append(nodes, w.nodes...)
+		}
+	}
+	if own != nil { // A later window may have its nodes too.
+		nodes = slices.DeleteFunc(nodes, func(n int) bool { return contains(own.nodes, n) })
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// why tells a job for which window it waits, or that its own has too few devices.
+func (ws *windows) why(id workload.JobID, w *window) workload.Reason {
+	if w.job.ID == id {
+		return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(w.job.Spec.Gang.GPUs)), workload.Count("best place has", int64(len(w.devices))))
+	}
+	return workload.Why(workload.CodeReserved, workload.Count("for job", int64(w.job.ID)), workload.Count("gang", int64(w.job.Spec.Gang.GPUs)),
+		workload.When("from", w.from+ws.Now-ws.Wall), workload.When("until", w.until+ws.Now-ws.Wall))
+}
+
+// jobsInWindows finds the starting jobs that must wait because together they would take a window's GPUs. The
+// strongest claims start. It also names the jobs that would replace those which wait.
+func (r *Round) jobsInWindows() map[workload.JobID]workload.Reason {
+	b, ws := r.Board, r.Board.windows
+	if len(ws.list) == 0 {
+		return nil
+	}
+	out, taken := map[workload.JobID]workload.Reason{}, make([]int, len(b.inventory.classes))
+	trespasses := func(j *state.Job, on []int) bool {
+		closed := ws.closedTo(j)
+		return slices.ContainsFunc(on, func(i int) bool { return contains(closed, b.inventory.units[i].node) })
+	}
+	for pos, id := range b.offering.jobs {
+		if b.exchanges.of(id) == nil || len(r.Jobs[pos]) == 0 {
+			continue
+		}
+		j, ci := b.View.Jobs.Ref(id), b.inventory.units[r.Jobs[pos][0]].class
+		if n, w := ws.room(j, ci); w != nil { // Exchanges have not been checked against windows yet.
+			if taken[ci] += len(r.Jobs[pos]); taken[ci] > n || trespasses(j, r.Jobs[pos]) {
+				return map[workload.JobID]workload.Reason{id: ws.why(id, w)}
+			}
+		}
+	}
+	for _, pos := range r.startingJobs() {
+		j, ci, width := b.View.Jobs.Ref(b.offering.jobs[pos]), b.inventory.units[r.Jobs[pos][0]].class, len(r.Jobs[pos])
+		switch n, w := ws.room(j, ci); {
+		case w == nil:
+		case taken[ci]+width > n || trespasses(j, r.Jobs[pos]):
+			out[j.ID] = ws.why(j.ID, w)
+		default:
+			taken[ci] += width
+		}
+	}
+	for _, o := range b.offering.offers {
+		if j := b.View.Jobs.Ref(b.offering.jobs[o.job]); len(out) > 0 && j.Phase == workload.Queued && len(r.Jobs[o.job]) == 0 {
+			if n, w := ws.room(j, o.class); w != nil && taken[o.class]+o.width > n {
+				out[j.ID] = ws.why(j.ID, w)
+			}
+		}
+	}
+	if len(out) == 0 {
+		return r.jobDisplacingWindow()
+	}
+	return out
+}
+
+// evict ends jobs that are in the way of a window or of a coming cap. A job that ends anyway keeps its reason.
+func (as *excluded) evict(jobs map[workload.JobID]workload.Reason) {
+	for id, why := range jobs { // The loop fills a map, so order does not matter.
+		if _, ends := as.ends[id]; !ends {
+			as.ends[id] = why
+		}
+	}
+}

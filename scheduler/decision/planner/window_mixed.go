@@ -1,0 +1,81 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// mixed reports whether a class has windows both with and without fixed nodes. Its devices are then not
+// interchangeable: the nodes of one window are closed to the windows that overlap it.
+func (ws *windows) mixed(ci int) bool {
+	has := func(bound bool) bool {
+		return slices.ContainsFunc(ws.list, func(w window) bool { return w.class == ci && len(w.nodes) > 0 == bound })
+	}
+	return has(true) && has(false)
+}
+
+// placeOnReserved puts the jobs that start in their windows on the devices that were kept for them, in classes
+// where other devices would not do. Place leaves a gang where it finds it.
+func (b *Board) placeOnReserved(now decide.Placement, plan decide.Plan) decide.Placement {
+	for _, w := range b.windows.list {
+		pos, offered := b.offering.jobAt[w.job.ID]
+		if !offered || pos >= len(plan.Jobs) || plan.Jobs[pos] == decide.None || b.Problem.Jobs[pos].Current != decide.None || !b.windows.mixed(w.class) {
+			continue
+		}
+		unfit := func(i int) bool {
+			local := b.Inventory.Local
+			return now.Uses[i].Kind == decide.UseJob || (pos < len(local) && local[pos] != nil && !contains(local[pos], b.inventory.units[i].node))
+		}
+		if o := b.offering.offers[plan.Jobs[pos]]; o.class != w.class || o.width != len(w.devices) || slices.ContainsFunc(w.devices, unfit) {
+			continue
+		}
+		for _, i := range w.devices {
+			now.Uses[i] = decide.Use{Kind: decide.UseJob, Index: plan.Jobs[pos]}
+		}
+	}
+	return now
+}
+
+// jobDisplacingWindow places the windows again as they would be after the round. If a window of a mixed class
+// loses a device, it names the weakest job that starts there and could not leave in time.
+func (r *Round) jobDisplacingWindow() map[workload.JobID]workload.Reason {
+	b, ws := r.Board, r.Board.windows
+	after := &windows{base: ws.base, inventory: ws.inventory, tenures: slices.Clone(ws.tenures)}
+	starts := r.startingJobs()
+	for _, x := range b.exchanges {
+		starts = slices.Insert(starts, 0, b.offering.jobAt[x.job])
+	}
+	weakest, started := map[int]workload.JobID{}, map[workload.JobID]bool{} // weakest is keyed by class.
+	for _, pos := range starts {
+		j := b.View.Jobs.Ref(b.offering.jobs[pos])
+		if len(r.Jobs[pos]) == 0 {
+			continue
+		}
+		started[j.ID] = true
+		for _, i := range r.Jobs[pos] {
+			after.tenures[i] = ws.tenureOf(j)
+		}
+		ci := b.inventory.units[r.Jobs[pos][0]].class
+		if _, w := ws.room(j, ci); w != nil && ws.mixed(ci) {
+			weakest[ci] = j.ID
+		}
+	}
+	if len(weakest) == 0 {
+		return nil
+	}
+	for _, w := range ws.list {
+		if !started[w.job.ID] {
+			after.list = append(after.list, window{job: w.job, from: w.from, until: w.until, class: decide.None})
+		}
+	}
+	after.placeAll()
+	for _, is := range after.list {
+		was := ws.windowOf(is.job)
+		if id, some := weakest[was.class]; some && was.complete() && (!is.complete() || is.class != was.class) {
+			return map[workload.JobID]workload.Reason{id: ws.why(id, was)}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package market
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Rating answers what one device hashes and draws in each use: the measured figure while there is
+// one, else the profile's. The leader removes a reading when it is no longer fresh.
+type Rating struct {
+	Policy  *config.Set
+	Device  *workload.Device
+	Profile *config.DeviceProfile // It is nil if the policy has none for the model.
+	PUE     workload.PPM
+
+	// Measures says that the cluster decides by readings.
+	Measures bool
+	// SparesASICs says that an ASIC with a profile also works on as found while the policy has no work for it.
+	SparesASICs bool
+	// NoTrials keeps a GPU without a profile from measuring itself, as in earlier releases.
+	NoTrials bool
+	// Model holds the readings of the device's model, and Own those of the device itself.
+	Model, Own Readings
+	Warmups    Warmups
+	// Shares holds the rates that pools have accepted from the device.
+	Shares []workload.Measured
+}
+
+// Learns reports whether the device measures the algorithms that its profile lacks. A simulated
+// device has nothing to measure, and a part of a GPU has no draw of its own.
+func (r Rating) Learns() bool {
+	if !r.Measures || r.Device.Sim {
+		return false
+	}
+	if r.Profile != nil {
+		return r.Profile.Measure
+	}
+	if r.NoTrials && r.Device.Kind == workload.GPU {
+		return false
+	}
+	_, part := workload.PartOf(r.Device.Model)
+	return !part
+}
+
+// AtMeter converts watts at the board.
+func (r Rating) AtMeter(board int64) int64 { return MeterWatts(board, r.PUE) }
+
+// Rest returns the draw of the resting device at the meter. It is 0 if nothing is known.
+func (r Rating) Rest() int64 {
+	if rest, ok := r.Model.Find(Setting{}); ok {
+		return r.AtMeter(rest.Watts)
+	}
+	if r.Profile == nil {
+		return 0
+	}
+	return r.AtMeter(r.Profile.Idle)
+}
+
+// RestMeasured reports whether Rest is a reading.
+func (r Rating) RestMeasured() bool {
+	_, ok := r.Model.Find(Setting{})
+	return ok
+}
+
+// Working returns the draw at the meter of the device at unknown work: its highest known draw,
+// else the highest of its kind.
+func (r Rating) Working() int64 { return r.AtMeter(r.WorkingWatts()) }
+
+// WorkingWatts is Working at the board.
+func (r Rating) WorkingWatts() int64 {
+	var most int64
+	if r.Profile != nil {
+		for _, mode := range r.Profile.Modes {
+			most = max(most, mode.Power)
+		}
+		if r.Profile.Training != nil {
+			most = max(most, r.Profile.Training.Power)
+		}
+	}
+	for _, list := range []Readings{r.Model, r.Own} {
+		for _, reading := range list {
+			if reading.Hashrate > 0 {
+				most = max(most, reading.Watts)
+			}
+		}
+	}
+	if most == 0 {
+		return r.Device.Kind.MaxWatts()
+	}
+	return most
+}
+
+// Hashing returns the draw at the meter of the profile's mode that is nearest to a hashrate.
+func (r Rating) Hashing(hashrate int64) int64 {
+	if r.Profile == nil || len(r.Profile.Modes) == 0 || hashrate <= 0 {
+		return r.Working()
+	}
+	distance := func(m config.Mode) int64 { return max(m.Hashrate-hashrate, hashrate-m.Hashrate) }
+	nearest := r.Profile.Modes[0]
+	for _, mode := range r.Profile.Modes {
+		if distance(mode) < distance(nearest) {
+			nearest = mode
+		}
+	}
+	return r.AtMeter(nearest.Power)
+}
+
+// Defied returns what the device draws at the meter against orders, or may draw. It is 0 if the
+// device obeys.
+func (r Rating) Defied() int64 {
+	switch defies := r.Device.Defies; {
+	case defies.Cause == "":
+		return 0
+	case defies.Watts > 0:
+		return r.AtMeter(defies.Watts)
+	}
+	return r.Working()
+}

@@ -1,0 +1,74 @@
+package market
+
+import (
+	"fmt"
+	"hash/fnv"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Setting names what a device did while it was measured. The zero value is rest.
+type Setting struct {
+	Algorithm string `json:"algorithm,omitempty"`
+	// Miner is empty for an ASIC, whose rate does not depend on the program that controls it.
+	Miner    string        `json:"miner,omitempty"`
+	PowerCap int64         `json:"power_cap,omitempty"`
+	Clocks   config.Clocks `json:"clocks,omitzero"`
+}
+
+// Reading is the steady rate and draw that devices showed in one setting.
+type Reading struct {
+	Setting
+	// Release is a digest of the driver's and the miner's version.
+	Release string `json:"release,omitempty"`
+	// Hashrate is in milli-hashes/s, before fees. It is 0 at rest, and after a trial without result.
+	Hashrate int64 `json:"hashrate,omitempty"`
+	// Watts are at the board. They are 0 if the device does not report them.
+	Watts int64 `json:"watts,omitempty"`
+	// At is the time of the measurement by the market clock.
+	At workload.Instant `json:"at"`
+}
+
+// Readings are in the order in which they were first taken. A list is replaced, never edited.
+type Readings []Reading
+
+// MaxReadings bounds the list of one model or device. The oldest reading gives way.
+const MaxReadings = 64
+
+// Find returns the reading of a setting under the release that was measured last.
+func (rs Readings) Find(s Setting) (Reading, bool) {
+	for _, r := range slices.Backward(rs) {
+		if r.Setting == s {
+			return r, true
+		}
+	}
+	return Reading{}, false
+}
+
+// Index returns the position of a setting's reading under one release, or -1.
+func (rs Readings) Index(s Setting, release string) int {
+	return slices.IndexFunc(rs, func(r Reading) bool { return r.Setting == s && r.Release == release })
+}
+
+// With returns a copy in which a reading replaces the one of its setting and release.
+func (rs Readings) With(r Reading) Readings {
+	out := slices.Clone(rs)
+	if i := out.Index(r.Setting, r.Release); i >= 0 {
+		out[i] = r
+		return out
+	}
+	out = append(out, r)
+	return out[max(len(out)-MaxReadings, 0):]
+}
+
+// releaseOf digests all that changes with a new driver or a new miner.
+func releaseOf(driver string, miner *config.Miner) string {
+	sum := fnv.New32a()
+	fmt.Fprintf(sum, "%q", driver)
+	if miner != nil {
+		fmt.Fprintf(sum, "%q %q %q %q", miner.Version, miner.SHA256, miner.Program, miner.Args)
+	}
+	return fmt.Sprintf("%08x", sum.Sum32())
+}

@@ -1,0 +1,396 @@
+package state
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Apply takes one committed command. It is total: every command yields a
+// result, and a refused one changes nothing but time and the memory of its
+// request.
+func (s *State) Apply(index uint64, c Command) Result {
+	if index <= s.Index { // an epoch is an index, so an index must never return
+		return refuse(workload.Errorf(workload.Internal, "entry %d comes after entry %d has been applied", index, s.Index))
+	}
+	s.Index = index
+	if err := s.checkTime(c); err != nil {
+		return refuse(err)
+	}
+	s.advance(c)
+	if c.Request != "" {
+		if old, seen := s.Requests[c.Request]; seen {
+			return old.repeatedBy(c)
+		}
+		if err := s.checkDate(c.Request); err != nil {
+			return refuse(err)
+		}
+	}
+	r := s.dispatch(c)
+	if !s.Measures() { // Older servers remember the result without these fields.
+		r.Field, r.Detail = "", ""
+	}
+	s.removeLeavingNodes()
+	s.forgetRemovedJobs()
+	if c.Request != "" {
+		s.remember(c, r)
+	}
+	return r
+}
+
+// checkTime refuses a clock that has certainly gone wrong. The log's time never
+// runs backwards, so one such command would otherwise stop it for good, and
+// would have the book count years of hours.
+func (s *State) checkTime(c Command) *workload.Error {
+	for _, t := range []struct {
+		name     string
+		old, now workload.Instant
+	}{{"market clock", s.At, c.At}, {"clock", s.Wall, c.Wall}} {
+		if t.old > 0 && t.now > t.old+MaxLeap || t.now > lastInstant {
+			return workload.Errorf(workload.Invalid, "the proposer's %s says %d, the log has reached %d: it is too far ahead", t.name, t.now, t.old).
+				Hint("correct the clock of the server that leads")
+		}
+	}
+	return nil
+}
+
+// advance moves both clocks of the log, never backwards, and the book with
+// them. The book begins with the first command that carries a market time.
+func (s *State) advance(c Command) {
+	before := s.At
+	s.Wall = max(s.Wall, c.Wall)
+	s.At = max(s.At, c.At)
+	if s.Book == nil {
+		s.Book = ledger.New(s.At)
+	}
+	if s.memo.sheet != nil {
+		s.Book.SetClerk((*clerk)(s))
+	}
+	if before == 0 && s.At > MaxLeap { // nearer, it is a clock that began at 0, as a simulation does
+		s.Book.Begin(s.At)
+		s.date()
+	}
+	s.Book.Advance(s.At)
+	if s.At/staleCheck != before/staleCheck { // a price also goes stale while nothing is observed
+		s.refreshYields()
+	}
+}
+
+// date puts the first known instant on what was entered before it.
+func (s *State) date() {
+	for id, d := range s.Devices.All() {
+		d.Since, d.AssignedAt = s.At, s.At
+		s.Devices.Put(id, d)
+	}
+}
+
+func (s *State) dispatch(c Command) Result {
+	if n := c.bodies(); n != 1 {
+		return refuse(workload.Errorf(workload.Internal, "command %s has %d bodies that this version knows, not one", c.Request, n))
+	}
+	switch {
+	case c.Policy != nil:
+		return s.applyPolicy(*c.Policy)
+	case c.Quotes != nil:
+		return s.applyQuotes(*c.Quotes)
+	case c.Node != nil:
+		return s.applyNode(*c.Node)
+	case c.Devices != nil:
+		return s.applyDevices(*c.Devices)
+	case c.Silent != nil:
+		return s.applySilent(*c.Silent)
+	case c.Lost != nil:
+		return s.applyLost(*c.Lost)
+	case c.Fence != nil:
+		return s.applyFence(*c.Fence, c.Actor)
+	case c.Release != nil:
+		return s.applyRelease(*c.Release)
+	case c.Drain != nil:
+		return s.applyDrain(*c.Drain, c.Actor)
+	case c.Resume != nil:
+		return s.applyResume(*c.Resume)
+	case c.Serviced != nil:
+		return s.applyServiced(*c.Serviced)
+	case c.Forget != nil:
+		return s.applyForget(*c.Forget)
+	case c.Events != nil:
+		return s.applyEvents(*c.Events)
+	case c.Submit != nil:
+		return s.applySubmit(*c.Submit, c.Actor)
+	case c.Cancel != nil:
+		return s.applyCancel(*c.Cancel)
+	case c.Steer != nil:
+		return s.applySteer(*c.Steer, c.Actor)
+	case c.Saved != nil:
+		return s.applySaved(*c.Saved)
+	case c.Plan != nil:
+		return s.applyPlan(*c.Plan)
+	case c.Server != nil:
+		if c.Server.ID == "" {
+			return refuse(workload.Errorf(workload.Invalid, "a server without id announced itself"))
+		}
+		s.Servers[c.Server.ID] = *c.Server
+		return Result{}
+	case c.Token != nil:
+		return s.applyToken(*c.Token)
+	case c.Consume != nil:
+		return s.applyConsume(*c.Consume)
+	case c.Bearer != nil:
+		return s.applyBearer(*c.Bearer)
+	case c.Raise != nil:
+		return s.applyRaise(*c.Raise)
+	case c.Orders != nil:
+		return s.applyOrders(*c.Orders, c.Actor, c.Wall)
+	case c.Stored != nil:
+		return s.applyStored(*c.Stored)
+	case c.Shadow != nil:
+		return s.applyShadow(*c.Shadow)
+	case c.Targets != nil:
+		return s.applyTargets(*c.Targets)
+	case c.Priced != nil:
+		return s.applyPriced(*c.Priced)
+	case c.Earned != nil:
+		return s.applyEarned(*c.Earned)
+	case c.Backdated != nil:
+		return s.applyBackdated(*c.Backdated)
+	case c.Incidents != nil:
+		return s.applyIncidents(*c.Incidents)
+	case c.Taken != nil:
+		return s.applyTaken(*c.Taken, c.Actor)
+	case c.Changed != nil:
+		return s.applyChanged(*c.Changed)
+	case c.Service != nil:
+		return s.applyService(*c.Service, c.Actor)
+	case c.ServiceDeleted != nil:
+		return s.applyServiceDeleted(*c.ServiceDeleted, c.Actor)
+	case c.TenantRemoved != nil:
+		return s.applyTenantRemoved(*c.TenantRemoved, c.Actor)
+	case c.Scaled != nil:
+		return s.applyServiceScaled(*c.Scaled)
+	case c.Readiness != nil:
+		return s.applyReadiness(*c.Readiness)
+	case c.Secret != nil:
+		return s.applySecret(*c.Secret, c.Actor)
+	case c.Setting != nil:
+		return s.applySetting(*c.Setting)
+	case c.Revoke != nil:
+		return s.applyRevoke(*c.Revoke)
+	case c.Remove != nil:
+		return s.applyRemove(*c.Remove)
+	case c.Placed != nil:
+		return s.applyPlaced(*c.Placed)
+	case c.Closed != nil:
+		return s.applyClosed(*c.Closed, c.Actor)
+	case c.Authority != nil:
+		return s.applyAuthority(*c.Authority)
+	case c.Payments != nil:
+		return s.applyPayments(*c.Payments, c.Actor)
+	case c.Noted != nil:
+		return Result{}
+	case c.Drew != nil:
+		return s.applyDrew(*c.Drew)
+	case c.Readings != nil:
+		return s.applyReadings(*c.Readings)
+	case c.Avoided != nil:
+		return s.applyAvoided(*c.Avoided)
+	case c.Unwatched != nil:
+		return s.applyUnwatched()
+	case c.Work != nil:
+		return s.applyWork(*c.Work)
+	case c.Turns != nil:
+		return s.applyRampStarts(*c.Turns)
+	case c.Handed != nil:
+		return s.applyDeliveredWork(*c.Handed)
+	case c.Proposed != nil:
+		return s.applyProposed(*c.Proposed, c.Actor)
+	case c.Judged != nil:
+		return s.applyProposalDecision(*c.Judged, c.Actor)
+	}
+	return Result{}
+}
+
+func (s *State) applyPolicy(c PolicyChanged) Result {
+	if c.Delta != nil && c.Over != nil {
+		c.Documents = s.deltaBase().Patched(c.Delta)
+	}
+	if c.Documents == nil {
+		return refuse(workload.Errorf(workload.Invalid, "policy revision %d has no documents", c.Revision))
+	}
+	if c.Over != nil && *c.Over != s.Revision {
+		return refuse(workload.Errorf(workload.Conflict, "policy revision %d was to follow %d, and the log has %d", c.Revision, *c.Over, s.Revision))
+	}
+	s.applyPostedOrders(c.Orders)
+	former := s.Policy
+	s.Policy, s.Revision, s.PolicyBatch = s.underOrders(c.Documents), c.Revision, c.Batch
+	s.memo.keys = nil
+	s.memo.sheets++ // rows are of others now
+	s.recordTerms()
+	s.refreshYields()
+	s.followTenants(former)
+	for _, d := range s.Devices.All() { // idle draw and PUE may have changed; each stands alone, order does not matter
+		s.account(d)
+	}
+	return Result{}
+}
+
+func (s *State) applyQuotes(c QuotesObserved) Result {
+	for _, o := range c.Observations {
+		old, seen := s.Quotes[o.Feed]
+		feed := s.Policy.Feed(o.Feed)
+		if feed == nil {
+			continue // the feed was removed while the value was on its way
+		}
+		if !s.AtVersion4() && s.Quotes.Misquoted(s.Policy, o.Feed) {
+			seen = false // nothing to compare with
+		}
+		o.At = min(o.At, s.At) // a value dated ahead would never go stale and could never be followed
+		s.Quotes[o.Feed] = market.Observe(old, seen, o, feed.Gate)
+		s.memo.quoted++
+	}
+	for _, name := range c.Gone {
+		if s.Quotes.Misquoted(s.Policy, name) { // it may have been read since
+			delete(s.Quotes, name)
+		}
+	}
+	s.mergeCurves(c.Curves)
+	for site, steps := range c.Energy { // each site stands alone: order does not matter
+		s.Book.SetEnergy(site, steps)
+	}
+	for site, steps := range c.Offers { // likewise
+		s.Book.SetOffer(site, steps)
+	}
+	for site, terms := range c.Peaks { // likewise
+		if _, billed := s.Book.Loads[site]; !billed {
+			s.Book.SetPeak(site, terms[0], terms[1])
+		}
+	}
+	for site, millis := range c.Intervals { // Entries are independent, so order does not matter.
+		s.setInterval(site, millis)
+	}
+	for _, bills := range c.Bills {
+		s.applyBills(bills)
+	}
+	for site, rate := range c.Promises { // likewise
+		s.Book.SetPromise(site, rate)
+	}
+	if c.Baseline != nil {
+		s.Book.Base = *c.Baseline
+	}
+	s.refreshYields()
+	return Result{}
+}
+
+// refreshYields takes the coins' earning power from the quotes in force.
+func (s *State) refreshYields() {
+	for d := range s.Policy.OfKind("Coin") {
+		coin := workload.CoinName(d.Name)
+		price, _, ok := market.Yield(s.Policy, coin, s.Quotes, s.At)
+		switch {
+		case !ok && s.Book.Parted:
+			price = workload.Hashprice{} // what it earns is not known, and booked so
+		case !ok: // a price that went stale keeps its last value, marked
+			price = s.Book.Yields[coin].Now
+		}
+		s.Book.SetYield(coin, price, ok)
+		s.recordPrice(coin)
+	}
+}
+
+func (s *State) applyToken(c TokenIssued) Result {
+	if s.Tokens.Has(c.ID) {
+		return refuse(workload.Errorf(workload.Conflict, "join token %s exists", c.ID))
+	}
+	s.Tokens.Put(c.ID, Token{TokenIssued: c})
+	return Result{}
+}
+
+func (s *State) applyConsume(c TokenConsumed) Result {
+	t, ok := s.Tokens.Get(c.ID)
+	switch {
+	case !workload.ValidName(c.Name):
+		return refuse(workload.Errorf(workload.Denied, "name %q must be 1 to 63 of a-z, 0-9 and hyphen", c.Name))
+	case !ok || t.Hash != c.Hash:
+		return refuse(workload.Errorf(workload.Denied, "join token is not known"))
+	case t.UsedBy != "" && (t.UsedBy != c.Name || t.UsedFor != c.Key || c.Key == ""):
+		return refuse(workload.Errorf(workload.Denied, "join token %s has been used", c.ID).Hint("ask an admin for a new one"))
+	case t.Name != "" && t.Name != c.Name:
+		return refuse(workload.Errorf(workload.Denied, "join token %s is for %s, not for %s", c.ID, t.Name, c.Name))
+	case s.Wall > t.Expires:
+		return refuse(workload.Errorf(workload.Denied, "join token %s has expired", c.ID).Hint("ask an admin for a new one"))
+	}
+	t.UsedBy, t.UsedFor = c.Name, c.Key
+	s.Tokens.Put(c.ID, t)
+	return Result{Role: t.Role}
+}
+
+// put stores a device and tells the book what it now does.
+func (s *State) put(d Device) {
+	if old, seen := s.Devices.Get(d.ID); !seen || old.Use != d.Use {
+		d.Since, d.Draw, d.NodeWatts, d.Hashing, d.Recharged = s.At, 0, 0, nil, 0
+	} else if old.Work.Rate != d.Work.Rate && s.Measures() {
+		d.Recharged = s.At
+	}
+	s.notePowerLimit(&d.Device)
+	s.trackGaps(&d)
+	s.Devices.Put(d.ID, d)
+	s.invalidateRowCache(d)
+	s.account(d)
+}
+
+// account tells the book what a device does. A device on the way from one use
+// to another draws its idle power and earns nothing. Before version 12, a device
+// whose node is silent is presumed to do what it was told.
+func (s *State) account(d Device) {
+	if d.unseen() {
+		s.accountUnseen(d)
+		return
+	}
+	do := ledger.Doing{Site: d.Site, Use: d.Use, Reason: d.Reason, Plan: d.Plan, Sim: d.Sim}
+	doing := d.Use.Kind
+	if doing == workload.Unknown {
+		doing = d.Assigned.Kind
+	}
+	switch doing {
+	case workload.Mining:
+		do.Hash, do.Coin = d.Work.Hash, d.Work.Coin
+	case workload.Training:
+		do.Rate, do.Tenant = d.Work.Rate, d.Work.Tenant
+	case workload.Offline:
+	default:
+		do.Defies = !s.AtVersion4() && (d.Unstopped() || d.Defies.Cause != "")
+	}
+	s.fillMeasured(d, &do)
+	s.Book.Set(d.ID, do)
+}
+
+// order grants a device to a use under a new epoch, which is the index of the
+// command that does so.
+func (s *State) order(d Device, use workload.Use, work Work, why workload.Reason, plan uint64) {
+	s.supersede(&d)
+	switch {
+	case use.Kind != workload.Parked || d.Assigned.Kind == workload.Training:
+		d.Left = ""
+	case d.Assigned.Kind == workload.Mining:
+		d.Left = d.Assigned.Option
+	}
+	d.Assigned, d.Epoch, d.AssignedAt = use, workload.Epoch(s.Index), s.At
+	d.Work, d.Reason, d.Plan = work, why, plan
+	switch {
+	case d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline:
+		// It will be told when it is heard again.
+	case use.Kind == workload.Parked && !d.Busy:
+		d.Use = use
+	default:
+		d.Use = workload.Use{Kind: workload.Draining}
+	}
+	s.put(d)
+	s.touch(d.Node)
+}
+
+// touch notes that what a node is ordered to do has changed.
+func (s *State) touch(id workload.NodeID) {
+	if n, ok := s.Nodes.Get(id); ok {
+		n.Touched = s.Index
+		s.putNode(n)
+	}
+}

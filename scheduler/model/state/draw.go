@@ -1,0 +1,77 @@
+package state
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// DevicesDrew reports the measured draw and hashrate of devices in their current use.
+type DevicesDrew struct {
+	Devices []DeviceDrew `json:"devices"`
+}
+
+// DeviceDrew is the mean board power of one device. Since is the start of its use, so that a figure
+// from an earlier use is ignored. Watts is 0 if the device is no longer measured.
+type DeviceDrew struct {
+	Device  workload.DeviceID `json:"device"`
+	Since   workload.Instant  `json:"since"`
+	Watts   int64             `json:"watts"`
+	Hashing *Hashing          `json:"hashing,omitempty" since:"12"`
+	// NodeWatts is the mean share of its node's own draw, or 0 if no meter reads that.
+	NodeWatts int64 `json:"node_watts,omitempty" since:"12"`
+}
+
+// Hashing is what a device reports of its mining.
+type Hashing struct {
+	// Hashrate is the mean in milli-hashes/s, before fees.
+	Hashrate int64 `json:"hashrate,omitempty"`
+	// Unpaid says that the device has no pool, or works for one that the policy does not name.
+	Unpaid bool `json:"unpaid,omitempty"`
+	// Lost says that the device no longer reports a rate, so that nobody sees what it does.
+	Lost bool `json:"lost,omitempty"`
+}
+
+func (s *State) applyDrew(c DevicesDrew) Result {
+	for _, m := range c.Devices {
+		d, there := s.Devices.Get(m.Device)
+		negative := m.Watts < 0 || m.NodeWatts < 0 || (m.Hashing != nil && m.Hashing.Hashrate < 0)
+		if there && d.Since == m.Since && !negative {
+			d.Draw, d.Hashing, d.NodeWatts = m.Watts, m.Hashing, m.NodeWatts
+			s.put(d)
+		}
+	}
+	return Result{}
+}
+
+// fillMeasured fills in a device's measured draw and hashrate for the ledger, and marks estimates. Simulated
+// devices need no measurement.
+func (s *State) fillMeasured(d Device, do *ledger.Doing) {
+	if s.AtVersion4() { // That release knew neither draws nor devices that may not have stopped.
+		d.Draw, d.Busy = 0, false
+	}
+	rating := s.Rate(s.Policy, &d)
+	s.fillDevice(&d, rating, do)
+	addNodeDraw(do, rating, d.NodeWatts)
+}
+
+// addNodeDraw adds a device's share of its node's own draw to an activity.
+func addNodeDraw(do *ledger.Doing, rating Rating, measured int64) {
+	watts, assumed := rating.NodeObserved(measured)
+	do.Watts, do.Assumed = do.Watts+watts, assumed
+}
+
+// fillDevice fills in the figures of the device itself.
+func (s *State) fillDevice(d *Device, rating Rating, do *ledger.Doing) {
+	if !s.Measures() || d.Sim {
+		do.Watts = rating.Expected()
+		do.Estimated = !s.AtVersion4() && !d.Sim && d.Draw == 0 && do.Watts > 0
+		if !d.Sim && d.Draw > 0 {
+			do.Watts = rating.AtMeter(d.Draw)
+		}
+		return
+	}
+	do.Watts, do.Estimated = rating.Booked()
+	if d.Use.Kind == workload.Mining {
+		do.Hash, _ = rating.Hash()
+	}
+}

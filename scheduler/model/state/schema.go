@@ -1,0 +1,221 @@
+package state
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strconv"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
+)
+
+// Versions of the commands in the log. A server stops at a command that it cannot read, so
+// nobody proposes a command before the cluster was raised to its version. From then on no
+// older server may join.
+const (
+	// Version4 is that of the release b4e9d63.
+	Version4 = 4
+	// Version10 is that of the release a1e2795. Needs lists what it added.
+	Version10 = 10
+	// Version11 is that of the release ae490730. It added the fields with the tag since:"11".
+	Version11 = 11
+	// Version12 is that of the release 45f8d8b8. It added the fields with the tag since:"12".
+	Version12 = 12
+	// Version13 is not released yet. It adds the fields with the tag since:"13".
+	Version13 = 13
+
+	// SchemaVersion is the newest. A new kind of command, or a new field of an old kind, needs
+	// a version that was not released yet, as its tag since.
+	SchemaVersion = Version13
+)
+
+// Needs is the version that a server must read to take the command.
+func (c Command) Needs() int {
+	tagged := newestOfCommand()(reflect.ValueOf(c))
+	// No tag covers a new value of an old field, which older servers refuse.
+	if c.Policy != nil && c.Policy.Documents.NamesStratum2() {
+		return max(tagged, Version13)
+	}
+	if tagged >= Version12 {
+		return tagged
+	}
+	if c.Policy != nil && (c.Policy.Documents.NamesPoolPassword() || c.Policy.Documents.ReadsRewards() || c.Policy.Documents.HasTransformerWithoutRamp()) {
+		return Version12
+	}
+	if c.Payments.needsSettlement() {
+		return Version12
+	}
+	if tagged > 0 {
+		return tagged
+	}
+	if c.newKind() || c.newField() {
+		return Version10
+	}
+	return Version4
+}
+
+// newKind reports a kind of command that version 4 lacks.
+func (c Command) newKind() bool {
+	return c.Orders != nil || c.Stored != nil || c.Incidents != nil || c.Taken != nil || c.Targets != nil || c.Priced != nil || c.Earned != nil ||
+		c.Changed != nil || c.Secret != nil || c.Revoke != nil || c.Remove != nil || c.Closed != nil || c.Payments != nil || c.Noted != nil ||
+		c.Drew != nil || c.Handed != nil || c.Proposed != nil || c.Judged != nil || c.Authority != nil
+}
+
+// newField reports a field that version 4 lacks, in a kind of command that it has.
+func (c Command) newField() bool {
+	switch {
+	case c.Via != Via{}:
+		return true
+	case c.Submit != nil:
+		spec := c.Submit.Spec
+		return c.Submit.Indices != nil || ordersAnew(spec) || spec.Run.Secrets != nil || spec.Run.SecretFiles != nil || spec.Run.Script != "" && spec.Run.Image != "" ||
+			slices.ContainsFunc(spec.After, func(a workload.After) bool { return a.On == workload.OnFailure || a.On == workload.OnStart })
+	case c.Policy != nil:
+		docs := c.Policy.Documents
+		return c.Policy.Batch != 0 || c.Policy.Over != nil || c.Policy.Words != nil || docs.HasSafeguards() || docs.ChecksByCoin() || docs.CountsCoins() ||
+			docs.Cluster().SecondCloser || docs.MapsMinerValues() || docs.ReadsSeries() || bindsUsers(docs)
+	case c.Node != nil:
+		return c.Node.Machine != workload.Machine{} || c.Node.Paces || anyHasPlacement(c.Node.Devices) || anyDisobeys(c.Node.Devices)
+	case c.Devices != nil:
+		return anyHasPlacement(c.Devices.Devices) || anyDisobeys(c.Devices.Devices)
+	case c.Events != nil:
+		return c.Events.hasUsage() || c.Events.hasFailureDetails()
+	case c.Quotes != nil:
+		return c.Quotes.Peaks != nil || c.Quotes.Promises != nil || c.Quotes.hasNewerFields()
+	case c.Plan != nil:
+		return c.Plan.paces()
+	case c.Cancel != nil:
+		return c.Cancel.By != "" || c.Cancel.From != ""
+	case c.Token != nil:
+		return c.Token.By != ""
+	case c.Bearer != nil:
+		b := c.Bearer
+		return b.Login || b.Groups != nil || b.Expires != 0 || b.Tenant != "" || b.By != "" || slices.Contains(b.Roles, "metrics")
+	}
+	return false
+}
+
+// ordersAnew tells whether a job stands to others in a way that version 4 lacks.
+func ordersAnew(s workload.Spec) bool {
+	return s.Unmet != "" || s.Group != nil || slices.ContainsFunc(s.After, func(a workload.After) bool { return a.Delay != 0 || a.Whole || a.Way != 0 })
+}
+
+func bindsUsers(policy *config.Set) bool {
+	for d := range policy.OfKind(config.KindRoleBinding) {
+		if len(d.RoleBinding.Users) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// VersionOf reads the version of an encoded command alone; 0 where it has none.
+func VersionOf(data []byte) int {
+	if rest, ok := bytes.CutPrefix(data, []byte(`{"v":`)); ok { // as Encode begins
+		if n := bytes.IndexByte(rest, ','); n > 0 {
+			if v, err := strconv.Atoi(string(rest[:n])); err == nil {
+				return v
+			}
+		}
+	}
+	var c struct {
+		Version int `json:"v"`
+	}
+	if json.Unmarshal(data, &c) != nil {
+		return 0
+	}
+	return c.Version
+}
+
+// SchemaRaised says that every voter reads commands of a version.
+type SchemaRaised struct {
+	To int `json:"to"`
+	// New says that the cluster begins with this version.
+	New bool `json:"new,omitempty" since:"11"`
+	// Keep says that the cluster keeps the behaviours of the version that it leaves.
+	Keep bool `json:"keep,omitempty" since:"12"`
+}
+
+// Agreed is the version up to which commands may be proposed.
+func (s *State) Agreed() int { return max(s.Schema, Version4) }
+
+// AtVersion4 reports that the release b4e9d63 may still serve in this cluster, or come back.
+// Servers then propose and apply nothing that it would not.
+func (s *State) AtVersion4() bool { return s.Agreed() < Version10 }
+
+// HoldsOrders reports that the log is the home of every order. Before that, etcd keeps the
+// Overrides that were written there, for a release that may come back.
+func (s *State) HoldsOrders() bool { return s.Agreed() >= Version11 }
+
+// Measures reports whether decisions and books follow what devices are seen to do. Before the
+// raise to version 12 they follow orders and profiles, as the older servers do.
+func (s *State) Measures() bool { return s.Agreed() >= Version12 }
+
+// MeasuresCards reports whether the log holds warm-ups, and the readings of single GPUs.
+func (s *State) MeasuresCards() bool { return s.Agreed() >= Version13 }
+
+// Acted is the policy in force as every server of the cluster acts on it.
+func (s *State) Acted() *config.Set { return s.Acting(s.Policy) }
+
+// Acting is the same of any policy: fields that only newer servers obey wait for the raise, and
+// contracts in other currencies are converted.
+func (s *State) Acting(policy *config.Set) *config.Set {
+	if s.AtVersion4() {
+		return policy.ForVersion4()
+	}
+	if s.Measures() && (!s.Keeps(legacy.NoPriceHold) || policy.Cluster().PriceHold != nil) {
+		policy = policy.HoldingPrices()
+	}
+	return market.Converted(s.limiting(policy), s.Quotes).WithPowerLimits(s.PowerLimits)
+}
+
+// limiting marks the policy of a cluster that began with version 12, which enforces tenant limits.
+func (s *State) limiting(policy *config.Set) *config.Set {
+	if s.Founded >= Version12 {
+		return policy.LimitingTenants()
+	}
+	return policy
+}
+
+// Rules is the policy in force as people's rights are read from it.
+func (s *State) Rules() *config.Set { return s.Ruling(s.Policy) }
+
+// Ruling is the same of any policy: a cluster that began with version 11 requires bindings.
+func (s *State) Ruling(policy *config.Set) *config.Set {
+	if s.Founded >= Version11 {
+		return s.limiting(policy).RequiringBindings().UpgradedFrom(s.upgradedFrom())
+	}
+	return s.Acting(policy).UpgradedFrom(s.upgradedFrom())
+}
+
+func (s *State) applyRaise(c SchemaRaised) Result {
+	if c.To > SchemaVersion {
+		return refuse(workload.Errorf(workload.Invalid, "version %d of the commands is not known here", c.To))
+	}
+	if c.New && s.Schema == 0 {
+		s.Founded = c.To
+	}
+	if c.Keep && s.Upgrade.From == 0 {
+		s.Upgrade = Upgrade{From: s.Agreed(), Revision: s.Revision}
+	}
+	was4 := s.AtVersion4()
+	s.Schema = max(s.Schema, c.To)
+	if s.AtVersion4() {
+		return Result{}
+	}
+	if was4 { // from now on the accounts tell what nobody measures
+		for _, id := range s.DeviceIDs() {
+			s.account(s.Devices.At(id))
+		}
+	}
+	s.Book.Parted = true
+	s.refreshYields()
+	s.Book.CountWork()
+	s.recordTerms()
+	s.startGaps()
+	return Result{}
+}

@@ -1,0 +1,32 @@
+package state
+
+import (
+	"iter"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+)
+
+// Pools returns the pools that the device mines for under a policy.
+func (d Device) Pools(set *config.Set) market.Pools {
+	seat := d.Seat
+	seat.Hall, seat.Rack = d.Hall, d.Rack
+	return market.PoolsOf(set, d.Device, d.Site, seat, d.Avoids...)
+}
+
+// In reports whether a scope includes the device. A scope with a tenant includes no device.
+func (d Device) In(s *config.Scope) bool {
+	return s == nil || ((s.Site == "" || s.Site == d.Site) && (s.Hall == "" || s.Hall == d.Hall) && (s.Rack == "" || s.Rack == d.Rack) &&
+		(s.Model == "" || s.Model == d.Model) && (s.Node == "" || s.Node == d.Node) && (s.Device == "" || s.Device == d.ID) && s.Tenant == "")
+}
+
+// DeviceScopes yields the narrowest scope of each device.
+func (s *State) DeviceScopes() iter.Seq[config.Scope] {
+	return func(yield func(config.Scope) bool) {
+		for _, d := range s.Devices.All() {
+			if !yield(config.Scope{Site: d.Site, Hall: d.Hall, Rack: d.Rack, Node: d.Node, Device: d.ID, Model: d.Model}) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,392 @@
+package state
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// State is the replicated state. Only Apply changes it; readers take a View.
+type State struct {
+	Index uint64           `json:"index"` // last applied log index
+	At    workload.Instant `json:"at"`    // market clock of the log
+	Wall  workload.Instant `json:"wall"`  // real clock of the log
+
+	Policy   *config.Set `json:"policy"`
+	Revision int64       `json:"revision"`
+	// PolicyBatch is the newest change of the policy that was made through Sluice.
+	PolicyBatch int64 `json:"policy_batch,omitempty"`
+	// Orders are people's last words on Overrides, by name. Policy has them laid over the
+	// store's documents.
+	Orders []Order `json:"orders,omitempty"`
+	// Incidents that are not over, by key.
+	Incidents []Incident `json:"incidents,omitempty"`
+	// Outbox is what people were told of them, and are still to be told.
+	Outbox Outbox `json:"outbox,omitzero"`
+
+	Quotes  market.Quotes                     `json:"quotes"`
+	Nodes   *Table[workload.NodeID, Node]     `json:"nodes"`
+	Devices *Table[workload.DeviceID, Device] `json:"devices"`
+	Jobs    *Table[workload.JobID, Job]       `json:"jobs"`
+	NextJob workload.JobID                    `json:"next_job"`
+	// DeletedTenants holds, for each Tenant that the policy has lost, NextJob at that time. The map is
+	// replaced, never edited.
+	DeletedTenants map[workload.TenantName]workload.JobID `json:"deleted_tenants,omitempty"`
+	// Used is each tenant's past use, which orders equal claims in the queue. The map is replaced, never edited.
+	Used map[workload.TenantName]PastUse `json:"used,omitempty"`
+	// Curves are the hourly prices of energy feeds, past and published; replaced, never edited.
+	Curves map[string]market.Curve `json:"curves,omitempty"`
+	// Readings are the steady figures of each model. The map is replaced, never edited.
+	Readings map[workload.ModelName]market.Readings `json:"readings,omitempty"`
+	// Warmups are the measured times from a start to a steady rate.
+	Warmups market.Warmups `json:"warmups,omitempty"`
+	// PowerLimits holds the highest limit, in watts, that a GPU of each model has reported.
+	PowerLimits map[workload.ModelName]int64 `json:"power_limits,omitempty"`
+	// Shadow is the record of the second policy; replaced, never edited.
+	Shadow *Shadow `json:"shadow,omitempty"`
+	// JobLoads is set in views only, for the sites that look ahead.
+	JobLoads map[workload.SiteName]JobLoad `json:"-"`
+	// Waiting lists the jobs in phase Waiting, ascending, but those that wait for
+	// their group.
+	Waiting []workload.JobID `json:"waiting,omitempty"`
+	// Groups are the jobs that share a limit, by the first of them.
+	Groups *Table[workload.JobID, Group] `json:"groups,omitempty"`
+	// Services are the sets of jobs without end. The map is replaced, never edited.
+	Services map[workload.ServiceID]Service `json:"services,omitempty"`
+	// Lines are the gangs that wait for a ramp, by site; replaced, never edited.
+	Lines map[workload.SiteName]RampQueue `json:"lines,omitempty"`
+	// Finished lists the jobs in a final phase, the earliest end first.
+	Finished []workload.JobID           `json:"finished,omitempty"`
+	Plan     PlanRecord                 `json:"plan"`
+	Servers  map[string]ServerAnnounced `json:"servers"`
+	Schema   int                        `json:"schema,omitempty"` // see Agreed
+	Tokens   *Table[string, Token]      `json:"tokens"`
+	Bearers  map[string]BearerIssued    `json:"bearers"`
+	Secrets  map[string]Secret          `json:"secrets,omitempty"` // by Key; replaced, never edited
+	// Settings hold for all servers, by name. The map is replaced, never edited.
+	Settings map[string]Setting `json:"settings,omitempty"`
+	// Placed are the nodes that may register at a new place; replaced, never edited.
+	Placed map[workload.NodeID]NodePlaced `json:"placed,omitempty"`
+	// Founded is the version of the commands at which the cluster began; 0 before version 11.
+	Founded int `json:"founded,omitempty"`
+	// Upgrade is the zero value before the raise to version 12, and in a cluster that began there.
+	Upgrade Upgrade `json:"upgrade,omitzero"`
+	// Shut are the nodes that were shut out, and when by the real clock; Leaving those
+	// that are removed once nothing of them can run.
+	Shut    map[workload.NodeID]workload.Instant `json:"shut,omitempty"`
+	Leaving []workload.NodeID                    `json:"leaving,omitempty"`
+	// Removed are the tenants that were removed. The map is replaced, never edited.
+	Removed map[workload.TenantName]Removal `json:"removed,omitempty"`
+	// Revived are the restores from backups that this state went through, in order.
+	Revived []Revival `json:"revived,omitempty"`
+	// Requests remembers the results of a day of log time, RequestOrder their
+	// age, oldest first.
+	Requests     map[string]Request `json:"requests"`
+	RequestOrder []string           `json:"request_order"`
+	// RequestFloor is the date up to which requests were forgotten early.
+	RequestFloor workload.Instant `json:"request_floor,omitempty"`
+
+	Book *ledger.Book `json:"book"`
+	// Pricing is what it takes to correct the prices of hours that are over.
+	Pricing Pricing `json:"pricing,omitzero"`
+	// Closed are the months whose books are signed; Late is the last entry of the log that
+	// gave an hour that was over a price.
+	Closed []ClosedMonth `json:"closed,omitempty"`
+	// Authority is the newest that certifies machines, where it is not the first.
+	Authority Authority `json:"authority,omitzero"`
+	// Closing are months that wait for another person.
+	Closing []ClosedMonth `json:"closing,omitempty"`
+	Late    uint64        `json:"late,omitempty"`
+	// Proposals are changes of policy that wait for another person, the oldest first.
+	Proposals []Proposal `json:"proposals,omitempty"`
+	// Targets is how each target stands and has stood, by day.
+	Targets map[string]TargetRecord `json:"targets,omitempty"`
+
+	newestOrder uint64 // derived from Orders, see setOrders
+	// documentsAtMost is derived, and never saved. It holds an upper bound of some tenants' documents, which
+	// spares most commands a count. The map is replaced, never edited.
+	documentsAtMost map[workload.TenantName]int64
+	memo            *memo // derived, never saved; nil in a View
+}
+
+// Node is one machine.
+type Node struct {
+	ID       workload.NodeID   `json:"id"`
+	Site     workload.SiteName `json:"site"`
+	Hall     workload.HallName `json:"hall,omitempty"`
+	Rack     workload.RackName `json:"rack,omitempty"`
+	Boot     workload.BootID   `json:"boot"`
+	Instance string            `json:"instance"`
+	Version  string            `json:"version"`
+	Address  string            `json:"address"`
+	Sim      bool              `json:"sim,omitempty"`
+	Silent   bool              `json:"silent,omitempty"` // not heard: its devices are unknown
+	// Fenced is the boot that a person declared over, FencedBy who did. While it
+	// is still the node's own, nothing that the node says makes its devices known.
+	Fenced   workload.BootID `json:"fenced,omitempty"`
+	FencedBy string          `json:"fenced_by,omitempty"`
+	LastSeq  uint64          `json:"last_seq"` // newest journal event taken
+	// Devices lists the node's devices in order of slot, absent ones too.
+	Devices []workload.DeviceID `json:"devices"`
+	// Drivers is how the node's drivers fare, by the node's own account.
+	Drivers []workload.DriverStatus `json:"drivers,omitempty"`
+	Paces   bool                    `json:"paces,omitempty"` // it keeps power limits of jobs
+	Machine workload.Machine        `json:"machine,omitzero"`
+	// Drain is the order that takes it out of work; Strikes are its newest quick failures of jobs.
+	Drain   *Drain   `json:"drain,omitempty"`
+	Strikes []Strike `json:"strikes,omitempty"`
+	// Touched is the log index of the last change to the node's orders.
+	Touched uint64 `json:"touched"`
+}
+
+// Device is one device, what it does (Use) and what it is ordered to do
+// (Assigned, under Epoch). The two differ while a change is under way.
+type Device struct {
+	workload.Device
+	Node workload.NodeID   `json:"node"`
+	Site workload.SiteName `json:"site"`
+	Hall workload.HallName `json:"hall,omitempty"`
+	Rack workload.RackName `json:"rack,omitempty"`
+
+	Use   workload.Use     `json:"use"`
+	Since workload.Instant `json:"since"`          // market clock; of Use
+	Draw  int64            `json:"draw,omitempty"` // watts at the board, as measured since then; 0 = nobody does
+	// Hashing is what it has reported of its mining since then. It is nil until the first report.
+	Hashing *Hashing `json:"hashing,omitempty"`
+	// NodeWatts is its share of its node's own draw, as measured since then. It is 0 without a meter.
+	NodeWatts int64 `json:"node_watts,omitempty"`
+
+	Assigned   workload.Use     `json:"assigned"`
+	Epoch      workload.Epoch   `json:"epoch"`
+	AssignedAt workload.Instant `json:"assigned_at"` // market clock
+	// Recharged is when the price of its job last changed under way, by the market clock.
+	Recharged workload.Instant `json:"recharged,omitempty"`
+	// Left is what it mined before it was parked; empty when it is not, or when
+	// something else freed it.
+	Left   workload.OptionID `json:"left,omitempty"`
+	Work   Work              `json:"work"`
+	Reason workload.Reason   `json:"reason"`
+	Plan   uint64            `json:"plan,omitempty"` // log index of the plan that assigned it
+
+	Busy bool  `json:"busy,omitempty"` // some workload of ours runs on it
+	Pid  int64 `json:"pid,omitempty"`
+	// Failures counts starts that failed in a row; NotBefore is when the
+	// decision may use the device for work again.
+	Failures  int              `json:"failures,omitempty"`
+	NotBefore workload.Instant `json:"not_before,omitempty"` // real clock
+	// Leaving is the job whose attempt was told to leave the device and is not
+	// yet known to have gone.
+	Leaving workload.JobID `json:"leaving,omitempty"`
+	// Measured is what the device has been seen to do, as far as it is better
+	// known than its model's profile; ascending by algorithm, miner and cap.
+	Measured []workload.Measured `json:"measured,omitempty"`
+	// Readings are the device's own steady figures.
+	Readings market.Readings `json:"readings,omitempty"`
+	// Released is the log index of the last word that it was looked after.
+	Released uint64 `json:"released,omitempty"`
+	// Failed is the newest of the failures that Failures counts.
+	Failed *Failure `json:"failed,omitempty"`
+	// Avoids lists the pools and miners that fail on this device for now.
+	Avoids []market.Avoid `json:"avoids,omitempty"`
+	// Gaps are the spans in which no leader saw the device and on which its node has not reported,
+	// oldest first.
+	Gaps []Gap `json:"gaps,omitempty"`
+	// Superseded is the earlier order that the device still works on.
+	Superseded *Grant `json:"superseded,omitempty"`
+}
+
+// Settled reports whether the device does what it is ordered to do.
+func (d Device) Settled() bool { return d.Use == d.Assigned }
+
+// Usable reports whether the decision may give the device work.
+func (d Device) Usable() bool {
+	return d.Health.Usable() && d.Foreign == "" && d.Use.Kind != workload.Unknown && d.Use.Kind != workload.Offline &&
+		d.Use.Kind != workload.Foreign && d.Use.Kind != workload.Quarantined
+}
+
+// Job is one AI job with the history of its attempts.
+type Job struct {
+	ID        workload.JobID   `json:"id"`
+	Spec      workload.Spec    `json:"spec"`
+	YAML      Text             `json:"yaml,omitzero"`
+	Actor     string           `json:"actor"`
+	Phase     workload.Phase   `json:"phase"`
+	Reason    workload.Reason  `json:"reason"`
+	Submitted workload.Instant `json:"submitted"` // market clock
+	// Task is its place in an array. Spec lacks these variables, so that the tasks share one environment.
+	Task workload.Task `json:"task,omitzero"`
+	// Document is what it counts against its tenant's limit, together with the jobs that share it.
+	Document Document `json:"document,omitzero"`
+	// Queued is when a job that waited on others joined the queue; 0 = when it
+	// was submitted.
+	Queued  workload.Instant `json:"queued,omitempty"`
+	Started workload.Instant `json:"started,omitempty"`
+	Ended   workload.Instant `json:"ended,omitempty"`
+	// Attempts are the newest AttemptsKept; Number counts on.
+	Attempts []Attempt `json:"attempts,omitempty"`
+	// NotBefore backs a job off after failed starts, by the real clock.
+	NotBefore workload.Instant `json:"not_before,omitempty"`
+	Failures  int              `json:"failures,omitempty"` // attempts that failed
+	ExitCode  int              `json:"exit_code,omitempty"`
+	// CheckpointNodes are the nodes that may hold its checkpoints.
+	CheckpointNodes []workload.NodeID `json:"checkpoint_nodes,omitempty"`
+	// Origin is the newest attempt with a complete checkpoint among those that Attempts has dropped.
+	Origin *Attempt `json:"origin,omitempty"`
+	// Gone lists the newest epochs whose checkpoints were given up as missing.
+	Gone []workload.Epoch `json:"gone,omitempty"`
+	// Renewed is the last attempt before the job was requeued after its end. The time limit counts from the next.
+	Renewed int `json:"renewed,omitempty"`
+	// Held: a person keeps it from being started (again). HeldBy is who.
+	Held   bool   `json:"held,omitempty"`
+	HeldBy string `json:"held_by,omitempty"`
+	// HoldRank is the lowest rank that may lift the hold.
+	HoldRank Rank `json:"hold_rank,omitempty"`
+	// Waived lists the keys that an operator has set beyond the limits of the job's tenant.
+	Waived []string `json:"waived,omitempty"`
+	// CostChanged is the log index of the last change of its tenant, bid, gang or time limit.
+	CostChanged uint64 `json:"cost_changed,omitempty"`
+	// SaveMs are the newest measured times that saves took, in milliseconds of
+	// the real clock, the newest last.
+	SaveMs []int64 `json:"save_ms,omitempty"`
+	// Lost is what all attempts have lost together.
+	Lost Lost `json:"lost,omitzero"`
+	// Key is the secret of a batch script's keepers; it is in no answer.
+	Key string `json:"key,omitempty"`
+	// Reserved are the GPUs that had room for its window when it was submitted; nil once it has ended.
+	Reserved []workload.DeviceID `json:"reserved,omitempty"`
+	// Group is the first job of its group; 0: it has none.
+	Group workload.JobID `json:"group,omitempty"`
+	// Changes counts how often a person changed its spec, Since is when it was first
+	// told that it waits for Reason.
+	Changes int              `json:"changes,omitempty"`
+	Since   workload.Instant `json:"since,omitempty"` // market clock
+}
+
+// Attempt is one run of a job; it is never reopened.
+type Attempt struct {
+	Number  int                   `json:"number"`
+	Phase   workload.AttemptPhase `json:"phase"`
+	Epoch   workload.Epoch        `json:"epoch"`
+	Devices []workload.DeviceID   `json:"devices"` // in rank order
+	// Freed, Up and Done mark devices, by position: ready, running, ended.
+	Freed   []bool           `json:"freed"`
+	Up      []bool           `json:"up"`
+	Done    []bool           `json:"done"`
+	Created workload.Instant `json:"created"` // market clock
+	Started workload.Instant `json:"started,omitempty"`
+	Ended   workload.Instant `json:"ended,omitempty"`
+	// Began is when it started by the real clock, Ran for how many milliseconds of
+	// that it ran: a time limit counts by it, as the processes do.
+	Began  workload.Instant `json:"began,omitempty"`
+	Ran    workload.Instant `json:"ran,omitempty"`
+	Code   int              `json:"code,omitempty"`  // the first exit code that is not 0
+	Saved  bool             `json:"saved,omitempty"` // a checkpoint was acknowledged after it was told to save
+	Reason workload.Reason  `json:"reason"`
+	// Preempted: told to stop for a better use, so its end is no failure.
+	Preempted bool `json:"preempted,omitempty"`
+	// Grace is how long it gets to save itself. It is fixed at the start, as its
+	// shims count with it for as long as they run.
+	Grace time.Duration `json:"grace,omitempty"`
+	// Saves are the newest acknowledged checkpoints, one for each node that has
+	// any, in the order of ranks.
+	Saves []Save `json:"saves,omitempty"`
+	Completion
+	// Lost is what its end has cost: nil while it runs, where it succeeded, and
+	// where the job told nothing.
+	Lost *Lost `json:"lost,omitempty"`
+	// Used is what its parts that have ended used together; nil = nobody counted.
+	Used *workload.Usage `json:"used,omitempty"`
+	// Outcome says how its nodes have ended.
+	Outcome StopOutcome `json:"outcome,omitzero"`
+	// Readiness is set for the attempt of a replica.
+	Readiness Readiness `json:"readiness,omitzero"`
+	Course
+}
+
+// Current returns the newest attempt, or false when there is none.
+func (j Job) Current() (Attempt, bool) {
+	if len(j.Attempts) == 0 {
+		return Attempt{}, false
+	}
+	return j.Attempts[len(j.Attempts)-1], true
+}
+
+// Completing tells whether a job has ended, by a person's word, while its processes
+// may still save.
+func (j Job) Completing() bool {
+	a, tried := j.Current()
+	return j.Phase.Final() && tried && !a.Phase.Final()
+}
+
+// PlanRecord is the last plan that applied.
+type PlanRecord struct {
+	ID uint64           `json:"id"` // log index
+	At workload.Instant `json:"at"` // market clock
+	PlanSummary
+	Moves int `json:"moves"`
+}
+
+// Token is a join token as stored.
+type Token struct {
+	TokenIssued
+	UsedBy  string `json:"used_by,omitempty"`
+	UsedFor string `json:"used_for,omitempty"` // digest of the key
+}
+
+// Request is a remembered result.
+type Request struct {
+	Index  uint64           `json:"index"`
+	Wall   workload.Instant `json:"wall"`
+	Result Result           `json:"result"`
+	// Content is that of the command that used the id first.
+	Content string `json:"content,omitempty"`
+}
+
+const (
+	// MaxLeap is how far one command may move the log's clocks.
+	MaxLeap = 366 * 24 * workload.HourMillis
+	// AttemptsKept is how many attempts of one job the state remembers.
+	AttemptsKept = 32
+	// lastInstant is the end of the year 9999.
+	lastInstant = 253_402_300_799_999
+	// staleCheck is how often, in market time, yields are checked for staleness
+	// where no quote comes.
+	staleCheck = 60_000
+)
+
+// New returns the state before any command.
+func New() *State {
+	return &State{
+		Policy: config.NewSet(), Quotes: market.Quotes{}, Nodes: &Table[workload.NodeID, Node]{}, Devices: &Table[workload.DeviceID, Device]{},
+		Jobs: &Table[workload.JobID, Job]{}, NextJob: 1, Servers: map[string]ServerAnnounced{}, Tokens: &Table[string, Token]{}, Bearers: map[string]BearerIssued{},
+		Requests: map[string]Request{}, memo: newMemo(),
+	}
+}
+
+// DeviceIDs lists the devices in natural order: by node, then by slot. Every
+// device stands in its node's list, which is in order already, so that only the
+// nodes are sorted.
+func (s *State) DeviceIDs() []workload.DeviceID {
+	ids := make([]workload.DeviceID, 0, s.Devices.Len())
+	for _, node := range s.NodeIDs() {
+		ids = append(ids, s.Nodes.At(node).Devices...)
+	}
+	return ids
+}
+
+// NodeIDs and JobIDs list ascending.
+func (s *State) NodeIDs() []workload.NodeID { return slices.Sorted(s.Nodes.Keys()) }
+func (s *State) JobIDs() []workload.JobID   { return slices.Sorted(s.Jobs.Keys()) }
+
+// EnergyPrice is the price in force at a site, in micro-units per kWh.
+func (s *State) EnergyPrice(site workload.SiteName) (microPerKWh int64, known bool) {
+	if s.Book == nil {
+		return 0, false
+	}
+	e := s.Book.Energy[site]
+	return e.Now.MicroPerKWh, e.Now.Known
+}

@@ -1,0 +1,113 @@
+package tariff
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Contract holds the tariffs of one site over a calendar year, and the load that they bill.
+type Contract struct {
+	zone  *time.Location
+	span  workload.Window // span is the billed part of the year.
+	terms []term
+	load  ledger.Load
+}
+
+// term is the time in which one tariff is in force.
+type term struct {
+	workload.Window
+	Rates
+}
+
+// Source says where a Contract comes from.
+type Source struct {
+	View *state.View
+	// Policy, if set, replaces the recorded tariffs from the instant of the question on.
+	Policy *config.Set
+	// Past, if set, reads earlier exchange rates. Where it has none, the last known rate counts.
+	Past func(*config.Set) Reader
+}
+
+// Contract returns a site's contract for the year of an instant, at that instant's exchange rate.
+func (s Source) Contract(name workload.SiteName, at workload.Instant) Contract {
+	key := config.Key{Kind: config.KindSite, Name: string(name)}
+	policy, history := s.View.Policy, s.View.Pricing.Terms[key.String()]
+	c := Contract{load: s.View.LoadOf(name)}
+	if s.Policy != nil {
+		policy = s.Policy
+		// Books without a load profile bill the whole period by today's tariff.
+		history = slices.DeleteFunc(slices.Clone(history), func(t state.Terms) bool { return t.From >= at || c.load.Interval == 0 })
+		history = append(history, state.Terms{From: at, Documents: policy.Prices(key, "")})
+	}
+	c.zone = policy.Site(name).Location()
+	c.span = periodOf("year", at, c.zone)
+	c.span.From = max(c.span.From, c.load.From)
+	if book := s.View.Book; book != nil && book.Billable.Until != 0 {
+		c.span = c.span.Clip(book.Billable)
+	}
+	for i, terms := range history {
+		span := c.span // The oldest terms reach back to the start.
+		if i > 0 {
+			span.From = max(span.From, terms.From)
+		}
+		if i+1 < len(history) {
+			span.Until = min(span.Until, history[i+1].From)
+		}
+		for span.Millis() > 0 {
+			chain := terms.Contracts(policy)
+			until := min(config.NextContract(chain, span.From, c.zone), span.Until)
+			t := s.convert(config.ContractAt(chain, span.From, c.zone), terms, at)
+			c.terms = append(c.terms, term{workload.Window{From: span.From, Until: until}, RatesOf(t, c.zone)})
+			span.From = until
+		}
+	}
+	return c
+}
+
+// convert returns a tariff in the accounting currency.
+func (s Source) convert(t *config.Tariff, terms state.Terms, at workload.Instant) *config.Tariff {
+	if t == nil || t.FX == "" {
+		return t
+	}
+	set := terms.Over(s.View.Policy)
+	if s.Past != nil {
+		if converted, known := s.Past(set).Convert(set, t, at); known {
+			return converted
+		}
+	}
+	converted, _ := market.TariffIn(set, s.View.Quotes, t, at)
+	return converted
+}
+
+// Months yields the site's calendar months that a span touches.
+func Months(site *config.Site, span workload.Window) iter.Seq[workload.Window] {
+	return periods("month", span, site.Location())
+}
+
+// periods yields the whole days, months or years that a span touches.
+func periods(per string, span workload.Window, zone *time.Location) iter.Seq[workload.Window] {
+	return func(yield func(workload.Window) bool) {
+		for at := span.From; at < span.Until; {
+			period := periodOf(per, at, zone)
+			if !yield(period) {
+				return
+			}
+			at = period.Until
+		}
+	}
+}
+
+func periodOf(per string, at workload.Instant, zone *time.Location) workload.Window {
+	from, until := config.PeriodOf(per, at, zone)
+	for later := at; until <= at; later += workload.HourMillis { // Some zones skip a midnight, and the period then ends early.
+		from, until = config.PeriodOf(per, later, zone)
+	}
+	return workload.Window{From: from, Until: until}
+}

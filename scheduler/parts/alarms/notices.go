@@ -1,0 +1,180 @@
+package alarms
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/connect/notify"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// noticesEvery is how often a server checks for notifications to send.
+const noticesEvery = 5 * time.Second
+
+// notify is a duty of the leader. It goes on from the outbox in the log, and keeps that up to date.
+func (s *Service) notify(ctx context.Context, conf *notify.Config) error {
+	if len(conf.To) == 0 {
+		return nil
+	}
+	defer s.trouble.Store(nil)
+	v := s.log.View()
+	box := newOutbox(conf.Routes(), v)
+	box.owners = conf.Owners()
+	if v.Agreed() < state.Version11 {
+		box.assumeSent(v, s.activeNotices(ctx, v), part.Wall())
+	}
+	return s.sendLoop(ctx, box, func() []delivery {
+		v, wall := s.log.View(), part.Wall()
+		box.observe(s.activeNotices(ctx, v), wall)
+		due := box.due(v, wall)
+		s.trouble.Store(new(box.trouble(wall)))
+		s.saveOutbox(ctx, box) // first: the next leader has to repeat a letter under the same ids
+		return due
+	})
+}
+
+// Run makes a server that finds no leader report that itself, since no leader can.
+func (s *Service) Run(ctx context.Context) error { return s.notifying(s.reportNoLeader)(ctx) }
+
+func (s *Service) reportNoLeader(ctx context.Context, conf *notify.Config) error {
+	routes := conf.Routes()
+	if len(routes) == 0 {
+		return nil
+	}
+	none := state.New().View()
+	box := newOutbox(routes, none)
+	return s.sendLoop(ctx, box, func() []delivery {
+		var now []notify.Notice
+		if s.log.Headless(ctx) {
+			now = append(now, notify.Notice{Key: "incident/no-leader/" + s.Self, About: notify.Critical, Title: s.Self + ": " + string(incident.NoLeader),
+				Text: "Server " + s.Self + " finds no leader. Unless it alone is cut off, nothing is decided, and nodes follow their last orders", Next: "sluice doctor"})
+		}
+		box.observe(now, part.Wall())
+		return box.due(none, part.Wall())
+	})
+}
+
+// sendLoop sends the deliveries that each poll returns, and reports the results to the outbox.
+func (s *Service) sendLoop(ctx context.Context, box *outbox, look func() []delivery) error {
+	type outcome struct {
+		delivery
+		err error
+	}
+	outcomes := make(chan outcome)
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // After a panic nobody takes the senders' outcomes.
+	for {
+		due := look()
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		for _, l := range due {
+			sending.Go(func() {
+				var err error
+				if bug := s.Panics.Do("notifications", func() { err = s.deliver(ctx, l.receiver.Route, l.Message) }); bug != nil {
+					err = bug
+				}
+				select {
+				case outcomes <- outcome{l, err}:
+				case <-ctx.Done():
+				}
+			})
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case o := <-outcomes:
+			box.recordResult(o.delivery, o.err, part.Wall())
+			if o.err != nil && ctx.Err() == nil {
+				s.Logger.Warn("no receiver could be notified; trying again", "notices", len(o.Notices), "err", o.err, "next", workload.NextOf(o.err))
+			}
+		case <-time.After(noticesEvery):
+		}
+	}
+}
+
+// saveOutbox updates the log's outbox. Messages go out even if that fails, since a full disk must be reported
+// too.
+func (s *Service) saveOutbox(ctx context.Context, box *outbox) {
+	v := s.log.View()
+	if v.Agreed() < state.Version11 {
+		return
+	}
+	call, cancel := context.WithTimeout(ctx, noticesEvery)
+	defer cancel()
+	for _, c := range box.changes(v.Outbox) {
+		if _, _, err := s.log.Propose(call, state.Command{Actor: "scheduler", Incidents: &state.IncidentsChanged{Outbox: &c}}); err != nil {
+			if ctx.Err() == nil {
+				s.Logger.Warn("the sent notifications could not be recorded in the log; trying again", "err", err)
+			}
+			return
+		}
+	}
+}
+
+// activeNotices lists the current incidents, orders and idle jobs. By names an incident's owner.
+func (s *Service) activeNotices(ctx context.Context, v *state.View) (out []notify.Notice) {
+	for _, i := range s.find(ctx) {
+		out = append(out, incidentNotice(i))
+	}
+	for d := range v.Policy.OfKind(config.KindOverride) {
+		if n, tell := orderNotice(d, s.Clock.At(v)); tell {
+			out = append(out, n)
+		}
+	}
+	return append(out, idleNotices(v)...)
+}
+
+func incidentNotice(i incident.Incident) notify.Notice {
+	n := notify.Notice{Key: "incident/" + i.Key, About: notify.Warning, Title: i.What + ": " + string(i.Kind), Text: i.Text, Next: i.Next, By: i.Log.Owner}
+	if i.Kind.Critical() {
+		n.About = notify.Critical
+	}
+	if i.Command != "" {
+		n.Next = i.Command
+	}
+	return n
+}
+
+// orderNotice returns the notice for an override that caps power or freezes decisions.
+func orderNotice(d config.Document, now workload.Instant) (notify.Notice, bool) {
+	o := d.Override
+	if !o.ActiveAt(now) || (o.Power == nil && !o.Freeze) {
+		return notify.Notice{}, false
+	}
+	where := "the cluster"
+	if o.Scope != nil && o.Scope.Site != "" {
+		where = string(o.Scope.Site)
+		if o.Scope.Hall != "" {
+			where += ", " + string(o.Scope.Hall)
+		}
+		if o.Scope.Rack != "" {
+			where += ", " + string(o.Scope.Rack)
+		}
+	}
+	title := "decisions are frozen for " + where
+	if o.Power != nil {
+		title = fmt.Sprintf("%s may draw %.1f kW at most", where, float64(o.Power.To)/1000)
+	}
+	text := o.Reason
+	if o.Until != 0 {
+		text += "; until " + o.Until.Time().Format(time.RFC3339)
+	}
+	return notify.Notice{Key: "order/" + d.Name, About: notify.Orders, Title: title, Text: text}, true
+}
+
+func jobNotice(j state.Job, wall workload.Instant) notify.Notice {
+	title := fmt.Sprintf("job %d, %s of %s, %s", j.ID, j.Spec.Name, j.Spec.Tenant, j.Phase)
+	if j.Phase == workload.Failed {
+		title += fmt.Sprintf(" with exit code %d", j.ExitCode)
+	}
+	return notify.Notice{ID: fmt.Sprintf("job/%d@%d", j.ID, j.Ended), Key: fmt.Sprintf("job/%d", j.ID), About: notify.Jobs, Title: title, Next: fmt.Sprintf("sluice job show %d", j.ID), At: int64(wall)}
+}

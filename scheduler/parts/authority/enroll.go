@@ -1,0 +1,166 @@
+package authority
+
+import (
+	"context"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Enroll trades a join token for a certificate; an agent that already has one
+// shows it instead of a token and gets a newer one under the same name.
+func (a Enroller) Enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	out, err := a.s.enroll(ctx, r)
+	return out, wire.ToStatus(err)
+}
+
+func (s *Service) enroll(ctx context.Context, r *sluicev1.EnrollRequest) (*sluicev1.EnrollResponse, error) {
+	if !s.keys.ca.HoldsKey() {
+		return s.forwardEnroll(ctx, r)
+	}
+	if err := s.group.CheckClock(ctx); err != nil {
+		return nil, err
+	}
+	role, now := identity.Agent, time.Now() // The time is read before the check for revocation.
+	caller := identity.CallerFrom(ctx)
+	switch {
+	case len(r.Expired) > 0 && identity.MaySpeakFor(caller, identity.Agent, r.Name) != nil:
+		var err error
+		if role, err = s.authorizeRenewal(ctx, r); err != nil {
+			return nil, err
+		}
+	case r.Token != "":
+		var err error
+		if role, err = s.consumeToken(ctx, r); err != nil {
+			return nil, err
+		}
+		// Certificate times have a resolution of seconds, and this one must not seem older than the node's
+		// revocation.
+		if shut := s.group.View().RevokedUntil(workload.NodeID(r.Name)); shut != 0 {
+			now = later(now, shut.Add(time.Second).Time())
+		}
+	default:
+		if caller.TokenID == "" && caller.Has(identity.Server) {
+			role = identity.Server
+		}
+		if err := identity.MaySpeakFor(caller, role, r.Name); err != nil {
+			return nil, err
+		}
+		if role == identity.Server {
+			if err := s.checkMember(ctx, r.Name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return s.grant(r, role, now)
+}
+
+// consumeToken uses up a join token and returns its role.
+func (s *Service) consumeToken(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
+	token, err := identity.ParseJoinToken(r.Token)
+	if err != nil {
+		return "", err
+	}
+	if !workload.ValidName(r.Name) {
+		return "", workload.Errorf(workload.Invalid, "%q is not a node name: use 1 to 63 of a-z, 0-9 and -", r.Name)
+	}
+	key, err := identity.KeyOf(r.Csr)
+	if err != nil {
+		return "", err // A bad request must not use up the token.
+	}
+	release, err := s.limitUnknownToken(ctx, token)
+	if err != nil {
+		return "", err
+	}
+	defer release()
+	proof := token.Proof()
+	spend := state.Command{Actor: "node/" + r.Name, Consume: &state.TokenConsumed{ID: proof.ID, Hash: proof.Hash, Name: r.Name, Key: key}}
+	index, result, err := s.group.Propose(ctx, spend)
+	if err == nil {
+		err = s.group.WaitApplied(ctx, index)
+	}
+	return identity.Role(result.Role), err
+}
+
+// limitUnknownToken rate-limits join tokens that this server does not know, whether new or
+// invented. A token that another server forwarded was counted there.
+func (s *Service) limitUnknownToken(ctx context.Context, token identity.JoinToken) (release func(), err error) {
+	if s.group.View().Tokens.Has(token.Proof().ID) || identity.CallerFrom(ctx).Has(identity.Server) {
+		return func() {}, nil
+	}
+	return s.guard.Limits.Take("join "+identity.CallerAddress(ctx), identity.UnknownTokens, time.Now())
+}
+
+// maxHosts is how many names and addresses a server may have.
+const maxHosts = 32
+
+// grant signs the requests of an authenticated machine.
+func (s *Service) grant(r *sluicev1.EnrollRequest, role identity.Role, now time.Time) (*sluicev1.EnrollResponse, error) {
+	authorities := s.keys.trust.Authorities()
+	out := &sluicev1.EnrollResponse{Ca: authorities[0].Raw, Cluster: s.Cluster}
+	for _, beside := range authorities[1:] {
+		out.Authorities = append(out.Authorities, beside.Raw)
+	}
+	var err error
+	if role != identity.Server {
+		out.Certificate, err = s.keys.ca.Issue(r.Csr, role, r.Name, nil, now)
+		return out, err
+	}
+	if len(r.Hosts) > maxHosts {
+		return nil, workload.Errorf(workload.Invalid, "a server has at most %d names and addresses, not %d", maxHosts, len(r.Hosts))
+	}
+	if len(r.PlanCsr) > 0 {
+		if out.PlanCertificate, err = s.keys.ca.Issue(r.PlanCsr, identity.PlanSigner, "", nil, now); err != nil {
+			return nil, err
+		}
+	}
+	if len(r.Csr) > 0 || len(r.PlanCsr) == 0 {
+		if out.Certificate, err = s.keys.ca.Issue(r.Csr, role, r.Name, r.Hosts, now); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case r.Token == "":
+	case len(s.group.View().Authority.Keepers) == 0:
+		out.CaKey, err = s.keys.ca.KeyPEM()
+	default:
+		out.CaKey, err = s.keys.ca.DerivedPEM()
+	}
+	return out, err
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// authorizeRenewal returns the role in which a machine may trade its old certificate for a new one.
+// It catches up with the log first, because the machine may have been revoked meanwhile.
+func (s *Service) authorizeRenewal(ctx context.Context, r *sluicev1.EnrollRequest) (identity.Role, error) {
+	id, issued, err := s.keys.trust.VerifyExpired(r.Expired, r.Proof, r.Csr)
+	if err != nil {
+		return "", err
+	}
+	if id.Name != r.Name {
+		return "", workload.Errorf(workload.Denied, "%s may not speak for %.80q", id, r.Name)
+	}
+	if id.Role == identity.Server {
+		return id.Role, s.checkMember(ctx, id.Name)
+	}
+	if err := s.group.CatchUp(ctx); err != nil {
+		return "", workload.Errorf(workload.Unavailable, "this server cannot tell whether %s was shut out: %w", id, err)
+	}
+	switch {
+	case (tokenStore{s.group}).Revoked(id, issued):
+		return "", workload.Errorf(workload.Denied, "%s was shut out of the cluster", id).Hint("an admin lets it in again with a new join token: sluice token node %s", id.Name)
+	case !s.group.View().Nodes.Has(workload.NodeID(id.Name)):
+		return "", workload.Errorf(workload.Denied, "node %s was removed from the cluster", id.Name).Hint("an admin lets it in again with a new join token: sluice token node %s", id.Name)
+	}
+	return id.Role, nil
+}

@@ -1,0 +1,77 @@
+package authority
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/auth/login"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Login returns the login provider, or nil if there is none.
+func (s *Service) Login() *login.Provider { return s.login.Get() }
+
+// IssueLogin gives a token to somebody who has logged in. It goes through the log, so that
+// it is good on every server and can be revoked like others.
+func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, workload.Instant, error) {
+	now, v, provider := part.Wall(), s.group.View(), s.Login()
+	if provider == nil {
+		return "", 0, workload.Errorf(workload.Denied, "the cluster's login has just been turned off").Hint("an admin makes a token with `sluice token person NAME --role ROLE`")
+	}
+	for _, b := range v.Bearers { // Order does not matter, as any match refuses.
+		if !b.Login && b.Name != who.Name && identity.SameName(b.Name, who.Name) { // The log itself refuses the same spelling.
+			return "", 0, workload.Errorf(workload.Denied, "%.128q is somebody who has a token of this cluster", b.Name).
+				Hint("an admin revokes that token, or makes the provider send another name: --oidc-name")
+		}
+	}
+	who.Name = storedName(v, who.Name)
+	// A token without a role would be useless, so the login is refused with the reason.
+	rights := identity.RightsOf(identity.Caller{Name: who.Name, TokenID: "new", Login: true, Groups: who.Groups}, s.group.View().Rules())
+	if len(rights.Roles) == 0 {
+		s.Logger.Info("a login was refused: no binding names the person", "name", who.Name, "groups", shortList(who.Groups))
+		return "", 0, workload.Errorf(workload.Denied, "%s may do nothing here: no RoleBinding names them or a group of theirs (%s)", who.Name, cmp.Or(shortList(who.Groups), "they have none")).
+			Hint("an admin lets people in by a RoleBinding with role: viewer and subjects: [%s] or [%sNAME]", who.Name, identity.GroupPrefix)
+	}
+	expires := now.Add(provider.Life)
+	token, rec := identity.NewLogin(who.Name, groupsToStore(v, who.Groups), int64(now), int64(expires))
+	if s.group.View().AtVersion4() {
+		return "", 0, part.NotRaisedError(state.Version10, state.Version4)
+	}
+	text, err := s.commitToken(ctx, state.Command{Actor: who.Name, Via: part.Via(ctx),
+		Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: who.Name, Created: now, Expires: expires, By: who.Name, Login: true, Groups: rec.Groups}}, token)
+	return text, expires, err
+}
+
+// storedName returns the spelling under which a person's secrets are stored. Earlier releases kept
+// an address as the provider wrote it.
+func storedName(v *state.View, name string) string {
+	for _, key := range slices.Sorted(maps.Keys(v.Secrets)) {
+		if person := v.Secrets[key].Person; identity.SameName(person, name) {
+			return person
+		}
+	}
+	return name
+}
+
+// manyGroups is the largest number of groups that a login stores in full, so that a later binding applies at once.
+const manyGroups = 100
+
+// groupsToStore returns the groups that enter the log. A long list is cut to those that a binding names.
+func groupsToStore(v *state.View, groups []string) []string {
+	if len(groups) <= manyGroups {
+		return groups
+	}
+	named := map[string]bool{}
+	for d := range v.Acted().OfKind(config.KindRoleBinding) {
+		for _, subject := range d.RoleBinding.Subjects {
+			named[subject] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return !named[identity.GroupPrefix+g] })
+}

@@ -1,0 +1,109 @@
+package authority
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// IssueToken makes a join token ("node", "server") or a person's token ("person"), which may be
+// good in one tenant alone. The log keeps a digest.
+func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []string, tenant workload.TenantName, ttl time.Duration, by string) (string, error) {
+	now := part.Wall()
+	switch kind {
+	case "person":
+		var rs []identity.Role
+		roles = slices.Clone(roles)
+		for i, r := range roles {
+			rs = append(rs, identity.RoleNamed(r))
+			roles[i] = string(rs[i])
+		}
+		token, rec, err := identity.NewBearer(name, rs, int64(now))
+		if err != nil {
+			return "", err
+		}
+		issued := state.Command{Actor: by, Via: part.Via(ctx), Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: name, Roles: roles, Created: now, Tenant: tenant, By: by}}
+		if ttl > 0 {
+			issued.Bearer.Expires = now.Add(ttl)
+		}
+		if s.group.View().AtVersion4() {
+			issued.Bearer.By = "" // Some server cannot read this field yet.
+		}
+		return s.commitToken(ctx, issued, token)
+	case "node", "server":
+		role := identity.Agent
+		if kind == "server" {
+			role = identity.Server
+		}
+		if ttl <= 0 {
+			ttl = time.Hour
+		}
+		now = max(now, s.group.View().Wall) // The log's time decides whether the token has expired.
+		token, rec, err := identity.NewJoinToken(s.keys.trust, role, name, by, int64(now), int64(now.Add(ttl)))
+		if err != nil {
+			return "", err
+		}
+		issued := state.Command{Actor: by, Via: part.Via(ctx), Token: &state.TokenIssued{ID: rec.ID, Hash: rec.Hash, Role: string(role), Name: name, Expires: workload.Instant(rec.Expires), By: by}}
+		if s.group.View().AtVersion4() {
+			issued.Token.By = ""
+		}
+		return s.commitToken(ctx, issued, token.Text())
+	}
+	return "", workload.Errorf(workload.Invalid, "kind %q is not one of node, server, person", kind)
+}
+
+// commitToken commits a token and returns its text.
+func (s *Service) commitToken(ctx context.Context, issued state.Command, text string) (string, error) {
+	index, _, err := s.group.Propose(ctx, issued)
+	if err != nil {
+		return "", err
+	}
+	part.AwaitCommitted(ctx, s.group, index)
+	return text, nil
+}
+
+// tokenStore looks people's tokens up in the state.
+type tokenStore struct{ group Group }
+
+// Waiting returns the reason why this server may not know a valid token yet, or nil.
+func (t tokenStore) Waiting() error {
+	if t.group.View().Index == 0 {
+		return workload.Errorf(workload.Unavailable, "this server has no state yet: it is not in the group, or was not sent anything").
+			Hint("ask another server")
+	}
+	if !t.group.Started() {
+		return workload.Errorf(workload.Unavailable, "this server has just started and does not know the newest state yet").
+			Hint("try again, or another server; while no server leads: docs/rescue.md")
+	}
+	return t.group.Aside()
+}
+
+// Bearer returns the record of a token's id.
+func (t tokenStore) Bearer(id string) (identity.BearerRecord, bool) {
+	b, ok := t.group.View().Bearers[id]
+	rec := identity.BearerRecord{ID: b.ID, HashSHA256: b.Hash, Name: b.Name, CreatedAt: int64(b.Created), ExpiresAt: int64(b.Expires), Tenant: b.Tenant, Login: b.Login, Groups: b.Groups}
+	for _, r := range b.Roles {
+		rec.Roles = append(rec.Roles, identity.Role(r))
+	}
+	return rec, ok
+}
+
+// Policy returns the policy in force, which binds people to roles.
+func (t tokenStore) Policy() *config.Set { return t.group.View().Rules() }
+
+// Revoked reports whether a machine's certificate is from before it was shut out.
+func (t tokenStore) Revoked(id identity.Identity, issued time.Time) bool {
+	if id.Role != identity.Agent {
+		return false
+	}
+	shut := t.group.View().RevokedUntil(workload.NodeID(id.Name))
+	return shut != 0 && workload.InstantOf(issued) <= shut
+}
+
+var _ identity.Revoker = tokenStore{}

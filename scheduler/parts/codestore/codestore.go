@@ -1,0 +1,158 @@
+// Package codestore keeps the snapshots of code that jobs run from. They are files on the servers'
+// disks, outside the log: an upload reaches a majority, and the other servers fetch it later.
+package codestore
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/code"
+)
+
+// Cluster is what the store needs of the other servers.
+type Cluster interface {
+	View() *state.View
+	Group(ctx context.Context) part.Group
+	Others() []string
+	Dial(address string) (*grpc.ClientConn, error)
+}
+
+const (
+	// quota bounds the bytes of one person's archives, so that nobody fills a server's disk.
+	quota = workload.MaxCodeGiB << 30
+	// maxArchives bounds their number.
+	maxArchives = workload.MaxCodeArchives
+	// submitWindow protects a new archive until its job is in the log.
+	submitWindow    = 10 * time.Minute
+	repairInterval  = time.Minute
+	transferTimeout = 5 * time.Minute
+)
+
+// Store is one server's copy of the archives. Each owner has a folder.
+type Store struct {
+	sluicev1.UnsafeCodeServer
+	env     part.Env
+	cluster Cluster
+	uploads uploads
+}
+
+// New returns the store below the server's data directory.
+func New(env part.Env, cluster Cluster) *Store { return &Store{env: env, cluster: cluster} }
+
+// Run keeps this server's archives in step with the jobs.
+func (s *Store) Run(ctx context.Context) error { return part.Run(ctx, s.repairLoop, s.purgeLoop) }
+
+// repairLoop fetches the archives that open jobs need and this server lacks, and removes unused ones.
+func (s *Store) repairLoop(ctx context.Context) error {
+	for part.Wait(ctx, nil, repairInterval) {
+		for digest, owner := range neededBy(s.cluster.View()) {
+			if _, err := s.ensure(ctx, digest, owner); err != nil {
+				s.env.Logger.Warn("the code of an open job is missing", "digest", digest, "err", err)
+			}
+		}
+		for _, folder := range s.folders() {
+			folder.Prune()
+		}
+	}
+	return ctx.Err()
+}
+
+// neededBy maps the archives of all open jobs to one of their submitters.
+func neededBy(v *state.View) map[string]string {
+	owners := map[string]string{}
+	for _, j := range v.Jobs.Refs() {
+		if j.Spec.Run.Code != "" && !j.Phase.Final() {
+			owners[j.Spec.Run.Code] = j.Actor
+		}
+	}
+	return owners
+}
+
+func (s *Store) folderOf(owner string) code.Folder {
+	name := sha256.Sum256([]byte(owner))
+	return code.Folder(filepath.Join(s.env.Dir, "code", hex.EncodeToString(name[:16])))
+}
+
+func (s *Store) folders() []code.Folder {
+	dir := filepath.Join(s.env.Dir, "code")
+	entries, _ := os.ReadDir(dir) // The directory appears with the first archive.
+	var all []code.Folder
+	for _, entry := range entries {
+		all = append(all, code.Folder(filepath.Join(dir, entry.Name())))
+	}
+	return all
+}
+
+// find returns the file of an archive that this server has, and marks it as used.
+func (s *Store) find(digest string) (string, error) {
+	for _, folder := range s.folders() {
+		if folder.Touch(digest) {
+			return folder.Path(digest), nil
+		}
+	}
+	return "", workload.Errorf(workload.NotFound, "no server has the code %s", digest).Hint("take a new snapshot with sluice run")
+}
+
+// ensure is like find, but fetches a missing archive from another server. The error is NotFound
+// only if every server has denied having it.
+func (s *Store) ensure(ctx context.Context, digest, owner string) (string, error) {
+	file, missing := s.find(digest)
+	if missing == nil {
+		return file, nil
+	}
+	folder := s.folderOf(owner)
+	for _, address := range s.cluster.Others() {
+		err := s.fetch(ctx, address, digest, folder)
+		if err == nil {
+			return folder.Path(digest), nil
+		}
+		if workload.KindOf(err) != workload.NotFound {
+			missing = workload.Errorf(workload.Unavailable, "the code %s cannot be fetched from %s: %v", digest, address, err)
+		}
+	}
+	return "", missing
+}
+
+// makeRoom removes an owner's oldest unused archives until another of the largest size fits.
+func (s *Store) makeRoom(owner string) error {
+	folder := s.folderOf(owner)
+	archives := folder.List()
+	count, size := len(archives), int64(0)
+	for _, info := range archives {
+		size += info.Size()
+	}
+	fits := func() bool { return count < maxArchives && size+code.MaxArchive <= quota }
+	if fits() {
+		return nil
+	}
+	needed := neededBy(s.cluster.View())
+	slices.SortFunc(archives, func(a, b fs.FileInfo) int { return a.ModTime().Compare(b.ModTime()) })
+	for _, info := range archives {
+		_, used := needed["sha256:"+info.Name()]
+		if used || time.Since(info.ModTime()) < submitWindow {
+			continue
+		}
+		if err := os.Remove(folder.Path(info.Name())); err != nil {
+			return err
+		}
+		count--
+		size -= info.Size()
+		if fits() {
+			return nil
+		}
+	}
+	return workload.Errorf(workload.Exhausted, "the snapshots of %s fill their quota of %d GiB or %d archives", owner, quota>>30, maxArchives).
+		Hint("cancel jobs that you no longer need, or try again in %s", workload.FormatSpan(submitWindow))
+}

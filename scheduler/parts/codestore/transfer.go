@@ -1,0 +1,142 @@
+package codestore
+
+import (
+	"context"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/code"
+)
+
+// uploads lets each person upload one archive at a time, which keeps the quota exact.
+type uploads struct{ slots sync.Map }
+
+func (u *uploads) acquire(ctx context.Context, owner string) (release func(), err error) {
+	stored, _ := u.slots.LoadOrStore(owner, make(chan struct{}, 1))
+	slot := stored.(chan struct{})
+	select {
+	case slot <- struct{}{}:
+		return func() { <-slot }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// UploadCode stores an archive, and answers once a majority of the servers has it.
+func (s *Store) UploadCode(stream sluicev1.Code_UploadCodeServer) error {
+	ctx := stream.Context()
+	owner := identity.CallerFrom(ctx).Actor()
+	release, err := s.uploads.acquire(ctx, owner)
+	if err != nil {
+		return wire.ToStatus(err)
+	}
+	defer release()
+	if err := s.makeRoom(owner); err != nil {
+		return wire.ToStatus(err)
+	}
+	digest, err := s.folderOf(owner).Save(wire.CodeChunks(stream), "")
+	if err != nil {
+		return wire.ToStatus(err)
+	}
+	if err := s.replicate(ctx, digest, owner); err != nil {
+		return wire.ToStatus(err)
+	}
+	return stream.SendAndClose(&sluicev1.UploadCodeResponse{Digest: digest})
+}
+
+// replicate has every reachable server copy an archive.
+func (s *Store) replicate(ctx context.Context, digest, owner string) error {
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
+	defer cancel()
+	group := s.cluster.Group(ctx)
+	var copies atomic.Int64
+	var all sync.WaitGroup
+	for _, server := range group.Servers {
+		if server.ID == group.Self {
+			copies.Add(1)
+			continue
+		}
+		conn, err := s.cluster.Dial(server.Address)
+		if err != nil || server.State == "unreachable" {
+			continue
+		}
+		all.Go(func() {
+			if _, err := sluicev1.NewCodeClient(conn).CopyCode(ctx, &sluicev1.CopyCodeRequest{Digest: digest, Owner: owner}); err != nil {
+				s.env.Logger.Warn("a server did not copy new code", "server", server.ID, "err", err)
+				return
+			}
+			copies.Add(1)
+		})
+	}
+	all.Wait()
+	if n := int(copies.Load()); n <= len(group.Servers)/2 {
+		return workload.Errorf(workload.Unavailable, "only %d of %d servers could store the code", n, len(group.Servers)).Hint("sluice cluster status")
+	}
+	return nil
+}
+
+// CopyCode fetches an archive that another server has just received.
+func (s *Store) CopyCode(ctx context.Context, req *sluicev1.CopyCodeRequest) (*sluicev1.CopyCodeResponse, error) {
+	if !workload.ValidDigest(req.GetDigest()) {
+		return nil, wire.ToStatus(errNoDigest)
+	}
+	if err := s.makeRoom(req.GetOwner()); err != nil {
+		return nil, wire.ToStatus(err)
+	}
+	if _, err := s.ensure(ctx, req.GetDigest(), req.GetOwner()); err != nil {
+		return nil, wire.ToStatus(err)
+	}
+	return &sluicev1.CopyCodeResponse{}, nil
+}
+
+var errNoDigest = workload.Errorf(workload.Invalid, "digest: must be sha256: and 64 hexadecimal digits")
+
+// DownloadCode sends an archive.
+func (s *Store) DownloadCode(req *sluicev1.DownloadCodeRequest, stream sluicev1.Code_DownloadCodeServer) error {
+	name, err := s.fileFor(stream.Context(), req)
+	if err != nil {
+		return wire.ToStatus(err)
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return wire.ToStatus(err)
+	}
+	defer file.Close()
+	return wire.ToStatus(code.Send(file, func(chunk []byte) error { return stream.Send(&sluicev1.CodeChunk{Data: chunk}) }))
+}
+
+// fileFor returns the archive that the caller may have. A server gets only what is here, so that
+// requests never run in a circle. A node gets only the code of its own jobs.
+func (s *Store) fileFor(ctx context.Context, req *sluicev1.DownloadCodeRequest) (string, error) {
+	if !workload.ValidDigest(req.GetDigest()) {
+		return "", errNoDigest
+	}
+	caller := identity.CallerFrom(ctx)
+	if caller.Has(identity.Server) {
+		return s.find(req.GetDigest())
+	}
+	job := s.cluster.View().Jobs.At(workload.JobID(req.GetJob()))
+	attempt, _ := job.Current()
+	onNode := slices.ContainsFunc(attempt.Devices, func(d workload.DeviceID) bool { return string(d.Node()) == caller.Name })
+	if !onNode || job.Spec.Run.Code != req.GetDigest() {
+		return "", workload.Errorf(workload.Denied, "%s runs no job with this code", caller.Actor())
+	}
+	return s.ensure(ctx, req.GetDigest(), job.Actor)
+}
+
+// fetch copies an archive from another server.
+func (s *Store) fetch(ctx context.Context, address, digest string, folder code.Folder) error {
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
+	defer cancel()
+	conn, err := s.cluster.Dial(address)
+	if err != nil {
+		return err
+	}
+	return wire.DownloadCode(ctx, conn, &sluicev1.DownloadCodeRequest{Digest: digest}, folder)
+}

@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
+	var silent, fenced, degraded []string
+	reportDrivers := c.Advise // Weak isolation alone is a matter of setup.
+	for _, n := range nodes {
+		switch n.GetState() {
+		case "unknown":
+			silent = append(silent, n.GetId())
+		case "fenced":
+			fenced = append(fenced, n.GetId())
+		}
+		for _, d := range n.GetDrivers() {
+			if s := workload.DriverState(d.GetState()); s != workload.DriverOK && s != workload.DriverAbsent && s != workload.DriverNotBuilt {
+				degraded = append(degraded, n.GetId()+" ("+display.Driver(d.GetDriver(), d.GetState(), d.GetDevices(), d.GetText(), d.GetNext())+")")
+				if d.GetDriver() != incident.Isolation {
+					reportDrivers = c.Warn
+				}
+			}
+		}
+	}
+	if len(silent) > 0 {
+		c.Warn("nodes", "run sluice doctor on them; sluice node fence is only for a machine that you have seen powered off", "not heard: %s", display.FirstFew(silent))
+	}
+	if len(fenced) > 0 {
+		c.Warn("nodes", "boot them, or reboot those that still run", "fenced: %s", display.FirstFew(fenced))
+	}
+	if len(degraded) > 0 {
+		reportDrivers("drivers", "sluice node show NODE", "%s", display.FirstFew(degraded))
+	}
+	if len(silent)+len(fenced)+len(degraded) == 0 {
+		c.OK("nodes", "all %d answer, and their drivers work", len(nodes))
+	}
+}
+
+func (c Checkup) checkQuarantinedDevices(gpus []*sluicev1.Gpu) {
+	var out []string
+	for _, g := range gpus {
+		if g.GetUse() == string(workload.Quarantined) || g.GetHealth() == string(workload.InQuarantine) {
+			out = append(out, g.GetId())
+		}
+	}
+	if len(out) > 0 {
+		c.Warn("devices", "sluice explain gpu DEVICE", "in quarantine: %s", display.FirstFew(out))
+		return
+	}
+	c.OK("devices", "none of %d in quarantine", len(gpus))
+}

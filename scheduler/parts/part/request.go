@@ -1,0 +1,49 @@
+package part
+
+import (
+	"context"
+	"crypto/rand"
+
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Via returns the address and the client of the request in ctx.
+func Via(ctx context.Context) state.Via {
+	caller := identity.CallerFrom(ctx)
+	return state.Via{From: caller.From, Client: caller.Client}
+}
+
+// RequestID returns the id under which the log remembers a request. The caller's id comes first, as
+// it may carry a date. The verb and the caller follow, so that equal ids of different requests never
+// collide.
+func RequestID(ctx context.Context, given, verb string) string {
+	if given == "" {
+		given = rand.Text() // It has no date, which a log that is ahead of this clock would refuse.
+	}
+	return given + "/" + verb + "/" + identity.CallerFrom(ctx).Actor()
+}
+
+type contentKey struct{}
+
+// WithContent returns a context that carries the digest of its request.
+func WithContent(ctx context.Context, digest string) context.Context {
+	return context.WithValue(ctx, contentKey{}, digest)
+}
+
+// Content returns the digest of the request in ctx, for state.Command. It is empty if the request
+// has no request_id, or if some server is too old to read digests.
+func Content(ctx context.Context, v *state.View) string {
+	digest, _ := ctx.Value(contentKey{}).(string)
+	if v.Agreed() < state.Version11 {
+		return ""
+	}
+	return digest
+}
+
+// NotRaisedError returns the error for a command that the log cannot hold before the cluster is raised.
+func NotRaisedError(needs, agreed int) error {
+	return workload.Errorf(workload.Conflict, "this needs version %d of the commands, and the cluster is at version %d", needs, agreed).
+		Hint("once every server is upgraded an admin types: sluice cluster raise")
+}

@@ -1,0 +1,78 @@
+package change
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Authorize returns an error unless the caller may make the change. An operator of a site may change
+// only that Site and the Overrides within it.
+func (c Change) Authorize(v *state.View, caller identity.Caller) error {
+	err := identity.MayApply(caller, c.kinds)
+	if err == nil || len(caller.Sites) == 0 {
+		return err
+	}
+	for _, e := range c.Edits {
+		before, was := v.Policy.Get(e.Key())
+		after, is := c.After.Get(e.Key())
+		for _, d := range []struct {
+			config.Document
+			exists bool
+		}{{before, was}, {after, is}} {
+			if d.exists && !caller.Operates(siteOf(v, d.Document)) {
+				return workload.Errorf(workload.Denied, "%s may not change %s: it is not of site %s alone", caller.Actor(), e.Key(), caller.Sites[0]).
+					Hint("operators of a site change its Site document and orders (Override) whose scope names the site, or a node or device of it")
+			}
+		}
+	}
+	return nil
+}
+
+// siteOf returns the only site that a document concerns, or "" if there is no such site.
+func siteOf(v *state.View, d config.Document) workload.SiteName {
+	switch {
+	case d.Site != nil:
+		return workload.SiteName(d.Name)
+	case d.Override == nil || d.Override.Scope == nil:
+		return ""
+	}
+	switch s := d.Override.Scope; {
+	case s.Site != "":
+		return s.Site
+	case s.Node != "":
+		return v.Nodes.At(s.Node).Site
+	default:
+		return v.Devices.At(s.Device).Site
+	}
+}
+
+// AuthorizeApproval returns an error unless the caller may approve the change. Its proposer may not.
+func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, proposer string) error {
+	if caller.Actor() == proposer {
+		return workload.Errorf(workload.Denied, "%s has proposed it, and it takes a second person", proposer).Hint("somebody else approves it; sluice policy reject takes it back")
+	}
+	if c.ChangesRights(v) {
+		return identity.MayBind(caller, v.Ruling(c.After))
+	}
+	return identity.MayApprove(caller, approvalKinds(c.Diff))
+}
+
+// approvalKinds returns the kinds of document that an approver needs rights for. A change of only
+// the payout key or of secondApprover counts as a change of a Wallet.
+func approvalKinds(changes []config.Change) (kinds []string) {
+	for _, d := range changes {
+		kind := d.Key.Kind
+		if kind == config.KindCluster && !slices.ContainsFunc(d.Fields, func(f config.FieldChange) bool {
+			return !strings.HasPrefix(f.Path, "payout") && !strings.HasPrefix(f.Path, "secondApprover")
+		}) {
+			kind = config.KindWallet
+		}
+		kinds = append(kinds, string(kind))
+	}
+	return kinds
+}

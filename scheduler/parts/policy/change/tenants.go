@@ -1,0 +1,143 @@
+package change
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
+)
+
+// defaultTenant exists with or without a document, so it can neither be removed nor leave anything behind.
+var defaultTenant = workload.Spec{}.Default().Tenant
+
+// checkTenants refuses a change by which one tenant would inherit from another of the same name. Without
+// enforced limits a Tenant can always be deleted, and a note says what stays.
+func (c *Change) checkTenants(v *state.View) error {
+	for _, d := range c.Diff {
+		tenant := workload.TenantName(d.Key.Name)
+		if d.Key.Kind != config.KindTenant || tenant == defaultTenant {
+			continue
+		}
+		if stopping := v.Removed[tenant].Stopping; d.Op == config.Added && len(stopping) > 0 {
+			return workload.Errorf(workload.Conflict, "%s was removed, and its job %s has not ended yet", d.Key, stopping[0]).
+				Hint("apply it again in a moment; sluice job show %s names the nodes", stopping[0])
+		}
+		if d.Op != config.Removed {
+			continue
+		}
+		held := describeHoldings(v.HoldingsOf(tenant, nil))
+		if held == "" {
+			continue
+		}
+		next := fmt.Sprintf("sluice tenant remove %s removes the tenant with all that it has, and keeps its books", tenant)
+		if v.Limits().EnforcesLimits() {
+			return workload.Errorf(workload.Conflict, "%s cannot be deleted: it still has %s", d.Key, held).Hint("%s", next)
+		}
+		c.Notes = append(c.Notes, fmt.Sprintf("%s leaves %s to the next tenant of that name; %s", d.Key, held, next))
+	}
+	return nil
+}
+
+// describeHoldings counts what a deleted Tenant would leave behind. It returns "" if that is nothing.
+func describeHoldings(h state.Holdings) string {
+	var held []string
+	for _, count := range []struct {
+		n    int
+		noun string
+	}{{len(h.Jobs), "job"}, {len(h.Services), "service"}, {len(h.Secrets), "secret"}} {
+		if count.n > 0 {
+			held = append(held, display.Count(int64(count.n), count.noun))
+		}
+	}
+	return strings.Join(held, ", ")
+}
+
+// Removal is the part of a tenant's removal that concerns the policy.
+type Removal struct {
+	Change
+	// Document and Delete state the change as Parse reads it.
+	Document string
+	Delete   []string
+	// People belong to this tenant alone, in ascending order.
+	People []string
+}
+
+// RemoveTenant works out the change that takes a tenant out of the policy: its Tenant, its bindings,
+// its targets and its name among the peers of others. It refuses while any other document names the
+// tenant, as a pool decides where money goes.
+func RemoveTenant(v *state.View, tenant workload.TenantName) (Removal, error) {
+	if tenant == defaultTenant {
+		return Removal{}, workload.Errorf(workload.Invalid, "tenant %s takes every job that names no other, and cannot be removed", tenant).
+			Hint("sluice policy delete Tenant/%s lifts its limits", tenant)
+	}
+	r := Removal{People: peopleOf(v, tenant)}
+	var edited []string
+	for d := range v.Policy.All() {
+		switch {
+		case belongsTo(d, tenant):
+			key := d.Key()
+			r.Edits, r.Delete = append(r.Edits, config.Edit{Delete: &key}), append(r.Delete, key.String())
+		case d.Tenant != nil && slices.Contains(d.Tenant.Reaches, tenant):
+			peer := *d.Tenant
+			peer.Reaches = slices.DeleteFunc(slices.Clone(peer.Reaches), func(name workload.TenantName) bool { return name == tenant })
+			d.Tenant = &peer
+			r.Edits, edited = append(r.Edits, config.Edit{Put: &d}), append(edited, string(config.Render(d)))
+		}
+	}
+	r.Document, r.After = strings.Join(edited, "---\n"), v.Policy.With(r.Edits...)
+	r.Diff = config.Diff(v.Policy, r.After)
+	if err := r.validatePolicy(v.Policy, "without the tenant", ""); err != nil {
+		return r, workload.Errorf(workload.Conflict, "%s", err).Hint("change or delete that document first; nothing was removed")
+	}
+	return r, nil
+}
+
+func belongsTo(d config.Document, tenant workload.TenantName) bool {
+	switch {
+	case d.Tenant != nil:
+		return d.Name == string(tenant)
+	case d.RoleBinding != nil:
+		return d.RoleBinding.Tenant() == tenant
+	case d.Target != nil:
+		return d.Target.Use == "tenant/"+string(tenant) || (d.Target.Scope != nil && d.Target.Scope.Tenant == tenant)
+	}
+	return false
+}
+
+// peopleOf lists those whom a binding or a token ties to a tenant, and nothing ties to anything else.
+func peopleOf(v *state.View, tenant workload.TenantName) []string {
+	inside, outside := map[string]bool{}, map[string]bool{} // The keys are folded names and groups.
+	names := map[string]bool{}
+	for d := range v.Policy.OfKind(config.KindRoleBinding) {
+		for _, subject := range d.RoleBinding.Subjects {
+			if d.RoleBinding.Tenant() != tenant {
+				outside[identity.FoldName(subject)] = true
+				continue
+			}
+			inside[identity.FoldName(subject)] = true
+			if !strings.HasPrefix(subject, identity.GroupPrefix) {
+				names[subject] = true
+			}
+		}
+	}
+	for _, b := range v.Bearers { // The loop only adds to sets, and reads what the bindings have put there.
+		name := identity.FoldName(b.Name)
+		among := func(set map[string]bool) bool {
+			return slices.ContainsFunc(b.Groups, func(group string) bool { return set[identity.FoldName(identity.GroupPrefix+group)] })
+		}
+		admin := b.Tenant == "" && slices.Contains(b.Roles, string(identity.Admin))
+		ours := b.Tenant == tenant || (b.Tenant == "" && (inside[name] || among(inside)))
+		if ours && !admin && !among(outside) {
+			names[b.Name] = true
+		} else {
+			outside[name] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool { return outside[identity.FoldName(name)] })
+}

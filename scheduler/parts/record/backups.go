@@ -1,0 +1,222 @@
+package record
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/backup"
+	"github.com/sluice-project/sluice/scheduler/store/backup/place"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// BackupPlan says where the leader stores scheduled backups, how often, and how many it keeps.
+type BackupPlan struct {
+	To      place.Place // Nil turns scheduled backups off.
+	Address string      // To was opened from Address and Access.
+	Access  place.Access
+	Every   time.Duration
+	Keep    int
+	// ArchiveAfter is the age at which each server moves its history to To. With 0 it stays on the disk.
+	ArchiveAfter time.Duration
+}
+
+const (
+	backupCheckInterval = time.Hour // Files that others add or remove are noticed within this time.
+	backupRetry         = 10 * time.Minute
+)
+
+// BackupChunkSize is how much of a backup is written or sent at once.
+const BackupChunkSize = 64 << 10
+
+// Lead takes scheduled backups. The files at the destination determine when the next is due, so a
+// change of leader does not disturb the schedule.
+func (s *Service) Lead(ctx context.Context) error { return s.conf.Backup.Follow(ctx, s.followSchedule) }
+
+func (s *Service) followSchedule(ctx context.Context, plan BackupPlan) error {
+	if plan.To == nil {
+		return nil
+	}
+	defer s.setBackupError(nil) // The next leader, or the next plan, reports its own.
+	for {
+		wait, err := s.backUpWhenDue(ctx, plan)
+		if err != nil && ctx.Err() == nil {
+			wait = min(backupRetry, plan.Every)
+			s.Logger.Error("no backup could be taken; trying again", "to", plan.To.String(), "err", err, "next", workload.NextOf(err))
+		}
+		if ctx.Err() == nil {
+			s.setBackupError(err)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(wait):
+		}
+	}
+}
+
+// setBackupError records the outcome of the last backup, for people, metrics and incidents.
+func (s *Service) setBackupError(err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.backupFault.set(err)
+}
+
+type backupFault struct {
+	err   error
+	since workload.Instant // It is wall time.
+}
+
+func (f *backupFault) set(err error) {
+	if err == nil {
+		*f = backupFault{}
+		return
+	}
+	f.err, f.since = err, cmp.Or(f.since, part.Wall())
+}
+
+// backUpWhenDue takes a backup if one is due, and returns how long to wait before the next check.
+func (s *Service) backUpWhenDue(ctx context.Context, plan BackupPlan) (time.Duration, error) {
+	owner := backup.OwnerOf(s.ClusterID, s.group.View())
+	files, err := plan.To.List(ctx, backup.NamePrefix+s.Cluster+"-")
+	if err != nil {
+		return 0, err
+	}
+	there := slices.DeleteFunc(backup.Scheduled(files), func(n backup.Name) bool { return n.Owner != owner })
+	for _, last := range slices.Backward(there) {
+		if since := time.Since(last.Taken); since < 0 {
+			continue // A wrong clock dated this backup.
+		} else if since < plan.Every {
+			return min(plan.Every-since, backupCheckInterval), nil
+		}
+		break
+	}
+	name := backup.Name{Cluster: s.Cluster, Taken: time.Now(), Owner: owner}.String()
+	began := time.Now()
+	index, size, err := s.backUp(ctx, plan.To, name)
+	if err != nil {
+		return 0, err
+	}
+	s.NoteBackup(index)
+	s.Logger.Info("a backup was taken and read back", "to", plan.To.String(), "name", name, "index", index, "bytes", size, "took", time.Since(began))
+	// Old backups are removed last, because a failed backup must not cost an older one.
+	for _, old := range there[:max(0, len(there)+1-plan.Keep)] {
+		if err := plan.To.Remove(ctx, old.String()); err != nil {
+			return 0, fmt.Errorf("removing the old backup %s: %w", old, err)
+		}
+	}
+	return min(plan.Every, backupCheckInterval), nil
+}
+
+// backUp stores a backup, reads it back and checks it by a restore in memory.
+func (s *Service) backUp(ctx context.Context, to place.Place, name string) (index uint64, size int64, err error) {
+	temp := filepath.Join(s.Dir, "backup.tmp")
+	defer func() {
+		if gone := os.Remove(temp); gone != nil && !errors.Is(gone, os.ErrNotExist) {
+			err = errors.Join(err, gone)
+		}
+	}()
+	if err := s.group.Barrier(ctx); err != nil {
+		return 0, 0, err
+	}
+	if err := writeFile(temp, func(w io.Writer) error {
+		index, err = s.WriteBackup(w, true)
+		return err
+	}); err != nil {
+		return 0, 0, err
+	}
+	if err := to.Put(ctx, name, temp); err != nil {
+		return 0, 0, err
+	}
+	if err := writeFile(temp, func(w io.Writer) error { return to.Get(ctx, name, w) }); err != nil {
+		return 0, 0, fmt.Errorf("reading the backup %s back: %w", name, err)
+	}
+	f, err := backup.Open(temp)
+	if err == nil {
+		err = f.Check()
+	}
+	if err != nil { // Remove the backup, so that nobody relies on it.
+		return 0, 0, errors.Join(fmt.Errorf("the backup %s cannot be restored: %w", name, err), to.Remove(ctx, name))
+	}
+	return index, f.Size, nil
+}
+
+// writeFile creates or truncates a file and writes it through a buffer.
+func writeFile(file string, write func(io.Writer) error) error {
+	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	w := bufio.NewWriterSize(f, BackupChunkSize)
+	if err = write(w); err == nil {
+		err = w.Flush()
+	}
+	return errors.Join(err, f.Close())
+}
+
+// WriteBackup writes the current state, and also the history if whole is set and the history is
+// complete. It returns the last index that the backup covers.
+func (s *Service) WriteBackup(w io.Writer, whole bool) (uint64, error) {
+	body, index, err := s.machine.capture()
+	if err != nil {
+		return 0, err
+	}
+	h := backup.Header{Cluster: s.Cluster, ClusterID: s.ClusterID, Server: s.Self, Version: s.Version, Wall: part.Wall(), Index: index, Term: s.group.Stats().Term}
+	var lines iter.Seq2[[]byte, error]
+	if whole && s.historyComplete() {
+		h.Archived = s.machine.history.ArchivedTo(body.head.Index)
+		lines = s.machine.history.LinesTo(body.head.Index, h.Archived...)
+	}
+	return index, backup.WriteWith(w, h, body, lines)
+}
+
+// backups describes this server's backups. It returns nil in a demo.
+func (s *Service) backups() *sluicev1.Backups {
+	if s.Demo {
+		return nil
+	}
+	last := s.lastBackup()
+	m := &sluicev1.Backups{Index: last.index}
+	if !last.at.IsZero() {
+		m.NewestMs = last.at.UnixMilli()
+	}
+	if plan := s.conf.Backup.Get(); plan.To != nil {
+		m.To, m.EveryMs = plan.To.String(), plan.Every.Milliseconds()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	faults := []backupFault{s.backupFault, s.archiveUnread, s.archiveUnwritten}
+	if i := slices.IndexFunc(faults, func(f backupFault) bool { return f.err != nil }); i >= 0 {
+		f := faults[i]
+		failure := workload.Failure(f.err)
+		m.Trouble, m.Condition, m.TroubleSinceMs = failure.String(), wire.ConditionToProto(failure), int64(f.since)
+	}
+	return m
+}
+
+// CheckBackupCurrent returns an error if a rollback to the newest backup would lose something that people have set up.
+func (s *Service) CheckBackupCurrent(ctx context.Context, newest *sluicev1.Backups) error {
+	const save, without = "sluice cluster snapshot save FILE, then sluice cluster raise", "; --without-backup does without"
+	if newest.GetNewestMs() == 0 {
+		return workload.Errorf(workload.Conflict, "there is no backup, and the program before can only come back by one").Hint(save + without)
+	}
+	last, what, err := s.lastSetupChange(ctx)
+	if err != nil {
+		return err
+	}
+	if last > newest.GetIndex() {
+		return workload.Errorf(workload.Conflict, "the newest backup is older than the last change: %s", what).Hint(save + without)
+	}
+	return nil
+}

@@ -1,0 +1,35 @@
+package record
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/sluice-project/sluice/scheduler/format/sheet"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/report/audit"
+	proofs "github.com/sluice-project/sluice/scheduler/report/proof"
+	"github.com/sluice-project/sluice/scheduler/store/books/power"
+)
+
+// syncPower writes each site's draw and limits.
+func (s *Service) syncPower(ctx context.Context) error {
+	return syncJournal(ctx, s, s.machine.power.Journal, "the record of power", func(replayed *state.State) entryFunc[proofs.Entry] {
+		bounds := proofs.Follow(replayed)
+		return func(c state.Command, _ []audit.Entry) []proofs.Entry { return bounds.Applied(replayed, c) }
+	})
+}
+
+// Power returns the record of each site's draw and limits.
+func (s *Service) Power() *power.Record { return s.machine.power }
+
+// SignProof writes a report as a signed file, which names the newest entry of the history.
+func (s *Service) SignProof(r *proofs.Report, o proofs.Origin) ([]byte, error) {
+	head := s.machine.history.Head()
+	o.Cluster, o.Server, o.At, o.Index, o.Hash = s.Cluster, s.Self, part.Wall(), head.Index, head.Hash.String()
+	var rows bytes.Buffer
+	if err := sheet.WriteCSV(&rows, r.Cells(o)); err != nil {
+		return nil, err
+	}
+	return s.signer.PlanKey().SignProof(rows.Bytes()), nil
+}

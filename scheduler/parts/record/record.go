@@ -1,0 +1,90 @@
+// Package record is the part of a server that keeps what happened: the state as the log made it,
+// the history, the books, the trail of changes, and backups of all of them.
+package record
+
+import (
+	"context"
+	"sync"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/books"
+	"github.com/sluice-project/sluice/scheduler/store/books/postgres"
+	"github.com/sluice-project/sluice/scheduler/store/raftlog"
+
+	"google.golang.org/grpc"
+)
+
+// Group is what the record needs of the cluster.
+type Group interface {
+	part.Log
+	Barrier(ctx context.Context) error
+	Stats() raftlog.Stats
+	Others() []string
+	Dial(addr string) (*grpc.ClientConn, error)
+}
+
+// Signer signs the head of the history, and knows which signatures to trust.
+type Signer interface {
+	PlanKey() *identity.PlanKey
+	Trust() identity.Trust
+}
+
+// Config says where copies of the record go.
+type Config struct {
+	Backup   part.Setting[BackupPlan] // The zero plan turns scheduled backups off.
+	Postgres *postgres.Copier         // Nil turns the database copy of the books off.
+}
+
+// Service completes, writes and backs up the record of a Machine.
+type Service struct {
+	part.Env
+	conf    Config
+	group   Group
+	machine *Machine
+	signer  Signer
+	copier  copier
+
+	archiving sync.Mutex // It lets one ArchiveHistory run at a time.
+
+	mu          sync.Mutex
+	backupMark  backupMark
+	backupFault backupFault
+	// These say why archived history cannot be read, and why no more can be moved.
+	archiveUnread, archiveUnwritten backupFault
+}
+
+// New returns the service, with the date of the last backup loaded.
+func New(env part.Env, conf Config, group Group, machine *Machine, signer Signer) *Service {
+	s := &Service{Env: env, conf: conf, group: group, machine: machine, signer: signer}
+	if conf.Postgres != nil {
+		s.copier = copier{to: conf.Postgres, waiting: map[int]bool{}, state: notBegun}
+	}
+	var err error
+	if s.backupMark, err = readBackupMark(env.Dir); err != nil {
+		s.Logger.Warn("the date of the last backup cannot be read", "err", err)
+	}
+	return s
+}
+
+// Run completes and archives the history, writes the books and compares the state with other servers'.
+func (s *Service) Run(ctx context.Context) error {
+	return part.Run(ctx, s.maintainHistory, s.maintainArchive, s.maintainBooks, s.copyBooks, s.compareStates)
+}
+
+// AddStatus adds the condition of the history, the backups and the database copy to the server's description.
+func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
+	copied := s.copier.condition()
+	d.BooksCopy, d.BooksCondition = copied.String(), wire.ConditionToProto(copied)
+	d.HistoryComplete, d.Backups = s.historyComplete(), s.backups()
+}
+
+// Book shows the accounts as they stand now. The log's own book ends at its last entry; the
+// prices in force value what has run since.
+func (s *Service) Book(f func(*ledger.Book)) { f(s.machine.bookAt(s.Clock.At(s.group.View()))) }
+
+// Books returns the accounts of past hours.
+func (s *Service) Books() *books.Books { return s.machine.books }

@@ -1,0 +1,70 @@
+package sessions
+
+import (
+	"context"
+	"slices"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/training"
+)
+
+// ReadCheckpoint relays a checkpoint between two nodes, which accept no calls themselves. The server
+// keeps nothing of it.
+func (a Agents) ReadCheckpoint(req *sluicev1.CheckpointRead, stream sluicev1.AgentService_ReadCheckpointServer) error {
+	return wire.ToStatus(a.s.relayCheckpoint(req, stream))
+}
+
+func (s *Service) relayCheckpoint(req *sluicev1.CheckpointRead, stream sluicev1.AgentService_ReadCheckpointServer) error {
+	ctx := stream.Context()
+	if err := identity.MaySpeakFor(identity.CallerFrom(ctx), identity.Agent, req.GetReader()); err != nil {
+		return err
+	}
+	read, err := checkpointRead(s.group.View(), req)
+	if err != nil {
+		return err
+	}
+	holder, hangUp, err := s.Visit(ctx, workload.NodeID(read.Holder))
+	if err != nil {
+		return err
+	}
+	defer hangUp()
+	defer context.AfterFunc(ctx, hangUp)()
+	if err := holder.Send(&sluicev1.Visit{Body: &sluicev1.Visit_Checkpoint{Checkpoint: read}}); err != nil {
+		return err
+	}
+	for {
+		reply, err := holder.Recv()
+		if err != nil {
+			return workload.Errorf(workload.Unavailable, "node %s broke off", read.Holder)
+		}
+		if err := stream.Send(reply); err != nil || reply.GetEnd() != nil {
+			return err
+		}
+	}
+}
+
+// checkpointRead completes a node's request from the job. A node may read only the checkpoint that its
+// own live attempt resumes from. NotFound means that the holder has left the cluster.
+func checkpointRead(v *state.View, req *sluicev1.CheckpointRead) (*sluicev1.CheckpointRead, error) {
+	j := v.Jobs.At(workload.JobID(req.GetJob()))
+	a, ok := j.Current()
+	from := workload.Course{Resume: j.Resume(), Saved: j.Saved()}.Checkpoint()
+	reader, holder := workload.NodeID(req.GetReader()), workload.NodeID(req.GetHolder())
+	live := ok && a.Number == int(req.GetAttempt()) && !a.Phase.Final()
+	if !live || from == nil || !slices.Contains(training.Nodes(a.Devices), reader) || !slices.Contains(training.Holders(*from, a.Devices), holder) {
+		return nil, workload.Errorf(workload.Denied, "node %s needs no checkpoint of job %d from node %s", reader, req.GetJob(), holder)
+	}
+	if !v.Nodes.Has(holder) {
+		return nil, workload.Errorf(workload.NotFound, "node %s has left the cluster", holder)
+	}
+	read := &sluicev1.CheckpointRead{Job: req.GetJob(), Attempt: req.GetAttempt(), Reader: req.GetReader(), Holder: req.GetHolder(), Paths: req.GetPaths(), Skip: req.GetSkip(),
+		Epoch: uint64(from.Epoch), Dir: training.CheckpointDir(workload.TrainOrder{Job: j.ID, Spec: j.Spec}), Tenant: string(j.Spec.Default().Tenant)}
+	if u, ok := v.Policy.Tenant(j.Spec.Tenant).User(j.Spec.Run.User); ok {
+		read.Account, read.Root = u.Account, u.Root
+	}
+	return read, nil
+}

@@ -1,0 +1,138 @@
+package whatif
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Cost is what a change costs over a period: the simulated net profit without the change, less the net profit
+// with it.
+type Cost struct {
+	From, Until workload.Instant
+	Amount      workload.Money
+	// Restart is the revenue that miners lose while they warm up just after the period. It is not in Amount.
+	Restart workload.Money
+	// WattHours is the energy that the change draws in addition.
+	WattHours int64
+	Displaced []Displaced
+	Targets   []TargetOutcome
+	// Known is false if energy has no price in some of the hours.
+	Known bool
+	// Published is false if some energy prices are estimates.
+	Published bool
+	// Prices is a phrase for people that says whether Amount comes from known or estimated prices.
+	Prices string
+	// Document and Date are set if the period is the first day on which a changed document takes effect.
+	Document config.Key
+	Date     config.Date
+	// Path is true if the period ends with the last point of a target's glide path.
+	Path bool
+	// SampledDays is the number of days from which the figures are extrapolated, or 0 if all were simulated.
+	SampledDays int64
+}
+
+// Displaced is a job of the cluster that runs less because of a change.
+type Displaced struct {
+	Job    workload.JobID
+	Millis int64 // It counts the lost device-milliseconds.
+	Pay    workload.Money
+}
+
+// TargetOutcome says how well a Target of the policy was met during a simulated period.
+type TargetOutcome struct {
+	Name string
+	Mean workload.PPM
+	Last replay.Share
+	// Counted is the milliseconds in which the target applies, and Missed those in which it is not met.
+	Counted, Missed int64
+}
+
+// costOf compares a result with a baseline over the simulation's period.
+func (s *simulation) costOf(with, baseline simulationResult) Cost {
+	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
+	return Cost{From: s.from, Until: s.until, Amount: a.Net() - b.Net(), Restart: with.trace.Restart - baseline.trace.Restart, WattHours: b.WattHours - a.WattHours,
+		Displaced: s.displacedJobs(with, baseline, s.period()), Targets: with.targetOutcomes(s.period()),
+		Known: a.Unpriced+b.Unpriced == 0, Published: min(with.publishedUntil, baseline.publishedUntil) >= s.until, Prices: describePrices(s.until, baseline, with)}
+}
+
+// maxDisplaced limits the jobs that an answer names.
+const maxDisplaced = 50
+
+// displacedJobs lists the real jobs that get less device time in a period than they do in the baseline.
+func (s *simulation) displacedJobs(with, baseline simulationResult, period workload.Window) []Displaced {
+	var out []Displaced
+	for id := range baseline.trace.Jobs { // The list is sorted below.
+		had, has := baseline.trace.Usage(id, period), with.trace.Usage(id, period)
+		if id < s.v.NextJob && has.Millis < had.Millis {
+			out = append(out, Displaced{Job: id, Millis: had.Millis - has.Millis, Pay: had.Pay - has.Pay})
+		}
+	}
+	return mostDisplaced(out)
+}
+
+// mostDisplaced keeps the jobs that lose most time, and puts them first.
+func mostDisplaced(jobs []Displaced) []Displaced {
+	slices.SortFunc(jobs, func(a, b Displaced) int { return cmp.Or(cmp.Compare(b.Millis, a.Millis), cmp.Compare(a.Job, b.Job)) })
+	return jobs[:min(len(jobs), maxDisplaced)]
+}
+
+// targetOutcomes returns the outcome of each target that applies during a period, sorted by name.
+func (p simulationResult) targetOutcomes(period workload.Window) []TargetOutcome {
+	var out []TargetOutcome
+	for _, name := range slices.Sorted(maps.Keys(p.trace.Targets)) {
+		t, sum := TargetOutcome{Name: name}, int64(0)
+		for _, share := range p.trace.Targets[name] {
+			millis := replay.Overlap(share.Window, period)
+			if millis == 0 {
+				continue
+			}
+			t.Last = share
+			t.Counted += millis
+			sum += int64(share.Actual) * millis
+			if share.Missed() {
+				t.Missed += millis
+			}
+		}
+		if t.Counted > 0 {
+			t.Mean = workload.PPM(sum / t.Counted)
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// addSample scales a sampled day's cost to millis milliseconds and adds it. Days must be added in order of time.
+func (c *Cost) addSample(day Cost, millis int64) {
+	scale := func(n int64) int64 { return workload.MulDiv(n, millis, int64(day.Until-day.From), workload.Up) }
+	c.SampledDays++
+	c.Amount += workload.Money(scale(int64(day.Amount)))
+	c.WattHours += scale(day.WattHours)
+	c.Known, c.Published, c.Prices = c.Known && day.Known, day.Published, day.Prices
+	for _, d := range day.Displaced {
+		i := slices.IndexFunc(c.Displaced, func(o Displaced) bool { return o.Job == d.Job })
+		if i < 0 {
+			i = len(c.Displaced)
+			c.Displaced = append(c.Displaced, Displaced{Job: d.Job})
+		}
+		c.Displaced[i].Millis += scale(d.Millis)
+		c.Displaced[i].Pay += workload.Money(scale(int64(d.Pay)))
+	}
+	c.Displaced = mostDisplaced(c.Displaced)
+	for _, t := range day.Targets {
+		i := slices.IndexFunc(c.Targets, func(o TargetOutcome) bool { return o.Name == t.Name })
+		if i < 0 {
+			i = len(c.Targets)
+			c.Targets = append(c.Targets, TargetOutcome{Name: t.Name})
+		}
+		sum, counted := &c.Targets[i], scale(t.Counted)
+		sum.Mean = workload.PPM((int64(sum.Mean)*sum.Counted + int64(t.Mean)*counted) / (sum.Counted + counted))
+		sum.Last = t.Last
+		sum.Counted += counted
+		sum.Missed += scale(t.Missed)
+	}
+}

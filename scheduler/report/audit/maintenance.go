@@ -1,0 +1,33 @@
+package audit
+
+import (
+	"strconv"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func describeMaintenance(s *state.State, c state.Command) func(state.Result) []Entry {
+	var entries []Entry
+	switch {
+	case c.Drain != nil:
+		fields := []Field{{"update", "", strconv.FormatBool(c.Drain.Update)}, {"reboot", "", strconv.FormatBool(c.Drain.Reboot)}}
+		if c.Drain.Within != nil {
+			fields = append(fields, Field{"within", "", workload.FormatSpan(*c.Drain.Within)})
+		}
+		for _, id := range c.Drain.Nodes {
+			entries = append(entries, newEntry("drained", "node", string(id), c.Drain.Reason, fields...)...)
+		}
+	case c.Resume != nil:
+		for _, id := range c.Resume.Nodes {
+			entries = append(entries, newEntry("resumed", "node", string(id), c.Resume.Reason)...)
+		}
+	case c.Serviced != nil:
+		entries = newEntry("maintained", "node", string(c.Serviced.Node), c.Serviced.Text, Field{"step", "", string(c.Serviced.Step)})
+	default:
+		for _, id := range c.Forget.Devices {
+			entries = append(entries, newEntry("forgotten", "device", string(id), c.Forget.Because, Field{"uuid", s.Devices.At(id).UUID, ""})...)
+		}
+	}
+	return fixedEntries(entries)
+}

@@ -1,0 +1,173 @@
+package incident
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// outage gathers the devices that avoid one pool, or one miner on one node.
+type outage struct {
+	Incident
+	avoid   market.Avoid
+	nodes   []workload.NodeID
+	resting int
+}
+
+// findAvoided lists the pools and miners that devices avoid. A pool makes one incident for the fleet.
+// The first of a device's incidents bears all that the device loses.
+func (l *list) findAvoided() {
+	var outages []*outage
+	byKey := map[string]*outage{}
+	for _, d := range l.Suspects {
+		priced := false
+		for _, a := range d.AvoidsByWeight() {
+			if a.Trial && d.Reason.Code != workload.CodeMinerMissing && d.Reason.Code != workload.CodeCrashLoop {
+				continue // A catalogue lists more miners than a node needs.
+			}
+			i := outageOf(*d, a)
+			o := byKey[i.Key]
+			if o == nil {
+				o = &outage{Incident: i, avoid: a}
+				byKey[i.Key] = o
+				outages = append(outages, o)
+			}
+			if o.add(*d) && !priced {
+				o.Cost = addCosts(o.Cost, l.forgone(*d))
+				priced = true
+			}
+		}
+	}
+	for _, o := range outages {
+		l.add(o.describe())
+	}
+}
+
+// outageOf returns the incident that an entry of a device belongs to.
+func outageOf(d state.Device, a market.Avoid) Incident {
+	i := Incident{Place: placeOf(d), Node: d.Node, Document: config.Key{Kind: config.KindMiner, Name: a.Miner}}
+	switch {
+	case a.Pool != "":
+		i.Document = config.Key{Kind: config.KindPool, Name: string(a.Pool)}
+		i.Key, i.Kind, i.Code = key(PoolDown, string(a.Pool)), PoolDown, string(workload.CodePoolDown)
+	case a.Cause == market.MinerMissing:
+		i.Key, i.Kind, i.Code = key(MinerMissing, string(d.Node), a.Miner), MinerMissing, string(workload.CodeMinerMissing)
+	default:
+		i.Key, i.Kind, i.Code = key(CrashLoop, string(d.Node), a.Miner), CrashLoop, string(workload.CodeCrashLoop)
+	}
+	return i
+}
+
+// add counts a device. It reports false for one that it has counted for another algorithm.
+func (o *outage) add(d state.Device) bool {
+	if n := len(o.Devices); n > 0 && o.Devices[n-1] == d.ID {
+		return false
+	}
+	o.Devices = append(o.Devices, d.ID)
+	if n := len(o.nodes); n == 0 || o.nodes[n-1] != d.Node {
+		o.nodes = append(o.nodes, d.Node)
+	}
+	if d.Assigned.Kind == workload.Parked {
+		o.resting++
+	}
+	switch {
+	case o.Site != d.Site:
+		o.Place = Place{}
+	case o.Hall != d.Hall:
+		o.Place = Place{Site: o.Site}
+	case o.Rack != d.Rack:
+		o.Rack = ""
+	}
+	return true
+}
+
+func (o *outage) describe() Incident {
+	i, a := o.Incident, o.avoid
+	where := string(i.Node)
+	if len(o.nodes) > 1 {
+		where = count(len(o.nodes), "node")
+	}
+	i.What, i.Command = FormatDevices(i.Devices), getDocument(i.Document)
+	switch a.Cause {
+	case market.PoolUnreachable:
+		i.Text = fmt.Sprintf("Pool %s cannot be reached from %s: %s", a.Pool, where, a.Detail)
+		i.Next = "check the pool and the network; devices return by themselves"
+	case market.PoolGivesNoWork:
+		i.Text = fmt.Sprintf("Pool %s gives no work to %s: %s", a.Pool, where, a.Detail)
+		i.Next = "check the pool, its wallet and its password; devices return by themselves"
+	case market.MinerMissing:
+		i.Text = fmt.Sprintf("Miner %s is not installed on %s: %s", a.Miner, where, a.Detail)
+		i.Next = "install its program there, or remove the Miner from the policy"
+	default:
+		i.Text = fmt.Sprintf("Miner %s keeps failing with %s on %s: %s", a.Miner, a.Algorithm, where, a.Detail)
+		i.Next = "compare its output with its arguments; a change of the Miner has it tried again at once"
+	}
+	i.Text += clause(len(i.Devices)-o.resting, "does other work", "do other work") + clause(o.resting, "rests", "rest")
+	if a.Pool != "" {
+		i.What, i.Command = string(a.Pool), "sluice pool check "+string(a.Pool)
+	}
+	if len(o.nodes) > 1 {
+		i.Node, i.Devices = "", nil
+	}
+	return i
+}
+
+// clause says what some devices do. It is empty for none.
+func clause(devices int, singular, plural string) string {
+	switch devices {
+	case 0:
+		return ""
+	case 1:
+		return "; 1 device " + singular
+	}
+	return fmt.Sprintf("; %d devices %s", devices, plural)
+}
+
+// forgone returns how much less a device nets because of the choices that it avoids.
+func (l *list) forgone(d state.Device) workload.Rate {
+	if d.Assigned.Kind == workload.Training {
+		return 0
+	}
+	left, _ := l.worth.best(d)
+	d.Avoids = nil
+	whole, known := l.worth.best(d)
+	if !known {
+		return Unpriced
+	}
+	return max(whole-max(left, 0), 0)
+}
+
+func addCosts(a, b workload.Rate) workload.Rate {
+	if a == Unpriced || b == Unpriced {
+		return Unpriced
+	}
+	return a + b
+}
+
+// blamesPool reports whether a device is ordered to a pool that fails, as a scout or until the next
+// plan. That it does not hash is then no fault of its own.
+func blamesPool(d state.Device) bool {
+	return d.Assigned.Kind == workload.Mining && slices.ContainsFunc(d.Avoids, func(a market.Avoid) bool { return a.Pool != "" && a.Pool == d.Work.Pool })
+}
+
+// hasNoPool reports whether a mining device says that it has no pool. The leader then avoids the
+// pool, or the device's watchdog reports that it alone has lost it.
+func (l *list) hasNoPool(d state.Device) bool {
+	return l.View.Measures() && l.Sample != nil && d.Use.Kind == workload.Mining && l.Sample(d).NoPool
+}
+
+// degradedByPool reports whether a device still shows a watchdog's fault that was its pool's.
+func (l *list) degradedByPool(d state.Device) bool {
+	avoidsPool := slices.ContainsFunc(d.Avoids, func(a market.Avoid) bool { return a.Pool != "" })
+	switch d.Code {
+	case "pool-down":
+		return avoidsPool || (l.View.Measures() && !l.hasNoPool(d))
+	case "shares-rejected":
+		return avoidsPool
+	}
+	return false
+}

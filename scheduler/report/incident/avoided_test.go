@@ -1,0 +1,77 @@
+package incident
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestIncidentsNameTheCause(t *testing.T) {
+	dead := market.Avoid{Pool: "main", Cause: market.PoolUnreachable, Detail: "refused"}
+	missing := market.Avoid{Miner: "trex", Cause: market.MinerMissing, Detail: "no file"}
+	untried := missing
+	untried.Trial = true
+	crashes := market.Avoid{Miner: "trex", Algorithm: "kawpow", Cause: market.MinerCrashes, Detail: "bad flag"}
+	avoiding := func(a market.Avoid) func(*state.Device) {
+		return func(d *state.Device) { d.Avoids = []market.Avoid{a} }
+	}
+	sampled := func(f *Facts, s workload.Sample) { f.Sample = func(state.Device) workload.Sample { return s } }
+	silent := func(f *Facts) {
+		f.Seen = func(d state.Device) string {
+			if d.Use.Kind != workload.Mining {
+				return ""
+			}
+			return "does not hash"
+		}
+	}
+	for name, c := range map[string]struct {
+		change func(*Facts)
+		want   string
+	}{
+		"a dead pool on two nodes": {func(f *Facts) {
+			silent(f)
+			for _, id := range f.View.DeviceIDs() {
+				d := f.View.Devices.At(id)
+				d.Avoids, d.Work.Pool = []market.Avoid{dead}, "main"
+				f.View.Devices.Put(id, d)
+			}
+			edit(*f, func(d *state.Device) { d.Health, d.Code = workload.Degraded, "pool-down" }, 0)
+			edit(*f, parked, 0, 1)
+		}, "pool-down/main: Pool main cannot be reached from 2 nodes: refused; 8 devices do other work; 2 devices rest"},
+		"machines that have just lost their pool": {func(f *Facts) { silent(f); sampled(f, workload.Sample{NoPool: true}) }, ""},
+		"one machine without a pool": {func(f *Facts) {
+			sampled(f, workload.Sample{NoPool: true})
+			edit(*f, func(d *state.Device) { d.Health, d.Code = workload.Degraded, "pool-down" }, 0)
+		}, "degraded/n1/pool-down: It works, but not as it should: pool-down"},
+		"a missing program":           {func(f *Facts) { edit(*f, avoiding(missing), 0) }, "miner-missing/n1/trex: Miner trex is not installed on n1: no file; 1 device does other work"},
+		"a program that nobody needs": {func(f *Facts) { edit(*f, avoiding(untried)) }, ""},
+		"a crash loop on two devices, one of them avoided": {func(f *Facts) {
+			edit(*f, avoiding(crashes), 0)
+			edit(*f, func(d *state.Device) {
+				d.Failures, d.Failed = 3, &state.Failure{Quit: workload.Quit{Miner: "trex"}, Kind: state.EventExited}
+			}, 1)
+		}, "crash-loop/n1/trex: Miner trex keeps failing with kawpow on n1: bad flag; 1 device does other work"},
+		"an unknown ASIC": {func(f *Facts) {
+			sampled(f, workload.Sample{Hashrate: 104e15})
+			edit(*f, parked, 0)
+			edit(*f, func(d *state.Device) { d.Kind, d.Reason.Code = workload.ASIC, workload.CodeNoProfile }, 0)
+		}, "unknown-model/n1/m: Model m has no profile: it works on unmanaged at " + workload.FormatHashrate(104e15) + ", as it was found"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := world(t)
+			f.View.Schema = state.Version12
+			c.change(&f)
+			var lines []string
+			for _, i := range List(withSuspects(f)) {
+				lines = append(lines, fmt.Sprintf("%s: %s", i.Key, i.Text))
+			}
+			if got := strings.Join(lines, "\n"); got != c.want {
+				t.Errorf("got  %s\nwant %s", got, c.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,361 @@
+package incident
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Spans of the real clock, in milliseconds.
+const (
+	// switchTimeout is how long a device may be on its way from one use to another, or be off
+	// its node's list: a change takes seconds.
+	switchTimeout = 2 * 60_000
+	// warmUp is the least time that a miner may take until a hashrate is observed.
+	warmUp = 10 * 60_000
+	// EndsWithin is the window in which miner exits are counted for nodes that do not report them.
+	EndsWithin = 10 * 60_000
+)
+
+// Starts that fail in a row, and ends within EndsWithin, before it is called a loop.
+const (
+	failsToLoop = 2
+	endsToLoop  = 3
+)
+
+// fault is what is wrong with one device. Devices of one node with the same kind and
+// cause make one incident.
+type fault struct {
+	kind          Kind
+	code          string
+	cause         string
+	text          string
+	next, command string
+	cost          workload.Rate // or one of those below
+}
+
+// payoutCode is the fault of a device whose miner was to pay, or paid, somebody else than it
+// should, as agents name it.
+const payoutCode = "payout"
+
+// idle marks a cost as the difference to what a working device of the same model earns.
+const idle workload.Rate = -2
+
+// Suspect reports whether a device's state may be the cause of an incident. It must hold for every
+// state that fault or choices objects to.
+func Suspect(d *state.Device) bool {
+	steady := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training || d.Use.Kind == workload.Parked
+	healthy := d.Health == workload.Healthy && d.Code == "" && d.Foreign == "" && !d.Slow()
+	fails := d.Failed != nil || d.Failures > 0 || len(d.Avoids) > 0
+	return !steady || !healthy || fails || d.Reason.Code == workload.CodeNoProfile
+}
+
+// candidates returns the suspects and the devices whose miners keep ending, by node and slot.
+func (l *list) candidates() []*state.Device {
+	if len(l.Ends) == 0 {
+		return l.Suspects
+	}
+	all := slices.Clone(l.Suspects)
+	for id := range l.Ends { // They are sorted below.
+		if d := l.View.Devices.Ref(id); d != nil {
+			all = append(all, d)
+		}
+	}
+	slices.SortFunc(all, func(a, b *state.Device) int {
+		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.ID.Slot(), b.ID.Slot()))
+	})
+	return slices.Compact(all)
+}
+
+// findDeviceFaults finds the faulty devices and prices their faults.
+func (l *list) findDeviceFaults() {
+	type ill struct {
+		d state.Device
+		f fault
+	}
+	var all []ill
+	l.worth.faulty = map[workload.DeviceID]bool{}
+	for _, d := range l.candidates() {
+		if d.Use.Kind == workload.Unknown {
+			l.silent = append(l.silent, *d)
+			continue
+		}
+		if f := l.fault(*d); f.kind != "" {
+			all = append(all, ill{*d, f})
+			l.worth.faulty[d.ID] = true
+		}
+	}
+	at := map[string]int{}
+	listed := map[string]bool{}
+	for _, i := range l.found {
+		listed[i.Key] = true
+	}
+	for _, x := range all {
+		cost := x.f.cost
+		if cost == idle {
+			cost = l.worth.lost(x.d)
+		}
+		names := []string{string(x.d.Node)}
+		if x.f.cause != "" {
+			names = append(names, x.f.cause)
+		}
+		k := key(x.f.kind, names...)
+		if listed[k] {
+			continue // The miner's avoidance is the incident.
+		}
+		n, known := at[k]
+		if !known {
+			at[k] = len(l.found)
+			l.add(Incident{Key: k, Kind: x.f.kind, Code: x.f.code, Place: placeOf(x.d), Node: x.d.Node, Devices: []workload.DeviceID{x.d.ID},
+				Text: x.f.text, Cost: cost, Next: x.f.next, Command: x.f.command})
+			continue
+		}
+		i := &l.found[n]
+		i.Devices = append(i.Devices, x.d.ID)
+		i.Cost = addCosts(i.Cost, cost)
+	}
+	for _, n := range at { // each stands alone: order does not matter
+		l.found[n].What = FormatDevices(l.found[n].Devices)
+	}
+}
+
+// rampWait is how long a device may wait for its site's ramp. Miners come after the jobs.
+func (l *list) rampWait(d state.Device) workload.Instant {
+	var jobs workload.Instant
+	if rest := nodeplan.RestsUntil(l.View, l.View.Nodes.At(d.Node)); rest > d.Since {
+		jobs = rest - d.Since
+	}
+	if d.Assigned.Kind != workload.Mining {
+		return jobs
+	}
+	if l.worth.ramps == nil {
+		l.worth.ramps = map[workload.SiteName]nodeplan.Ramps{}
+	}
+	if l.worth.ramps[d.Site] == nil {
+		l.worth.ramps[d.Site] = nodeplan.RampsOf(l.View, d.Site)
+	}
+	return jobs + l.worth.ramps[d.Site].Takes(d.Node)
+}
+
+func placeOf(d state.Device) Place { return Place{d.Site, d.Hall, d.Rack} }
+
+// fault says what is wrong with a device that is heard; its kind is empty where nothing
+// is. To be parked is nothing wrong, nor is to be on the way.
+func (l *list) fault(d state.Device) fault {
+	explain := "sluice explain gpu " + string(d.ID)
+	f := fault{cost: idle, command: explain}
+	lasts := l.Now - d.Since
+	switch {
+	case d.Use.Kind == workload.Offline:
+		if lasts < l.marketSpan(switchTimeout) {
+			return fault{}
+		}
+		f.kind, f.code, f.text = Offline, "OFFLINE", "Its node no longer lists it"
+		f.next, f.command = "check its power and cables; if it was removed: sluice gpu forget "+string(d.ID), "sluice node show "+string(d.Node)
+	case d.Code == payoutCode && d.Use.Kind != workload.Training:
+		f.kind, f.code, f.cause = Payout, "PAYOUT", d.Code
+		f.text = "Its miner was set to pay somebody else: " + strings.Join(strings.Fields(d.Note), " ")
+		f.next, f.command = "find the change to the wallet, pool or miner; if the change was right, sign it; if nothing changed, replace the miner", "sluice audit list --from 24h"
+	case blamesPool(d) && d.Usable() && d.Defies.Cause == "":
+		return fault{}
+	case d.NeedsAttention(l.Wall):
+		return l.failure(d)
+	case l.checkDisobedience(d, lasts, &f):
+	case d.Failed == nil && l.isCrashLooping(d):
+		return l.loop(d, f)
+	case d.Health == workload.InQuarantine:
+		f.kind, f.next, f.command = Quarantined, "repair it, then release it", "sluice gpu release "+string(d.ID)
+	case d.Code == "mig" && d.HasInstances(): // its instances work in its place
+		return fault{}
+	case d.Health == workload.Failing:
+		f.kind, f.next = Failing, "check the device and its node"
+	case d.Foreign != "":
+		f.kind, f.code, f.text = Foreign, string(workload.CodeForeign), "Processes that are not Sluice's use it: "+d.Foreign
+		f.next = "end them on " + string(d.Node) + ", or leave the device to them"
+	case d.Health == workload.OnProbation:
+		f.kind, f.next = Probation, "nothing: it takes jobs again after half an hour of good mining"
+	case d.Slow():
+		l.slow(d, &f)
+	case d.Health == workload.Degraded && l.degradedByPool(d):
+		return fault{}
+	case d.Health == workload.Degraded:
+		f.kind, f.next = Degraded, "check the device when its node is empty"
+	case d.Use.Kind == workload.Draining && lasts >= l.marketSpan(switchTimeout) && d.Failing(l.Wall) == nil && lasts >= l.marketSpan(switchTimeout)+l.rampWait(d):
+		f.kind, f.code, f.text = Stuck, "STUCK", "It has been switching to "+d.Assigned.String()+" for longer than usual"
+		f.next = "check the node's processes and its agent's log"
+	case l.lacksProfile(d):
+		return l.unknownModel(d)
+	case l.lacksWork(d):
+		return l.unservedModel(d)
+	default:
+		return fault{}
+	}
+	if f.text == "" {
+		f.code, f.cause, f.text = string(workload.CodeUnhealthy), d.Code, healthText(d)
+	}
+	return f
+}
+
+func healthText(d state.Device) string {
+	words := map[workload.Health]string{workload.InQuarantine: "In quarantine after a fault", workload.Failing: "It fails", workload.OnProbation: "Mining on probation after a fault",
+		workload.Degraded: "It works, but not as it should"}
+	text := words[d.Health]
+	if note := strings.Join(strings.Fields(d.Note), " "); note != "" {
+		return text + ": " + note
+	}
+	if d.Code != "" {
+		return text + ": " + d.Code
+	}
+	return text
+}
+
+// failure is a miner that cannot be kept running, or a device that cannot be steered.
+func (l *list) failure(d state.Device) fault {
+	why := d.Failed.Reason(d.Failures)
+	f := fault{kind: CrashLoop, code: string(why.Code), cause: d.Failed.Miner, text: FailureText(d, d.Failed), cost: idle}
+	f.next, f.command = FailureNext(d, d.Failed)
+	switch why.Code {
+	case workload.CodeLoginRefused:
+		f.kind, f.cause = LoginRefused, ""
+	case workload.CodeOrderRefused:
+		f.kind, f.cause = RefusesOrders, ""
+	}
+	return f
+}
+
+// isCrashLooping reports whether a miner keeps failing under an older agent, which does not report the cause.
+func (l *list) isCrashLooping(d state.Device) bool {
+	if l.View.Measures() && l.View.Nodes.At(d.Node).Paces {
+		return false // Such an agent reports each failure, and an avoided choice explains this one.
+	}
+	return (d.Failures >= failsToLoop || l.Ends[d.ID] >= endsToLoop) && (d.Assigned.Kind == workload.Mining || d.Reason.Code == workload.CodeStartFailed)
+}
+
+func (l *list) loop(d state.Device, f fault) fault {
+	f.kind, f.code = CrashLoop, string(workload.CodeCrashLoop)
+	f.text = fmt.Sprintf("Its miner ended by itself %d times within 10 minutes", l.Ends[d.ID])
+	if d.Failures >= failsToLoop {
+		f.code, f.text = string(workload.CodeStartFailed), fmt.Sprintf("Its miner could not be started, %d times in a row", d.Failures)
+	}
+	f.next = fmt.Sprintf("read the agent's log on %s; a newer agent reports the cause", d.Node)
+	return f
+}
+
+// startTimeout is how long a device may take to obey. A slow starter gets twice its warm-up, as in the failover.
+func (l *list) startTimeout(d state.Device) workload.Instant {
+	if d.Use.Kind != workload.Mining {
+		return l.marketSpan(warmUp)
+	}
+	warmup := l.View.Rate(l.View.Policy, &d).Warmup(d.Work.Coin, d.Work.Miner)
+	return l.marketSpan(max(warmUp, 2*warmup.Milliseconds()))
+}
+
+// checkDisobedience reports whether a device is seen to act against its orders, and fills in f. The cost is its
+// booked revenue while it should mine, and otherwise its energy.
+func (l *list) checkDisobedience(d state.Device, lasts workload.Instant, f *fault) bool {
+	seen, cause := l.Seen(d), d.Defies.Cause
+	if seen == "" || ((cause == "" || cause == workload.StillAwake) && lasts < l.startTimeout(d)+l.rampWait(d)) {
+		return false
+	}
+	if cause == "" && l.hasNoPool(d) {
+		return false
+	}
+	f.kind, f.code, f.cause = DoesNotObey, "DEFIES", string(cause)
+	f.text = "It is ordered to be " + d.Assigned.String() + " and " + seen
+	if cause != "" && cause != workload.NoAnswer {
+		f.text += ": " + cause.Text()
+	}
+	if f.next = cause.Next(); f.next == "" {
+		f.next = "check its state and its pool in its web interface"
+	}
+	revenue, energy := l.Money(d.ID)
+	f.cost = energy
+	if d.Use.Kind == workload.Mining {
+		f.cost = revenue
+	}
+	f.cost = max(f.cost, 0)
+	return true
+}
+
+// NeedsEnds reports whether some node does not report the failures of its miners, so that
+// Facts.Ends must count them.
+func NeedsEnds(v *state.View) bool {
+	for _, n := range v.Nodes.Refs() { // The order does not matter, as any one decides.
+		if !n.Paces {
+			return true
+		}
+	}
+	return !v.Measures()
+}
+
+// Ends counts how often the miner of a device ended by itself and was started again since
+// an instant. Under one plan nothing else takes a device off its option.
+func Ends(past []ledger.Interval, since workload.Instant) int {
+	n := 0
+	for i := 1; i < len(past); i++ {
+		was, iv := past[i-1], past[i]
+		if iv.From < since || iv.Use.Kind != workload.Draining || was.Use.Kind != workload.Mining || was.Plan != iv.Plan {
+			continue
+		}
+		if i+1 == len(past) || (past[i+1].Use == was.Use && past[i+1].Plan == iv.Plan) {
+			n++
+		}
+	}
+	return n
+}
+
+// findNodeFaults finds silent and fenced nodes, and failing drivers.
+func (l *list) findNodeFaults() {
+	for _, id := range l.View.NodeIDs() {
+		n := l.View.Nodes.At(id)
+		i := Incident{Place: Place{n.Site, n.Hall, n.Rack}, Node: id, Devices: n.Devices, What: string(id)}
+		switch n.State() {
+		case "unknown":
+			for _, d := range n.Devices {
+				if d := l.View.Devices.At(d); d.Use.Kind == workload.Unknown && (i.Since == 0 || d.Since < i.Since) {
+					i.Since = d.Since
+				}
+			}
+			i.Key, i.Kind, i.Code = key(NotHeard, string(id)), NotHeard, string(workload.CodeSilent)
+			i.Text = fmt.Sprintf("Node %s is silent; its %s may still follow the last orders", id, count(len(n.Devices), "device"))
+			i.Next, i.Command = "check its agent and its network; if it is powered off, fence it", "sluice node fence "+string(id)
+			i.Cost = l.worth.sum(n.Devices, l.standsStill)
+			l.add(i)
+			continue
+		case "fenced":
+			i.Key, i.Kind, i.Code = key(Fenced, string(id)), Fenced, string(workload.CodeFenced)
+			i.Text = fmt.Sprintf("Node %s is powered off, as %s said; its %s are used again after it has booted", id, n.FencedBy, count(len(n.Devices), "device"))
+			i.Next, i.Command = "boot it, or reboot it if it still runs", "sluice node show "+string(id)
+			i.Cost = l.worth.sum(n.Devices, func(state.Device) bool { return true })
+			l.add(i)
+			continue
+		}
+		for _, s := range n.Drivers {
+			if driverFails(s) {
+				l.add(Incident{Key: key(Driver, string(id), s.Driver), Kind: Driver, Code: "DRIVER_" + strings.ToUpper(strings.ReplaceAll(string(s.State), "-", "_")), Place: i.Place, Node: id,
+					What: string(id) + " " + s.Driver, Text: fmt.Sprintf("Driver %s on %s is %s: %s", s.Driver, id, s.State, s.Text), Cost: Unpriced,
+					Next: s.Next, Command: "sluice node show " + string(id)})
+			}
+		}
+	}
+}
+
+// standsStill reports whether a silent device is certainly idle: a job ends with its lease, and miners
+// continue only until the plan expires.
+func (l *list) standsStill(d state.Device) bool {
+	return d.Assigned.Kind == workload.Parked || l.Now-d.Since > l.marketSpan(nodeplan.PlanLife.Milliseconds())
+}
+
+// Isolation is the entry among a node's drivers that describes how it isolates workloads. Weak
+// isolation is a matter of setup, which doctor reports.
+const Isolation = "isolation"
+
+func driverFails(s workload.DriverStatus) bool {
+	return s.Driver != Isolation && s.State != workload.DriverOK && s.State != workload.DriverAbsent && s.State != workload.DriverNotBuilt && s.State != ""
+}

@@ -1,0 +1,113 @@
+package incident
+
+import (
+	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// worth estimates what a healthy device would earn: the mean of the working devices of its model or, if
+// none works, what it would net by mining.
+type worth struct {
+	*list
+	faulty  map[workload.DeviceID]bool // It is nil until the devices have been judged.
+	working map[workload.ModelName]mean
+	mining  map[miningClass]workload.Rate
+	ramps   map[workload.SiteName]nodeplan.Ramps // once a device waits
+}
+
+type mean struct{ n, net workload.Rate }
+
+// miningClass identifies devices that earn the same by mining.
+type miningClass struct {
+	model   workload.ModelName
+	devices string
+	site    workload.SiteName
+	hall    workload.HallName
+	pools   market.Pools
+}
+
+// meanOf adds up the devices of a model that work without a fault. Only a list that has something
+// to price reads the whole fleet for it.
+func (w *worth) meanOf(model workload.ModelName) mean {
+	if w.working != nil || w.faulty == nil {
+		return w.working[model]
+	}
+	w.working = map[workload.ModelName]mean{}
+	for id, d := range w.View.Devices.Refs() { // The order does not matter for sums.
+		works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
+		if works && !w.faulty[id] {
+			revenue, energy := w.Money(id)
+			m := w.working[d.Model]
+			w.working[d.Model] = mean{m.n + 1, m.net + revenue - energy}
+		}
+	}
+	return w.working[model]
+}
+
+// peerNet returns the mean net of the working devices of the same model.
+func (w *worth) peerNet(d state.Device) (workload.Rate, bool) {
+	m := w.meanOf(d.Model)
+	if m.n == 0 {
+		return 0, false
+	}
+	return max(m.net/m.n, 0), true
+}
+
+// sum returns what idle devices would net. It is Unpriced if still says that one may be working, or if
+// a net is unknown.
+func (w *worth) sum(ids []workload.DeviceID, still func(state.Device) bool) (sum workload.Rate) {
+	for _, id := range ids {
+		d := w.View.Devices.At(id)
+		net, known := w.peerNet(d)
+		if !known {
+			net, known = w.best(d)
+		}
+		if !known || !still(d) {
+			return Unpriced
+		}
+		sum += net
+	}
+	return sum
+}
+
+// lost returns how much less a faulty device earns, or Unpriced if that is unknown.
+func (w *worth) lost(d state.Device) workload.Rate {
+	revenue, energy := w.Money(d.ID)
+	m := w.meanOf(d.Model)
+	if m.n > 0 {
+		return max(m.net/m.n-(revenue-energy), 0)
+	}
+	best, known := w.best(d)
+	if !known {
+		return Unpriced
+	}
+	return max(best-(revenue-energy), 0)
+}
+
+// best is what the device would net by mining at the prices now.
+func (w *worth) best(d state.Device) (workload.Rate, bool) {
+	k := miningClass{d.Model, market.DeviceClassOf(d.Device), d.Site, d.Hall, d.Pools(w.View.Policy)}
+	if best, known := w.mining[k]; known {
+		return best, best != Unpriced
+	}
+	best, some := Unpriced, false
+	price, known := w.View.EnergyPrice(d.Site)
+	if known {
+		price = w.View.Book.Energy[d.Site].Now.For(workload.Mining)
+	}
+	for _, o := range w.View.Rate(w.View.Policy, &d).Options(k.pools) {
+		yield, _, ok := market.Yield(w.View.Policy, o.Coin, w.View.Quotes, w.Now)
+		if !ok || !known || o.Trial {
+			continue
+		}
+		net := max(market.MiningMoney(o, yield, market.Haircut(w.View.Acted(), o.Coin, w.View.Quotes), market.PUE(w.View.Policy, d.Site, d.Hall), price).Net(), 0)
+		best, some = max(best, net), true
+	}
+	if w.mining == nil {
+		w.mining = map[miningClass]workload.Rate{}
+	}
+	w.mining[k] = best
+	return best, some
+}

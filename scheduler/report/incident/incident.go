@@ -1,0 +1,288 @@
+// Package incident lists what is broken: what it is, since when, what it costs, what to
+// do next and who sees to it. Pages, command line and doctor all say what this list says.
+//
+// The list is a function of the state's view and of what the leader alone measures
+// (Facts), so that every fault can be tried without a cluster.
+package incident
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Kind says in a word or two what is wrong.
+type Kind string
+
+// Critical kinds: a limit or a person's word is not kept, or nobody decides.
+const (
+	NoLeader      Kind = "no-leader"
+	DiskFull      Kind = "disk-full" // a server takes no commands for it
+	OverCap       Kind = "over-cap"
+	DoesNotObey   Kind = "does-not-obey"
+	Payout        Kind = "payout"         // a miner was to pay somebody whom nobody has signed
+	OrderUnheard  Kind = "order-unheard"  // a person's order covers devices that cannot hear it
+	PolicyStore   Kind = "policy-store"   // it cannot be read, or holds an older copy
+	PolicyInvalid Kind = "policy-invalid" // stored, but nobody goes by it
+)
+
+// The others cost money, or may come to.
+const (
+	CrashLoop      Kind = "crash-loop"
+	PoolDown       Kind = "pool-down"
+	MinerMissing   Kind = "miner-missing"
+	UnknownModel   Kind = "unknown-model"
+	LoginRefused   Kind = "login-refused"
+	RefusesOrders  Kind = "refuses-orders"
+	Quarantined    Kind = "quarantined"
+	Failing        Kind = "failing"
+	Degraded       Kind = "degraded"
+	Probation      Kind = "probation"
+	Foreign        Kind = "foreign"
+	Offline        Kind = "offline"
+	Stuck          Kind = "stuck" // on its way from one use to another for too long
+	Driver         Kind = "driver"
+	NotHeard       Kind = "not-heard"
+	Fenced         Kind = "fenced"
+	FailsJobs      Kind = "fails-jobs"  // a node on which job after job fails at once
+	Maintenance    Kind = "maintenance" // it has failed, or takes too long
+	TargetMissed   Kind = "target-missed"
+	FeedLate       Kind = "feed-late"
+	FeedUnreadable Kind = "feed-unreadable"
+	ServerLost     Kind = "server-lost"
+	BackupFailing  Kind = "backup-failing"
+	CostUnusual    Kind = "cost-unusual"
+	BudgetLow      Kind = "budget-low"
+	ServerRefuses  Kind = "server-refuses"  // it runs and takes no commands: its clock is wrong, or its log is lost or behind
+	StoreUnreached Kind = "store-unreached" // one server cannot read the policy store
+	NodeClock      Kind = "node-clock"
+	NotifyFailing  Kind = "notify-failing"
+	CheckFailing   Kind = "check-failing" // A check of doctor finds a fault that has no kind of its own.
+)
+
+// Kinds lists them all.
+var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, PolicyStore, PolicyInvalid, CrashLoop, PoolDown, MinerMissing, UnknownModel,
+	LoginRefused, RefusesOrders, Quarantined, Failing,
+	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
+	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow}
+
+// Critical reports whether a limit or a person's order is violated, or nothing is being decided.
+func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }
+
+// Unpriced is the cost that nobody can tell.
+const Unpriced workload.Rate = -1
+
+// Incident is one thing that is broken.
+type Incident struct {
+	// Key stays for as long as the incident lasts. People type it.
+	Key  string
+	Kind Kind
+	Code string
+	Place
+	Node workload.NodeID
+	// Devices are all on Node, in the order of their slots.
+	Devices  []workload.DeviceID
+	Document config.Key // It names the policy document concerned.
+	What     string     // what it is about, in short
+	Text     string     // what is wrong, in a sentence
+	Since    workload.Instant
+	Cost     workload.Rate // or Unpriced
+	Next     string        // what a person can do
+	Command  string        // It is a command that helps, and may be empty.
+	// Log holds the log's record of the incident, with its owner.
+	Log state.Incident
+}
+
+// Place names a site, a hall of it or a rack, by leaving out what is below.
+type Place struct {
+	Site workload.SiteName
+	Hall workload.HallName
+	Rack workload.RackName
+}
+
+func (p Place) parts() []string {
+	return slices.DeleteFunc([]string{string(p.Site), string(p.Hall), string(p.Rack)}, func(s string) bool { return s == "" })
+}
+
+// within reports whether a place is another one, or lies in it.
+func (p Place) within(o Place) bool {
+	return p.Site == o.Site && (o.Hall == "" || p.Hall == o.Hall) && (o.Rack == "" || p.Rack == o.Rack)
+}
+
+// Facts is what the list is made from.
+type Facts struct {
+	View  *state.View
+	Now   workload.Instant // market clock
+	Wall  workload.Instant // real clock
+	Speed int64            // of the market clock
+
+	// Suspects lists, by node and slot, at least the devices for which Suspect holds or Seen has a text.
+	Suspects []*state.Device
+
+	// Money is what a device earns and costs now; Seen what it is seen to do against its
+	// use, empty where the two agree.
+	Money func(workload.DeviceID) (revenue, energy workload.Rate)
+	Seen  func(state.Device) string
+	// Sample returns the latest sample of a device. It may be nil.
+	Sample func(state.Device) workload.Sample
+	// Ends counts how often the miners of devices ended by themselves within EndsWithin,
+	// as the accounts tell.
+	Ends map[workload.DeviceID]int
+
+	Draws    []Draw
+	Missed   []Target
+	Feeds    map[string]string  // It gives the error of each unreadable feed.
+	Store    workload.Condition // It says whether the leader can follow the policy store.
+	Invalid  []config.Issue     // It lists the issues of stored documents.
+	Leader   string             // empty: none leads
+	Lost     []string           // servers that are not reached
+	Backup   workload.Condition // It fails while the backup that is due cannot be taken.
+	Notices  workload.Condition // It fails while notifications cannot be delivered.
+	Servers  []Server
+	Faults   []Fault
+	Clocks   map[workload.NodeID]time.Duration // It says how far each wrong node clock is ahead of the leader's.
+	Spending Spending
+}
+
+// Server is what a server says of itself. Empty texts mean that all is well.
+type Server struct {
+	ID      string
+	Trouble string             // why it takes no commands
+	DiskLow bool               // The trouble is a full disk.
+	Store   workload.Condition // It fails while the server cannot read the policy store.
+}
+
+// Draw is what a place draws beyond its cap.
+type Draw struct {
+	Place
+	Watts, Silent, Cap int64
+	By                 string           // what lowered the cap; may be empty
+	Since              workload.Instant // market clock
+}
+
+// Target describes a missed target. Cost is what the fleet loses for its sake, or Unpriced.
+type Target struct {
+	Name, Code, Text string
+	Cost             workload.Rate
+	Kind             config.Kind // of the document, where it is a Calendar with a floor
+}
+
+// List returns all incidents: critical ones first, then by cost. An unknown cost ranks above a cost of
+// zero.
+func List(f Facts) []Incident {
+	l := &list{Facts: f}
+	l.worth.list = l
+	l.findLostServers()
+	l.findMachineFaults()
+	l.findFailingChecks()
+	l.findPolicyFaults()
+	l.findAvoided()      // first: a miner that is avoided needs no second incident
+	l.findDeviceFaults() // The later steps use its result for their prices.
+	l.findOverCap()
+	l.findMissedTargets()
+	l.findFeedFaults()
+	l.findSignalFaults()
+	l.findNodeFaults()
+	l.findMaintenanceFaults()
+	l.findUnheardOrders()
+	l.findOverspending()
+	l.found = WithLogState(l.found, f.View)
+	slices.SortFunc(l.found, func(a, b Incident) int {
+		return cmp.Or(rank(a.Kind)-rank(b.Kind), cmp.Compare(weight(b.Cost), weight(a.Cost)), cmp.Compare(a.Key, b.Key))
+	})
+	return l.found
+}
+
+func rank(k Kind) int {
+	if k.Critical() {
+		return 0
+	}
+	return 1
+}
+
+// weight sorts an unknown cost between zero and the smallest positive cost.
+func weight(cost workload.Rate) workload.Rate {
+	if cost == Unpriced {
+		return 1
+	}
+	return 2 * cost
+}
+
+// WithLogState returns a copy of the list with the log's current record of each incident. An incident that
+// the log lacks has just begun.
+func WithLogState(list []Incident, v *state.View) []Incident {
+	out := slices.Clone(list)
+	for n := range out {
+		i := &out[n]
+		i.Log, _ = v.Incident(i.Key)
+		if i.Since == 0 || (i.Log.Since != 0 && i.Log.Since < i.Since) {
+			i.Since = i.Log.Since
+		}
+	}
+	return out
+}
+
+// list gathers what is found.
+type list struct {
+	Facts
+	found []Incident
+	worth worth
+	// silent are the devices that are not heard.
+	silent []state.Device
+}
+
+func (l *list) add(i Incident) { l.found = append(l.found, i) }
+
+// marketSpan turns a span of the real clock into one of the market clock.
+func (l *list) marketSpan(ms int64) workload.Instant { return workload.Instant(ms * max(l.Speed, 1)) }
+
+// key joins a kind and names. Names of places may be any text; what a shell or an address
+// would read in its own way is written as its number.
+func key(kind Kind, names ...string) string {
+	var b strings.Builder
+	b.WriteString(string(kind))
+	for _, name := range names {
+		b.WriteByte('/')
+		for _, c := range []byte(name) {
+			if c == '-' || c == '.' || c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') {
+				b.WriteByte(c)
+			} else {
+				fmt.Fprintf(&b, "%%%02X", c)
+			}
+		}
+	}
+	return b.String()
+}
+
+// FormatDevices joins the devices of one node: n07/0-3, 5.
+func FormatDevices(ids []workload.DeviceID) string {
+	if len(ids) == 0 {
+		return ""
+	}
+	var runs []string
+	for i := 0; i < len(ids); {
+		j := i
+		for j+1 < len(ids) && ids[j+1].Slot() == ids[j].Slot()+1 {
+			j++
+		}
+		run := fmt.Sprint(ids[i].Slot())
+		if j > i {
+			run += "-" + fmt.Sprint(ids[j].Slot())
+		}
+		runs, i = append(runs, run), j+1
+	}
+	return string(ids[0].Node()) + "/" + strings.Join(runs, ", ")
+}
+
+func count(n int, word string) string {
+	if n == 1 {
+		return "1 " + word
+	}
+	return fmt.Sprintf("%d %ss", n, word)
+}

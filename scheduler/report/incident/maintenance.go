@@ -1,0 +1,147 @@
+package incident
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// overdue is how long a step of a maintenance may take before a person should look.
+var overdue = map[workload.ServiceStep]time.Duration{workload.StepUpdating: time.Hour, workload.StepRebooting: 20 * time.Minute, workload.StepTesting: 20 * time.Minute}
+
+// findMaintenanceFaults finds nodes that fail jobs or their maintenance. It drops what a maintenance explains,
+// and tells a driver's trouble once, with the cost of its devices.
+func (l *list) findMaintenanceFaults() {
+	for _, id := range l.View.NodeIDs() {
+		n := l.View.Nodes.At(id)
+		i := Incident{Place: Place{n.Site, n.Hall, n.Rack}, Node: id, Devices: n.Devices, What: string(id), Cost: Unpriced}
+		if n.Drained() {
+			l.maintenance(n, i)
+		} else if v := l.View.Verdict(n, l.Wall); v.Closed {
+			l.failsJobs(v, i)
+		}
+	}
+	hidden := map[workload.NodeID]Incident{}
+	for _, i := range l.found {
+		if i.Key == key(Failing, string(i.Node), workload.FaultDriver) {
+			hidden[i.Node] = i
+		}
+	}
+	told := map[string]bool{}
+	for n, i := range l.found {
+		if i.Kind == Driver {
+			l.found[n].Text = l.checkText(i)
+		}
+		if h, ok := hidden[i.Node]; ok && i.Key == key(Driver, string(i.Node), l.View.Devices.At(h.Devices[0]).Driver) {
+			l.found[n].Devices, l.found[n].Cost, told[h.Key] = h.Devices, h.Cost, true
+			if i.Code == "DRIVER_MISMATCH" {
+				l.found[n].Command = "sluice node drain " + string(i.Node) + " --reboot"
+			}
+		}
+	}
+	l.found = slices.DeleteFunc(l.found, func(i Incident) bool { return told[i.Key] || l.expected(i) })
+}
+
+// checkText words the incident of a failed check, which a node tells among its drivers.
+func (l *list) checkText(i Incident) string {
+	for _, s := range l.View.Nodes.At(i.Node).Drivers {
+		switch {
+		case i.Key != key(Driver, string(i.Node), s.Driver):
+		case s.BlocksJobs():
+			return fmt.Sprintf("Node %s takes no new job: %s", i.Node, s.Text)
+		case s.Driver == workload.CheckCDI:
+			return fmt.Sprintf("On node %s %s", i.Node, s.Text)
+		}
+	}
+	return i.Text
+}
+
+// expected reports an incident that belongs to the maintenance of its node.
+func (l *list) expected(i Incident) bool {
+	if i.Kind != NotHeard && i.Kind != Driver && i.Kind != Failing && i.Kind != Offline {
+		return false
+	}
+	n := l.View.Nodes.At(i.Node)
+	if !n.Drained() {
+		return false
+	}
+	step := l.View.StepOf(n)
+	return overdue[step] > 0 || (step == workload.StepDrained && i.Kind == NotHeard && !n.Drain.Serviced())
+}
+
+func (l *list) maintenance(n state.Node, i Incident) {
+	d := n.Drain
+	i.Key, i.Kind, i.Command = key(Maintenance, string(n.ID)), Maintenance, "sluice node show "+string(n.ID)
+	switch limit := overdue[d.Step]; {
+	case d.Step == workload.StepFailed:
+		i.Code, i.Text = "MAINTENANCE_FAILED", fmt.Sprintf("The maintenance of node %s failed, and it stays drained: %s", n.ID, d.Text)
+		i.Next = "repair it, then drain it again or resume it; the waiting nodes then continue"
+	case limit > 0 && l.Wall.Sub(d.Since) > limit:
+		i.Code, i.Text = "MAINTENANCE_OVERDUE", fmt.Sprintf("Node %s has been %s for more than %s", n.ID, d.Step, workload.FormatSpan(limit))
+		i.Next = "look at its console, and at the log of its agent"
+	default:
+		return
+	}
+	i.Cost = l.worth.sum(n.Devices, state.Device.Local)
+	l.add(i)
+}
+
+func (l *list) failsJobs(v state.Verdict, i Incident) {
+	jobs := make([]string, len(v.Jobs))
+	for n, id := range v.Jobs {
+		jobs[n] = id.String()
+	}
+	i.Key, i.Kind, i.Code = key(FailsJobs, string(i.Node)), FailsJobs, string(workload.CodeNodeFault)
+	i.Text = fmt.Sprintf("%s in a row failed quickly on node %s (job %s)", count(v.Strikes, "attempt"), i.Node, strings.Join(jobs, ", "))
+	if v.Proven > 0 {
+		i.Text += fmt.Sprintf(", and after %d of them the job ran well elsewhere", v.Proven)
+	}
+	i.Text += "; it takes no new job"
+	if v.Until != 0 {
+		i.Text += " until " + v.Until.Time().UTC().Format("15:04Z")
+	}
+	i.Next, i.Command = "read the logs of these jobs and repair the node, then resume or reboot it", "sluice node resume "+string(i.Node)
+	l.add(i)
+}
+
+// slowNext is what helps a slow GPU, by its code.
+var slowNext = map[string]string{
+	workload.FaultPowerBrake:  "check its power cables and the node's power supplies",
+	workload.FaultThermal:     "check its fans, its heat sink and the air of its rack",
+	workload.FaultSlowdown:    "check its power and its cooling",
+	workload.FaultNVLink:      "reseat it or its bridge, and check the fabric manager",
+	workload.FaultRowsPending: "reboot its node: sluice node drain --reboot",
+}
+
+// slow prices a GPU that gives less than its equals. A job runs at the pace of its slowest GPU,
+// so that GPU wastes its share of what the whole gang pays.
+func (l *list) slow(d state.Device, f *fault) {
+	f.kind, f.next = Degraded, slowNext[d.Code]+"; jobs with several GPUs avoid it meanwhile"
+	if d.Code == workload.FaultRowsPending || (d.Use.Kind != workload.Training && (d.Use.Kind != workload.Mining || d.Pace == 0)) {
+		return // it costs what others of its model earn more
+	}
+	f.cost = Unpriced
+	if d.Pace == 0 {
+		return
+	}
+	gang := []workload.DeviceID{d.ID}
+	if a, ok := l.View.Jobs.At(d.Use.Job).Current(); ok {
+		gang = a.Devices
+	}
+	slowest, paid := d.ID, workload.Rate(0)
+	for _, id := range gang {
+		revenue, _ := l.Money(id)
+		paid += revenue
+		if o := l.View.Devices.At(id); o.Slow() && o.Pace != 0 && (o.Pace < d.Pace || (o.Pace == d.Pace && id.Less(d.ID))) {
+			slowest = id
+		}
+	}
+	f.cost = 0
+	if slowest == d.ID {
+		f.cost = workload.Rate(workload.MulDiv(int64(max(paid, 0)), int64(workload.One-d.Pace), int64(workload.One), workload.Down))
+	}
+}

@@ -1,0 +1,71 @@
+package incident
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// lacksProfile reports whether the decision has too little to go by. A profile without a way to
+// mine is a person's choice, and avoided choices have their own incidents.
+func (l *list) lacksProfile(d state.Device) bool {
+	if d.Reason.Code != workload.CodeNoProfile || !l.View.Measures() || l.View.JobProfile(d.Model) != nil {
+		return false
+	}
+	_, avoids := d.WhyAvoided()
+	return !avoids
+}
+
+// unknownModel is the fault of a device for which Sluice knows too little to decide.
+func (l *list) unknownModel(d state.Device) fault {
+	f := fault{kind: UnknownModel, code: string(workload.CodeNoProfile), cause: string(d.Model), cost: Unpriced, command: "sluice explain gpu " + string(d.ID)}
+	rate, hashrate := "", "RATE"
+	if l.Sample != nil {
+		if s := l.Sample(d); s.Hashrate > 0 {
+			hashrate = workload.FormatHashrate(s.Hashrate)
+			rate = " at " + hashrate
+		}
+	}
+	algorithm := cmp.Or(d.Algorithm, "ALGORITHM")
+	profile := fmt.Sprintf("a DeviceProfile with model: %s and modes: [{algorithm: %s, hashrate: %s, power: WATTS}]", d.Model, algorithm, hashrate)
+	needs := slices.IndexFunc(d.Reason.Figures, func(f workload.Figure) bool { return f.Name == "needs" })
+	switch {
+	case d.Assigned.Kind == workload.Mining:
+		f.text = fmt.Sprintf("Model %s has no profile and reports no power: it mines%s whatever energy costs", d.Model, rate)
+		f.next = "write " + profile
+	case l.View.Rate(l.View.Policy, &d).Unmanaged():
+		f.text = fmt.Sprintf("Model %s has no profile: it works on unmanaged%s, as it was found", d.Model, rate)
+		f.next = "write a Coin, a Pool and a Miner for its algorithm, and " + profile
+	case d.Kind == workload.ASIC:
+		f.text = fmt.Sprintf("Model %s has no profile, and the policy has no work for it: it rests", d.Model)
+		f.next = "write a Coin, a Pool and a Miner for its algorithm, and " + profile
+	case needs >= 0:
+		f.text = fmt.Sprintf("Model %s has no profile: it rests", d.Model)
+		f.next = "write " + d.Reason.Figures[needs].Text
+	default:
+		f.text = fmt.Sprintf("Model %s has no profile, and no miner can measure it: it rests", d.Model)
+		f.next = "install a miner that the policy names for one of its coins, or write " + profile
+	}
+	return f
+}
+
+// lacksWork reports whether an ASIC has a profile and still works as it was found.
+func (l *list) lacksWork(d state.Device) bool {
+	if d.Reason.Code != workload.CodeNoProfile {
+		return false
+	}
+	rating := l.View.Rate(l.View.Policy, &d)
+	return rating.Profile != nil && rating.Unmanaged()
+}
+
+// unservedModel is the fault of an ASIC for whose algorithm the policy has no work.
+func (l *list) unservedModel(d state.Device) fault {
+	algorithm := l.View.Policy.Profile(d.Model).Modes[0].Algorithm
+	f := l.unknownModel(d)
+	f.text = fmt.Sprintf("The policy has no %s work for model %s: it works on unmanaged, as it was found", algorithm, d.Model)
+	f.next = "write a Coin, a Pool and a Miner for " + algorithm
+	return f
+}

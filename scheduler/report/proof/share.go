@@ -1,0 +1,74 @@
+package proof
+
+import (
+	"cmp"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Promises reports whether a Target promises a minimum share of one site's devices to mining or to
+// jobs.
+func Promises(t *config.Target) bool {
+	return t.Measure == config.MeasureDevices && t.Scope != nil && t.Scope.Site != "" && (t.Min != nil || len(t.Glide) > 0) &&
+		(t.Use == string(workload.Mining) || t.Use == string(workload.Training))
+}
+
+// PlaceOf returns the place at which the devices of such a Target are recorded.
+func PlaceOf(d config.Document) state.Place {
+	return state.Place{Site: d.Target.Scope.Site, Hall: d.Target.Scope.Hall, Group: "target " + d.Name}
+}
+
+func (l *listing) target(d config.Document) {
+	if !Promises(d.Target) || d.Target.Scope.Site != l.name {
+		return
+	}
+	zone := l.site.Site.Location()
+	if least, _, holds, _ := d.Target.BoundsAt(l.at, zone); holds {
+		month, _ := config.PeriodOf("month", l.at, zone)
+		l.all = append(l.all, Obligation{Subject{Place: PlaceOf(d), Kind: Share, Document: d.Key()}, Terms{Share: least, Period: month}, d})
+	}
+}
+
+// Census counts the devices in a Target's scope by their reported use.
+type Census struct {
+	Target      *config.Target
+	gpus, other state.Count
+	anyGPU      bool
+}
+
+// Add counts a device, and reports whether it is in the scope.
+func (c *Census) Add(d *state.Device) bool {
+	if !d.In(c.Target.Scope) {
+		return false
+	}
+	count := &c.other
+	if d.Kind == workload.GPU {
+		count, c.anyGPU = &c.gpus, true
+	}
+	works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
+	if works || (d.Usable() && c.Target.Of != config.OfActive) {
+		count.Counted++
+	}
+	if string(d.Use.Kind) == c.Target.Use {
+		count.Serving++
+	}
+	return true
+}
+
+// Count returns the count of the GPUs. For mining in a scope without GPUs, it counts the other devices.
+func (c *Census) Count() state.Count {
+	if c.anyGPU || c.Target.Use != string(workload.Mining) {
+		return c.gpus
+	}
+	return c.other
+}
+
+// shareOf returns the share of serving devices. Without devices it is 0, which meets no promise.
+func shareOf(c state.Count) workload.PPM {
+	return workload.PPM(workload.MulDiv(c.Serving, int64(workload.One), cmp.Or(c.Counted, 1), workload.Down))
+}
+
+// percent formats a share without the percent sign, so that a spreadsheet reads a number.
+func percent(share workload.PPM) string { return thousandths(int64(share) / 10) }

@@ -1,0 +1,146 @@
+// Package upgrade finds what depends on the behaviours of earlier releases, so that an admin knows what
+// retiring one would affect. It is pure. Package legacy lists the behaviours.
+package upgrade
+
+import (
+	"iter"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/legacy"
+	"github.com/sluice-project/sluice/workload/pattern"
+)
+
+var (
+	torchrun     = pattern.New(`\btorchrun\b|torch\.distributed\.run`)
+	processCount = pattern.New(`--nproc[-_]per[-_]node`)
+)
+
+// JobUses reports whether a job may run differently once a behaviour is retired. It reads the document
+// alone, so it cannot see into the programs that the job calls.
+func JobUses(spec workload.Spec, b legacy.Behaviour) bool {
+	if spec.Replica != nil || spec.Run.Code != "" {
+		return false
+	}
+	switch b {
+	case legacy.RootCheckpointDirs:
+		return path.IsAbs(spec.Checkpoint.Dir)
+	case legacy.CancelSignal:
+		return spec.Run.Script == "" && spec.Default().Checkpoint.Signal != workload.DefaultSignal
+	case legacy.EagerDeadlines:
+		return spec.Value.Deadline != 0 && spec.Limits.Time != 0 && spec.Value.Priority != workload.High
+	case legacy.SharedSteps:
+		return hasBackgroundStep(spec.Run.Script)
+	case legacy.PlainTorchrun:
+		text := spec.Run.Script + " " + strings.Join(spec.Run.Command, " ")
+		return strings.Contains(text, "torch") && torchrun.MatchString(text) && !processCount.MatchString(text)
+	}
+	return false
+}
+
+// hasBackgroundStep reports whether a script starts a step beside others, without --overlap.
+func hasBackgroundStep(script string) bool {
+	for line := range strings.Lines(script) {
+		line = strings.TrimSpace(line)
+		background := strings.HasSuffix(line, "&") && !strings.HasSuffix(line, "&&") && !strings.HasPrefix(line, "#")
+		if background && strings.Contains(line, "srun ") && !strings.Contains(line, "--overlap") {
+			return true
+		}
+	}
+	return false
+}
+
+// These limit the names in an answer, and the newest jobs that are searched for them.
+const (
+	maxUsers = 20
+	maxJobs  = 2000
+)
+
+// Users names the first few things in a cluster that depend on a behaviour. It cannot see callers.
+func Users(v *state.View, b legacy.Behaviour, now workload.Instant) (names []string) {
+	var all iter.Seq[string]
+	switch b {
+	case legacy.OperatorFinance:
+		all = documents(v, config.KindRoleBinding, func(d config.Document) bool { return givesFinance(v, d.RoleBinding) })
+	case legacy.NoDefaultRamp:
+		all = documents(v, config.KindSite, func(d config.Document) bool { return nodeplan.StartsAtOnce(v, workload.SiteName(d.Name)) })
+	case legacy.NoPriceHold:
+		all = documents(v, config.KindCoin, func(d config.Document) bool {
+			_, _, fresh := market.Yield(v.Policy, workload.CoinName(d.Name), v.Quotes, now)
+			return !fresh && v.Policy.Cluster().PriceHold == nil
+		})
+	case legacy.NoTrials:
+		all = modelsWithoutProfile(v)
+	default:
+		all = jobs(v, b)
+	}
+	for name := range all {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+		if len(names) == maxUsers {
+			break
+		}
+	}
+	return names
+}
+
+func documents(v *state.View, kind config.Kind, uses func(config.Document) bool) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for d := range v.Policy.OfKind(kind) {
+			if uses(d) && !yield(d.Key().String()) {
+				return
+			}
+		}
+	}
+}
+
+// givesFinance reports whether a binding is all that lets one of its subjects close months.
+func givesFinance(v *state.View, b *config.RoleBinding) bool {
+	if b.Role != string(identity.Operator) || b.Site() != "" || b.Tenant() != "" {
+		return false
+	}
+	return slices.ContainsFunc(b.Subjects, func(subject string) bool {
+		c := identity.Caller{Name: subject, TokenID: subject, Login: true}
+		if group, is := strings.CutPrefix(subject, identity.GroupPrefix); is {
+			c.Groups = []string{group}
+		}
+		return !identity.RightsOf(c, v.Rules()).Has(identity.Finance)
+	})
+}
+
+func modelsWithoutProfile(v *state.View) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, id := range v.DeviceIDs() {
+			d := v.Devices.Ref(id)
+			if d.Kind == workload.GPU && !d.Sim && v.Policy.Profile(d.Model) == nil && !yield("model "+string(d.Model)) {
+				return
+			}
+		}
+	}
+}
+
+// jobs yields the newest jobs first. Those that have ended count too, as their files will be submitted again.
+func jobs(v *state.View, b legacy.Behaviour) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		ids := v.JobIDs()
+		for _, id := range slices.Backward(ids[max(len(ids)-maxJobs, 0):]) {
+			j := v.Jobs.Ref(id)
+			uses := JobUses(j.Spec, b) || (b == legacy.AllAttempts && repeatedOutOfMemory(j))
+			if uses && !yield("job "+id.String()) {
+				return
+			}
+		}
+	}
+}
+
+func repeatedOutOfMemory(j *state.Job) bool {
+	return len(j.Attempts) > 1 && j.Attempts[0].Reason.Code == workload.CodeOOM
+}

@@ -1,0 +1,239 @@
+package books
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// owner holds what a query needs to know about one combination of dimensions.
+type owner struct {
+	group int32 // group indexes aggregator.names, or is -1 if the query excludes these rows.
+	use   workload.UseKind
+	coin  workload.CoinName
+	fix   int64 // fix is the closed month that the rows correct.
+	// internal is set for the jobs of a tenant within the company.
+	internal bool
+}
+
+// group is the key of one row of the result.
+type group struct {
+	day, at int64 // day is a day, month or year, and at is an hour or job. Each is 0 if unused.
+	who     int32
+}
+
+// sum accumulates one row of the result.
+type sum struct {
+	group
+	Totals
+	drawn, unpriced, estimated energySum
+}
+
+// aggregator filters, groups and sums rows for a query.
+type aggregator struct {
+	Question
+	owners map[int64]owner
+	names  [][]string // names holds the key values of each group of owners.
+	cut    int64      // Dividing a date by cut gives the requested day, month or year. It is 0 if unused.
+	at     bool       // at is true if hour or job is a key.
+	job    int64      // job selects one job, unless it is 0.
+	groups map[group]int
+	sums   []sum
+	last   int // last is the index in sums that the previous row went to.
+}
+
+func (q Question) newAggregator() (*aggregator, error) {
+	a := &aggregator{Question: q, owners: map[int64]owner{}, groups: map[group]int{}}
+	for _, k := range q.By {
+		switch {
+		case k == "hour" || k == "job":
+			a.at = true
+		case k.isTime():
+			size := map[Key]int64{"day": 1, "month": 100, "year": 10000}[k]
+			if a.cut == 0 || size < a.cut {
+				a.cut = size
+			}
+		}
+	}
+	if job, asked := q.Where["job"]; asked {
+		var err error
+		if a.job, err = strconv.ParseInt(job, 10, 64); err != nil || a.job <= 0 {
+			return a, workload.Errorf(workload.Invalid, "job: %q is no job's number", job)
+		}
+	}
+	return a, nil
+}
+
+// loadOwners loads the dimensions of the rows that count, and assigns each combination to a group.
+func (a *aggregator) loadOwners(ctx context.Context, tx *sql.Tx, past int) error {
+	rows, err := tx.QueryContext(ctx, "SELECT id, site, hall, entity, use, coin, model, tenant, person, sim, fix FROM whose WHERE part IN (0, ?)", past)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	groups := map[string]int32{}
+	for rows.Next() {
+		var id int64
+		var sim string
+		var w ledger.Dimensions
+		if err := rows.Scan(&id, &w.Site, &w.Hall, &w.Entity, &w.Use, &w.Coin, &w.Model, &w.Tenant, &w.Person, &sim, &w.Fix); err != nil {
+			return err
+		}
+		entry := "booking"
+		if w.Fix != 0 {
+			entry = "correction"
+		}
+		if w.Fix == ledger.InMonth {
+			w.Fix = 0
+		}
+		values := map[Key]string{"site": string(w.Site), "hall": string(w.Hall), "entity": w.Entity, "use": string(w.Use), "coin": string(w.Coin),
+			"model": string(w.Model), "tenant": string(w.Tenant), "person": w.Person, "kind": sim, "corrects": strconv.Itoa(w.Fix), "entry": entry}
+		one := owner{group: -1, use: w.Use, coin: w.Coin, fix: int64(w.Fix), internal: w.Coin == "" && slices.Contains(a.Internal, w.Tenant)}
+		switch {
+		case one.internal:
+			values["billing"] = "internal"
+		case activityOf(string(w.Use), string(w.Coin), string(w.Tenant)) == training:
+			values["billing"] = "customer"
+		default:
+			values["billing"] = ""
+		}
+		if a.wants(values) {
+			var names []string
+			for _, k := range a.By {
+				names = append(names, values[k])
+			}
+			key := strings.Join(names, "\x00")
+			number, known := groups[key]
+			if !known {
+				number = int32(len(a.names))
+				groups[key], a.names = number, append(a.names, names)
+			}
+			one.group = number
+		}
+		a.owners[id] = one
+	}
+	return rows.Err()
+}
+
+func (a *aggregator) wants(values map[Key]string) bool {
+	for k, v := range a.Where { // All must match, so the order does not matter.
+		if has, ours := values[k]; ours && has != k.parseValue(v) {
+			return false
+		}
+	}
+	return true
+}
+
+// add takes one row.
+func (a *aggregator) add(e *entry) error {
+	who, ours := a.owners[e.who]
+	if !ours || who.group < 0 || (a.job != 0 && e.at != a.job) || a.Since.corrects(who.fix) {
+		return nil
+	}
+	day := e.day
+	if a.Known {
+		if who.fix != 0 {
+			day = who.fix*100 + 1
+		}
+		if day < int64(a.From) || day > int64(a.To) {
+			return nil
+		}
+	}
+	g := group{who: who.group}
+	if a.cut != 0 {
+		g.day = day / a.cut
+	}
+	if a.at {
+		g.at = e.at
+	}
+	if len(a.sums) == 0 || a.sums[a.last].group != g {
+		i, known := a.groups[g]
+		if !known {
+			if i = len(a.sums); a.MaxRows > 0 && i == a.MaxRows {
+				return workload.Errorf(workload.Invalid, "more than %d rows", a.MaxRows).Hint("ask for fewer days, by fewer keys, or for one value of a key")
+			}
+			a.groups[g], a.sums = i, append(a.sums, sum{group: g})
+		}
+		a.last = i
+	}
+	a.sums[a.last].add(e, &who)
+	return nil
+}
+
+func (s *sum) add(e *entry, who *owner) {
+	s.DeviceMillis += e.sums[ofMillis]
+	s.drawn.add(e.sums[ofWattMillis])
+	s.Enter(who.use, who.coin, workload.Money(e.sums[ofRevenue]), workload.Money(e.sums[ofEnergy]))
+	if who.internal {
+		s.Internal += workload.Money(e.sums[ofRevenue])
+	}
+	s.unpriced.add(e.sums[ofUnpricedWattMillis])
+	s.UnpricedMiningMillis += e.sums[ofUnpricedMillis]
+	s.LostMillis += e.sums[ofLostMillis]
+	s.Lost += workload.Money(e.sums[ofLost])
+	s.Coins += e.sums[ofCoins]
+	s.UnpricedCoins += e.sums[ofUnpricedCoins]
+	s.estimated.add(e.sums[ofEstimatedWattMillis])
+}
+
+// result returns the rows, sorted by their keys.
+func (a *aggregator) result() []Row {
+	order := make([]*sum, len(a.sums))
+	for i := range a.sums {
+		order[i] = &a.sums[i]
+	}
+	slices.SortFunc(order, a.compare)
+	var out []Row
+	for _, s := range order {
+		r := Row{Keys: make([]string, len(a.By)), Totals: s.Totals}
+		r.WattHours = wattHours(s.drawn.whole, s.drawn.millis)
+		r.UnpricedWattHours = s.unpriced.whole + (s.unpriced.millis+workload.HourMillis-1)/workload.HourMillis
+		r.EstimatedWattHours = wattHours(s.estimated.whole, s.estimated.millis)
+		for n, k := range a.By {
+			if number, is := a.number(s, k); is {
+				r.Keys[n] = k.formatValue(strconv.FormatInt(number, 10))
+			} else {
+				r.Keys[n] = k.formatValue(a.names[s.who][n])
+			}
+		}
+		out = append(out, r)
+	}
+	return out
+}
+
+// number returns the value of a numeric key, or false for any other key.
+func (a *aggregator) number(s *sum, k Key) (int64, bool) {
+	switch k {
+	case "day":
+		return s.day, true
+	case "month":
+		return s.day * a.cut / 100, true
+	case "year":
+		return s.day * a.cut / 10000, true
+	case "hour", "job":
+		return s.at, true
+	}
+	return 0, false
+}
+
+func (a *aggregator) compare(x, y *sum) int {
+	for n, k := range a.By {
+		order := 0
+		if of, is := a.number(x, k); is {
+			than, _ := a.number(y, k)
+			order = cmp.Compare(of, than)
+		} else if x.who != y.who {
+			order = strings.Compare(a.names[x.who][n], a.names[y.who][n])
+		}
+		if order != 0 {
+			return order
+		}
+	}
+	return 0
+}

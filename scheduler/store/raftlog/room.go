@@ -1,0 +1,133 @@
+package raftlog
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Room is what a file system may still take and its size, in bytes.
+type Room struct{ Free, Size int64 }
+
+// diskRoom asks the file system of a directory; a size of 0 means that it does
+// not tell.
+func diskRoom(dir string) Room {
+	var fs syscall.Statfs_t
+	if err := syscall.Statfs(dir, &fs); err != nil {
+		return Room{}
+	}
+	return Room{int64(fs.Bavail) * fs.Bsize, int64(fs.Blocks) * fs.Bsize}
+}
+
+// floor is the room below which a server neither leads nor takes commands: 5 % of
+// the disk, at most 256 MiB. It is back when there is twice as much.
+func (r Room) floor() int64 { return min(r.Size/20, 256<<20) }
+
+// keeper watches the room on the disk. A log that meets the end of its disk in the
+// middle of a write is out of use until a person has made room and the server was
+// started again; one that stops before goes on by itself.
+type keeper struct {
+	ask  func() Room
+	low  atomic.Bool // no commands from here, no leadership
+	full atomic.Bool // no entry of any leader either
+	room atomic.Pointer[Room]
+}
+
+// roomEvery is how often the room is looked at.
+const roomEvery = time.Second
+
+// look notes the room there is and reports whether it has become low or ceased
+// to be.
+func (k *keeper) look() (turned bool) {
+	r := k.ask()
+	k.room.Store(&r)
+	if r.Size <= 0 {
+		return false
+	}
+	before := k.low.Load()
+	low := r.Free < r.floor() || before && r.Free < 2*r.floor()
+	k.low.Store(low)
+	k.full.Store(r.Free < r.floor()/4)
+	return low != before
+}
+
+var errFull = errors.New("the disk is nearly full")
+
+// noRoom is the error of entries of this server's own that would not leave room;
+// what other leaders send, gate refuses.
+func (r *Replica) noRoom() error {
+	if !r.keeper.full.Load() {
+		return nil
+	}
+	select {
+	case <-r.ready:
+		if r.raft != nil && r.IsLeader() {
+			return errFull
+		}
+	default:
+	}
+	return nil
+}
+
+// errLow is what a proposer is told.
+func (r *Replica) errLow() error {
+	room := r.keeper.room.Load()
+	return workload.Errorf(workload.Unavailable, "server %s takes no commands: its disk has %d MiB left, less than the %d MiB it keeps free", r.conf.ID, room.Free>>20, room.floor()>>20).
+		Hint("free space below %s; the server resumes when %d MiB are free", r.conf.Dir, 2*room.floor()>>20)
+}
+
+// passive is how much slower a server with little room is to seek election.
+const passive = 10
+
+// keepRoom hands leadership over while the disk is nearly full. The others have
+// the log too; one that has as little room hands it on, and where none has, the
+// cluster can be read but not written.
+func (r *Replica) keepRoom() {
+	tick := time.NewTicker(roomEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-r.closed:
+			return
+		case <-tick.C:
+		}
+		if err := r.dropCutFiles(); err != nil {
+			r.conf.Logger.Warn("old files of the log were not dropped", "err", err)
+		}
+		turned := r.keeper.look()
+		low := r.keeper.low.Load()
+		if turned {
+			slower := time.Duration(1)
+			if low {
+				slower = passive
+				r.conf.Logger.Error("the disk is nearly full: this server takes no commands", "server", r.conf.ID, "err", r.errLow())
+			} else {
+				r.conf.Logger.Info("there is room on the disk again", "server", r.conf.ID)
+			}
+			rc := r.raft.ReloadableConfig()
+			rc.HeartbeatTimeout, rc.ElectionTimeout = slower*r.conf.Timers.Heartbeat, slower*r.conf.Timers.Election
+			if err := r.raft.ReloadConfig(rc); err != nil {
+				r.conf.Logger.Warn("the pace of elections was not changed", "err", err)
+			}
+		}
+		if low && r.raft.State() == raft.Leader && r.voters() > 1 {
+			_ = r.Transfer(context.Background(), "") // tried again at the next look
+		}
+	}
+}
+
+// voters counts the servers that vote.
+func (r *Replica) voters() (n int) {
+	for _, s := range r.Servers() {
+		if s.Voter {
+			n++
+		}
+	}
+	return n
+}
