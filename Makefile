@@ -176,7 +176,7 @@ bench-slurm: build
 replay:
 	@$(PRIVATE) $(GO) run ./test/bench/replay $(if $(ROWS),-rows $(ROWS)) $(ARGS)
 
-## measurements: run the benchmarks of docs/measurements.md and write their output there (ONLY=hall for some)
+## measurements: run the benchmarks of docs/reference/measurements.md and write their output there (ONLY=hall for some)
 measurements:
 	@test/tools/measure $(ONLY)
 
@@ -198,7 +198,7 @@ screenshots: deps $(WEB)/node_modules/.package-lock.json
 
 ## pictures: renew the pictures of the README and the manual from the demo (needs Chromium)
 pictures:
-	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestTheDemoFillsEveryPage$$' -count=1 -args -pictures "$(CURDIR)/docs"
+	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestTheDemoFillsEveryPage$$' -count=1 -args -pictures "$(CURDIR)/docs/images"
 
 ## reference: rewrite the manual's generated pages and tables from the code
 reference:

@@ -24,10 +24,10 @@ var common = []struct {
 	{"Lists", "Verbs that print a list take these flags.", "lists", (*command.App).AddListFlags},
 }
 
-// TestCommandsPage holds docs/commands.md, which has every verb and flag.
+// TestCommandsPage holds docs/reference/commands.md, which has every verb and flag.
 // UPDATE=1 writes it anew.
 func TestCommandsPage(t *testing.T) {
-	const file = "../../docs/commands.md"
+	const file = "../../docs/reference/commands.md"
 	a := &command.App{In: strings.NewReader(""), Printer: output.Printer{Out: io.Discard, Err: io.Discard, Env: func(string) string { return "" }}}
 	root := newRoot(a)
 	var out strings.Builder

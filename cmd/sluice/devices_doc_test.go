@@ -11,7 +11,7 @@ import (
 // The tables of supported devices in the document for operators are what the
 // program prints. UPDATE=1 writes them anew.
 func TestDevicesDocQuotesTheProgram(t *testing.T) {
-	const path = "../../docs/hardware.md"
+	const path = "../../docs/reference/hardware.md"
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -109,7 +109,7 @@ func markdownOfHelp(help string) string {
 	return out.String()
 }
 
-// markdownOfFlags is a definition list with the words of docs/commands.md.
+// markdownOfFlags is a definition list with the words of docs/reference/commands.md.
 func markdownOfFlags(flags *pflag.FlagSet) (list string) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		var item strings.Builder

@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not answer'
           description: 'Neither Prometheus nor the other servers reach it. The cluster works while a majority runs.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-is-down
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-server-is-down
       - alert: SluiceNotScraped
         expr: 'up{job="sluice"} == 0 and on () max(sluice_raft_members{state="unreachable"}) == 0'
         for: 15m
@@ -20,7 +20,7 @@ groups:
         annotations:
           summary: 'Prometheus cannot read {{ $labels.instance }}, though the cluster is whole'
           description: 'While that server leads, no alert about the fleet can fire. Check the route to its port, and the list of targets.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/monitoring.md#alerts
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/monitoring.md#alerts
       - alert: SluiceNoServerAnswers
         expr: 'max(up{job="sluice"}) == 0'
         for: 2m
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: 'Prometheus can read no server'
           description: 'The cluster is down, or Prometheus cannot reach it.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#no-server-leads
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#no-server-leads
       - alert: SluiceNoLeader
         expr: 'max(sluice_raft_has_leader or sluice_raft_members{state="leader"}) == 0' # the second for servers of earlier releases
         for: 30s
@@ -36,7 +36,7 @@ groups:
         annotations:
           summary: 'No server leads'
           description: 'Nothing is decided and no job can be submitted. Nodes keep working until their leases end.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#no-server-leads
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#no-server-leads
       - alert: SluiceServerUnreachable
         expr: 'max(sluice_raft_members{state="unreachable"}) > 0'
         for: 2m
@@ -44,7 +44,7 @@ groups:
         annotations:
           summary: '{{ $value }} servers are unreachable'
           description: 'The loss of another server may cost the majority.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-is-down
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-server-is-down
       - alert: SluiceLeaderChanges
         expr: 'changes(max(sluice_raft_term)[30m:1m]) > 5'
         for: 0m
@@ -52,7 +52,7 @@ groups:
         annotations:
           summary: 'The leader changes again and again'
           description: 'The term rose in {{ $value }} of the last 30 minutes: links between the servers are slow, or their machines are busy.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#the-servers-cannot-reach-one-another-or-only-slowly
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#the-servers-cannot-reach-one-another-or-only-slowly
       - alert: SluiceDiskFull
         expr: 'sluice_disk_low == 1'
         for: 1m
@@ -60,7 +60,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} takes no commands: its disk is nearly full'
           description: 'Leadership went to another server, if one has room.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-disk-is-nearly-full
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-server-takes-no-commands-its-disk-is-nearly-full
       - alert: SluiceDiskFilling
         expr: 'sluice_disk_free_bytes / sluice_disk_size_bytes < 0.15 and predict_linear(sluice_disk_free_bytes[6h], 2 * 86400) < 0'
         for: 30m
@@ -68,7 +68,7 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} is full within two days'
           description: '{{ $value | humanizePercentage }} is left.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-disk-is-nearly-full
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-server-takes-no-commands-its-disk-is-nearly-full
       - alert: SluiceClockAhead
         expr: 'sluice_clock_lead_seconds > 0'
         for: 1m
@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: 'The clock of {{ $labels.instance }} runs {{ $value }} s ahead'
           description: 'It takes no commands until the clock is right.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-clock-is-wrong
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-server-takes-no-commands-its-clock-is-wrong
       - alert: SluiceClockBehind
         expr: '-sluice_clock_lead_seconds > 0'
         for: 1m
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: 'The clock of {{ $labels.instance }} runs {{ $value }} s behind'
           description: 'It leaves commands to the other servers until the clock is right.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-server-takes-no-commands-its-clock-is-wrong
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-server-takes-no-commands-its-clock-is-wrong
       - alert: SluiceStoreUnreached
         expr: 'sluice_policy_store_ok == 0 and on () max(sluice_policy_store_ok) == 1'
         for: 2m
@@ -92,7 +92,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot read etcd, while other servers can'
           description: 'It could not follow the policy if it had to lead.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#etcd-is-down
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#etcd-is-down
       - alert: SluiceCertificateEnds
         expr: 'sluice_certificate_expiry_timestamp_seconds{certificate="server"} - time() < 36 * 3600 or sluice_certificate_expiry_timestamp_seconds{certificate="authority"} - time() < 180 * 86400'
         for: 10m
@@ -100,7 +100,7 @@ groups:
         annotations:
           summary: 'The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}'
           description: 'Renewal starts two days before expiry. The log of the server says why it fails.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-certificate-ends
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-certificate-ends
       - alert: SluiceBackupOld
         expr: 'time() - max(max_over_time(sluice_backup_timestamp_seconds[2d])) > 2 * 86400'
         for: 1h
@@ -108,7 +108,7 @@ groups:
         annotations:
           summary: 'No backup for two days'
           description: 'The newest is {{ $value | humanizeDuration }} old.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#backups
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#backups
       - alert: SluiceBackupFailing
         expr: 'max(last_over_time(sluice_backup_failing[1m])) == 1'
         for: 30m
@@ -116,7 +116,7 @@ groups:
         annotations:
           summary: 'The scheduled backup fails'
           description: '`sluice doctor` says why.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#backups
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#backups
       - alert: SluiceVersionsDiffer
         expr: 'count(count by (version) (sluice_build_info)) > 1'
         for: 6h
@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: 'Servers have run different versions for hours'
           description: 'An upgrade is unfinished, so new features wait for the oldest server.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/compatibility.md#upgrading
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/upgrading.md#upgrading
   - name: sluice fleet
     rules:
       - alert: SluiceOverCap
@@ -134,7 +134,7 @@ groups:
         annotations:
           summary: '{{ $value }} places draw more than they may'
           description: 'A cap, a calendar or a call of the grid is not kept. The page Incidents names the place and the devices.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#the-grid-calls
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#the-grid-calls
       - alert: SluiceDisobedientDevices
         expr: 'max(last_over_time(sluice_incidents{kind="does-not-obey"}[1m])) > 0'
         for: 5m
@@ -142,14 +142,14 @@ groups:
         annotations:
           summary: 'Devices work against orders'
           description: 'They draw {{ with query "sum(sluice_power_defied_watts)" }}{{ . | first | value }}{{ end }} W that were to be off.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#what-is-broken-now
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluicePayout
         expr: 'max(last_over_time(sluice_incidents{kind="payout"}[1m])) > 0'
         labels: {severity: critical}
         annotations:
           summary: 'A miner was set to pay somebody else'
           description: 'Mining for that address has stopped. The page Incidents names node, device and both addresses.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/security.md#who-is-paid
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/security.md#who-is-paid
       - alert: SluiceOrderUnheard
         expr: 'max(last_over_time(sluice_incidents{kind="order-unheard"}[1m])) > 0'
         for: 2m
@@ -157,7 +157,7 @@ groups:
         annotations:
           summary: 'A person''s order covers silent nodes'
           description: 'They follow the last plan until they are back.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-node-is-silent
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluicePolicyStore
         expr: 'max(last_over_time(sluice_incidents{kind="policy-store"}[1m])) > 0'
         for: 2m
@@ -165,7 +165,7 @@ groups:
         annotations:
           summary: 'The policy cannot be read from etcd, or is an older copy'
           description: 'Scheduling continues with the last good policy. Overrides still work.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#etcd-is-down
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#etcd-is-down
       - alert: SluicePolicyInvalid
         expr: 'max(last_over_time(sluice_incidents{kind="policy-invalid"}[1m])) > 0'
         for: 5m
@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: 'A stored document is invalid, and not in force'
           description: '`sluice doctor` names it.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#what-is-broken-now
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluiceNodeClock
         expr: 'max(last_over_time(sluice_incidents{kind="node-clock"}[1m])) > 0'
         for: 10m
@@ -181,7 +181,7 @@ groups:
         annotations:
           summary: 'The clocks of {{ $value }} nodes are wrong'
           description: '`sluice doctor` names them.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#what-is-broken-now
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluiceNotifyFailing
         expr: 'max(last_over_time(sluice_incidents{kind="notify-failing"}[1m])) > 0'
         for: 5m
@@ -189,7 +189,7 @@ groups:
         annotations:
           summary: 'The servers cannot deliver a message'
           description: '`sluice doctor` says why.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/monitoring.md#notifications
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/monitoring.md#notifications
       - alert: SluiceCheckFailing
         expr: 'max(last_over_time(sluice_incidents{kind="check-failing"}[1m])) > 0'
         for: 5m
@@ -197,7 +197,7 @@ groups:
         annotations:
           summary: '{{ $value }} checks of sluice doctor find a fault, such as a lost member of etcd'
           description: '`sluice incident list` names each fault and its remedy.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#what-is-broken-now
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluiceNodesSilent
         expr: 'max(last_over_time(sluice_nodes{state="silent"}[1m])) > 0'
         for: 10m
@@ -205,7 +205,7 @@ groups:
         annotations:
           summary: '{{ $value }} nodes are silent'
           description: 'Sluice gives up their jobs when the leases end.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-node-is-silent
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluiceManyNodesSilent
         expr: 'sum(last_over_time(sluice_nodes{state="silent"}[1m])) / sum(last_over_time(sluice_nodes[1m])) > 0.1'
         for: 2m
@@ -213,7 +213,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the nodes are silent'
           description: 'With so many at once, suspect the network or the power of a hall.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-node-is-silent
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-node-is-silent
       - alert: SluiceDevicesFailing
         expr: 'max by (kind) (last_over_time(sluice_incidents{kind=~"crash-loop|pool-down|miner-missing|login-refused|refuses-orders|failing"}[1m])) > 0'
         for: 15m
@@ -221,7 +221,7 @@ groups:
         annotations:
           summary: 'Devices earn nothing: {{ $labels.kind }}'
           description: '`sluice incident list` has the reason, the cost an hour and the command that helps.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#devices-do-not-mine
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#devices-do-not-mine
       - alert: SluiceDevicesHeldBack
         expr: 'sum(last_over_time(sluice_devices{use="quarantined"}[1m])) / sum(last_over_time(sluice_devices[1m])) > 0.05'
         for: 15m
@@ -229,7 +229,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the devices are in quarantine'
           description: 'With so many at once, suspect a driver, a firmware or a hall.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#what-is-broken-now
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#what-is-broken-now
       - alert: SluiceRejectedShares
         expr: 'sum by (node) (rate(sluice_device_shares_rejected_total[15m])) / (sum by (node) (rate(sluice_device_shares_accepted_total[15m])) + sum by (node) (rate(sluice_device_shares_rejected_total[15m]))) > 0.05'
         for: 15m
@@ -237,7 +237,7 @@ groups:
         annotations:
           summary: 'Pools refuse {{ $value | humanizePercentage }} of the shares of {{ $labels.node }}'
           description: 'This work uses energy and earns nothing. Check for high clocks, a bad link or the wrong miner.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#devices-do-not-mine
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#devices-do-not-mine
   - name: sluice work and money
     rules:
       - alert: SluiceFeedUnreadable
@@ -247,7 +247,7 @@ groups:
         annotations:
           summary: 'The feed {{ $labels.feed }} has not been read for {{ $value | humanizeDuration }}'
           description: 'The last value counts until it is stale. After that, work that needs it does not start.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-price-is-missing-or-stale
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-price-is-missing-or-stale
       - alert: SluicePriceTooOld
         expr: 'max(last_over_time(sluice_incidents{kind="feed-late"}[1m])) > 0'
         for: 5m
@@ -255,7 +255,7 @@ groups:
         annotations:
           summary: 'A price is stale'
           description: 'Coins without a price are not mined.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#a-price-is-missing-or-stale
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-price-is-missing-or-stale
       - alert: SluiceTargetMissed
         expr: 'max(last_over_time(sluice_incidents{kind="target-missed"}[1m])) > 0'
         for: 30m
@@ -263,7 +263,7 @@ groups:
         annotations:
           summary: '{{ $value }} targets are missed'
           description: '`sluice target list` gives the cause and a remedy.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/finance.md
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/finance/targets-and-reports.md
       - alert: SluiceQueueStands
         expr: 'max by (tenant) (last_over_time(sluice_tenant_queue_oldest_seconds[1m])) > 86400'
         for: 10m
@@ -271,7 +271,7 @@ groups:
         annotations:
           summary: 'A job of {{ $labels.tenant }} has waited for {{ $value | humanizeDuration }}'
           description: '`sluice explain job` gives the reason.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/first-job.md
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/start/first-job.md
       - alert: SluiceForgottenFreeze
         expr: 'max(last_over_time(sluice_orders_in_force{order="freeze"}[1m])) > 0'
         for: 4h
@@ -279,4 +279,4 @@ groups:
         annotations:
           summary: 'Decisions have been frozen for hours'
           description: 'Nothing is moved, stopped or started until `sluice cluster thaw`.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/operations.md#something-decides-wrongly
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#something-decides-wrongly

@@ -89,7 +89,7 @@ func TestAlerts(t *testing.T) {
 			t.Errorf("alerts_test.yaml does not show that %s rings", alert[1])
 		}
 	}
-	for _, page := range regexp.MustCompile(`runbook_url: \S+/docs/([\w.-]+)#?(\S*)`).FindAllStringSubmatch(string(rules), -1) {
+	for _, page := range regexp.MustCompile(`runbook_url: \S+/docs/([\w./-]+)#?(\S*)`).FindAllStringSubmatch(string(rules), -1) {
 		text, err := os.ReadFile("../../docs/" + page[1])
 		if err != nil {
 			t.Error(err)

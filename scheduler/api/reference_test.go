@@ -37,7 +37,7 @@ func (s *site) swagger() map[string]map[string]swaggerCall {
 	return doc.Paths
 }
 
-// TestRESTPage holds docs/rest.md: UPDATE=1 writes its tables anew.
+// TestRESTPage holds docs/reference/api.md: UPDATE=1 writes its tables anew.
 func TestRESTPage(t *testing.T) {
 	type row struct{ path, method, summary, parameters string }
 	groups := map[string][]row{}
@@ -65,7 +65,7 @@ func TestRESTPage(t *testing.T) {
 			fmt.Fprintf(&out, "| `%s %s` | %s | %s |\n", r.method, r.path, strings.ReplaceAll(r.summary, "|", "\\|"), r.parameters)
 		}
 	}
-	holdTable(t, "../../docs/rest.md", "calls", out.String())
+	holdTable(t, "../../docs/reference/api.md", "calls", out.String())
 }
 
 // holdTable compares the part of a page between two marks with what it should be.
@@ -98,7 +98,7 @@ var (
 	labelIn = regexp.MustCompile(`(\w+)="`)
 )
 
-// TestMetricsPage holds docs/metrics.md: UPDATE=1 writes it anew.
+// TestMetricsPage holds docs/reference/metrics.md: UPDATE=1 writes it anew.
 func TestMetricsPage(t *testing.T) {
 	s := hall(t)
 	for path, name := range map[string]string{"/metrics": "metrics", "/metrics/devices": "devices"} {
@@ -136,6 +136,6 @@ func TestMetricsPage(t *testing.T) {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			out.WriteString(all[name])
 		}
-		holdTable(t, "../../docs/metrics.md", name, out.String())
+		holdTable(t, "../../docs/reference/metrics.md", name, out.String())
 	}
 }

@@ -127,15 +127,15 @@ func (u *pageUser) loadingIsNotZero(*testing.T) {
 	u.lacks(u.reads("[aria-label=Log]", "Asking the server…"), "othing")
 }
 
-// guidesJobWaits types the block of first-job.md that promises a waiting job.
+// guidesJobWaits types the block of start/first-job.md that promises a waiting job.
 func (u *pageUser) guidesJobWaits(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/first-job.md")
+	guide, err := os.ReadFile("../../docs/start/first-job.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	block := regexp.MustCompile("(?s)```sh\n(cat > wide.yaml.*?)```").FindSubmatch(guide)
 	if block == nil {
-		t.Fatal("first-job.md has no job wide")
+		t.Fatal("start/first-job.md has no job wide")
 	}
 	cmd := exec.Command("bash", "-euo", "pipefail", "-c", string(block[1])+`echo "$first $second"`)
 	cmd.Dir, cmd.Env = t.TempDir(), append(u.d.environ(u.d.env...), "PATH="+filepath.Dir(u.d.exe)+":"+os.Getenv("PATH"))

@@ -267,7 +267,7 @@ func TestACompanysCluster(t *testing.T) {
 	h.wire = newWire(t)
 	names := []string{"s1", "s2", "s3", "n1", "n2"}
 	all := company(t, h, names...)
-	page, err := os.ReadFile("../../docs/install.md")
+	page, err := os.ReadFile("../../docs/admin/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}

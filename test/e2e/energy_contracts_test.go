@@ -21,7 +21,7 @@ func TestGuideToEnergyContracts(t *testing.T) {
 		})
 	}
 	prints(`S19j Pro`, "gpu", "list")
-	out := runPage(t, "energy.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	out := runPage(t, "power/contracts.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
 	for _, want := range []string{`- "2027-03-26"  # Friday`, `- "2027-05-07"  # Bridging day`, `07:00 CES?T +\w+ [0-9-]+ 01:00 CES?T +Calendar/peak-days +at most 3.*; 20.00 EUR a call`,
 		`later +Calendar/heat +at least 3.* \(tank\)`, `Calendar/peak-days +gains [0-9.]+ USD`, `of 9000.0 kWh used`, `Calendar/peak-days +[01] calls? of \d+ h, 2[12] calls left`, `peak-days +\d+ +next `} {
 		if !regexp.MustCompile(want).MatchString(out) {
@@ -40,7 +40,7 @@ func TestGuideToEnergyContracts(t *testing.T) {
 func TestTheTariffsPage(t *testing.T) {
 	t.Parallel()
 	d := startDemo(t, "--speed", "3000", "--no-jobs", "--nodes", "1", "--gpus-per-node", "1")
-	out := runPage(t, "tariffs.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	out := runPage(t, "power/tariffs.md", t.TempDir(), append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
 	if !strings.Contains(out, "(facility)") || !strings.Contains(out, "(on-peak)") {
 		t.Errorf("got:\n%s\nwant both demand charges in the status", out)
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// A failure is a section of operations.md while a test plays it.
+// A failure is a section of admin/troubleshooting.md while a test plays it.
 type failure struct {
 	*installed
 	title, text string
@@ -22,7 +22,7 @@ type failure struct {
 // failuresOfThePage returns the text of each section that describes a failure, by its title.
 func failuresOfThePage(t *testing.T) map[string]string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/operations.md")
+	page, err := os.ReadFile("../../docs/admin/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func (f *failure) logged(on *machine, words string) {
 func (f *failure) fix(blocks int) (commands []string) {
 	f.t.Helper()
 	f.began = time.Now()
-	for _, block := range blocksOf(f.t, "operations.md", f.title, blocks) {
+	for _, block := range blocksOf(f.t, "admin/troubleshooting.md", f.title, blocks) {
 		commands = append(commands, strings.Join(block, " && "))
 	}
 	return commands
@@ -254,7 +254,7 @@ func TestEveryFailureOfThePageHasAPlay(t *testing.T) {
 	}
 }
 
-// Each failure of operations.md strikes a cluster that `cluster init` has built. The signs and
+// Each failure of admin/troubleshooting.md strikes a cluster that `cluster init` has built. The signs and
 // the fix come from the page.
 func TestTheFailuresOfThePage(t *testing.T) {
 	longOnly(t, "thirteen failures strike a company's cluster")
@@ -267,7 +267,7 @@ func TestTheFailuresOfThePage(t *testing.T) {
 	page := failuresOfThePage(t)
 	for _, s := range []*machine{c.s2, c.s3} {
 		s.run("echo " + strings.TrimSpace(c.s1.run("cat /var/lib/sluice/server/admin-token")) + " > admin-token")
-		s.follows(blocksOf(t, "operations.md", "First steps", 2)[1])
+		s.follows(blocksOf(t, "admin/troubleshooting.md", "First steps", 2)[1])
 	}
 	for n, p := range plays {
 		for _, s := range c.servers() {

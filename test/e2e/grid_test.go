@@ -39,7 +39,7 @@ func TestGuideToTheGrid(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "client-secret.txt"), []byte(gridtest.Password+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out := runPage(t, "grid.md", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	out := runPage(t, "power/curtailment.md", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
 	for _, want := range []string{`call +demo +Override/curtail-demo .* 4\.000 .*ERS-10`, `(?m)^kept( after [0-9.]+ s)?;`, `signer.pem: OK`, `Signature Verified Successfully`, `site,hall,quarter,utc,kwh`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
@@ -64,7 +64,7 @@ func TestGuideToTheGrid(t *testing.T) {
 	}
 
 	vtn, broker := gridtest.NewVTN(t), gridtest.NewBroker(t)
-	page, err := os.ReadFile("../../docs/grid.md")
+	page, err := os.ReadFile("../../docs/power/curtailment.md")
 	if err != nil {
 		t.Fatal(err)
 	}

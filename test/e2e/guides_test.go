@@ -64,7 +64,7 @@ func TestOneNode(t *testing.T) {
 // The page on checkpoints: a job that is sent back to the queue goes on at the
 // very step at which it was told to leave, and has lost nothing.
 func (s *slurmSite) guideToCheckpoints(t *testing.T) {
-	out := s.runGuide(t, "checkpointing.md")
+	out := s.runGuide(t, "jobs/checkpointing.md")
 	for _, want := range []string{`progress +step \d+ of 300`, `starts at step [1-9]`, `saved step 300: True`, `saved +step 300 of attempt 2, acknowledged .*step-300\.txt \(every byte compared\)`,
 		`attempt +1  preempted .*REQUEUED.* saved step [1-9]\d*  lost nothing`} {
 		if !regexp.MustCompile(want).MatchString(out) {
@@ -77,7 +77,7 @@ func (s *slurmSite) guideToCheckpoints(t *testing.T) {
 func (d *demo) guideToATarget(t *testing.T) {
 	d.settled(t, 3, 17) // the target costs money only while less than a fifth trains
 	env := append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH"))
-	out := runPage(t, "finance.md", t.TempDir(), env) + runPage(t, "payouts.md", t.TempDir(), env)
+	out := runPage(t, "finance/targets-and-reports.md", t.TempDir(), env) + runPage(t, "finance/payouts.md", t.TempDir(), env)
 	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-by-march +A share of at least 20 % costs about [0-9.]+ USD a day`, `ai-by-march +training +devices .* TARGET_`, `why +\S`,
 		`1 payment, 1 of them new: would be booked`, `BTC +0\.03242367 +paid .* practice-btc +practice +7d1f2a`,
 		`practice-btc +BTC +0\.04 +0 +0 +0 +0\.03242367 +0 +0\.00757633 +0\n`, `2026-01-31 00:00 UTC,0\.02,BTC,mining`} {
@@ -102,7 +102,7 @@ func TestGuideToTheSignedMonth(t *testing.T) {
 		return month != "", out
 	})
 	dir := t.TempDir()
-	out := runBlocks(t, "finance.md", "sh month", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	out := runBlocks(t, "finance/targets-and-reports.md", "sh month", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
 	for _, want := range []string{month + ` is closed: net -?[0-9.]+, digest [0-9a-f]{64}`, month + ` .* closed +dev`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
@@ -151,7 +151,7 @@ func TestGuideToAddingAMiner(t *testing.T) {
 	if err := os.MkdirAll(s.work, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	out := s.runGuide(t, "adding-a-miner.md")
+	out := s.runGuide(t, "fleet/miners-and-pools.md")
 	for _, want := range []string{`command +/.*/miners/toyminer --algo kawpow --pool pool.example:3333 --user WALLET.n1-0 --device 0 --api 127.0.0.1:4001`, `hashrate +25.60 MH/s`,
 		`accepted +60`, `stale +not known`, `power +149.5 W`, `n01/0 .*RTX 3080`} {
 		if !regexp.MustCompile(want).MatchString(out) {
@@ -167,7 +167,7 @@ func TestGuideToAddingAMiner(t *testing.T) {
 // so where the node can bound it. Elsewhere it ends by itself, with a note that no
 // limit held.
 func (s *slurmSite) guideToIsolation(t *testing.T) {
-	out := s.runGuide(t, "isolation.md")
+	out := s.runGuide(t, "admin/isolation.md")
 	wants := []string{`tenant default has no user "alice"`, "refused, as it should be", "valid; nothing was submitted"}
 	have, lack, told := strings.Cut(regexp.MustCompile("isolation .*").FindString(out), "; not: ")
 	switch {

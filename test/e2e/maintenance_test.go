@@ -206,7 +206,7 @@ func TestGuideToMaintenance(t *testing.T) {
 			}
 		}
 	}
-	prints(runPage(t, "maintenance.md", s.h.dir, env), `job \d+ has to leave: `, `n03 waiting: `, `n03 is at work`, `no incidents`, `work +drained: nothing runs there`, `drain +new riser`, `resumed n01`)
+	prints(runPage(t, "fleet/maintenance.md", s.h.dir, env), `job \d+ has to leave: `, `n03 waiting: `, `n03 is at work`, `no incidents`, `work +drained: nothing runs there`, `drain +new riser`, `resumed n01`)
 	for _, id := range jobs {
 		s.running(id, time.Minute)
 		attempts := s.attempts(t, id)
@@ -220,7 +220,7 @@ func TestGuideToMaintenance(t *testing.T) {
 		}
 		s.cli().must("", "job", "cancel", id)
 	}
-	prints(runBlocks(t, "maintenance.md", "sh slurm", s.h.dir, env), `new kernel .* n01`, `n01 is at work`, `idle`)
+	prints(runBlocks(t, "fleet/maintenance.md", "sh slurm", s.h.dir, env), `new kernel .* n01`, `n01 is at work`, `idle`)
 	checks, _ := os.ReadFile(s.h.path("checks"))
 	for _, n := range nodes {
 		if want := 2 + strings.Count(n.name, "n01"); !strings.Contains(string(checks), n.name+" maintenance\n") || n.boots.Load() != int64(want) {

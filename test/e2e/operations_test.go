@@ -23,7 +23,7 @@ var carried = map[string]string{
 // and all, and each is carried out by a test beside this one.
 func TestOperationsPage(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/operations.md")
+	text, err := os.ReadFile("../../docs/admin/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -129,7 +129,7 @@ func (c *installed) leads(m *machine) {
 // comesBack types the section "A server comes back" for a machine.
 func (c *installed) comesBack(m, running *machine, domain string) {
 	c.t.Helper()
-	page := blocksOf(c.t, "rescue.md", "A server comes back", 2)
+	page := blocksOf(c.t, "admin/recovery.md", "A server comes back", 2)
 	own := strings.NewReplacer("s1.example.org,s3.example.org", m.name+"."+domain+","+running.name+"."+domain, "s1", m.name)
 	token := strings.Fields(running.types(own.Replace(page[0][0]) + " 2>/dev/null"))[0]
 	for _, command := range page[1] {
@@ -155,7 +155,7 @@ func TestTheWorstDays(t *testing.T) {
 		for _, m := range all {
 			m.run(`hosts=$(sed -E 's/ s[123].old.example.org//' /etc/hosts); echo "$hosts" > /etc/hosts; systemctl kill etcd sluice-server`)
 		}
-		page := blocksOf(t, "rescue.md", "The servers get new addresses", 3)
+		page := blocksOf(t, "admin/recovery.md", "The servers get new addresses", 3)
 		s1.follows(page[0])
 		s2.follows(page[1])
 		s3.follows(page[1])
@@ -183,7 +183,7 @@ func TestTheWorstDays(t *testing.T) {
 		s3.losesPower()
 		s3.boots()
 		s3.shows("sluice doctor", `fail +leader .*rescue\.md`)
-		page := blocksOf(t, "rescue.md", "Bring the cluster back", 2)
+		page := blocksOf(t, "admin/recovery.md", "Bring the cluster back", 2)
 		if said := s3.follows(page[0][:2]); !strings.Contains(said, "up to entry") || !strings.Contains(said, "next: "+page[0][2]) {
 			t.Errorf("recover says:\n%s", said)
 		}
@@ -213,7 +213,7 @@ func TestTheWorstDays(t *testing.T) {
 	day("a server is removed", func() {
 		s2.run(": > /root/server.env.log")
 		s3.run("sluice cluster transfer s3")
-		s3.types(blocksOf(t, "operations.md", "A server is down", 2)[1][0] + " --yes")
+		s3.types(blocksOf(t, "admin/troubleshooting.md", "A server is down", 2)[1][0] + " --yes")
 		s2.shows("cat /root/server.env.log", "is out of the cluster: it was removed")
 		s3.shows("sluice doctor", `(?s)all 2 voters.*etcd +all 2 answer`)
 		s3.changesPolicy("fewer")
@@ -222,7 +222,7 @@ func TestTheWorstDays(t *testing.T) {
 	day("a backup is restored", func() {
 		s2.losesPower()
 		s3.losesPower()
-		page := blocksOf(t, "operations.md", "Restoring", 1)[0]
+		page := blocksOf(t, "admin/troubleshooting.md", "Restoring", 1)[0]
 		thaw := slices.Index(page, "sluice cluster thaw")
 		for _, command := range page[:thaw] {
 			s1.types(strings.Replace(command, "/backup/sluice-2026-11-20", "/root/backup", 1))

@@ -29,9 +29,9 @@ func TestFirstDay(t *testing.T) {
 	c.server.shell("root", "sluice policy apply --yes -f policy.yaml")
 	c.awaitAllMining()
 
-	c.followPage("first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time",
+	c.followPage("start/first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time",
 		" GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled")
-	c.followPage("run.md", "attempt 1 has 1 GPU and these files: train.sh\n")
+	c.followPage("start/running-a-folder.md", "attempt 1 has 1 GPU and these files: train.sh\n")
 	c.runInImage()
 	c.callService()
 	c.drainUnderJobs()

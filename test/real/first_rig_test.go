@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-const rigPage = "first-rig.md"
+const rigPage = "start/first-rig.md"
 
 // The rig and its two further nodes have so many devices.
 const rigGPUs, rigASICs = 6, 4

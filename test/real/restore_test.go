@@ -53,7 +53,7 @@ func TestAllServersAreGone(t *testing.T) {
 	if !onOwnMachine(t, "busybox-static", "etcd-server", "iproute2") {
 		return
 	}
-	page := blocksOf(t, "all-servers-gone.md", "", 6)
+	page := blocksOf(t, "admin/restore-from-backup.md", "", 6)
 	h := newHome(t, "s3")
 	hosts := bootAll(h, nil, "old", "n1", "s1", "s2", "s3")
 	startBucket(h)

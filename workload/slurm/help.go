@@ -43,7 +43,7 @@ func Usage(tool string) string {
 
 // Help returns the --help text, which lists the options and their limits here.
 func Help(tool string) string {
-	text := "Usage: " + tool + " [OPTIONS...] " + usageArgs[tool] + "\n\nOptions, as Slurm's manual has them; docs/from-slurm.md says what differs:\n"
+	text := "Usage: " + tool + " [OPTIONS...] " + usageArgs[tool] + "\n\nOptions, as Slurm's manual has them; docs/jobs/from-slurm.md says what differs:\n"
 	for _, k := range options(tool) {
 		short := "    "
 		if k.short != 0 {

@@ -39,7 +39,7 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 			"servers must never run again.\n\n" +
 			"FILE may be a place, for the newest backup of the authority's cluster there.\n" + placeHelp + "\n\n" +
 			"--servers sets up a blank machine as the first server of that list, and copies\n" +
-			"the authority from --ca-dir. See docs/all-servers-gone.md.\n\n" +
+			"the authority from --ca-dir. See docs/admin/restore-from-backup.md.\n\n" +
 			"--data-dir only makes that directory. Put the old cluster's ca directory into it\n" +
 			"first, or every node must enrol again. If DIR belongs to this machine's server,\n" +
 			"that server's settings give the name and address, and the cluster's own etcd is\n" +
@@ -58,7 +58,7 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 			case o.newAuthority:
 				return cli.Usagef("--new-authority needs --servers").Hint("after a restore with --data-dir, the server's --bootstrap makes one")
 			case o.Dir == "":
-				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("on a blank machine, give --servers instead: docs/all-servers-gone.md")
+				return cli.Usagef("%s: --data-dir is missing", cmd.CommandPath()).Hint("on a blank machine, give --servers instead: docs/admin/restore-from-backup.md")
 			}
 			return o.intoDirectory(cmd, a, args[0])
 		},

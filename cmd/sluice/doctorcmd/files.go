@@ -112,7 +112,7 @@ func checkServerFiles(c doctor.Checkup, settingsFile, accountName string) {
 	defer f.Close()
 	w, err := lookupAccount(accountName)
 	if err != nil {
-		c.Warn("settings", "systemd-sysusers sluice.conf: docs/cluster.md#the-programs", "there is no account %s, under which the unit runs", accountName)
+		c.Warn("settings", "systemd-sysusers sluice.conf: docs/admin/manual-install.md#the-programs", "there is no account %s, under which the unit runs", accountName)
 		return
 	}
 	seen, bad := 0, 0

@@ -95,7 +95,7 @@ func reportCallCommand(a *command.App) *cobra.Command {
 		Short: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota",
 		Long: "Write the signed proof of a call, ban, least draw, share, cap, ramp or quota: the order and its source, the\n" +
 			"baseline, the draw against the bound, the time until the draw was down, the energy left undrawn\n" +
-			"and the pay. The file is CSV, and openssl checks its signature: see grid.md.\n\n" +
+			"and the pay. The file is CSV, and openssl checks its signature: see power/curtailment.md.\n\n" +
 			"ID is one of \"sluice report calls\", or the name of a document for its newest call.",
 		Example: "  sluice report call curtail-north --every 5m > proof.csv",
 		Args:    command.Arguments("ID"),

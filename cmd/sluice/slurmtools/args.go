@@ -152,7 +152,7 @@ func longOption(known []slurmOption, typed string) (slurmOption, string) {
 // printHelp lists the options of a tool, with a note on each that is ignored or refused.
 func (a *app) printHelp(tool string, known []slurmOption) {
 	fmt.Fprintf(a.out, "Usage: %s [OPTIONS]\n", tool)
-	fmt.Fprintf(a.out, "%s as Sluice answers it. Its manual is Slurm's; what differs is in docs/from-slurm.md.\n\n", tool)
+	fmt.Fprintf(a.out, "%s as Sluice answers it. Its manual is Slurm's; what differs is in docs/jobs/from-slurm.md.\n\n", tool)
 	for _, o := range known {
 		text := "--" + strings.Join(strings.Fields(o.names), ", --")
 		if o.short != 0 {

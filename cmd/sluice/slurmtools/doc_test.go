@@ -82,7 +82,7 @@ func fieldsOf[T any](fields []slurmField[T]) (letters, names, none string) {
 // rewrites its tables.
 func TestSlurmDocSaysWhatTheToolsTake(t *testing.T) {
 	t.Parallel()
-	const path, begin, end = "../../../docs/slurm-options.md", "<!-- what the tools take -->\n", "<!-- end -->"
+	const path, begin, end = "../../../docs/reference/slurm-options.md", "<!-- what the tools take -->\n", "<!-- end -->"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestSlurmDocSaysWhatTheToolsTake(t *testing.T) {
 		}
 	}
 	// Each option of a script is in the reference, or among the differences of the guide.
-	guide, err := os.ReadFile("../../../docs/from-slurm.md")
+	guide, err := os.ReadFile("../../../docs/jobs/from-slurm.md")
 	if err != nil {
 		t.Fatal(err)
 	}

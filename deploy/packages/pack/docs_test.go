@@ -38,7 +38,7 @@ func TestDocumentsOfThisCheckout(t *testing.T) {
 	if err := run([]string{"docs", "-o", out}); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"README.md", "CHANGELOG.md", "docs/operations.md", "docs/fleet.png"} {
+	for _, name := range []string{"README.md", "CHANGELOG.md", "docs/admin/troubleshooting.md", "docs/images/fleet.png"} {
 		if info, err := os.Stat(filepath.Join(out, name)); err != nil || info.Size() == 0 {
 			t.Errorf("%s is not packed: %v", name, err)
 		}

@@ -62,7 +62,7 @@ func (c Caller) CheckFleetAccess() error {
 
 func (c Caller) unboundError() error {
 	return workload.Errorf(workload.Denied, "%s has no right here: no RoleBinding gives this token a role", c.Actor()).
-		Hint("an admin applies a RoleBinding with subjects: [%s]; see docs/tenants.md", c.Actor())
+		Hint("an admin applies a RoleBinding with subjects: [%s]; see docs/admin/tenants.md", c.Actor())
 }
 
 // Describe lists what the rights allow, so that people can compare two of them.

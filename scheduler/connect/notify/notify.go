@@ -182,7 +182,7 @@ func Parse(file string, raw []byte) (*Config, error) {
 	}
 	c.text = string(raw)
 	if len(c.To) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: docs/monitoring.md#notifications")
+		return nil, workload.Errorf(workload.Invalid, "%s names no receiver", file).Hint("list the receivers under the key to: docs/admin/monitoring.md#notifications")
 	}
 	if c.Page != "" {
 		if _, err := parseURL(c.Page); err != nil {

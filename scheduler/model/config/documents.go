@@ -69,7 +69,7 @@ type SitePower struct {
 	Cooling               *Cooling `json:"cooling,omitempty" doc:"cooling,,adds nothing,the extra draw for cooling, in halls without their own value"`
 	Halls                 []Hall   `json:"halls,omitempty" doc:"halls,,none,its halls; each node names its own (sluice agent --hall)"`
 	OwnIsolatedGeneration bool     `json:"own_isolated_generation,omitempty" doc:"ownIsolatedGeneration,bool,=false,the site generates its own power, off the grid; a Calendar may exempt such sites"`
-	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see halls.md,how fast jobs and mining may start at the site, at the meter; by default jobs start at once, and miners at half of their draw a minute and at least 60kW/min"`
+	Ramp                  int64    `json:"ramp,omitempty" since:"11" doc:"ramp,ramp,see fleet/asics.md,how fast jobs and mining may start at the site, at the meter; by default jobs start at once, and miners at half of their draw a minute and at least 60kW/min"`
 
 	Transformers []Transformer `json:"transformers,omitempty" since:"11" doc:"transformers,,none,groups of halls or racks that share a ramp or a meter"`
 }

@@ -89,7 +89,7 @@ var aboutPrices = About{
 	For: "Coins priced by a public source. The document implies a Coin and its Feeds for each coin. " +
 		"A written Coin or Feed of the same name replaces the implied one.",
 	Name: "its name; the default is the source",
-	See:  "prices.md",
+	See:  "finance/prices.md",
 	Example: `kind: Prices
 name: whattomine
 source: whattomine

@@ -77,7 +77,7 @@ var aboutRig = About{
 		"A written document that is applied with it replaces the one of the same name, except a Pool or a Wallet. " +
 		"`sluice cluster init --rig` writes it, and `sluice policy get` lists what it stands for.",
 	Name: "the name of its Site",
-	See:  "first-rig.md",
+	See:  "start/first-rig.md",
 	Example: `kind: Rig
 name: garage
 zone: America/Chicago

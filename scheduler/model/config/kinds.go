@@ -48,7 +48,7 @@ energyQuota: {amount: 70MWh, per: month}
 `},
 	KindTariff: {
 		For:  "A supplier's bill as a list of charges: on energy, on the peak draw, on time and on promised power.",
-		See:  "tariffs.md",
+		See:  "power/tariffs.md",
 		Name: "its name, for Site.tariff",
 		Example: `kind: Tariff
 name: hall-1-table
@@ -62,7 +62,7 @@ adders: [{name: network, price: 0.011 USD/kWh}]
 		For: "A rule for known times: a ban on mining (forbids), a promise to the grid or a maintenance (reduce), a least draw (floor), or pay for power that is left undrawn (offer). " +
 			"A Calendar has one of the four. It applies when from, until, annual, dates, except and window all allow. A window belongs to the day on which it begins.",
 		Name: "its name, which is shown beside every device that it stops",
-		See:  "energy.md",
+		See:  "power/contracts.md",
 		Example: `kind: Calendar
 name: winter-ban
 territory: DE
@@ -94,7 +94,7 @@ max: 60%
 		For: "A person's temporary order: devices rest, mine, train, draw less, or keep their use. " +
 			"`sluice gpu park`, `sluice site curtail` and `sluice cluster freeze` write these.",
 		Name: "its name, which is shown beside every device that it touches",
-		See:  "operations.md",
+		See:  "admin/troubleshooting.md",
 		Example: `kind: Override
 name: grid-call
 scope: {site: hall-1}
@@ -104,7 +104,7 @@ reason: call from the grid operator
 `},
 	KindShadow: {
 		For:  "A second policy that changes nothing. The leader decides every hour under it too, and sluice plan shadow shows the money that it would have earned. There is one at most.",
-		See:  "ahead.md",
+		See:  "finance/forecasts-and-reservations.md",
 		Name: "its name",
 		Example: `kind: Shadow
 name: no-noon
@@ -140,7 +140,7 @@ wallet: treasury-rvn
 	KindWallet: {
 		For:  "An address that pools pay to. A typing error would pay a stranger: describe the Coin's addresses, so that Sluice checks them.",
 		Name: "its name, for Pool.wallet",
-		See:  "security.md",
+		See:  "admin/security.md",
 		Example: `kind: Wallet
 name: treasury-rvn
 coin: RVN
@@ -149,7 +149,7 @@ address: RUvFyDuZGMixC3Wav6WbTpssby27B9GrYU
 	KindMiner: {
 		For:  "A mining program: how it is started, and how its statistics are read.",
 		Name: "its name",
-		See:  "adding-a-miner.md",
+		See:  "fleet/miners-and-pools.md",
 		Example: `kind: Miner
 name: trex
 program: /opt/miners/t-rex
@@ -162,7 +162,7 @@ devFee: 1%
 	KindDeviceProfile: {
 		For:  "The rates and draw of one device model. A model without a profile measures itself and mines, but takes no jobs.",
 		Name: "the model, as `sluice gpu list` shows it",
-		See:  "devices.md",
+		See:  "fleet/devices.md",
 		Example: `kind: DeviceProfile
 model: RTX 3080
 modes:
@@ -175,7 +175,7 @@ switch: {warmup: 40s}
 	KindTenant: {
 		For:  "An owner of jobs, with its limits and prices. Jobs that name no tenant belong to the tenant named default.",
 		Name: "its name, for a job's tenant",
-		See:  "tenants.md",
+		See:  "admin/tenants.md",
 		Example: `kind: Tenant
 name: research
 guarantee: 8 GPU
@@ -198,7 +198,7 @@ gate: {stale: 2h, jump: 50%}
 	KindRig:    aboutRig,
 	KindRoleBinding: {
 		For:  "People's rights, and the tenant that they apply to. A person with bindings has their rights, limited by the token's role. Unless the cluster requires bindings, a person without any has the token's role, and may submit for every tenant that has no bound people. Only admins change bindings.",
-		See:  "access.md",
+		See:  "admin/access.md",
 		Name: "its name",
 		Example: `kind: RoleBinding
 name: research-people
@@ -208,7 +208,7 @@ scope: {tenant: research}
 `},
 	KindService: {
 		For: "Identical jobs without end, whose number follows demand. They serve a model, or lend their nodes.",
-		See: "serving.md",
+		See: "jobs/serving.md",
 		Example: `kind: Service
 name: chat
 job:
@@ -220,7 +220,7 @@ serve: {load: ["vllm:num_requests_running", "vllm:num_requests_waiting"]}
 `},
 	KindJob: {
 		For: "Work for GPUs: a command, and the devices that it needs all at once.",
-		See: "first-job.md",
+		See: "start/first-job.md",
 		Example: `kind: Job
 name: train
 tenant: research

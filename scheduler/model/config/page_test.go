@@ -3,6 +3,7 @@ package config_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -23,9 +24,9 @@ func TestThePages(t *testing.T) {
 		kinds += "## " + string(k) + "\n\n" + aboutText(k) + "\n" + tableOf(k) + "\n"
 	}
 	for name, parts := range map[string]map[string]string{
-		"policy.md":  {"list": listOfKinds(), "values": tableOfForms(), "kinds": strings.TrimSuffix(kinds, "\n")},
-		"serving.md": {"keys": serviceTable()},
-		"job.md":     {"keys": tableOf(config.KindJob), "example": "```yaml\n" + config.AboutKind(config.KindJob).Example + "```\n"},
+		"reference/policy.md": {"list": listOfKinds(), "values": tableOfForms(), "kinds": strings.TrimSuffix(kinds, "\n")},
+		"jobs/serving.md":     {"keys": serviceTable()},
+		"reference/job.md":    {"keys": tableOf(config.KindJob), "example": "```yaml\n" + config.AboutKind(config.KindJob).Example + "```\n"},
 	} {
 		path := "../../../docs/" + name
 		data, err := os.ReadFile(path)
@@ -58,7 +59,7 @@ func aboutText(k config.Kind) string {
 	a := config.AboutKind(k)
 	text := a.For
 	if a.See != "" {
-		text += " More: [" + strings.TrimSuffix(a.See, ".md") + "](" + a.See + ")."
+		text += " More: [" + strings.TrimSuffix(filepath.Base(a.See), ".md") + "](../" + a.See + ")."
 	}
 	return text + "\n\n```yaml\n" + a.Example + "```\n"
 }

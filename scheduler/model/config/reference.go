@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Field describes one key of a document to its authors. Fields make up docs/policy.md, docs/job.md and
+// Field describes one key of a document to its authors. Fields make up docs/reference/policy.md, docs/reference/job.md and
 // the output of `sluice policy fields`. They come from the tags that drive the parser, so every key is
 // documented.
 type Field struct {

@@ -114,7 +114,7 @@ func (v *validator) signal(d Document) {
 var aboutSignal = About{
 	For:  "An external source that limits a site's draw: the events of an OpenADR 3 server, or a live meter by MQTT or Prometheus. Every signal becomes an order in the audit.",
 	Name: "its name; its orders are those of signal/NAME",
-	See:  "grid.md",
+	See:  "power/curtailment.md",
 	Example: `kind: Signal
 name: utility
 site: hall-1

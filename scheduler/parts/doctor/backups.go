@@ -38,7 +38,7 @@ func (c Checkup) checkBackups(m *sluicev1.GetMembersResponse, now time.Time) {
 		maxAge = 2 * time.Duration(intervalMs) * time.Millisecond
 	}
 	age := now.Sub(time.UnixMilli(newest))
-	const backupAdvice = "sluice cluster snapshot save FILE; --backup-to has the servers take them: docs/operations.md#backups"
+	const backupAdvice = "sluice cluster snapshot save FILE; --backup-to has the servers take them: docs/admin/troubleshooting.md#backups"
 	switch {
 	case !reported:
 	case newest == 0 && destination == "":

@@ -63,7 +63,7 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 	up, voters := Quorum(m)
 	switch {
 	case Leader(m) == nil:
-		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/rescue.md", voters/2+1, voters), "none; %d of %d voters can be reached", up, voters)
+		c.Fail("leader", fmt.Sprintf("start servers until %d of the %d voters reach one another; if that many are not left: docs/admin/recovery.md", voters/2+1, voters), "none; %d of %d voters can be reached", up, voters)
 	case up < voters:
 		c.Warn("leader", "start the others, or sluice cluster remove those that are gone for good", "%s in term %d; %d of %d voters can be reached, %d must be", m.GetLeader(), m.GetTerm(), up, voters, voters/2+1)
 	default:
@@ -113,7 +113,7 @@ func (c Checkup) CheckServers(m *sluicev1.GetMembersResponse) {
 func (c Checkup) checkServer(s *sluicev1.Member, historyExists bool) {
 	before := len(c.Findings)
 	if s.GetTrouble() != "" {
-		c.Fail(s.GetId(), "see its checks below; docs/operations.md", "%s", s.GetTrouble())
+		c.Fail(s.GetId(), "see its checks below; docs/admin/troubleshooting.md", "%s", s.GetTrouble())
 	}
 	clock := time.Duration(s.GetClockMs()) * time.Millisecond
 	clockUncertainty := time.Duration(s.GetClockErrorMs()) * time.Millisecond

@@ -15,7 +15,7 @@ import (
 // isolationDriver is the driver name under which an agent reports how it isolates workloads.
 const isolationDriver = "isolation"
 
-const tenantsDocPath = "docs/tenants.md"
+const tenantsDocPath = "docs/admin/tenants.md"
 
 // checkTenants checks the settings that keep tenants apart, in a cluster that has several.
 func (c Checkup) checkTenants(docs *sluicev1.ListPoliciesResponse, nodes []*sluicev1.Node) {

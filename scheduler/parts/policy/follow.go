@@ -39,7 +39,7 @@ func (s *Service) setState(snap config.Snapshot, err error) {
 		s.status.condition = workload.Condition{
 			State: workload.ConditionFailing,
 			Text:  fmt.Sprintf("etcd holds an older copy of the policy, as if it was restored; revision %d stays in force", v.Edition().Number()),
-			Next:  "sluice policy restore puts that back into etcd, or accept the older copy: docs/operations.md",
+			Next:  "sluice policy restore puts that back into etcd, or accept the older copy: docs/admin/troubleshooting.md",
 		}
 	case len(snap.Invalid) > 0:
 		s.status.condition = workload.Condition{State: workload.ConditionWarning, Text: snap.Invalid[0].String()}

@@ -1,7 +1,7 @@
 import type { MoneyPoint } from '../api/types';
 import { signed } from './number';
 
-/** baseline says what the gain is compared with. docs/gain.md has the whole definition. */
+/** baseline says what the gain is compared with. docs/start/estimate-the-gain.md has the whole definition. */
 export const baseline = 'Without Sluice, the ASICs mine while it pays, and the GPUs run the same jobs or stand idle.';
 
 /** Gain adds up the server's gains of some hours. `percent` is empty where the net without Sluice is too small to compare with. */

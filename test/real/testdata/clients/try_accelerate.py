@@ -1,4 +1,4 @@
-"""accelerate launch under srun, as docs/checkpointing.md has it."""
+"""accelerate launch under srun, as docs/jobs/checkpointing.md has it."""
 
 import os
 import subprocess
