@@ -39,16 +39,16 @@ func (e *firstEntries) write(admitted authority.Admitted, known uint64, filled b
 	s := e.state
 	policy := state.PolicyChanged{Revision: s.Revision, Batch: s.PolicyBatch, Documents: s.Stored()}
 	nodes, tokens := e.revokedSince(admitted)
-	notes := !s.AtVersion4() // Otherwise the audit tells of the restore when the cluster is raised.
+	notes := s.Has(state.FeatureAuditNotes) // Otherwise the audit tells of the restore when the cluster is raised.
 	s.Revive(e.now, max(known, admitted.Index))
 
 	// The policy stays in force, whatever became of etcd. The first release cannot follow an etcd
 	// that counts its revisions anew, and may be the program that starts here.
-	if policy.Revision != 0 && !(filled && s.AtVersion4()) {
+	if policy.Revision != 0 && !(filled && !s.Has(state.FeaturePolicyBatches)) {
 		e.apply(state.Command{Policy: &policy})
 	}
-	if s.AtVersion4() && len(nodes)+len(tokens) > 0 { // the cluster was raised since, or it could not have revoked
-		e.apply(state.Command{Raise: &state.SchemaRaised{To: state.Version10}})
+	if !s.Has(state.FeatureRevocations) && len(nodes)+len(tokens) > 0 { // the cluster was raised since, or it could not have revoked
+		e.apply(state.Command{Raise: &state.SchemaRaised{To: int(state.FeatureRevocations)}})
 	}
 	for _, id := range nodes { // dated as then: a certificate from after that day stays good
 		e.apply(state.Command{Wall: admitted.Shut[id], Remove: &state.NodeRemoved{Node: id, Revoke: true}})
@@ -98,7 +98,7 @@ func (e *firstEntries) revokedSince(a authority.Admitted) (nodes []workload.Node
 	}
 	for id, t := range s.Tokens.All() { // likewise
 		// A spent join token is no reason to raise a cluster that an older program is to run.
-		if t.UsedBy == "" && t.Expires > e.now && !a.Holds(id) && !s.AtVersion4() {
+		if t.UsedBy == "" && t.Expires > e.now && !a.Holds(id) && s.Has(state.FeatureRevocations) {
 			tokens = append(tokens, id)
 		}
 	}

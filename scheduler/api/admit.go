@@ -98,7 +98,7 @@ func (f fleetFigures) CheckBudget(j state.Job, spec workload.Spec) error {
 // prepareRevival completes the requeue of a job that has ended.
 func prepareRevival(v *state.View, j state.Job, c *state.JobSteered) error {
 	switch {
-	case !c.Requeue || !j.Phase.Final() || (j.Spec.Run.Script == "" && !v.Measures()):
+	case !c.Requeue || !j.Phase.Final() || (j.Spec.Run.Script == "" && !v.Has(state.FeatureRequeueAnyJob)):
 	case j.Spec.Run.Env[slurm.VarNoRequeue] != "":
 		return workload.Errorf(workload.Conflict, "job %s was submitted with --no-requeue", j.ID).Hint("to run it again, submit it again")
 	case j.Spec.Run.Script == "":
@@ -115,7 +115,7 @@ const maxEffects = 10
 // previewLimits tells an operator what enforcing the tenants' limits would do. It returns nil if they
 // are enforced, or if older servers would not know the switch.
 func previewLimits(ctx context.Context, v *state.View) *sluicev1.LimitsPreview {
-	if !operates(rights(ctx, v)) || !v.Measures() || v.Acted().EnforcesLimits() {
+	if !operates(rights(ctx, v)) || !v.Has(state.FeatureTenantLimits) || v.Acted().EnforcesLimits() {
 		return nil
 	}
 	effects := admission.Preview(v)

@@ -101,7 +101,7 @@ func (o *operator) execJob(stream sluicev1.Operator_ExecJobServer) error {
 // not performed.
 func (o *operator) recordAction(ctx context.Context, request string, deed state.DeedNoted) error {
 	o.log.Info("a person's deed", "what", deed.What, "kind", deed.Kind, "name", deed.Name, "by", identity.CallerFrom(ctx).Actor())
-	if o.core.View().AtVersion4() {
+	if !o.core.View().Has(state.FeatureAuditNotes) {
 		return nil // an older server could not read it
 	}
 	_, _, err := o.commit(ctx, state.Command{Request: cmp.Or(request, part.RequestID(ctx, "", "deed")), Noted: &deed})

@@ -177,7 +177,7 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	spec.After = admitted.After
 	o.warnOfJob(ctx, v, spec)
 	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole)
-	if array != nil && v.AtVersion4() {
+	if array != nil && !v.Has(state.FeatureJobArrays) {
 		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster know none").Hint("submit one job for each index, or upgrade them: sluice cluster status")
 	}
 	reserved, refusal := o.reserve(ctx, file, req.GetDocument(), spec)
@@ -326,7 +326,7 @@ func (o *operator) CancelJob(ctx context.Context, req *sluicev1.CancelJobRequest
 	}
 	caller := identity.CallerFrom(ctx)
 	c := state.Command{Request: id, Cancel: &state.JobCancelled{Job: j.ID, By: caller.Actor(), From: caller.From}}
-	if o.core.View().AtVersion4() { // an older server could not read who it was
+	if !o.core.View().Has(state.FeatureAuditNotes) { // an older server could not read who it was
 		c.Cancel = &state.JobCancelled{Job: j.ID}
 	}
 	if _, _, err := o.commit(ctx, c); err != nil {

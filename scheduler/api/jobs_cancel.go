@@ -19,7 +19,7 @@ func (o *operator) cancelJobs(ctx context.Context, req *sluicev1.CancelJobReques
 		return nil, err
 	}
 	v := o.core.View()
-	if v.Agreed() < state.Version11 {
+	if !v.Has(state.FeatureJobControl) {
 		return nil, workload.Errorf(workload.Invalid, "ids: older servers of this cluster cancel one job a call").Hint("cancel them one by one, or upgrade them: sluice cluster status")
 	}
 	texts := req.GetIds()

@@ -10,7 +10,7 @@ import (
 // downgradeSpec rewrites an array's spec for a cluster whose oldest server does not know groups. It uses one
 // chain for each parallel slot, and conditions on individual jobs.
 func downgradeSpec(v *state.View, s workload.Spec) workload.Spec {
-	if !v.AtVersion4() {
+	if v.Has(state.FeatureJobDependencies) {
 		return s
 	}
 	var after []workload.After

@@ -49,7 +49,7 @@ func withTenants(ctx context.Context, v *state.View, refused workload.TenantName
 func submitter(ctx context.Context, v *state.View, req *sluicev1.SubmitJobRequest) workload.AttemptID {
 	id, err := workload.ParseJobID(req.GetFromJob())
 	j, known := v.Jobs.Get(id)
-	if err != nil || !known || v.Agreed() < state.Version11 || !rights(ctx, v).Can(identity.Control, subject(j)) {
+	if err != nil || !known || !v.Has(state.FeatureJobControl) || !rights(ctx, v).Can(identity.Control, subject(j)) {
 		return workload.AttemptID{}
 	}
 	return workload.AttemptID{Job: id, Attempt: int(req.GetFromAttempt())}

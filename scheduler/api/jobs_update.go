@@ -40,7 +40,7 @@ func (o *operator) UpdateJob(ctx context.Context, req *sluicev1.UpdateJobRequest
 	}
 	spec.After = admitted.After
 	c := state.JobChanged{Job: j.ID, Over: j.Changes, Spec: spec, Waived: admitted.Waived, BudgetBasis: admitted.BudgetBasis, MaxDocuments: admitted.MaxDocuments}
-	if v.Measures() {
+	if v.Has(state.FeatureCompactJobs) {
 		c = c.Abridged(j)
 	} else { // Older servers show only the text that they have stored.
 		c.YAML = config.RenderJob(spec)

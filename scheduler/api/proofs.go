@@ -28,7 +28,7 @@ func (o *operator) powerRecord(ctx context.Context) (*state.View, *power.Record,
 		return nil, nil, err
 	case kept == nil:
 		return nil, nil, workload.Errorf(workload.Unavailable, "this server keeps no record of power")
-	case v.Agreed() < state.Version11:
+	case !v.Has(state.FeaturePowerRecord):
 		return nil, nil, workload.Errorf(workload.Conflict, "the cluster records no draw while it stays with the commands of an older release").Hint("sluice cluster raise")
 	default:
 		return v, kept, nil

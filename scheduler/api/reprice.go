@@ -50,7 +50,7 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 		if live := slices.IndexFunc(docs, func(d config.Document) bool { return d.Feed != nil && !feed.HasHistory(d.Feed) }); live >= 0 {
 			const next = "give that feed a file with the past prices as its first source"
 			cause := fmt.Sprintf("%s goes by %s, which only knows the present", of, docs[live].Key())
-			if v.Agreed() < state.Version12 || !slices.ContainsFunc(docs, func(d config.Document) bool { return tariff.Periodic(d.Tariff) }) {
+			if !v.Has(state.FeatureBills) || !slices.ContainsFunc(docs, func(d config.Document) bool { return tariff.Periodic(d.Tariff) }) {
 				return nil, workload.Errorf(workload.Invalid, "%s", cause).Hint(next)
 			}
 			notes = append(notes, cause+", so its prices per kWh stay; to correct them too, "+next)
@@ -61,7 +61,7 @@ func (o *operator) Reprice(ctx context.Context, req *sluicev1.RepriceRequest) (*
 		}
 		c.Spans = append(c.Spans, span)
 	}
-	if v.Agreed() < state.Version12 && len(req.GetSites()) > 0 {
+	if !v.Has(state.FeatureBills) && len(req.GetSites()) > 0 {
 		notes = append(notes, "demand charges, fees and levies stay; to correct them too, repeat this after: sluice cluster raise")
 	}
 	id, err := request(ctx, req.GetRequestId(), "reprice")

@@ -13,7 +13,7 @@ import (
 
 func serviceLimits(ctx context.Context, v *state.View, tenant workload.TenantName) *state.ServiceLimits {
 	switch {
-	case !v.Measures():
+	case !v.Has(state.FeatureTenantLimits):
 		return nil
 	case operates(rights(ctx, v)):
 		return &state.ServiceLimits{}
@@ -24,7 +24,7 @@ func serviceLimits(ctx context.Context, v *state.View, tenant workload.TenantNam
 
 // secretLimit returns how many secrets the owner of one may have. A person has the limit of their tenant.
 func secretLimit(ctx context.Context, v *state.View, s state.Secret) int {
-	if !v.Measures() {
+	if !v.Has(state.FeatureTenantLimits) {
 		return 0
 	}
 	r := rights(ctx, v)

@@ -30,8 +30,8 @@ func (o *operator) RemoveTenant(ctx context.Context, req *sluicev1.RemoveTenantR
 	if known := removableTenants(v); !slices.Contains(known, req.GetName()) {
 		return nil, workload.Errorf(workload.NotFound, "there is no tenant %.80q", tenant).Hint("%s", workload.UnknownNameHint(req.GetName(), "tenants", known))
 	}
-	if v.Agreed() < state.Version12 {
-		return nil, part.NotRaisedError(state.Version12, v.Agreed())
+	if !v.Has(state.FeatureTenantRemoval) {
+		return nil, part.NotRaisedError(int(state.FeatureTenantRemoval), v.Agreed())
 	}
 	r, err := change.RemoveTenant(v, tenant)
 	if err != nil {

@@ -99,7 +99,7 @@ func (o *operator) issueToken(ctx context.Context, req *sluicev1.IssueTokenReque
 	case life == 0 && !person:
 		life = defaultTokenLife
 	}
-	if kind == "node" && req.GetName() != "" && req.GetSite() != "" && o.core.View().Agreed() >= state.Version11 {
+	if kind == "node" && req.GetName() != "" && req.GetSite() != "" && o.core.View().Has(state.FeatureNodePlaces) {
 		place := &state.NodePlaced{Node: workload.NodeID(req.GetName()), Site: workload.SiteName(req.GetSite()), Hall: workload.HallName(req.GetHall())}
 		if _, _, err := o.commit(ctx, state.Command{Request: part.RequestID(ctx, "", "place"), Placed: place}); err != nil {
 			return "", err

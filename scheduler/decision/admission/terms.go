@@ -87,7 +87,7 @@ func (r *request) checkTerms() error {
 	if r.Job != nil && r.Job.Spec.Tenant == r.Spec.Tenant {
 		j.Waived = slices.DeleteFunc(slices.Clone(r.Job.Waived), r.sets)
 	}
-	if r.operates() && r.Spec.Replica == nil && r.view.Measures() {
+	if r.operates() && r.Spec.Replica == nil && r.view.Has(state.FeatureTenantLimits) {
 		j.Waived = append(j.Waived, r.waivers(&j)...)
 	}
 	r.decision.Waived = j.Waived

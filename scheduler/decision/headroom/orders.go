@@ -61,7 +61,7 @@ func (c *Controller) Orders(v *state.View, market workload.Instant, now time.Tim
 	want := map[string]*config.Override{}
 	for i, o := range orders {
 		power := config.PowerTo{To: c.shares[i]}
-		if v.Agreed() >= state.Version12 {
+		if v.Has(state.FeatureMeterFallback) {
 			power.OtherPeak = c.OtherPeak()
 			power.Fallback = new(workload.MulDiv(c.shares[i], safe, max(bound, 1), workload.Down))
 		}

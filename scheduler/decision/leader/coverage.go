@@ -28,7 +28,7 @@ func (c *Coverage) Lapsed(v *state.View, now Now) bool {
 // is dated at the last instant that a leader watched. It reports false if none is needed.
 func (c *Coverage) Lapse(v *state.View, now Now) (state.Command, bool) {
 	command := state.Command{Actor: "scheduler", At: max(c.until, v.At), Unwatched: &state.FleetUnwatched{Until: now.Market}}
-	return command, c.Lapsed(v, now) && v.Measures() && v.Devices.Len() > 0
+	return command, c.Lapsed(v, now) && v.Has(state.FeatureUnseenWork) && v.Devices.Len() > 0
 }
 
 // Resume ends a lapse, once the log knows of it.

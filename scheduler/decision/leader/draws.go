@@ -101,10 +101,10 @@ func freshSample(sample Sampler, id workload.DeviceID) workload.Sample {
 func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (state.DeviceDrew, bool) {
 	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: d.Draw, Hashing: d.Hashing}
 	drew.Watts = u.watts.addWatts(s.Watts, d.Draw)
-	if v.Measures() {
+	if v.Has(state.FeatureReadings) {
 		drew.NodeWatts = u.node.addWatts(s.NodeWatts, d.NodeWatts)
 	}
-	if v.Measures() && d.Use.Kind == workload.Mining {
+	if v.Has(state.FeatureReadings) && d.Use.Kind == workload.Mining {
 		drew.Hashing = u.hashing(v, d, s)
 	}
 	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || drew.Hashing != d.Hashing

@@ -13,7 +13,7 @@ const StartsEvery = 2 * time.Second
 // ObserveStarts books devices sample by sample during their warm-up, as a mean would trail the rising rate.
 // Observe leaves those devices alone meanwhile.
 func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sampler) []state.Command {
-	if !v.Measures() {
+	if !v.Has(state.FeatureReadings) {
 		return nil
 	}
 	var changed []state.DeviceDrew

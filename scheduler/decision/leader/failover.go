@@ -63,7 +63,7 @@ type nodeCheck struct {
 // device, and probes the latest results of a node. Without probes, failures take longer to find,
 // and scouts alone find their end.
 func (f *Failover) Check(v *state.View, now Now, sample func(workload.DeviceID) (workload.Sample, bool), probes func(workload.NodeID) []workload.ProbeResult) []state.Command {
-	if !v.Measures() {
+	if !v.Has(state.FeatureFailover) {
 		return nil
 	}
 	nodes := make(map[workload.NodeID]*nodeHistory, len(f.nodes))

@@ -32,7 +32,7 @@ func isPending(v *state.View, o config.PostedOrder) bool {
 
 // ProcessedOrders lists the Overrides that may be deleted from the store. An unreadable one stays for its author.
 func ProcessedOrders(v *state.View, s config.Snapshot) []config.PostedOrder {
-	if !v.HoldsOrders() || s.Regressed {
+	if !v.Has(state.FeatureOrdersInLog) || s.Regressed {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(s.Orders), func(o config.PostedOrder) bool { return o.Unreadable || isPending(v, o) || servesTheWayBack(v, o) })
@@ -63,7 +63,7 @@ func ForgetOrders(v *state.View, seen uint64) (state.Command, bool) {
 			ended = append(ended, state.StoredOrder{Name: o.Name, Index: o.Index})
 		}
 	}
-	if !v.HoldsOrders() || len(ended) < 2*withdrawnKept {
+	if !v.Has(state.FeatureOrdersInLog) || len(ended) < 2*withdrawnKept {
 		return state.Command{}, false
 	}
 	slices.SortStableFunc(ended, func(a, b state.StoredOrder) int { return cmp.Compare(a.Index, b.Index) })

@@ -21,7 +21,7 @@ func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
 		return state.Command{}, false
 	}
 	changed := &state.PolicyChanged{Revision: s.Revision, Documents: s.Set()}
-	if v.HoldsOrders() {
+	if v.Has(state.FeatureOrdersInLog) {
 		changed.Documents, changed.Orders = changed.Documents.Without(config.KindOverride), pendingOrders(v, s)
 	}
 	// Other users of the same etcd raise its revision without changing the policy.
@@ -29,10 +29,10 @@ func Policy(v *state.View, s config.Snapshot) (state.Command, bool) {
 	if same && changed.Orders == nil {
 		return state.Command{}, false
 	}
-	if !v.AtVersion4() {
+	if v.Has(state.FeaturePolicyBatches) {
 		changed.Batch, changed.Over, changed.Words = s.Batch, &v.Revision, changeNotes(v, s)
 	}
-	if v.Agreed() >= state.Version12 {
+	if v.Has(state.FeaturePolicyDeltas) {
 		changed = changed.AsDelta(v)
 	}
 	return state.Command{Actor: "scheduler", Policy: changed}, true
@@ -44,7 +44,9 @@ func changeNotes(v *state.View, s config.Snapshot) []config.Word {
 	var out []config.Word
 	after := s.Set()
 	for _, w := range s.Words {
-		if slices.ContainsFunc(s.Orders, func(o config.PostedOrder) bool { return o.Key() == w.Key && v.HoldsOrders() && !isPending(v, o) }) {
+		if slices.ContainsFunc(s.Orders, func(o config.PostedOrder) bool {
+			return o.Key() == w.Key && v.Has(state.FeatureOrdersInLog) && !isPending(v, o)
+		}) {
 			continue // The log has dealt with this copy.
 		}
 		old, was := v.Policy.Get(w.Key)
@@ -61,25 +63,25 @@ func changeNotes(v *state.View, s config.Snapshot) []config.Word {
 func Quotes(v *state.View, readings []market.Observation, now workload.Instant) (state.Command, bool) {
 	q := state.QuotesObserved{}
 	for _, o := range readings {
-		if v.AtVersion4() && o.FX != (market.Conversion{}) {
+		if !v.Has(state.FeatureForeignQuotes) && o.FX != (market.Conversion{}) {
 			continue // Older servers could not read it.
 		}
-		if !v.Measures() {
+		if !v.Has(state.FeatureExactQuotes) {
 			o = o.Rounded()
 		}
 		old, seen := v.Quotes[o.Feed]
-		if seen && o.At < old.At && v.Measures() && !v.Quotes.Misquoted(v.Policy, o.Feed) {
+		if seen && o.At < old.At && v.Has(state.FeaturePriceHolds) && !v.Quotes.Misquoted(v.Policy, o.Feed) {
 			continue // The state would drop it, at every poll.
 		}
 		if !seen || (old.Observation != o && (old.Pending == nil || *old.Pending != o)) {
 			q.Observations = append(q.Observations, o)
 		}
 	}
-	if !v.AtVersion4() {
+	if v.Has(state.FeatureDroppedQuotes) {
 		q.Gone = misquotedFeeds(v, readings)
 	}
 	q.Energy, q.Offers, q.Promises = energySteps(v, q, now), offerSteps(v, now), promises(v, now)
-	if v.Agreed() >= state.Version12 {
+	if v.Has(state.FeatureBills) {
 		q.Intervals = loadIntervals(v)
 	} else {
 		q.Peaks = peakTerms(v, now)
@@ -91,7 +93,7 @@ func Quotes(v *state.View, readings []market.Observation, now workload.Instant) 
 // booksStalePrice reports whether the book still values a coin by a quote that went stale. The book
 // looks at quotes only when a command brings some, and decisions that hold the price cause none.
 func booksStalePrice(v *state.View, now workload.Instant) bool {
-	if !v.Measures() || v.Book == nil {
+	if !v.Has(state.FeaturePriceHolds) || v.Book == nil {
 		return false
 	}
 	for d := range v.Policy.OfKind(config.KindCoin) {
@@ -107,7 +109,7 @@ func booksStalePrice(v *state.View, now workload.Instant) bool {
 func Curves(v *state.View, read map[string]market.Curve) (state.Command, bool) {
 	q := state.QuotesObserved{Curves: map[string]market.Curve{}}
 	for name, c := range read { // Entries are independent, so order does not matter.
-		if news, some := v.Curves[name].Changes(c); some && v.Agreed() >= state.Version11 {
+		if news, some := v.Curves[name].Changes(c); some && v.Has(state.FeaturePriceCurves) {
 			q.Curves[name] = news
 		}
 	}
@@ -135,7 +137,7 @@ func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant)
 	for _, o := range news.Observations {
 		old, seen := quotes[o.Feed]
 		if feed := v.Policy.Feed(o.Feed); feed != nil {
-			seen = seen && (v.AtVersion4() || !quotes.Misquoted(v.Policy, o.Feed))
+			seen = seen && (!v.Has(state.FeatureDroppedQuotes) || !quotes.Misquoted(v.Policy, o.Feed))
 			quotes[o.Feed] = market.Observe(old, seen, o, feed.Gate)
 		}
 	}
@@ -144,7 +146,7 @@ func energySteps(v *state.View, news state.QuotesObserved, now workload.Instant)
 		site := workload.SiteName(d.Name)
 		want := planner.EnergyAhead(v, v.Policy, quotes, site, now, now+nodeplan.BanHorizon)
 		for i := range want {
-			if v.AtVersion4() { // Older servers do not know assumed prices.
+			if !v.Has(state.FeatureAssumedPrices) { // Older servers do not know assumed prices.
 				want[i].Assumed = 0
 			}
 		}

@@ -76,7 +76,7 @@ type watchInputs struct {
 
 // Observe takes a round of samples, and returns the commands that add, change and remove readings.
 func (r *Readings) Observe(v *state.View, now Now, sample Sampler) []state.Command {
-	if !v.Measures() {
+	if !v.Has(state.FeatureReadings) {
 		return nil
 	}
 	if r.series == nil {
@@ -149,7 +149,7 @@ func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][
 		if now.Market < p.tuned { // A miner that tunes shows a rate that is steady, but too low.
 			continue
 		}
-		if usable && p.trial && v.MeasuresCards() {
+		if usable && p.trial && v.Has(state.FeatureCardReadings) {
 			p.recent = append(p.recent[max(len(p.recent)+1-steadyWindow, 0):], shown)
 		}
 		for _, subject := range p.subjects {
@@ -191,7 +191,7 @@ func (r *Readings) watchOf(v *state.View, d *state.Device) *watch {
 			p.tuned, p.trial = d.Since.Add(rating.Warmup(o.Coin, o.Miner)), o.Trial
 		}
 		setting, release := rating.SettingOf(o)
-		if d.Kind == workload.ASIC || (v.MeasuresCards() && !o.Trial) {
+		if d.Kind == workload.ASIC || (v.Has(state.FeatureCardReadings) && !o.Trial) {
 			p.subjects = append(p.subjects, subject{device, setting, release})
 		}
 		if d.Kind == workload.GPU || o.Learned {

@@ -35,7 +35,7 @@ func (r *Rounds) Enact(round *planner.Round, plan *state.Plan, changes bool, v *
 		return state.Command{}, false
 	}
 	r.next = round.Board.View.NextJob
-	if v.Agreed() >= state.Version12 {
+	if v.Has(state.FeatureGain) {
 		plan.Baseline.Gain, plan.Baseline.Compared = round.Gain(), true
 	}
 	switch {

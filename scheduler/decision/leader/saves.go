@@ -107,7 +107,7 @@ func (s *Saves) Due(v *state.View, now Now) []state.JobSave {
 		n.recorded, n.next = saved.AtMs, now.Steady+saveEvery
 		s.parts[key] = n
 		save := savedOn(key.node, saved, n.at)
-		if !v.Measures() {
+		if !v.Has(state.FeatureCheckpointReports) {
 			save = save.Undeclared()
 		}
 		out = append(out, state.JobSave{Job: key.job, Attempt: n.attempt, SaveMs: saved.SaveMs, Save: save})

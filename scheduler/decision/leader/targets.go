@@ -22,7 +22,7 @@ const (
 // several rounds.
 func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Command, bool) {
 	list := r.Targets()
-	if v.AtVersion4() || !statusOutdated(v, list, market) {
+	if !v.Has(state.FeatureTargetHistory) || !statusOutdated(v, list, market) {
 		return state.Command{}, false
 	}
 	trial := r.Trial()

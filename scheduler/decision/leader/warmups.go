@@ -42,7 +42,7 @@ type startSample struct {
 
 // observe takes a round of samples, and returns the warm-ups that differ from those in the log.
 func (w *warmups) observe(v *state.View, now Now, sample Sampler) market.Warmups {
-	if !v.MeasuresCards() || now.Speed > 1 { // A fast market clock would stretch every start.
+	if !v.Has(state.FeatureWarmups) || now.Speed > 1 { // A fast market clock would stretch every start.
 		return nil
 	}
 	if w.starts == nil {

@@ -36,7 +36,7 @@ func course(v *state.View, j state.Job, a state.Attempt, rank int) workload.Cour
 	c := workload.Course{Resume: j.Resume(), Saved: j.Saved(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
 	c.Legacy = legacyOnNodes(v, j.Spec)
 	c.Retention = v.Policy.Cluster().KeepCheckpoints
-	if c.Retention == 0 && v.Founded >= state.Version12 { // An upgrade must not begin to delete what its users expect to stay.
+	if c.Retention == 0 && v.BeganWith(state.FeatureRetention) { // An upgrade must not begin to delete what its users expect to stay.
 		c.Retention = workload.CheckpointRetention
 	}
 	return c

@@ -116,7 +116,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		if u, ok := v.Policy.Tenant(spec.Tenant).User(spec.Run.User); ok {
 			a.Train.Account, a.Train.Root = u.Account, u.Root
 		}
-		a.Train.Apart = v.Agreed() >= state.Version11 // before, no tenant could allow another
+		a.Train.Apart = v.Has(state.FeatureTenantNetworks) // before, no tenant could allow another
 		if t := v.Policy.Tenant(spec.Tenant); t != nil {
 			a.Train.Mounts, a.Train.Peers, a.Train.Registry = t.Mounts, v.Policy.Peers(spec.Tenant), t.RegistrySecret
 		}

@@ -123,7 +123,7 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	if c, closed := s.closed[d.Node]; closed && d.Trainable() {
 		noTrain, by = true, c.why
 	}
-	if d.Trainable() && s.View.Measures() && s.Policy.JobProfile(d.Model) == nil { // Its draw in a job is unknown.
+	if d.Trainable() && s.View.Has(state.FeatureReadings) && s.Policy.JobProfile(d.Model) == nil { // Its draw in a job is unknown.
 		noTrain, by = true, whyNoProfile(s.Policy, d.Model)
 	}
 	if d.Slow() && !noTrain {

@@ -66,7 +66,7 @@ func (s *sites) whyFinishing(d state.Device) (workload.Reason, bool) {
 
 // whyUnreachable says why no order reaches a device.
 func (b *base) whyUnreachable(d state.Device) workload.Reason {
-	if d.Use.Kind == workload.Offline && b.View.Agreed() >= state.Version11 {
+	if d.Use.Kind == workload.Offline && b.View.Has(state.FeatureAbsentReason) {
 		return workload.Why(workload.CodeAbsent)
 	}
 	return workload.Why(workload.CodeSilent)

@@ -50,7 +50,7 @@ func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
 // A failed copy holds the job for a person, so no source may be silent or due to update or reboot.
 func (b *base) movesCheckpoint(j state.Job, saved []workload.NodeID) bool {
 	drained := func(id workload.NodeID) bool { return staysDrained(b.View.Nodes.At(id)) }
-	if b.View.Agreed() < state.Version13 || !slices.ContainsFunc(saved, drained) {
+	if !b.View.Has(state.FeatureMovableJobs) || !slices.ContainsFunc(saved, drained) {
 		return false
 	}
 	sources := j.CopySources()

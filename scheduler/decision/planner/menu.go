@@ -107,7 +107,7 @@ func (m *menus) remeasured(d *state.Device, menu *menu) bool {
 
 func (m *menus) differsFromOrder(d *state.Device, menu *menu) bool {
 	o, offered := menu.option(d.Assigned.Option)
-	if !offered || !m.View.Measures() {
+	if !offered || !m.View.Has(state.FeatureReadings) {
 		return false
 	}
 	if m.rater == nil {

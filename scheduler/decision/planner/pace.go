@@ -49,7 +49,7 @@ func newPaces(in *base, sites *sites, s *inventory) *paces {
 
 // flexOf returns how much a job may be slowed before others are.
 func (b *base) flexOf(s workload.Spec) workload.PPM {
-	if b.View.AtVersion4() {
+	if !b.View.Has(state.FeatureJobPowerLimits) {
 		return 0
 	}
 	return s.Value.Flex
@@ -261,7 +261,7 @@ func (r *Round) addPaced(p *state.Plan) {
 		o := b.offering.offers[current]
 		for _, i := range r.Jobs[pos] {
 			d := b.inventory.states[i]
-			priced := !b.View.Measures() || d.Work.Rate == b.View.Charge(*d, market.Bid(b.Policy, b.View.Jobs.Ref(id).Spec))
+			priced := !b.View.Has(state.FeatureRecharges) || d.Work.Rate == b.View.Charge(*d, market.Bid(b.Policy, b.View.Jobs.Ref(id).Spec))
 			if priced && d.Work.PowerCap == b.paces.step(o.class, o.flex).Cap {
 				continue
 			}

@@ -211,7 +211,7 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 		switch {
 		case d.Assigned != want:
 			p.Moves = append(p.Moves, state.Move{Group: groups[id], Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
-		case work != d.Work && want.Kind == workload.Mining && b.View.Measures() && sameChoice(work, d.Work):
+		case work != d.Work && want.Kind == workload.Mining && b.View.Has(state.FeatureReadings) && sameChoice(work, d.Work):
 			// The miner goes on under its epoch, by other figures.
 			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why, Work: &work})
 		case work != d.Work && want.Kind == workload.Mining:
@@ -277,7 +277,7 @@ func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
 		}
 	}
 	work := state.Work{Watts: cell.money.DeviceWatts(), Hash: option.Hash, Coin: option.Coin}
-	if b.View.Measures() {
+	if b.View.Has(state.FeatureReadings) {
 		work.Miner, work.Pool = option.Miner, option.Pool
 	}
 	return workload.Use{Kind: workload.Mining, Option: option.ID}, work

@@ -27,7 +27,7 @@ func (s *State) Apply(index uint64, c Command) Result {
 		}
 	}
 	r := s.dispatch(c)
-	if !s.Measures() { // Older servers remember the result without these fields.
+	if !s.Has(FeatureTypedErrors) { // Older servers remember the result without these fields.
 		r.Field, r.Detail = "", ""
 	}
 	s.removeLeavingNodes()
@@ -240,7 +240,7 @@ func (s *State) applyQuotes(c QuotesObserved) Result {
 		if feed == nil {
 			continue // the feed was removed while the value was on its way
 		}
-		if !s.AtVersion4() && s.Quotes.Misquoted(s.Policy, o.Feed) {
+		if s.Has(FeatureDroppedQuotes) && s.Quotes.Misquoted(s.Policy, o.Feed) {
 			seen = false // nothing to compare with
 		}
 		o.At = min(o.At, s.At) // a value dated ahead would never go stale and could never be followed
@@ -327,7 +327,7 @@ func (s *State) applyConsume(c TokenConsumed) Result {
 func (s *State) put(d Device) {
 	if old, seen := s.Devices.Get(d.ID); !seen || old.Use != d.Use {
 		d.Since, d.Draw, d.NodeWatts, d.Hashing, d.Recharged = s.At, 0, 0, nil, 0
-	} else if old.Work.Rate != d.Work.Rate && s.Measures() {
+	} else if old.Work.Rate != d.Work.Rate && s.Has(FeatureRecharges) {
 		d.Recharged = s.At
 	}
 	s.notePowerLimit(&d.Device)
@@ -357,7 +357,7 @@ func (s *State) account(d Device) {
 		do.Rate, do.Tenant = d.Work.Rate, d.Work.Tenant
 	case workload.Offline:
 	default:
-		do.Defies = !s.AtVersion4() && (d.Unstopped() || d.Defies.Cause != "")
+		do.Defies = s.Has(FeatureDisobedience) && (d.Unstopped() || d.Defies.Cause != "")
 	}
 	s.fillMeasured(d, &do)
 	s.Book.Set(d.ID, do)

@@ -35,7 +35,7 @@ func (s *State) halt(id workload.JobID, a Attempt, why workload.Reason) {
 	a.Phase, a.Reason, a.IdleUntil = workload.Stopping, why, 0
 	a.endSuspension(s.Wall) // its shims wake it to stop it
 	s.attempt(id, a)
-	if !s.AtVersion4() { // an older server would keep it whole
+	if s.Has(FeaturePrivateFigures) { // an older server would keep it whole
 		why = why.Open() // everybody sees the devices
 	}
 	s.release(id, a, why)

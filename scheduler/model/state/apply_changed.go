@@ -67,7 +67,7 @@ func (s *State) applyChanged(c JobChanged) Result {
 		return refuse(err)
 	}
 	j.Changes, j.Waived = j.Changes+1, c.Waived
-	if ChangesCost(old, spec) && s.Measures() {
+	if ChangesCost(old, spec) && s.Has(FeatureRecharges) {
 		j.CostChanged = s.Index
 	}
 	if j.Phase == workload.Queued {

@@ -160,7 +160,7 @@ func (s *State) waitsForStart(id workload.JobID) bool {
 // and writes the same files. Servers before version 6 of the commands did not wait for
 // the processes, and every server has to say the same.
 func (s *State) over(j Job) bool {
-	return j.Phase.Final() && (s.AtVersion4() || !j.Completing())
+	return j.Phase.Final() && (!s.Has(FeatureJobStatus) || !j.Completing())
 }
 
 // addWaiting enters a job in the ascending list of those that wait on others.

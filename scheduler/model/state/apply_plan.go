@@ -22,7 +22,7 @@ func (s *State) applyPlan(p Plan) Result {
 	}
 	for _, w := range p.Waits {
 		if j, ok := s.Jobs.Get(w.Job); ok && (j.Phase == workload.Queued) {
-			if !s.AtVersion4() && j.Reason.Code != w.Reason.Code {
+			if s.Has(FeatureJobStatus) && j.Reason.Code != w.Reason.Code {
 				j.Since = s.At
 			}
 			j.Reason = w.Reason
@@ -34,15 +34,15 @@ func (s *State) applyPlan(p Plan) Result {
 			known := d.Decided()
 			wasUnmanaged := d.Reason.Code == workload.CodeNoProfile
 			d.Reason, d.Plan = r.Reason, s.Index
-			if s.Measures() && wasUnmanaged != (d.Reason.Code == workload.CodeNoProfile) {
+			if s.Has(FeatureReadings) && wasUnmanaged != (d.Reason.Code == workload.CodeNoProfile) {
 				s.touch(d.Node) // The node learns whether to leave the device as it found it.
 			}
-			if r.Work != nil && (d.Assigned.Kind == workload.Training || s.Measures()) {
+			if r.Work != nil && (d.Assigned.Kind == workload.Training || s.Has(FeatureReadings)) {
 				d.Work = *r.Work
 				s.touch(d.Node)
 			}
 			s.put(d)
-			if !known && d.Decided() && !s.AtVersion4() { // its node is to know that it rests, see workload.Assignment
+			if !known && d.Decided() && s.Has(FeatureDisobedience) { // its node is to know that it rests, see workload.Assignment
 				s.touch(d.Node)
 			}
 		}
@@ -69,7 +69,7 @@ func (s *State) start(st Start) {
 		a.Devices = append(a.Devices, seat.Device)
 		s.order(s.Devices.At(seat.Device), workload.Use{Kind: workload.Training, Job: st.Job, Rank: rank}, seat.Work, st.Reason, s.Index)
 	}
-	if s.Measures() {
+	if s.Has(FeatureCheckpointReports) {
 		j.keepOrigin()
 	}
 	j.Attempts = append(slices.Clone(j.Attempts[max(0, len(j.Attempts)-AttemptsKept+1):]), a)

@@ -37,7 +37,7 @@ func (j Job) Runs() bool {
 // followBid charges a running job its bid, if that differs from the former one.
 func (s *State) followBid(j Job, former workload.Rate) {
 	bid := s.Bid(j.Spec)
-	if bid == former || !j.Runs() || !s.Measures() {
+	if bid == former || !j.Runs() || !s.Has(FeatureRecharges) {
 		return
 	}
 	a, _ := j.Current()
@@ -51,7 +51,7 @@ func (s *State) followBid(j Job, former workload.Rate) {
 
 // followTenants applies a change of the policy to the running jobs, and notes the deleted tenants.
 func (s *State) followTenants(former *config.Set) {
-	if !s.Measures() {
+	if !s.Has(FeatureRecharges) {
 		return
 	}
 	s.noteDeletedTenants(former)

@@ -26,7 +26,7 @@ func (s *State) checkpointNodesAfter(j Job, a Attempt) []workload.NodeID {
 		return j.CheckpointNodes
 	}
 	added := slices.DeleteFunc(slices.Clone(gang), func(n workload.NodeID) bool { return slices.Contains(j.CheckpointNodes, n) })
-	if len(added) > 0 && s.Agreed() >= Version13 && len(j.before().CopySources()) > 0 {
+	if len(added) > 0 && s.Has(FeatureMovableJobs) && len(j.before().CopySources()) > 0 {
 		return gang // The job has moved with its checkpoint, and the nodes that it left fall behind.
 	}
 	return slices.Concat(j.CheckpointNodes, added)

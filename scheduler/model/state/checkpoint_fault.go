@@ -25,7 +25,7 @@ func (j Job) missedCheckpoint() bool {
 // checkpoint is given up, its work is booked as lost, and the job goes on from the one before.
 func (s *State) handleCheckpointFault(e WorkloadEvent) {
 	missing := e.Cause == workload.CauseCheckpointMissing
-	if !s.Measures() || (!missing && e.Cause != workload.CauseCheckpointCopy) {
+	if !s.Has(FeatureCheckpointReports) || (!missing && e.Cause != workload.CauseCheckpointCopy) {
 		return
 	}
 	j := s.Jobs.At(e.Job)

@@ -109,7 +109,7 @@ func MonthName(month int) string {
 
 // markLateChange records that a past hour has changed.
 func (s *State) markLateChange() {
-	if !s.AtVersion4() {
+	if s.Has(FeatureLatePrices) {
 		s.Late = s.Index
 	}
 }

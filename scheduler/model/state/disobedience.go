@@ -26,21 +26,21 @@ func anyDisobeys(devices []workload.Device) bool {
 // LoggableDevices returns the devices without the fields that older servers cannot read. An upgraded
 // cluster never logs power limits: its admin may have left a profile out to keep jobs off a model.
 func (s *State) LoggableDevices(devices []workload.Device) []workload.Device {
-	if s.Founded >= Version13 {
+	if s.BeganWith(FeatureEstimatedProfiles) {
 		return devices
 	}
 	out := slices.Clone(devices)
 	for i := range out {
 		out[i].PowerLimit = 0
-		if s.Measures() {
+		if s.Has(FeatureDeviceDetails) {
 			continue
 		}
 		out[i].Version, out[i].Algorithm, out[i].Partitioned = "", "", false
 		out[i].Card, out[i].NodeDraw = workload.Card{}, workload.NodeDraw{}
-		if s.Agreed() < Version11 {
+		if !s.Has(FeatureNodeMaintenance) {
 			out[i].Pace = 0
 		}
-		if s.AtVersion4() {
+		if !s.Has(FeatureDisobedience) {
 			out[i].Seat, out[i].Defies = workload.Seat{}, workload.Defiance{}
 		}
 	}
@@ -49,7 +49,7 @@ func (s *State) LoggableDevices(devices []workload.Device) []workload.Device {
 
 // LoggableDrivers returns the drivers of a node without the fields that older servers cannot read.
 func (s *State) LoggableDrivers(drivers []workload.DriverStatus) []workload.DriverStatus {
-	if s.Measures() {
+	if s.Has(FeatureDeviceDetails) {
 		return drivers
 	}
 	out := slices.Clone(drivers)

@@ -114,7 +114,7 @@ func (s *State) NodeClosed(n Node, wall workload.Instant) (workload.Reason, bool
 
 // closedTo reports whether a device's node refuses a use, which an earlier plan may still assign.
 func (s *State) closedTo(id workload.DeviceID, use workload.UseKind) bool {
-	if use == workload.Parked || s.Agreed() < Version11 {
+	if use == workload.Parked || !s.Has(FeatureNodeMaintenance) {
 		return false
 	}
 	n := s.Nodes.At(id.Node())
@@ -244,5 +244,5 @@ func (s *State) startWaitingDrains() {
 // mustPassTest reports whether a GPU must work after its node's maintenance. A card that was broken before
 // need not. A fault of the driver or the fabric manager is no excuse, because an update should mend it.
 func (s *State) mustPassTest(g Device) bool {
-	return g.Health == workload.Healthy || g.Code == workload.FaultDriver || (g.Code == workload.FaultFabric && s.Agreed() >= Version12)
+	return g.Health == workload.Healthy || g.Code == workload.FaultDriver || (g.Code == workload.FaultFabric && s.Has(FeatureFabricTests))
 }

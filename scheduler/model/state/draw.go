@@ -46,7 +46,7 @@ func (s *State) applyDrew(c DevicesDrew) Result {
 // fillMeasured fills in a device's measured draw and hashrate for the ledger, and marks estimates. Simulated
 // devices need no measurement.
 func (s *State) fillMeasured(d Device, do *ledger.Doing) {
-	if s.AtVersion4() { // That release knew neither draws nor devices that may not have stopped.
+	if !s.Has(FeatureMeasuredDraw) { // That release knew neither draws nor devices that may not have stopped.
 		d.Draw, d.Busy = 0, false
 	}
 	rating := s.Rate(s.Policy, &d)
@@ -62,9 +62,9 @@ func addNodeDraw(do *ledger.Doing, rating Rating, measured int64) {
 
 // fillDevice fills in the figures of the device itself.
 func (s *State) fillDevice(d *Device, rating Rating, do *ledger.Doing) {
-	if !s.Measures() || d.Sim {
+	if !s.Has(FeatureReadings) || d.Sim {
 		do.Watts = rating.Expected()
-		do.Estimated = !s.AtVersion4() && !d.Sim && d.Draw == 0 && do.Watts > 0
+		do.Estimated = s.Has(FeatureMeasuredDraw) && !d.Sim && d.Draw == 0 && do.Watts > 0
 		if !d.Sim && d.Draw > 0 {
 			do.Watts = rating.AtMeter(d.Draw)
 		}

@@ -71,7 +71,7 @@ func (s *State) applyUnwatched() Result {
 // startGaps opens a gap for each device that is silent when the cluster's version is raised.
 func (s *State) startGaps() {
 	for _, id := range s.DeviceIDs() {
-		if d := s.Devices.At(id); s.Measures() && d.Use.Kind == workload.Unknown && !d.inGap() {
+		if d := s.Devices.At(id); s.Has(FeatureUnseenWork) && d.Use.Kind == workload.Unknown && !d.inGap() {
 			s.put(d)
 		}
 	}
@@ -93,7 +93,7 @@ func (s *State) trackGaps(d *Device) {
 }
 
 func (s *State) openGap(d *Device) {
-	if !s.Measures() || d.inGap() {
+	if !s.Has(FeatureUnseenWork) || d.inGap() {
 		return
 	}
 	gap := Gap{From: s.At, Site: d.Site}
@@ -121,7 +121,7 @@ func (s *State) closeGap(d *Device) {
 // supersede remembers the order that a device works on as it gets another. Its node may lose
 // contact before the new order arrives.
 func (s *State) supersede(d *Device) {
-	if s.Measures() && d.Busy && d.Superseded == nil {
+	if s.Has(FeatureUnseenWork) && d.Busy && d.Superseded == nil {
 		d.Superseded = s.grantOf(*d)
 	}
 }

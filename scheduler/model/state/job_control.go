@@ -42,7 +42,7 @@ func (a *Attempt) endSuspension(wall workload.Instant) {
 }
 
 // supportsJobControl reports whether every server supports chains, suspension and idle limits.
-func (s *State) supportsJobControl() bool { return s.Agreed() >= Version11 }
+func (s *State) supportsJobControl() bool { return s.Has(FeatureJobControl) }
 
 // touchAll causes a new plan to be sent to each node of an attempt.
 func (s *State) touchAll(a Attempt) {

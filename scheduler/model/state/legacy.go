@@ -19,5 +19,5 @@ func (s *State) upgradedFrom() int { return cmp.Or(s.Upgrade.From, s.Schema) }
 // upgrade, through the raise, until the Cluster document retires it.
 func (s *State) Keeps(b legacy.Behaviour) bool {
 	from := s.upgradedFrom()
-	return from < Version12 && legacy.Kept(b, from, s.Policy.Cluster().Retire)
+	return !FeatureKeptBehaviours.In(from) && legacy.Kept(b, from, s.Policy.Cluster().Retire)
 }

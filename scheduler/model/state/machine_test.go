@@ -101,7 +101,7 @@ func (m *machine) command() Command {
 	case k < 38:
 		c.Quotes = &QuotesObserved{Observations: []market.Observation{hashprice(int64(m.n(0, 1_000_000)), m.at)},
 			Energy: m.energy(), Baseline: &ledger.Baseline{AllMining: workload.Rate(m.n(-9, 9))}}
-		if m.s.Measures() {
+		if m.s.Has(FeatureReadings) {
 			load, month := m.s.LoadOf("north"), workload.Window{From: m.at - 9*oneHour, Until: m.at + oneHour}
 			statement := ledger.Statement{From: month.From, Until: month.Until, Bills: ledger.Bills{}.Add(ledger.Peaked, month, int64(m.n(0, 9_000_000)))}
 			c.Quotes.Intervals = map[workload.SiteName]int64{"north": int64(m.n(0, 15)) * oneMinute}
@@ -167,7 +167,7 @@ func (m *machine) command() Command {
 		c.Avoided = &ChoicesAvoided{Devices: []DeviceAvoids{{Device: m.device(), Avoids: []market.Avoid{{Pool: "p"}, {Miner: "m"}}[:m.n(0, 2)]}}}
 	case k < 69:
 		c.Unwatched = &FleetUnwatched{}
-		if !m.s.Measures() {
+		if !m.s.Has(FeatureReadings) {
 			c.Unwatched, c.Raise = nil, &SchemaRaised{To: SchemaVersion}
 		}
 	case k < 72:
@@ -482,7 +482,7 @@ func TestStateMachine(t *testing.T) {
 		if err := json.NewEncoder(&whole).Encode(m.s); err != nil {
 			t.Fatal(err)
 		}
-		if m.s.Measures() { // The snapshot has a shared document once, and must read back as the whole state.
+		if m.s.Has(FeatureCompactJobs) { // The snapshot has a shared document once, and must read back as the whole state.
 			loaded, err := Load(&b)
 			if err != nil {
 				t.Fatal(err)

@@ -62,7 +62,7 @@ func (s *State) UseByWeight(policy *config.Set, active []workload.JobID, now wor
 // grow the state without end.
 func (s *State) addPastUse(tenant workload.TenantName, a Attempt) {
 	known := tenant == "default" || s.Policy.Tenant(tenant) != nil
-	if !s.Measures() || !known || a.Started == 0 {
+	if !s.Has(FeatureFairShare) || !known || a.Started == 0 {
 		return
 	}
 	used := map[workload.TenantName]PastUse{}

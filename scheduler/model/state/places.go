@@ -45,7 +45,7 @@ func (s *State) clearMovePermission(c NodeRegistered) {
 // chooses one at its first registration.
 func (s *State) CheckLocation(c NodeRegistered) error {
 	p, told := s.Placed[c.Node]
-	if !s.MovesUnasked(c) || (!told && s.Keeps(legacy.FreeNodeMoves)) || s.Agreed() < Version11 {
+	if !s.MovesUnasked(c) || (!told && s.Keeps(legacy.FreeNodeMoves)) || !s.Has(FeatureNodePlaces) {
 		return nil
 	}
 	if !told {

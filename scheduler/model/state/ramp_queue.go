@@ -53,7 +53,7 @@ func (s *State) joinRampQueue(id workload.JobID, a Attempt) bool {
 			slowest = workload.Why(workload.CodeRamp, workload.Name("ramp of", r.Name), workload.Power("allows each minute", r.Limit), workload.Power("job needs", rise))
 		}
 	}
-	if limit == 0 || s.Agreed() < Version11 {
+	if limit == 0 || !s.Has(FeatureJobRamps) {
 		return false
 	}
 	line := s.Lines[site]

@@ -27,11 +27,11 @@ func (s *State) rateModel(policy *config.Set, d *Device) market.Rating {
 		Policy:      policy,
 		Profile:     policy.Profile(d.Model),
 		PUE:         market.PUE(policy, d.Site, d.Hall),
-		Measures:    s.Measures(),
+		Measures:    s.Has(FeatureReadings),
 		NoTrials:    s.Keeps(legacy.NoTrials),
 		Model:       s.Readings[d.Model],
 		Warmups:     s.Warmups,
-		SparesASICs: s.Agreed() >= Version13,
+		SparesASICs: s.Has(FeatureUnservedASICs),
 	}
 }
 

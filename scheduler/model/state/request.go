@@ -83,7 +83,7 @@ func (old Request) repeatedBy(c Command) Result {
 // requests. A sender could bring that about by dating its ids ahead.
 func (s *State) datedLately(id string) bool {
 	at, _ := requestTime(id)
-	return s.Measures() && at > s.Wall-requestFloorLag
+	return s.Has(FeatureRequestFloor) && at > s.Wall-requestFloorLag
 }
 
 func (s *State) remember(c Command, r Result) {

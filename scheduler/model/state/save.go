@@ -63,7 +63,7 @@ type savedJob struct {
 // jobSaver returns the function that gives a job its form in a snapshot. Content decides which jobs share a
 // bulk, so that every server writes the same. Older servers expect each job whole.
 func (s *State) jobSaver() func(*Job) any {
-	if !s.Measures() {
+	if !s.Has(FeatureCompactJobs) {
 		return func(j *Job) any {
 			whole := *j
 			whole.Spec, whole.Task = j.WholeSpec(), workload.Task{}

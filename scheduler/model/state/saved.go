@@ -221,7 +221,7 @@ func (s *State) told(id workload.JobID, node workload.NodeID, t *Told) {
 	if a.Lost == nil || a.Lost.DeviceMillis < lost {
 		a.Lost = &Lost{DeviceMillis: lost}
 	}
-	if t.Save != nil && s.Measures() {
+	if t.Save != nil && s.Has(FeatureCheckpointReports) {
 		unsaved := map[workload.NodeID]workload.Instant{node: max(t.Lost, 0)}
 		maps.Copy(unsaved, a.Unsaved)
 		a.Unsaved = unsaved
@@ -254,7 +254,7 @@ func (s *State) unsavedTime(j Job, a Attempt) workload.Instant {
 // bookLoss enters what the end of an attempt has cost. Of a node that is gone
 // with its account the log knows the last acknowledged checkpoint.
 func (s *State) bookLoss(j *Job, a *Attempt) {
-	if s.Measures() && a.Started != 0 && len(a.Saves) > 0 {
+	if s.Has(FeatureCheckpointReports) && a.Started != 0 && len(a.Saves) > 0 {
 		a.Lost = &Lost{DeviceMillis: int64(s.unsavedTime(*j, *a)) * int64(len(a.Devices))}
 	}
 	a.Unsaved = nil

@@ -143,31 +143,16 @@ type SchemaRaised struct {
 // Agreed is the version up to which commands may be proposed.
 func (s *State) Agreed() int { return max(s.Schema, Version4) }
 
-// AtVersion4 reports that the release b4e9d63 may still serve in this cluster, or come back.
-// Servers then propose and apply nothing that it would not.
-func (s *State) AtVersion4() bool { return s.Agreed() < Version10 }
-
-// HoldsOrders reports that the log is the home of every order. Before that, etcd keeps the
-// Overrides that were written there, for a release that may come back.
-func (s *State) HoldsOrders() bool { return s.Agreed() >= Version11 }
-
-// Measures reports whether decisions and books follow what devices are seen to do. Before the
-// raise to version 12 they follow orders and profiles, as the older servers do.
-func (s *State) Measures() bool { return s.Agreed() >= Version12 }
-
-// MeasuresCards reports whether the log holds warm-ups, and the readings of single GPUs.
-func (s *State) MeasuresCards() bool { return s.Agreed() >= Version13 }
-
 // Acted is the policy in force as every server of the cluster acts on it.
 func (s *State) Acted() *config.Set { return s.Acting(s.Policy) }
 
 // Acting is the same of any policy: fields that only newer servers obey wait for the raise, and
 // contracts in other currencies are converted.
 func (s *State) Acting(policy *config.Set) *config.Set {
-	if s.AtVersion4() {
+	if !s.Has(FeatureFullPolicy) {
 		return policy.ForVersion4()
 	}
-	if s.Measures() && (!s.Keeps(legacy.NoPriceHold) || policy.Cluster().PriceHold != nil) {
+	if s.Has(FeaturePriceHolds) && (!s.Keeps(legacy.NoPriceHold) || policy.Cluster().PriceHold != nil) {
 		policy = policy.HoldingPrices()
 	}
 	return market.Converted(s.limiting(policy), s.Quotes).WithPowerLimits(s.PowerLimits)
@@ -175,7 +160,7 @@ func (s *State) Acting(policy *config.Set) *config.Set {
 
 // limiting marks the policy of a cluster that began with version 12, which enforces tenant limits.
 func (s *State) limiting(policy *config.Set) *config.Set {
-	if s.Founded >= Version12 {
+	if s.BeganWith(FeatureTenantLimits) {
 		return policy.LimitingTenants()
 	}
 	return policy
@@ -186,7 +171,7 @@ func (s *State) Rules() *config.Set { return s.Ruling(s.Policy) }
 
 // Ruling is the same of any policy: a cluster that began with version 11 requires bindings.
 func (s *State) Ruling(policy *config.Set) *config.Set {
-	if s.Founded >= Version11 {
+	if s.BeganWith(FeatureRequiredBindings) {
 		return s.limiting(policy).RequiringBindings().UpgradedFrom(s.upgradedFrom())
 	}
 	return s.Acting(policy).UpgradedFrom(s.upgradedFrom())
@@ -202,9 +187,9 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	if c.Keep && s.Upgrade.From == 0 {
 		s.Upgrade = Upgrade{From: s.Agreed(), Revision: s.Revision}
 	}
-	was4 := s.AtVersion4()
+	was4 := !s.Has(FeatureMeasuredDraw)
 	s.Schema = max(s.Schema, c.To)
-	if s.AtVersion4() {
+	if !s.Has(FeatureMeasuredDraw) {
 		return Result{}
 	}
 	if was4 { // from now on the accounts tell what nobody measures

@@ -44,14 +44,14 @@ func (o *StopOutcome) add(e ending) {
 
 // noteEnd adds a node's end to its attempt.
 func (s *State) noteEnd(a *Attempt, e ending) {
-	if s.Measures() {
+	if s.Has(FeatureStopOutcomes) {
 		a.Outcome.add(e)
 	}
 }
 
 // finishedAnyway reports whether an attempt that was being stopped has completed its job's work.
 func (s *State) finishedAnyway(j Job, a Attempt) bool {
-	if !s.Measures() || j.Phase.Final() || a.Started == 0 || a.Code != 0 || a.Outcome.Unfinished || a.Successor != 0 {
+	if !s.Has(FeatureStopOutcomes) || j.Phase.Final() || a.Started == 0 || a.Code != 0 || a.Outcome.Unfinished || a.Successor != 0 {
 		return false
 	}
 	// A job may requeue itself and exit, to go on with its next piece of work.
@@ -80,7 +80,7 @@ func (s *State) applyStalled(j Job, attempt int) Result {
 // wouldRepeat reports whether another attempt would fail as the newest did. A node may be to blame for a
 // missing program, or for its own lack of memory. Such a job gets one more attempt, if there is another node.
 func (s *State) wouldRepeat(j Job, a Attempt) bool {
-	if !s.Measures() || len(a.Saves) > 0 || j.Spec.Run.Script != "" { // A job that has saved goes on from another step.
+	if !s.Has(FeatureStopOutcomes) || len(a.Saves) > 0 || j.Spec.Run.Script != "" { // A job that has saved goes on from another step.
 		return false
 	}
 	if s.Keeps(legacy.AllAttempts) {

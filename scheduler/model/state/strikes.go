@@ -128,7 +128,7 @@ func (a Attempt) FailedOn() workload.NodeID {
 // nodeFigure names the node that a reason is about. Servers before version 12 know no roles.
 func (s *State) nodeFigure(node workload.NodeID) workload.Figure {
 	f := workload.Name("node", string(node))
-	if s.Measures() {
+	if s.Has(FeatureTypedErrors) {
 		f.Role = workload.RoleNode
 	}
 	return f
@@ -137,7 +137,7 @@ func (s *State) nodeFigure(node workload.NodeID) workload.Figure {
 // handleNodeFault handles a node's report that an attempt ends through no fault of its job. The job waits as
 // long as the node asks, and longer after each such end in a row.
 func (s *State) handleNodeFault(e WorkloadEvent) {
-	if (e.Cause != workload.CauseNode && e.Cause != workload.CauseImage) || s.Agreed() < Version11 {
+	if (e.Cause != workload.CauseNode && e.Cause != workload.CauseImage) || !s.Has(FeatureNodeMaintenance) {
 		return
 	}
 	j := s.Jobs.At(e.Job)
@@ -198,7 +198,7 @@ func (j Job) faultedNodes() int {
 // attributeFailure decides whose fault the end of an attempt is, and keeps the strikes of its nodes. It
 // returns the phase and the reason with which the attempt ends.
 func (s *State) attributeFailure(id workload.JobID, a Attempt, phase workload.AttemptPhase, why workload.Reason) (workload.AttemptPhase, workload.Reason) {
-	if s.Agreed() < Version11 {
+	if !s.Has(FeatureNodeMaintenance) {
 		return phase, why
 	}
 	if phase == workload.Exited && (why.Code == workload.CodeNodeFault || why.Code == workload.CodeImage || lacksCheckpoint(why)) {

@@ -99,7 +99,7 @@ const maxTerms = 100
 
 // recordTerms records new terms for each site and coin whose pricing the policy has changed.
 func (s *State) recordTerms() {
-	if s.Agreed() < Version11 {
+	if !s.Has(FeatureRepricing) {
 		return
 	}
 	s.Book.Noting = true
@@ -126,7 +126,7 @@ func (s *State) recordTerms() {
 // deleted before their month is billed.
 func (s *State) prices(of config.Key, tariff string) []config.Document {
 	docs := s.Policy.Prices(of, tariff)
-	if s.Agreed() < Version12 || of.Kind != config.KindSite {
+	if !s.Has(FeatureBills) || of.Kind != config.KindSite {
 		return docs
 	}
 	for _, t := range (Terms{Documents: docs}).Contracts(s.Policy) {
@@ -204,7 +204,7 @@ func (s *State) applyBackdated(c TermsBackdated) Result {
 			}
 		}
 		resumed.From = until
-		all[span.Of.String()] = lastTerms(slices.Concat(before, []Terms{{span.From, docs, s.Index, s.Agreed() >= Version12}, resumed}, after))
+		all[span.Of.String()] = lastTerms(slices.Concat(before, []Terms{{span.From, docs, s.Index, s.Has(FeatureBills)}, resumed}, after))
 	}
 	s.Pricing.Terms = all
 	for _, span := range c.Spans {

@@ -23,7 +23,7 @@ func (s *Service) recordIncidents(ctx context.Context) error {
 	var watch incident.Watch
 	for {
 		began := time.Now()
-		if !s.log.View().AtVersion4() {
+		if s.log.View().Has(state.FeatureIncidents) {
 			found := s.find(ctx)
 			if c, some := watch.Changes(s.log.View().Incidents, found, part.Wall()); some {
 				if _, _, err := s.log.Propose(ctx, state.Command{Actor: "scheduler", Incidents: &c}); err != nil && ctx.Err() == nil {

@@ -26,7 +26,7 @@ func (s *Service) notify(ctx context.Context, conf *notify.Config) error {
 	v := s.log.View()
 	box := newOutbox(conf.Routes(), v)
 	box.owners = conf.Owners()
-	if v.Agreed() < state.Version11 {
+	if !v.Has(state.FeatureOutbox) {
 		box.assumeSent(v, s.activeNotices(ctx, v), part.Wall())
 	}
 	return s.sendLoop(ctx, box, func() []delivery {
@@ -105,7 +105,7 @@ func (s *Service) sendLoop(ctx context.Context, box *outbox, look func() []deliv
 // too.
 func (s *Service) saveOutbox(ctx context.Context, box *outbox) {
 	v := s.log.View()
-	if v.Agreed() < state.Version11 {
+	if !v.Has(state.FeatureOutbox) {
 		return
 	}
 	call, cancel := context.WithTimeout(ctx, noticesEvery)

@@ -40,8 +40,8 @@ func (s *Service) IssueLogin(ctx context.Context, who login.Person) (string, wor
 	}
 	expires := now.Add(provider.Life)
 	token, rec := identity.NewLogin(who.Name, groupsToStore(v, who.Groups), int64(now), int64(expires))
-	if s.group.View().AtVersion4() {
-		return "", 0, part.NotRaisedError(state.Version10, state.Version4)
+	if !s.group.View().Has(state.FeatureLogins) {
+		return "", 0, part.NotRaisedError(int(state.FeatureLogins), s.group.View().Agreed())
 	}
 	text, err := s.commitToken(ctx, state.Command{Actor: who.Name, Via: part.Via(ctx),
 		Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: who.Name, Created: now, Expires: expires, By: who.Name, Login: true, Groups: rec.Groups}}, token)

@@ -32,7 +32,7 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 		if ttl > 0 {
 			issued.Bearer.Expires = now.Add(ttl)
 		}
-		if s.group.View().AtVersion4() {
+		if !s.group.View().Has(state.FeatureAuditNotes) {
 			issued.Bearer.By = "" // Some server cannot read this field yet.
 		}
 		return s.commitToken(ctx, issued, token)
@@ -50,7 +50,7 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 			return "", err
 		}
 		issued := state.Command{Actor: by, Via: part.Via(ctx), Token: &state.TokenIssued{ID: rec.ID, Hash: rec.Hash, Role: string(role), Name: name, Expires: workload.Instant(rec.Expires), By: by}}
-		if s.group.View().AtVersion4() {
+		if !s.group.View().Has(state.FeatureAuditNotes) {
 			issued.Token.By = ""
 		}
 		return s.commitToken(ctx, issued, token.Text())

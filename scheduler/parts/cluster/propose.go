@@ -32,7 +32,7 @@ func (s *Service) propose(ctx context.Context, c state.Command) (uint64, state.R
 		return 0, state.Result{}, err
 	}
 	s.Clock.Sync()
-	if s.View().AtVersion4() { // an older server could not read it
+	if !s.View().Has(state.FeatureAuditNotes) { // an older server could not read it
 		c.Via = state.Via{}
 	}
 	c.Version = c.Needs()
@@ -70,7 +70,7 @@ func (s *Service) propose(ctx context.Context, c state.Command) (uint64, state.R
 // Note records in the history an action that a person took on the servers. The action has already
 // happened, so a failure to record it is only logged.
 func (s *Service) Note(ctx context.Context, what, kind, name string) {
-	if s.View().AtVersion4() {
+	if !s.View().Has(state.FeatureAuditNotes) {
 		return // not every server can read it yet
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), noteTimeout)

@@ -75,7 +75,7 @@ func (s *Service) raiseSchema(ctx context.Context) error {
 func (s *Service) raise(ctx context.Context, actor string) error {
 	to := int(s.schema)
 	upgraded := s.View().Schema != 0
-	raised := &state.SchemaRaised{To: to, New: !upgraded && to >= state.Version11, Keep: upgraded && !s.Demo && to >= state.Version12}
+	raised := &state.SchemaRaised{To: to, New: !upgraded && state.FeatureFoundingVersion.In(to), Keep: upgraded && !s.Demo && state.FeatureKeptBehaviours.In(to)}
 	_, _, err := s.Propose(ctx, state.Command{Actor: actor, Raise: raised})
 	return err
 }

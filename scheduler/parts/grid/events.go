@@ -101,7 +101,7 @@ func (v *ven) readHistory(ctx context.Context) (events []openadr.Event, read boo
 func (v *ven) order(ctx context.Context, events []openadr.Event, keepPast bool) []openadr.Notice {
 	view := v.log.View()
 	now := v.Clock.At(view)
-	p := v.planner.plan(view.Orders, events, now, view.Agreed() >= state.Version12)
+	p := v.planner.plan(view.Orders, events, now, view.Has(state.FeatureGridReports))
 	v.syncOrders(ctx, v.name, p.want, func(o state.Order) bool { return p.stay[o.Name] || (keepPast && isOver(o.Override.Until, now)) }, "its event is over, changed or cancelled")
 	return p.notices
 }

@@ -31,7 +31,7 @@ func (s *Service) record(ctx context.Context) error {
 	committed := time.Now()
 	for pause := sampleInterval; part.Wait(ctx, nil, pause); {
 		began, v := time.Now(), s.log.View()
-		if v.Agreed() < state.Version11 || v.Revision == 0 {
+		if !v.Has(state.FeaturePowerRecord) || v.Revision == 0 {
 			continue
 		}
 		now := s.Clock.At(v)

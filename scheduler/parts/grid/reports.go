@@ -44,7 +44,7 @@ type failedReport struct {
 
 // report sends the reports that are due. It returns notices of those that it cannot send.
 func (v *ven) report(ctx context.Context, events []openadr.Event) []openadr.Notice {
-	if v.log.View().Agreed() < state.Version12 { // Until then, no Signal can decline a report.
+	if !v.log.View().Has(state.FeatureGridReports) { // Until then, no Signal can decline a report.
 		return nil
 	}
 	sender := openadr.Sender{Client: cmp.Or(v.signal.OpenADR.ClientName, v.signal.User, v.name), Site: v.signal.Site}

@@ -36,7 +36,7 @@ func WithContent(ctx context.Context, digest string) context.Context {
 // has no request_id, or if some server is too old to read digests.
 func Content(ctx context.Context, v *state.View) string {
 	digest, _ := ctx.Value(contentKey{}).(string)
-	if v.Agreed() < state.Version11 {
+	if !v.Has(state.FeatureRequestDigests) {
 		return ""
 	}
 	return digest

@@ -58,6 +58,6 @@ func (s *Store) Close() (err error) {
 
 // Logged returns what the log knows of the store, which reveals a store that holds an older copy.
 func Logged(env part.Env, v *state.View) etcd.Logged {
-	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Index: v.Index, HoldsOrders: v.HoldsOrders(),
-		Cluster: env.Cluster, ClusterID: env.ClusterID, AlwaysMarks: v.Founded >= state.Version12}
+	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Index: v.Index, HoldsOrders: v.Has(state.FeatureOrdersInLog),
+		Cluster: env.Cluster, ClusterID: env.ClusterID, AlwaysMarks: v.BeganWith(state.FeatureMarkedStore)}
 }

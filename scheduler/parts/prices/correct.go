@@ -48,7 +48,7 @@ type sweep struct {
 // correctPrices books corrections where the files' prices differ from the books, and values payments at the
 // price of their hour.
 func (s *Service) correctPrices(ctx context.Context, v *state.View) error {
-	if v.Agreed() < state.Version11 || v.Book == nil {
+	if !v.Has(state.FeatureRepricing) || v.Book == nil {
 		return nil
 	}
 	deadline := time.Now().Add(correctionBudget)

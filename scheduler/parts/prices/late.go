@@ -24,7 +24,7 @@ const (
 // priceLate proposes energy prices for hours that were booked without one, as soon as the feeds have
 // them. That happens when a file is extended or an exchange rate arrives.
 func (s *Service) priceLate(ctx context.Context, v *state.View, now workload.Instant) error {
-	if v.AtVersion4() {
+	if !v.Has(state.FeatureLatePrices) {
 		return nil
 	}
 	priced := map[workload.SiteName][]state.PricedHour{}

@@ -10,7 +10,7 @@ import (
 // refuseTooFine turns readings into faults while the log can hold none of their digits.
 func refuseTooFine(v *state.View, readings []feed.Reading) []feed.Reading {
 	for i, r := range readings {
-		if !v.Measures() && r.Observation.NeedsExact() {
+		if !v.Has(state.FeatureExactQuotes) && r.Observation.NeedsExact() {
 			err := workload.Errorf(workload.Unavailable, "the older servers of this cluster cannot store %s", r.Observation.Exact).Hint("upgrade every server, then run sluice cluster raise")
 			readings[i] = feed.Reading{Feed: r.Feed, Err: err}
 		}
@@ -20,7 +20,7 @@ func refuseTooFine(v *state.View, readings []feed.Reading) []feed.Reading {
 
 // forLog returns observations in a form that every server of the cluster reads.
 func forLog(v *state.View, observations []market.Observation) []market.Observation {
-	if v.Measures() {
+	if v.Has(state.FeatureExactQuotes) {
 		return observations
 	}
 	var rounded []market.Observation

@@ -51,7 +51,7 @@ func (s *Service) maintainArchive(ctx context.Context) error {
 		s.machine.history.UseArchive(archive)
 		for {
 			wait := archiveEvery
-			if err := s.ArchiveHistory(ctx); err != nil || s.group.View().Agreed() < state.Version12 {
+			if err := s.ArchiveHistory(ctx); err != nil || !s.group.View().Has(state.FeatureHistoryArchive) {
 				wait = archiveRetry
 			}
 			if !part.Wait(ctx, nil, wait) {
@@ -108,7 +108,7 @@ func (s *Service) checkArchive(ctx context.Context, to place.Place) error {
 }
 
 func (s *Service) moveOldHistory(ctx context.Context, plan BackupPlan) error {
-	if plan.To == nil || plan.ArchiveAfter == 0 || s.group.View().Agreed() < state.Version12 { // Earlier releases read no stubs.
+	if plan.To == nil || plan.ArchiveAfter == 0 || !s.group.View().Has(state.FeatureHistoryArchive) { // Earlier releases read no stubs.
 		return nil
 	}
 	before := time.Now().Add(-plan.ArchiveAfter).UnixMilli()

@@ -69,7 +69,7 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	cmd.Devices = told.LoggableDevices(reported)
 	cmd.Drivers = told.LoggableDrivers(cmd.Drivers)
 	ses.withheld.update(ses.node, reported, cmd.Devices)
-	if !told.AtVersion4() {
+	if told.Has(state.FeatureJobPowerLimits) {
 		cmd.Paces = hello.PacesJobs
 		cmd.Machine = workload.Machine{Processors: int(max(hello.Processors, 0)), Memory: max(hello.Memory, 0)}
 	}
@@ -162,7 +162,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 					Seq: body.Heartbeat.Seq, WallMs: int64(s.Clock.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.wantedTrustDigest(),
 					PaceMs: s.hub.pace.Load()}}})
 			}
-			if len(ses.withheld) > 0 && s.group.View().Measures() {
+			if len(ses.withheld) > 0 && s.group.View().Has(state.FeatureDeviceDetails) {
 				s.proposeDevices(ctx, ses, ses.withheld.devices(), &sluicev1.Report{})
 			}
 		case *sluicev1.AgentMessage_Event:
@@ -265,7 +265,7 @@ func (s *Service) proposeDevices(ctx context.Context, ses *session, devices []wo
 // quit is what the log keeps of mining that failed. While some server is too old to read
 // it, it is left out: the end itself must not wait for an upgrade.
 func (s *Service) quit(e *sluicev1.WorkloadEvent) *workload.Quit {
-	if s.group.View().AtVersion4() {
+	if !s.group.View().Has(state.FeatureExitDetails) {
 		return nil
 	}
 	return wire.QuitFromProto(e.GetQuit())

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 )
 
 // recordDraws runs on the leader. It commits the measured draw, hashrate and delivered work of
@@ -23,7 +24,7 @@ func (s *Service) recordDraws(ctx context.Context) error {
 		case <-tick.C:
 		}
 		v := s.group.View()
-		if v.AtVersion4() {
+		if !v.Has(state.FeatureMeasuredDraw) {
 			continue
 		}
 		now := s.Clock.Read(v)

@@ -28,15 +28,15 @@ func (s *Service) commitServiceReport(ctx context.Context, ses *session, r *slui
 // compatibleEvent rewrites an event so that every server applies it alike. Before version 11, a
 // node's fault is recorded as an ordered stop, which costs no attempt either.
 func compatibleEvent(v *state.View, e state.WorkloadEvent) state.WorkloadEvent {
-	if e.Told != nil && e.Told.Save != nil && !v.Measures() {
+	if e.Told != nil && e.Told.Save != nil && !v.Has(state.FeatureCheckpointReports) {
 		told, save := *e.Told, e.Told.Save.Undeclared()
 		told.Save = &save
 		e.Told = &told
 	}
-	if v.Agreed() < state.Version13 {
+	if !v.Has(state.FeatureMovableJobs) {
 		e.SavedNothing = false
 	}
-	if v.Agreed() >= state.Version11 {
+	if v.Has(state.FeatureNodeMaintenance) {
 		return e
 	}
 	e.Wait = 0

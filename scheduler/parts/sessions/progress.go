@@ -82,7 +82,7 @@ func (s *Service) finalProgress(node workload.NodeID, m *sluicev1.JobProgress) *
 	now := s.Clock.Read(v)
 	p := wire.ProgressFromProto(m, now.Real.Time())
 	told := leader.FinalProgress(node, p, now)
-	told.Finished = v.Measures() && (p.Finished || (p.Steps > 0 && p.Step >= p.Steps))
+	told.Finished = v.Has(state.FeatureStopOutcomes) && (p.Finished || (p.Steps > 0 && p.Step >= p.Steps))
 	return told
 }
 

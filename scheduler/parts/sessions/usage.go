@@ -104,7 +104,7 @@ func (s *Service) addRuns(m *sluicev1.Live) *sluicev1.Live {
 // finalUsage returns the total that a node reports for its part of a job. It returns nil while some
 // server is too old to read usage, because the job's end must not wait for an upgrade.
 func (s *Service) finalUsage(e *sluicev1.WorkloadEvent) *workload.Usage {
-	if s.group.View().AtVersion4() {
+	if !s.group.View().Has(state.FeatureExitDetails) {
 		return nil
 	}
 	return wire.UsedFromProto(e.GetUsage())

@@ -76,7 +76,7 @@ func (s *Service) After(duty part.Loop) part.Loop {
 
 // publish proposes what this server's flags change.
 func (s *Service) publish(ctx context.Context) error {
-	if s.group.View().Agreed() < state.Version12 {
+	if !s.group.View().Has(state.FeatureSharedSettings) {
 		return nil
 	}
 	now := map[string]digests{}

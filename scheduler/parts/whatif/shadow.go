@@ -56,7 +56,7 @@ func (w *Service) RunShadow(ctx context.Context) error {
 func (w *Service) NextShadow(ctx context.Context) (record state.Shadow, changed bool) {
 	v := w.source.View()
 	d, ok := v.Policy.Shadow()
-	if !ok || v.Agreed() < state.Version11 {
+	if !ok || !v.Has(state.FeatureShadowPolicy) {
 		return record, false
 	}
 	now, _ := part.Now(w.source, v)

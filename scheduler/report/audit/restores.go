@@ -9,7 +9,7 @@ import (
 // describeEarlierRestores describes the restores of a cluster whose log could not note them. The raise
 // that makes notes possible is the first chance.
 func describeEarlierRestores(s *state.State, c state.SchemaRaised) func(state.Result) []Entry {
-	if !s.AtVersion4() || c.To < state.Version10 || len(s.Revived) == 0 {
+	if s.Has(state.FeatureAuditNotes) || !state.FeatureAuditNotes.In(c.To) || len(s.Revived) == 0 {
 		return nil
 	}
 	var entries []Entry

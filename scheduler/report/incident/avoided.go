@@ -157,7 +157,7 @@ func blamesPool(d state.Device) bool {
 // hasNoPool reports whether a mining device says that it has no pool. The leader then avoids the
 // pool, or the device's watchdog reports that it alone has lost it.
 func (l *list) hasNoPool(d state.Device) bool {
-	return l.View.Measures() && l.Sample != nil && d.Use.Kind == workload.Mining && l.Sample(d).NoPool
+	return l.View.Has(state.FeatureFailover) && l.Sample != nil && d.Use.Kind == workload.Mining && l.Sample(d).NoPool
 }
 
 // degradedByPool reports whether a device still shows a watchdog's fault that was its pool's.
@@ -165,7 +165,7 @@ func (l *list) degradedByPool(d state.Device) bool {
 	avoidsPool := slices.ContainsFunc(d.Avoids, func(a market.Avoid) bool { return a.Pool != "" })
 	switch d.Code {
 	case "pool-down":
-		return avoidsPool || (l.View.Measures() && !l.hasNoPool(d))
+		return avoidsPool || (l.View.Has(state.FeatureFailover) && !l.hasNoPool(d))
 	case "shares-rejected":
 		return avoidsPool
 	}

@@ -231,7 +231,7 @@ func (l *list) failure(d state.Device) fault {
 
 // isCrashLooping reports whether a miner keeps failing under an older agent, which does not report the cause.
 func (l *list) isCrashLooping(d state.Device) bool {
-	if l.View.Measures() && l.View.Nodes.At(d.Node).Paces {
+	if l.View.Has(state.FeatureFailover) && l.View.Nodes.At(d.Node).Paces {
 		return false // Such an agent reports each failure, and an avoided choice explains this one.
 	}
 	return (d.Failures >= failsToLoop || l.Ends[d.ID] >= endsToLoop) && (d.Assigned.Kind == workload.Mining || d.Reason.Code == workload.CodeStartFailed)
@@ -291,7 +291,7 @@ func NeedsEnds(v *state.View) bool {
 			return true
 		}
 	}
-	return !v.Measures()
+	return !v.Has(state.FeatureFailover)
 }
 
 // Ends counts how often the miner of a device ended by itself and was started again since

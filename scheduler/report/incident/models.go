@@ -12,7 +12,7 @@ import (
 // lacksProfile reports whether the decision has too little to go by. A profile without a way to
 // mine is a person's choice, and avoided choices have their own incidents.
 func (l *list) lacksProfile(d state.Device) bool {
-	if d.Reason.Code != workload.CodeNoProfile || !l.View.Measures() || l.View.JobProfile(d.Model) != nil {
+	if d.Reason.Code != workload.CodeNoProfile || !l.View.Has(state.FeatureReadings) || l.View.JobProfile(d.Model) != nil {
 		return false
 	}
 	_, avoids := d.WhyAvoided()

@@ -41,7 +41,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 			if keys := planner.NotActedOn(d); len(keys) > 0 {
 				c.Notes = append(c.Notes, d.Key().String()+": stored, but this version does not act on "+strings.Join(keys, ", "))
 			}
-			if _, keys := d.ForVersion4(); v.AtVersion4() && len(keys) > 0 {
+			if _, keys := d.ForVersion4(); !v.Has(state.FeatureFullPolicy) && len(keys) > 0 {
 				c.Notes = append(c.Notes, d.Key().String()+": "+strings.Join(keys, ", ")+" will count after sluice cluster raise")
 			}
 			c.Edits = append(c.Edits, config.Edit{Put: &docs[i]})

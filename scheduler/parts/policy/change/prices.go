@@ -122,7 +122,7 @@ func (c *Change) exchangeRateNotes(quotes market.Quotes, now workload.Instant) [
 // repriceNotes returns a note with the command that applies changed prices to the past. Sluice never does so by
 // itself, as it cannot tell a new tariff from a corrected one.
 func (c *Change) repriceNotes(v *state.View) []string {
-	if v.Agreed() < state.Version11 || !slices.ContainsFunc(c.Diff, func(d config.Change) bool {
+	if !v.Has(state.FeatureRepricing) || !slices.ContainsFunc(c.Diff, func(d config.Change) bool {
 		return (d.Key.Kind == config.KindTariff || d.Key.Kind == config.KindFeed) && d.Op != config.Added && d.Op != config.Removed
 	}) {
 		return nil

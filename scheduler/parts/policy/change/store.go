@@ -33,14 +33,14 @@ type Store struct {
 // into the log, and any other batch goes through etcd. If failIfChanged is set, Apply fails if the policy has
 // changed since v.
 func (s Store) Apply(ctx context.Context, v *state.View, b config.Batch, failIfChanged bool) (int64, error) {
-	if v.AtVersion4() || slices.ContainsFunc(b.Edits, func(e config.Edit) bool { return e.Key().Kind != config.KindOverride }) {
+	if !v.Has(state.FeatureLoggedOrders) || slices.ContainsFunc(b.Edits, func(e config.Edit) bool { return e.Key().Kind != config.KindOverride }) {
 		return s.writeToEtcd(ctx, v, b, failIfChanged)
 	}
 	given := batchToOrders(b)
 	if failIfChanged {
 		edition := v.Edition()
 		given.Check = edition.Revision
-		if v.HoldsOrders() {
+		if v.Has(state.FeatureOrdersInLog) {
 			given.After = &edition.Order
 		}
 	}
@@ -80,7 +80,7 @@ func (s Store) writeToEtcd(ctx context.Context, v *state.View, b config.Batch, f
 	var plain []config.Edit
 	logged := config.Batch{Comment: b.Comment}
 	for _, e := range b.Edits {
-		if _, ordered := v.Order(e.Key().Name); ordered && e.Key().Kind == config.KindOverride && !v.HoldsOrders() {
+		if _, ordered := v.Order(e.Key().Name); ordered && e.Key().Kind == config.KindOverride && !v.Has(state.FeatureOrdersInLog) {
 			logged.Edits = append(logged.Edits, e)
 		} else {
 			plain = append(plain, e)

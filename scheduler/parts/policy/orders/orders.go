@@ -78,7 +78,7 @@ func (in *Intake) Issues(v *state.View, snap config.Snapshot) (issues []config.I
 	maps.DeleteFunc(in.leftOut, func(name string, index uint64) bool { o, _ := v.Order(name); return o.Index != index })
 	names := slices.Sorted(maps.Keys(in.leftOut))
 	for _, edit := range snap.Orders { // The log accepts none of them until the cluster is raised.
-		if o, known := v.Order(edit.Name); known && !v.HoldsOrders() && edit.Seen == 0 && edit.Revision > o.Basis {
+		if o, known := v.Order(edit.Name); known && !v.Has(state.FeatureOrdersInLog) && edit.Seen == 0 && edit.Revision > o.Basis {
 			names = append(names, edit.Name)
 		}
 	}

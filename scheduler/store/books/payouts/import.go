@@ -71,7 +71,7 @@ func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version
 		undo = &state.ImportUndone{ID: old.ID, File: old.File, Because: "replaced by " + books.ImportID(req.RequestID)}
 	}
 	plan := ImportPlan{Notes: notes}
-	if version < state.Version12 && slices.ContainsFunc(payments, ledger.Payment.NeedsSettlement) {
+	if !state.FeatureSettlement.In(version) && slices.ContainsFunc(payments, ledger.Payment.NeedsSettlement) {
 		payments = slices.DeleteFunc(payments, ledger.Payment.NeedsSettlement)
 		plan.Notes = append(plan.Notes, "withdrawals, fees and referral rewards are not booked yet: import the file again after sluice cluster raise")
 	}
@@ -79,7 +79,7 @@ func PlanImport(ctx context.Context, b *books.Books, policy *config.Set, version
 	if err != nil || req.DryRun || (!changed && undo == nil) {
 		return plan, err
 	}
-	if version < state.Version11 && undo == nil {
+	if !state.FeatureImportRecords.In(version) && undo == nil {
 		// Older servers identify a payment by its content alone, and an import by its file's name.
 		payments = slices.DeleteFunc(payments, func(p ledger.Payment) bool { return p.Same != "" || p.Kind == ledger.Sent })
 		plan.ImportID = books.ImportID("file " + req.File)

@@ -1,0 +1,91 @@
+package state
+
+// Feature is a behaviour that older servers lack. Its value is the version of the commands that brought it.
+// Servers neither propose nor apply it before the cluster is raised to that version.
+type Feature int
+
+// Has reports whether every server of the cluster knows a feature.
+func (s *State) Has(f Feature) bool { return f.In(s.Agreed()) }
+
+// BeganWith reports whether the cluster has had a feature from its first day. It guards the defaults that an
+// upgrade must not change.
+func (s *State) BeganWith(f Feature) bool { return f.In(s.Founded) }
+
+// In reports whether a version of the commands has the feature.
+func (f Feature) In(version int) bool { return version >= int(f) }
+
+// The features, by version.
+const (
+	FeatureIncidents       Feature = Version10 // The log records incidents.
+	FeatureAuditNotes      Feature = Version10 // The log records who acted and from where, and actions that change no state.
+	FeatureJobArrays       Feature = Version10 // One command submits an array.
+	FeatureJobDependencies Feature = Version10 // Jobs have groups and all kinds of dependencies.
+	FeatureLogins          Feature = Version10 // People log in through a provider.
+	FeatureRevocations     Feature = Version10 // The log revokes tokens and nodes.
+	FeaturePolicyBatches   Feature = Version10 // A change of the policy names its batch and its basis.
+	FeatureFullPolicy      Feature = Version10 // Servers act on the fields that config.Document.ForVersion4 lists.
+	FeatureLoggedOrders    Feature = Version10 // People's orders may go through the log.
+	FeatureForeignQuotes   Feature = Version10 // A quote carries its exchange rate.
+	FeatureDroppedQuotes   Feature = Version10 // The state drops a quote that no longer fits its feed.
+	FeatureAssumedPrices   Feature = Version10 // The log holds the price that stands in for a lost one.
+	FeatureLatePrices      Feature = Version10 // A past hour can get its price later.
+	FeatureTargetHistory   Feature = Version10 // The log records each target's status.
+	FeatureJobPowerLimits  Feature = Version10 // Jobs slow down under a cap, and nodes describe their machines.
+	FeatureExitDetails     Feature = Version10 // An exit carries the miner's cause or the job's usage.
+	FeatureMeasuredDraw    Feature = Version10 // The books use measured watts, and mark estimates.
+	FeatureDisobedience    Feature = Version10 // The log knows where a device sits, and whether it obeys.
+	FeaturePrivateFigures  Feature = Version10 // A device's reason omits its job's private figures.
+	FeatureJobStatus       Feature = Version10 // A job dates each new reason, and is over only once its processes are.
+
+	FeatureOrdersInLog      Feature = Version11 // The log is the home of every order, and etcd keeps none for an older release.
+	FeatureOutbox           Feature = Version11 // The log holds the notifications that are due.
+	FeatureJobControl       Feature = Version11 // Jobs can be suspended, cancelled in bulk and submitted by other jobs.
+	FeaturePowerRecord      Feature = Version11 // The log records the draw of sites, for proofs.
+	FeatureNodePlaces       Feature = Version11 // A node stays at its site unless a person moves it.
+	FeaturePriceCurves      Feature = Version11 // The log holds an energy feed's hourly prices.
+	FeatureTenantNetworks   Feature = Version11 // Nodes keep the networks of tenants apart.
+	FeatureRequestDigests   Feature = Version11 // A request id is bound to its content.
+	FeatureAbsentReason     Feature = Version11 // A device that its node no longer lists has the reason ABSENT.
+	FeatureRepricing        Feature = Version11 // The log keeps past contracts, so that prices can be corrected.
+	FeatureNodeMaintenance  Feature = Version11 // Nodes are drained, and blamed for faults and slow GPUs.
+	FeatureJobRamps         Feature = Version11 // Gangs wait for their site's ramp.
+	FeatureShadowPolicy     Feature = Version11 // The log records a second policy.
+	FeatureRequiredBindings Feature = Version11 // A new cluster gives a token no right without a binding.
+	FeatureFoundingVersion  Feature = Version11 // The log records the version with which a cluster began.
+	FeatureImportRecords    Feature = Version11 // The log records each import of payouts.
+
+	FeatureReadings          Feature = Version12 // Decisions and books follow what devices are seen to do.
+	FeatureFailover          Feature = Version12 // Devices leave a failing pool or miner.
+	FeatureUnseenWork        Feature = Version12 // Nodes report the work that no leader saw.
+	FeatureDeviceDetails     Feature = Version12 // The log holds cards, drivers' causes and the nodes' own draw.
+	FeatureTenantLimits      Feature = Version12 // Tenants have limits, which a new cluster enforces.
+	FeatureTenantRemoval     Feature = Version12 // One command removes a tenant.
+	FeatureFairShare         Feature = Version12 // Past use orders equal claims.
+	FeatureRequeueAnyJob     Feature = Version12 // A job without a batch script can be queued again after its end.
+	FeatureCompactJobs       Feature = Version12 // Changes and snapshots store no job document twice.
+	FeatureRecharges         Feature = Version12 // A running job pays a changed bid or price.
+	FeatureCheckpointReports Feature = Version12 // Jobs declare their checkpoints, and nodes copy them.
+	FeatureStopOutcomes      Feature = Version12 // The log tells a finished job from a stopped one.
+	FeatureRetention         Feature = Version12 // A new cluster's nodes delete old job directories.
+	FeatureBills             Feature = Version12 // A site's charges follow from its load profile.
+	FeatureSettlement        Feature = Version12 // Payments settle the balances of pools.
+	FeatureExactQuotes       Feature = Version12 // A quote keeps all its digits.
+	FeaturePriceHolds        Feature = Version12 // Decisions hold a coin's stale price, while the books drop it.
+	FeatureGain              Feature = Version12 // A plan records its gain over the baseline.
+	FeatureGridReports       Feature = Version12 // An order names its OpenADR event, and a Signal can decline reports.
+	FeatureMeterFallback     Feature = Version12 // A live meter's order names the cap for a silent meter.
+	FeaturePolicyDeltas      Feature = Version12 // The log holds only the changed documents of a policy.
+	FeatureMarkedStore       Feature = Version12 // A new cluster marks its etcd as its own.
+	FeatureHistoryArchive    Feature = Version12 // Old history moves to the place of backups.
+	FeatureSharedSettings    Feature = Version12 // The log holds the servers' common settings.
+	FeatureTypedErrors       Feature = Version12 // Results and reasons carry typed fields beside their text.
+	FeatureRequestFloor      Feature = Version12 // A recent request passes even if older ones were forgotten early.
+	FeatureFabricTests       Feature = Version12 // A GPU with a fault of its fabric must pass its node's test.
+	FeatureKeptBehaviours    Feature = Version12 // A raise records the version whose behaviours the cluster keeps.
+
+	FeatureWarmups           Feature = Version13 // The log holds measured warm-ups.
+	FeatureCardReadings      Feature = Version13 // Each GPU has its own readings.
+	FeatureUnservedASICs     Feature = Version13 // An ASIC with a profile but without work mines on.
+	FeatureMovableJobs       Feature = Version13 // A job without a checkpoint, or on a drained node, starts elsewhere.
+	FeatureEstimatedProfiles Feature = Version13 // In a new cluster, a GPU without a profile takes jobs by its power limit.
+)
