@@ -27,9 +27,9 @@ type ImagePull struct {
 // WaitsForImage is why a job has not begun that has its devices. The first pull is the
 // one that is furthest behind.
 func WaitsForImage(pulls []ImagePull) Reason {
-	slowest, is := string(pulls[0].Node), Name("which is", pulls[0].String())
+	slowest, is := string(pulls[0].Node), FigWhichIs.Of(pulls[0].String())
 	if len(pulls) == 1 {
-		return Why(CodeImage, Name("on", slowest), is)
+		return Why(CodeImage, FigOn.Of(slowest), is)
 	}
-	return Why(CodeImage, Count("nodes", int64(len(pulls))), Name("slowest", slowest), is)
+	return Why(CodeImage, FigNodes.Of(int64(len(pulls))), FigSlowest.Of(slowest), is)
 }

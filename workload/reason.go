@@ -2,7 +2,6 @@ package workload
 
 import (
 	"fmt"
-	"slices"
 	"time"
 )
 
@@ -143,35 +142,6 @@ func (r Reason) Node() NodeID {
 		}
 	}
 	return ""
-}
-
-// Figures that not everybody may read.
-const (
-	Because = "because" // what a node or a process said
-	From    = "from"    // where a person was who gave an order
-)
-
-// Open is the reason without the figures that not everybody may read.
-func (r Reason) Open() Reason {
-	r.Figures = slices.DeleteFunc(slices.Clone(r.Figures), func(f Figure) bool { return f.Name == Because || f.Name == From })
-	return r
-}
-
-// Count, RateOf, Amount, Power, Share, Span, Price, Name and When build figures.
-func Count(name string, n int64) Figure  { return Figure{Name: name, Value: n, Unit: UnitCount} }
-func RateOf(name string, r Rate) Figure  { return Figure{Name: name, Value: int64(r), Unit: UnitRate} }
-func Amount(name string, m Money) Figure { return Figure{Name: name, Value: int64(m), Unit: UnitMoney} }
-func Power(name string, w int64) Figure  { return Figure{Name: name, Value: w, Unit: UnitWatts} }
-func Share(name string, p PPM) Figure    { return Figure{Name: name, Value: int64(p), Unit: UnitPPM} }
-func Span(name string, d time.Duration) Figure {
-	return Figure{Name: name, Value: d.Milliseconds(), Unit: UnitMilli}
-}
-func Price(name string, microPerKWh int64) Figure {
-	return Figure{Name: name, Value: microPerKWh, Unit: UnitPrice}
-}
-func Name(name, text string) Figure { return Figure{Name: name, Text: text, Unit: UnitText} }
-func When(name string, at Instant) Figure {
-	return Figure{Name: name, Value: int64(at), Unit: UnitAt}
 }
 
 // Show renders one figure with its unit in the accounting currency.

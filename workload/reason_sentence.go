@@ -50,11 +50,11 @@ func (r Reason) Verdict() string {
 // AgainstUse names the use that a reason speaks against. It reports whether the reason's
 // sentence tells what that use would gain.
 func (r Reason) AgainstUse(use string) (named Reason, tellsGain bool) {
-	has := func(name string) bool { return slices.ContainsFunc(r.Figures, slot{name: name}.fits) }
-	if has("gain") && !has("job") && !has("better") {
-		r.Figures = append(slices.Clip(r.Figures), Name("better", use))
+	has := func(key FigureKey) bool { return slices.ContainsFunc(r.Figures, key.Is) }
+	if has(FigGain) && !has(FigJob) && !has(FigBetter) {
+		r.Figures = append(slices.Clip(r.Figures), FigBetter.Of(use))
 	}
-	return r, has("gain")
+	return r, has(FigGain)
 }
 
 // notTold is what the log holds where a node gave no cause.

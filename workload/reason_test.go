@@ -12,36 +12,36 @@ import (
 )
 
 func TestSentences(t *testing.T) {
-	noon := When("until", InstantOf(time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)))
+	noon := FigUntil.Of(InstantOf(time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)))
 	for want, r := range map[string]Reason{
 		"Mining loses 0.0001 USD/h. The next best use, parking, would lose 0.0026 USD/h.": Why(CodePrice,
-			RateOf("net", -100), Name("next", "parked"), RateOf("next nets", -2600)),
-		"This use would earn 0.32 USD/h less.": Why(CodePrice, RateOf("nets less by", 322_000)),
+			FigNet.Of(-100), FigNext.Of("parked"), FigNextNets.Of(-2600)),
+		"This use would earn 0.32 USD/h less.": Why(CodePrice, FigNetsLessBy.Of(322_000)),
 		"Its bid of 0.02 USD/GPU-h is too low. It would start at 0.0301 USD/GPU-h, but on another GPU.": Why(CodePrice,
-			RateOf("bids per GPU", 20_000), RateOf("would start at", 30_100), Name("but on", "another GPU")),
+			FigBidsPerGPU.Of(20_000), FigWouldStartAt.Of(30_100), FigButOn.Of("another GPU")),
 		"No other use earns more.": Why(CodePrice),
-		"It needs 4 GPUs, but those that fit changed their use less than 5 min ago.": Why(CodeDwell, Count("needs", 4), Span("dwell", 5*time.Minute)),
+		"It needs 4 GPUs, but those that fit changed their use less than 5 min ago.": Why(CodeDwell, FigNeeds.Of(4), FigDwell.Of(5*time.Minute)),
 		"The job pays 0.45 USD/h for each of 4 GPUs. Power costs 0.014 USD/h each.": Why(CodeJob,
-			RateOf("pays", 450_000), RateOf("energy", 14_000), Count("devices", 4)),
+			FigPays.Of(450_000), FigEnergy.Of(14_000), FigDevices.Of(4)),
 		"The job pays 12.00 USD/h for its GPU, whose power costs 0.00002 USD/h.": Why(CodeJob,
-			RateOf("pays", 12_000_000), RateOf("energy", 20), Count("devices", 1)),
+			FigPays.Of(12_000_000), FigEnergy.Of(20), FigDevices.Of(1)),
 		"Power in demo/air is curtailed to 2000 W by call. Mining KAS would earn 0.0061 USD/h.": Why(CodeCap,
-			Name("best", "mining KAS"), RateOf("would net", 6100), Power("cap of demo/air", 2000), Name("lowered by", "call")),
+			FigBest.Of("mining KAS"), FigWouldNet.Of(6100), PowerFigure("cap of demo/air").Of(2000), FigLoweredBy.Of("call")),
 		"Power in a is capped at 900 W. That lasts until 2026-06-01 12:00:00Z. The job needs 800 W, but only 300 W are free, enough for 1 GPU.": Why(CodeCap,
-			Name("zone", "a"), Power("needs", 800), Power("may draw", 900), Power("left for it", 300), Count("would fit", 1), noon),
+			FigZone.Of("a"), FigNeedsPower.Of(800), FigMayDraw.Of(900), FigPowerLeft.Of(300), FigWouldFit.Of(1), noon),
 		"A power cap leaves no room. 100 W more at a would earn 0.02 USD/h. 100 W more at b would earn 0.01 USD/h.": Why(CodeCap,
-			RateOf("100 W more at a brings", 20_000), RateOf("100 W more at b brings", 10_000)),
+			RateFigure("100 W more at a brings").Of(20_000), RateFigure("100 W more at b brings").Of(10_000)),
 		"Power is too dear: mining BTC would lose 0.059 USD/h. Parked, the device loses 0.0019 USD/h.": Why(CodeUnprofit,
-			Name("best", "mining BTC"), RateOf("would net", -58_900), RateOf("parked nets", -1900)),
+			FigBest.Of("mining BTC"), FigWouldNet.Of(-58_900), FigParkedNets.Of(-1900)),
 		"It is the only job in the queue. Priority and urgency make its bid count 50 %.": Why(CodeQueue,
-			Count("position", 1), Count("of", 1), Share("bid counts", One/2)),
+			FigPosition.Of(1), FigQueueLength.Of(1), FigBidCounts.Of(One/2)),
 		"It is 12th of 30 jobs in the queue. It is 2nd of 3 jobs of its kind.": Why(CodeQueue,
-			Count("position", 12), Count("of", 30), Count("among its kind", 2), Count("alike", 3)),
-		"Sluice lacks the energy price of site a.":        Why(CodeNoPrice, Name("missing", "energy price of site a")),
-		"A person set override fan: {needs} is *broken*!": Why(CodeOverride, Name("override", "fan"), Name(Because, "{needs} is *broken*!")),
-		"Cancelled by ada.":                               Why(CodeCancelled, Name("by", "ada"), Name(From, "192.0.2.1")).Open(),
-		"Node n1 stopped it unasked.":                     Why(CodeCut, Name("node", "n1"), Name(Because, "not told")),
-		"Its job ended. (colour red)":                     Why(CodeFreed, Name("colour", "red")),
+			FigPosition.Of(12), FigQueueLength.Of(30), FigAmongItsKind.Of(2), FigAlike.Of(3)),
+		"Sluice lacks the energy price of site a.":        Why(CodeNoPrice, FigMissing.Of("energy price of site a")),
+		"A person set override fan: {needs} is *broken*!": Why(CodeOverride, FigOverride.Of("fan"), FigBecause.Of("{needs} is *broken*!")),
+		"Cancelled by ada.":                               Why(CodeCancelled, FigBy.Of("ada"), FigSourceAddress.Of("192.0.2.1")).Open(),
+		"Node n1 stopped it unasked.":                     Why(CodeCut, FigNode.Of("n1"), FigBecause.Of("not told")),
+		"Its job ended. (colour red)":                     Why(CodeFreed, TextFigure("colour").Of("red")),
 		"The reason is SOMETHING_NEW.":                    Why("SOMETHING_NEW"),
 		"It waits for its image: node n1 is unpacking.":   WaitsForImage([]ImagePull{{"n1", ImageProgress{7, 7}}}),
 		"It waits for its image on 2 nodes. The slowest, n3, is pulling, 1.5 GiB of 3.0 GiB.": WaitsForImage(
@@ -88,12 +88,23 @@ func TestEveryFigureHasAPlaceInASentence(t *testing.T) {
 			t.Errorf("figure %q has the unknown style %q", s.name, s.style)
 		}
 	}
-	named := regexp.MustCompile(`workload\.(?:Count|RateOf|Amount|Power|Share|Span|Price|Name|When)\("([^"]+)",`)
-	for name, file := range findInSources(t, "../scheduler", named) {
+	named := regexp.MustCompile(`Fig\w+ +\w+Figure = "([^"]+)"`)
+	for name, file := range findInSources(t, ".", named) {
 		// The figure "net above" is a threshold beside a reason, and no part of one.
 		if name != "net above" && !slices.ContainsFunc(slots, func(s slot) bool { _, ok := s.match(name); return ok }) {
 			t.Errorf("%s makes the figure %q, which no sentence of reason_words.go tells", file, name)
 		}
+	}
+}
+
+func TestOpenHidesThePrivateFiguresAlone(t *testing.T) {
+	want := []Figure{FigFrom.Of(1000)} // A private figure has the same name.
+	reason := Why(CodeCap, want...)
+	for name := range findInSources(t, ".", regexp.MustCompile(`PrivateFigure = "([^"]+)"`)) {
+		reason.Figures = append(reason.Figures, PrivateFigure(name).Of("secret"))
+	}
+	if got := reason.Open().Figures; !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 

@@ -3,8 +3,8 @@ package workload
 import "testing"
 
 func TestTypedFieldsNeedNoWording(t *testing.T) {
-	for name, f := range map[string]Figure{"typed": {Name: "machine", Text: "n1", Role: RoleNode}, "released": Name("node", "n1")} {
-		if got := Why(CodeExit, Count("exit code", 1), f).Node(); got != "n1" {
+	for name, f := range map[string]Figure{"typed": {Name: "machine", Text: "n1", Role: RoleNode}, "released": FigNode.Of("n1")} {
+		if got := Why(CodeExit, FigExitCode.Of(1), f).Node(); got != "n1" {
 			t.Errorf("%s figure: got node %q, want n1", name, got)
 		}
 	}

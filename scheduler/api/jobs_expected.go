@@ -88,12 +88,12 @@ func expectedSentence(m *sluicev1.Job) string {
 	return fmt.Sprintf(" Starts by %s and ends by %s, given %s.", instantText(m.GetExpectedStartMs()), instantText(m.GetExpectedEndMs()), m.GetExpectedBy())
 }
 
-func instantText(ms int64) string { return workload.When("", workload.Instant(ms)).Show("") }
+func instantText(ms int64) string { return workload.TimeFigure("").Of(workload.Instant(ms)).Show("") }
 
 // withSince adds to a reason the instant since which it holds, if the log has it.
 func withSince(why workload.Reason, j state.Job) workload.Reason {
 	if j.Since != 0 && j.Phase == workload.Queued && why.Code == j.Reason.Code {
-		why.Figures = append(slices.Clone(why.Figures), workload.When("since", j.Since))
+		why.Figures = append(slices.Clone(why.Figures), workload.FigSince.Of(j.Since))
 	}
 	return why
 }

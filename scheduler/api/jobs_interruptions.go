@@ -61,12 +61,12 @@ func (o *operator) silence(v *state.View, j state.Job) (s silence, is bool) {
 }
 
 func (s silence) reason() workload.Reason {
-	when := []workload.Figure{workload.Span("given up within", s.wait)}
+	when := []workload.Figure{workload.FigGivenUpWithin.Of(s.wait)}
 	if s.since != 0 {
-		when = []workload.Figure{workload.When("since", s.since), workload.When("given up at", s.until)}
+		when = []workload.Figure{workload.FigSince.Of(s.since), workload.FigGivenUpAt.Of(s.until)}
 	}
-	return workload.Why(workload.CodeSilent, slices.Concat([]workload.Figure{workload.Name("node", slurm.Compress(s.nodes))}, when,
-		[]workload.Figure{workload.Name("or at once by", s.fence())})...)
+	return workload.Why(workload.CodeSilent, slices.Concat([]workload.Figure{workload.FigNode.Of(slurm.Compress(s.nodes))}, when,
+		[]workload.Figure{workload.FigOrAtOnceBy.Of(s.fence())})...)
 }
 
 func (s silence) fence() string { return "sluice node fence " + s.nodes[0] }

@@ -95,7 +95,7 @@ func gridCall(c proof.Call) *sluicev1.GridCall {
 	case proof.Rise:
 		m.Reason = strings.TrimPrefix(e.Group+": the bound is the rise in a minute", ": ")
 	case proof.Share:
-		m.BoundW, m.Reason = -1, "at least "+workload.Share("", e.Share).Show("")+" of the devices"
+		m.BoundW, m.Reason = -1, "at least "+workload.ShareFigure("").Of(e.Share).Show("")+" of the devices"
 	case proof.Ban:
 		m.BoundW = -1
 	}

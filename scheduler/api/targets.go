@@ -88,9 +88,9 @@ var targetStates = map[string]struct {
 
 // limitSentences words the limits of a target that are not the name of a rule.
 var limitSentences = map[string]string{
-	"fitting jobs":     "Too few jobs that fit are queued.",
-	"devices":          "Too few devices are available.",
-	"Cluster.minDwell": "Some devices changed their use too recently (Cluster.minDwell).",
+	planner.LimitJobs:    "Too few jobs that fit are queued.",
+	planner.LimitDevices: "Too few devices are available.",
+	planner.LimitDwell:   "Some devices changed their use too recently (Cluster.minDwell).",
 }
 
 // targetText says in whole sentences whether a target is met, what limits it and what it costs.

@@ -100,14 +100,16 @@ const Unknown = "-"
 
 // PerHour formats a rate that is given in micro-units per hour.
 func PerHour(micro int64, currency string) string {
-	return workload.RateOf("", workload.Rate(micro)).Show(currency)
+	return workload.RateFigure("").Of(workload.Rate(micro)).Show(currency)
 }
 
 // Percent formats parts per million as a percentage.
-func Percent(ppm int64) string { return workload.Share("", workload.PPM(ppm)).Show("") }
+func Percent(ppm int64) string { return workload.ShareFigure("").Of(workload.PPM(ppm)).Show("") }
 
 // PerKWh formats an energy price that is given in micro-units per kWh.
-func PerKWh(micro int64, currency string) string { return workload.Price("", micro).Show(currency) }
+func PerKWh(micro int64, currency string) string {
+	return workload.PriceFigure("").Of(micro).Show(currency)
+}
 
 // Duration formats a duration that is given in milliseconds.
 func Duration(ms int64) string { return workload.FormatSpan(time.Duration(ms) * time.Millisecond) }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // The servers report how many devices of a node a job can get now. The count is zero for a node of
@@ -72,7 +73,7 @@ func (n slurmNode) markIfDrained(gpus []*sluicev1.Gpu) bool {
 		case g.GetReason() == "OVERRIDE":
 			n.draining.why = g.GetReasonText()
 			for _, f := range g.GetReasonFigures() {
-				if f.GetName() == "because" { // This is the reason that the operator gave.
+				if f.GetName() == string(workload.FigBecause) { // This is the reason that the operator gave.
 					n.draining.why = cmpOr(f.GetText(), n.draining.why)
 				}
 			}

@@ -31,22 +31,22 @@ type ServiceDemand struct {
 
 // Reason says why a service has its wanted number of replicas at this demand.
 func (d ServiceDemand) Reason(svc state.Service) workload.Reason {
-	r, load := svc.Spec.Replicas, workload.Count("load", d.Load)
+	r, load := svc.Spec.Replicas, workload.FigLoad.Of(d.Load)
 	switch {
 	case r.Min == r.Max:
-		return workload.Why(workload.CodeReplicaLimit, workload.Count("min", int64(r.Min)), workload.Count("max", int64(r.Max)))
+		return workload.Why(workload.CodeReplicaLimit, workload.FigMin.Of(int64(r.Min)), workload.FigMax.Of(int64(r.Max)))
 	case d.Partial:
-		return workload.Why(workload.CodeDemandUnknown, workload.Name(workload.Because, d.Unknown))
+		return workload.Why(workload.CodeDemandUnknown, workload.FigBecause.Of(d.Unknown))
 	case d.Load > int64(r.Max)*r.Each:
-		return workload.Why(workload.CodeReplicaLimit, workload.Count("max", int64(r.Max)), load, workload.Count("each", r.Each))
+		return workload.Why(workload.CodeReplicaLimit, workload.FigMax.Of(int64(r.Max)), load, workload.FigEach.Of(r.Each))
 	}
 	spare := d.Load <= int64(svc.Wanted-1)*r.Each
 	if spare && svc.Wanted == r.Min {
-		return workload.Why(workload.CodeReplicaLimit, workload.Count("min", int64(r.Min)), load, workload.Count("each", r.Each))
+		return workload.Why(workload.CodeReplicaLimit, workload.FigMin.Of(int64(r.Min)), load, workload.FigEach.Of(r.Each))
 	}
-	why := workload.Why(workload.CodeDemand, load, workload.Count("each", r.Each))
+	why := workload.Why(workload.CodeDemand, load, workload.FigEach.Of(r.Each))
 	if spare {
-		why.Figures = append(why.Figures, workload.Span("spare replicas linger", r.Linger))
+		why.Figures = append(why.Figures, workload.FigSpareReplicasLinger.Of(r.Linger))
 	}
 	return why
 }
@@ -151,7 +151,7 @@ func (s *Services) scale(v *state.View, svc state.Service, reports ServiceReport
 	case moves.Start == 0 && len(moves.Stop) == 0:
 		return state.ServiceScaled{}, false
 	case updating:
-		why = workload.Why(workload.CodeUpdate, workload.Count("revision", int64(svc.Revision)))
+		why = workload.Why(workload.CodeUpdate, workload.FigRevision.Of(int64(svc.Revision)))
 	case moves.Start > 0:
 		why = workload.Why(workload.CodeReplaced)
 	}

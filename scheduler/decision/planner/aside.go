@@ -70,7 +70,7 @@ func (as *excluded) setAside() {
 			if !o.Freeze && o.Use != config.OverridePark || !inScope(o.Scope, d) {
 				continue
 			}
-			by := workload.Why(workload.CodeOverride, workload.Name("override", doc.Name), workload.Name("because", o.Reason))
+			by := workload.Why(workload.CodeOverride, workload.FigOverride.Of(doc.Name), workload.FigBecause.Of(o.Reason))
 			if o.Freeze {
 				why, aside, frozen = by, true, true
 			} else if _, twice := as.forced[id]; !twice {
@@ -90,7 +90,7 @@ func (as *excluded) setAside() {
 		// forbidden, and what no profile describes cannot be told how to mine.
 		if d.Assigned.Kind == workload.Mining {
 			if ban := as.sites.banOn(d.Site, d.Work.Coin); ban != "" {
-				as.forced[id] = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
+				as.forced[id] = workload.Why(workload.CodeBan, workload.FigCalendar.Of(ban))
 				continue
 			}
 			if why.Code == workload.CodeNoProfile {
@@ -104,7 +104,7 @@ func (as *excluded) setAside() {
 		}
 		if d.Kind == workload.ASIC && as.rate(d).AsFound() {
 			if ban := as.sites.banOn(d.Site, ""); ban != "" {
-				as.forced[id] = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
+				as.forced[id] = workload.Why(workload.CodeBan, workload.FigCalendar.Of(ban))
 				continue
 			}
 			as.asFound[id] = true
@@ -125,13 +125,13 @@ func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
 	case !d.Usable():
 		return unhealthy(d), true
 	case d.Defies.Cause == workload.NoAnswer:
-		return workload.Why(workload.CodeUnhealthy, workload.Name("fault", string(d.Defies.Cause)), workload.Name("note", d.Defies.Cause.Text())), true
+		return workload.Why(workload.CodeUnhealthy, workload.FigFault.Of(string(d.Defies.Cause)), workload.FigNote.Of(d.Defies.Cause.Text())), true
 	case as.Policy.JobProfile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
 		return whyNoProfile(as.Policy, d.Model), true
 	case d.Kind == workload.ASIC && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0 && as.rate(d).AsFound():
 		return whyNoWork(as.Policy, d.Model), true
 	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
-		why := workload.Why(workload.CodeStartFailed, workload.Count("failures", int64(d.Failures)))
+		why := workload.Why(workload.CodeStartFailed, workload.FigFailures.Of(int64(d.Failures)))
 		if d.Reason.Code == workload.CodeStartFailed {
 			why = d.Reason
 		}
@@ -145,15 +145,15 @@ func whyNoWork(policy *config.Set, model workload.ModelName) workload.Reason {
 	if policy.Profile(model) == nil {
 		return whyNoProfile(policy, model)
 	}
-	return workload.Why(workload.CodeNoProfile, workload.Name("missing", "a coin, pool and miner for "+string(model)))
+	return workload.Why(workload.CodeNoProfile, workload.FigMissing.Of("a coin, pool and miner for "+string(model)))
 }
 
 // unhealthy names what is wrong with a device.
 func unhealthy(d state.Device) workload.Reason {
 	if d.Code == "" {
-		return workload.Why(workload.CodeUnhealthy, workload.Name("note", d.Note))
+		return workload.Why(workload.CodeUnhealthy, workload.FigNote.Of(d.Note))
 	}
-	return workload.Why(workload.CodeUnhealthy, workload.Name("fault", d.Code), workload.Name("note", d.Note))
+	return workload.Why(workload.CodeUnhealthy, workload.FigFault.Of(d.Code), workload.FigNote.Of(d.Note))
 }
 
 // setAsideGangs treats every gang as one: it ends as a whole where a time limit
@@ -195,7 +195,7 @@ func (as *excluded) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) 
 	}
 	limit := j.Spec.Limits.Time
 	if a.Phase == workload.Running && limit > 0 && ranFor(j, as.Wall) >= workload.Instant(limit.Milliseconds()) {
-		return workload.Why(workload.CodeTimeLimit, workload.Span("limit", limit)), true
+		return workload.Why(workload.CodeTimeLimit, workload.FigLimit.Of(limit)), true
 	}
 	return workload.Reason{}, false
 }

@@ -55,7 +55,7 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 		case j.Phase == workload.Queued && j.NotBefore <= wall && !t.withheld[id]:
 			// Other queued jobs back off or have no placement, as their reason says.
 			if err := b.gate.CheckStart(&j); err != nil {
-				b.barred[id] = workload.Why(workload.CodeTenant, workload.Name("tenant", string(j.Spec.Tenant)), workload.Name(workload.Because, err.Error()))
+				b.barred[id] = workload.Why(workload.CodeTenant, workload.FigTenant.Of(string(j.Spec.Tenant)), workload.FigBecause.Of(err.Error()))
 			} else {
 				waiting.add(b, &j)
 			}

@@ -19,9 +19,6 @@ const (
 	bidLimit = 2_000
 )
 
-// wouldStartAt names a bid that was tried, as a figure of a reason.
-const wouldStartAt = "would start at"
-
 // resubmit tries the advice to cancel a queued job, and to submit it again with a change.
 func (r *Round) resubmit(id workload.JobID, change func(*workload.Spec)) Submission {
 	b := r.Board
@@ -75,20 +72,11 @@ func (r *Round) startingBid(id workload.JobID) (bid workload.Rate, start Outcome
 func withStartingBid(why workload.Reason, bid workload.Rate) workload.Reason {
 	why.Figures = slices.Clone(why.Figures)
 	for i, f := range why.Figures {
-		if f.Name == postedPrice {
-			why.Figures[i] = workload.RateOf(wouldStartAt, bid)
+		if workload.FigPricesAsk.Is(f) {
+			why.Figures[i] = workload.FigWouldStartAt.Of(bid)
 		}
 	}
 	return why
-}
-
-// figureValue returns the value of a reason's figure.
-func figureValue(why workload.Reason, name string) (value int64, found bool) {
-	i := slices.IndexFunc(why.Figures, func(f workload.Figure) bool { return f.Name == name })
-	if i < 0 {
-		return 0, false
-	}
-	return why.Figures[i].Value, true
 }
 
 // advise tries the changes that could start a waiting job, and keeps those that do.
@@ -98,13 +86,13 @@ func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 		return // A trial submits the job anew, and so without its checkpoint.
 	}
 	if b.View.Devices.Len() > bidLimit {
-		if posted, asked := figureValue(why, postedPrice); asked {
+		if posted, asked := why.Value(workload.FigPricesAsk); asked {
 			x.BreakEvenBid = workload.Rate(posted)
 		}
 		return
 	}
 	spec := b.View.Jobs.At(id).Spec
-	if n, _ := figureValue(why, WouldFit); n > 0 && spec.Gang.Elastic == nil {
+	if n, _ := why.Value(workload.FigWouldFit); n > 0 && spec.Gang.Elastic == nil {
 		if _, starts := r.tryStart(id, func(s *workload.Spec) { s.Gang.GPUs = int(n) }); starts {
 			x.FewerGPUs = n
 		}
@@ -144,9 +132,9 @@ func (r *Round) adviseOnDevice(alt *Alternative, device workload.DeviceID) {
 	}
 	alt.Reason = r.reasonAt(alt.Use.Job, alt.Reason, bid)
 	if slices.Contains(start.Devices, device) {
-		f := workload.RateOf("bid", bid)
+		f := workload.FigBid.Of(bid)
 		alt.WouldWinAt = &f
-	} else if _, named := figureValue(alt.Reason, wouldStartAt); named {
-		alt.Reason.Figures = append(alt.Reason.Figures, workload.Name("but on", "another GPU"))
+	} else if _, named := alt.Reason.Value(workload.FigWouldStartAt); named {
+		alt.Reason.Figures = append(alt.Reason.Figures, workload.FigButOn.Of("another GPU"))
 	}
 }

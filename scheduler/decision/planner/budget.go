@@ -178,14 +178,14 @@ func (bs *budgets) pays(j *state.Job, money market.Money, width int) bool {
 // whyBudget returns the reason for a job whose cost could exceed what is left of its tenant's budget.
 func (bs *budgets) whyBudget(j *state.Job, cost, left budgetCost) workload.Reason {
 	u := bs.byTenant[j.Spec.Tenant]
-	month, could, has := "this month", cost.now, left.now
+	month, could, has := workload.FigCostThisMonth, cost.now, left.now
 	if cost.now <= left.now {
-		month, could, has = "in a later month", cost.later, left.later
+		month, could, has = workload.FigCostLater, cost.later, left.later
 	}
-	figures := []workload.Figure{workload.Amount("could cost "+month, could), workload.Amount("left for it", max(has, 0)), workload.Amount("budget", u.Amount),
-		workload.Amount("spent", u.Spent), workload.When("until", u.Until)}
+	figures := []workload.Figure{month.Of(could), workload.FigMoneyLeft.Of(max(has, 0)), workload.FigBudget.Of(u.Amount),
+		workload.FigSpent.Of(u.Spent), workload.FigUntil.Of(u.Until)}
 	if j.Spec.Limits.Time == 0 && j.Spec.Replica == nil {
-		figures = append(figures, workload.Name("would cost less with", "limits.time"))
+		figures = append(figures, workload.FigWouldCostLessWith.Of("limits.time"))
 	}
 	return workload.Why(workload.CodeBudget, figures...)
 }

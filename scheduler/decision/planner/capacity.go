@@ -216,28 +216,25 @@ func (b *Board) widestUnder(zone, ci int, watts int64, perNode int) int64 {
 	return max(limit-b.headroom.idle[zone], 0) / more / share * share
 }
 
-// WouldFit names the figure of a reason that says how many devices a cap leaves power for.
-const WouldFit = "would fit"
-
 // whyCapped returns the reason for a job that a cap keeps from starting. It gives the gang's draw, the cap, the
 // power left, and the period for which the cap is lowered.
 func (b *Board) whyCapped(zone int, o offer) workload.Reason {
 	watts := max(o.money.Watts, b.inventory.classes[o.class].idle.Watts)
-	figures := []workload.Figure{workload.Name("zone", b.zones.name(zone)), workload.Power("needs", watts*int64(o.width))}
+	figures := []workload.Figure{workload.FigZone.Of(b.zones.name(zone)), workload.FigNeedsPower.Of(watts * int64(o.width))}
 	if limit := b.Problem.Zones[zone].CapW; limit >= 0 {
 		left := limit - b.headroom.idle[zone] + int64(o.width)*b.inventory.classes[o.class].idle.Watts
-		figures = append(figures, workload.Power("may draw", b.zones.list[zone].capW), workload.Power("left for it", max(left, 0)),
-			workload.Count(WouldFit, b.widestUnder(zone, o.class, watts, b.View.Jobs.At(b.offering.jobs[o.job]).Spec.Gang.PerNode)))
+		figures = append(figures, workload.FigMayDraw.Of(b.zones.list[zone].capW), workload.FigPowerLeft.Of(max(left, 0)),
+			workload.FigWouldFit.Of(b.widestUnder(zone, o.class, watts, b.View.Jobs.At(b.offering.jobs[o.job]).Spec.Gang.PerNode)))
 	}
 	by, from, until := b.zones.cappedBy(zone)
 	if by != "" {
-		figures = append(figures, workload.Name(capBy, by))
+		figures = append(figures, workload.FigLoweredBy.Of(by))
 	}
 	if from != 0 {
-		figures = append(figures, workload.When("lowered since", from))
+		figures = append(figures, workload.FigLoweredSince.Of(from))
 	}
 	if until != 0 {
-		figures = append(figures, workload.When("until", until))
+		figures = append(figures, workload.FigUntil.Of(until))
 	}
 	return workload.Why(workload.CodeCap, figures...)
 }

@@ -138,7 +138,7 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 		if (o.Use == config.OverrideTrain || o.Use == config.OverrideMine) && inScope(o.Scope, d) {
 			noMine = noMine || o.Use == config.OverrideTrain
 			noTrain = noTrain || o.Use == config.OverrideMine
-			by = workload.Why(workload.CodeOverride, workload.Name("override", doc.Name), workload.Name("because", o.Reason))
+			by = workload.Why(workload.CodeOverride, workload.FigOverride.Of(doc.Name), workload.FigBecause.Of(o.Reason))
 		}
 	}
 	return noMine, noTrain, by

@@ -84,7 +84,7 @@ func (s *sites) whyUnprofitable(d state.Device) (workload.Reason, bool) {
 		watts = rating.Ordered()
 	}
 	loss := market.EnergyRate(watts+rating.NodeRise(), site.priceOf(workload.Mining)) - price.Gross(hash) - s.atRest(d).Energy
-	return workload.Why(workload.CodeUnprofit, workload.RateOf("loses", loss)), known && site.known && loss > 0
+	return workload.Why(workload.CodeUnprofit, workload.FigLoses.Of(loss)), known && site.known && loss > 0
 }
 
 // bookedMoney returns the revenue and cost of an excluded device, as the books record them.

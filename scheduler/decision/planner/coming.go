@@ -176,9 +176,9 @@ func (c comingCap) whyLowered(j *state.Job, d *state.Device) (workload.Reason, b
 		if !isLower(then.capW, now) {
 			continue
 		}
-		figures := []workload.Figure{workload.Name("zone", then.key.name()), workload.Power("may draw", then.capW), workload.When("from", c.at)}
+		figures := []workload.Figure{workload.FigZone.Of(then.key.name()), workload.FigMayDraw.Of(then.capW), workload.FigFrom.Of(c.at)}
 		if by := c.after.sites.curtailedBy(*d); by != "" {
-			figures = append(figures, workload.Name(capBy, by))
+			figures = append(figures, workload.FigLoweredBy.Of(by))
 		}
 		return workload.Why(workload.CodeCap, figures...), true
 	}

@@ -48,7 +48,7 @@ func TestEachJobStopsItsOwnGraceBeforeACap(t *testing.T) {
 			w.runAhead(5*time.Minute + StopMargin)
 			w.wantUses(map[string]int{"job 2": 1, "KAS": 2})
 			w.wantJob(slow, workload.Queued, workload.CodeCap)
-			if by := figure(w.s.Jobs.At(slow).Reason, capBy); by != "grid" {
+			if by := w.s.Jobs.At(slow).Reason.Text(workload.FigLoweredBy); by != "grid" {
 				t.Errorf("got a cap by %q, want by grid", by)
 			}
 			w.runAhead(30*time.Second + StopMargin)

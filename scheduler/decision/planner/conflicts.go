@@ -311,7 +311,7 @@ func (p *feasibility) addTarget(policy *config.Set, d config.Document, at worklo
 	}
 }
 
-func showShare(s workload.PPM) string { return workload.Share("", s).Show("") }
+func showShare(s workload.PPM) string { return workload.ShareFigure("").Of(s).Show("") }
 
 // addSite adds the caps of a site and its halls, and the mean draw that its quota allows.
 func (p *feasibility) addSite(d config.Document, at workload.Instant) {

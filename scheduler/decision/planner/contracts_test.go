@@ -134,7 +134,7 @@ func TestExplanationsNameTheRuleOfThisDevice(t *testing.T) {
 	for _, id := range []workload.DeviceID{"n1/0", "n2/0"} {
 		x, _ := w.round.ExplainDevice(id)
 		for _, alt := range x.Alternatives {
-			if alt.Reason.Code != workload.CodeOffer || figure(alt.Reason, offerBy) != "flexibility" {
+			if alt.Reason.Code != workload.CodeOffer || alt.Reason.Text(workload.FigOffer) != "flexibility" {
 				t.Errorf("%s, %s: %s", id, alt.Use, alt.Reason.Sentence("USD"))
 			}
 		}

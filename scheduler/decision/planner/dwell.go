@@ -54,31 +54,14 @@ func (s *sites) parkedByPrice(d state.Device) bool {
 	case workload.CodeUnprofit, workload.CodeStable, workload.CodeHeld, workload.CodeTarget, workload.CodeDwell, workload.CodePeak, workload.CodeEnergyQuota:
 		return true
 	case workload.CodeCap:
-		by := figure(d.Reason, capBy)
+		by := d.Reason.Text(workload.FigLoweredBy)
 		order, _ := s.View.Order(by) // one that was given anew since, as for a solar surplus, is another curtailment
 		return by == s.curtailedBy(d) && order.Index <= uint64(d.Epoch)
 	case workload.CodeOffer:
-		return figure(d.Reason, offerBy) == s.byName[d.Site].offer.name
+		return d.Reason.Text(workload.FigOffer) == s.byName[d.Site].offer.name
 	}
 	return false
 }
-
-// figure is the text of a figure of a reason, or "".
-func figure(why workload.Reason, name string) string {
-	for _, f := range why.Figures {
-		if f.Name == name {
-			return f.Text
-		}
-	}
-	return ""
-}
-
-// capBy and offerBy name, in a reason, what lowers a cap for a while and what
-// pays for the power not drawn.
-const (
-	capBy   = "lowered by"
-	offerBy = "offer"
-)
 
 // curtailedBy is the calendar or the override that lowers the power a device
 // may draw now, or "".

@@ -194,7 +194,7 @@ func TestReasonsDoNotTakeTurns(t *testing.T) {
 	}
 	w.wantJob(gang, workload.Queued, workload.CodeCap)
 	w.settled()
-	if text, want := figure(w.s.Jobs.At(gang).Reason, "zone"), "n1"; text != want {
+	if text, want := w.s.Jobs.At(gang).Reason.Text(workload.FigZone), "n1"; text != want {
 		t.Errorf("the job waits as %q, which does not name %q", text, want)
 	}
 }

@@ -118,9 +118,9 @@ func (r *Round) miningAlternative(x *DeviceExplanation, k int, rating market.Rat
 		alt.Sources = rating.Measure(own).Sources
 	}
 	if b.Problem.Mining[k].Banned {
-		alt.Reason = workload.Why(workload.CodeNoPrice, workload.Name("coin", string(cl.option.Coin)))
+		alt.Reason = workload.Why(workload.CodeNoPrice, workload.FigCoin.Of(string(cl.option.Coin)))
 		if ban := b.sites.banOn(b.inventory.classes[cl.class].site, cl.option.Coin); ban != "" {
-			alt.Reason = workload.Why(workload.CodeBan, workload.Name("calendar", ban))
+			alt.Reason = workload.Why(workload.CodeBan, workload.FigCalendar.Of(ban))
 		}
 	}
 	return alt
@@ -153,13 +153,13 @@ func (r *Round) jobAlternatives(ci int, device workload.DeviceID, assigned workl
 		case len(out) >= maxJobsShown:
 			continue
 		case len(r.Jobs[o.job]) > 0:
-			alt.Reason = workload.Why(workload.CodeJob, workload.Name("placed on", string(b.inventory.devices[r.Jobs[o.job][0]])))
+			alt.Reason = workload.Why(workload.CodeJob, workload.FigPlacedOn.Of(string(b.inventory.devices[r.Jobs[o.job][0]])))
 		default:
 			if x == nil {
 				x = solve.NewExplainer(&b.Problem, &r.Result)
 			}
 			alt.Reason = r.whyJob(x, o.job)
-			_, priced := figureValue(alt.Reason, postedPrice)
+			_, priced := alt.Reason.Value(workload.FigPricesAsk)
 			if (priced || b.dwell.hides(alt.Reason, b.View.Jobs.At(id).Spec)) && tried < maxBidsTried && b.View.Devices.Len() <= bidLimit {
 				tried++
 				r.adviseOnDevice(&alt, device)
@@ -194,7 +194,7 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 	for k := range x.Alternatives {
 		alt := &x.Alternatives[k]
 		if gain := alt.Money.Net() - own.Net(); !alt.Now && alt.Reason.Code == workload.CodePrice && gain > 0 { // a job that would pay at the tariff
-			if why, ok := r.dearer(ci, alt.Money.Watts-own.Watts, gain, workload.RateOf("gain", gain)); ok {
+			if why, ok := r.dearer(ci, alt.Money.Watts-own.Watts, gain, workload.FigGain.Of(gain)); ok {
 				alt.Reason = why
 			}
 		}
@@ -207,7 +207,7 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 		}
 		alt.Reason = r.whyNot(ci, own, assigned, *alt)
 		if alt.Reason.Code == workload.CodeHeld && b.Inventory.Devices[i].Dwell && assigned.Kind != workload.Training {
-			alt.Reason = workload.Why(workload.CodeDwell, append(alt.Reason.Figures, workload.Span("dwell", b.Cluster.MinDwell))...)
+			alt.Reason = workload.Why(workload.CodeDwell, append(alt.Reason.Figures, workload.FigDwell.Of(b.Cluster.MinDwell))...)
 		}
 		if alt.Reason.Code == workload.CodeCap {
 			if power == nil {
@@ -218,7 +218,7 @@ func (r *Round) settleNow(x *DeviceExplanation, i int, assigned workload.Use, re
 			}
 		}
 		if alt.Money.Net() <= own.Net() && alt.Use.Kind == workload.Mining {
-			f := workload.RateOf("net above", own.Net())
+			f := workload.FigNetAbove.Of(own.Net())
 			alt.WouldWinAt = &f
 		}
 	}
@@ -243,12 +243,12 @@ func (r *Round) whyNot(ci int, own market.Money, assigned workload.Use, alt Alte
 	b := r.Board
 	gain := alt.Money.Net() - own.Net()
 	if gain <= 0 {
-		return workload.Why(workload.CodePrice, workload.RateOf("nets less by", -gain))
+		return workload.Why(workload.CodePrice, workload.FigNetsLessBy.Of(-gain))
 	}
-	if why, ok := r.whyNeededForFloor(ci, own.Watts-alt.Money.Watts, workload.RateOf("gain", gain)); ok {
+	if why, ok := r.whyNeededForFloor(ci, own.Watts-alt.Money.Watts, workload.FigGain.Of(gain)); ok {
 		return why
 	}
-	if why, ok := r.dearer(ci, alt.Money.Watts-own.Watts, gain, workload.RateOf("gain", gain)); ok {
+	if why, ok := r.dearer(ci, alt.Money.Watts-own.Watts, gain, workload.FigGain.Of(gain)); ok {
 		return why
 	}
 	pays, _ := b.energy.paid(b.inventory.classes[ci].site, alt.Money.Watts-own.Watts)
@@ -257,14 +257,14 @@ func (r *Round) whyNot(ci int, own market.Money, assigned workload.Use, alt Alte
 		if cl.class == ci && alt.Use.Kind == workload.Mining && cl.option.ID == alt.Use.Option {
 			cell = k
 			if late, ok := r.late(k, gain-pays); ok {
-				return workload.Why(workload.CodeStable, append([]workload.Figure{workload.RateOf("gain", gain-pays)}, late...)...)
+				return workload.Why(workload.CodeStable, append([]workload.Figure{workload.FigGain.Of(gain - pays)}, late...)...)
 			}
 		}
 	}
 	if assigned.Kind == workload.Training {
 		return r.whyKept(assigned.Job, gain)
 	}
-	return r.whyLimited(ci, cell, alt.Use.Kind != workload.Parked, workload.RateOf("gain", gain))
+	return r.whyLimited(ci, cell, alt.Use.Kind != workload.Parked, workload.FigGain.Of(gain))
 }
 
 // thresholds are the gross and the energy price at which a cell nets what
@@ -295,7 +295,7 @@ func (x *DeviceExplanation) DecidedBy(stakes []Stake) {
 	}
 	for i := range x.Alternatives {
 		if alt := &x.Alternatives[i]; !alt.Now && alt.Money.Net() > x.Now.Money.Net() {
-			alt.Reason = workload.Why(workload.CodeTarget, workload.Name("target", stakes[0].Target))
+			alt.Reason = workload.Why(workload.CodeTarget, workload.FigTarget.Of(stakes[0].Target))
 		}
 	}
 }

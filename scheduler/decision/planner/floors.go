@@ -106,7 +106,7 @@ func (r *Round) whyNeededForFloor(ci int, less int64, figures ...workload.Figure
 		}
 		floors := b.sites.byName[b.inventory.classes[ci].site].floors
 		f := floors[slices.IndexFunc(floors, func(f Floor) bool { return f.Calendar == b.rows[i].name })]
-		return workload.Why(workload.CodeFloor, append(slices.Clip(figures), workload.Name("calendar", f.Calendar), workload.Power("at least", f.Power))...), true
+		return workload.Why(workload.CodeFloor, append(slices.Clip(figures), workload.FigCalendar.Of(f.Calendar), workload.FigAtLeast.Of(f.Power))...), true
 	}
 	return workload.Reason{}, false
 }

@@ -18,7 +18,7 @@ func worksBesideForeign(d state.Device) bool {
 }
 
 func whyForeign(d state.Device) workload.Reason {
-	return workload.Why(workload.CodeForeign, workload.Name("by", d.Foreign))
+	return workload.Why(workload.CodeForeign, workload.FigBy.Of(d.Foreign))
 }
 
 // parkForeign takes from a plan the new work that it gives to GPUs with a foreign process. The stops stay.

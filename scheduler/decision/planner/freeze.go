@@ -91,9 +91,9 @@ func (as *excluded) yieldToCaps() {
 }
 
 func (as *excluded) whyYields(d state.Device, z int) workload.Reason {
-	figures := []workload.Figure{workload.Name("zone", as.zones.name(z)), workload.Power("may draw", as.zones.list[z].capW)}
+	figures := []workload.Figure{workload.FigZone.Of(as.zones.name(z)), workload.FigMayDraw.Of(as.zones.list[z].capW)}
 	if by := as.sites.curtailedBy(d); by != "" {
-		figures = append(figures, workload.Name(capBy, by))
+		figures = append(figures, workload.FigLoweredBy.Of(by))
 	}
 	return workload.Why(workload.CodeCap, figures...)
 }

@@ -126,6 +126,6 @@ func (ob *offerBuilder) addWithheld() {
 			ob.waits[id] = ob.whyLocal(j)
 			continue
 		}
-		ob.waits[id] = workload.Why(workload.CodeNoFit, workload.Count("needs", int64(narrowest(j.Spec.Gang))))
+		ob.waits[id] = workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))))
 	}
 }

@@ -62,7 +62,7 @@ func (r *Round) PlaceJob(v *state.View, spec workload.Spec, now, wall workload.I
 		return p, workload.Errorf(workload.Unavailable, "no devices could take the job now: %s", p.Waits.Sentence(b.Cluster.Currency))
 	}
 	if spec.NotBefore > wall && p.StartsBy < now+spec.NotBefore-wall {
-		p.StartsBy, p.Waits = 0, workload.Why(workload.CodeQueue, workload.When("not before", spec.NotBefore))
+		p.StartsBy, p.Waits = 0, workload.Why(workload.CodeQueue, workload.FigNotBefore.Of(spec.NotBefore))
 	}
 	p.GPUKind = b.kindOf(class, width, b.inventory.devices[b.inventory.classes[class].devices[0]])
 	p.Pays = money.Gross.Over(spec.Limits.Time.Milliseconds(), workload.Up) * workload.Money(width)

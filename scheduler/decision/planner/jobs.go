@@ -87,8 +87,8 @@ func (ob *offerBuilder) build() (*offering, jobNumbers) {
 // filter that it came furthest through is the reason.
 func (ob *offerBuilder) addQueued(j state.Job) {
 	if t := ob.Policy.Tenant(j.Spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && narrowest(j.Spec.Gang) > t.Guarantee+t.Borrow {
-		ob.waits[j.ID] = workload.Why(workload.CodeQuota, workload.Name("rule", string(config.KindTenant)+"/"+string(j.Spec.Tenant)),
-			workload.Count("needs", int64(narrowest(j.Spec.Gang))), workload.Count("may have", int64(t.Guarantee+t.Borrow)))
+		ob.waits[j.ID] = workload.Why(workload.CodeQuota, workload.FigRule.Of(string(config.KindTenant)+"/"+string(j.Spec.Tenant)),
+			workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))), workload.FigMayHave.Of(int64(t.Guarantee+t.Borrow)))
 		return
 	}
 	own := ob.windows.windowOf(&j)
@@ -207,20 +207,20 @@ func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 		return workload.Why(workload.CodeReserved)
 	case o.local:
 		if h, ok := ob.reservations.holdOf(o.j.ID); ok && h.known() && o.j.Spec.Lending() == nil {
-			return workload.Why(workload.CodeDataLocal, workload.Count("needs", int64(h.width)), workload.Count("reserved", int64(h.free)), workload.When("starts by", h.at))
+			return workload.Why(workload.CodeDataLocal, workload.FigNeeds.Of(int64(h.width)), workload.FigReserved.Of(int64(h.free)), workload.FigStartsBy.Of(h.at))
 		}
 		return ob.whyLocal(o.j)
 	case o.need > 0:
-		return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(o.need)), workload.Count("best place has", int64(o.have)))
+		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(o.need)), workload.FigBestPlaceHas.Of(int64(o.have)))
 	case o.noProfile != "":
-		return workload.Why(workload.CodeNoProfile, workload.Name("model", string(o.noProfile)))
+		return workload.Why(workload.CodeNoProfile, workload.FigModel.Of(string(o.noProfile)))
 	}
 	for _, d := range ob.inventory.asideKind { // there are such devices, but they stand aside
 		if state.Eligible(o.j.Spec, d) {
 			if c, closed := ob.closed[d.Node]; closed {
 				return c.why
 			}
-			return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(o.j.Spec.Gang.GPUs)), workload.Count("best place has", 0))
+			return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(o.j.Spec.Gang.GPUs)), workload.FigBestPlaceHas.Of(0))
 		}
 	}
 	for _, c := range ob.inventory.classes {
@@ -239,13 +239,13 @@ func asksFor(g workload.Gang) []workload.Figure {
 		for i, m := range g.Models {
 			names[i] = string(m)
 		}
-		figures = append(figures, workload.Name("asks for", strings.Join(names, " or ")))
+		figures = append(figures, workload.FigAsksFor.Of(strings.Join(names, " or ")))
 	}
 	if g.Memory > 0 {
-		figures = append(figures, workload.Name("memory", workload.FormatBytes(g.Memory)))
+		figures = append(figures, workload.FigMemory.Of(workload.FormatBytes(g.Memory)))
 	}
 	if g.Site != "" {
-		figures = append(figures, workload.Name("at site", string(g.Site)))
+		figures = append(figures, workload.FigAtSite.Of(string(g.Site)))
 	}
 	return figures
 }

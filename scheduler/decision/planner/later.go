@@ -111,6 +111,6 @@ func (l *later) whyWait(j *state.Job) (workload.Reason, bool) {
 	if !known || then.Start == 0 {
 		return workload.Reason{}, false
 	}
-	return workload.Why(workload.CodeLater, workload.When("starts about", l.Now-l.Now%1000+workload.Instant(then.Start*1000)),
-		workload.Amount("saves", workload.Money((now.Cost-then.Cost)*int64(width)))), true
+	return workload.Why(workload.CodeLater, workload.FigStartsAbout.Of(l.Now-l.Now%1000+workload.Instant(then.Start*1000)),
+		workload.FigSaves.Of(workload.Money((now.Cost-then.Cost)*int64(width)))), true
 }

@@ -21,6 +21,6 @@ func (b *base) lenders(spec workload.Spec) []workload.NodeID {
 
 // whyNotLent says how many nodes could be lent, if a replica gets none of them.
 func (b *base) whyNotLent(j state.Job) workload.Reason {
-	return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(j.Spec.Gang.GPUs)),
-		workload.Name("guest", string(j.Spec.Lending().To)), workload.Count("nodes that can be lent", int64(len(b.lenders(j.Spec)))))
+	return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(j.Spec.Gang.GPUs)),
+		workload.FigGuest.Of(string(j.Spec.Lending().To)), workload.FigNodesThatCanBeLent.Of(int64(len(b.lenders(j.Spec)))))
 }

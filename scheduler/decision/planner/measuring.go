@@ -64,7 +64,7 @@ func (m *mining) trialOf(class int) int {
 // reports its draw stays there until a profile states it.
 func whyOnTrial(c *class, o market.Option) workload.Reason {
 	if c.kind == workload.ASIC && o.HashrateMeasured {
-		return workload.Why(workload.CodeNoProfile, workload.Name("model", string(c.key.model)), workload.Name("missing", "its power, which it does not report"))
+		return workload.Why(workload.CodeNoProfile, workload.FigModel.Of(string(c.key.model)), workload.FigMissing.Of("its power, which it does not report"))
 	}
-	return workload.Why(workload.CodeMeasuring, workload.Name("algorithm", o.Mode.Algorithm), workload.Name("miner", o.Miner))
+	return workload.Why(workload.CodeMeasuring, workload.FigAlgorithm.Of(o.Mode.Algorithm), workload.FigMiner.Of(o.Miner))
 }

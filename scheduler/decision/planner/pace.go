@@ -274,7 +274,7 @@ func (r *Round) addPaced(p *state.Plan) {
 // limitFigures returns the power limit and speed of an offer for its reason, or nil at full speed.
 func (ps *paces) limitFigures(o offer) []workload.Figure {
 	if s := ps.step(o.class, o.flex); s.Cap > 0 {
-		return []workload.Figure{workload.Power("power limit", s.Cap), workload.Share("speed under it", s.Speed)}
+		return []workload.Figure{workload.FigPowerLimit.Of(s.Cap), workload.FigSpeedUnderIt.Of(s.Speed)}
 	}
 	return nil
 }

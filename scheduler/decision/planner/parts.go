@@ -81,11 +81,11 @@ func (c *Capacity) refuseOnlyParts(spec workload.Spec) *workload.Error {
 
 // whyNoProfile says why a model has no profile.
 func whyNoProfile(policy *config.Set, model workload.ModelName) workload.Reason {
-	figures := []workload.Figure{workload.Name("model", string(model))}
+	figures := []workload.Figure{workload.FigModel.Of(string(model))}
 	if part, is := workload.PartOf(model); is {
-		figures = append(figures, workload.Name("needs", "parts: true in DeviceProfile "+string(part.Card)))
+		figures = append(figures, workload.FigNeedsDocument.Of("parts: true in DeviceProfile "+string(part.Card)))
 	} else if name := policy.SimilarProfile(model); name != "" {
-		figures = append(figures, workload.Name("similar", name))
+		figures = append(figures, workload.FigSimilar.Of(name))
 	}
 	return workload.Why(workload.CodeNoProfile, figures...)
 }

@@ -369,7 +369,7 @@ func (r *Round) whyPeakTooHigh(ci int, more int64, gain workload.Rate) ([]worklo
 
 func (p peak) figures(line int) []workload.Figure {
 	l := p.lines[line]
-	return []workload.Figure{workload.Power("highest draw so far", l.free), workload.Price("each kWh above costs", p.surcharge(line+1)), workload.When("until", l.until)}
+	return []workload.Figure{workload.FigHighestDrawSoFar.Of(l.free), workload.FigEachKWhAboveCosts.Of(p.surcharge(line + 1)), workload.FigUntil.Of(l.until)}
 }
 
 // peakLimits returns, for each site's zone, the draw up to which new jobs do not change the peak.

@@ -157,7 +157,7 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 		}
 		a, _ := b.View.Jobs.At(id).Current()
 		group := len(p.Stops) + 1
-		why := workload.Why(workload.CodePreempted, workload.RateOf("bid", market.Bid(b.Policy, b.View.Jobs.At(id).Spec)))
+		why := workload.Why(workload.CodePreempted, workload.FigBid.Of(market.Bid(b.Policy, b.View.Jobs.At(id).Spec)))
 		if c := b.inventory.classes[b.offering.offers[b.Problem.Jobs[pos].Current].class]; c.key.noTrain {
 			why = c.by
 		}
@@ -171,7 +171,7 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 		for _, id := range x.victims {
 			a, _ := b.View.Jobs.At(id).Current()
 			p.Stops = append(p.Stops, state.Stop{Group: group, Job: id, Attempt: a.Number,
-				Reason: workload.Why(workload.CodePreempted, workload.Count("for job", int64(x.job)))})
+				Reason: workload.Why(workload.CodePreempted, workload.FigForJob.Of(int64(x.job)))})
 			for _, dev := range a.Devices {
 				groups[dev] = group
 			}

@@ -54,16 +54,22 @@ func (r *Round) PowerPrices(class int) []PowerPrice {
 
 // figures are the price as parts of a reason.
 func (p PowerPrice) figures() []workload.Figure {
-	more := workload.FormatWatts(p.StepW)
-	out := []workload.Figure{workload.RateOf(more+" more at "+p.Zone+" brings", p.More)}
+	out := []workload.Figure{workload.FigMorePower(p.StepW, p.Zone).Of(p.More)}
 	if p.More > 0 && p.SaturatesW < p.StepW {
-		out = append(out, workload.Power("all of it with", p.SaturatesW))
+		out = append(out, workload.FigAllOfItWith.Of(p.SaturatesW))
 	}
 	if p.LessOK {
-		out = append(out, workload.RateOf(more+" less costs", p.Less))
+		out = append(out, workload.FigLessPower(p.StepW).Of(p.Less))
 	}
 	return out
 }
+
+// Limits of a target that are no rule or zone. Clients read these values.
+const (
+	LimitJobs    = "fitting jobs"
+	LimitDevices = "devices"
+	LimitDwell   = "Cluster.minDwell"
+)
 
 // limits names what keeps a missed target from getting closer.
 func (r *Round) limits(rep decide.TargetReport) []string {
@@ -91,13 +97,13 @@ func (r *Round) limits(rep decide.TargetReport) []string {
 		}
 	}
 	if slices.ContainsFunc(b.Inventory.Devices, func(d decide.Device) bool { return d.Dwell && b.inRowScope(b.Problem.Rows[rep.Row], d.Class) }) {
-		out = append(out, "Cluster.minDwell")
+		out = append(out, LimitDwell)
 	}
 	if classes > 0 {
-		out = append(out, "devices")
+		out = append(out, LimitDevices)
 	}
 	if len(out) == 0 {
-		out = append(out, "fitting jobs")
+		out = append(out, LimitJobs)
 	}
 	const most = 4
 	if len(out) > most {

@@ -181,8 +181,8 @@ func (cs *calls) whyBreaksPromise(j *state.Job, ci int, draw int64, width int) (
 			continue
 		}
 		if more := draw - int64(width)*c.idle.Watts; l.stuck+more > l.boundW {
-			return workload.Why(workload.CodeNotice, workload.Name("calendar", l.calendar), workload.When("from", l.from), workload.Span("takes to stop", j.Grace(cs.Cluster.MaxGrace)),
-				workload.Power("may be drawn then", l.boundW), workload.Power("would be", l.stuck+more)), true
+			return workload.Why(workload.CodeNotice, workload.FigCalendar.Of(l.calendar), workload.FigFrom.Of(l.from), workload.FigTakesToStop.Of(j.Grace(cs.Cluster.MaxGrace)),
+				workload.FigMayBeDrawnThen.Of(l.boundW), workload.FigWouldBe.Of(l.stuck+more)), true
 		}
 	}
 	return workload.Reason{}, false
@@ -231,8 +231,8 @@ func (r *Round) jobsBreakingPromises() map[workload.JobID]workload.Reason {
 				key := string(c.site) + "/" + l.calendar
 				if more[key] += draw; l.stuck+more[key] > l.boundW {
 					more[key] -= draw
-					out[j.ID] = workload.Why(workload.CodeNotice, workload.Name("calendar", l.calendar), workload.When("from", l.from),
-						workload.Span("takes to stop", j.Grace(b.Cluster.MaxGrace)), workload.Power("may be drawn then", l.boundW))
+					out[j.ID] = workload.Why(workload.CodeNotice, workload.FigCalendar.Of(l.calendar), workload.FigFrom.Of(l.from),
+						workload.FigTakesToStop.Of(j.Grace(b.Cluster.MaxGrace)), workload.FigMayBeDrawnThen.Of(l.boundW))
 				}
 			}
 		}

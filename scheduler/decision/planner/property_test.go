@@ -163,7 +163,7 @@ func TestBreakEvenBidIsTrue(t *testing.T) {
 		}
 		asked++
 		for _, f := range x.Reasons[0].Figures {
-			if f.Name == postedPrice || f.Name == "would start at" && f.Value != int64(x.BreakEvenBid) {
+			if workload.FigPricesAsk.Is(f) || f.Name == "would start at" && f.Value != int64(x.BreakEvenBid) {
 				rt.Fatalf("two bids are named: %d and %+v", x.BreakEvenBid, f)
 			}
 		}

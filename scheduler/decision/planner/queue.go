@@ -283,25 +283,25 @@ func (q *queue) standingReason(id workload.JobID) (workload.Reason, bool) {
 	}
 	j := q.View.Jobs.At(id)
 	c := q.claimOf(&j)
-	figures := []workload.Figure{workload.Count("position", int64(s.Position)), workload.Count("of", int64(s.Queue))}
+	figures := []workload.Figure{workload.FigPosition.Of(int64(s.Position)), workload.FigQueueLength.Of(int64(s.Queue))}
 	if s.Kind > 1 {
-		figures = append(figures, workload.Count("among its kind", int64(s.OfKind)), workload.Count("alike", int64(s.Kind)))
+		figures = append(figures, workload.FigAmongItsKind.Of(int64(s.OfKind)), workload.FigAlike.Of(int64(s.Kind)))
 	}
 	if c.factor != workload.One {
-		figures = append(figures, workload.Share("bid counts", c.factor))
+		figures = append(figures, workload.FigBidCounts.Of(c.factor))
 	}
-	figures = append(figures, workload.Span("waited", time.Duration(c.waited)*time.Millisecond))
+	figures = append(figures, workload.FigWaited.Of(time.Duration(c.waited)*time.Millisecond))
 	switch {
 	case c.dated:
-		figures = append(figures, workload.Span("laxity", max(time.Duration(c.slack)*time.Millisecond, 0)))
+		figures = append(figures, workload.FigLaxity.Of(max(time.Duration(c.slack)*time.Millisecond, 0)))
 	case j.Spec.Value.Deadline != 0:
-		figures = append(figures, workload.When("too late for", j.Spec.Value.Deadline))
+		figures = append(figures, workload.FigTooLateFor.Of(j.Spec.Value.Deadline))
 	}
 	if s.TenantsAhead > 0 {
-		figures = append(figures, workload.Count("tenants ahead", int64(s.TenantsAhead)))
+		figures = append(figures, workload.FigTenantsAhead.Of(int64(s.TenantsAhead)))
 	}
 	if q.owed[id] {
-		figures = append(figures, workload.Name("guarantee of", string(j.Spec.Tenant)))
+		figures = append(figures, workload.FigGuaranteeOf.Of(string(j.Spec.Tenant)))
 	}
 	return workload.Why(workload.CodeQueue, figures...), true
 }

@@ -103,6 +103,6 @@ func (eb *energyBuilder) quota(name workload.SiteName, site *config.Site) Quota 
 // worth in other hours of the quota, if so.
 func (e *energy) saves(site workload.SiteName, more int64, gain workload.Rate) ([]workload.Figure, bool) {
 	q := e.quotas[site]
-	figures := []workload.Figure{workload.Price("each kWh has to earn", q.MicroPerKWh), workload.Count("kWh left", q.LeftWh/1000), workload.When("until", q.Until)}
+	figures := []workload.Figure{workload.FigEachKWhHasToEarn.Of(q.MicroPerKWh), workload.FigKWhLeft.Of(q.LeftWh / 1000), workload.FigUntil.Of(q.Until)}
 	return figures, q.MicroPerKWh > 0 && workload.MulDiv(q.MicroPerKWh, more, 1000, workload.Up) >= int64(gain)
 }

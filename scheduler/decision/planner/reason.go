@@ -71,9 +71,9 @@ func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate)
 	}
 	gain := otherNet - own
 	if gain <= 0 {
-		return workload.Why(workload.CodePrice, workload.RateOf("net", own), workload.Name("next", b.mining.nameOf(other)), workload.RateOf("next nets", otherNet))
+		return workload.Why(workload.CodePrice, workload.FigNet.Of(own), workload.FigNext.Of(b.mining.nameOf(other)), workload.FigNextNets.Of(otherNet))
 	}
-	figures := []workload.Figure{workload.RateOf("net", own), workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain)}
+	figures := []workload.Figure{workload.FigNet.Of(own), workload.FigBetter.Of(b.mining.nameOf(other)), workload.FigGain.Of(gain)}
 	more := c.idle.Watts - b.mining.cells[k.use.Index].money.Watts
 	if other.Kind == decide.UseMining {
 		more = b.mining.cells[other.Index].money.Watts - b.mining.cells[k.use.Index].money.Watts
@@ -85,7 +85,7 @@ func (r *Round) whyMining(k reasonKey, other decide.Use, otherNet workload.Rate)
 		return workload.Why(workload.CodeDwell, append(figures, noEnergyPrice(site).Figures...)...)
 	}
 	if k.dwell {
-		return workload.Why(workload.CodeDwell, append(figures, workload.Span("dwell", b.Cluster.MinDwell))...)
+		return workload.Why(workload.CodeDwell, append(figures, workload.FigDwell.Of(b.Cluster.MinDwell))...)
 	}
 	if k.kept && other.Kind == decide.UseMining {
 		if late, ok := r.late(other.Index, gain); ok {
@@ -107,11 +107,11 @@ func (r *Round) late(cell int, gain workload.Rate) ([]workload.Figure, bool) {
 	cost := workload.Money(r.Board.Problem.Mining[cell].EnterMicro)
 	payback := time.Duration(workload.MulDiv(int64(cost), workload.HourMillis, int64(gain), workload.Up)) * time.Millisecond
 	horizon := time.Duration(r.Board.Problem.Mining[cell].HorizonMinutes) * time.Minute
-	return []workload.Figure{workload.Amount("switch costs", cost), workload.Span("pays back in", payback), workload.Span("horizon", horizon)}, payback > horizon
+	return []workload.Figure{workload.FigSwitchCosts.Of(cost), workload.FigPaysBackIn.Of(payback), workload.FigHorizon.Of(horizon)}, payback > horizon
 }
 
 func noEnergyPrice(site workload.SiteName) workload.Reason {
-	return workload.Why(workload.CodeNoPrice, workload.Name("missing", "energy price of site "+string(site)))
+	return workload.Why(workload.CodeNoPrice, workload.FigMissing.Of("energy price of site "+string(site)))
 }
 
 func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate) workload.Reason {
@@ -122,41 +122,41 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 	case c.key.noMine:
 		return c.by
 	case c.banned != "":
-		return workload.Why(workload.CodeBan, workload.Name("calendar", c.banned))
+		return workload.Why(workload.CodeBan, workload.FigCalendar.Of(c.banned))
 	case b.sites.byName[c.site].pools != "" && other.Kind != decide.UseMining:
-		return workload.Why(workload.CodeBan, workload.Name("calendar", b.sites.byName[c.site].pools), workload.Name("forbids", "to take part in pools"))
+		return workload.Why(workload.CodeBan, workload.FigCalendar.Of(b.sites.byName[c.site].pools), workload.FigForbids.Of("to take part in pools"))
 	case !c.priced:
 		return noEnergyPrice(c.site)
 	case len(c.options) == 0 && k.avoids != nil:
 		why, _ := k.avoids.WhyAvoided()
 		return why
 	case len(c.options) == 0:
-		return workload.Why(workload.CodeNoProfile, workload.Name("missing", "a coin, pool and miner for "+string(c.key.model)))
+		return workload.Why(workload.CodeNoProfile, workload.FigMissing.Of("a coin, pool and miner for "+string(c.key.model)))
 	case other.Kind != decide.UseMining:
-		return workload.Why(workload.CodeNoPrice, workload.Name("missing", "a fresh price of any coin for "+string(c.key.model)))
+		return workload.Why(workload.CodeNoPrice, workload.FigMissing.Of("a fresh price of any coin for "+string(c.key.model)))
 	case otherNet <= idle && b.mining.trialOf(ci) != decide.None:
-		return r.whyLimited(ci, b.mining.trialOf(ci), true, workload.Name("waits to measure", string(b.mining.cells[b.mining.trialOf(ci)].option.ID)))
+		return r.whyLimited(ci, b.mining.trialOf(ci), true, workload.FigWaitsToMeasure.Of(string(b.mining.cells[b.mining.trialOf(ci)].option.ID)))
 	case otherNet <= idle:
-		return workload.Why(workload.CodeUnprofit, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet), workload.RateOf("parked nets", idle))
+		return workload.Why(workload.CodeUnprofit, workload.FigBest.Of(b.mining.nameOf(other)), workload.FigWouldNet.Of(otherNet), workload.FigParkedNets.Of(idle))
 	}
 	gain := otherNet - idle
 	more := b.mining.cells[other.Index].money.Watts - c.idle.Watts
-	if why, ok := r.dearer(ci, more, gain, workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net more", gain)); ok {
+	if why, ok := r.dearer(ci, more, gain, workload.FigBest.Of(b.mining.nameOf(other)), workload.FigWouldNetMore.Of(gain)); ok {
 		return why
 	}
 	pays, _ := b.energy.paid(c.site, more)
 	if late, ok := r.late(other.Index, gain-pays); ok {
-		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain-pays)}, late...)...)
+		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.FigBetter.Of(b.mining.nameOf(other)), workload.FigGain.Of(gain - pays)}, late...)...)
 	}
-	figures := []workload.Figure{workload.Name("best", b.mining.nameOf(other)), workload.RateOf("would net", otherNet)}
+	figures := []workload.Figure{workload.FigBest.Of(b.mining.nameOf(other)), workload.FigWouldNet.Of(otherNet)}
 	why := r.whyLimited(ci, other.Index, true, figures...)
 	if k.capped && why.Code != workload.CodeCap { // there is room by now, but it shall be known by what stopped it, see parkedByPrice
 		if why = workload.Why(workload.CodeCap, figures...); k.cap != "" {
-			why.Figures = append(why.Figures, workload.Name(capBy, k.cap))
+			why.Figures = append(why.Figures, workload.FigLoweredBy.Of(k.cap))
 		}
 	}
 	if k.dwell && why.Code != workload.CodeCap {
-		return workload.Why(workload.CodeDwell, workload.Name("better", b.mining.nameOf(other)), workload.RateOf("gain", gain), workload.Span("dwell", b.Cluster.MinDwell))
+		return workload.Why(workload.CodeDwell, workload.FigBetter.Of(b.mining.nameOf(other)), workload.FigGain.Of(gain), workload.FigDwell.Of(b.Cluster.MinDwell))
 	}
 	return why
 }
@@ -167,7 +167,7 @@ func (r *Round) dearer(ci int, more int64, gain workload.Rate, figures ...worklo
 	site, figures := r.Board.inventory.classes[ci].site, slices.Clip(figures)
 	pays, offer := r.Board.energy.paid(site, more)
 	if pays >= gain {
-		return workload.Why(workload.CodeOffer, append(figures, workload.Name(offerBy, offer), workload.RateOf("pays to leave it", pays))...), true
+		return workload.Why(workload.CodeOffer, append(figures, workload.FigOffer.Of(offer), workload.FigPaysToLeaveIt.Of(pays))...), true
 	}
 	if quota, ok := r.Board.energy.saves(site, more, gain-pays); ok {
 		return workload.Why(workload.CodeEnergyQuota, append(figures, quota...)...), true
@@ -219,8 +219,8 @@ func (b *Board) lowers(z, ci int) string {
 
 // tellsOtherwise reports whether a reason has another code, or names another rule, than the recorded one.
 func tellsOtherwise(recorded, why workload.Reason) bool {
-	return recorded.Code != why.Code || slices.ContainsFunc([]string{"calendar", "override", "target", "rule", capBy, offerBy},
-		func(name string) bool { return figure(recorded, name) != figure(why, name) })
+	rules := []workload.TextFigure{workload.FigCalendar, workload.FigOverride, workload.FigTarget, workload.FigRule, workload.FigLoweredBy, workload.FigOffer}
+	return recorded.Code != why.Code || slices.ContainsFunc(rules, func(name workload.TextFigure) bool { return recorded.Text(name) != why.Text(name) })
 }
 
 // whyLimited is the reason where a rule keeps a class from its better use; of a
@@ -231,20 +231,20 @@ func (r *Round) whyLimited(ci, cell int, works bool, figures ...workload.Figure)
 	b := r.Board
 	if z, by := r.fullZone(ci); works && z != decide.None {
 		if limit := b.zones.list[z].capW; limit >= 0 && b.Problem.Zones[z].CapW == b.headroom.capW[z] {
-			figures = append(figures, workload.Power("cap of "+b.zones.name(z), limit))
+			figures = append(figures, workload.FigCapOf(b.zones.name(z)).Of(limit))
 		}
 		if b.headroom.spare[z] > 0 {
-			figures = append(figures, workload.Power(spareName, b.headroom.spare[z]))
+			figures = append(figures, workload.FigKeptFreeForMinersThatMayNotObey.Of(b.headroom.spare[z]))
 		}
 		if by != "" {
-			figures = append(figures, workload.Name(capBy, by))
+			figures = append(figures, workload.FigLoweredBy.Of(by))
 		}
 		return workload.Why(workload.CodeCap, figures...)
 	}
 	if row := r.decidingRow(ci, cell, works); row != decide.None {
-		name := workload.Name("rule", b.rowText(row))
+		name := workload.FigRule.Of(b.rowText(row))
 		if n := b.rows[row]; n.kind == config.KindTarget {
-			name = workload.Name("target", n.name)
+			name = workload.FigTarget.Of(n.name)
 		}
 		return workload.Why(workload.CodeTarget, append(figures, name)...)
 	}
@@ -263,12 +263,6 @@ func (b *Board) headroomStep(ci int) int64 {
 	}
 	return max(step, 0)
 }
-
-// postedPrice names what a job's devices, power and shares cost per GPU at the
-// prices of a decision. Those move with its bid, so it is close to the bid that
-// would start it and not the same: only ExplainJob, which tries bids out, names
-// that.
-const postedPrice = "prices ask"
 
 // whyJob says why a queued job is not placed.
 func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
@@ -295,28 +289,28 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 	switch l.Code {
 	case solve.CodeNoFit, solve.CodeEligibility:
 		if spec := b.View.Jobs.At(id).Spec; b.dwell.inTheWay(spec) {
-			return workload.Why(workload.CodeDwell, workload.Count("needs", l.Need), workload.Span("dwell", b.Cluster.MinDwell))
+			return workload.Why(workload.CodeDwell, workload.FigNeeds.Of(l.Need), workload.FigDwell.Of(b.Cluster.MinDwell))
 		}
-		return workload.Why(workload.CodeNoFit, workload.Count("needs", l.Need), workload.Count("best place has", l.Have))
+		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(l.Need), workload.FigBestPlaceHas.Of(l.Have))
 	case solve.CodePrice, solve.CodeStable:
-		return workload.Why(workload.CodePrice, workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
+		return workload.Why(workload.CodePrice, workload.FigBidsPerGPU.Of(bid), workload.FigPricesAsk.Of(b.bidFor(l)))
 	case solve.CodeQuota:
 		if l.Zone != decide.None {
 			if p := b.energy.peaks[b.zones.list[l.Zone].key.site]; p.capped() && p.root == l.Zone {
 				return workload.Why(workload.CodePeak, p.figures(p.side.beyond)...)
 			}
 			if l.Offer == decide.None {
-				return workload.Why(workload.CodeCap, workload.Name("zone", b.zones.name(l.Zone)))
+				return workload.Why(workload.CodeCap, workload.FigZone.Of(b.zones.name(l.Zone)))
 			}
 			return b.whyCapped(l.Zone, b.offering.offers[l.Offer])
 		}
 		return r.whyQuota(l, pos)
 	case solve.CodeRunning: // the counts place it, the concrete nodes do not
-		return workload.Why(workload.CodeNoFit, workload.Count("needs", l.Need))
+		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(l.Need))
 	case solve.CodeHeld:
-		return workload.Why(workload.CodeHeld, workload.Share("gap", workload.PPM(r.Result.GapPPM)), workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
+		return workload.Why(workload.CodeHeld, workload.FigGap.Of(workload.PPM(r.Result.GapPPM)), workload.FigBidsPerGPU.Of(bid), workload.FigPricesAsk.Of(b.bidFor(l)))
 	}
-	return workload.Why(workload.CodeIntegrality, workload.RateOf("bids per GPU", bid), workload.RateOf(postedPrice, b.bidFor(l)))
+	return workload.Why(workload.CodeIntegrality, workload.FigBidsPerGPU.Of(bid), workload.FigPricesAsk.Of(b.bidFor(l)))
 }
 
 // bidFor converts a break-even per device and hour into the bid for a
@@ -355,17 +349,17 @@ func (b *base) whyLocal(j state.Job) workload.Reason {
 			}
 		}
 	}
-	return workload.Why(workload.CodeDataLocal, workload.Count("needs", int64(narrowest(j.Spec.Gang))), workload.Count("free there", free),
-		workload.Name("checkpoint on", strings.TrimPrefix(names, ", ")))
+	return workload.Why(workload.CodeDataLocal, workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))), workload.FigFreeThere.Of(free),
+		workload.FigCheckpointOn.Of(strings.TrimPrefix(names, ", ")))
 }
 
 // whyQuota says which rule is full: of a tenant's limit how many devices it has in use.
 func (r *Round) whyQuota(l solve.Line, pos int) workload.Reason {
 	b := r.Board
 	if l.Row == decide.None || l.Row >= len(b.rows) {
-		return workload.Why(workload.CodeQuota, workload.Name("rule", ""))
+		return workload.Why(workload.CodeQuota, workload.FigRule.Of(""))
 	}
-	figures := []workload.Figure{workload.Name("rule", string(b.rows[l.Row].kind)+"/"+b.rows[l.Row].name)}
+	figures := []workload.Figure{workload.FigRule.Of(string(b.rows[l.Row].kind) + "/" + b.rows[l.Row].name)}
 	if b.rows[l.Row].kind == config.KindTenant {
 		tenant := b.View.Jobs.At(b.offering.jobs[pos]).Spec.Tenant
 		used := b.excluded.outside[tenant]
@@ -374,7 +368,7 @@ func (r *Round) whyQuota(l solve.Line, pos int) workload.Reason {
 				used += int64(len(r.Jobs[other]))
 			}
 		}
-		figures = append(figures, workload.Count("needs", int64(narrowest(b.View.Jobs.At(b.offering.jobs[pos]).Spec.Gang))), workload.Count("in use", used), workload.Count("may have", int64(b.limit(tenant))))
+		figures = append(figures, workload.FigNeeds.Of(int64(narrowest(b.View.Jobs.At(b.offering.jobs[pos]).Spec.Gang))), workload.FigInUse.Of(used), workload.FigMayHave.Of(int64(b.limit(tenant))))
 	}
 	return workload.Why(workload.CodeQuota, figures...)
 }
@@ -386,8 +380,8 @@ func (r *Round) whyTrains(f int) workload.Reason {
 	other, net := r.Board.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None})
 	if less := net - o.money.Net(); less > 0 {
 		if target := r.floorOver(f); target != "" {
-			return workload.Why(workload.CodeTarget, append(r.Board.paces.figures(o), workload.Name("target", target), workload.Name("instead of", r.Board.mining.nameOf(other)),
-				workload.RateOf("gives up", less))...)
+			return workload.Why(workload.CodeTarget, append(r.Board.paces.figures(o), workload.FigTarget.Of(target), workload.FigInsteadOf.Of(r.Board.mining.nameOf(other)),
+				workload.FigGivesUp.Of(less))...)
 		}
 	}
 	return workload.Why(workload.CodeJob, r.Board.paces.figures(o)...)
@@ -395,7 +389,7 @@ func (r *Round) whyTrains(f int) workload.Reason {
 
 // figures are what an offer brings and costs, as parts of a reason.
 func (ps *paces) figures(o offer) []workload.Figure {
-	return append([]workload.Figure{workload.RateOf("pays", o.money.Gross), workload.RateOf("energy", o.money.Energy), workload.Count("devices", int64(o.width))}, ps.limitFigures(o)...)
+	return append([]workload.Figure{workload.FigPays.Of(o.money.Gross), workload.FigEnergy.Of(o.money.Energy), workload.FigDevices.Of(int64(o.width))}, ps.limitFigures(o)...)
 }
 
 // whyRuns says why a running job goes on: it pays best where it is, or why it
@@ -461,21 +455,21 @@ func (r *Round) reachedWithout(rep decide.TargetReport, f int) int64 {
 // whyKept says why a device stays with its job while another use pays more.
 func (r *Round) whyKept(job workload.JobID, gain workload.Rate) workload.Reason {
 	b := r.Board
-	figures := []workload.Figure{workload.Count("job", int64(job)), workload.RateOf("gain", gain)}
+	figures := []workload.Figure{workload.FigJob.Of(int64(job)), workload.FigGain.Of(gain)}
 	pos, ok := b.offering.jobAt[job]
 	if !ok || b.Problem.Jobs[pos].Current == decide.None {
 		return workload.Why(workload.CodeJob, figures...)
 	}
 	switch target := r.floorOver(b.Problem.Jobs[pos].Current); {
 	case target != "":
-		return workload.Why(workload.CodeTarget, append(figures, workload.Name("target", target))...)
+		return workload.Why(workload.CodeTarget, append(figures, workload.FigTarget.Of(target))...)
 	case b.Problem.Jobs[pos].Protected:
 		return workload.Why(workload.CodeDwell, figures...)
 	case r.Result.Stage == decide.StageHeld:
 		return workload.Why(workload.CodeHeld, figures...)
 	}
-	return workload.Why(workload.CodeStable, append(figures, workload.Amount("stopping costs", workload.Money(b.Problem.Jobs[pos].KillMicro)),
-		workload.Span("horizon", b.Cluster.Horizon))...)
+	return workload.Why(workload.CodeStable, append(figures, workload.FigStoppingCosts.Of(workload.Money(b.Problem.Jobs[pos].KillMicro)),
+		workload.FigHorizon.Of(b.Cluster.Horizon))...)
 }
 
 // decidingRow is the target, quota or coin's share that keeps a class from a cell, or None. The share

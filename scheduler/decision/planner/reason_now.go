@@ -67,7 +67,7 @@ func Weighed(why workload.Reason) bool { return answered(why.Code) }
 func WithoutPrices(why workload.Reason) workload.Reason {
 	out := workload.Reason{Code: why.Code}
 	for _, f := range why.Figures {
-		if f.Name != postedPrice {
+		if !workload.FigPricesAsk.Is(f) {
 			out.Figures = append(out.Figures, f)
 		}
 	}

@@ -52,5 +52,5 @@ func (as *excluded) whyOverBudget(j state.Job) (workload.Reason, bool) {
 	if free || u.left().now >= 0 {
 		return workload.Reason{}, false
 	}
-	return workload.Why(workload.CodeBudget, workload.Amount("budget", u.Amount), workload.Amount("spent", u.Spent), workload.When("until", u.Until)), true
+	return workload.Why(workload.CodeBudget, workload.FigBudget.Of(u.Amount), workload.FigSpent.Of(u.Spent), workload.FigUntil.Of(u.Until)), true
 }

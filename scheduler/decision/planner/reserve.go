@@ -289,9 +289,9 @@ func (rs *reservations) holdOf(id workload.JobID) (hold, bool) {
 
 // why says what a gang with a reservation waits for.
 func (h hold) why() workload.Reason {
-	figures := []workload.Figure{workload.Count("needs", int64(h.width)), workload.Count("best place has", int64(h.free)), workload.Count("reserved", int64(h.free))}
+	figures := []workload.Figure{workload.FigNeeds.Of(int64(h.width)), workload.FigBestPlaceHas.Of(int64(h.free)), workload.FigReserved.Of(int64(h.free))}
 	if h.known() {
-		figures = append(figures, workload.When("starts by", h.at))
+		figures = append(figures, workload.FigStartsBy.Of(h.at))
 	}
 	return workload.Why(workload.CodeNoFit, figures...)
 }
@@ -300,9 +300,9 @@ func (h hold) why() workload.Reason {
 func (rs *reservations) whyReserved(id workload.JobID) (workload.Reason, bool) {
 	for _, h := range rs.holds {
 		if _, limited := rs.admitted[leeway{id, h.class}]; limited {
-			figures := []workload.Figure{workload.Count("for job", int64(h.by.id)), workload.Count("gang", int64(h.width)), workload.Count("free of it", int64(h.free))}
+			figures := []workload.Figure{workload.FigForJob.Of(int64(h.by.id)), workload.FigGang.Of(int64(h.width)), workload.FigFreeOfIt.Of(int64(h.free))}
 			if h.known() {
-				figures = append(figures, workload.When("starts by", h.at))
+				figures = append(figures, workload.FigStartsBy.Of(h.at))
 			}
 			return workload.Why(workload.CodeReserved, figures...), true
 		}

@@ -18,7 +18,6 @@ const (
 	// spareDwell is the minimum dwell that keeps spares at rest until refusals show. With less, they would be stopped
 	// and woken for nothing.
 	spareDwell = workload.HourMillis / 60
-	spareName  = "kept free for miners that may not obey"
 )
 
 // controlsItself reports whether a device decides by itself whether it stops. On a node's own processors and GPUs,

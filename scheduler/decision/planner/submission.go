@@ -60,7 +60,8 @@ func (s Submission) Wait() (workload.Reason, Expected) {
 	}
 	switch {
 	case why.Code == workload.CodeLater:
-		return why, Expected{Start: workload.Instant(why.Figures[0].Value)}
+		start, _ := why.Value(workload.FigStartsAbout)
+		return why, Expected{Start: workload.Instant(start)}
 	case hasKnownEnd(why.Code):
 		return why, s.Round.Forecast()[s.Job.ID]
 	}

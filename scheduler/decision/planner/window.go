@@ -245,7 +245,7 @@ func (ws *windows) evict(w *window) {
 			if ws.evicted == nil {
 				ws.evicted = map[workload.JobID]workload.Reason{}
 			}
-			ws.evicted[t.job] = workload.Why(workload.CodePreempted, workload.Count("for job", int64(w.job.ID)))
+			ws.evicted[t.job] = workload.Why(workload.CodePreempted, workload.FigForJob.Of(int64(w.job.ID)))
 		}
 	}
 }
@@ -310,10 +310,10 @@ func (ws *windows) closedTo(j *state.Job) (nodes []int) {
 // why tells a job for which window it waits, or that its own has too few devices.
 func (ws *windows) why(id workload.JobID, w *window) workload.Reason {
 	if w.job.ID == id {
-		return workload.Why(workload.CodeNoFit, workload.Count("needs", int64(w.job.Spec.Gang.GPUs)), workload.Count("best place has", int64(len(w.devices))))
+		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(w.job.Spec.Gang.GPUs)), workload.FigBestPlaceHas.Of(int64(len(w.devices))))
 	}
-	return workload.Why(workload.CodeReserved, workload.Count("for job", int64(w.job.ID)), workload.Count("gang", int64(w.job.Spec.Gang.GPUs)),
-		workload.When("from", w.from+ws.Now-ws.Wall), workload.When("until", w.until+ws.Now-ws.Wall))
+	return workload.Why(workload.CodeReserved, workload.FigForJob.Of(int64(w.job.ID)), workload.FigGang.Of(int64(w.job.Spec.Gang.GPUs)),
+		workload.FigFrom.Of(w.from+ws.Now-ws.Wall), workload.FigUntil.Of(w.until+ws.Now-ws.Wall))
 }
 
 // jobsInWindows finds the starting jobs that must wait because together they would take a window's GPUs. The

@@ -51,11 +51,11 @@ func (s *Scaler) Observe(spec workload.ServiceSpec, wanted int, d Demand, now wo
 	s.resize(limited, now)
 	switch {
 	case wanted < r.Min && limited == r.Min:
-		return limited, workload.Why(workload.CodeReplicaLimit, workload.Count("min", int64(r.Min)))
+		return limited, workload.Why(workload.CodeReplicaLimit, workload.FigMin.Of(int64(r.Min)))
 	case wanted > r.Max && limited == r.Max:
-		return limited, workload.Why(workload.CodeReplicaLimit, workload.Count("max", int64(r.Max)))
+		return limited, workload.Why(workload.CodeReplicaLimit, workload.FigMax.Of(int64(r.Max)))
 	}
-	return limited, workload.Why(workload.CodeDemand, workload.Count("load", d.Load), workload.Count("each", r.Each))
+	return limited, workload.Why(workload.CodeDemand, workload.FigLoad.Of(d.Load), workload.FigEach.Of(r.Each))
 }
 
 // replicasFor returns how many replicas carry a load. A service of fixed size has no Each.

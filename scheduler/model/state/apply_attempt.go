@@ -37,6 +37,9 @@ func (s *State) halt(id workload.JobID, a Attempt, why workload.Reason) {
 	s.attempt(id, a)
 	if s.Has(FeaturePrivateFigures) { // an older server would keep it whole
 		why = why.Open() // everybody sees the devices
+		if !s.Has(FeaturePublicStartTimes) {
+			why = why.Without(workload.FigFrom)
+		}
 	}
 	s.release(id, a, why)
 }
@@ -186,7 +189,7 @@ func (s *State) endedOn(id workload.JobID, number int, node workload.NodeID, e e
 
 // advanceEnd decides what the end of some ranks means for their attempt.
 func (s *State) advanceEnd(id workload.JobID, a Attempt, node workload.NodeID, e ending) {
-	why := workload.Why(workload.CodeExit, workload.Count("exit code", int64(a.Code)))
+	why := workload.Why(workload.CodeExit, workload.FigExitCode.Of(int64(a.Code)))
 	switch {
 	case e.lost && e.cause == causeFence:
 		why = workload.Why(workload.CodeFenced, s.nodeFigure(node))
@@ -197,9 +200,9 @@ func (s *State) advanceEnd(id workload.JobID, a Attempt, node workload.NodeID, e
 	case e.lost && e.cause == causeOrder: // nobody here gave one
 		why = workload.Why(workload.CodeCut, s.nodeFigure(node), because(e.note))
 	case e.lost:
-		why = workload.Why(workload.CodeLost, workload.Name("cause", e.cause), s.nodeFigure(node))
+		why = workload.Why(workload.CodeLost, workload.FigCause.Of(e.cause), s.nodeFigure(node))
 	case e.code != 0:
-		why = workload.Why(workload.CodeExit, workload.Count("exit code", int64(e.code)), s.nodeFigure(node))
+		why = workload.Why(workload.CodeExit, workload.FigExitCode.Of(int64(e.code)), s.nodeFigure(node))
 		switch e.cause {
 		case "", causeSelf:
 		case workload.CauseDisk:
@@ -224,7 +227,7 @@ func (s *State) advanceEnd(id workload.JobID, a Attempt, node workload.NodeID, e
 	case s.finishedAnyway(s.Jobs.At(id), a):
 		a.Preempted = false
 		s.attempt(id, a)
-		s.finish(id, workload.Exited, workload.Why(workload.CodeExit, workload.Count("exit code", 0)))
+		s.finish(id, workload.Exited, workload.Why(workload.CodeExit, workload.FigExitCode.Of(0)))
 	case a.Preempted:
 		s.finish(id, workload.Preempted, why)
 	case slices.Contains([]workload.Code{workload.CodeLost, workload.CodeRebooted, workload.CodeFenced, workload.CodeCut, workload.CodeForgotten}, why.Code):
@@ -238,7 +241,7 @@ func because(text string) workload.Figure {
 	if text == "" {
 		text = "not told"
 	}
-	return workload.Name(workload.Because, text)
+	return workload.FigBecause.Of(text)
 }
 
 // vacate notes that no process of an attempt is left on a device. A device that
@@ -298,7 +301,7 @@ func (s *State) finish(id workload.JobID, phase workload.AttemptPhase, why workl
 	s.bookLoss(&booked, &a)
 	s.putJob(booked)
 	s.attempt(id, a)
-	s.release(id, a, workload.Why(workload.CodeFreed, workload.Name("job", id.String())))
+	s.release(id, a, workload.Why(workload.CodeFreed, workload.FigJobName.Of(id.String())))
 	j := s.Jobs.At(id)
 	j.CheckpointNodes = s.checkpointNodesAfter(j, a)
 	concluded := false
@@ -335,11 +338,11 @@ func (s *State) concludeJob(j *Job, a Attempt) {
 	case a.Phase == workload.Exited && a.Code == 0:
 		end(workload.Succeeded, a.Reason)
 	case s.continued(a) && (a.Phase != workload.Exited || j.Failures+1 < j.Spec.Limits.Attempts): // it would be queued again
-		end(workload.Cancelled, workload.Why(workload.CodeContinued, workload.Name("job", a.Successor.String())))
+		end(workload.Cancelled, workload.Why(workload.CodeContinued, workload.FigJobName.Of(a.Successor.String())))
 	case a.Phase == workload.Exited:
 		j.Failures++
 		if j.Failures >= j.Spec.Limits.Attempts {
-			end(workload.Failed, workload.Why(workload.CodeRetries, workload.Count("attempts", int64(a.Number)), workload.Count("exit code", int64(a.Code))))
+			end(workload.Failed, workload.Why(workload.CodeRetries, workload.FigAttempts.Of(int64(a.Number)), workload.FigExitCode.Of(int64(a.Code))))
 			return
 		}
 		if s.wouldRepeat(*j, a) {

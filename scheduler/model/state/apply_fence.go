@@ -47,7 +47,7 @@ func (s *State) applyFence(c NodeFenced, by string) Result {
 	for _, job := range s.jobsOn(node) {
 		s.endHere(job, c.Node, causeFence)
 	}
-	why := workload.Why(workload.CodeFenced, workload.Name("by", by))
+	why := workload.Why(workload.CodeFenced, workload.FigBy.Of(by))
 	for _, id := range node.Devices {
 		d := s.Devices.At(id) // anew: the end of a gang has parked others of its devices
 		d.Busy, d.Pid, d.Leaving = false, 0, 0

@@ -292,10 +292,10 @@ func (s *State) withdraw(j Job, why workload.Reason) {
 func (c JobCancelled) reason() workload.Reason {
 	why := workload.Why(workload.CodeCancelled)
 	if c.By != "" {
-		why.Figures = append(why.Figures, workload.Name("by", c.By))
+		why.Figures = append(why.Figures, workload.FigBy.Of(c.By))
 	}
 	if c.From != "" {
-		why.Figures = append(why.Figures, workload.Name(workload.From, c.From))
+		why.Figures = append(why.Figures, workload.FigSourceAddress.Of(c.From))
 	}
 	return why
 }

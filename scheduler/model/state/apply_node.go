@@ -280,7 +280,7 @@ func (s *State) applyEvent(d Device, e WorkloadEvent) {
 		d.recordFailure(e, s.Wall)
 		d.NotBefore = s.Wall + backoff(d.Failures)
 		s.order(d, workload.Use{Kind: workload.Parked}, Work{}, workload.Why(workload.CodeStartFailed,
-			workload.Count("failures", int64(d.Failures)), workload.Name("because", e.Note)), 0)
+			workload.FigFailures.Of(int64(d.Failures)), workload.FigBecause.Of(e.Note)), 0)
 		s.left(d.ID)
 	}
 }

@@ -218,7 +218,7 @@ func (s *State) followDependencies(id workload.JobID, v dependencyResult) {
 	switch {
 	case v.dependencyStatus == never && j.Spec.Unmet != workload.UnmetWait:
 		j.Phase, j.Ended = workload.Cancelled, s.At
-		j.Reason = workload.Why(workload.CodeWaitsOn, workload.Name("job", v.by.Job), workload.Name("ended", string(v.other.Phase)))
+		j.Reason = workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of(v.by.Job), workload.FigEnded.Of(string(v.other.Phase)))
 		s.putJob(j)
 		s.Finished = append(s.Finished, id)
 		s.updateGroup(id)
@@ -227,9 +227,9 @@ func (s *State) followDependencies(id workload.JobID, v dependencyResult) {
 		if j.Phase != workload.Waiting || j.Reason.Code == workload.CodeGroup {
 			s.addWaiting(id)
 		}
-		j.Phase, j.Reason = workload.Waiting, workload.Why(workload.CodeWaitsOn, workload.Name("job", v.by.Job))
+		j.Phase, j.Reason = workload.Waiting, workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of(v.by.Job))
 		if v.dependencyStatus == never {
-			j.Reason = workload.Why(workload.CodeNever, workload.Name("job", v.other.ID.String()), workload.Name("wanted", v.by.On), workload.Name("ended", string(v.other.Phase)))
+			j.Reason = workload.Why(workload.CodeNever, workload.FigJobName.Of(v.other.ID.String()), workload.FigWanted.Of(v.by.On), workload.FigEnded.Of(string(v.other.Phase)))
 		}
 		s.putJob(j)
 		s.updateGroup(id)
@@ -241,7 +241,7 @@ func (s *State) followDependencies(id workload.JobID, v dependencyResult) {
 	}
 	if v.from > s.Wall { // The dependency has a delay after the other job's start.
 		j.NotBefore = max(j.NotBefore, v.from)
-		j.Reason = workload.Why(workload.CodeWaitsOn, workload.Name("job", v.by.Job), workload.When("from", v.from))
+		j.Reason = workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of(v.by.Job), workload.FigFrom.Of(v.from))
 		s.putJob(j)
 	}
 	s.updateGroup(id)
@@ -329,7 +329,7 @@ func (s *State) updateGroup(id workload.JobID) {
 
 // waitForGroup makes a queued job wait for its group.
 func (s *State) waitForGroup(j *Job, g *Group) {
-	j.Phase, j.Reason = workload.Waiting, workload.Why(workload.CodeGroup, workload.Count("at once", int64(g.Parallel)), workload.Name("array", j.Group.String()))
+	j.Phase, j.Reason = workload.Waiting, workload.Why(workload.CodeGroup, workload.FigAtOnce.Of(int64(g.Parallel)), workload.FigArray.Of(j.Group.String()))
 	s.putJob(*j)
 	g.Going, g.Behind = setMember(g.Going, j.ID, false), s.setWaiting(g.Behind, j.ID, true)
 }

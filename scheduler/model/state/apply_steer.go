@@ -38,7 +38,7 @@ func (s *State) applySteer(c JobSteered, actor string) Result {
 		s.settleHold(c.Job)
 	}
 	if c.Requeue {
-		s.requeue(c.Job, workload.Why(workload.CodeRequeued, workload.Name("by", actor)))
+		s.requeue(c.Job, workload.Why(workload.CodeRequeued, workload.FigBy.Of(actor)))
 	}
 	return Result{Job: c.Job}
 }
@@ -62,7 +62,7 @@ func (s *State) settleHold(id workload.JobID) {
 	j := s.Jobs.At(id)
 	switch {
 	case j.Held && (j.Phase == workload.Queued || j.Phase == workload.Waiting):
-		j.Phase, j.Reason = workload.Held, workload.Why(workload.CodeOnHold, workload.Name("by", j.HeldBy))
+		j.Phase, j.Reason = workload.Held, workload.Why(workload.CodeOnHold, workload.FigBy.Of(j.HeldBy))
 		if a, _ := j.Current(); j.HeldBy == schedulerActor && lacksCheckpoint(a.Reason) {
 			j.Reason = a.Reason
 		}

@@ -71,15 +71,15 @@ func (d Device) AvoidsByWeight() []market.Avoid {
 // WhyAvoided is the reason of a device that rests because its choices are avoided.
 func (d Device) WhyAvoided() (workload.Reason, bool) {
 	for _, a := range d.AvoidsByWeight() {
-		because := workload.Name(workload.Because, a.Detail)
+		because := workload.FigBecause.Of(a.Detail)
 		switch {
 		case a.Retry != 0:
 		case a.Pool != "":
-			return workload.Why(workload.CodePoolDown, workload.Name("pool", string(a.Pool)), because), true
+			return workload.Why(workload.CodePoolDown, workload.FigPool.Of(string(a.Pool)), because), true
 		case a.Cause == market.MinerCrashes:
-			return workload.Why(workload.CodeCrashLoop, workload.Name("miner", a.Miner), because), true
+			return workload.Why(workload.CodeCrashLoop, workload.FigMiner.Of(a.Miner), because), true
 		default:
-			return workload.Why(workload.CodeMinerMissing, workload.Name("miner", a.Miner), because), true
+			return workload.Why(workload.CodeMinerMissing, workload.FigMiner.Of(a.Miner), because), true
 		}
 	}
 	return workload.Reason{}, false

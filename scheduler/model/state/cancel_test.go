@@ -23,7 +23,7 @@ func TestOneCommandCancelsSeveralJobs(t *testing.T) {
 			t.Errorf("job %d is %s, want %s", id, got, want)
 		}
 	}
-	if by := c.s.Jobs.At(ended).Reason.Figures; len(c.s.Finished) != 3 || by[0] != workload.Name("by", "bob") {
+	if by := c.s.Jobs.At(ended).Reason.Figures; len(c.s.Finished) != 3 || by[0] != workload.FigBy.Of("bob") {
 		t.Errorf("finished %v, the earlier one %v", c.s.Finished, by)
 	}
 }

@@ -42,10 +42,10 @@ func (s *State) handleCheckpointFault(e WorkloadEvent) {
 	if source.Started == 0 {
 		work = 0
 	}
-	why := workload.Why(workload.CodeCheckpointCopy, workload.Count("step", save.Step), s.nodeFigure(e.Device.Node()), because(e.Note))
+	why := workload.Why(workload.CodeCheckpointCopy, workload.FigStep.Of(save.Step), s.nodeFigure(e.Device.Node()), because(e.Note))
 	if missing {
 		why.Code = workload.CodeCheckpointMissing
-		why.Figures = append(why.Figures, workload.Span("work lost with it", time.Duration(work)*time.Millisecond))
+		why.Figures = append(why.Figures, workload.FigWorkLostWithIt.Of(time.Duration(work)*time.Millisecond))
 	}
 	if missing && j.missedCheckpoint() {
 		j.Gone = append(slices.Clone(j.Gone[max(len(j.Gone)-AttemptsKept, 0):]), source.Epoch)

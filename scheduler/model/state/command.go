@@ -127,6 +127,9 @@ type DeedNoted struct {
 	Why  string `json:"why,omitempty"`
 }
 
+// DeedMadeLeader is the What of a transfer of leadership. The history holds the value, so it must not change.
+const DeedMadeLeader = "made leader"
+
 // StateSummed tells the SHA-256 of a server's state, as Save writes it, after an
 // entry. It changes nothing; the servers compare it with their own.
 type StateSummed struct {

@@ -101,13 +101,13 @@ func (s *State) StepOf(n Node) workload.ServiceStep {
 // NodeClosed reports whether a node accepts no new jobs, and why.
 func (s *State) NodeClosed(n Node, wall workload.Instant) (workload.Reason, bool) {
 	if n.Drained() {
-		return workload.Why(workload.CodeDrain, s.nodeFigure(n.ID), workload.Name("reason", n.Drain.Reason)), true
+		return workload.Why(workload.CodeDrain, s.nodeFigure(n.ID), workload.FigReason.Of(n.Drain.Reason)), true
 	}
 	if i := slices.IndexFunc(n.Drivers, workload.DriverStatus.BlocksJobs); i >= 0 {
-		return workload.Why(workload.CodeNodeFault, s.nodeFigure(n.ID), workload.Name("failed", n.Drivers[i].Driver)), true
+		return workload.Why(workload.CodeNodeFault, s.nodeFigure(n.ID), workload.FigFailed.Of(n.Drivers[i].Driver)), true
 	}
 	if v := s.Verdict(n, wall); v.Closed {
-		return workload.Why(workload.CodeNodeFault, s.nodeFigure(n.ID), workload.Count("quick failures", int64(v.Strikes))), true
+		return workload.Why(workload.CodeNodeFault, s.nodeFigure(n.ID), workload.FigQuickFailures.Of(int64(v.Strikes))), true
 	}
 	return workload.Reason{}, false
 }

@@ -147,14 +147,14 @@ func (f *Failure) Reason(n int) workload.Reason {
 	default:
 		code = workload.CodeExit
 	}
-	figures := []workload.Figure{workload.Count("in a row", int64(n))}
+	figures := []workload.Figure{workload.FigInARow.Of(int64(n))}
 	if f.Kind == EventExited {
-		figures = append(figures, workload.Count("exit code", int64(f.Code)))
+		figures = append(figures, workload.FigExitCode.Of(int64(f.Code)))
 	}
 	if f.Said != "" {
-		figures = append(figures, workload.Name("last words", f.Said))
+		figures = append(figures, workload.FigLastWords.Of(f.Said))
 	} else if f.Note != "" {
-		figures = append(figures, workload.Name("because", f.Note))
+		figures = append(figures, workload.FigBecause.Of(f.Note))
 	}
 	return workload.Why(code, figures...)
 }

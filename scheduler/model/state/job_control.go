@@ -61,7 +61,7 @@ func (s *State) applySuspend(j Job, suspend bool, actor string) Result {
 	case suspend == (a.Suspended != 0):
 		return Result{Job: j.ID}
 	case suspend:
-		a.Suspended, a.IdleUntil, j.Reason = s.Wall, 0, workload.Why(workload.CodeSuspended, workload.Name("by", actor))
+		a.Suspended, a.IdleUntil, j.Reason = s.Wall, 0, workload.Why(workload.CodeSuspended, workload.FigBy.Of(actor))
 	default:
 		a.endSuspension(s.Wall)
 		j.Reason = a.Reason
@@ -89,7 +89,7 @@ func (s *State) applyIdle(j Job, c Idleness) Result {
 	if j.Phase != workload.Active || a.Number != c.Attempt || a.Phase != workload.Running || a.Suspended != 0 || limits.Idle == 0 || (c.Over && a.IdleUntil == 0) {
 		return refuse(workload.Errorf(workload.Conflict, "attempt %d of job %d has changed meanwhile", c.Attempt, j.ID))
 	}
-	why := workload.Why(workload.CodeIdle, workload.Span("limit", limits.Idle))
+	why := workload.Why(workload.CodeIdle, workload.FigLimit.Of(limits.Idle))
 	switch {
 	case c.Over && limits.OnIdle == workload.IdleHold:
 		j.Held, j.HeldBy, j.Reason = true, "limits.idle", why
@@ -100,7 +100,7 @@ func (s *State) applyIdle(j Job, c Idleness) Result {
 	default:
 		a.IdleUntil, j.Reason = c.Until, a.Reason
 		if c.Until != 0 {
-			j.Reason = workload.Why(workload.CodeIdle, workload.Span("limit", limits.Idle), workload.When("stopped at", c.Until))
+			j.Reason = workload.Why(workload.CodeIdle, workload.FigLimit.Of(limits.Idle), workload.FigStoppedAt.Of(c.Until))
 		}
 		s.putJob(j)
 		s.attempt(j.ID, a)
@@ -121,7 +121,7 @@ func (s *State) requeueEnded(j Job, c JobSteered, actor string) Result {
 		return refuse(err)
 	}
 	s.Finished = slices.DeleteFunc(slices.Clone(s.Finished), func(id workload.JobID) bool { return id == j.ID })
-	j.Phase, j.Reason, j.Queued = workload.Queued, workload.Why(workload.CodeRequeued, workload.Name("by", actor)), s.At
+	j.Phase, j.Reason, j.Queued = workload.Queued, workload.Why(workload.CodeRequeued, workload.FigBy.Of(actor)), s.At
 	j.Ended, j.ExitCode, j.Failures, j.Key, j.NotBefore = 0, 0, 0, c.Key, max(j.Spec.NotBefore, s.Wall.Add(requeuePause))
 	if last, _ := j.Current(); c.Ended {
 		j.Renewed, j.NotBefore = last.Number, j.Spec.NotBefore

@@ -50,7 +50,7 @@ func (s *State) joinRampQueue(id workload.JobID, a Attempt) bool {
 		}
 		if rise > 0 && (limit == 0 || r.Limit < limit) {
 			limit = r.Limit
-			slowest = workload.Why(workload.CodeRamp, workload.Name("ramp of", r.Name), workload.Power("allows each minute", r.Limit), workload.Power("job needs", rise))
+			slowest = workload.Why(workload.CodeRamp, workload.FigRampOf.Of(r.Name), workload.FigAllowsEachMinute.Of(r.Limit), workload.FigJobNeeds.Of(rise))
 		}
 	}
 	if limit == 0 || !s.Has(FeatureJobRamps) {

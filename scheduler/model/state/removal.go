@@ -196,7 +196,7 @@ func (s *State) dropJobs(ids []workload.JobID) {
 			continue
 		}
 		if at := slices.IndexFunc(j.Spec.After, unmet); at >= 0 {
-			s.withdraw(*j, workload.Why(workload.CodeWaitsOn, workload.Name("job", j.Spec.After[at].Job), workload.Name("ended", string(workload.Cancelled))))
+			s.withdraw(*j, workload.Why(workload.CodeWaitsOn, workload.FigJobName.Of(j.Spec.After[at].Job), workload.FigEnded.Of(string(workload.Cancelled))))
 			s.finished(id)
 		}
 	}

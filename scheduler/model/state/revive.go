@@ -40,7 +40,7 @@ func (s *State) Revive(now workload.Instant, beyond uint64) {
 	s.reviveOrders()
 	s.NextJob = (s.NextJob/reviveJobs + 2) * reviveJobs
 	s.Apply(max(s.Index, beyond)+ReviveLeap, Command{Version: SchemaVersion, Actor: "restore", Silent: &NodesSilent{Nodes: s.NodeIDs()}})
-	why := workload.Why(workload.CodeLost, workload.Name("cause", "the cluster was restored from a backup"))
+	why := workload.Why(workload.CodeLost, workload.FigCause.Of("the cluster was restored from a backup"))
 	for _, id := range s.JobIDs() {
 		if a, ok := s.Jobs.At(id).Current(); ok && !a.Phase.Final() && a.Phase != workload.Stopping {
 			s.halt(id, a, why)

@@ -73,7 +73,7 @@ func (s *State) applyStalled(j Job, attempt int) Result {
 		return refuse(workload.Errorf(workload.Conflict, "attempt %d of job %d has changed meanwhile", attempt, j.ID))
 	}
 	a.Code = stalledExitCode
-	s.halt(j.ID, a, workload.Why(workload.CodeStalled, workload.Span("limit", j.Spec.Limits.Stall)))
+	s.halt(j.ID, a, workload.Why(workload.CodeStalled, workload.FigLimit.Of(j.Spec.Limits.Stall)))
 	return Result{Job: j.ID}
 }
 

@@ -127,7 +127,7 @@ func (a Attempt) FailedOn() workload.NodeID {
 
 // nodeFigure names the node that a reason is about. Servers before version 12 know no roles.
 func (s *State) nodeFigure(node workload.NodeID) workload.Figure {
-	f := workload.Name("node", string(node))
+	f := workload.FigNode.Of(string(node))
 	if s.Has(FeatureTypedErrors) {
 		f.Role = workload.RoleNode
 	}
@@ -162,7 +162,7 @@ func (s *State) handleNodeFault(e WorkloadEvent) {
 	}
 	if e.Cause == workload.CauseImage {
 		why.Code = workload.CodeImage
-		why.Figures = append(why.Figures, workload.When("next try", s.Wall+wait))
+		why.Figures = append(why.Figures, workload.FigNextTry.Of(s.Wall+wait))
 	}
 	j.NotBefore = s.Wall + wait
 	if j.faultedNodes() >= nodesToHold {

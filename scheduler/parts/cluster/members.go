@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
@@ -107,7 +108,7 @@ func (s *Service) HandOver(ctx context.Context, req *sluicev1.TransferLeadership
 		}
 		leader, next := s.replica.LeaderChanged()
 		if leader.ID != "" && leader.ID != s.Self {
-			s.Note(ctx, "made leader", "server", leader.ID)
+			s.Note(ctx, state.DeedMadeLeader, "server", leader.ID)
 			s.Logger.Info("leadership was handed over", "from", s.Self, "to", leader.ID, "by", identity.CallerFrom(ctx).Actor())
 			return &sluicev1.TransferLeadershipResponse{From: s.Self, Leader: leader.ID, Term: s.replica.Stats().Term, Milliseconds: time.Since(began).Milliseconds()}, nil
 		}

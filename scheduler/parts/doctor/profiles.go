@@ -19,7 +19,7 @@ func (c Checkup) checkProfiles(gpus []*sluicev1.Gpu) {
 		case g.GetReason() != string(workload.CodeNoProfile):
 		case g.GetAssigned() == string(workload.Mining):
 			unmetered[g.GetModel()] = true
-		case slices.ContainsFunc(g.GetReasonFigures(), func(f *sluicev1.Figure) bool { return f.GetName() == "missing" }):
+		case slices.ContainsFunc(g.GetReasonFigures(), func(f *sluicev1.Figure) bool { return f.GetName() == string(workload.FigMissing) }):
 			unminable[g.GetModel()] = true
 		default:
 			unknown[g.GetModel()] = true

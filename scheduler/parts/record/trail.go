@@ -93,7 +93,7 @@ func (s *Service) lastSetupChange(ctx context.Context) (index uint64, what strin
 			if e.Index <= unread {
 				break
 			}
-			if !slices.Contains(transientKinds, e.Kind) && e.What != "made leader" {
+			if !slices.Contains(transientKinds, e.Kind) && e.What != state.DeedMadeLeader {
 				return e.Index, strings.Join([]string{e.Actor, e.What, e.Kind, e.Name}, " "), nil
 			}
 		}

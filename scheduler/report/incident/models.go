@@ -3,7 +3,6 @@ package incident
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -31,7 +30,7 @@ func (l *list) unknownModel(d state.Device) fault {
 	}
 	algorithm := cmp.Or(d.Algorithm, "ALGORITHM")
 	profile := fmt.Sprintf("a DeviceProfile with model: %s and modes: [{algorithm: %s, hashrate: %s, power: WATTS}]", d.Model, algorithm, hashrate)
-	needs := slices.IndexFunc(d.Reason.Figures, func(f workload.Figure) bool { return f.Name == "needs" })
+	needs := d.Reason.Text(workload.FigNeedsDocument)
 	switch {
 	case d.Assigned.Kind == workload.Mining:
 		f.text = fmt.Sprintf("Model %s has no profile and reports no power: it mines%s whatever energy costs", d.Model, rate)
@@ -42,9 +41,9 @@ func (l *list) unknownModel(d state.Device) fault {
 	case d.Kind == workload.ASIC:
 		f.text = fmt.Sprintf("Model %s has no profile, and the policy has no work for it: it rests", d.Model)
 		f.next = "write a Coin, a Pool and a Miner for its algorithm, and " + profile
-	case needs >= 0:
+	case needs != "":
 		f.text = fmt.Sprintf("Model %s has no profile: it rests", d.Model)
-		f.next = "write " + d.Reason.Figures[needs].Text
+		f.next = "write " + needs
 	default:
 		f.text = fmt.Sprintf("Model %s has no profile, and no miner can measure it: it rests", d.Model)
 		f.next = "install a miner that the policy names for one of its coins, or write " + profile

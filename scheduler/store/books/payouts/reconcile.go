@@ -161,9 +161,9 @@ func summarizeDifference(s *Reconciliation, scheme config.Scheme) string {
 	share := workload.PPM(workload.MulDiv(max(diff, -diff), int64(workload.One), s.Expected, workload.Down))
 	text := "as mined"
 	if share >= negligibleShare {
-		text = workload.Share("", share).Show("") + " more than mined"
+		text = workload.ShareFigure("").Of(share).Show("") + " more than mined"
 		if diff < 0 {
-			text = workload.Share("", share).Show("") + " less than mined"
+			text = workload.ShareFigure("").Of(share).Show("") + " less than mined"
 		}
 	}
 	var parts []string
