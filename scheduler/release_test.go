@@ -29,7 +29,7 @@ func TestWhoReleasesWhoseDevice(t *testing.T) {
 	}
 	policy := config.NewSet(bindings...)
 	for name, want := range map[string]workload.Kind{"ann": 0, "bob": workload.Denied, "eve": 0} { // who is bound nowhere operates all
-		caller := identity.RightsOf(identity.Caller{Name: name, Roles: []identity.Role{identity.Operator}, TokenID: "t"}, policy).Caller
+		caller := identity.RightsOf(identity.Caller{Name: name, Roles: []identity.Role{identity.Operator}, TokenID: "t"}, config.Rules{Set: policy}).Caller
 		if err := identity.Authorize("/sluice.v1.Cluster/ReleaseDevice", caller); err != nil {
 			t.Errorf("%s may not ask at all: %v", name, err)
 		}

@@ -64,7 +64,7 @@ type binders struct {
 	f *fake
 }
 
-func (b binders) Policy() *config.Set { return b.f.View().Policy }
+func (b binders) Policy() config.Rules { return config.Rules{Set: b.f.View().Policy} }
 
 // route is a path of REST, behind which is a method of gRPC under the same guard.
 type route struct {

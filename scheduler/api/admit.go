@@ -115,7 +115,7 @@ const maxEffects = 10
 // previewLimits tells an operator what enforcing the tenants' limits would do. It returns nil if they
 // are enforced, or if older servers would not know the switch.
 func previewLimits(ctx context.Context, v *state.View) *sluicev1.LimitsPreview {
-	if !operates(rights(ctx, v)) || !v.Has(state.FeatureTenantLimits) || v.Acted().EnforcesLimits() {
+	if !operates(rights(ctx, v)) || !v.Has(state.FeatureTenantLimits) || v.Effective().EnforcesLimits() {
 		return nil
 	}
 	effects := admission.Preview(v)

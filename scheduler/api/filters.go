@@ -159,7 +159,7 @@ func (f filter) excuse(req proto.Message) legacy.Behaviour {
 func (o *operator) checkFilters(ctx context.Context, req proto.Message) (excused []legacy.Behaviour, err error) {
 	l := &lookup{ctx: ctx, core: o.core, v: o.core.View(), caller: identity.CallerFrom(ctx)}
 	known := map[string]*knownNames{} // A list of any length reads each source once.
-	strict := sync.OnceValue(func() bool { return l.v.Limits().DefaultLimitsApply() })
+	strict := sync.OnceValue(func() bool { return l.v.Rules().DefaultLimitsApply() })
 	for f := range filtersOf(req) {
 		if f.value == "" && f.field != "phases" { // It means no filter, or the rows without such a name.
 			continue

@@ -13,7 +13,7 @@ import (
 // hashprices lists what the work of each coin earns.
 func hashprices(v *state.View, now workload.Instant) []*sluicev1.CoinHashprice {
 	var out []*sluicev1.CoinHashprice
-	for _, h := range market.Hashprices(v.Acted(), v.Quotes, now) {
+	for _, h := range market.Hashprices(v.Effective(), v.Quotes, now) {
 		m := &sluicev1.CoinHashprice{Coin: string(h.Coin), Algorithm: h.Algorithm, Unit: h.Unit, HeldUntilMs: int64(h.HeldUntil)}
 		if h.PerDay != nil {
 			m.Decimal, m.AgeMs = workload.Digits(h.PerDay, 6), int64(max(now-h.At, 0))

@@ -54,5 +54,5 @@ func (c *capacity) resolvePart(v *state.View, spec workload.Spec) (_ workload.Sp
 }
 
 func (c *capacity) count(v *state.View) {
-	c.counted, c.edition, c.index = planner.CapacityOf(v, v.Acted()), v.Edition(), v.Index
+	c.counted, c.edition, c.index = planner.CapacityOf(v, v.Effective()), v.Edition(), v.Index
 }

@@ -16,7 +16,7 @@ import (
 
 // tenantsOf lists the tenants that the caller may submit for.
 func tenantsOf(ctx context.Context, v *state.View) (names []string) {
-	for _, t := range rights(ctx, v).SubmitsFor(v.Acted()) {
+	for _, t := range rights(ctx, v).SubmitsFor(v.Policy) {
 		names = append(names, string(t))
 	}
 	return names

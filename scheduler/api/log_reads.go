@@ -52,7 +52,7 @@ func (o *operator) auditLogRead(ctx context.Context, j state.Job) error {
 	if o.logReads.has(request) {
 		return nil
 	}
-	required := v.Limits().DefaultLimitsApply()
+	required := v.Rules().DefaultLimitsApply()
 	if !required {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, optionalAuditTimeout)

@@ -200,7 +200,7 @@ func newEstate(t *testing.T) *estate {
 		}
 		rec.Tenant = tenant
 		store.recs[rec.ID], e.shown[name] = rec, text
-		e.roles[name] = identity.RightsOf(identity.Caller{Name: name, Roles: rec.Roles, TokenID: rec.ID, Tenant: tenant}, f.View().Policy).Caller
+		e.roles[name] = identity.RightsOf(identity.Caller{Name: name, Roles: rec.Roles, TokenID: rec.ID, Tenant: tenant}, f.View().Rules()).Caller
 	}
 	for _, role := range identity.PeopleRoles() {
 		person(string(role), role, "")

@@ -185,7 +185,7 @@ func (o *operator) ApplyPolicy(ctx context.Context, req *sluicev1.ApplyPolicyReq
 		return nil, err
 	}
 	if c.ChangesRights(v) {
-		if err := identity.MayBind(caller, v.Ruling(c.After)); err != nil {
+		if err := identity.MayBind(caller, v.RulesOf(c.After)); err != nil {
 			return nil, err
 		}
 		c.Notes = append(c.Notes, c.RightsNotes(v, caller)...)

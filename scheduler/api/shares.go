@@ -18,7 +18,7 @@ func serviceLimits(ctx context.Context, v *state.View, tenant workload.TenantNam
 	case operates(rights(ctx, v)):
 		return &state.ServiceLimits{}
 	}
-	limits := v.Limits().LimitsOf(tenant)
+	limits := v.Rules().LimitsOf(tenant)
 	return &state.ServiceLimits{Services: limits.Services, Replicas: limits.Replicas}
 }
 
@@ -28,7 +28,7 @@ func secretLimit(ctx context.Context, v *state.View, s state.Secret) int {
 		return 0
 	}
 	r := rights(ctx, v)
-	limit := v.Limits().LimitsOf(cmp.Or(s.Tenant, r.OwnTenant())).Secrets
+	limit := v.Rules().LimitsOf(cmp.Or(s.Tenant, r.OwnTenant())).Secrets
 	if limit == 0 || operates(r) {
 		return max(limit, state.SecretsKept)
 	}

@@ -14,7 +14,7 @@ import (
 
 // budgets returns the state of each tenant's budget, ordered by name.
 func budgets(v *state.View, now, wall workload.Instant) []*sluicev1.Budget {
-	all := planner.Budgets(v, v.Acted(), now, wall)
+	all := planner.Budgets(v, v.Effective(), now, wall)
 	var out []*sluicev1.Budget
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		u := all[name]
@@ -28,7 +28,7 @@ func demandCharges(v *state.View, site workload.SiteName, now workload.Instant) 
 	if v.Policy.Site(site) == nil {
 		return nil
 	}
-	for _, d := range (tariff.Source{View: v, Policy: v.Acted()}).Contract(site, now).DemandsAt(now) {
+	for _, d := range (tariff.Source{View: v, Policy: v.Effective().Set}).Contract(site, now).DemandsAt(now) {
 		out = append(out, &sluicev1.HighestDraw{Name: d.Item.Label(), Watts: d.Watts(), FromMs: int64(d.From), UntilMs: int64(d.Until),
 			MicroPerKw: d.ListPrice(), Cost: int64(d.Cost(d.Watts())), AboveMicroPerKwh: d.PerKWh(d.PerKW(0), now)})
 	}
@@ -37,7 +37,7 @@ func demandCharges(v *state.View, site workload.SiteName, now workload.Instant) 
 
 func promises(v *state.View, site workload.SiteName, now workload.Instant) []*sluicev1.Promise {
 	var out []*sluicev1.Promise
-	for _, p := range planner.Promises(v.Acted(), site, now) {
+	for _, p := range planner.Promises(v.Effective(), site, now) {
 		out = append(out, &sluicev1.Promise{Calendar: p.Calendar, Watts: p.Watts, EarnsMicroPerHour: int64(p.Rate), FromMs: int64(p.From), UntilMs: int64(p.Until)})
 	}
 	return out

@@ -37,7 +37,7 @@ func (o *operator) RemoveTenant(ctx context.Context, req *sluicev1.RemoveTenantR
 	if err != nil {
 		return nil, err
 	}
-	if err := identity.MayBind(identity.CallerFrom(ctx), v.Ruling(r.After)); err != nil {
+	if err := identity.MayBind(identity.CallerFrom(ctx), v.RulesOf(r.After)); err != nil {
 		return nil, err
 	}
 	m := tenantRemoval(v, tenant, r)

@@ -3,7 +3,7 @@ package faultsim
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -105,7 +105,7 @@ func (d *drawing) start(j state.Job, group int) bool {
 
 func (d *drawing) seats(spec workload.Spec, width int) []state.Seat {
 	var out []state.Seat
-	bid := market.Bid(documents, spec)
+	bid := config.Rules{Set: documents}.Bid(spec)
 	nodes := d.v.NodeIDs()
 	for _, i := range d.w.rng.Perm(len(nodes)) {
 		per := width - len(out)

@@ -41,7 +41,7 @@ type Waiter interface {
 // Binder is an optional ability of a TokenStore: to tell the policy in force, whose
 // bindings say which roles people have.
 type Binder interface {
-	Policy() *config.Set
+	Policy() config.Rules
 }
 
 // Guard stands in front of every method.

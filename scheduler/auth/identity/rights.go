@@ -63,7 +63,7 @@ type tenantGrant struct {
 }
 
 // RightsOf reads the bindings of a policy. Machines have their role by certificate.
-func RightsOf(c Caller, policy *config.Set) Rights {
+func RightsOf(c Caller, policy config.Rules) Rights {
 	switch {
 	case c.Login:
 		c.shown = PeopleRoles() // Bindings alone decide.
@@ -273,7 +273,7 @@ func (r Rights) CheckSecretAccess(tenant workload.TenantName) error {
 
 // MayBind checks that a caller may change the bindings. Only admins may, and none may remove their
 // own admin role, because nobody might be left to restore it. The error is of kind Denied.
-func MayBind(c Caller, after *config.Set) error {
+func MayBind(c Caller, after config.Rules) error {
 	if !c.Has(Admin) {
 		return workload.Errorf(workload.Denied, "%s may not change a RoleBinding, or whether bindings are required: it needs the role admin", c.Actor())
 	}

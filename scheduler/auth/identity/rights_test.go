@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-func bindings(t *testing.T, texts ...string) *config.Set {
+func bindings(t *testing.T, texts ...string) config.Rules {
 	t.Helper()
 	all := []string{"{kind: Tenant, name: lab, users: [{name: ann, account: a}, {name: shared, account: s}, {name: zoe, account: z}]}", "{kind: Tenant, name: open}",
 		"{kind: Site, name: s, zone: UTC, power: {cap: 1kW}}"}
@@ -24,7 +24,7 @@ func bindings(t *testing.T, texts ...string) *config.Set {
 	if issues := config.Validate(set); len(issues) > 0 {
 		t.Fatal(issues)
 	}
-	return set
+	return config.Rules{Set: set}
 }
 
 // Bindings decide who may submit for which tenant, and as which of its users.

@@ -17,7 +17,7 @@ type policyShelf struct {
 	policy *config.Set
 }
 
-func (s policyShelf) Policy() *config.Set { return s.policy }
+func (s policyShelf) Policy() config.Rules { return config.Rules{Set: s.policy} }
 
 func TestATenantsPeopleShareItsCallsAndChanges(t *testing.T) {
 	docs, err := config.Parse("tenants.yaml", []byte("{kind: Tenant, name: red, limits: {openCalls: 2, changes: 1}}\n---\n{kind: Tenant, name: blue, limits: {openCalls: 2, changes: 1}}"))

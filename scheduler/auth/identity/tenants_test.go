@@ -16,7 +16,7 @@ import (
 
 // allowedTo lists all that a caller may do under some bindings.
 func allowedTo(c Caller, bindings []config.Document) (may []string) {
-	r := RightsOf(c, config.NewSet(bindings...).RequiringBindings())
+	r := RightsOf(c, config.Rules{Set: config.NewSet(bindings...), BindingsByDefault: true})
 	say := func(ok bool, what ...any) {
 		if ok {
 			may = append(may, fmt.Sprint(what...))
@@ -67,7 +67,7 @@ func TestAMemberWhoViewsTheFleetReadsOnlyTheTenantsAudit(t *testing.T) {
 		return config.Document{Kind: config.KindRoleBinding, Name: name, RoleBinding: &config.RoleBinding{Role: role, Subjects: []string{"pat"}, Scope: scope}}
 	}
 	for role, want := range map[string][]workload.TenantName{"viewer": {"red"}, "finance": nil} {
-		policy := config.NewSet(bind("fleet", role, nil), bind("red", "viewer", &config.Scope{Tenant: "red"})).RequiringBindings()
+		policy := config.Rules{Set: config.NewSet(bind("fleet", role, nil), bind("red", "viewer", &config.Scope{Tenant: "red"})), BindingsByDefault: true}
 		c := RightsOf(Caller{Name: "pat", TokenID: "t", Login: true}, policy).Caller
 		if got, err := c.calling(method).Tenants, Authorize(method, c); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s of the fleet: got the tenants %v and %v, want %v", role, got, err, want)

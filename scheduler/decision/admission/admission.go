@@ -95,7 +95,7 @@ var rules = []func(*request) error{
 // between tenants.
 func Admit(v *state.View, caller Caller, fleet Fleet, c Change) (Decision, error) {
 	c.Spec = c.Spec.Default()
-	r := &request{Change: c, Gate: NewGate(v, v.Acted()), caller: caller, fleet: fleet}
+	r := &request{Change: c, Gate: NewGate(v, v.Rules()), caller: caller, fleet: fleet}
 	r.decision.After = c.Spec.After
 	for _, rule := range rules {
 		if err := rule(r); err != nil {

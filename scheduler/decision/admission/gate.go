@@ -13,14 +13,14 @@ import (
 // was admitted, so the planner asks it about every job in every round. It is read-only.
 type Gate struct {
 	view     *state.View
-	policy   *config.Set
+	policy   config.Rules
 	several  bool                                 // The defaults for several tenants apply.
 	terms    map[workload.TenantName]config.Terms // It has an entry for each Tenant document.
 	unlisted config.Terms                         // These terms hold for a tenant without a document.
 }
 
 // NewGate reads a policy that state.Acting has returned.
-func NewGate(v *state.View, policy *config.Set) *Gate {
+func NewGate(v *state.View, policy config.Rules) *Gate {
 	g := &Gate{view: v, policy: policy, several: policy.DefaultLimitsApply(), terms: map[workload.TenantName]config.Terms{}, unlisted: policy.TermsOf("")}
 	for d := range policy.OfKind(config.KindTenant) {
 		name := workload.TenantName(d.Name)

@@ -19,8 +19,8 @@ type Effect struct {
 // Preview lists, in order of id, the jobs that enforcing the tenants' limits would affect. Each has its
 // first effect.
 func Preview(v *state.View) (effects []Effect) {
-	now := NewGate(v, v.Acted())
-	then := NewGate(v, v.Acting(enforcing(v.Policy)))
+	now := NewGate(v, v.Rules())
+	then := NewGate(v, v.RulesOf(enforcing(v.Policy)))
 	waiting := map[workload.TenantName]int{}
 	var ahead map[workload.JobID]workload.TenantName
 	if then.Shared() && !now.Shared() {
@@ -67,7 +67,7 @@ func (g *Gate) tenantsAhead() map[workload.JobID]workload.TenantName {
 			equals[c] = append(equals[c], j)
 		}
 	}
-	used := g.view.UseByWeight(g.policy, active, g.view.At)
+	used := g.view.UseByWeight(g.policy.Set, active, g.view.At)
 	ahead := map[workload.JobID]workload.TenantName{}
 	for _, jobs := range equals { // The loop fills a map, so order does not matter.
 		first := slices.MinFunc(jobs, func(a, b *state.Job) int { return cmp.Compare(used[a.Spec.Tenant], used[b.Spec.Tenant]) }).Spec.Tenant

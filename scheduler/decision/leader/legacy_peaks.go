@@ -12,12 +12,12 @@ import (
 // peakTerms returns the demand charges of the sites for which the book is out of date.
 func peakTerms(v *state.View, now workload.Instant) map[workload.SiteName][2]ledger.PeakTerms {
 	var out map[workload.SiteName][2]ledger.PeakTerms
-	policy := v.Acted()
+	policy := v.Effective()
 	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		want, have := [2]ledger.PeakTerms{peakTermsAt(policy, d.Site, now)}, v.Book.Peaks[site]
+		want, have := [2]ledger.PeakTerms{peakTermsAt(policy.Set, d.Site, now)}, v.Book.Peaks[site]
 		if want[0].Charges() {
-			want[1] = peakTermsAt(policy, d.Site, want[0].Until)
+			want[1] = peakTermsAt(policy.Set, d.Site, want[0].Until)
 		}
 		if (!have.Charges() && !want[0].Charges()) || (have.PeakTerms == want[0] && have.Next == want[1]) {
 			continue

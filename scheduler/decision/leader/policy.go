@@ -164,7 +164,7 @@ func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]led
 	soon := func(list []ledger.OfferStep) []ledger.OfferStep {
 		return slices.DeleteFunc(slices.Clone(list), func(s ledger.OfferStep) bool { return s.At <= now || s.At > now+nodeplan.BanHorizon/2 })
 	}
-	policy := v.Acted()
+	policy := v.Effective()
 	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
 		want, have := planner.OfferSteps(policy, site, now, now+nodeplan.BanHorizon), v.Book.Offers[site]
@@ -179,10 +179,10 @@ func offerSteps(v *state.View, now workload.Instant) map[workload.SiteName][]led
 // promises returns the pay for promises to the grid of the sites for which the book is out of date.
 func promises(v *state.View, now workload.Instant) map[workload.SiteName]workload.Rate {
 	var out map[workload.SiteName]workload.Rate
-	policy := v.Acted()
+	policy := v.Effective()
 	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		rate := planner.Promised(policy, site, now)
+		rate := planner.Promised(policy.Set, site, now)
 		if rate == v.Book.Promises[site].Rate {
 			continue
 		}

@@ -29,7 +29,7 @@ func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Co
 	told := state.TargetsReported{Targets: []state.TargetStatus{}}
 	for _, t := range list {
 		t.Price(trial.Cost(t.Name))
-		day, ends := dayOf(r.Board.Policy, t.Name, market)
+		day, ends := dayOf(r.Board.Policy.Set, t.Name, market)
 		told.Targets = append(told.Targets, state.TargetStatus{Name: t.Name, Day: day, Ends: ends, Min: t.Min, Max: t.Max, Reached: t.Actual,
 			Cost: t.Cost.Rate, Unpriced: !t.Cost.Known, Unclear: t.Cost.Unclear, Code: t.Code, Limits: t.Limits})
 	}

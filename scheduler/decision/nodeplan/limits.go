@@ -8,7 +8,7 @@ import (
 // applyLimits bounds an order by what its tenant may take of a node. Memory and processors become the
 // job's own limits, which agents of every release enforce.
 func applyLimits(v *state.View, order *workload.TrainOrder, node workload.NodeID) {
-	policy, tenant := v.Limits(), order.Spec.Tenant
+	policy, tenant := v.Rules(), order.Spec.Tenant
 	order.Disk = policy.DiskOf(tenant)
 	limits := policy.WrittenLimits(tenant)
 	unbounded := limits.Memory.Amount == 0 && limits.CPUs.Amount == 0

@@ -60,7 +60,7 @@ func NewOutlook(v *state.View, from workload.Instant) *Outlook {
 func (o *Outlook) Bans(site workload.SiteName) []workload.Window {
 	w, known := o.bans[site]
 	if !known {
-		w = bansAhead(o.view.Acted(), site, o.At, config.ActivityMine, config.ActivityPool)
+		w = bansAhead(o.view.Effective().Set, site, o.At, config.ActivityMine, config.ActivityPool)
 		o.bans[site] = w
 	}
 	return w

@@ -245,7 +245,7 @@ func (a Ahead) samplePeriods(v *state.View, policy *config.Set, now, from worklo
 
 // conditionsKey encodes the inputs of a decision that change with time.
 func conditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
-	s := newSites(&base{View: v, Policy: policy, Now: at})
+	s := newSites(&base{View: v, Policy: v.EffectiveOf(policy), Now: at})
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(s.byName)) {
 		fmt.Fprintf(&text, "%s %+v\n", name, s.byName[name])

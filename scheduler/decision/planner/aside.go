@@ -108,7 +108,7 @@ func (as *excluded) setAside() {
 				continue
 			}
 			as.asFound[id] = true
-			why = whyNoWork(as.Policy, d.Model) // Any other reason would put it to sleep.
+			why = whyNoWork(as.Policy.Set, d.Model) // Any other reason would put it to sleep.
 		}
 		as.fixed[id] = why
 	}
@@ -126,10 +126,10 @@ func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
 		return unhealthy(d), true
 	case d.Defies.Cause == workload.NoAnswer:
 		return workload.Why(workload.CodeUnhealthy, workload.FigFault.Of(string(d.Defies.Cause)), workload.FigNote.Of(d.Defies.Cause.Text())), true
-	case as.Policy.JobProfile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0:
-		return whyNoProfile(as.Policy, d.Model), true
-	case d.Kind == workload.ASIC && len(as.menus.of(&d, d.AllPools(as.Policy)).options) == 0 && as.rate(d).AsFound():
-		return whyNoWork(as.Policy, d.Model), true
+	case as.Policy.JobProfile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy.Set)).options) == 0:
+		return whyNoProfile(as.Policy.Set, d.Model), true
+	case d.Kind == workload.ASIC && len(as.menus.of(&d, d.AllPools(as.Policy.Set)).options) == 0 && as.rate(d).AsFound():
+		return whyNoWork(as.Policy.Set, d.Model), true
 	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
 		why := workload.Why(workload.CodeStartFailed, workload.FigFailures.Of(int64(d.Failures)))
 		if d.Reason.Code == workload.CodeStartFailed {
@@ -245,7 +245,7 @@ func (as *excluded) draw(id workload.DeviceID) int64 {
 // deviceDraw is draw without the share of the node's own draw.
 func (as *excluded) deviceDraw(id workload.DeviceID) int64 {
 	d := as.View.Devices.At(id)
-	rating := as.View.Rate(as.Policy, &d)
+	rating := as.View.Rate(as.Policy.Set, &d)
 	watts := rating.Ordered()
 	if _, forced := as.forced[id]; forced {
 		watts = rating.Rest()

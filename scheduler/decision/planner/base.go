@@ -6,7 +6,6 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/admission"
 	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -14,7 +13,7 @@ import (
 // base holds what every step reads: the cluster, its policy, the clocks and the terms of the problem.
 type base struct {
 	View    *state.View
-	Policy  *config.Set
+	Policy  config.Effective
 	Cluster config.Cluster
 	// Now is the market clock, Wall the real one.
 	Now, Wall workload.Instant
@@ -35,9 +34,9 @@ type base struct {
 
 // newBase lists the jobs that a decision can affect; most of the ten thousand in a state have ended. It also
 // returns the waiting jobs, so that a long queue is read only once.
-func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) (*base, lineup) {
+func newBase(v *state.View, policy config.Effective, now, wall workload.Instant, t terms) (*base, lineup) {
 	b := &base{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t, closed: closuresOf(v, wall)}
-	b.gate, b.barred = admission.NewGate(v, policy), map[workload.JobID]workload.Reason{}
+	b.gate, b.barred = admission.NewGate(v, policy.Rules), map[workload.JobID]workload.Reason{}
 	b.refs = refsOf(v, b.ids)
 	if t.forecasts == nil {
 		b.terms.contracts = b.siteContracts()
@@ -51,7 +50,7 @@ func newBase(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 		switch {
 		case j.Phase == workload.Active:
 			b.active = append(b.active, id)
-			waiting.topBid = max(waiting.topBid, market.Bid(policy, j.Spec))
+			waiting.topBid = max(waiting.topBid, policy.Bid(j.Spec))
 		case j.Phase == workload.Queued && j.NotBefore <= wall && !t.withheld[id]:
 			// Other queued jobs back off or have no placement, as their reason says.
 			if err := b.gate.CheckStart(&j); err != nil {

@@ -52,8 +52,8 @@ func Compose(v *state.View, policy *config.Set, now, wall workload.Instant) *Boa
 
 // compose builds the question on such terms. Each step gets the earlier ones that it
 // reads and returns its numbers; compose alone puts them into the Problem.
-func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t terms) *Board {
-	policy = v.Acting(policy)
+func compose(v *state.View, written *config.Set, now, wall workload.Instant, t terms) *Board {
+	policy := v.EffectiveOf(written)
 	in, waiting := newBase(v, policy, now, wall, t)
 	b := &Board{base: in}
 	p := &b.Problem
@@ -70,7 +70,7 @@ func compose(v *state.View, policy *config.Set, now, wall workload.Instant, t te
 	if b.windows = newWindows(in, b.excluded, b.inventory); b.windows.evicted != nil && t.evicted == nil {
 		t = in.terms
 		t.evicted = b.windows.evicted
-		return compose(v, policy, now, wall, t)
+		return compose(v, written, now, wall, t)
 	}
 	b.headroom = newHeadroom(b.zones, b.inventory)
 	b.paces = newPaces(in, b.sites, b.inventory)

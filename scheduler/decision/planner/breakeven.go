@@ -3,7 +3,6 @@ package planner
 import (
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -49,7 +48,7 @@ func (r *Round) startingBid(id workload.JobID) (bid workload.Rate, start Outcome
 		return r.tryStart(id, func(s *workload.Spec) { s.Value.Bid = steps*shownBid - tieMargin })
 	}
 	// The search counts in steps of shownBid. The job waits at low, and starts at high.
-	high := max((market.Bid(b.Policy, b.View.Jobs.At(id).Spec)+shownBid-1)/shownBid, 1)
+	high := max((b.Policy.Bid(b.View.Jobs.At(id).Spec)+shownBid-1)/shownBid, 1)
 	low := high - 1
 	for start, found = try(high); !found; start, found = try(high) {
 		if high*shownBid >= highestBid {
@@ -113,7 +112,7 @@ func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 // true reason.
 func (r *Round) reasonAt(id workload.JobID, why workload.Reason, bid workload.Rate) workload.Reason {
 	b := r.Board
-	if spec := b.View.Jobs.At(id).Spec; b.dwell.hides(why, spec) && bid > market.Bid(b.Policy, spec)+shownBid {
+	if spec := b.View.Jobs.At(id).Spec; b.dwell.hides(why, spec) && bid > b.Policy.Bid(spec)+shownBid {
 		why, _ = r.resubmit(id, func(*workload.Spec) {}).Wait()
 	}
 	return withStartingBid(why, bid)

@@ -51,7 +51,7 @@ func (u Budget) Committed() workload.Money { return u.committed.now }
 func (u Budget) left() budgetCost { return budgetCost{u.Amount - u.Spent, u.Amount}.less(u.committed) }
 
 // Budgets returns the budget of every tenant that has one.
-func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[workload.TenantName]Budget {
+func Budgets(v *state.View, policy config.Effective, now, wall workload.Instant) map[workload.TenantName]Budget {
 	var out map[workload.TenantName]Budget
 	from, until := policy.Month(now)
 	for d := range policy.OfKind(config.KindTenant) {
@@ -85,7 +85,7 @@ func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[
 	}
 	for _, j := range v.Jobs.Refs() { // Order does not matter for sums.
 		if u, has := out[j.Spec.Tenant]; has && j.Phase != workload.Active && prepaid(j, wall) {
-			rate := market.Bid(policy, j.Spec)
+			rate := policy.Bid(j.Spec)
 			if p := policy.JobProfile(v.Devices.At(j.Reserved[0]).Model); p != nil && p.Training != nil {
 				rate = workload.Rate(p.Training.Speed.Of(int64(rate), workload.Up))
 			}
@@ -99,7 +99,7 @@ func Budgets(v *state.View, policy *config.Set, now, wall workload.Instant) map[
 // CheckBudget refuses a new spec for a running job if its tenant's budget cannot pay what that adds to
 // the job's highest cost.
 func CheckBudget(v *state.View, j state.Job, spec workload.Spec, now, wall workload.Instant) error {
-	policy := v.Acted()
+	policy := v.Effective()
 	u, has := Budgets(v, policy, now, wall)[j.Spec.Tenant]
 	if !has {
 		return nil
@@ -111,7 +111,7 @@ func CheckBudget(v *state.View, j state.Job, spec workload.Spec, now, wall workl
 	for _, id := range a.Devices {
 		d := v.Devices.At(id)
 		before = before.plus(deviceCost(&j, d.Work.Rate, now, u.Until, wall))
-		after = after.plus(deviceCost(&changed, v.Charge(d, market.Bid(policy, spec)), now, u.Until, wall))
+		after = after.plus(deviceCost(&changed, v.Charge(d, policy.Bid(spec)), now, u.Until, wall))
 	}
 	more, left := budgetCost{max(after.now-before.now, 0), max(after.later-before.later, 0)}, u.left()
 	if more.fits(left) {
@@ -197,7 +197,7 @@ func (b *Board) minCost(j *state.Job) budgetCost {
 		if !b.inventory.trains(j.Spec, c) {
 			continue
 		}
-		money, _ := b.paces.training(ci, market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec))
+		money, _ := b.paces.training(ci, b.Policy.Bid(j.Spec), b.flexOf(j.Spec))
 		if cost := b.budgets.costOf(j, money, narrowest(j.Spec.Gang)); least == (budgetCost{}) || cost.now+cost.later < least.now+least.later {
 			least = cost
 		}

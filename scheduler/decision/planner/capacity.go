@@ -14,7 +14,7 @@ import (
 // ignores whatever is temporary: overrides, calendars, faults and present work.
 type Capacity struct {
 	view   *state.View
-	policy *config.Set
+	policy config.Effective
 	groups []group
 	zones  map[zoneKey]zonePower
 }
@@ -43,7 +43,7 @@ type zonePower struct {
 }
 
 // CapacityOf computes the capacity of a fleet under a policy.
-func CapacityOf(v *state.View, policy *config.Set) *Capacity {
+func CapacityOf(v *state.View, policy config.Effective) *Capacity {
 	c := &Capacity{view: v, policy: policy, zones: map[zoneKey]zonePower{}}
 	at := map[groupKey]int{}
 	for _, id := range v.DeviceIDs() {
@@ -68,7 +68,7 @@ func CapacityOf(v *state.View, policy *config.Set) *Capacity {
 
 // add counts a device's idle draw in its capped zones, and returns the smallest of them.
 func (c *Capacity) add(d state.Device) zoneKey {
-	rating := c.view.Rate(c.policy, &d)
+	rating := c.view.Rate(c.policy.Set, &d)
 	idle := rating.Rest() + rating.NodeIdle()
 	lowest := zoneKey{site: d.Site}
 	for _, z := range c.cappedZones(d) {
@@ -125,7 +125,7 @@ func (c *Capacity) CheckFits(spec workload.Spec) *workload.Error {
 	}
 	var best *shortage
 	for i := range c.groups {
-		if !mayHave(c.policy, spec, c.groups[i].kind) {
+		if !mayHave(c.policy.Set, spec, c.groups[i].kind) {
 			continue
 		}
 		s, ok := c.fitGang(spec, &c.groups[i], width)
@@ -156,7 +156,7 @@ func (c *Capacity) fitGang(spec workload.Spec, g *group, width int) (shortage, b
 	if profile == nil || profile.Training == nil {
 		return s, true // The draw is unknown, so a round reports NO_PROFILE.
 	}
-	rating := c.view.Rate(c.policy, &g.kind)
+	rating := c.view.Rate(c.policy.Set, &g.kind)
 	watts, rest := rating.AtMeter(slowestPower(profile))+rating.NodeRise(), rating.Rest()
 	for _, z := range c.cappedZones(g.kind) {
 		left := z.capW - c.zones[z.key].idle

@@ -43,7 +43,7 @@ func TestCapacityRefusesWhatCanNeverStart(t *testing.T) {
 			if c.edit != nil {
 				c.edit(&spec)
 			}
-			err := CapacityOf(w.s.View(), w.docs).CheckFits(spec.Default())
+			err := CapacityOf(w.s.View(), w.s.Effective()).CheckFits(spec.Default())
 			if err == nil {
 				if c.want != "" {
 					t.Fatalf("accepted, want %q", c.want)
@@ -67,7 +67,7 @@ func TestGangsDoNotSpanHalls(t *testing.T) {
 	w := newWorld(t)
 	w.node("n1", "north/air", "g1", 4)
 	w.node("n2", "north/oil", "g1", 2)
-	c := CapacityOf(w.s.View(), w.docs)
+	c := CapacityOf(w.s.View(), w.s.Effective())
 	if err := c.CheckFits(workload.Spec{Gang: workload.Gang{GPUs: 6}}.Default()); err == nil || !strings.Contains(err.Text, "the most that fit together are 4 (g1 of north/air)") {
 		t.Errorf("six over two halls: %v", err)
 	}

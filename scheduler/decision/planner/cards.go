@@ -62,7 +62,7 @@ func (r *Round) decideByCard(budget decide.Budget) *Round {
 	for pos, id := range b.offering.jobs {
 		t.started[id] = len(r.Jobs[pos]) > 0
 	}
-	again := compose(b.View, b.Policy, b.Now, b.Wall, t)
+	again := compose(b.View, b.Policy.Set, b.Now, b.Wall, t)
 	if maps.Equal(again.forGangs, b.forGangs) {
 		return r
 	}
@@ -78,7 +78,7 @@ func (r *Round) hidesOwnFigures() bool {
 	if len(b.forGangs) == 0 {
 		return false
 	}
-	rater := b.View.Rater(b.Policy)
+	rater := b.View.Rater(b.Policy.Set)
 	for i, d := range b.inventory.states {
 		if r.Placed.Uses[i].Kind == decide.UseJob || !hasOwnFigures(d) || !b.forGangs[kindKeyOf(d)] {
 			continue

@@ -56,7 +56,7 @@ type claim struct {
 // claimOf works out a job's standing at an instant of the market clock. The
 // guarantee of its tenant is not known here; see guarantee.go.
 func (b *base) claimOf(j *state.Job) claim {
-	c := claim{bid: market.Bid(b.Policy, j.Spec), factor: workload.One}
+	c := claim{bid: b.Policy.Bid(j.Spec), factor: workload.One}
 	terms := b.gate.TermsOf(j)
 	switch j.Spec.Value.Priority.AtMost(terms.MaxPriority) {
 	case workload.Low:
@@ -95,7 +95,7 @@ func (b *base) agingBid(highest workload.Rate) workload.Rate {
 	}
 	paid := workload.Rate(0)
 	for _, id := range b.active {
-		paid = max(paid, market.Bid(b.Policy, b.View.Jobs.Ref(id).Spec))
+		paid = max(paid, b.Policy.Bid(b.View.Jobs.Ref(id).Spec))
 	}
 	return paid
 }

@@ -70,11 +70,11 @@ type class struct {
 
 // classKey says what a device in a zone is interchangeable with, and how it can mine.
 func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *menu) {
-	m := menus.of(d, d.Pools(s.Policy))
+	m := menus.of(d, d.Pools(s.Policy.Set))
 	k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: m.key.class, memory: d.Memory,
 		pools: m.key.pools, awake: refusesSleep(*d), fails: s.failingOption(*d)}
 	if len(d.Avoids) > 0 {
-		k.pools = d.AllPools(s.Policy)
+		k.pools = d.AllPools(s.Policy.Set)
 	}
 	if n := s.View.Nodes.Ref(d.Node); n != nil {
 		k.nodeSize = len(n.Devices)
@@ -84,7 +84,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 	switch {
 	case k.noMine:
 	case s.usesOwnFigures(d):
-		k.figures = optionsKey(m.options, s.View.Rate(s.Policy, d).Rating)
+		k.figures = optionsKey(m.options, s.View.Rate(s.Policy.Set, d).Rating)
 	default:
 		k.figures = m.figures
 	}
@@ -124,7 +124,7 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 		noTrain, by = true, c.why
 	}
 	if d.Trainable() && s.View.Has(state.FeatureReadings) && s.Policy.JobProfile(d.Model) == nil { // Its draw in a job is unknown.
-		noTrain, by = true, whyNoProfile(s.Policy, d.Model)
+		noTrain, by = true, whyNoProfile(s.Policy.Set, d.Model)
 	}
 	if d.Slow() && !noTrain {
 		by = unhealthy(d)
@@ -242,15 +242,15 @@ func kindKeyOf(d *state.Device) kindKey { return kindKey{d.Kind, d.Model, d.Memo
 
 func (s *sites) newClass(k classKey, d state.Device) class {
 	site := s.byName[d.Site]
-	pue := market.PUE(s.Policy, d.Site, d.Hall)
+	pue := market.PUE(s.Policy.Set, d.Site, d.Hall)
 	c := class{key: k, site: d.Site, pue: pue, kind: d.Kind, banned: site.ban, priced: site.known || site.micro > 0,
 		idle: s.atRest(d)}
 	_, _, c.by = s.restriction(d)
-	if c.blind = !c.priced && hasTariff(s.Policy, d.Site); c.blind && !k.noTrain {
+	if c.blind = !c.priced && hasTariff(s.Policy.Set, d.Site); c.blind && !k.noTrain {
 		c.by = noEnergyPrice(d.Site)
 	}
 	if !k.noMine {
-		c.pools = d.Pools(s.Policy)
+		c.pools = d.Pools(s.Policy.Set)
 		rating := s.rate(d)
 		if !s.usesOwnFigures(&d) {
 			rating.Own, rating.Shares = nil, nil
@@ -262,7 +262,7 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 
 // suits reports whether a class's devices are of the kind that a spec asks for.
 func (s *inventory) suits(spec workload.Spec, c class) bool {
-	return mayHave(s.Policy, spec, s.View.Devices.At(s.devices[c.devices[0]]))
+	return mayHave(s.Policy.Set, spec, s.View.Devices.At(s.devices[c.devices[0]]))
 }
 
 // trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.

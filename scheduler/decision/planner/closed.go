@@ -76,7 +76,7 @@ func (b *base) whyUnreachable(d state.Device) workload.Reason {
 // price is unknown.
 func (s *sites) whyUnprofitable(d state.Device) (workload.Reason, bool) {
 	site := s.byName[d.Site]
-	price, _, known := market.Yield(s.Policy, d.Work.Coin, s.View.Quotes, s.Now)
+	price, _, known := market.HeldYield(s.Policy, d.Work.Coin, s.View.Quotes, s.Now)
 	rating := s.rate(d)
 	watts, _ := rating.Booked()
 	hash, _ := rating.Hash()

@@ -228,7 +228,7 @@ func (r *Round) prepareForCaps(first *Board, budget decide.Budget) *Round {
 	for _, step := range first.sites.capSteps(first.longestLeadOf(slices.Concat(first.active, first.offering.jobs))) {
 		then := t
 		then.capsUntil, then.tooSlow = step.until, first.tooSlowFor(step.at)
-		board := compose(first.View, first.Policy, first.Now, first.Wall, then)
+		board := compose(first.View, first.Policy.Set, first.Now, first.Wall, then)
 		if r.fitsCapsOf(board) {
 			continue
 		}
@@ -242,7 +242,7 @@ func (r *Round) prepareForCaps(first *Board, budget decide.Budget) *Round {
 	if len(t.coming) == 0 {
 		return r
 	}
-	prepared, _ := compose(first.View, first.Policy, first.Now, first.Wall, t).decideNow(r.warm, budget)
+	prepared, _ := compose(first.View, first.Policy.Set, first.Now, first.Wall, t).decideNow(r.warm, budget)
 	return prepared
 }
 

@@ -68,9 +68,9 @@ func (r *Round) markConflicts(list []Target) {
 	}
 	var fleet []deviceGroup
 	for _, c := range b.inventory.classes {
-		fleet = addDeviceGroup(fleet, b.Policy, c.site, c.key.hall, c.key.model, c.kind, len(c.devices))
+		fleet = addDeviceGroup(fleet, b.Policy.Set, c.site, c.key.hall, c.key.model, c.kind, len(c.devices))
 	}
-	for _, core := range newFeasibility(b.Policy, fleet, missed, b.Now).minimalConflicts(missed) {
+	for _, core := range newFeasibility(b.Policy.Set, fleet, missed, b.Now).minimalConflicts(missed) {
 		if slices.ContainsFunc(core, func(c constraint) bool { return c.target == nil }) {
 			continue // The decision itself explains caps and quotas more precisely.
 		}

@@ -20,7 +20,7 @@ type siteContract struct {
 // siteContracts returns the contracts of the sites that pay by the period.
 func (b *base) siteContracts() map[workload.SiteName]siteContract {
 	out := map[workload.SiteName]siteContract{}
-	source := tariff.Source{View: b.View, Policy: b.Policy}
+	source := tariff.Source{View: b.View, Policy: b.Policy.Set}
 	for d := range b.Policy.OfKind(config.KindSite) {
 		name, t := workload.SiteName(d.Name), b.Policy.TariffAt(d.Site, b.Now)
 		if !tariff.Periodic(t) {
@@ -30,7 +30,7 @@ func (b *base) siteContracts() map[workload.SiteName]siteContract {
 		c := siteContract{demands: contract.DemandsAt(b.Now), fees: contract.FeeRate(b.Now)}
 		slices.SortStableFunc(c.demands, func(x, y tariff.Demand) int { return workload.CompareBool(y.Counts(b.Now), x.Counts(b.Now)) })
 		if hasTiers(t, config.QuantityPeak) {
-			_, c.full = drawRange(b.View, b.Policy, name)
+			_, c.full = drawRange(b.View, b.Policy.Set, name)
 		}
 		out[name] = c
 	}

@@ -129,7 +129,7 @@ func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant)
 				if p := eb.Policy.JobProfile(c.key.model); c.site == site && p != nil && p.Training != nil {
 					watts := workload.MulDiv(max(market.MeterWatts(p.Training.Power, c.pue)+c.nodeRise-c.idle.Watts, 0), lasts, rest, workload.Up)
 					held, load.Watts = held+workload.MulDiv(1000, lasts, rest, workload.Down), load.Watts+watts
-					load.Pays += workload.Rate(workload.MulDiv(min(int64(market.Bid(eb.Policy, j.Spec)), maxBidMicro), lasts, rest, workload.Up))
+					load.Pays += workload.Rate(workload.MulDiv(min(int64(eb.Policy.Bid(j.Spec)), maxBidMicro), lasts, rest, workload.Up))
 				}
 			}
 		}

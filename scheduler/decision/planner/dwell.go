@@ -204,7 +204,7 @@ func (r *Round) settled(w *solve.Warm, budget decide.Budget) (*Round, *solve.War
 	b := r.Board
 	t := b.terms
 	t.lent = r.taken()
-	again := compose(b.View, b.Policy, b.Now, b.Wall, t)
+	again := compose(b.View, b.Policy.Set, b.Now, b.Wall, t)
 	result, next := solve.Solve(&again.Problem, w, budget)
 	s := again.settle(result)
 	s.warm = next

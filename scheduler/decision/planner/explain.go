@@ -52,7 +52,7 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 	}
 	site := b.sites.byName[d.Site]
 	x := DeviceExplanation{Device: id, ParksBelow: -1, ParksAbove: -1, Micro: site.micro, Priced: site.known,
-		PUE: market.PUE(b.Policy, d.Site, d.Hall), Horizon: b.Cluster.Horizon}
+		PUE: market.PUE(b.Policy.Set, d.Site, d.Hall), Horizon: b.Cluster.Horizon}
 	i, inside := b.inventory.place[id]
 	if !inside {
 		why := d.Reason
@@ -108,7 +108,7 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 func (r *Round) miningAlternative(x *DeviceExplanation, k int, rating market.Rating) Alternative {
 	b := r.Board
 	cl := b.mining.cells[k]
-	_, at, ok := market.Yield(b.Policy, cl.option.Coin, b.View.Quotes, b.Now)
+	_, at, ok := market.HeldYield(b.Policy, cl.option.Coin, b.View.Quotes, b.Now)
 	if ok && (x.QuoteAt == 0 || at < x.QuoteAt) {
 		x.QuoteAt = at
 	}
@@ -282,7 +282,7 @@ func (b *Board) thresholds(k int) (below workload.Rate, above int64) {
 	above = m.GrossMicroPerHour * kept / 1000 / watts
 	if cl := b.mining.cells[k]; cl.money.Levy > 0 { // the levy does not shrink with the gross
 		energy += m.WattsMeter * cl.money.Levy
-		kept = decide.PPM - int64(market.Haircut(b.Policy, cl.option.Coin, b.View.Quotes))
+		kept = decide.PPM - int64(market.Haircut(b.Policy.Set, cl.option.Coin, b.View.Quotes))
 	}
 	return workload.Rate(workload.MulDiv(energy, 1000, kept, workload.Up)), above
 }

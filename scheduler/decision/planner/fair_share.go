@@ -47,7 +47,7 @@ func (q *queue) applyFairShare() {
 		c := q.claimOf(j)
 		note(c.base(), j.Spec.Tenant, c.age)
 	}
-	used := q.View.UseByWeight(q.Policy, q.active, q.Now)
+	used := q.View.UseByWeight(q.Policy.Set, q.active, q.Now)
 	places := map[int64]map[workload.TenantName]fairPlace{}
 	for base, ages := range youngest { // The loop fills a map, so order does not matter.
 		if len(ages) > 1 {

@@ -64,7 +64,7 @@ func TestASiteStaysReadyForTheGrid(t *testing.T) {
 	w.wantJob(slow[1], workload.Queued, workload.CodeNotice)
 	w.settled()
 	// 9 kW of the cap are promised, at 10 USD per MW and hour.
-	if got := Promises(w.docs, "north", w.at); len(got) != 1 || got[0].Watts != 9000 || got[0].Rate != 90_000 || got[0].From != start+4*workload.HourMillis {
+	if got := Promises(w.s.Effective(), "north", w.at); len(got) != 1 || got[0].Watts != 9000 || got[0].Rate != 90_000 || got[0].From != start+4*workload.HourMillis {
 		t.Errorf("promised is %+v", got)
 	}
 }

@@ -17,8 +17,8 @@ import (
 const stageFrozen = "frozen"
 
 // FrozenPlan returns a plan of what must stop although the whole fleet is frozen, and whether there is any such work.
-func FrozenPlan(v *state.View, policy *config.Set, now, wall workload.Instant) (state.Plan, bool) {
-	policy = v.Acting(policy)
+func FrozenPlan(v *state.View, written *config.Set, now, wall workload.Instant) (state.Plan, bool) {
+	policy := v.EffectiveOf(written)
 	in, _ := newBase(v, policy, now, wall, terms{})
 	s := newSites(in)
 	zs := newZones(in, s)

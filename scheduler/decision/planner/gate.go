@@ -38,7 +38,7 @@ func (b *Board) decideNow(w *solve.Warm, budget decide.Budget) (*Round, *solve.W
 		next = r.warm
 	}
 	if s := r.choosePaces(func(t terms) *Round {
-		o, _ := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
+		o, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
 		return o
 	}); s != r {
 		r, next = s, s.warm
@@ -85,7 +85,7 @@ func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 				}
 			}
 		}
-		b = compose(b.View, b.Policy, b.Now, b.Wall, t)
+		b = compose(b.View, b.Policy.Set, b.Now, b.Wall, t)
 	}
 }
 

@@ -52,7 +52,7 @@ func (r *Round) PlaceJob(v *state.View, spec workload.Spec, now, wall workload.I
 		why, expected := s.Wait()
 		p.Waits, p.StartsBy = why, expected.Start
 		for ci, c := range b.inventory.classes {
-			m, ok := b.paces.training(ci, market.Bid(b.Policy, spec), 0)
+			m, ok := b.paces.training(ci, b.Policy.Bid(spec), 0)
 			if ok && b.inventory.trains(spec, c) && len(c.devices) >= width && (class == decide.None || m.Net()-b.values.others[ci] > money.Net()-b.values.others[class]) {
 				class, money = ci, m
 			}

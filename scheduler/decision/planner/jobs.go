@@ -96,7 +96,7 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 		ob.waits[j.ID] = why
 		return
 	}
-	bid := market.Bid(ob.Policy, j.Spec)
+	bid := ob.Policy.Bid(j.Spec)
 	pos := -1
 	why := obstacle{j: j}
 	local, bound := ob.localTo(j)
@@ -298,7 +298,7 @@ func (ob *offerBuilder) addRunning(j state.Job) {
 		ci = u.class
 		on[u.node]++
 	}
-	money, _ := ob.paces.training(ci, market.Bid(ob.Policy, j.Spec), ob.flexOf(j.Spec))
+	money, _ := ob.paces.training(ci, ob.Policy.Bid(j.Spec), ob.flexOf(j.Spec))
 	width := len(a.Devices)
 	job := decide.Job{KillMicro: ob.killMicro(&j, a, money), Current: len(ob.offers), On: nodeUses(on), Protected: ob.dwell.protected(j, a, ci)}
 	if ob.terms.sunk {

@@ -6,7 +6,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
 	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/legacy"
@@ -42,7 +41,7 @@ func newLater(in *base, s *inventory, ps *paces, q *queue, v *values) *later {
 		return l
 	}
 	for d := range in.Policy.OfKind(config.KindTarget) {
-		if _, _, floor, _ := d.Target.BoundsAt(in.Now, TargetZone(in.Policy, d.Target)); floor {
+		if _, _, floor, _ := d.Target.BoundsAt(in.Now, TargetZone(in.Policy.Set, d.Target)); floor {
 			return l
 		}
 	}
@@ -93,7 +92,7 @@ func (l *later) whyWait(j *state.Job) (workload.Reason, bool) {
 		if l.free[ci] < width || !l.inventory.trains(*spec, c) {
 			continue
 		}
-		if m, ok := l.paces.training(ci, market.Bid(l.Policy, *spec), 0); ok && (best == decide.None || m.Net()-l.values.others[ci] > gain) {
+		if m, ok := l.paces.training(ci, l.Policy.Bid(*spec), 0); ok && (best == decide.None || m.Net()-l.values.others[ci] > gain) {
 			best, gain, gross = ci, m.Net()-l.values.others[ci], m.Gross
 		}
 	}

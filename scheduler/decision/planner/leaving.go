@@ -30,7 +30,7 @@ func (r *Round) decideWithoutLeaving(budget decide.Budget) (*Round, *solve.Warm,
 	b := r.Board
 	t := b.terms
 	t.spared = true
-	s, next := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
+	s, next := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
 	left := 0
 	for pos, id := range b.offering.jobs {
 		if at, ok := s.Board.offering.jobAt[id]; len(r.Jobs[pos]) == 0 || (ok && len(s.Jobs[at]) >= len(r.Jobs[pos])) {

@@ -90,7 +90,7 @@ func optionsKey(options []market.Option, rating market.Rating) string {
 }
 
 // rate rates a device under the board's policy.
-func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy, &d) }
+func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy.Set, &d) }
 
 // remeasured reports whether a measurement contradicts the figures by which a device was assigned to mine. Its
 // dwell then ends, as a dwell guards only against price changes.
@@ -111,7 +111,7 @@ func (m *menus) differsFromOrder(d *state.Device, menu *menu) bool {
 		return false
 	}
 	if m.rater == nil {
-		m.rater = m.View.Rater(m.Policy)
+		m.rater = m.View.Rater(m.Policy.Set)
 	}
 	rating := m.rater.Rate(d)
 	o = rating.Measure(o)

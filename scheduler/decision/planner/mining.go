@@ -92,9 +92,9 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 	}
 	var enter workload.Money
 	payBack := mb.Cluster.Horizon
-	if warmup := mb.View.Rate(mb.Policy, mb.inventory.states[c.devices[0]]).Warmup(o.Coin, o.Miner); warmup > 0 {
+	if warmup := mb.View.Rate(mb.Policy.Set, mb.inventory.states[c.devices[0]]).Warmup(o.Coin, o.Miner); warmup > 0 {
 		enter = market.SwitchCost(warmup, money)
-		payBack = market.PayBack(warmup, market.Swing(mb.Policy, o.Coin, mb.View.Quotes), payBack)
+		payBack = market.PayBack(warmup, market.Swing(mb.Policy.Set, o.Coin, mb.View.Quotes), payBack)
 	}
 	if mb.terms.sunk {
 		enter = 0
@@ -102,7 +102,7 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 	if rule := mb.terms.rule; rule.Myopic {
 		enter, payBack = workload.Money(rule.Threshold.Of(int64(money.Gross), workload.Up)), time.Hour
 	}
-	haircut := market.Haircut(mb.Policy, o.Coin, mb.View.Quotes)
+	haircut := market.Haircut(mb.Policy.Set, o.Coin, mb.View.Quotes)
 	gross := money.Gross
 	if o.ID == c.key.fails { // to try again is worth as much as to rest, and yields to everything else
 		money = c.failedMoney(money)
@@ -142,8 +142,8 @@ func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.Optio
 // miningMoney values an option for a class at the prices now; ok is false when
 // a price is missing or stale.
 func (mb *miningBuilder) miningMoney(c *class, o market.Option) (market.Money, bool) {
-	price, _, ok := market.Yield(mb.Policy, o.Coin, mb.View.Quotes, mb.Now)
-	return c.miningMoney(o, price, market.Haircut(mb.Policy, o.Coin, mb.View.Quotes), mb.sites.byName[c.site].priceOf(workload.Mining)), ok
+	price, _, ok := market.HeldYield(mb.Policy, o.Coin, mb.View.Quotes, mb.Now)
+	return c.miningMoney(o, price, market.Haircut(mb.Policy.Set, o.Coin, mb.View.Quotes), mb.sites.byName[c.site].priceOf(workload.Mining)), ok
 }
 
 // Baseline is what two simpler rules would net now with the same devices: mine

@@ -50,7 +50,7 @@ func (as *excluded) money(id workload.DeviceID) (revenue, energy workload.Rate) 
 		revenue = d.Work.Rate
 	case workload.Mining:
 		energy = market.EnergyRate(as.draw(id), as.sites.byName[d.Site].priceOf(workload.Mining))
-		if price, _, ok := market.Yield(as.Policy, d.Work.Coin, as.View.Quotes, as.Now); ok {
+		if price, _, ok := market.HeldYield(as.Policy, d.Work.Coin, as.View.Quotes, as.Now); ok {
 			hash, _ := as.rate(d).Hash()
 			revenue = price.Gross(hash)
 		}

@@ -15,7 +15,7 @@ func (b *base) nodeIdle(d *state.Device) int64 {
 	if d.NodeDraw.Idle == 0 {
 		return 0
 	}
-	return b.View.Rate(b.Policy, d).NodeIdle()
+	return b.View.Rate(b.Policy.Set, d).NodeIdle()
 }
 
 // nodeRise returns what work on a device adds to its node's own draw.
@@ -23,7 +23,7 @@ func (b *base) nodeRise(d *state.Device) int64 {
 	if d.NodeDraw.Busy == d.NodeDraw.Idle {
 		return 0
 	}
-	return b.View.Rate(b.Policy, d).NodeRise()
+	return b.View.Rate(b.Policy.Set, d).NodeRise()
 }
 
 // nodeDraw returns the share of its node's own draw that a device outside the decision bears.

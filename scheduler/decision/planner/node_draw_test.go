@@ -79,7 +79,7 @@ func TestAJobMustFitItsNodesOwnDraw(t *testing.T) {
 		job := w.submit("wide", 4, "2")
 		w.run()
 		j := w.s.Jobs.At(job)
-		refusal := CapacityOf(w.s.View(), w.docs).CheckFits(j.Spec)
+		refusal := CapacityOf(w.s.View(), w.s.Effective()).CheckFits(j.Spec)
 		if (j.Phase == workload.Active) != fits || (refusal == nil) != fits {
 			t.Errorf("%d W a GPU: the job is %s and its check gives %v, want it to fit: %v", busy, j.Phase, refusal, fits)
 		}

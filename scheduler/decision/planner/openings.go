@@ -139,7 +139,7 @@ func (o *Openings) peers(j *state.Job) kinKey {
 // unless they bid more.
 func (o *Openings) waits(j *state.Job) {
 	k := o.peers(j)
-	o.elders[k] = max(o.elders[k], market.Bid(o.round.Board.Policy, j.Spec))
+	o.elders[k] = max(o.elders[k], o.round.Board.Policy.Bid(j.Spec))
 }
 
 // Waits reports whether some job is left to the next round.
@@ -156,7 +156,7 @@ func (o *Openings) Owes() bool { return len(o.owed) > 0 }
 // passes reports whether a job that starts now would start before its elder.
 func (o *Openings) passes(j *state.Job) bool {
 	best, some := o.elders[o.peers(j)]
-	return some && market.Bid(o.round.Board.Policy, j.Spec) <= best
+	return some && o.round.Board.Policy.Bid(j.Spec) <= best
 }
 
 // limit is how many devices a tenant's jobs may hold.
@@ -270,7 +270,7 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	if _, waits := b.later.whyWait(&j); waits || o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {
 		return state.Start{}, false
 	}
-	bid, flex := market.Bid(b.Policy, j.Spec), b.flexOf(j.Spec)
+	bid, flex := b.Policy.Bid(j.Spec), b.flexOf(j.Spec)
 	budget, bounded := o.purse[j.Spec.Tenant]
 	var places []offer
 	gain := func(f offer) workload.Rate { return f.money.Net() - b.values.others[f.class] }

@@ -261,7 +261,7 @@ func (r *Round) addPaced(p *state.Plan) {
 		o := b.offering.offers[current]
 		for _, i := range r.Jobs[pos] {
 			d := b.inventory.states[i]
-			priced := !b.View.Has(state.FeatureRecharges) || d.Work.Rate == b.View.Charge(*d, market.Bid(b.Policy, b.View.Jobs.Ref(id).Spec))
+			priced := !b.View.Has(state.FeatureRecharges) || d.Work.Rate == b.View.Charge(*d, b.Policy.Bid(b.View.Jobs.Ref(id).Spec))
 			if priced && d.Work.PowerCap == b.paces.step(o.class, o.flex).Cap {
 				continue
 			}

@@ -347,7 +347,7 @@ func (r *Round) decideWithSides(sides map[workload.SiteName]side, budget decide.
 			t.sides[name] = p.side
 		}
 	}
-	o, _ := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
+	o, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
 	return o
 }
 

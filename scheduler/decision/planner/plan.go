@@ -157,7 +157,7 @@ func (r *Round) addStops(p *state.Plan) map[workload.DeviceID]int {
 		}
 		a, _ := b.View.Jobs.At(id).Current()
 		group := len(p.Stops) + 1
-		why := workload.Why(workload.CodePreempted, workload.FigBid.Of(market.Bid(b.Policy, b.View.Jobs.At(id).Spec)))
+		why := workload.Why(workload.CodePreempted, workload.FigBid.Of(b.Policy.Bid(b.View.Jobs.At(id).Spec)))
 		if c := b.inventory.classes[b.offering.offers[b.Problem.Jobs[pos].Current].class]; c.key.noTrain {
 			why = c.by
 		}
@@ -273,7 +273,7 @@ func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
 	if menu := b.inventory.units[i].menu; menu.key.pools != c.pools { // Other choices fail on this device.
 		if own, ok := menu.option(option.ID); ok {
 			option.Miner, option.Pool = own.Miner, own.Pool
-			option.Hash = market.AfterFees(b.Policy, own.Pool, own.Miner, option.Hashrate)
+			option.Hash = market.AfterFees(b.Policy.Set, own.Pool, own.Miner, option.Hashrate)
 		}
 	}
 	work := state.Work{Watts: cell.money.DeviceWatts(), Hash: option.Hash, Coin: option.Coin}

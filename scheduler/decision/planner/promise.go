@@ -25,9 +25,9 @@ type Promise struct {
 
 // Promises returns the promises that a site is paid for at an instant. The policy must be converted to the
 // accounting currency (state.Acting).
-func Promises(set *config.Set, name workload.SiteName, at workload.Instant) []Promise {
+func Promises(set config.Effective, name workload.SiteName, at workload.Instant) []Promise {
 	var out []Promise
-	forEachPromise(set, name, at, func(p Promise, c *config.Calendar) {
+	forEachPromise(set.Set, name, at, func(p Promise, c *config.Calendar) {
 		p.From, p.Until = nextWindow(c, set.Site(name), at)
 		out = append(out, p)
 	})
@@ -90,7 +90,7 @@ func paidAt(pays []callPay, at workload.Instant) (sum workload.Rate) {
 // gridPay is what promises and calls earn per hour, whatever the devices do.
 func (s *sites) gridPay() (sum workload.Rate) {
 	for name := range s.byName { // Order does not matter for a sum.
-		sum += Promised(s.Policy, name, s.Now) + paidAt(callPays(s.Policy, name, s.Now, s.Now), s.Now)
+		sum += Promised(s.Policy.Set, name, s.Now) + paidAt(callPays(s.Policy.Set, name, s.Now, s.Now), s.Now)
 	}
 	return sum
 }

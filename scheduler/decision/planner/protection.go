@@ -37,7 +37,7 @@ func (r *Round) keepGuarantees(b *Board, budget decide.Budget) *Round {
 	ask := func(yielding map[workload.JobID]bool) *Round {
 		t := b.terms
 		t.yielding = yielding
-		o, _ := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
+		o, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
 		return o
 	}
 	all := ask(shielded)

@@ -221,7 +221,7 @@ func TestTheBidThatDecidesIsPaid(t *testing.T) {
 		w.pass(30 * time.Minute)
 		total += step.pays
 		v := w.s.View()
-		if got := Budgets(v, v.Acted(), w.at, w.at)["red"].Spent; got != total {
+		if got := Budgets(v, v.Effective(), w.at, w.at)["red"].Spent; got != total {
 			t.Fatalf("red has spent %d, want %d", got, total)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -276,7 +275,7 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 		return workload.Why(workload.CodeNoFit)
 	}
 	l := lines[0]
-	bid := market.Bid(b.Policy, b.View.Jobs.At(id).Spec)
+	bid := b.Policy.Bid(b.View.Jobs.At(id).Spec)
 	if h, ok := b.reservations.holdOf(id); ok && l.Code != solve.CodeQuota {
 		return h.why()
 	}

@@ -40,7 +40,7 @@ func (s *siteNow) better(name string, o *config.Offer) {
 
 // OfferSteps lists what a site is paid for power left undrawn and for calls from an instant
 // on: now, and every change within the span. The policy is converted (state.Acting).
-func OfferSteps(set *config.Set, name workload.SiteName, from, until workload.Instant) []ledger.OfferStep {
+func OfferSteps(set config.Effective, name workload.SiteName, from, until workload.Instant) []ledger.OfferStep {
 	steps := []ledger.OfferStep{{At: from}}
 	site := set.Site(name)
 	if site == nil {
@@ -52,7 +52,7 @@ func OfferSteps(set *config.Set, name workload.SiteName, from, until workload.In
 			offers = append(offers, d)
 		}
 	}
-	pays := callPays(set, name, from, until)
+	pays := callPays(set.Set, name, from, until)
 	for at := from; len(offers)+len(pays) > 0 && len(steps) <= 200; {
 		s, next := siteNow{}, until+1
 		for _, d := range offers {
@@ -155,7 +155,7 @@ func (r *Round) weigh(budget decide.Budget) *Round {
 			t.declined = map[workload.SiteName]bool{}
 		}
 		t.declined[name] = true
-		without, _ := compose(b.View, b.Policy, b.Now, b.Wall, t).decide(r.warm, budget)
+		without, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
 		if over || without.worth() > r.worth() {
 			r = without
 		}

@@ -62,14 +62,14 @@ func TestOfferSteps(t *testing.T) {
 	w.set("\nkind: Calendar\nname: evening\nsite: north\noffer: {baseline: 1kW, pay: 0.1 USD/kWh}\nwindow: {hours: \"17:00-21:00\"}\n",
 		"\nkind: Calendar\nname: peak\nterritory: DE\noffer: {baseline: 2kW, pay: 0.2 USD/kWh}\nwindow: {hours: \"19:00-20:00\"}\n")
 	var got []string
-	for _, s := range OfferSteps(w.docs, "north", start, start+24*workload.HourMillis) {
+	for _, s := range OfferSteps(w.s.Effective(), "north", start, start+24*workload.HourMillis) {
 		got = append(got, fmt.Sprintf("%s %d %d", s.At.Time().Format("15:04"), s.MicroPerKWh, s.Baseline))
 	}
 	want := []string{"12:00 0 0", "16:00 100000 1000", "18:00 200000 2000", "19:00 100000 1000", "20:00 0 0"} // the site is an hour ahead
 	if !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	if steps := OfferSteps(w.docs, "nowhere", start, start+1); len(steps) != 1 || steps[0].MicroPerKWh != 0 {
+	if steps := OfferSteps(w.s.Effective(), "nowhere", start, start+1); len(steps) != 1 || steps[0].MicroPerKWh != 0 {
 		t.Errorf("an unknown site is offered %v", steps)
 	}
 }

@@ -42,7 +42,7 @@ func TestABudgetStopsAReplica(t *testing.T) {
 		w.run()
 	}
 	w.wantJob(replica, workload.Queued, workload.CodeBudget)
-	if got := Budgets(w.s.View(), w.s.Policy, w.at, w.at)["lab"].Spent; got < 9_700_000 || got > 10_000_000 {
+	if got := Budgets(w.s.View(), w.s.Effective(), w.at, w.at)["lab"].Spent; got < 9_700_000 || got > 10_000_000 {
 		t.Errorf("got %d spent, want just under 10 USD", got)
 	}
 	if got := len(w.s.Jobs.At(replica).Attempts); got != 1 {

@@ -151,7 +151,7 @@ func (rb *rowBuilder) addTarget(name string, t *config.Target) {
 	if Unsupported(config.Document{Target: t}) != "" {
 		return // stored by hand or by a later version; listed as such on the targets page
 	}
-	lo, hi, hasMin, hasMax := t.BoundsAt(rb.Now, TargetZone(rb.Policy, t))
+	lo, hi, hasMin, hasMax := t.BoundsAt(rb.Now, TargetZone(rb.Policy.Set, t))
 	n := rowName{kind: config.KindTarget, name: name, target: t}
 	classes, ok := rb.inventory.scopeOf(t.Scope)
 	if ok && t.Use != "training" {

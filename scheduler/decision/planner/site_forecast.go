@@ -187,7 +187,7 @@ func (l *forecaster) forecast(feed string) *lookahead.Forecast {
 // minesSolo reports whether some coin can still be mined under a ban on pools.
 func (l *forecaster) minesSolo() bool {
 	for d := range l.Policy.OfKind(config.KindCoin) {
-		if market.Solo(l.Policy, workload.CoinName(d.Name)) {
+		if market.Solo(l.Policy.Set, workload.CoinName(d.Name)) {
 			return true
 		}
 	}
@@ -199,8 +199,8 @@ func (s *inventory) modesOf(ci int) lookahead.Device {
 	c := &s.classes[ci]
 	d := lookahead.Device{Idle: c.idle.Watts}
 	for _, o := range c.options {
-		price, _, ok := market.Yield(s.Policy, o.Coin, s.View.Quotes, s.Now)
-		m := c.miningMoney(o, price, market.Haircut(s.Policy, o.Coin, s.View.Quotes), s.levy(c.site))
+		price, _, ok := market.HeldYield(s.Policy, o.Coin, s.View.Quotes, s.Now)
+		m := c.miningMoney(o, price, market.Haircut(s.Policy.Set, o.Coin, s.View.Quotes), s.levy(c.site))
 		if ok && !o.Trial && o.ID != c.key.fails && m.Watts > d.Idle {
 			d.Modes = append(d.Modes, lookahead.Mode{Watts: m.Watts, Gross: min(int64(m.Net()), maxMiningMicro)})
 		}

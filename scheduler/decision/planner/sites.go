@@ -101,7 +101,7 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 			s.better(d.Name, c.Offer)
 		}
 	}
-	s.floors = Floors(b.Policy, name, b.Now)
+	s.floors = Floors(b.Policy.Set, name, b.Now)
 	price := &s.micro
 	if !s.known {
 		price = nil
@@ -113,7 +113,7 @@ func (b *base) siteNow(name workload.SiteName) siteNow {
 // banOn returns the calendar that forbids mining a coin at a site now, or "".
 func (s *sites) banOn(site workload.SiteName, coin workload.CoinName) string {
 	now := s.byName[site]
-	if now.ban == "" && now.pools != "" && !market.Solo(s.Policy, coin) {
+	if now.ban == "" && now.pools != "" && !market.Solo(s.Policy.Set, coin) {
 		return now.pools
 	}
 	return now.ban

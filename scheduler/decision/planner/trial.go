@@ -131,7 +131,7 @@ func (r *Round) Trial() *Trial {
 			names = append(names, t.Name)
 		}
 	}
-	return runTrial(b.View, b.Policy, b.Now, b.Wall, r.warm, names)
+	return runTrial(b.View, b.Policy.Set, b.Now, b.Wall, r.warm, names)
 }
 
 // Cost is what a target costs.

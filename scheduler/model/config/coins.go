@@ -41,17 +41,9 @@ func (s *Set) Earns(name workload.CoinName) []*FeedRef {
 	return feeds
 }
 
-// HoldingPrices returns the policy as decisions read it: a coin's stale figures still count for
-// Cluster.priceHold. The books read the policy without this hold.
-func (s *Set) HoldingPrices() *Set {
-	c := s.clone()
-	c.holds = true
-	return c
-}
-
 // PriceHold returns how long a coin's stale figures still count under this policy.
-func (s *Set) PriceHold() time.Duration {
-	if s == nil || !s.holds {
+func (s Effective) PriceHold() time.Duration {
+	if !s.HoldsPrices {
 		return 0
 	}
 	if hold := s.Cluster().PriceHold; hold != nil {

@@ -51,9 +51,7 @@ func (s *Set) Converted(rate func(feed, currency string) Convert) *Set {
 	if out == nil {
 		return s
 	}
-	c := s.clone()
-	c.docs = out
-	return c
+	return &Set{docs: out}
 }
 
 // Converted returns the tariff in the currency ours. If by is nil, the result has no prices.

@@ -2,23 +2,13 @@ package config
 
 import "github.com/sluice-project/sluice/workload"
 
-// WithPowerLimits returns the same policy for a fleet whose GPU models have these limits, in watts.
-func (s *Set) WithPowerLimits(limits map[workload.ModelName]int64) *Set {
-	if len(limits) == 0 {
-		return s
-	}
-	c := s.clone()
-	c.powerLimits = limits
-	return c
-}
-
 // JobProfile returns a model's profile, or else one whose training figures are estimated from the
 // model's power limit. It returns nil if neither is known.
-func (s *Set) JobProfile(model workload.ModelName) *DeviceProfile {
-	if written := s.Profile(model); written != nil || s == nil {
+func (s Effective) JobProfile(model workload.ModelName) *DeviceProfile {
+	if written := s.Profile(model); written != nil {
 		return written
 	}
-	limit := s.powerLimits[model]
+	limit := s.PowerLimits[model]
 	if limit == 0 {
 		return nil
 	}

@@ -20,7 +20,7 @@ type Terms struct {
 }
 
 // TermsOf returns the terms in force for a tenant, whether or not it has a document.
-func (s *Set) TermsOf(name workload.TenantName) Terms {
+func (s Rules) TermsOf(name workload.TenantName) Terms {
 	t := Terms{MaxPriority: workload.High, Urgency: true, MaxProtected: Forever, MaxLease: Forever}
 	if s.DefaultLimitsApply() {
 		t = Terms{MaxPriority: workload.Normal, MaxProtected: time.Hour, MaxLease: 24 * time.Hour}
@@ -37,9 +37,12 @@ func (s *Set) TermsOf(name workload.TenantName) Terms {
 	return t
 }
 
+// Bid returns what a job pays for an hour of the reference GPU.
+func (s Rules) Bid(spec workload.Spec) workload.Rate { return s.BidOf(spec.Tenant, spec.Value.Bid) }
+
 // BidOf returns the bid that counts and is paid when a tenant's job offers one. An offer of 0 stands
 // for the tenant's transferPrice.
-func (s *Set) BidOf(name workload.TenantName, offer workload.Rate) workload.Rate {
+func (s Rules) BidOf(name workload.TenantName, offer workload.Rate) workload.Rate {
 	t := s.Tenant(name)
 	if t == nil {
 		return offer
@@ -66,6 +69,6 @@ func (s *Set) BidOf(name workload.TenantName, offer workload.Rate) workload.Rate
 
 // bindsToPrice reports whether a tenant's transferPrice is also its lowest bid. A customer needs no
 // neighbour for that, because the site would lose the difference.
-func (s *Set) bindsToPrice(t *Tenant) bool {
+func (s Rules) bindsToPrice(t *Tenant) bool {
 	return s.DefaultLimitsApply() || (!t.Internal() && s.EnforcesLimits())
 }

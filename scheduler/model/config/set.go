@@ -14,22 +14,7 @@ import (
 // makes another. It also holds the documents that Prices imply: Lookup, OfKind and
 // the lookups of bodies see them, while Get, All and Len see only what was written.
 type Set struct {
-	docs     []Document // sorted by Key, keys unique
-	requires bool       // see RequiringBindings
-	holds    bool       // see HoldingPrices
-	limits   bool       // see LimitingTenants
-	from     int        // see UpgradedFrom
-
-	powerLimits map[workload.ModelName]int64 // see WithPowerLimits
-}
-
-// clone returns a copy that shares the documents.
-func (s *Set) clone() *Set {
-	if s == nil {
-		return &Set{}
-	}
-	c := *s
-	return &c
+	docs []Document // sorted by Key, keys unique
 }
 
 // NewSet builds a policy. Of documents with one key the last counts.

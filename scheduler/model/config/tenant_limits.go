@@ -37,24 +37,15 @@ type TenantLimits struct {
 	CPUs   workload.HostShare `json:"cpus,omitzero" doc:"cpus,processors,no limit,the highest run.cpus that counts for its jobs, and the limit of those that name none"`
 }
 
-// LimitingTenants returns the same policy for a cluster that enforces tenant limits unless the
-// Cluster document says otherwise.
-func (s *Set) LimitingTenants() *Set {
-	c := s.clone()
-	c.limits = true
-	return c
-}
-
-// EnforcesLimits reports whether the cluster's switch is on. Ask a policy that state.Acted or
-// state.Rules has returned: only those know whether the cluster is new.
-func (s *Set) EnforcesLimits() bool {
+// EnforcesLimits reports whether the cluster's switch is on.
+func (s Rules) EnforcesLimits() bool {
 	said := s.Cluster().TenantLimits
-	return said == LimitsEnforced || (said == "" && s != nil && s.limits)
+	return said == LimitsEnforced || (said == "" && s.LimitsByDefault)
 }
 
 // DefaultLimitsApply reports whether the keys that a Tenant leaves out have their defaults. A
 // tenant without a neighbour can harm nobody, so that takes the switch and two Tenants besides "default".
-func (s *Set) DefaultLimitsApply() bool {
+func (s Rules) DefaultLimitsApply() bool {
 	tenants := 0
 	for d := range s.OfKind(KindTenant) {
 		if d.Name != "default" {
@@ -77,7 +68,7 @@ func (s *Set) WrittenLimits(name workload.TenantName) TenantLimits {
 
 // LimitsOf returns the limits in force for a tenant, whether or not it has a document. The default
 // of Disk depends on the node: see DiskOf.
-func (s *Set) LimitsOf(name workload.TenantName) TenantLimits {
+func (s Rules) LimitsOf(name workload.TenantName) TenantLimits {
 	l := s.WrittenLimits(name)
 	// These bounds hold in every cluster, whatever the switch says.
 	l.Services = cmp.Or(l.Services, 100)
@@ -94,7 +85,7 @@ func (s *Set) LimitsOf(name workload.TenantName) TenantLimits {
 }
 
 // DiskOf returns a tenant's limit on the disk of each node.
-func (s *Set) DiskOf(name workload.TenantName) workload.DiskLimit {
+func (s Rules) DiskOf(name workload.TenantName) workload.DiskLimit {
 	l := workload.DiskLimit{Bytes: s.WrittenLimits(name).Disk, KeepReserve: s.EnforcesLimits()}
 	if l.Bytes == 0 && s.DefaultLimitsApply() {
 		l.Part = workload.One / 2

@@ -7,16 +7,13 @@ const (
 	twoTenants = "kind: Tenant\nname: blue\n---\n" + redTenant
 )
 
-func policyOf(t *testing.T, text string, isNew bool) *Set {
+func policyOf(t *testing.T, text string, isNew bool) Rules {
 	t.Helper()
 	docs, err := Parse("tenants.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if isNew {
-		return NewSet(docs...).LimitingTenants().HoldingPrices().RequiringBindings()
-	}
-	return NewSet(docs...)
+	return Rules{Set: NewSet(docs...), LimitsByDefault: isNew}
 }
 
 func TestWhichLimitsAreInForce(t *testing.T) {

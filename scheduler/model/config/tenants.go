@@ -15,18 +15,10 @@ const (
 	BindingsOptional = "optional"
 )
 
-// RequiringBindings is the same policy for a cluster in which bindings are required unless the
-// Cluster document says otherwise.
-func (s *Set) RequiringBindings() *Set {
-	c := s.clone()
-	c.requires = true
-	return c
-}
-
 // RequiresBindings reports whether a token needs a binding to have any right.
-func (s *Set) RequiresBindings() bool {
+func (s Rules) RequiresBindings() bool {
 	said := s.Cluster().Bindings
-	return said == BindingsRequired || (said == "" && s != nil && s.requires)
+	return said == BindingsRequired || (said == "" && s.BindingsByDefault)
 }
 
 // Peers are the tenants whose jobs reach those of a tenant over the network: each names the other.

@@ -97,11 +97,11 @@ func TestDecisionsHoldAStalePrice(t *testing.T) {
 		{"no hold", "---\nkind: Cluster\nname: default\npriceHold: 0s", 2 * hour, "0", "0"},
 	} {
 		set, quotes := constantQuotes(t, policy+c.cluster, now)
-		perDay := func(set *config.Set) string {
-			yield, _, _ := Yield(set, "LTC", quotes, now+c.age)
+		perDay := func(holds bool) string {
+			yield, _, _ := HeldYield(config.Effective{Rules: config.Rules{Set: set}, HoldsPrices: holds}, "LTC", quotes, now+c.age)
 			return workload.Digits(yield.PerDay("GH"), 4)
 		}
-		if books, decisions := perDay(set), perDay(set.HoldingPrices()); books != c.books || decisions != c.decisions {
+		if books, decisions := perDay(false), perDay(true); books != c.books || decisions != c.decisions {
 			t.Errorf("%s: got %s for the books and %s for decisions, want %s and %s", c.name, books, decisions, c.books, c.decisions)
 		}
 	}

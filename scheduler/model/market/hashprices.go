@@ -22,12 +22,12 @@ type CoinHashprice struct {
 }
 
 // Hashprices lists the hashprices by which a policy decides, in order of coin.
-func Hashprices(set *config.Set, quotes Quotes, now workload.Instant) []CoinHashprice {
+func Hashprices(set config.Effective, quotes Quotes, now workload.Instant) []CoinHashprice {
 	var out []CoinHashprice
 	for d := range set.OfKind(config.KindCoin) {
 		unit := workload.HashUnit(d.Coin.Algorithm)
 		h := CoinHashprice{Coin: workload.CoinName(d.Name), Algorithm: d.Coin.Algorithm, Merged: d.Coin.Merged, Unit: set.Cluster().Currency + "/" + unit + "/day"}
-		if yield, at, ok := Yield(set, h.Coin, quotes, now); ok {
+		if yield, at, ok := HeldYield(set, h.Coin, quotes, now); ok {
 			h.PerDay, h.At, h.HeldUntil = yield.PerDay(unit), at, heldUntil(set, h.Coin, quotes, now)
 		}
 		out = append(out, h)
@@ -36,7 +36,7 @@ func Hashprices(set *config.Set, quotes Quotes, now workload.Instant) []CoinHash
 }
 
 // heldUntil returns when the first of a coin's stale quotes stops counting, or 0 if none is held.
-func heldUntil(set *config.Set, coin workload.CoinName, quotes Quotes, now workload.Instant) workload.Instant {
+func heldUntil(set config.Effective, coin workload.CoinName, quotes Quotes, now workload.Instant) workload.Instant {
 	first := workload.Instant(math.MaxInt64)
 	for _, ref := range set.Earns(coin) {
 		if ref == nil {
@@ -54,11 +54,11 @@ func heldUntil(set *config.Set, coin workload.CoinName, quotes Quotes, now workl
 
 // HeldUntil reports whether a feed's quote is stale while decisions about a coin still go by it,
 // and until when they do.
-func HeldUntil(set *config.Set, quotes Quotes, feed string, now workload.Instant) (until workload.Instant, held bool) {
+func HeldUntil(set config.Effective, quotes Quotes, feed string, now workload.Instant) (until workload.Instant, held bool) {
 	hold := workload.Instant(set.PriceHold().Milliseconds())
-	q, fresh := quotes.Fresh(set, feed, now)
-	_, counts := quotes.Fresh(set, feed, now-hold)
-	if fresh || !counts || coinOf(set, feed) == nil {
+	q, fresh := quotes.Fresh(set.Set, feed, now)
+	_, counts := quotes.Fresh(set.Set, feed, now-hold)
+	if fresh || !counts || coinOf(set.Set, feed) == nil {
 		return 0, false
 	}
 	until = q.At + staleAfter(set.Feed(feed))

@@ -63,9 +63,3 @@ func TrainingMoney(profile *config.DeviceProfile, bid workload.Rate, pue workloa
 func SwitchCost(warmup time.Duration, to Money) workload.Money {
 	return max(to.Gross, 0).Over(warmup.Milliseconds(), workload.Up)
 }
-
-// Bid is what a job is worth and pays per GPU-hour: its own bid within its tenant's limits, else its
-// tenant's transfer price.
-func Bid(set *config.Set, spec workload.Spec) workload.Rate {
-	return set.BidOf(spec.Tenant, spec.Value.Bid)
-}

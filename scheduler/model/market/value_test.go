@@ -130,7 +130,7 @@ func TestBid(t *testing.T) {
 		bid    workload.Rate
 		want   workload.Rate
 	}{{"research", 0, 1_500_000}, {"research", 7, 7}, {"nobody", 0, 0}} {
-		if got := Bid(set, workload.Spec{Tenant: c.tenant, Value: workload.Value{Bid: c.bid}}); got != c.want {
+		if got := (config.Rules{Set: set}).Bid(workload.Spec{Tenant: c.tenant, Value: workload.Value{Bid: c.bid}}); got != c.want {
 			t.Errorf("%+v: %d", c, got)
 		}
 	}

@@ -10,15 +10,21 @@ import (
 // Yield returns what a coin's work earns, with its merged coins: by the hashprice feed, or by
 // price, difficulty and block reward. at is the instant of the oldest quote that goes in. ok is
 // false when a quote is missing or stale.
-//
-// Under a policy that holds prices (config.Set.HoldingPrices), a stale quote counts for the
-// cluster's priceHold, and a merged coin without figures only adds nothing.
 func Yield(set *config.Set, coin workload.CoinName, quotes Quotes, now workload.Instant) (p workload.Hashprice, at workload.Instant, ok bool) {
+	return yield(set, coin, quotes, now, 0)
+}
+
+// HeldYield is Yield for decisions. A stale quote counts for the cluster's priceHold, and a merged coin without
+// figures then only adds nothing. The books hold no price.
+func HeldYield(policy config.Effective, coin workload.CoinName, quotes Quotes, now workload.Instant) (p workload.Hashprice, at workload.Instant, ok bool) {
+	return yield(policy.Set, coin, quotes, now, workload.Instant(policy.PriceHold().Milliseconds()))
+}
+
+func yield(set *config.Set, coin workload.CoinName, quotes Quotes, now, hold workload.Instant) (p workload.Hashprice, at workload.Instant, ok bool) {
 	c := set.Coin(coin)
 	if c == nil {
 		return p, 0, false
 	}
-	hold := workload.Instant(set.PriceHold().Milliseconds())
 	p, at, ok = ownYield(set, c, quotes, now-hold)
 	if !ok || len(c.Merged) == 0 {
 		return p, at, ok

@@ -55,7 +55,7 @@ func (s *State) checkBudgetBasis(j Job, basis uint64) *workload.Error {
 
 // forfeitEarlyWait keeps the time before a job's former notBefore from counting as time waited.
 func (s *State) forfeitEarlyWait(j *Job) {
-	if begin := j.Spec.NotBefore; begin != 0 && s.limiting(s.Policy).DefaultLimitsApply() {
+	if begin := j.Spec.NotBefore; begin != 0 && s.Rules().DefaultLimitsApply() {
 		j.Queued = max(j.Queued, j.Submitted, s.At-max(s.Wall-begin, 0))
 	}
 }

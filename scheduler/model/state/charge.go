@@ -10,7 +10,7 @@ import (
 // the same instant.
 
 // Bid returns what a job counts for and pays per GPU-hour, within the limits of its tenant.
-func (s *State) Bid(spec workload.Spec) workload.Rate { return market.Bid(s.limiting(s.Policy), spec) }
+func (s *State) Bid(spec workload.Spec) workload.Rate { return s.Rules().Bid(spec) }
 
 // Charge returns what a device of a running job earns at a bid, under its present power limit.
 func (s *State) Charge(d Device, bid workload.Rate) workload.Rate {
@@ -55,10 +55,10 @@ func (s *State) followTenants(former *config.Set) {
 		return
 	}
 	s.noteDeletedTenants(former)
-	former = s.limiting(former)
+	rules := s.RulesOf(former)
 	for _, j := range s.Jobs.Refs() { // Each job has its own devices, so order does not matter.
 		if j.Phase == workload.Active {
-			s.followBid(*j, market.Bid(former, j.Spec))
+			s.followBid(*j, rules.Bid(j.Spec))
 		}
 	}
 }

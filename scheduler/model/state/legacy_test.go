@@ -44,7 +44,7 @@ func TestEarlierBehavioursLastUntilTheyAreRetired(t *testing.T) {
 	gpu := &Device{Device: workload.Device{Kind: workload.GPU, Model: "new"}}
 	s.Nodes.Put("n1", Node{ID: "n1", Site: "north"})
 	for b, old := range map[legacy.Behaviour]func() bool{
-		legacy.NoPriceHold:   func() bool { return s.Acted().PriceHold() == 0 },
+		legacy.NoPriceHold:   func() bool { return s.Effective().PriceHold() == 0 },
 		legacy.NoTrials:      func() bool { return !s.Rate(s.Policy, gpu).Learns() },
 		legacy.FreeNodeMoves: func() bool { return s.CheckLocation(NodeRegistered{Node: "n1", Site: "south"}) == nil },
 		legacy.AllAttempts:   func() bool { return !s.wouldRepeat(Job{}, Attempt{Reason: workload.Why(workload.CodeOOM)}) },

@@ -23,5 +23,5 @@ func (s *State) notePowerLimit(d *workload.Device) {
 
 // JobProfile returns the written or estimated profile by which a model runs jobs, or nil.
 func (s *State) JobProfile(model workload.ModelName) *config.DeviceProfile {
-	return s.Policy.WithPowerLimits(s.PowerLimits).JobProfile(model)
+	return config.Effective{Rules: config.Rules{Set: s.Policy}, PowerLimits: s.PowerLimits}.JobProfile(model)
 }

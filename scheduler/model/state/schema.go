@@ -8,9 +8,7 @@ import (
 	"strconv"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/workload"
-	"github.com/sluice-project/sluice/workload/legacy"
 )
 
 // Versions of the commands in the log. A server stops at a command that it cannot read, so
@@ -142,40 +140,6 @@ type SchemaRaised struct {
 
 // Agreed is the version up to which commands may be proposed.
 func (s *State) Agreed() int { return max(s.Schema, Version4) }
-
-// Acted is the policy in force as every server of the cluster acts on it.
-func (s *State) Acted() *config.Set { return s.Acting(s.Policy) }
-
-// Acting is the same of any policy: fields that only newer servers obey wait for the raise, and
-// contracts in other currencies are converted.
-func (s *State) Acting(policy *config.Set) *config.Set {
-	if !s.Has(FeatureFullPolicy) {
-		return policy.ForVersion4()
-	}
-	if s.Has(FeaturePriceHolds) && (!s.Keeps(legacy.NoPriceHold) || policy.Cluster().PriceHold != nil) {
-		policy = policy.HoldingPrices()
-	}
-	return market.Converted(s.limiting(policy), s.Quotes).WithPowerLimits(s.PowerLimits)
-}
-
-// limiting marks the policy of a cluster that began with version 12, which enforces tenant limits.
-func (s *State) limiting(policy *config.Set) *config.Set {
-	if s.BeganWith(FeatureTenantLimits) {
-		return policy.LimitingTenants()
-	}
-	return policy
-}
-
-// Rules is the policy in force as people's rights are read from it.
-func (s *State) Rules() *config.Set { return s.Ruling(s.Policy) }
-
-// Ruling is the same of any policy: a cluster that began with version 11 requires bindings.
-func (s *State) Ruling(policy *config.Set) *config.Set {
-	if s.BeganWith(FeatureRequiredBindings) {
-		return s.limiting(policy).RequiringBindings().UpgradedFrom(s.upgradedFrom())
-	}
-	return s.Acting(policy).UpgradedFrom(s.upgradedFrom())
-}
 
 func (s *State) applyRaise(c SchemaRaised) Result {
 	if c.To > SchemaVersion {

@@ -72,7 +72,7 @@ func (s *State) Verdict(n Node, wall workload.Instant) Verdict {
 		v.Until = strike.At.Add(StrikeTTL)
 	}
 	witnesses := 1
-	if s.Limits().DefaultLimitsApply() {
+	if s.Rules().DefaultLimitsApply() {
 		witnesses = 2
 	}
 	switch {

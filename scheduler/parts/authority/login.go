@@ -68,7 +68,7 @@ func groupsToStore(v *state.View, groups []string) []string {
 		return groups
 	}
 	named := map[string]bool{}
-	for d := range v.Acted().OfKind(config.KindRoleBinding) {
+	for d := range v.Effective().OfKind(config.KindRoleBinding) {
 		for _, subject := range d.RoleBinding.Subjects {
 			named[subject] = true
 		}

@@ -95,7 +95,10 @@ func (t tokenStore) Bearer(id string) (identity.BearerRecord, bool) {
 }
 
 // Policy returns the policy in force, which binds people to roles.
-func (t tokenStore) Policy() *config.Set { return t.group.View().Rules() }
+func (t tokenStore) Policy() config.Rules { return t.group.View().Rules() }
+
+// The guard finds the policy by a type assertion, and would ignore all bindings if that failed.
+var _ identity.Binder = tokenStore{}
 
 // Revoked reports whether a machine's certificate is from before it was shut out.
 func (t tokenStore) Revoked(id identity.Identity, issued time.Time) bool {

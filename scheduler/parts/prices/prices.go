@@ -191,7 +191,7 @@ func (s *Service) ReadFeed(ctx context.Context, name string) (*sluicev1.FeedSeri
 // tradeNotes lists the hashprices that depend on a feed, in the units that miners use.
 func tradeNotes(v *state.View, now workload.Instant, name string) []string {
 	var notes []string
-	for _, h := range market.Hashprices(v.Acted(), v.Quotes, now) {
+	for _, h := range market.Hashprices(v.Effective(), v.Quotes, now) {
 		needs := slices.ContainsFunc(v.Policy.Earns(h.Coin), func(ref *config.FeedRef) bool { return ref != nil && ref.Feed == name })
 		if needs && h.PerDay != nil {
 			notes = append(notes, fmt.Sprintf("%s earns %s %s", h.Coin, workload.FormatPrice(h.PerDay), h.Unit))

@@ -15,7 +15,7 @@ func (s *Service) takeStream(ctx context.Context, what string, tenant workload.T
 	if identity.CallerFrom(ctx).Unlimited() {
 		return func() {}, nil
 	}
-	limit := s.group.View().Limits().LimitsOf(tenant).Streams
+	limit := s.group.View().Rules().LimitsOf(tenant).Streams
 	return s.streams.TakeShare("tenant "+string(tenant), what+" on node "+string(node), "limits.streams", limit)
 }
 

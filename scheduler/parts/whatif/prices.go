@@ -99,7 +99,7 @@ func (s *simulation) coinPrices(readable *config.Set, name string, factor worklo
 		add(o, 0)
 	} else if q, fresh := s.v.Quotes.Fresh(s.v.Policy, name, s.now); fresh {
 		add(q.Observation, 0)
-	} else if _, held := market.HeldUntil(s.v.Acted(), s.v.Quotes, name, s.now); held {
+	} else if _, held := market.HeldUntil(s.v.Effective(), s.v.Quotes, name, s.now); held {
 		add(q.Observation, 0)
 	}
 	for at := market.HourOf(s.scene.From); at < s.until && at <= last; at += workload.HourMillis {

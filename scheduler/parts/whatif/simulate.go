@@ -104,6 +104,9 @@ func (p baseState) newSimulation(from, until workload.Instant, runs int) (*simul
 	var err error
 	s.scene.Again = false
 	s.scene.Start, err = replay.Fleet(replay.NodesOf(v), from)
+	if err == nil {
+		s.scene.Start.Founded = v.Founded // The defaults of tenant limits depend on it.
+	}
 	return s, err
 }
 
@@ -121,7 +124,7 @@ type simulationResult struct {
 // read. The revenue of mining is multiplied by coinFactor.
 func (s *simulation) run(ctx context.Context, policy, readable *config.Set, coinFactor workload.PPM) (simulationResult, error) {
 	scene, p := s.scene, simulationResult{publishedUntil: s.until + maxLeadIn, coinPricesKnown: true}
-	scene.Policy = s.v.Acting(policy)
+	scene.Policy = s.v.EffectiveOf(policy).Set
 	scene.Prices = replay.Prices{Energy: map[string]market.Curve{}, Others: map[string][]market.Observation{}}
 	for d := range policy.OfKind(config.KindSite) {
 		for _, t := range policy.Contracts(d.Site) {

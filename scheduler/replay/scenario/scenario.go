@@ -399,7 +399,7 @@ func (l *loader) traceJobs(from, until workload.Instant) ([]replay.Job, error) {
 	for i := range jobs {
 		j := &jobs[i]
 		j.Spec.Limits.Time = time.Duration(min(workload.MulDiv(j.Work.Milliseconds(), int64(workload.One), int64(slowest), workload.Up), maxSeconds*1000)) * time.Millisecond
-		if j.Spec.Value.Bid == 0 && (l.Bid != "" || market.Bid(l.policy, j.Spec.Default()) == 0) {
+		if j.Spec.Value.Bid == 0 && (l.Bid != "" || (config.Rules{Set: l.policy}).Bid(j.Spec.Default()) == 0) {
 			j.Spec.Value.Bid, bids = bid, true
 		}
 		if j.Spec.Value.Deadline == 0 && l.Slack > 0 {

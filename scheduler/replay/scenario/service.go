@@ -8,7 +8,6 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/format/tabular"
 	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -81,7 +80,7 @@ func (l *loader) service(d *demand, from, until workload.Instant) (*replay.Servi
 		return nil, workload.Errorf(workload.Invalid, "%s: job.value.bid is in %s, and the report in %s", l.Service, value.Currency, l.currency).Hint("give --fx a fixed rate")
 	}
 	value.Bid, value.Currency = workload.Rate(bid), ""
-	if market.Bid(l.policy, spec.Job) == 0 {
+	if (config.Rules{Set: l.policy}).Bid(spec.Job) == 0 {
 		return nil, workload.Errorf(workload.Invalid, "%s: the service has no price", l.Service).Hint("write job.value.bid, such as 2 %s/GPU-h", l.currency)
 	}
 	if spec.Lend != nil {

@@ -102,7 +102,7 @@ func (w *worth) best(d state.Device) (workload.Rate, bool) {
 		if !ok || !known || o.Trial {
 			continue
 		}
-		net := max(market.MiningMoney(o, yield, market.Haircut(w.View.Acted(), o.Coin, w.View.Quotes), market.PUE(w.View.Policy, d.Site, d.Hall), price).Net(), 0)
+		net := max(market.MiningMoney(o, yield, market.Haircut(w.View.Effective().Set, o.Coin, w.View.Quotes), market.PUE(w.View.Policy, d.Site, d.Hall), price).Net(), 0)
 		best, some = max(best, net), true
 	}
 	if w.mining == nil {

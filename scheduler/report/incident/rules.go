@@ -110,7 +110,7 @@ func (l *list) findFeedFaults() {
 		}
 		if late {
 			i.Kind, i.Code = FeedLate, "FEED_LATE"
-			if until, held := market.HeldUntil(l.View.Acted(), l.View.Quotes, d.Name, l.Now); held {
+			if until, held := market.HeldUntil(l.View.Effective(), l.View.Quotes, d.Name, l.Now); held {
 				last += ", and mining goes on by it until " + until.Time().UTC().Format("2006-01-02 15:04 UTC")
 			} else {
 				last += ", so work that needs it does not start"

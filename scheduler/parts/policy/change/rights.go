@@ -57,7 +57,7 @@ func (c Change) AuthorizeApproval(v *state.View, caller identity.Caller, propose
 		return workload.Errorf(workload.Denied, "%s has proposed it, and it takes a second person", proposer).Hint("somebody else approves it; sluice policy reject takes it back")
 	}
 	if c.ChangesRights(v) {
-		return identity.MayBind(caller, v.Ruling(c.After))
+		return identity.MayBind(caller, v.RulesOf(c.After))
 	}
 	return identity.MayApprove(caller, approvalKinds(c.Diff))
 }

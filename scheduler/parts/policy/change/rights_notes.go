@@ -19,8 +19,8 @@ const maxRightsNotes = 200
 
 // ChangesRights reports whether a change touches the rights of people.
 func (c Change) ChangesRights(v *state.View) bool {
-	return v.Rules().RequiresBindings() != v.Ruling(c.After).RequiresBindings() ||
-		v.Rules().Keeps(legacy.OperatorFinance) != v.Ruling(c.After).Keeps(legacy.OperatorFinance) ||
+	return v.Rules().RequiresBindings() != v.RulesOf(c.After).RequiresBindings() ||
+		v.Rules().Keeps(legacy.OperatorFinance) != v.RulesOf(c.After).Keeps(legacy.OperatorFinance) ||
 		slices.ContainsFunc(c.Diff, func(d config.Change) bool { return d.Key.Kind == config.KindRoleBinding })
 }
 
@@ -29,14 +29,14 @@ func (c Change) RightsNotes(v *state.View, caller identity.Caller) (notes []stri
 	if !c.ChangesRights(v) || !caller.Has(identity.Admin) {
 		return nil
 	}
-	before, after := v.Rules(), v.Ruling(c.After)
+	before, after := v.Rules(), v.RulesOf(c.After)
 	tenants := []workload.TenantName{workload.Spec{}.Default().Tenant}
 	for d := range after.OfKind(config.KindTenant) {
 		tenants = append(tenants, workload.TenantName(d.Name))
 	}
 	slices.Sort(tenants)
 	tenants = slices.Compact(tenants)
-	people := callersByPerson(v, before, after)
+	people := callersByPerson(v, before.Set, after.Set)
 	for _, name := range slices.Sorted(maps.Keys(people)) {
 		var had, has []string
 		for _, token := range people[name] {

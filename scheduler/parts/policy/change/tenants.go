@@ -36,7 +36,7 @@ func (c *Change) checkTenants(v *state.View) error {
 			continue
 		}
 		next := fmt.Sprintf("sluice tenant remove %s removes the tenant with all that it has, and keeps its books", tenant)
-		if v.Limits().EnforcesLimits() {
+		if v.Rules().EnforcesLimits() {
 			return workload.Errorf(workload.Conflict, "%s cannot be deleted: it still has %s", d.Key, held).Hint("%s", next)
 		}
 		c.Notes = append(c.Notes, fmt.Sprintf("%s leaves %s to the next tenant of that name; %s", d.Key, held, next))
