@@ -37,7 +37,7 @@ func TestStalePriceDecidesButIsNotBooked(t *testing.T) {
 		s, apply := coinCluster(t, version, start)
 		first, _ := Quotes(s.View(), reading, start)
 		apply(first, start)
-		if _, _, known := market.Yield(s.Effective().Set, "RVN", s.Quotes, later); known != holds {
+		if _, _, known := market.HeldYield(s.Effective(), "RVN", s.Quotes, later); known != holds {
 			t.Errorf("version %d: decisions know the stale price: got %t, want %t", version, known, holds)
 		}
 		if !holds {

@@ -27,7 +27,7 @@ type Board struct {
 	budgets      *budgets
 	excluded     *excluded
 	inventory    *inventory
-	windows      *windows
+	reservations *reservations
 	headroom     *headroom
 	paces        *paces
 	queue        *queue
@@ -36,7 +36,7 @@ type Board struct {
 	values       *values
 	later        *later
 	calls        *calls
-	reservations *reservations
+	gangHolds    *gangHolds
 	exchanges    exchanges
 	offering     *offering
 	energy       *energy
@@ -67,9 +67,9 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	b.excluded = newExcluded(in, b.sites, b.zones)
 	b.excluded.evict(t.evicted)
 	b.inventory = newInventory(in, b.sites, b.zones, b.excluded)
-	if b.windows = newWindows(in, b.excluded, b.inventory); b.windows.evicted != nil && t.evicted == nil {
+	if b.reservations = newReservations(in, b.excluded, b.inventory); b.reservations.evicted != nil && t.evicted == nil {
 		t = in.terms
-		t.evicted = b.windows.evicted
+		t.evicted = b.reservations.evicted
 		return compose(v, written, now, wall, t)
 	}
 	b.headroom = newHeadroom(b.zones, b.inventory)
@@ -88,14 +88,14 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	// 5. Jobs and where they could run.
 	b.later = newLater(in, b.inventory, b.paces, b.queue, b.values)
 	b.calls = newCalls(in, b.inventory)
-	reserve := reservationBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
+	reserve := gangHoldBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, values: b.values}
-	b.reservations = reserve.build()
+	b.gangHolds = reserve.build()
 	match := exchangeBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, dwell: b.dwell, values: b.values}
 	b.exchanges = match.build()
 	offers := offerBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, paces: b.paces, queue: b.queue,
-		dwell: b.dwell, values: b.values, later: b.later, calls: b.calls, windows: b.windows, reservations: b.reservations, exchanges: b.exchanges}
+		dwell: b.dwell, values: b.values, later: b.later, calls: b.calls, reservations: b.reservations, gangHolds: b.gangHolds, exchanges: b.exchanges}
 	var jobs jobNumbers
 	b.offering, jobs = offers.build()
 	p.Jobs, p.Offers, b.Inventory.Local = jobs.jobs, jobs.offers, jobs.local

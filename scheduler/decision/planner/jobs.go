@@ -40,8 +40,8 @@ type offerBuilder struct {
 	values       *values
 	later        *later
 	calls        *calls
-	windows      *windows
 	reservations *reservations
+	gangHolds    *gangHolds
 	exchanges    exchanges
 
 	*offering
@@ -91,7 +91,7 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 			workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))), workload.FigMayHave.Of(int64(t.Guarantee+t.Borrow)))
 		return
 	}
-	own := ob.windows.windowOf(&j)
+	own := ob.reservations.reservationOf(&j)
 	if why, waits := ob.later.whyWait(&j); waits && own == nil {
 		ob.waits[j.ID] = why
 		return
@@ -114,15 +114,15 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 			why.noProfile = c.key.model
 			continue
 		}
-		admitted := ob.reservations.admittedWidth(j.ID, ci)
-		room, kept := ob.windows.room(&j, ci)
+		admitted := ob.gangHolds.admittedWidth(j.ID, ci)
+		room, kept := ob.reservations.room(&j, ci)
 		for _, w := range widths(j.Spec.Gang, len(c.devices)) {
 			why.place(w, len(c.devices))
 			if w > len(c.devices) {
 				continue
 			}
 			if kept != nil && w > room {
-				why.window = kept
+				why.reservation = kept
 				continue
 			}
 			if w > admitted && own == nil {
@@ -164,20 +164,20 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 	case own.nodes != nil:
 		ob.setLocal(pos, own.nodes)
 	}
-	ob.keepAway(pos, avoidance{nodes: ob.windows.closedTo(&j)})
+	ob.keepAway(pos, avoidance{nodes: ob.reservations.closedTo(&j)})
 	ob.keepAway(pos, away)
 }
 
 // obstacle remembers how far a job came through the filters.
 type obstacle struct {
-	j          state.Job
-	noProfile  workload.ModelName
-	need, have int
-	local      bool
-	reserved   bool
-	window     *window         // that needs the devices
-	unready    workload.Reason // a promise to the grid, or a coming cap, that could not be kept
-	cost       budgetCost      // the least that its tenant's budget does not carry
+	j           state.Job
+	noProfile   workload.ModelName
+	need, have  int
+	local       bool
+	reserved    bool
+	reservation *reservation    // that needs the devices
+	unready     workload.Reason // a promise to the grid, or a coming cap, that could not be kept
+	cost        budgetCost      // the least that its tenant's budget does not carry
 }
 
 func (o *obstacle) dear(cost budgetCost) {
@@ -198,15 +198,15 @@ func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
 		return ob.budgets.whyBudget(&o.j, o.cost, ob.budgets.byTenant[o.j.Spec.Tenant].left())
 	case o.unready.Code != "":
 		return o.unready
-	case o.window != nil:
-		return ob.windows.why(o.j.ID, o.window)
+	case o.reservation != nil:
+		return ob.reservations.why(o.j.ID, o.reservation)
 	case o.reserved:
-		if why, ok := ob.reservations.whyReserved(o.j.ID); ok {
+		if why, ok := ob.gangHolds.whyReserved(o.j.ID); ok {
 			return why
 		}
 		return workload.Why(workload.CodeReserved)
 	case o.local:
-		if h, ok := ob.reservations.holdOf(o.j.ID); ok && h.known() && o.j.Spec.Lending() == nil {
+		if h, ok := ob.gangHolds.holdOf(o.j.ID); ok && h.known() && o.j.Spec.Lending() == nil {
 			return workload.Why(workload.CodeDataLocal, workload.FigNeeds.Of(int64(h.width)), workload.FigReserved.Of(int64(h.free)), workload.FigStartsBy.Of(h.at))
 		}
 		return ob.whyLocal(o.j)

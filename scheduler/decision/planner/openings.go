@@ -60,7 +60,7 @@ func (r *Round) Openings(v *state.View) (o *Openings, fits bool) {
 		o.held[tenant] += int(n)
 	}
 	off := map[int]bool{} // nodes of which gangs wait for whole shares
-	for _, h := range b.reservations.holds {
+	for _, h := range b.gangHolds.holds {
 		if h.perNode == 0 {
 			o.classes[h.class].kept += h.kept
 		}
@@ -278,7 +278,7 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 		if o.classes[ci].free-o.classes[ci].kept < g.GPUs || !b.inventory.trains(j.Spec, c) || c.key.slow {
 			continue
 		}
-		if _, kept := b.windows.room(&j, ci); kept != nil {
+		if _, kept := b.reservations.room(&j, ci); kept != nil {
 			continue
 		}
 		money, ok := b.paces.training(ci, bid, flex)

@@ -276,12 +276,12 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 	}
 	l := lines[0]
 	bid := b.Policy.Bid(b.View.Jobs.At(id).Spec)
-	if h, ok := b.reservations.holdOf(id); ok && l.Code != solve.CodeQuota {
+	if h, ok := b.gangHolds.holdOf(id); ok && l.Code != solve.CodeQuota {
 		return h.why()
 	}
 	switch l.Code {
 	case solve.CodeNoFit, solve.CodeEligibility, solve.CodeRunning:
-		if why, ok := b.reservations.whyReserved(id); ok {
+		if why, ok := b.gangHolds.whyReserved(id); ok {
 			return why
 		}
 	}

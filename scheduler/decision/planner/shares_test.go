@@ -42,7 +42,7 @@ func TestEachTenantHasAShareOfTheHolds(t *testing.T) {
 	}
 	blue := w.submit("gang", 2, "2", forTenant("blue"))
 	w.run()
-	held := w.round.Board.reservations
+	held := w.round.Board.gangHolds
 	if _, holds := held.holdOf(blue); !holds || len(held.holds) != maxHolds {
 		t.Errorf("got %d holds, and one for blue: %v; want %d with blue's", len(held.holds), holds, maxHolds)
 	}

@@ -80,7 +80,7 @@ func TestBackfillNeverDelaysAGang(t *testing.T) {
 		if w.s.Jobs.At(gang).Phase != workload.Queued {
 			return
 		}
-		h, ok := w.round.Board.reservations.holdOf(gang)
+		h, ok := w.round.Board.gangHolds.holdOf(gang)
 		if !ok || !h.known() {
 			rt.Fatalf("the gang waits without a reservation: %s", w.s.Jobs.At(gang).Reason.Sentence("USD"))
 		}

@@ -59,7 +59,7 @@ func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm
 			because = r.jobsBreakingPromises()
 		}
 		if len(because) == 0 {
-			because = r.jobsInWindows()
+			because = r.jobsInReservations()
 		}
 		if len(vain)+len(because) == 0 {
 			if !b.terms.spared && r.countWaiters() > 0 {

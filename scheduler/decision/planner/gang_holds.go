@@ -8,14 +8,14 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// reservations are the devices that wait for gangs, and what that leaves to others.
-type reservations struct {
+// gangHolds are the devices that wait for gangs, and what that leaves to others.
+type gangHolds struct {
 	holds    []hold         // the strongest claim first
-	admitted map[leeway]int // what they leave to weaker jobs; see admit.go
+	admitted map[leeway]int // what they leave to weaker jobs; see backfill.go
 }
 
-// reservationBuilder works the reservations out.
-type reservationBuilder struct {
+// gangHoldBuilder works the holds out.
+type gangHoldBuilder struct {
 	*base
 	budgets   *budgets
 	excluded  *excluded
@@ -25,24 +25,24 @@ type reservationBuilder struct {
 	queue     *queue
 	values    *values
 
-	*reservations
+	*gangHolds
 }
 
-func (rb *reservationBuilder) build() *reservations {
-	rb.reservations = &reservations{}
+func (rb *gangHoldBuilder) build() *gangHolds {
+	rb.gangHolds = &gangHolds{}
 	rb.addHolds()
 	rb.admit()
-	return rb.reservations
+	return rb.gangHolds
 }
 
 const (
-	maxHolds = workload.MaxRoundHolds // reservations at a time
+	maxHolds = workload.MaxRoundHolds // holds at a time
 	// maxLooks is how many waiting kinds are looked at for one.
 	maxLooks = 64
 	never    = workload.Instant(1) << 62
 )
 
-// hold is a reservation: the devices on which a waiting gang will start first.
+// hold is the devices on which a waiting gang will start first.
 // It lasts one round and is worked out anew in the next. Nothing stands idle for
 // it: what is free of it goes on mining, and only weaker jobs keep off.
 type hold struct {
@@ -66,7 +66,7 @@ func (h hold) known() bool { return h.at < never }
 // together, could pass over them for ever. Only a gang that
 // could start there if they had ended holds any: one that its bid, its budget, a quota
 // or a cap keeps waiting keeps nobody else off. Each tenant has a share of the holds.
-func (rb *reservationBuilder) addHolds() {
+func (rb *gangHoldBuilder) addHolds() {
 	var r *releases
 	candidates, wants := rb.holdCandidates()
 	left := workload.ShareOut(maxHolds, wants)
@@ -88,7 +88,7 @@ func (rb *reservationBuilder) addHolds() {
 }
 
 // holdCandidates lists the kinds that may hold devices, the strongest first, and counts them by share.
-func (rb *reservationBuilder) holdCandidates() (candidates []*kin, byShare map[workload.TenantName]int) {
+func (rb *gangHoldBuilder) holdCandidates() (candidates []*kin, byShare map[workload.TenantName]int) {
 	kinds := map[workload.TenantName]int{}
 	for i := range rb.queue.kins {
 		kinds[rb.shareOf(&rb.queue.kins[i])]++
@@ -129,11 +129,11 @@ func (b *base) withinLimit(name workload.TenantName, width int) bool {
 type releases struct {
 	inventory *inventory
 	at        []workload.Instant // 0: now
-	taken     []bool             // by a reservation
+	taken     []bool             // by a hold
 	order     [][]int            // by class: devices, the earliest free first
 }
 
-func (rb *reservationBuilder) releases() *releases {
+func (rb *gangHoldBuilder) releases() *releases {
 	r := &releases{inventory: rb.inventory, at: make([]workload.Instant, len(rb.inventory.devices)), taken: make([]bool, len(rb.inventory.devices)), order: make([][]int, len(rb.inventory.classes))}
 	for _, id := range rb.active {
 		j, a, runs := rb.attempt(id)
@@ -172,7 +172,7 @@ func (r *releases) take(h chosen) {
 	}
 }
 
-// kept counts what a reservation keeps from others: of a gang that asks for
+// kept counts what a hold keeps from others: of a gang that asks for
 // shares of nodes all that is free there, or the share might be broken.
 func (r *releases) kept(h chosen) int {
 	n := h.free
@@ -187,13 +187,13 @@ func (r *releases) kept(h chosen) int {
 	return n
 }
 
-// chosen is a reservation with its devices.
+// chosen is a hold with its devices.
 type chosen struct {
 	hold
 	devices []int
 }
 
-func (rb *reservationBuilder) holdFor(r *releases, k *kin, width int) (chosen, bool) {
+func (rb *gangHoldBuilder) holdFor(r *releases, k *kin, width int) (chosen, bool) {
 	var best chosen
 	found := false
 	nodes := rb.boundTo(k)
@@ -228,7 +228,7 @@ func (rb *reservationBuilder) holdFor(r *releases, k *kin, width int) (chosen, b
 
 // boundTo lists the nodes a kind is bound to by its checkpoint; nil when any
 // will do.
-func (rb *reservationBuilder) boundTo(k *kin) []int {
+func (rb *gangHoldBuilder) boundTo(k *kin) []int {
 	if k.key.bound == "" {
 		return nil
 	}
@@ -277,8 +277,8 @@ func contains(sorted []int, n int) bool {
 	return ok
 }
 
-// holdOf is the reservation that a job holds.
-func (rs *reservations) holdOf(id workload.JobID) (hold, bool) {
+// holdOf is the hold that a job holds.
+func (rs *gangHolds) holdOf(id workload.JobID) (hold, bool) {
 	for _, h := range rs.holds {
 		if h.by.id == id {
 			return h, true
@@ -287,7 +287,7 @@ func (rs *reservations) holdOf(id workload.JobID) (hold, bool) {
 	return hold{}, false
 }
 
-// why says what a gang with a reservation waits for.
+// why says what a gang with a hold waits for.
 func (h hold) why() workload.Reason {
 	figures := []workload.Figure{workload.FigNeeds.Of(int64(h.width)), workload.FigBestPlaceHas.Of(int64(h.free)), workload.FigReserved.Of(int64(h.free))}
 	if h.known() {
@@ -297,7 +297,7 @@ func (h hold) why() workload.Reason {
 }
 
 // whyReserved says for whom devices are kept that a weaker job could have had.
-func (rs *reservations) whyReserved(id workload.JobID) (workload.Reason, bool) {
+func (rs *gangHolds) whyReserved(id workload.JobID) (workload.Reason, bool) {
 	for _, h := range rs.holds {
 		if _, limited := rs.admitted[leeway{id, h.class}]; limited {
 			figures := []workload.Figure{workload.FigForJob.Of(int64(h.by.id)), workload.FigGang.Of(int64(h.width)), workload.FigFreeOfIt.Of(int64(h.free))}

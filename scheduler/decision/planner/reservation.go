@@ -24,20 +24,20 @@ const (
 	windowLift = 1_000_000_000
 )
 
-// windows are the reservations that are not over, with the devices that this round keeps for them.
-type windows struct {
+// reservations are the reservations that are not over, with the devices that this round keeps for them.
+type reservations struct {
 	*base
 	inventory *inventory
 
-	list    []window // The list is ordered by start.
-	tenures []tenure // tenures is indexed by device.
+	list    []reservation // The list is ordered by start.
+	tenures []tenure      // tenures is indexed by device.
 	// keptFor gives each device the first window that needs it, or decide.None.
 	keptFor []int
 	evicted map[workload.JobID]workload.Reason
 }
 
-// window is one reservation that has not started yet.
-type window struct {
+// reservation is one reservation that has not started yet.
+type reservation struct {
 	job         *state.Job
 	from, until workload.Instant
 	class       int   // It is decide.None if no class has room.
@@ -45,7 +45,7 @@ type window struct {
 	nodes       []int // They ascend, and are set only for a gang with PerNode.
 }
 
-func (w *window) complete() bool { return len(w.devices) == w.job.Spec.Gang.GPUs }
+func (w *reservation) complete() bool { return len(w.devices) == w.job.Spec.Gang.GPUs }
 
 // tenure is how long a job has a device. The zero value is a device without a job.
 type tenure struct {
@@ -91,9 +91,9 @@ func (b *base) tenureOf(j *state.Job) tenure {
 	return t
 }
 
-// newWindows places the view's reservations, and those of the jobs in more.
-func newWindows(in *base, as *excluded, s *inventory, more ...*state.Job) *windows {
-	ws := &windows{base: in, inventory: s}
+// newReservations places the view's reservations, and those of the jobs in more.
+func newReservations(in *base, as *excluded, s *inventory, more ...*state.Job) *reservations {
+	ws := &reservations{base: in, inventory: s}
 	var jobs []*state.Job
 	for _, id := range in.reserved {
 		if j, _, runs := in.attempt(id); !runs {
@@ -102,7 +102,7 @@ func newWindows(in *base, as *excluded, s *inventory, more ...*state.Job) *windo
 	}
 	for _, j := range append(jobs, more...) {
 		from, until := j.Spec.Window()
-		ws.list = append(ws.list, window{job: j, from: from, until: until, class: decide.None})
+		ws.list = append(ws.list, reservation{job: j, from: from, until: until, class: decide.None})
 	}
 	if len(ws.list) == 0 {
 		return ws
@@ -120,14 +120,14 @@ func newWindows(in *base, as *excluded, s *inventory, more ...*state.Job) *windo
 			}
 		}
 	}
-	slices.SortStableFunc(ws.list, func(x, y window) int { return cmp.Compare(x.from, y.from) })
+	slices.SortStableFunc(ws.list, func(x, y reservation) int { return cmp.Compare(x.from, y.from) })
 	ws.placeAll()
 	return ws
 }
 
 // placeAll gives each window its devices. Gangs that are bound to nodes choose first. The others follow by start
 // time; in that order, like devices always suffice if their number does.
-func (ws *windows) placeAll() {
+func (ws *reservations) placeAll() {
 	ws.keptFor = slices.Repeat([]int{decide.None}, len(ws.inventory.devices))
 	taken := make([][]int, len(ws.inventory.devices)) // It lists the windows of each device.
 	for _, bound := range []bool{true, false} {
@@ -147,7 +147,7 @@ func (ws *windows) placeAll() {
 }
 
 // covered lists the devices that a window keeps from others. A gang with PerNode covers whole nodes.
-func (ws *windows) covered(w *window) []int {
+func (ws *reservations) covered(w *reservation) []int {
 	if len(w.nodes) == 0 {
 		return w.devices
 	}
@@ -156,7 +156,7 @@ func (ws *windows) covered(w *window) []int {
 
 // placeWindow keeps a window in the class where it was granted, as later windows rely on that. It takes another
 // class if devices have failed.
-func (ws *windows) placeWindow(w *window, taken [][]int) {
+func (ws *reservations) placeWindow(w *reservation, taken [][]int) {
 	var order []int
 	granted := map[int]bool{} // The keys are nodes.
 	for _, dev := range w.job.Reserved {
@@ -187,7 +187,7 @@ func (ws *windows) placeWindow(w *window, taken [][]int) {
 }
 
 // chooseDevices picks as many devices of a class as the window needs, or as are available.
-func (ws *windows) chooseDevices(w *window, c class, taken [][]int, granted map[int]bool) (devices, nodes []int) {
+func (ws *reservations) chooseDevices(w *reservation, c class, taken [][]int, granted map[int]bool) (devices, nodes []int) {
 	gang, from := w.job.Spec.Gang, max(w.from, ws.Wall)
 	overlaps := func(n int) bool { return ws.list[n].from < w.until && w.from < ws.list[n].until }
 	open := slices.DeleteFunc(slices.Clone(c.devices), func(i int) bool { return ws.tenures[i].firm > from || slices.ContainsFunc(taken[i], overlaps) })
@@ -236,7 +236,7 @@ func (ws *windows) chooseDevices(w *window, c class, taken [][]int, granted map[
 
 // evict stops the jobs that have to save now to be gone when a window begins. No job is stopped
 // for a gang that could not start.
-func (ws *windows) evict(w *window) {
+func (ws *reservations) evict(w *reservation) {
 	if !w.complete() || w.job.Held {
 		return
 	}
@@ -252,18 +252,18 @@ func (ws *windows) evict(w *window) {
 
 // room returns how many devices of a class a queued job may have, and the first window in its way. There is no
 // limit if w is nil.
-func (ws *windows) room(j *state.Job, ci int) (n int, w *window) {
+func (ws *reservations) room(j *state.Job, ci int) (n int, w *reservation) {
 	if len(ws.list) == 0 {
 		return 0, nil
 	}
-	if own := ws.windowOf(j); own != nil {
+	if own := ws.reservationOf(j); own != nil {
 		if own.complete() && own.class == ci {
 			return 0, nil
 		}
 		return 0, own
 	}
 	clear := ws.tenureOf(j).clear
-	at := slices.IndexFunc(ws.list, func(w window) bool { return w.class == ci && w.from < clear })
+	at := slices.IndexFunc(ws.list, func(w reservation) bool { return w.class == ci && w.from < clear })
 	if at < 0 {
 		return 0, nil
 	}
@@ -278,23 +278,23 @@ func (ws *windows) room(j *state.Job, ci int) (n int, w *window) {
 	return n, w
 }
 
-// windowOf returns a job's window, or nil.
-func (ws *windows) windowOf(j *state.Job) *window {
+// reservationOf returns a job's window, or nil.
+func (ws *reservations) reservationOf(j *state.Job) *reservation {
 	if j.Reserved == nil {
 		return nil
 	}
-	if at := slices.IndexFunc(ws.list, func(w window) bool { return w.job.ID == j.ID }); at >= 0 {
+	if at := slices.IndexFunc(ws.list, func(w reservation) bool { return w.job.ID == j.ID }); at >= 0 {
 		return &ws.list[at]
 	}
 	return nil
 }
 
 // closedTo lists the nodes that a queued job must keep off, ascending.
-func (ws *windows) closedTo(j *state.Job) (nodes []int) {
+func (ws *reservations) closedTo(j *state.Job) (nodes []int) {
 	if len(ws.list) == 0 {
 		return nil
 	}
-	clear, own := ws.tenureOf(j).clear, ws.windowOf(j)
+	clear, own := ws.tenureOf(j).clear, ws.reservationOf(j)
 	for n := range ws.list {
 		if w := &ws.list[n]; w != own && w.from < clear {
 			nodes = append(nodes, w.nodes...)
@@ -308,7 +308,7 @@ func (ws *windows) closedTo(j *state.Job) (nodes []int) {
 }
 
 // why tells a job for which window it waits, or that its own has too few devices.
-func (ws *windows) why(id workload.JobID, w *window) workload.Reason {
+func (ws *reservations) why(id workload.JobID, w *reservation) workload.Reason {
 	if w.job.ID == id {
 		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(w.job.Spec.Gang.GPUs)), workload.FigBestPlaceHas.Of(int64(len(w.devices))))
 	}
@@ -316,10 +316,10 @@ func (ws *windows) why(id workload.JobID, w *window) workload.Reason {
 		workload.FigFrom.Of(w.from+ws.Now-ws.Wall), workload.FigUntil.Of(w.until+ws.Now-ws.Wall))
 }
 
-// jobsInWindows finds the starting jobs that must wait because together they would take a window's GPUs. The
+// jobsInReservations finds the starting jobs that must wait because together they would take a window's GPUs. The
 // strongest claims start. It also names the jobs that would replace those which wait.
-func (r *Round) jobsInWindows() map[workload.JobID]workload.Reason {
-	b, ws := r.Board, r.Board.windows
+func (r *Round) jobsInReservations() map[workload.JobID]workload.Reason {
+	b, ws := r.Board, r.Board.reservations
 	if len(ws.list) == 0 {
 		return nil
 	}

@@ -7,17 +7,17 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// leeway is what the reservations leave of a class to one weaker job.
+// leeway is what the holds leave of a class to one weaker job.
 type leeway struct {
 	job   workload.JobID
 	class int
 }
 
 // admit goes through the queue by strength and leaves to each job of a class
-// with reservations what is free beyond them and beyond what jobs before it may
+// with holds what is free beyond them and beyond what jobs before it may
 // take. A job that will certainly have ended when the gang can start may have
 // everything.
-func (rb *reservationBuilder) admit() {
+func (rb *gangHoldBuilder) admit() {
 	if len(rb.holds) == 0 {
 		return
 	}
@@ -40,7 +40,7 @@ func (rb *reservationBuilder) admit() {
 	}
 }
 
-func (rb *reservationBuilder) admitOne(k *kin, m member, free []int) {
+func (rb *gangHoldBuilder) admitOne(k *kin, m member, free []int) {
 	if m.level == guaranteed && rb.Policy.EnforcesLimits() { // No other job's claim delays a guarantee.
 		return
 	}
@@ -89,7 +89,7 @@ func widest(g workload.Gang) int {
 }
 
 // freeDevices counts by class the devices that no job holds.
-func (rb *reservationBuilder) freeDevices() []int {
+func (rb *gangHoldBuilder) freeDevices() []int {
 	free := make([]int, len(rb.inventory.classes))
 	for i, c := range rb.inventory.classes {
 		free[i] = len(c.devices)
@@ -110,7 +110,7 @@ func (rb *reservationBuilder) freeDevices() []int {
 
 // admittedWidth is the width up to which a job may be offered a class; every width where
 // nothing is reserved from it.
-func (rs *reservations) admittedWidth(id workload.JobID, ci int) int {
+func (rs *gangHolds) admittedWidth(id workload.JobID, ci int) int {
 	if room, limited := rs.admitted[leeway{id, ci}]; limited {
 		return room
 	}
@@ -120,10 +120,10 @@ func (rs *reservations) admittedWidth(id workload.JobID, ci int) int {
 // keepOff tells Place the nodes that a job which may have the rest of a class
 // must leave alone: those whose shares stronger gangs wait for.
 func (ob *offerBuilder) keepOff(pos int, id workload.JobID) {
-	n := 0 // the reservations come by strength, so that those in its way are the first
+	n := 0 // the holds come by strength, so that those in its way are the first
 	limited := false
-	for i, h := range ob.reservations.holds {
-		if _, limits := ob.reservations.admitted[leeway{id, h.class}]; limits && h.perNode > 0 && stronger(h.by, ob.queue.memberOf(id)) < 0 {
+	for i, h := range ob.gangHolds.holds {
+		if _, limits := ob.gangHolds.admitted[leeway{id, h.class}]; limits && h.perNode > 0 && stronger(h.by, ob.queue.memberOf(id)) < 0 {
 			n, limited = i+1, true
 		}
 	}
@@ -131,11 +131,11 @@ func (ob *offerBuilder) keepOff(pos int, id workload.JobID) {
 		return
 	}
 	if ob.outsideOf == nil {
-		ob.outsideOf = make([][]int, len(ob.reservations.holds)+1)
+		ob.outsideOf = make([][]int, len(ob.gangHolds.holds)+1)
 	}
 	if ob.outsideOf[n] == nil {
 		off := map[int]bool{}
-		for _, h := range ob.reservations.holds[:n] {
+		for _, h := range ob.gangHolds.holds[:n] {
 			for _, node := range h.nodes {
 				off[node] = true
 			}

@@ -9,9 +9,9 @@ import (
 
 // mixed reports whether a class has windows both with and without fixed nodes. Its devices are then not
 // interchangeable: the nodes of one window are closed to the windows that overlap it.
-func (ws *windows) mixed(ci int) bool {
+func (ws *reservations) mixed(ci int) bool {
 	has := func(bound bool) bool {
-		return slices.ContainsFunc(ws.list, func(w window) bool { return w.class == ci && len(w.nodes) > 0 == bound })
+		return slices.ContainsFunc(ws.list, func(w reservation) bool { return w.class == ci && len(w.nodes) > 0 == bound })
 	}
 	return has(true) && has(false)
 }
@@ -19,9 +19,9 @@ func (ws *windows) mixed(ci int) bool {
 // placeOnReserved puts the jobs that start in their windows on the devices that were kept for them, in classes
 // where other devices would not do. Place leaves a gang where it finds it.
 func (b *Board) placeOnReserved(now decide.Placement, plan decide.Plan) decide.Placement {
-	for _, w := range b.windows.list {
+	for _, w := range b.reservations.list {
 		pos, offered := b.offering.jobAt[w.job.ID]
-		if !offered || pos >= len(plan.Jobs) || plan.Jobs[pos] == decide.None || b.Problem.Jobs[pos].Current != decide.None || !b.windows.mixed(w.class) {
+		if !offered || pos >= len(plan.Jobs) || plan.Jobs[pos] == decide.None || b.Problem.Jobs[pos].Current != decide.None || !b.reservations.mixed(w.class) {
 			continue
 		}
 		unfit := func(i int) bool {
@@ -41,8 +41,8 @@ func (b *Board) placeOnReserved(now decide.Placement, plan decide.Plan) decide.P
 // jobDisplacingWindow places the windows again as they would be after the round. If a window of a mixed class
 // loses a device, it names the weakest job that starts there and could not leave in time.
 func (r *Round) jobDisplacingWindow() map[workload.JobID]workload.Reason {
-	b, ws := r.Board, r.Board.windows
-	after := &windows{base: ws.base, inventory: ws.inventory, tenures: slices.Clone(ws.tenures)}
+	b, ws := r.Board, r.Board.reservations
+	after := &reservations{base: ws.base, inventory: ws.inventory, tenures: slices.Clone(ws.tenures)}
 	starts := r.startingJobs()
 	for _, x := range b.exchanges {
 		starts = slices.Insert(starts, 0, b.offering.jobAt[x.job])
@@ -67,12 +67,12 @@ func (r *Round) jobDisplacingWindow() map[workload.JobID]workload.Reason {
 	}
 	for _, w := range ws.list {
 		if !started[w.job.ID] {
-			after.list = append(after.list, window{job: w.job, from: w.from, until: w.until, class: decide.None})
+			after.list = append(after.list, reservation{job: w.job, from: w.from, until: w.until, class: decide.None})
 		}
 	}
 	after.placeAll()
 	for _, is := range after.list {
-		was := ws.windowOf(is.job)
+		was := ws.reservationOf(is.job)
 		if id, some := weakest[was.class]; some && was.complete() && (!is.complete() || is.class != was.class) {
 			return map[workload.JobID]workload.Reason{id: ws.why(id, was)}
 		}

@@ -48,7 +48,7 @@ func PlaceReservation(v *state.View, spec workload.Spec, now, wall workload.Inst
 const windowTime = "2006-01-02 15:04 UTC"
 
 // placeNewWindow first tries the classes on which a job gains most. Every earlier window has to stay where it is.
-func (b *Board) placeNewWindow(j state.Job) (window, market.Money, error) {
+func (b *Board) placeNewWindow(j state.Job) (reservation, market.Money, error) {
 	var offers []offer
 	for ci, c := range b.inventory.classes {
 		if money, ok := b.paces.training(ci, b.Policy.Bid(j.Spec), 0); ok && b.inventory.trains(j.Spec, c) {
@@ -61,10 +61,10 @@ func (b *Board) placeNewWindow(j state.Job) (window, market.Money, error) {
 	most := 0
 	for _, o := range offers {
 		j.Reserved = []workload.DeviceID{b.inventory.devices[b.inventory.classes[o.class].devices[0]]}
-		with := newWindows(b.base, b.excluded, b.inventory, &j)
-		own := with.windowOf(&j)
-		displaces := slices.ContainsFunc(b.windows.list, func(was window) bool {
-			is := with.windowOf(was.job)
+		with := newReservations(b.base, b.excluded, b.inventory, &j)
+		own := with.reservationOf(&j)
+		displaces := slices.ContainsFunc(b.reservations.list, func(was reservation) bool {
+			is := with.reservationOf(was.job)
 			return was.complete() && (!is.complete() || is.class != was.class || !slices.Equal(is.nodes, was.nodes))
 		})
 		switch {
@@ -78,9 +78,9 @@ func (b *Board) placeNewWindow(j state.Job) (window, market.Money, error) {
 	err := workload.FieldErrorf(workload.Conflict, "reserve", "%d GPUs of one model are not free from %s to %s: other reservations, or jobs that may not be stopped, need them",
 		j.Spec.Gang.GPUs, from.Time().UTC().Format(windowTime), until.Time().UTC().Format(windowTime))
 	if most > 0 {
-		return window{}, market.Money{}, err.Hint("ask for at most %d GPUs, or for another time", most)
+		return reservation{}, market.Money{}, err.Hint("ask for at most %d GPUs, or for another time", most)
 	}
-	return window{}, market.Money{}, err.Hint("ask for fewer GPUs or for another time; sluice job list shows the other jobs")
+	return reservation{}, market.Money{}, err.Hint("ask for fewer GPUs or for another time; sluice job list shows the other jobs")
 }
 
 // checkGuarantees refuses a window that needs GPUs which are guaranteed to other tenants.
