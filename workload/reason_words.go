@@ -152,7 +152,8 @@ var words = map[Code]wording{
 	},
 	CodeDataLocal: {
 		lead: []string{"Its checkpoint is on {checkpoint on}.", "It must run where its checkpoint is."},
-		more: []string{"It needs {needs|GPU} there, and can have {free there}.", "It needs {needs|GPU} there."},
+		more: []string{"It needs {needs|GPU} there, and can have {free there}.", "It needs {needs|GPU} there.",
+			"A drain keeps jobs off {drained}.", "A fault keeps jobs off {faulty}."},
 	},
 	CodeIntegrality: {lead: []string{"Its bid wins some of the GPUs that it needs, but not all."}},
 	CodeReserved: {

@@ -53,8 +53,8 @@ func newBase(v *state.View, policy config.Effective, now, wall workload.Instant,
 			waiting.topBid = max(waiting.topBid, policy.Bid(j.Spec))
 		case j.Phase == workload.Queued && j.NotBefore <= wall && !t.withheld[id]:
 			// Other queued jobs back off or have no placement, as their reason says.
-			if err := b.gate.CheckStart(&j); err != nil {
-				b.barred[id] = workload.Why(workload.CodeTenant, workload.FigTenant.Of(string(j.Spec.Tenant)), workload.FigBecause.Of(err.Error()))
+			if why, barred := b.whyNotAdmitted(&j); barred {
+				b.barred[id] = why
 			} else {
 				waiting.add(b, &j)
 			}

@@ -37,6 +37,7 @@ type Board struct {
 	later        *later
 	calls        *calls
 	gangHolds    *gangHolds
+	filter       *startFilter
 	exchanges    exchanges
 	offering     *offering
 	energy       *energy
@@ -91,11 +92,13 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	reserve := gangHoldBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, values: b.values}
 	b.gangHolds = reserve.build()
-	match := exchangeBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
+	b.filter = &startFilter{base: in, budgets: b.budgets, inventory: b.inventory, paces: b.paces, dwell: b.dwell, later: b.later,
+		calls: b.calls, reservations: b.reservations, gangHolds: b.gangHolds}
+	match := exchangeBuilder{base: in, filter: b.filter, excluded: b.excluded, inventory: b.inventory, headroom: b.headroom, paces: b.paces,
 		queue: b.queue, dwell: b.dwell, values: b.values}
 	b.exchanges = match.build()
-	offers := offerBuilder{base: in, budgets: b.budgets, excluded: b.excluded, inventory: b.inventory, paces: b.paces, queue: b.queue,
-		dwell: b.dwell, values: b.values, later: b.later, calls: b.calls, reservations: b.reservations, gangHolds: b.gangHolds, exchanges: b.exchanges}
+	offers := offerBuilder{base: in, filter: b.filter, excluded: b.excluded, inventory: b.inventory, paces: b.paces, queue: b.queue,
+		dwell: b.dwell, values: b.values, reservations: b.reservations, gangHolds: b.gangHolds, exchanges: b.exchanges}
 	var jobs jobNumbers
 	b.offering, jobs = offers.build()
 	p.Jobs, p.Offers, b.Inventory.Local = jobs.jobs, jobs.offers, jobs.local
@@ -120,6 +123,9 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	b.rows, p.Rows = countableRows(rules.names, p)
 	return b
 }
+
+// recompose builds the same question on other terms.
+func (b *Board) recompose(t terms) *Board { return compose(b.View, b.Policy.Set, b.Now, b.Wall, t) }
 
 // problemPolicy is the operator's part of the question.
 func (b *base) problemPolicy() decide.Policy {

@@ -1,9 +1,6 @@
 package planner
 
 import (
-	"slices"
-
-	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -205,21 +202,6 @@ func (b *Board) minCost(j *state.Job) budgetCost {
 	return least
 }
 
-// startingJobs lists the positions of the queued jobs that the round starts, strongest claim first.
-func (r *Round) startingJobs() []int {
-	b := r.Board
-	var out []int
-	for pos := range b.offering.jobs {
-		if b.Problem.Jobs[pos].Current == decide.None && len(r.Jobs[pos]) > 0 {
-			out = append(out, pos)
-		}
-	}
-	slices.SortStableFunc(out, func(x, y int) int {
-		return stronger(b.queue.memberOf(b.offering.jobs[x]), b.queue.memberOf(b.offering.jobs[y]))
-	})
-	return out
-}
-
 // jobsOverBudget finds the jobs that must wait because a tenant's budget cannot pay for all that the round would
 // start. The strongest claims start. The tenant's other jobs wait for the next round, which knows what is left.
 func (r *Round) jobsOverBudget() map[workload.JobID]workload.Reason {
@@ -244,8 +226,8 @@ func (r *Round) jobsOverBudget() map[workload.JobID]workload.Reason {
 		}
 	}
 	out := map[workload.JobID]workload.Reason{}
-	for pos, id := range b.offering.jobs {
-		if j := b.View.Jobs.At(id); over[j.Spec.Tenant] && !kept[id] && b.Problem.Jobs[pos].Current == decide.None {
+	for _, id := range b.offering.jobs {
+		if j := b.View.Jobs.At(id); over[j.Spec.Tenant] && !kept[id] && j.Phase == workload.Queued {
 			out[id] = b.budgets.whyBudget(&j, b.minCost(&j), left[j.Spec.Tenant])
 		}
 	}
@@ -263,7 +245,7 @@ func (r *Round) remainingBudgets() map[workload.TenantName]budgetCost {
 		out[tenant] = u.left()
 	}
 	for pos, id := range b.offering.jobs {
-		if len(r.Jobs[pos]) > 0 && b.Problem.Jobs[pos].Current == decide.None {
+		if r.starts(pos) {
 			j := b.View.Jobs.At(id)
 			if left, has := out[j.Spec.Tenant]; has {
 				out[j.Spec.Tenant] = left.less(b.budgets.costOf(&j, b.offering.offers[r.Placed.Uses[r.Jobs[pos][0]].Index].money, len(r.Jobs[pos])))

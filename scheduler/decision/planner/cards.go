@@ -52,7 +52,7 @@ func (b *base) usesOwnFigures(d *state.Device) bool {
 
 // decideByCard decides again with their own figures for the GPUs that no gang turned out to need. Otherwise each
 // gang's arrival, and each bid that is too low, would move those GPUs to what suits their model.
-func (r *Round) decideByCard(budget decide.Budget) *Round {
+func (r *Round) decideByCard(solver solver) *Round {
 	b := r.Board
 	if !r.hidesOwnFigures() {
 		return r
@@ -62,11 +62,11 @@ func (r *Round) decideByCard(budget decide.Budget) *Round {
 	for pos, id := range b.offering.jobs {
 		t.started[id] = len(r.Jobs[pos]) > 0
 	}
-	again := compose(b.View, b.Policy.Set, b.Now, b.Wall, t)
+	again := b.recompose(t)
 	if maps.Equal(again.forGangs, b.forGangs) {
 		return r
 	}
-	if s, _ := again.decide(r.warm, budget); s.placesJobsOf(r) {
+	if s := solver.decide(again, r.warm); s.placesJobsOf(r) {
 		return s
 	}
 	return r

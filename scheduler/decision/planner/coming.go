@@ -219,8 +219,8 @@ func (s *inventory) whyComingCap(j *state.Job, ci, width int) (workload.Reason, 
 }
 
 // prepareForCaps returns a round that stops jobs in time for the coming caps, and starts none that they would stop.
-// first is the board from which r was decided.
-func (r *Round) prepareForCaps(first *Board, budget decide.Budget) *Round {
+func (r *Round) prepareForCaps(solver solver) *Round {
+	first := solver.first
 	if first.terms.later {
 		return r
 	}
@@ -228,11 +228,11 @@ func (r *Round) prepareForCaps(first *Board, budget decide.Budget) *Round {
 	for _, step := range first.sites.capSteps(first.longestLeadOf(slices.Concat(first.active, first.offering.jobs))) {
 		then := t
 		then.capsUntil, then.tooSlow = step.until, first.tooSlowFor(step.at)
-		board := compose(first.View, first.Policy.Set, first.Now, first.Wall, then)
+		board := first.recompose(then)
 		if r.fitsCapsOf(board) {
 			continue
 		}
-		trial, _ := board.decideNow(r.warm, budget)
+		trial := solver.decide(board, r.warm)
 		c := comingCap{at: step.at, before: first.zones, after: board.zones, trial: trial}
 		evicted := map[workload.JobID]workload.Reason{}
 		c.addEvictions(evicted, trial.stops)
@@ -242,8 +242,7 @@ func (r *Round) prepareForCaps(first *Board, budget decide.Budget) *Round {
 	if len(t.coming) == 0 {
 		return r
 	}
-	prepared, _ := compose(first.View, first.Policy.Set, first.Now, first.Wall, t).decideNow(r.warm, budget)
-	return prepared
+	return solver.again(r, t)
 }
 
 // tooSlowFor returns the running jobs that can no longer save before an instant. A trial stops others first.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -198,17 +197,18 @@ func (r *Round) taken() map[workload.DeviceID]bool {
 	return out
 }
 
-// settled decides anew with the dwell lifted only from what the jobs of this
+// keepDwell decides anew with the dwell lifted only from what the jobs of this
 // round took. The answer stands if it starts and keeps the same jobs.
-func (r *Round) settled(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm, bool) {
-	b := r.Board
-	t := b.terms
+func (r *Round) keepDwell(solver solver) *Round {
+	if !r.strays() {
+		return r
+	}
+	t := r.Board.terms
 	t.lent = r.taken()
-	again := compose(b.View, b.Policy.Set, b.Now, b.Wall, t)
-	result, next := solve.Solve(&again.Problem, w, budget)
-	s := again.settle(result)
-	s.warm = next
-	return s, next, s.placesJobsOf(r) && len(s.vain()) == 0
+	if s := solver.again(r, t); s.placesJobsOf(r) {
+		return s
+	}
+	return r
 }
 
 // placesJobsOf reports whether the round places every job that another round places, at the same width.

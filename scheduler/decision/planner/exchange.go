@@ -31,7 +31,7 @@ type exchanges []exchange
 // exchangeBuilder matches bound jobs with their victims.
 type exchangeBuilder struct {
 	*base
-	budgets   *budgets
+	filter    *startFilter
 	excluded  *excluded
 	inventory *inventory
 	headroom  *headroom
@@ -59,9 +59,6 @@ func (xb *exchangeBuilder) build() exchanges {
 		}
 		j := xb.View.Jobs.At(k.members[0].id)
 		if x, ok := xb.exchangeFor(&j, k.members[0]); ok {
-			if _, capped := xb.inventory.whyComingCap(&j, x.class, len(x.devices)); capped {
-				continue
-			}
 			for _, id := range x.victims {
 				xb.gone[id] = true
 			}
@@ -75,24 +72,23 @@ func (xb *exchangeBuilder) build() exchanges {
 }
 
 func (xb *exchangeBuilder) exchangeFor(j *state.Job, m member) (exchange, bool) {
-	local, _ := xb.localTo(*j)
+	request := xb.filter.request(j)
+	request.held, request.preempts = xb.devicesOf(j.Spec.Tenant), true
 	width := narrowest(j.Spec.Gang)
 	share := min(j.Spec.Gang.PerNode, width)
-	if !xb.withinLimit(j.Spec.Tenant, width) {
+	if _, refused := xb.filter.checkJob(request); refused {
 		return exchange{}, false
 	}
 	for ci, c := range xb.inventory.classes {
-		if !xb.inventory.trains(j.Spec, c) || xb.dwell.room(ci, local, share) >= width {
+		if !xb.inventory.trains(j.Spec, c) || xb.dwell.room(ci, request.nodes, share) >= width {
 			continue // where there is room the decision offers it
 		}
-		money, ok := xb.paces.training(ci, xb.queue.claims[m.id].bid, xb.flexOf(j.Spec))
-		if !ok || money.Net() < xb.values.others[ci] && m.level != guaranteed {
+		start := xb.filter.candidate(request, ci)
+		money := start.money
+		if xb.filter.refusing(start) != nil || (money.Net() < xb.values.others[ci] && m.level != guaranteed) {
 			continue
 		}
-		if !xb.budgets.pays(j, money, width) {
-			continue
-		}
-		free, running := xb.onNodes(ci, local)
+		free, running := xb.onNodes(ci, request.nodes)
 		victims, devices, ok := xb.cheapest(free, running, width, share)
 		if !ok {
 			continue

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -112,17 +113,19 @@ func (rb *gangHoldBuilder) holdCandidates() (candidates []*kin, byShare map[work
 // withinLimit reports whether a tenant may have so many devices beside those of
 // its running jobs.
 func (b *base) withinLimit(name workload.TenantName, width int) bool {
-	t := b.Policy.Tenant(name)
-	if t == nil || t.Guarantee+t.Borrow == 0 {
-		return true
-	}
+	limit := b.limit(name)
+	return limit == math.MaxInt || b.devicesOf(name)+width <= limit
+}
+
+// devicesOf counts the devices of a tenant's running jobs.
+func (b *base) devicesOf(name workload.TenantName) int {
 	used := 0
 	for _, id := range b.active {
 		if j, a, runs := b.attempt(id); runs && j.Spec.Tenant == name {
 			used += len(a.Devices)
 		}
 	}
-	return used+width <= t.Guarantee+t.Borrow
+	return used
 }
 
 // releases says when each device of the inventory will be free of jobs.

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
-	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -31,21 +30,20 @@ type jobNumbers struct {
 // offerBuilder passes each job through all that may keep it from a class.
 type offerBuilder struct {
 	*base
-	budgets      *budgets
+	filter       *startFilter
 	excluded     *excluded
 	inventory    *inventory
 	paces        *paces
 	queue        *queue
 	dwell        *dwell
 	values       *values
-	later        *later
-	calls        *calls
 	reservations *reservations
 	gangHolds    *gangHolds
 	exchanges    exchanges
 
 	*offering
 	numbers   jobNumbers
+	allowed   []candidate     // allowed is scratch space; see candidates.
 	vacancies map[int]vacancy // by class; see avoid.go
 	outsideOf [][]int         // nodes that the first n reservations leave
 }
@@ -83,81 +81,30 @@ func (ob *offerBuilder) build() (*offering, jobNumbers) {
 	return ob.offering, ob.numbers
 }
 
-// addQueued offers a job to every class it may run on. Where there is none, the
-// filter that it came furthest through is the reason.
+// addQueued offers a job each class and width that the start rules allow. If they allow none, it notes why.
 func (ob *offerBuilder) addQueued(j state.Job) {
-	if t := ob.Policy.Tenant(j.Spec.Tenant); t != nil && t.Guarantee+t.Borrow > 0 && narrowest(j.Spec.Gang) > t.Guarantee+t.Borrow {
-		ob.waits[j.ID] = workload.Why(workload.CodeQuota, workload.FigRule.Of(string(config.KindTenant)+"/"+string(j.Spec.Tenant)),
-			workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))), workload.FigMayHave.Of(int64(t.Guarantee+t.Borrow)))
-		return
-	}
-	own := ob.reservations.reservationOf(&j)
-	if why, waits := ob.later.whyWait(&j); waits && own == nil {
+	request := ob.filter.request(&j)
+	if why, refused := ob.filter.checkJob(request); refused {
 		ob.waits[j.ID] = why
 		return
 	}
-	bid := ob.Policy.Bid(j.Spec)
-	pos := -1
-	why := obstacle{j: j}
-	local, bound := ob.localTo(j)
+	own := ob.reservations.reservationOf(&j)
 	var away avoidance
 	if own == nil {
-		away = ob.avoidanceOf(j, local, bound)
+		away = ob.avoidanceOf(j, request.nodes, request.bound)
 	}
-	for ci := range ob.inventory.classes {
-		c := ob.inventory.classes[ci]
-		if !ob.inventory.trains(j.Spec, c) || away.avoidsClass(ci) {
-			continue
-		}
-		money, ok := ob.paces.training(ci, bid, ob.flexOf(j.Spec))
-		if !ok {
-			why.noProfile = c.key.model
-			continue
-		}
-		admitted := ob.gangHolds.admittedWidth(j.ID, ci)
-		room, kept := ob.reservations.room(&j, ci)
-		for _, w := range widths(j.Spec.Gang, len(c.devices)) {
-			why.place(w, len(c.devices))
-			if w > len(c.devices) {
-				continue
-			}
-			if kept != nil && w > room {
-				why.reservation = kept
-				continue
-			}
-			if w > admitted && own == nil {
-				why.reserved = true
-				continue
-			}
-			if cost := ob.budgets.costOf(&j, money, w); !cost.fits(ob.budgets.byTenant[j.Spec.Tenant].left()) {
-				why.dear(cost)
-				continue
-			}
-			if unready, is := ob.calls.whyBreaksPromise(&j, ci, money.Watts*int64(w), w); is {
-				why.unready = unready
-				continue
-			}
-			if capped, is := ob.inventory.whyComingCap(&j, ci, w); is {
-				why.unready = capped
-				continue
-			}
-			if bound && ob.dwell.room(ci, local, min(j.Spec.Gang.PerNode, w)) < w {
-				why.local = true
-				continue
-			}
-			if pos < 0 {
-				pos = ob.addJob(j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || ob.dwell.roomy[ob.queue.kinAt[j.ID]]})
-			}
-			ob.addOffer(pos, ob.queue.claims[j.ID], ci, w, j.Spec.Gang.PerNode, money)
-		}
-	}
-	if pos < 0 {
-		ob.waits[j.ID] = ob.whyWaits(&why)
+	allowed, refused := ob.candidates(request, away)
+	if len(allowed) == 0 {
+		ob.waits[j.ID] = ob.whyWaits(&j, refused)
 		return
 	}
+	pos := ob.addJob(j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || ob.dwell.roomy[ob.queue.kinAt[j.ID]]})
+	for _, c := range allowed {
+		ob.addOffer(pos, ob.queue.claims[j.ID], c.class, c.width, j.Spec.Gang.PerNode, c.money)
+	}
 	switch {
-	case bound:
-		ob.setLocal(pos, ob.inventory.positions(local))
+	case request.bound:
+		ob.setLocal(pos, ob.inventory.positions(request.nodes))
 		ob.bound[pos] = true
 	case own == nil:
 		ob.keepOff(pos, j.ID)
@@ -168,67 +115,45 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 	ob.keepAway(pos, away)
 }
 
-// obstacle remembers how far a job came through the filters.
-type obstacle struct {
-	j           state.Job
-	noProfile   workload.ModelName
-	need, have  int
-	local       bool
-	reserved    bool
-	reservation *reservation    // that needs the devices
-	unready     workload.Reason // a promise to the grid, or a coming cap, that could not be kept
-	cost        budgetCost      // the least that its tenant's budget does not carry
-}
-
-func (o *obstacle) dear(cost budgetCost) {
-	if o.cost == (budgetCost{}) || cost.now+cost.later < o.cost.now+o.cost.later {
-		o.cost = cost
-	}
-}
-
-func (o *obstacle) place(need, have int) {
-	if o.need == 0 || have > o.have || have == o.have && need < o.need {
-		o.need, o.have = need, have
-	}
-}
-
-func (ob *offerBuilder) whyWaits(o *obstacle) workload.Reason {
-	switch {
-	case o.cost != budgetCost{}:
-		return ob.budgets.whyBudget(&o.j, o.cost, ob.budgets.byTenant[o.j.Spec.Tenant].left())
-	case o.unready.Code != "":
-		return o.unready
-	case o.reservation != nil:
-		return ob.reservations.why(o.j.ID, o.reservation)
-	case o.reserved:
-		if why, ok := ob.gangHolds.whyReserved(o.j.ID); ok {
-			return why
+// candidates passes each suitable class and width through the start rules. The next call reuses the list.
+func (ob *offerBuilder) candidates(request startRequest, away avoidance) ([]candidate, refusals) {
+	var refused refusals
+	ob.allowed = ob.allowed[:0]
+	for ci, class := range ob.inventory.classes {
+		if !ob.inventory.trains(request.job.Spec, class) || away.avoidsClass(ci) {
+			continue
 		}
-		return workload.Why(workload.CodeReserved)
-	case o.local:
-		if h, ok := ob.gangHolds.holdOf(o.j.ID); ok && h.known() && o.j.Spec.Lending() == nil {
-			return workload.Why(workload.CodeDataLocal, workload.FigNeeds.Of(int64(h.width)), workload.FigReserved.Of(int64(h.free)), workload.FigStartsBy.Of(h.at))
+		c := ob.filter.candidate(request, ci)
+		for _, c.width = range widths(request.job.Spec.Gang, len(class.devices)) {
+			if rule := ob.filter.refusing(c); rule != nil {
+				refused.add(rule, c)
+			} else {
+				ob.allowed = append(ob.allowed, c)
+			}
 		}
-		return ob.whyLocal(o.j)
-	case o.need > 0:
-		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(o.need)), workload.FigBestPlaceHas.Of(int64(o.have)))
-	case o.noProfile != "":
-		return workload.Why(workload.CodeNoProfile, workload.FigModel.Of(string(o.noProfile)))
+	}
+	return ob.allowed, refused
+}
+
+// whyWaits explains why a job has no offer: a rule refused its candidates, or no class suits it.
+func (ob *offerBuilder) whyWaits(j *state.Job, refused refusals) workload.Reason {
+	if refused.rule != nil {
+		return refused.rule.explain(ob.filter, refused.candidates)
 	}
 	for _, d := range ob.inventory.asideKind { // there are such devices, but they stand aside
-		if state.Eligible(o.j.Spec, d) {
+		if state.Eligible(j.Spec, d) {
 			if c, closed := ob.closed[d.Node]; closed {
 				return c.why
 			}
-			return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(o.j.Spec.Gang.GPUs)), workload.FigBestPlaceHas.Of(0))
+			return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(j.Spec.Gang.GPUs)), workload.FigBestPlaceHas.Of(0))
 		}
 	}
 	for _, c := range ob.inventory.classes {
-		if (c.key.noTrain || c.blind || c.key.slow) && ob.inventory.suits(o.j.Spec, c) {
+		if (c.key.noTrain || c.blind || c.key.slow) && ob.inventory.suits(j.Spec, c) {
 			return c.by
 		}
 	}
-	return workload.Why(workload.CodeNoModel, asksFor(o.j.Spec.Gang)...)
+	return workload.Why(workload.CodeNoModel, asksFor(j.Spec.Gang)...)
 }
 
 // asksFor names the devices that a gang takes.

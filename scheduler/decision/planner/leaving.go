@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -24,24 +23,30 @@ func (r *Round) countWaiters() (n int) {
 	return n
 }
 
-// decideWithoutLeaving solves again without the devices that are being left. The result is accepted if it stops no
+// avoidLeavingDevices solves again without the devices that are being left. The result is accepted if it stops no
 // further job and more jobs start at once. A job that it cannot place takes such a device in the next round.
-func (r *Round) decideWithoutLeaving(budget decide.Budget) (*Round, *solve.Warm, bool) {
+func (r *Round) avoidLeavingDevices(solver solver) *Round {
 	b := r.Board
+	if b.terms.spared || r.countWaiters() == 0 {
+		return r
+	}
 	t := b.terms
 	t.spared = true
-	s, next := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
+	s := solver.again(r, t)
 	left := 0
 	for pos, id := range b.offering.jobs {
 		if at, ok := s.Board.offering.jobAt[id]; len(r.Jobs[pos]) == 0 || (ok && len(s.Jobs[at]) >= len(r.Jobs[pos])) {
 			continue
 		}
 		if b.Problem.Jobs[pos].Current != decide.None {
-			return nil, nil, false
+			return r
 		}
 		left++
 	}
-	return s, next, left < r.countWaiters()
+	if left < r.countWaiters() {
+		return s
+	}
+	return r
 }
 
 // survivors maps devices to the queued jobs that had them before losing a node. Each job returns there, to its

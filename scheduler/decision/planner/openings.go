@@ -257,21 +257,26 @@ func (o *Openings) leave(spec workload.Spec) {
 // beside it are those of the last round.
 const StageInserted = "inserted"
 
+// needsRound reports whether a job's start takes a choice or a sum that only a round makes.
+func (o *Openings) needsRound(j *state.Job) bool {
+	b, g := o.round.Board, j.Spec.Gang
+	choosesShape := g.Elastic != nil || (g.PerNode > 0 && g.PerNode < g.GPUs)
+	choosesNodes := j.Reserved != nil || j.Spec.Lending() != nil || len(j.CheckpointNodes) > 0 || len(b.failedOn(*j)) > 0
+	return choosesShape || choosesNodes || o.passes(j) || b.calls.mayMissCall(j)
+}
+
 // place finds the class where a job brings most beyond what mining would, and seats
 // it on devices of one node there.
 func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 	b, g := o.round.Board, j.Spec.Gang
-	if j.Reserved != nil || j.Spec.Lending() != nil || g.Elastic != nil || g.PerNode > 0 && g.PerNode < g.GPUs || len(j.CheckpointNodes) > 0 || len(b.failedOn(j)) > 0 || o.passes(&j) || b.calls.mayMissCall(&j) {
+	if o.needsRound(&j) {
 		return state.Start{}, false
 	}
-	if b.gate.CheckStart(&j) != nil {
-		return state.Start{}, false
-	}
-	if _, waits := b.later.whyWait(&j); waits || o.held[j.Spec.Tenant]+g.GPUs > b.limit(j.Spec.Tenant) {
-		return state.Start{}, false
-	}
-	bid, flex := b.Policy.Bid(j.Spec), b.flexOf(j.Spec)
 	budget, bounded := o.purse[j.Spec.Tenant]
+	request := startRequest{job: &j, budget: budget, held: o.held[j.Spec.Tenant]}
+	if _, refused := b.filter.checkJob(request); refused {
+		return state.Start{}, false
+	}
 	var places []offer
 	gain := func(f offer) workload.Rate { return f.money.Net() - b.values.others[f.class] }
 	for ci, c := range b.inventory.classes {
@@ -279,10 +284,10 @@ func (o *Openings) place(v *state.View, j state.Job) (state.Start, bool) {
 			continue
 		}
 		if _, kept := b.reservations.room(&j, ci); kept != nil {
-			continue
+			continue // Only a round counts what several starts leave of a reservation.
 		}
-		money, ok := b.paces.training(ci, bid, flex)
-		if f := (offer{class: ci, width: g.GPUs, money: money, flex: flex}); ok && gain(f) > 0 && (!bounded || b.budgets.costOf(&j, money, g.GPUs).fits(budget)) {
+		start := b.filter.candidate(request, ci)
+		if f := (offer{class: ci, width: g.GPUs, money: start.money, flex: b.flexOf(j.Spec)}); gain(f) > 0 && b.filter.refusing(start) == nil {
 			places = append(places, f)
 		}
 	}

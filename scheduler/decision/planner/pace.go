@@ -111,7 +111,9 @@ func (ps *paces) work(o offer, tenant workload.TenantName) state.Work {
 }
 
 // choosePaces solves at other paces where those may be better, and returns the best round.
-func (r *Round) choosePaces(ask func(terms) *Round) *Round {
+func (r *Round) choosePaces(solver solver) *Round {
+	first := r
+	ask := func(t terms) *Round { return solver.again(first, t) }
 	for _, site := range slices.Sorted(maps.Keys(r.Board.sites.byName)) {
 		slowest := r.Board.maxSlowdown(site)
 		if slowest == 0 {

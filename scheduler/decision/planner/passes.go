@@ -6,92 +6,76 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// gateTries is how often a round is decided anew before it starts no job at all.
-const gateTries = 6
+// passes lists, in stages, what may improve a round after its first solve. A pass that decides again gets the
+// checked solve and all stages before its own.
+var passes = [][]pass{
+	{(*Round).avoidLeavingDevices, (*Round).keepDwell},
+	{(*Round).keepGuarantees, (*Round).weighOffers, (*Round).weighPeaks, (*Round).choosePaces, (*Round).decideByCard},
+	{(*Round).prepareForCaps},
+}
 
-// Decide answers the board. It returns the warm state for the next round.
-//
-// No running job is stopped for one that then finds no place: a decision counts
-// devices, and the nodes may not bear out what it counted. Where they do not,
-// the jobs left without a place are withheld and the rest is decided anew, so
-// that Round.Board may be another board than this.
+// A pass returns the round that it got, or a better one from its solver.
+type pass func(*Round, solver) *Round
+
+// solver is the only way in which a pass gets another round, so that no result skips a check.
+type solver struct {
+	first  *Board // first is the board before any pass changed its terms.
+	stages [][]pass
+	budget decide.Budget
+}
+
+// maxWithholds is how often a solve withholds single jobs before it starts no job at all.
+const maxWithholds = 6
+
+// Decide answers the board, and returns the warm state for the next round. Round.Board may be another board
+// than this, as checks and passes change the terms.
 func (b *Board) Decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
-	r, next := b.decideNow(w, budget)
-	if s := r.prepareForCaps(b, budget); s != r {
-		r, next = s, s.warm
-	}
-	return r, next
+	r := solver{stages: passes, budget: budget}.decide(b, w)
+	return r, r.warm
 }
 
-// decideNow is Decide without regard to caps that begin later.
-func (b *Board) decideNow(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
-	r, next := b.decide(w, budget)
-	if s := r.keepGuarantees(b, budget); s != r {
-		r, next = s, s.warm
+func (s solver) decide(b *Board, w *solve.Warm) *Round {
+	r := b.solveChecked(w, s.budget)
+	for i, stage := range s.stages {
+		for _, improve := range stage {
+			r = improve(r, solver{first: b, stages: s.stages[:i], budget: s.budget})
+		}
 	}
-	if len(b.energy.reliefs) > 0 {
-		r = r.weigh(budget)
-		next = r.warm
-	}
-	if len(r.Board.energy.peaks) > 0 {
-		r = r.tryOtherSides(budget)
-		next = r.warm
-	}
-	if s := r.choosePaces(func(t terms) *Round {
-		o, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
-		return o
-	}); s != r {
-		r, next = s, s.warm
-	}
-	if s := r.decideByCard(budget); s != r {
-		r, next = s, s.warm
-	}
-	return r, next
+	return r
 }
 
-func (b *Board) decide(w *solve.Warm, budget decide.Budget) (*Round, *solve.Warm) {
+// again decides a round's question on other terms.
+func (s solver) again(r *Round, t terms) *Round { return s.decide(r.Board.recompose(t), r.warm) }
+
+// solveChecked solves until the starts keep the start rules together, and no job stops for one that finds no
+// nodes. The solver only counts devices, so it can tell neither.
+func (b *Board) solveChecked(w *solve.Warm, budget decide.Budget) *Round {
 	for try := 0; ; try++ {
 		result, next := solve.Solve(&b.Problem, w, budget)
 		r := b.settle(result)
 		r.warm = next
-		vain, because := r.vain(), r.jobsOverBudget()
-		if len(because) == 0 {
-			because = r.jobsBreakingPromises()
+		unplaced, refused := r.unplaced(), r.checkStarts()
+		if len(unplaced)+len(refused) == 0 {
+			return r
 		}
-		if len(because) == 0 {
-			because = r.jobsInReservations()
-		}
-		if len(vain)+len(because) == 0 {
-			if !b.terms.spared && r.countWaiters() > 0 {
-				if s, after, ok := r.decideWithoutLeaving(budget); ok {
-					return s, after
-				}
-			}
-			if r.strays() {
-				if s, after, ok := r.settled(next, budget); ok {
-					return s, after
-				}
-			}
-			return r, next
-		}
-		t := b.terms.withholding(because)
-		for _, id := range vain {
+		t := b.terms.withholding(refused)
+		for _, id := range unplaced {
 			t.withheld[id] = true
 		}
-		if try >= gateTries {
-			for id, j := range b.View.Jobs.All() { // a set: order does not matter
-				if j.Phase == workload.Queued && (try > gateTries || !b.inWindow(&j)) {
+		if try >= maxWithholds {
+			for id, j := range b.View.Jobs.All() { // The order does not matter for a set.
+				if j.Phase == workload.Queued && (try > maxWithholds || !b.inWindow(&j)) {
 					t.withheld[id] = true
 				}
 			}
 		}
-		b = compose(b.View, b.Policy.Set, b.Now, b.Wall, t)
+		b = b.recompose(t)
 	}
 }
 
-// vain lists the queued jobs for which running ones would be stopped although
+// unplaced lists the queued jobs for which running ones would be stopped although
 // they have no complete placement.
-func (r *Round) vain() []workload.JobID {
+func (r *Round) unplaced() []workload.JobID {
 	b := r.Board
 	stops := map[int]bool{} // by class
 	for pos := range b.offering.jobs {
@@ -114,7 +98,7 @@ func (r *Round) vain() []workload.JobID {
 	return out
 }
 
-// addWithheld says why the jobs wait that the gate held back.
+// addWithheld says why the jobs wait that an earlier solve withheld.
 func (ob *offerBuilder) addWithheld() {
 	for id := range ob.terms.withheld { // each stands alone: order does not matter
 		j := ob.View.Jobs.At(id)
@@ -123,7 +107,7 @@ func (ob *offerBuilder) addWithheld() {
 			continue
 		}
 		if _, bound := ob.localTo(j); bound {
-			ob.waits[id] = ob.whyLocal(j)
+			ob.waits[id] = ob.inventory.whyLocal(j)
 			continue
 		}
 		ob.waits[id] = workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))))

@@ -232,15 +232,18 @@ func (r *Round) unchargedPeakCost() int64 {
 	return sum
 }
 
-// tryOtherSides solves the other sides of the lines for the sites whose result points there, and keeps the best
+// weighPeaks solves the other sides of the lines for the sites whose result points there, and keeps the best
 // round.
-func (r *Round) tryOtherSides(budget decide.Budget) *Round {
-	if r = r.crossForTargets(budget); r.Result.Stage == decide.StageHeld {
+func (r *Round) weighPeaks(solver solver) *Round {
+	if len(r.Board.energy.peaks) == 0 {
+		return r
+	}
+	if r = r.crossForTargets(solver); r.Result.Stage == decide.StageHeld {
 		return r // A change of price ends the hold.
 	}
 	if len(r.Board.inventory.devices) <= fewDevices {
 		for _, name := range slices.Sorted(maps.Keys(r.Board.energy.peaks)) {
-			r = r.tryAllSides(name, budget)
+			r = r.tryAllSides(name, solver)
 		}
 		return r
 	}
@@ -254,7 +257,7 @@ func (r *Round) tryOtherSides(budget decide.Budget) *Round {
 		if len(sides) == 0 {
 			break
 		}
-		best := r.better(r.decideWithSides(sides, budget))
+		best := r.better(r.decideWithSides(sides, solver))
 		if best == r {
 			break
 		}
@@ -264,16 +267,16 @@ func (r *Round) tryOtherSides(budget decide.Budget) *Round {
 }
 
 // tryAllSides solves one site's draw between any two lines and across each, and keeps the best round.
-func (r *Round) tryAllSides(name workload.SiteName, budget decide.Budget) *Round {
+func (r *Round) tryAllSides(name workload.SiteName, solver solver) *Round {
 	p := r.Board.energy.peaks[name]
 	for beyond := range len(p.lines) + 1 {
 		if beyond != p.side.beyond {
-			r = r.better(r.decideWithSides(map[workload.SiteName]side{name: {beyond: beyond}}, budget))
+			r = r.better(r.decideWithSides(map[workload.SiteName]side{name: {beyond: beyond}}, solver))
 		}
 	}
 	for i, l := range p.lines {
 		for most, n := r.Board.greatestStep(name), 0; most > 0 && n < maxCrossings; n++ {
-			o := r.decideWithSides(map[workload.SiteName]side{name: {beyond: i, across: most}}, budget)
+			o := r.decideWithSides(map[workload.SiteName]side{name: {beyond: i, across: most}}, solver)
 			most = o.draw[p.root] + p.aside - l.watts - 1
 			r = r.better(o)
 		}
@@ -283,7 +286,7 @@ func (r *Round) tryAllSides(name workload.SiteName, budget decide.Budget) *Round
 
 // crossForTargets exceeds the lines if that brings a missed target closer. A line only saves money, and targets
 // come before money.
-func (r *Round) crossForTargets(budget decide.Budget) *Round {
+func (r *Round) crossForTargets(solver solver) *Round {
 	sides := map[workload.SiteName]side{}
 	for name, p := range r.Board.energy.peaks { // Order does not matter for a set.
 		if p.capped() {
@@ -293,7 +296,7 @@ func (r *Round) crossForTargets(budget decide.Budget) *Round {
 	if len(sides) == 0 || !slices.ContainsFunc(r.Result.Targets, func(t decide.TargetReport) bool { return t.Short > 0 }) {
 		return r
 	}
-	if o := r.decideWithSides(sides, budget); o.compareShort(r) < 0 {
+	if o := r.decideWithSides(sides, solver); o.compareShort(r) < 0 {
 		return o
 	}
 	return r
@@ -338,7 +341,7 @@ func (r *Round) favouredSide(p peak) int {
 }
 
 // decideWithSides solves the round again with other sides for some sites.
-func (r *Round) decideWithSides(sides map[workload.SiteName]side, budget decide.Budget) *Round {
+func (r *Round) decideWithSides(sides map[workload.SiteName]side, solver solver) *Round {
 	b := r.Board
 	t := b.terms
 	t.sides = maps.Clone(sides)
@@ -347,8 +350,7 @@ func (r *Round) decideWithSides(sides map[workload.SiteName]side, budget decide.
 			t.sides[name] = p.side
 		}
 	}
-	o, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
-	return o
+	return solver.again(r, t)
 }
 
 // whyPeakTooHigh reports whether the demand charge blocks a use that draws more watts per device: the higher peak

@@ -110,7 +110,7 @@ func TestPeaksAreWeighedExactly(t *testing.T) {
 		held := int64(0)
 		rounds := []*Round{w.round}
 		for i := range peak.lines {
-			rounds = append(rounds, w.round.decideWithSides(map[workload.SiteName]side{"north": {beyond: i + 1}}, decide.Budget{}))
+			rounds = append(rounds, w.round.decideWithSides(map[workload.SiteName]side{"north": {beyond: i + 1}}, solver{}))
 		}
 		for _, r := range rounds {
 			if r.Result.Stage == decide.StageHeld {

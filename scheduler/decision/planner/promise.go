@@ -172,15 +172,14 @@ func (cs *calls) unstoppableWatts(site workload.SiteName, c call) int64 {
 	return sum
 }
 
-// whyBreaksPromise reports whether starting a job on a class would keep the site from honouring a promise. draw is
-// the total of the job's devices.
-func (cs *calls) whyBreaksPromise(j *state.Job, ci int, draw int64, width int) (workload.Reason, bool) {
-	c := cs.inventory.classes[ci]
+// whyBreaksPromise reports whether starting a job on a class would keep the site from honouring a promise.
+func (cs *calls) whyBreaksPromise(start candidate) (workload.Reason, bool) {
+	j, c := start.job, &cs.inventory.classes[start.class]
 	for _, l := range cs.bySite[c.site] {
 		if !cs.stopsTooSlowly(j, l.call) {
 			continue
 		}
-		if more := draw - int64(width)*c.idle.Watts; l.stuck+more > l.boundW {
+		if more := int64(start.width) * (start.money.Watts - c.idle.Watts); l.stuck+more > l.boundW {
 			return workload.Why(workload.CodeNotice, workload.FigCalendar.Of(l.calendar), workload.FigFrom.Of(l.from), workload.FigTakesToStop.Of(j.Grace(cs.Cluster.MaxGrace)),
 				workload.FigMayBeDrawnThen.Of(l.boundW), workload.FigWouldBe.Of(l.stuck+more)), true
 		}

@@ -24,8 +24,9 @@ func (b *base) protection(j *state.Job) time.Duration {
 
 // keepGuarantees decides again if a guaranteed job stays queued, with the protected jobs of other tenants
 // open to preemption. Higher bids could take those jobs too, so a last decision opens only the ones whose
-// devices went to a guaranteed job. b is the board from which the round began.
-func (r *Round) keepGuarantees(b *Board, budget decide.Budget) *Round {
+// devices went to a guaranteed job.
+func (r *Round) keepGuarantees(solver solver) *Round {
+	b := solver.first
 	owed := b.owedInQueue()
 	if r.countStarts(owed) == len(owed) || !b.Policy.EnforcesLimits() {
 		return r
@@ -37,8 +38,7 @@ func (r *Round) keepGuarantees(b *Board, budget decide.Budget) *Round {
 	ask := func(yielding map[workload.JobID]bool) *Round {
 		t := b.terms
 		t.yielding = yielding
-		o, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
-		return o
+		return solver.again(r, t)
 	}
 	all := ask(shielded)
 	if all.countStarts(owed) <= r.countStarts(owed) {

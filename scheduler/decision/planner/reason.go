@@ -1,9 +1,7 @@
 package planner
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -268,7 +266,7 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 	b := r.Board
 	id := b.offering.jobs[pos]
 	if b.offering.bound[pos] && r.Result.Plan.Jobs[pos] != decide.None {
-		return b.whyLocal(b.View.Jobs.At(id))
+		return b.inventory.whyLocal(b.View.Jobs.At(id))
 	}
 	lines := x.Explain(solve.Query{Class: decide.None, Cell: decide.None, Job: pos}).Lines
 	if len(lines) == 0 {
@@ -325,31 +323,6 @@ func (b *Board) bidFor(l solve.Line) workload.Rate {
 		}
 	}
 	return workload.Rate(workload.MulDiv(l.BidMicro, int64(workload.One), int64(max(speed, 1)), workload.Up))
-}
-
-// whyLocal says on which nodes a job's checkpoint lies, and how many of their devices no
-// job holds.
-func (b *base) whyLocal(j state.Job) workload.Reason {
-	if j.Spec.Lending() != nil {
-		return b.whyNotLent(j)
-	}
-	nodes, _ := b.localTo(j)
-	names, free := "", int64(0)
-	for i, n := range nodes {
-		switch {
-		case i < 3:
-			names += ", " + string(n)
-		case i == 3:
-			names += fmt.Sprintf(" and %d more", len(nodes)-i)
-		}
-		for _, id := range b.View.Nodes.At(n).Devices {
-			if d := b.View.Devices.At(id); state.Eligible(j.Spec, d) && d.Usable() && d.Assigned.Kind != workload.Training && !b.View.Nodes.At(n).Drained() {
-				free++
-			}
-		}
-	}
-	return workload.Why(workload.CodeDataLocal, workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))), workload.FigFreeThere.Of(free),
-		workload.FigCheckpointOn.Of(strings.TrimPrefix(names, ", ")))
 }
 
 // whyQuota says which rule is full: of a tenant's limit how many devices it has in use.

@@ -139,10 +139,10 @@ func (r *Round) worth() int64 {
 	return r.Result.ObjectiveMicroPerHour + r.Board.energy.relieved() - r.unchargedPeakCost()
 }
 
-// weigh asks of each offer taken up whether its site had better decline it: it
+// weighOffers asks of each offer taken up whether its site had better decline it: it
 // has where the plan draws more than the baseline even at the dearer price, and
 // it may have where it could draw more at its own.
-func (r *Round) weigh(budget decide.Budget) *Round {
+func (r *Round) weighOffers(solver solver) *Round {
 	for _, name := range slices.Sorted(maps.Keys(r.Board.energy.reliefs)) {
 		b, offer := r.Board, r.Board.energy.reliefs[name]
 		over := r.draw[offer.root]+offer.aside > offer.baseline
@@ -155,7 +155,7 @@ func (r *Round) weigh(budget decide.Budget) *Round {
 			t.declined = map[workload.SiteName]bool{}
 		}
 		t.declined[name] = true
-		without, _ := compose(b.View, b.Policy.Set, b.Now, b.Wall, t).decide(r.warm, budget)
+		without := solver.again(r, t)
 		if over || without.worth() > r.worth() {
 			r = without
 		}

@@ -328,17 +328,6 @@ func (r *Round) jobsInReservations() map[workload.JobID]workload.Reason {
 		closed := ws.closedTo(j)
 		return slices.ContainsFunc(on, func(i int) bool { return contains(closed, b.inventory.units[i].node) })
 	}
-	for pos, id := range b.offering.jobs {
-		if b.exchanges.of(id) == nil || len(r.Jobs[pos]) == 0 {
-			continue
-		}
-		j, ci := b.View.Jobs.Ref(id), b.inventory.units[r.Jobs[pos][0]].class
-		if n, w := ws.room(j, ci); w != nil { // Exchanges have not been checked against windows yet.
-			if taken[ci] += len(r.Jobs[pos]); taken[ci] > n || trespasses(j, r.Jobs[pos]) {
-				return map[workload.JobID]workload.Reason{id: ws.why(id, w)}
-			}
-		}
-	}
 	for _, pos := range r.startingJobs() {
 		j, ci, width := b.View.Jobs.Ref(b.offering.jobs[pos]), b.inventory.units[r.Jobs[pos][0]].class, len(r.Jobs[pos])
 		switch n, w := ws.room(j, ci); {

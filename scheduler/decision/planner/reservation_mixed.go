@@ -43,16 +43,9 @@ func (b *Board) placeOnReserved(now decide.Placement, plan decide.Plan) decide.P
 func (r *Round) jobDisplacingWindow() map[workload.JobID]workload.Reason {
 	b, ws := r.Board, r.Board.reservations
 	after := &reservations{base: ws.base, inventory: ws.inventory, tenures: slices.Clone(ws.tenures)}
-	starts := r.startingJobs()
-	for _, x := range b.exchanges {
-		starts = slices.Insert(starts, 0, b.offering.jobAt[x.job])
-	}
 	weakest, started := map[int]workload.JobID{}, map[workload.JobID]bool{} // weakest is keyed by class.
-	for _, pos := range starts {
+	for _, pos := range r.startingJobs() {
 		j := b.View.Jobs.Ref(b.offering.jobs[pos])
-		if len(r.Jobs[pos]) == 0 {
-			continue
-		}
 		started[j.ID] = true
 		for _, i := range r.Jobs[pos] {
 			after.tenures[i] = ws.tenureOf(j)

@@ -1,0 +1,121 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// reservationRule keeps a job off the GPUs that a reservation needs before the job could leave.
+var reservationRule = startRule{
+	rank: 4,
+	allows: func(f *startFilter, c candidate) bool {
+		room, reserved := f.reservations.room(c.job, c.class)
+		return reserved == nil || c.width <= room
+	},
+	explain: func(f *startFilter, refused []candidate) workload.Reason {
+		c := refused[len(refused)-1]
+		_, reserved := f.reservations.room(c.job, c.class)
+		return f.reservations.why(c.job.ID, reserved)
+	},
+	checkRound: (*Round).jobsInReservations,
+}
+
+// gangHoldRule keeps a job off the free GPUs that a stronger gang waits for.
+var gangHoldRule = startRule{
+	rank: 5,
+	allows: func(f *startFilter, c candidate) bool {
+		return c.preempts || c.width <= f.gangHolds.admittedWidth(c.job.ID, c.class) || f.reservations.reservationOf(c.job) != nil
+	},
+	explain: func(f *startFilter, refused []candidate) workload.Reason {
+		if why, ok := f.gangHolds.whyReserved(refused[0].job.ID); ok {
+			return why
+		}
+		return workload.Why(workload.CodeReserved)
+	},
+}
+
+// localityRule has a bound job wait until its nodes have room.
+var localityRule = startRule{
+	rank: 6,
+	allows: func(f *startFilter, c candidate) bool {
+		return !c.bound || c.preempts || f.dwell.room(c.class, c.nodes, min(c.job.Spec.Gang.PerNode, c.width)) >= c.width
+	},
+	explain: func(f *startFilter, refused []candidate) workload.Reason {
+		j := refused[0].job
+		if h, ok := f.gangHolds.holdOf(j.ID); ok && h.known() && j.Spec.Lending() == nil {
+			return workload.Why(workload.CodeDataLocal, workload.FigNeeds.Of(int64(h.width)), workload.FigReserved.Of(int64(h.free)), workload.FigStartsBy.Of(h.at))
+		}
+		return f.inventory.whyLocal(*j)
+	},
+}
+
+// sizeRule refuses a class with fewer devices than the gang needs.
+var sizeRule = startRule{
+	rank:   7,
+	allows: func(f *startFilter, c candidate) bool { return c.width <= len(f.inventory.classes[c.class].devices) },
+	explain: func(f *startFilter, refused []candidate) workload.Reason {
+		size := func(c candidate) int { return len(f.inventory.classes[c.class].devices) }
+		best := slices.MinFunc(refused, func(a, b candidate) int { return cmp.Or(size(b)-size(a), a.width-b.width) })
+		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(best.width)), workload.FigBestPlaceHas.Of(int64(size(best))))
+	},
+}
+
+// profileRule refuses a model whose speed and draw in a job are unknown.
+var profileRule = startRule{
+	rank:   8,
+	allows: func(_ *startFilter, c candidate) bool { return c.priced },
+	explain: func(f *startFilter, refused []candidate) workload.Reason {
+		model := f.inventory.classes[refused[len(refused)-1].class].key.model
+		return workload.Why(workload.CodeNoProfile, workload.FigModel.Of(string(model)))
+	},
+}
+
+// whyLocal says on which nodes a job's checkpoint lies, how many of their devices the round could give it, and
+// which of them takes no jobs.
+func (s *inventory) whyLocal(j state.Job) workload.Reason {
+	if j.Spec.Lending() != nil {
+		return s.whyNotLent(j)
+	}
+	nodes, _ := s.localTo(j)
+	var free int64
+	var drained, faulty []workload.NodeID
+	for _, n := range nodes {
+		if c, closed := s.closed[n]; closed && c.drained {
+			drained = append(drained, n)
+		} else if closed {
+			faulty = append(faulty, n)
+		}
+		for _, id := range s.View.Nodes.At(n).Devices {
+			i, inside := s.place[id]
+			if inside && s.states[i].Assigned.Kind != workload.Training && s.trains(j.Spec, s.classes[s.units[i].class]) {
+				free++
+			}
+		}
+	}
+	figures := []workload.Figure{workload.FigNeeds.Of(int64(narrowest(j.Spec.Gang))), workload.FigFreeThere.Of(free), workload.FigCheckpointOn.Of(listNodes(nodes))}
+	if drained != nil {
+		figures = append(figures, workload.FigDrained.Of(listNodes(drained)))
+	}
+	if faulty != nil {
+		figures = append(figures, workload.FigFaulty.Of(listNodes(faulty)))
+	}
+	return workload.Why(workload.CodeDataLocal, figures...)
+}
+
+// listNodes names the first three nodes, and counts the rest.
+func listNodes(nodes []workload.NodeID) string {
+	var names []string
+	for _, n := range nodes[:min(len(nodes), 3)] {
+		names = append(names, string(n))
+	}
+	text := strings.Join(names, ", ")
+	if more := len(nodes) - len(names); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
