@@ -58,7 +58,9 @@ func (o *operator) explainGpu(ctx context.Context, text string) (*sluicev1.GpuEx
 	}
 	d.Reason = r.WhyDevice(d) // the log has the figures of the hour in which the reason began
 	stakes := o.core.WhatIf.Trial(r).OfDevice(d.ID)
-	x.DecidedBy(stakes)
+	if len(stakes) > 0 {
+		x.DecidedBy(stakes[0].Target)
+	}
 	f := o.fleet(v)
 	now, _ := o.clock(v)
 	m := &sluicev1.GpuExplanation{Targets: stakesOf(stakes), Gpu: f.gpu(d), Plan: summary(v, o.core.Round()), Currency: f.currency,

@@ -25,7 +25,7 @@ func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Co
 	if !v.Has(state.FeatureTargetHistory) || !statusOutdated(v, list, market) {
 		return state.Command{}, false
 	}
-	trial := r.Trial()
+	trial := planner.TrialOf(r)
 	told := state.TargetsReported{Targets: []state.TargetStatus{}}
 	for _, t := range list {
 		t.Price(trial.Cost(t.Name))

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -193,7 +192,7 @@ func (a Ahead) priceDay(date *TargetDate, v *state.View, policy *config.Set, now
 				continue
 			}
 			reached += int64(t.Actual) * sp.hours
-			if date.Target.Code == "" || rank(decide.TargetCode(t.Code)) > rank(decide.TargetCode(date.Target.Code)) {
+			if date.Target.Code == "" || t.WorseThan(date.Target) {
 				date.Target.Code, date.Target.Best, date.Target.Limits = t.Code, t.Best, t.Limits
 			}
 		}
@@ -232,7 +231,7 @@ func (a Ahead) samplePeriods(v *state.View, policy *config.Set, now, from worklo
 	for h := int64(0); h < hoursPerDay; h += step {
 		s := pricePeriod{at: from + workload.Instant(h*workload.HourMillis), hours: min(step, hoursPerDay-h)}
 		s.view, s.basis = a.viewAt(v, policy, now, s.at)
-		key := conditionsKey(s.view, policy, s.at)
+		key := ConditionsKey(s.view, policy, s.at)
 		if i, seen := at[key]; seen {
 			out[i].hours += s.hours
 			continue
@@ -243,8 +242,8 @@ func (a Ahead) samplePeriods(v *state.View, policy *config.Set, now, from worklo
 	return out
 }
 
-// conditionsKey encodes the inputs of a decision that change with time.
-func conditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
+// ConditionsKey encodes the inputs of a decision that change with time.
+func ConditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
 	s := newSites(&base{View: v, Policy: v.EffectiveOf(policy), Now: at})
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(s.byName)) {

@@ -51,6 +51,16 @@ func Compose(v *state.View, policy *config.Set, now, wall workload.Instant) *Boa
 	return compose(v, policy, now, wall, terms{})
 }
 
+// ComposeLongRun builds the question of a policy's final state, which dwell and the limit on moves only delay.
+func ComposeLongRun(v *state.View, policy *config.Set, now, wall workload.Instant) *Board {
+	return compose(v, policy, now, wall, terms{later: true})
+}
+
+// ComposeSteady is ComposeLongRun without the one-time costs of a change.
+func ComposeSteady(v *state.View, policy *config.Set, now, wall workload.Instant) *Board {
+	return compose(v, policy, now, wall, terms{later: true, sunk: true})
+}
+
 // compose builds the question on such terms. Each step gets the earlier ones that it
 // reads and returns its numbers; compose alone puts them into the Problem.
 func compose(v *state.View, written *config.Set, now, wall workload.Instant, t terms) *Board {

@@ -235,7 +235,7 @@ func (r *Round) prepareForCaps(solver solver) *Round {
 		trial := solver.decide(board, r.warm)
 		c := comingCap{at: step.at, before: first.zones, after: board.zones, trial: trial}
 		evicted := map[workload.JobID]workload.Reason{}
-		c.addEvictions(evicted, trial.stops)
+		c.addEvictions(evicted, trial.Stops)
 		maps.Copy(evicted, t.evicted) // An earlier cause stays the reason.
 		t.evicted, t.coming = evicted, append(slices.Clip(t.coming), c)
 	}

@@ -26,8 +26,8 @@ func TestAShareOfMachinesIsKept(t *testing.T) {
 	w.run()
 	w.wantUses(map[string]int{"KAS": 4, "BTC": 6, "parked": 4})
 	w.wantReason("BTC", workload.CodeTarget)
-	if got := w.round.Targets()[0]; got.Actual != 600_000 || w.round.Trial().Cost("heat").Rate != 6*98_000 {
-		t.Errorf("%+v costs %+v", got, w.round.Trial().Cost("heat"))
+	if got := w.round.Targets()[0]; got.Actual != 600_000 || TrialOf(w.round).Cost("heat").Rate != 6*98_000 {
+		t.Errorf("%+v costs %+v", got, TrialOf(w.round).Cost("heat"))
 	}
 }
 

@@ -124,7 +124,7 @@ func costsAsSaid(t *testing.T, h paying, plain workload.Money, yaml string) (off
 		t.Errorf("%s: %+v", h.name, p.Cost)
 	}
 	// In force it says the same, however long its jobs have run.
-	if now := w.round.Trial().Cost("t"); now.Rate != p.Cost.Rate {
+	if now := TrialOf(w.round).Cost("t"); now.Rate != p.Cost.Rate {
 		t.Errorf("%s: costs %d in force, %d when it was planned", h.name, now.Rate, p.Cost.Rate)
 	}
 	if real == 0 {

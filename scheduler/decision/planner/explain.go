@@ -289,13 +289,10 @@ func (b *Board) thresholds(k int) (below workload.Rate, above int64) {
 
 // DecidedBy names the target that decides what the device does beside each use
 // that nets more, in place of reasons that look at the device alone.
-func (x *DeviceExplanation) DecidedBy(stakes []Stake) {
-	if len(stakes) == 0 {
-		return
-	}
+func (x *DeviceExplanation) DecidedBy(target string) {
 	for i := range x.Alternatives {
 		if alt := &x.Alternatives[i]; !alt.Now && alt.Money.Net() > x.Now.Money.Net() {
-			alt.Reason = workload.Why(workload.CodeTarget, workload.FigTarget.Of(stakes[0].Target))
+			alt.Reason = workload.Why(workload.CodeTarget, workload.FigTarget.Of(target))
 		}
 	}
 }

@@ -38,18 +38,17 @@ type PreviewMove struct {
 // tariffs and constant prices that it names and with what feeds say that the log
 // has not heard yet. Both are what comes out once nothing is too new to move.
 func PlanChange(v *state.View, changed *config.Set, ahead Ahead, now, wall workload.Instant) Preview {
-	before := compose(reprice(v, v.Policy, now), v.Policy, now, wall, terms{later: true})
+	before := ComposeLongRun(reprice(v, v.Policy, now), v.Policy, now, wall)
 	then, _ := ahead.viewAt(v, changed, now, now)
-	after := compose(then, changed, now, wall, terms{later: true})
+	after := ComposeLongRun(then, changed, now, wall)
 	p := Preview{}
 	var warm *solve.Warm
 	p.Before, warm = before.Decide(nil, decide.Budget{})
 	p.After, _ = after.Decide(warm, decide.Budget{})
-	after = p.After.Board
-	p.Cost = costOf(p.Before, p.After)
+	p.Cost = CostOf(p.Before, p.After)
 	p.countMoves(v)
-	for _, id := range after.active {
-		if p.After.stops(id) && !p.Before.stops(id) {
+	for _, id := range p.After.StoppedJobs() {
+		if !p.Before.Stops(id) {
 			p.Displaced = append(p.Displaced, id)
 		}
 	}
@@ -57,12 +56,17 @@ func PlanChange(v *state.View, changed *config.Set, ahead Ahead, now, wall workl
 	return p
 }
 
-// stops reports whether the plan ends a job that runs.
-func (r *Round) stops(id workload.JobID) bool {
+// Stops reports whether the plan ends a job that runs.
+func (r *Round) Stops(id workload.JobID) bool {
 	b := r.Board
 	pos, on := b.offering.jobAt[id]
 	_, ends := b.excluded.ends[id]
 	return ends || on && b.Problem.Jobs[pos].Current != decide.None && len(r.Jobs[pos]) == 0
+}
+
+// StoppedJobs lists the running jobs that the plan ends, ascending.
+func (r *Round) StoppedJobs() []workload.JobID {
+	return slices.DeleteFunc(slices.Clone(r.Board.active), func(id workload.JobID) bool { return !r.Stops(id) })
 }
 
 // priceTargets finds what each target that a change adds or edits costs, now and
@@ -71,7 +75,7 @@ func (p *Preview) priceTargets(v *state.View, changed *config.Set, ahead Ahead, 
 	p.Targets = p.After.Targets()
 	b := p.After.Board
 	names, alone := editedTargets(v.Policy, changed)
-	if len(names) == 0 || len(b.inventory.devices) > costLimit {
+	if len(names) == 0 || len(b.Inventory.Devices) > costLimit {
 		return
 	}
 	var s *Trial
@@ -116,7 +120,7 @@ func (p *Preview) countMoves(v *state.View) {
 	counts := map[place]int{}
 	for _, id := range v.DeviceIDs() {
 		d := v.Devices.At(id)
-		from, to, now := p.Before.plannedUse(id), p.After.plannedUse(id), d.Assigned
+		from, to, now := p.Before.PlannedUse(id), p.After.PlannedUse(id), d.Assigned
 		now.Rank = 0
 		switch m := (place{d.Site, d.Hall, PreviewMove{Model: d.Model, From: from, To: to}}); {
 		case from != to:
@@ -256,6 +260,11 @@ func (r *Round) addCeiling(t *Target, row int) {
 	if slices.ContainsFunc(r.Result.Binding, func(bind decide.RowReport) bool { return bind.Scope == "row" && bind.Index == row }) && t.Code == string(decide.TargetNotBinding) {
 		t.Code = string(decide.TargetMet)
 	}
+}
+
+// WorseThan reports whether the target is further from being met than another.
+func (t *Target) WorseThan(other Target) bool {
+	return rank(decide.TargetCode(t.Code)) > rank(decide.TargetCode(other.Code))
 }
 
 func rank(c decide.TargetCode) int {

@@ -43,8 +43,8 @@ func (r *Round) reliefPay() workload.Rate {
 	return b.energy.undrawn(func(class int) int64 { return watts[class] })
 }
 
-// costOf is what the second plan costs against the first.
-func costOf(without, with *Round) Cost {
+// CostOf is what the second plan costs against the first.
+func CostOf(without, with *Round) Cost {
 	c := Cost{Rate: without.bookedNet() - with.bookedNet(), Unpriced: unpricedSites(without, with)}
 	c.Known = len(c.Unpriced) == 0
 	plans := without.worth() - with.worth()
@@ -68,7 +68,7 @@ func unpricedSites(a, b *Round) []workload.SiteName {
 	out := map[workload.SiteName]bool{}
 	for _, id := range b.Board.ids {
 		if site := b.Board.View.Devices.At(id).Site; !out[site] {
-			if differ, is := dark[site]; is && (differ || a.plannedUse(id) != b.plannedUse(id)) {
+			if differ, is := dark[site]; is && (differ || a.PlannedUse(id) != b.PlannedUse(id)) {
 				out[site] = true
 			}
 		}
@@ -76,8 +76,8 @@ func unpricedSites(a, b *Round) []workload.SiteName {
 	return slices.Sorted(maps.Keys(out))
 }
 
-// plannedUse returns a device's use under the plan, without its rank.
-func (r *Round) plannedUse(id workload.DeviceID) workload.Use {
+// PlannedUse returns a device's use under the plan, without its rank.
+func (r *Round) PlannedUse(id workload.DeviceID) workload.Use {
 	b := r.Board
 	i, inside := b.inventory.place[id]
 	if _, fixed := b.excluded.fixed[id]; !inside || fixed {
@@ -106,11 +106,10 @@ type Trial struct {
 // on the same fleet, or is nil.
 func runTrial(v *state.View, policy *config.Set, now, wall workload.Instant, warm *solve.Warm, names []string) *Trial {
 	s := &Trial{without: map[string]*Round{}}
-	inTheEnd := terms{later: true, sunk: true}
-	s.With, warm = compose(v, policy, now, wall, inTheEnd).Decide(warm, decide.Budget{})
+	s.With, warm = ComposeSteady(v, policy, now, wall).Decide(warm, decide.Budget{})
 	for _, name := range names {
 		others := policy.With(config.Edit{Delete: &config.Key{Kind: config.KindTarget, Name: name}})
-		s.without[name], _ = compose(v, others, now, wall, inTheEnd).Decide(warm, decide.Budget{})
+		s.without[name], _ = ComposeSteady(v, others, now, wall).Decide(warm, decide.Budget{})
 	}
 	return s
 }
@@ -118,20 +117,20 @@ func runTrial(v *state.View, policy *config.Set, now, wall workload.Instant, war
 // costLimit is the largest fleet for which every target is left out in turn.
 const costLimit = 20_000
 
-// Trial prices the targets that may affect this round. It returns nil if the fleet is too large. Gangs are
+// TrialOf prices the targets that may affect a round. It returns nil if the fleet is too large. Gangs are
 // indivisible, so a target may matter although it is slack in the relaxation. A small fleet therefore tries all.
-func (r *Round) Trial() *Trial {
+func TrialOf(r *Round) *Trial {
 	b := r.Board
-	if len(b.inventory.devices) > costLimit {
+	if len(b.Inventory.Devices) > costLimit {
 		return nil
 	}
 	var names []string
 	for _, t := range r.Targets() {
-		if t.Code != string(decide.TargetNotBinding) || len(b.inventory.devices) <= QuickFleet {
+		if t.Code != string(decide.TargetNotBinding) || len(b.Inventory.Devices) <= QuickFleet {
 			names = append(names, t.Name)
 		}
 	}
-	return runTrial(b.View, b.Policy.Set, b.Now, b.Wall, r.warm, names)
+	return runTrial(b.View, b.Policy.Set, b.Now, b.Wall, r.Warm(), names)
 }
 
 // Cost is what a target costs.
@@ -143,7 +142,7 @@ func (s *Trial) Cost(name string) Cost {
 	if !asked { // The target affects nothing.
 		return Cost{Known: true}
 	}
-	return costOf(without, s.With)
+	return CostOf(without, s.With)
 }
 
 // Stake is a set of devices whose use a target changes, and the net that they lose by it.
@@ -163,15 +162,15 @@ func (s *Trial) Stakes(concerns func(id workload.DeviceID, use, instead workload
 	}
 	sums := map[Stake]Stake{}
 	for name, without := range s.without { // The sums are sorted below.
-		for _, id := range s.With.Board.ids {
-			use, instead := s.With.plannedUse(id), without.plannedUse(id)
+		for _, id := range s.With.Board.View.DeviceIDs() {
+			use, instead := s.With.PlannedUse(id), without.PlannedUse(id)
 			if use == instead || (concerns != nil && !concerns(id, use, instead)) {
 				continue
 			}
 			key := Stake{Target: name, Model: s.With.Board.View.Devices.At(id).Model, Use: use, Instead: instead}
 			sum := sums[key]
 			sum.Devices++
-			sum.Cost += without.netOf(id) - s.With.netOf(id)
+			sum.Cost += without.NetOf(id) - s.With.NetOf(id)
 			sums[key] = sum
 		}
 	}
@@ -187,7 +186,8 @@ func (s *Trial) Stakes(concerns func(id workload.DeviceID, use, instead workload
 	return out
 }
 
-func (r *Round) netOf(id workload.DeviceID) workload.Rate {
+// NetOf returns what a device nets per hour under the plan.
+func (r *Round) NetOf(id workload.DeviceID) workload.Rate {
 	revenue, energy := r.moneyOf(id)
 	return revenue - energy
 }

@@ -55,7 +55,7 @@ type cachedTrial struct {
 // Trial returns what the policy's targets cost in a scheduling round. The caller must have called Acquire.
 func (w *Service) Trial(r *planner.Round) *planner.Trial {
 	if w.trial.round != r {
-		w.trial = cachedTrial{r, r.Trial()}
+		w.trial = cachedTrial{r, planner.TrialOf(r)}
 	}
 	return w.trial.trial
 }
