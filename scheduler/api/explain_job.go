@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -36,7 +37,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 		return m, nil
 	}
 	x := planner.JobExplanation{BreakEvenBid: -1}
-	var stakes []planner.Stake
+	var stakes []preview.Stake
 	if j.Phase == workload.Active || j.Phase == workload.Queued && j.NotBefore <= wall {
 		if x, stakes, err = o.explainDecided(ctx, v, j); err != nil {
 			return nil, err
@@ -82,7 +83,7 @@ func (o *operator) explainJob(ctx context.Context, text string) (*sluicev1.JobEx
 
 // explainDecided asks the decision what a job waits on and what bid would start
 // it, or why it goes on; and which targets have to do with it.
-func (o *operator) explainDecided(ctx context.Context, v *state.View, j state.Job) (planner.JobExplanation, []planner.Stake, error) {
+func (o *operator) explainDecided(ctx context.Context, v *state.View, j state.Job) (planner.JobExplanation, []preview.Stake, error) {
 	done, err := o.core.WhatIf.Acquire(ctx)
 	if err != nil {
 		return planner.JobExplanation{}, nil, err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
@@ -42,7 +43,7 @@ func (o *operator) allTargets(v *state.View, now workload.Instant) []*sluicev1.T
 	}
 	for d := range v.Policy.OfKind(config.KindTarget) {
 		if !slices.ContainsFunc(list, func(t planner.Target) bool { return t.Name == d.Name }) {
-			list = append(list, planner.InactiveTarget(v.Policy, d, now))
+			list = append(list, preview.InactiveTarget(v.Policy, d, now))
 		}
 	}
 	return targets(list, v.Policy)
@@ -188,7 +189,7 @@ func noPriceOf(sites []workload.SiteName) string {
 
 func share(p workload.PPM) string { return workload.ShareInWords(p) }
 
-func targetDates(list []planner.TargetDate, set *config.Set) []*sluicev1.TargetDate {
+func targetDates(list []preview.TargetDate, set *config.Set) []*sluicev1.TargetDate {
 	currency := set.Cluster().Currency
 	out := make([]*sluicev1.TargetDate, len(list))
 	for i, d := range list {
@@ -208,7 +209,7 @@ func targetDates(list []planner.TargetDate, set *config.Set) []*sluicev1.TargetD
 	return out
 }
 
-func pricesText(b planner.Basis) string {
+func pricesText(b preview.Basis) string {
 	switch {
 	case b.Energy && b.Coins:
 		return "the prices known for that day"
@@ -220,7 +221,7 @@ func pricesText(b planner.Basis) string {
 	return "today's prices"
 }
 
-func stakesOf(list []planner.Stake) []*sluicev1.TargetStake {
+func stakesOf(list []preview.Stake) []*sluicev1.TargetStake {
 	out := make([]*sluicev1.TargetStake, len(list))
 	for i, s := range list {
 		out[i] = &sluicev1.TargetStake{Target: s.Target, Devices: int64(s.Devices), Model: string(s.Model), Use: s.Use.String(), Instead: s.Instead.String(), CostMicroPerHour: int64(s.Cost)}
@@ -229,7 +230,7 @@ func stakesOf(list []planner.Stake) []*sluicev1.TargetStake {
 }
 
 // stakeSentence says which target has a device do what it does, and what that costs.
-func stakeSentence(s planner.Stake, currency string) string {
+func stakeSentence(s preview.Stake, currency string) string {
 	return fmt.Sprintf(" Target %s requires this%s. Without it the device would %s.", s.Target, costClause(s.Cost, currency), orders(s.Instead))
 }
 
@@ -244,7 +245,7 @@ func costClause(cost workload.Rate, currency string) string {
 
 // targetSentence says which target has a job run or wait, and what that costs on
 // the devices that it is about.
-func targetSentence(id workload.JobID, stakes []planner.Stake, currency string) string {
+func targetSentence(id workload.JobID, stakes []preview.Stake, currency string) string {
 	if len(stakes) == 0 {
 		return ""
 	}
@@ -282,7 +283,7 @@ func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.Ta
 	list := o.allTargets(v, now)
 	m.Target = list[slices.IndexFunc(list, func(t *sluicev1.TargetStatus) bool { return t.GetName() == name })]
 	m.Verdict = m.Target.GetText()
-	m.Stakes = stakesOf(slices.DeleteFunc(trial.Stakes(nil), func(s planner.Stake) bool { return s.Target != name }))
+	m.Stakes = stakesOf(slices.DeleteFunc(trial.Stakes(nil), func(s preview.Stake) bool { return s.Target != name }))
 	m.Dates = targetDates(o.core.WhatIf.TargetDates(v, name), v.Policy)
 	m.Ways = []string{
 		"see its days: sluice target history " + name,

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -25,7 +26,7 @@ func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Co
 	if !v.Has(state.FeatureTargetHistory) || !statusOutdated(v, list, market) {
 		return state.Command{}, false
 	}
-	trial := planner.TrialOf(r)
+	trial := preview.TrialOf(r)
 	told := state.TargetsReported{Targets: []state.TargetStatus{}}
 	for _, t := range list {
 		t.Price(trial.Cost(t.Name))

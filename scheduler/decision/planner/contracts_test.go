@@ -19,18 +19,6 @@ const dearTariff = "kind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.1
 
 const heatFloor = "kind: Calendar\nname: heat\nsite: north\nfloor: {power: 7kW}\n"
 
-func TestAShareOfMachinesIsKept(t *testing.T) {
-	w := newWorld(t, dearTariff, "kind: Target\nname: heat\nscope: {site: north, model: a1}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%")
-	w.node("n1", "north", "g1", 4)
-	w.node("n2", "north", "a1", 10)
-	w.run()
-	w.wantUses(map[string]int{"KAS": 4, "BTC": 6, "parked": 4})
-	w.wantReason("BTC", workload.CodeTarget)
-	if got := w.round.Targets()[0]; got.Actual != 600_000 || TrialOf(w.round).Cost("heat").Rate != 6*98_000 {
-		t.Errorf("%+v costs %+v", got, TrialOf(w.round).Cost("heat"))
-	}
-}
-
 func TestAShareIsKeptBesideADemandCharge(t *testing.T) {
 	for machines, share := range map[int]string{10: "40%", 400: "1%"} {
 		w := newWorld(t, dearTariff+"demandCharge: {price: 50 USD/kW, per: month}")
@@ -213,19 +201,6 @@ demandCharge: {price: 12 EUR/kW, per: month}`)
 	})
 	if !late.Known || late.MicroPerKWh != 55_000 {
 		t.Errorf("an hour that is priced late costs %+v, want 55000", late)
-	}
-}
-
-func TestAPlanCountsThePayOfTheGrid(t *testing.T) {
-	w := newWorld(t, "kind: Site\nname: north\nzone: UTC\npower: {cap: 110kW}\ntariff: flat")
-	w.node("n2", "north", "a1", 1)
-	w.run()
-	docs, err := config.Parse("c", []byte("kind: Calendar\nname: c\nreduce: {to: 10kW}\ncredit: 87600 USD/MW-year\ncalls: {pay: 6 USD/call}\ndates: [\"2026-01-15 11:00-14:00\"]"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := PlanChange(w.s.View(), w.docs.With(config.Edit{Put: &docs[0]}), nil, w.at, w.at).Cost; got.Rate != -3_000_000 {
-		t.Errorf("1 USD/h for the promise and 2 for the call come to %+v", got)
 	}
 }
 

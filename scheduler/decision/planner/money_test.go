@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
 	"github.com/sluice-project/sluice/scheduler/model/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -77,68 +76,6 @@ adders: [{name: grid, price: 0.01 USD/kWh}]
 			}
 		})
 	}
-}
-
-func TestPlanChange(t *testing.T) {
-	w := newWorld(t)
-	w.node("n1", "north", "g1", 4)
-	w.submit("low", 2, "0.1")
-	w.submit("waits", 1, "0.001")
-	w.run()
-	w.wantUses(map[string]int{"KAS": 2, "job 1": 2})
-	w.pass(time.Hour)
-	changed := func(yaml ...string) Preview {
-		other := newWorld(t)
-		other.docs = w.docs
-		other.set(yaml...)
-		before := w.s.Index
-		p := PlanChange(w.s.View(), other.docs, nil, w.at, w.at)
-		if w.s.Index != before {
-			t.Fatal("a preview changed the state")
-		}
-		if err := verify.Verify(&p.After.Board.Problem, &p.After.Result); err != nil {
-			t.Fatal(err)
-		}
-		return p
-	}
-	t.Run("nothing", func(t *testing.T) {
-		if p := changed(); p.MovedDevices != 0 || p.Cost.Rate != 0 || len(p.Displaced) != 0 {
-			t.Errorf("%+v", p)
-		}
-	})
-	t.Run("a dearer tariff parks", func(t *testing.T) {
-		p := changed(price("0.15"))
-		// 2 x 200 W and 2 x 300 W at 0.10 more would be 0.1; the miners park at 20 W.
-		if p.MovedDevices != 2 || len(p.Moves) != 1 || p.Moves[0].Devices != 2 || p.Moves[0].To.Kind != workload.Parked {
-			t.Errorf("moves %+v", p.Moves)
-		}
-		if want := workload.Rate(2*15_000 + 2*30_000 + 2*3_000); p.Cost.Rate != want {
-			t.Errorf("costs %d, want %d", p.Cost.Rate, want)
-		}
-	})
-	t.Run("a floor costs what it takes", func(t *testing.T) {
-		p := changed(target("measure: devices\nmin: 75%"))
-		// The waiting job brings 0.001 for 0.015 of energy, in place of 0.015 net.
-		if p.Cost.Rate != 29_000 || !p.Cost.Known || p.Cost.Unclear {
-			t.Errorf("costs %+v", p.Cost)
-		}
-		if ts := p.Targets; len(ts) != 1 || ts[0].Actual != 750_000 || ts[0].Code != string(TargetMetCost) || ts[0].Cost.Rate != 29_000 {
-			t.Errorf("targets %+v", ts)
-		}
-	})
-	t.Run("what comes anyway is told apart", func(t *testing.T) {
-		w.set(price("0.15"))
-		defer w.set(price("0.05"))
-		if p := changed(target("measure: devices\nmax: 90%")); p.MovedDevices != 0 || len(p.Moves) != 0 || p.AnywayDevices != 2 {
-			t.Errorf("%d devices move because of it, %d anyway: %+v", p.MovedDevices, p.AnywayDevices, p.Moves)
-		}
-	})
-	t.Run("parking displaces the job", func(t *testing.T) {
-		p := changed("\nkind: Override\nname: o\nscope: {node: n1}\nuse: park\nreason: r\n")
-		if len(p.Displaced) != 1 || p.Displaced[0] != 1 || p.MovedDevices != 4 {
-			t.Errorf("%v displaced, %d moved", p.Displaced, p.MovedDevices)
-		}
-	})
 }
 
 func TestUnsupportedTargetsAreNamed(t *testing.T) {

@@ -1,8 +1,14 @@
 package planner
 
 import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/model/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -117,4 +123,21 @@ func (s *sites) banOn(site workload.SiteName, coin workload.CoinName) string {
 		return now.pools
 	}
 	return now.ban
+}
+
+// ConditionsKey encodes the inputs of a decision that change with time.
+func ConditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
+	s := newSites(&base{View: v, Policy: v.EffectiveOf(policy), Now: at})
+	var text strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(s.byName)) {
+		fmt.Fprintf(&text, "%s %+v\n", name, s.byName[name])
+	}
+	for _, o := range s.overrides {
+		text.WriteString(o.Name + "\n")
+	}
+	for d := range policy.OfKind(config.KindCoin) {
+		yield, _, ok := market.Yield(policy, workload.CoinName(d.Name), v.Quotes, at)
+		fmt.Fprintf(&text, "%s %v %t\n", d.Name, yield, ok)
+	}
+	return text.String()
 }

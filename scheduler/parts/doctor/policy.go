@@ -8,7 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -42,7 +42,7 @@ func (c Checkup) checkPolicyDocuments(docs *sluicev1.ListPoliciesResponse) {
 		}
 		all = append(all, parsed...)
 		for _, d := range parsed {
-			if keys := planner.NotActedOn(d); len(keys) > 0 {
+			if keys := preview.NotActedOn(d); len(keys) > 0 {
 				ignoredFields = append(ignoredFields, PolicyKey(p)+" "+strings.Join(keys, ", "))
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
-	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -15,9 +15,9 @@ import (
 
 // readAhead reads the prices that a preview needs and the log lacks: those of new or edited feeds,
 // and those of the days on which targets begin. The notes name feeds that could not be read.
-func (w *Service) readAhead(v *state.View, caller identity.Caller, c change.Change, now workload.Instant) (planner.Ahead, []string) {
+func (w *Service) readAhead(v *state.View, caller identity.Caller, c change.Change, now workload.Instant) (preview.Ahead, []string) {
 	readable, files, notes := c.ReadableFeeds(v, caller)
-	ahead := planner.Ahead{}
+	ahead := preview.Ahead{}
 	if len(files) > 0 {
 		for _, r := range w.source.ReadAhead(readable, now) {
 			switch {
@@ -33,12 +33,12 @@ func (w *Service) readAhead(v *state.View, caller identity.Caller, c change.Chan
 			}
 		}
 	}
-	w.readFeedsAt(ahead, readable, planner.PricedAt(v, c.After, now))
+	w.readFeedsAt(ahead, readable, preview.PricedAt(v, c.After, now))
 	return ahead, notes
 }
 
 // readFeedsAt reads the feeds' values at the given future instants, and adds them to ahead.
-func (w *Service) readFeedsAt(ahead planner.Ahead, set *config.Set, at []workload.Instant) {
+func (w *Service) readFeedsAt(ahead preview.Ahead, set *config.Set, at []workload.Instant) {
 	for _, at := range at {
 		for _, r := range w.source.ReadAhead(set, at) {
 			if r.Err == nil {
@@ -49,7 +49,7 @@ func (w *Service) readFeedsAt(ahead planner.Ahead, set *config.Set, at []workloa
 }
 
 // Preview compares the planner's decisions with and without a policy change. The notes name unreadable feeds.
-func (w *Service) Preview(ctx context.Context, v *state.View, c change.Change) (plan planner.Preview, notes []string, err error) {
+func (w *Service) Preview(ctx context.Context, v *state.View, c change.Change) (plan preview.Preview, notes []string, err error) {
 	release, err := w.Acquire(ctx)
 	if err != nil {
 		return plan, nil, err
@@ -57,13 +57,13 @@ func (w *Service) Preview(ctx context.Context, v *state.View, c change.Change) (
 	defer release()
 	at := w.captureBaseState(v)
 	ahead, notes := w.readAhead(v, identity.CallerFrom(ctx), c, at.now)
-	return planner.PlanChange(v, c.After, ahead, at.now, at.wall), notes, nil
+	return preview.PlanChange(v, c.After, ahead, at.now, at.wall), notes, nil
 }
 
 // TargetDates returns a target's cost on each day on which its share changes. The caller must have called Acquire.
-func (w *Service) TargetDates(v *state.View, name string) []planner.TargetDate {
+func (w *Service) TargetDates(v *state.View, name string) []preview.TargetDate {
 	at := w.captureBaseState(v)
-	ahead := planner.Ahead{}
-	w.readFeedsAt(ahead, v.Policy, planner.HoursAhead(v, v.Policy, name, at.now))
+	ahead := preview.Ahead{}
+	w.readFeedsAt(ahead, v.Policy, preview.HoursAhead(v, v.Policy, name, at.now))
 	return ahead.Price(v, v.Policy, name, at.now, at.wall)
 }

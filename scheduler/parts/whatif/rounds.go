@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 )
 
@@ -49,13 +50,13 @@ func readRound[T any](ctx context.Context, w *Service, v *state.View, usable fun
 // cachedTrial caches what the policy's targets cost in one scheduling round.
 type cachedTrial struct {
 	round *planner.Round
-	trial *planner.Trial
+	trial *preview.Trial
 }
 
 // Trial returns what the policy's targets cost in a scheduling round. The caller must have called Acquire.
-func (w *Service) Trial(r *planner.Round) *planner.Trial {
+func (w *Service) Trial(r *planner.Round) *preview.Trial {
 	if w.trial.round != r {
-		w.trial = cachedTrial{r, planner.TrialOf(r)}
+		w.trial = cachedTrial{r, preview.TrialOf(r)}
 	}
 	return w.trial.trial
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -38,7 +39,7 @@ func Parse(v *state.View, file, document string, remove []string) (Change, error
 				at := config.Locate(file, []byte(document), d.Key(), "", text)
 				return c, workload.JoinFaults(workload.Invalid, cmp.Or(at, error(workload.Errorf(workload.Invalid, "%s: %s: %s", file, d.Key(), text))))
 			}
-			if keys := planner.NotActedOn(d); len(keys) > 0 {
+			if keys := preview.NotActedOn(d); len(keys) > 0 {
 				c.Notes = append(c.Notes, d.Key().String()+": stored, but this version does not act on "+strings.Join(keys, ", "))
 			}
 			if _, keys := d.ForVersion4(); !v.Has(state.FeatureFullPolicy) && len(keys) > 0 {

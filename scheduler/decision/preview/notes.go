@@ -1,4 +1,4 @@
-package planner
+package preview
 
 import "github.com/sluice-project/sluice/scheduler/model/config"
 

@@ -1,8 +1,9 @@
-package planner
+package preview
 
 import (
 	"maps"
 
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
@@ -47,7 +48,7 @@ func reprice(v *state.View, policy *config.Set, now workload.Instant) *state.Vie
 	}
 	for d := range policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		book.Energy[site] = ledger.Energy{Now: EnergyAhead(v, policy, out.Quotes, site, now, now)[0]}
+		book.Energy[site] = ledger.Energy{Now: planner.EnergyAhead(v, policy, out.Quotes, site, now, now)[0]}
 	}
 	out.Book = &book
 	return &out

@@ -1,12 +1,10 @@
-package planner
+package preview
 
 import (
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -71,14 +69,14 @@ func priceBasis(policy *config.Set, told map[string]bool) Basis {
 type TargetDate struct {
 	Date   config.Date
 	At     workload.Instant // At is the start of the day.
-	Target Target           // Its cost is the mean of the day.
+	Target planner.Target   // Its cost is the mean of the day.
 	Moved  int              // Moved counts the devices whose use the target changes.
 	Prices Basis
 }
 
 // targetDates lists the future days on which a target begins or its glide path has a point.
 func targetDates(policy *config.Set, t *config.Target, now workload.Instant) []TargetDate {
-	zone := TargetZone(policy, t)
+	zone := planner.TargetZone(policy, t)
 	today := config.Date(now.Time().In(zone).Format(time.DateOnly))
 	days := []config.Date{t.From}
 	for _, g := range t.Glide {
@@ -104,7 +102,7 @@ const (
 
 // pricingEffort returns how many dates of a target are priced, and in how many periods each.
 func pricingEffort(devices int) (dates, spells int) {
-	if devices > QuickFleet {
+	if devices > planner.QuickFleet {
 		return 2, 1
 	}
 	return maxDates, maxPeriods
@@ -136,14 +134,14 @@ func HoursAhead(v *state.View, policy *config.Set, name string, now workload.Ins
 }
 
 // InactiveTarget describes a target that has no effect now: it has not begun, is over, or has an empty scope.
-func InactiveTarget(policy *config.Set, d config.Document, now workload.Instant) Target {
-	t := Target{Name: d.Name, Use: d.Target.Use, Min: -1, Max: -1, Code: TargetEmpty}
-	if _, _, hasMin, hasMax := d.Target.BoundsAt(now, TargetZone(policy, d.Target)); hasMin || hasMax {
+func InactiveTarget(policy *config.Set, d config.Document, now workload.Instant) planner.Target {
+	t := planner.Target{Name: d.Name, Use: d.Target.Use, Min: -1, Max: -1, Code: planner.TargetEmpty}
+	if _, _, hasMin, hasMax := d.Target.BoundsAt(now, planner.TargetZone(policy, d.Target)); hasMin || hasMax {
 		return t
 	}
-	t.Code = TargetOver
+	t.Code = planner.TargetOver
 	if dates := targetDates(policy, d.Target, now); len(dates) > 0 {
-		t.Code, t.From = TargetAhead, dates[0].Date
+		t.Code, t.From = planner.TargetAhead, dates[0].Date
 	}
 	return t
 }
@@ -155,8 +153,8 @@ func (a Ahead) Price(v *state.View, policy *config.Set, name string, now, wall w
 	most, _ := pricingEffort(v.Devices.Len())
 	for i := range dates {
 		date := &dates[i]
-		date.Target = Target{Name: name, Use: d.Target.Use, Min: -1, Max: -1}
-		if lo, hi, hasMin, hasMax := d.Target.BoundsAt(date.At, TargetZone(policy, d.Target)); hasMin || hasMax {
+		date.Target = planner.Target{Name: name, Use: d.Target.Use, Min: -1, Max: -1}
+		if lo, hi, hasMin, hasMax := d.Target.BoundsAt(date.At, planner.TargetZone(policy, d.Target)); hasMin || hasMax {
 			if hasMin {
 				date.Target.Min = lo
 			}
@@ -174,7 +172,7 @@ func (a Ahead) Price(v *state.View, policy *config.Set, name string, now, wall w
 // priceDay solves each period of a day with and without the target.
 func (a Ahead) priceDay(date *TargetDate, v *state.View, policy *config.Set, now, wall workload.Instant) {
 	name := date.Target.Name
-	cost := Cost{Known: true}
+	cost := planner.Cost{Known: true}
 	var sum, reached int64
 	for _, sp := range a.pricePeriods(v, policy, now, date.At) {
 		s := runTrial(sp.view, policy, sp.at, wall, nil, []string{name})
@@ -231,7 +229,7 @@ func (a Ahead) samplePeriods(v *state.View, policy *config.Set, now, from worklo
 	for h := int64(0); h < hoursPerDay; h += step {
 		s := pricePeriod{at: from + workload.Instant(h*workload.HourMillis), hours: min(step, hoursPerDay-h)}
 		s.view, s.basis = a.viewAt(v, policy, now, s.at)
-		key := ConditionsKey(s.view, policy, s.at)
+		key := planner.ConditionsKey(s.view, policy, s.at)
 		if i, seen := at[key]; seen {
 			out[i].hours += s.hours
 			continue
@@ -240,21 +238,4 @@ func (a Ahead) samplePeriods(v *state.View, policy *config.Set, now, from worklo
 		out = append(out, s)
 	}
 	return out
-}
-
-// ConditionsKey encodes the inputs of a decision that change with time.
-func ConditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
-	s := newSites(&base{View: v, Policy: v.EffectiveOf(policy), Now: at})
-	var text strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(s.byName)) {
-		fmt.Fprintf(&text, "%s %+v\n", name, s.byName[name])
-	}
-	for _, o := range s.overrides {
-		text.WriteString(o.Name + "\n")
-	}
-	for d := range policy.OfKind(config.KindCoin) {
-		yield, _, ok := market.Yield(policy, workload.CoinName(d.Name), v.Quotes, at)
-		fmt.Fprintf(&text, "%s %v %t\n", d.Name, yield, ok)
-	}
-	return text.String()
 }

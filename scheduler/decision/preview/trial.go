@@ -1,12 +1,12 @@
-package planner
+package preview
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -16,100 +16,20 @@ import (
 // bounds, risk or switching costs. Both plans are the policy's long-run outcome, so the figure is the same before
 // a target is set, on its first day and on its hundredth.
 
-// Cost is what something takes from the fleet's net per hour.
-type Cost struct {
-	Rate workload.Rate
-	// Known is false if the cost was not computed, or depends on the energy price of the Unpriced sites.
-	Known    bool
-	Unpriced []workload.SiteName
-	// Unclear says that the cost cannot be told from zero: the plans differ by it, but their proven bounds differ in
-	// the opposite direction.
-	Unclear bool
-}
-
-// bookedNet returns the net per hour that the books would record under the plan.
-func (r *Round) bookedNet() workload.Rate {
-	revenue, energy := r.Money()
-	return revenue - energy + r.reliefPay() + r.Board.sites.gridPay()
-}
-
-// reliefPay returns what the open offers pay for the power that the plan leaves undrawn.
-func (r *Round) reliefPay() workload.Rate {
-	b := r.Board
-	watts := make([]int64, len(b.inventory.classes))
-	for i := range r.Placed.Uses {
-		watts[b.Inventory.Devices[i].Class] += r.watts(i)
-	}
-	return b.energy.undrawn(func(class int) int64 { return watts[class] })
-}
-
-// CostOf is what the second plan costs against the first.
-func CostOf(without, with *Round) Cost {
-	c := Cost{Rate: without.bookedNet() - with.bookedNet(), Unpriced: unpricedSites(without, with)}
-	c.Known = len(c.Unpriced) == 0
-	plans := without.worth() - with.worth()
-	bounds := without.Result.BoundMicroPerHour + without.Board.energy.relieved() - with.Result.BoundMicroPerHour - with.Board.energy.relieved()
-	c.Unclear = c.Rate != 0 && ((plans > 0 && bounds < 0) || (plans < 0 && bounds > 0))
-	return c
-}
-
-// unpricedSites names the sites where one of two plans has no energy price, and the plans differ in their uses or
-// in having a price. The cost there is unknown.
-func unpricedSites(a, b *Round) []workload.SiteName {
-	dark := map[workload.SiteName]bool{}
-	for name, s := range b.Board.sites.byName { // Order does not matter for a set.
-		if was, seen := a.Board.sites.byName[name]; !s.known || (seen && !was.known) {
-			dark[name] = s.known != was.known
-		}
-	}
-	if len(dark) == 0 {
-		return nil
-	}
-	out := map[workload.SiteName]bool{}
-	for _, id := range b.Board.ids {
-		if site := b.Board.View.Devices.At(id).Site; !out[site] {
-			if differ, is := dark[site]; is && (differ || a.PlannedUse(id) != b.PlannedUse(id)) {
-				out[site] = true
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(out))
-}
-
-// PlannedUse returns a device's use under the plan, without its rank.
-func (r *Round) PlannedUse(id workload.DeviceID) workload.Use {
-	b := r.Board
-	i, inside := b.inventory.place[id]
-	if _, fixed := b.excluded.fixed[id]; !inside || fixed {
-		if _, forced := b.excluded.forced[id]; forced {
-			return workload.Use{Kind: workload.Parked}
-		}
-		use := b.View.Devices.At(id).Assigned
-		use.Rank = 0
-		return use
-	}
-	use := r.Placed.Uses[i]
-	if use.Kind == decide.UseJob {
-		return workload.Use{Kind: workload.Training, Job: b.offering.jobs[b.offering.offers[use.Index].job]}
-	}
-	named, _ := b.useOf(i, use)
-	return named
-}
-
 // Trial holds the fleet's outcome under all targets, and without each of some targets.
 type Trial struct {
-	With    *Round
-	without map[string]*Round // The key is the target that is left out.
+	With    *planner.Round
+	without map[string]*planner.Round // The key is the target that is left out.
 }
 
 // runTrial solves for a policy's long-run outcome, and again without each named target. warm comes from any round
 // on the same fleet, or is nil.
 func runTrial(v *state.View, policy *config.Set, now, wall workload.Instant, warm *solve.Warm, names []string) *Trial {
-	s := &Trial{without: map[string]*Round{}}
-	s.With, warm = ComposeSteady(v, policy, now, wall).Decide(warm, decide.Budget{})
+	s := &Trial{without: map[string]*planner.Round{}}
+	s.With, warm = planner.ComposeSteady(v, policy, now, wall).Decide(warm, decide.Budget{})
 	for _, name := range names {
 		others := policy.With(config.Edit{Delete: &config.Key{Kind: config.KindTarget, Name: name}})
-		s.without[name], _ = ComposeSteady(v, others, now, wall).Decide(warm, decide.Budget{})
+		s.without[name], _ = planner.ComposeSteady(v, others, now, wall).Decide(warm, decide.Budget{})
 	}
 	return s
 }
@@ -119,14 +39,14 @@ const costLimit = 20_000
 
 // TrialOf prices the targets that may affect a round. It returns nil if the fleet is too large. Gangs are
 // indivisible, so a target may matter although it is slack in the relaxation. A small fleet therefore tries all.
-func TrialOf(r *Round) *Trial {
+func TrialOf(r *planner.Round) *Trial {
 	b := r.Board
 	if len(b.Inventory.Devices) > costLimit {
 		return nil
 	}
 	var names []string
 	for _, t := range r.Targets() {
-		if t.Code != string(decide.TargetNotBinding) || len(b.Inventory.Devices) <= QuickFleet {
+		if t.Code != string(decide.TargetNotBinding) || len(b.Inventory.Devices) <= planner.QuickFleet {
 			names = append(names, t.Name)
 		}
 	}
@@ -134,15 +54,15 @@ func TrialOf(r *Round) *Trial {
 }
 
 // Cost is what a target costs.
-func (s *Trial) Cost(name string) Cost {
+func (s *Trial) Cost(name string) planner.Cost {
 	if s == nil {
-		return Cost{}
+		return planner.Cost{}
 	}
 	without, asked := s.without[name]
 	if !asked { // The target affects nothing.
-		return Cost{Known: true}
+		return planner.Cost{Known: true}
 	}
-	return CostOf(without, s.With)
+	return planner.CostOf(without, s.With)
 }
 
 // Stake is a set of devices whose use a target changes, and the net that they lose by it.
@@ -184,12 +104,6 @@ func (s *Trial) Stakes(concerns func(id workload.DeviceID, use, instead workload
 			cmp.Compare(a.Use.String(), b.Use.String()), cmp.Compare(a.Instead.String(), b.Instead.String()))
 	})
 	return out
-}
-
-// NetOf returns what a device nets per hour under the plan.
-func (r *Round) NetOf(id workload.DeviceID) workload.Rate {
-	revenue, energy := r.moneyOf(id)
-	return revenue - energy
 }
 
 // OfDevice returns the stakes of one device.

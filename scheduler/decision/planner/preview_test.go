@@ -1,4 +1,4 @@
-package planner
+package planner_test
 
 import (
 	"fmt"
@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -16,7 +19,7 @@ import (
 // mixed is a fleet of GPUs and ASICs with a queue, of which some jobs pay better
 // than coins and most do not. A haircut sets what is decided on apart from what is
 // earned.
-func mixed(t *testing.T) *world { return halls[0].world(t) }
+func mixed(t *testing.T) *planner.World { return halls[0].world(t) }
 
 // paying is a fleet as mixed has it, of other sizes, bids and prices.
 type paying struct {
@@ -32,8 +35,8 @@ var halls = []paying{
 	{"24 GPUs", 12, 6, "0.04", "15%", []string{"0.3", "0.018", "0.012", "0.01", "0.008", "0.006", "0.004", "0.002", "0.001"}},
 }
 
-func (h paying) world(t *testing.T) *world {
-	w := newWorld(t, price(h.energy), `
+func (h paying) world(t *testing.T) *planner.World {
+	w := planner.NewWorld(t, planner.TariffAt(h.energy), `
 kind: Coin
 name: KAS
 algorithm: kheavyhash
@@ -43,30 +46,30 @@ risk: {haircut: `+h.haircut+`}
 kind: Tenant
 name: research
 `)
-	w.node("n1", "north", "g1", h.gpus)
-	w.node("n2", "north", "g1", h.gpus)
-	w.node("n3", "north", "a1", h.asics)
+	w.Node("n1", "north", "g1", h.gpus)
+	w.Node("n2", "north", "g1", h.gpus)
+	w.Node("n3", "north", "a1", h.asics)
 	for i, bid := range h.bids {
-		w.submit(fmt.Sprint("job", i), 2, bid, func(s *workload.Spec) {
+		w.Submit(fmt.Sprint("job", i), 2, bid, func(s *workload.Spec) {
 			if i%2 == 1 {
 				s.Tenant = "research"
 			}
 		})
 	}
-	w.run()
-	w.pass(time.Hour)
-	w.run()
+	w.Run()
+	w.Pass(time.Hour)
+	w.Run()
 	return w
 }
 
 // aDay lets a day pass, with rounds as a leader has them, and returns its net.
-func (w *world) aDay() workload.Money {
-	before := ledger.Total(w.s.Book.HoursSince(0)...).Net()
+func aDay(w *planner.World) workload.Money {
+	before := ledger.Total(w.State().Book.HoursSince(0)...).Net()
 	for range 24 {
-		w.run()
-		w.pass(time.Hour)
+		w.Run()
+		w.Pass(time.Hour)
 	}
-	return ledger.Total(w.s.Book.HoursSince(0)...).Net() - before
+	return ledger.Total(w.State().Book.HoursSince(0)...).Net() - before
 }
 
 // kindsOfTarget are one target of each kind.
@@ -85,7 +88,7 @@ var kindsOfTarget = map[string]string{
 func TestATargetCostsWhatItSays(t *testing.T) {
 	plain := make([]workload.Money, len(halls))
 	for i, h := range halls {
-		plain[i] = h.world(t).aDay()
+		plain[i] = aDay(h.world(t))
 	}
 	for name, body := range kindsOfTarget {
 		t.Run(name, func(t *testing.T) {
@@ -116,15 +119,15 @@ func costsAsSaid(t *testing.T, h paying, plain workload.Money, yaml string) (off
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := PlanChange(w.s.View(), w.docs.With(config.Edit{Put: &docs[0]}), nil, w.at, w.at)
-	w.set(yaml)
-	real := plain - w.aDay()
+	p := preview.PlanChange(w.State().View(), w.Docs().With(config.Edit{Put: &docs[0]}), nil, w.At(), w.At())
+	w.Set(yaml)
+	real := plain - aDay(w)
 	said := p.Cost.Rate.Over(24*workload.HourMillis, workload.Up)
 	if !p.Cost.Known || p.Cost.Unclear {
 		t.Errorf("%s: %+v", h.name, p.Cost)
 	}
 	// In force it says the same, however long its jobs have run.
-	if now := TrialOf(w.round).Cost("t"); now.Rate != p.Cost.Rate {
+	if now := preview.TrialOf(w.Round()).Cost("t"); now.Rate != p.Cost.Rate {
 		t.Errorf("%s: costs %d in force, %d when it was planned", h.name, now.Rate, p.Cost.Rate)
 	}
 	if real == 0 {
@@ -140,12 +143,12 @@ func costsAsSaid(t *testing.T, h paying, plain workload.Money, yaml string) (off
 // day: half of it has energy at a third of the price.
 func TestALaterTargetHasItsPrice(t *testing.T) {
 	w := mixed(t)
-	plan := func(yaml string) Preview {
+	plan := func(yaml string) preview.Preview {
 		docs, err := config.Parse("t.yaml", []byte("kind: Target\nname: t\nmeasure: devices\nof: owned\nuse: training\n"+yaml))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return PlanChange(w.s.View(), w.docs.With(config.Edit{Put: &docs[0]}), nil, w.at, w.at)
+		return preview.PlanChange(w.State().View(), w.Docs().With(config.Edit{Put: &docs[0]}), nil, w.At(), w.At())
 	}
 	now := plan("min: 40%").Cost.Rate
 	p := plan("min: 40%\nfrom: 2026-03-01")
@@ -156,7 +159,7 @@ func TestALaterTargetHasItsPrice(t *testing.T) {
 	if len(p.Dates) != 1 || p.Dates[0].Target.Min != 400_000 || p.Dates[0].Target.Cost.Rate != now {
 		t.Errorf("a path: %+v", p.Dates)
 	}
-	w.set("\nkind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.02 USD/kWh, hours: \"00:00-12:00\"}, {price: 0.05 USD/kWh}]\n")
+	w.Set("\nkind: Tariff\nname: flat\ncurrency: USD\nbands: [{price: 0.02 USD/kWh, hours: \"00:00-12:00\"}, {price: 0.05 USD/kWh}]\n")
 	noon := plan("min: 40%").Cost.Rate // at 14:00, at 0.05
 	p = plan("min: 40%\nfrom: 2026-03-01")
 	if got := p.Dates[0].Target.Cost.Rate; got == noon || !p.Dates[0].Prices.Energy {
@@ -170,7 +173,7 @@ func TestAnUnknownPriceIsNoCost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := PlanChange(w.s.View(), w.docs.With(config.Edit{Put: &docs[0]}, config.Edit{Put: &docs[1]}), nil, w.at, w.at)
+	p := preview.PlanChange(w.State().View(), w.Docs().With(config.Edit{Put: &docs[0]}, config.Edit{Put: &docs[1]}), nil, w.At(), w.At())
 	if p.Cost.Known || len(p.Cost.Unpriced) != 1 || p.Cost.Unpriced[0] != "north" {
 		t.Errorf("%+v", p.Cost)
 	}
@@ -183,7 +186,7 @@ func TestRulesForNobodyDoNotConflict(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, set := range [][]config.Document{docs, docs[1:]} {
-		if got := Conflicts(state.New().View(), config.NewSet(set...), []config.Key{docs[0].Key(), docs[1].Key()}, start); len(got) > 0 {
+		if got := planner.Conflicts(state.New().View(), config.NewSet(set...), []config.Key{docs[0].Key(), docs[1].Key()}, planner.Start); len(got) > 0 {
 			t.Errorf("%+v", got)
 		}
 	}
@@ -223,10 +226,10 @@ func TestConflictsNameEachOther(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, devices := range []int{0, 8} { // also before there are any
-				w := newWorld(t)
+				w := planner.NewWorld(t)
 				if devices > 0 {
-					w.node("n1", "north/air", "g1", devices)
-					w.node("n2", "north/tank", "g1", devices)
+					w.Node("n1", "north/air", "g1", devices)
+					w.Node("n2", "north/tank", "g1", devices)
 				} else if strings.Contains(tt.yaml, "hall") || tt.settled {
 					continue
 				}
@@ -235,12 +238,12 @@ func TestConflictsNameEachOther(t *testing.T) {
 					t.Fatal(err)
 				}
 				var about []config.Key
-				set := w.docs
+				set := w.Docs()
 				for i := range docs {
 					about = append(about, docs[i].Key())
 					set = set.With(config.Edit{Put: &docs[i]})
 				}
-				got := Conflicts(w.s.View(), set, about, w.at)
+				got := planner.Conflicts(w.State().View(), set, about, w.At())
 				switch {
 				case tt.want == "" && len(got) > 0:
 					t.Errorf("finds a conflict: %+v", got)
@@ -250,4 +253,91 @@ func TestConflictsNameEachOther(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAShareOfMachinesIsKept(t *testing.T) {
+	w := planner.NewWorld(t, planner.DearTariff, "kind: Target\nname: heat\nscope: {site: north, model: a1}\nmeasure: devices\nof: owned\nuse: mining\nmin: 60%")
+	w.Node("n1", "north", "g1", 4)
+	w.Node("n2", "north", "a1", 10)
+	w.Run()
+	w.WantUses(map[string]int{"KAS": 4, "BTC": 6, "parked": 4})
+	w.WantReason("BTC", workload.CodeTarget)
+	if got := w.Round().Targets()[0]; got.Actual != 600_000 || preview.TrialOf(w.Round()).Cost("heat").Rate != 6*98_000 {
+		t.Errorf("%+v costs %+v", got, preview.TrialOf(w.Round()).Cost("heat"))
+	}
+}
+
+func TestAPlanCountsThePayOfTheGrid(t *testing.T) {
+	w := planner.NewWorld(t, "kind: Site\nname: north\nzone: UTC\npower: {cap: 110kW}\ntariff: flat")
+	w.Node("n2", "north", "a1", 1)
+	w.Run()
+	docs, err := config.Parse("c", []byte("kind: Calendar\nname: c\nreduce: {to: 10kW}\ncredit: 87600 USD/MW-year\ncalls: {pay: 6 USD/call}\ndates: [\"2026-01-15 11:00-14:00\"]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := preview.PlanChange(w.State().View(), w.Docs().With(config.Edit{Put: &docs[0]}), nil, w.At(), w.At()).Cost; got.Rate != -3_000_000 {
+		t.Errorf("1 USD/h for the promise and 2 for the call come to %+v", got)
+	}
+}
+
+func TestPlanChange(t *testing.T) {
+	w := planner.NewWorld(t)
+	w.Node("n1", "north", "g1", 4)
+	w.Submit("low", 2, "0.1")
+	w.Submit("waits", 1, "0.001")
+	w.Run()
+	w.WantUses(map[string]int{"KAS": 2, "job 1": 2})
+	w.Pass(time.Hour)
+	changed := func(yaml ...string) preview.Preview {
+		other := planner.NewWorld(t)
+		other.UseDocs(w.Docs())
+		other.Set(yaml...)
+		before := w.State().Index
+		p := preview.PlanChange(w.State().View(), other.Docs(), nil, w.At(), w.At())
+		if w.State().Index != before {
+			t.Fatal("a preview changed the state")
+		}
+		if err := verify.Verify(&p.After.Board.Problem, &p.After.Result); err != nil {
+			t.Fatal(err)
+		}
+		return p
+	}
+	t.Run("nothing", func(t *testing.T) {
+		if p := changed(); p.MovedDevices != 0 || p.Cost.Rate != 0 || len(p.Displaced) != 0 {
+			t.Errorf("%+v", p)
+		}
+	})
+	t.Run("a dearer tariff parks", func(t *testing.T) {
+		p := changed(planner.TariffAt("0.15"))
+		// 2 x 200 W and 2 x 300 W at 0.10 more would be 0.1; the miners park at 20 W.
+		if p.MovedDevices != 2 || len(p.Moves) != 1 || p.Moves[0].Devices != 2 || p.Moves[0].To.Kind != workload.Parked {
+			t.Errorf("moves %+v", p.Moves)
+		}
+		if want := workload.Rate(2*15_000 + 2*30_000 + 2*3_000); p.Cost.Rate != want {
+			t.Errorf("costs %d, want %d", p.Cost.Rate, want)
+		}
+	})
+	t.Run("a floor costs what it takes", func(t *testing.T) {
+		p := changed(planner.TargetOf("measure: devices\nmin: 75%"))
+		// The waiting job brings 0.001 for 0.015 of energy, in place of 0.015 net.
+		if p.Cost.Rate != 29_000 || !p.Cost.Known || p.Cost.Unclear {
+			t.Errorf("costs %+v", p.Cost)
+		}
+		if ts := p.Targets; len(ts) != 1 || ts[0].Actual != 750_000 || ts[0].Code != string(planner.TargetMetCost) || ts[0].Cost.Rate != 29_000 {
+			t.Errorf("targets %+v", ts)
+		}
+	})
+	t.Run("what comes anyway is told apart", func(t *testing.T) {
+		w.Set(planner.TariffAt("0.15"))
+		defer w.Set(planner.TariffAt("0.05"))
+		if p := changed(planner.TargetOf("measure: devices\nmax: 90%")); p.MovedDevices != 0 || len(p.Moves) != 0 || p.AnywayDevices != 2 {
+			t.Errorf("%d devices move because of it, %d anyway: %+v", p.MovedDevices, p.AnywayDevices, p.Moves)
+		}
+	})
+	t.Run("parking displaces the job", func(t *testing.T) {
+		p := changed("\nkind: Override\nname: o\nscope: {node: n1}\nuse: park\nreason: r\n")
+		if len(p.Displaced) != 1 || p.Displaced[0] != 1 || p.MovedDevices != 4 {
+			t.Errorf("%v displaced, %d moved", p.Displaced, p.MovedDevices)
+		}
+	})
 }

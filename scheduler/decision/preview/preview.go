@@ -1,0 +1,142 @@
+// Package preview compares finished plans, to say what a change of the policy or a target would cost. It is pure,
+// and reads a round only through the planner's exported methods.
+package preview
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Preview is what a policy change would do now: both policies decided from the
+// same view at the same instant.
+type Preview struct {
+	Before, After *planner.Round
+	Moves         []PreviewMove
+	MovedDevices  int
+	AnywayDevices int              // that change their use in the same way without the change
+	Displaced     []workload.JobID // jobs that run now, and would be stopped by the change
+	Cost          planner.Cost
+	// Targets are all as they would stand, with the cost of those that the change
+	// adds or edits, and Dates when these begin to count or ask for more.
+	Targets []planner.Target
+	Dates   []TargetDate
+}
+
+// PreviewMove counts devices of a model that would do something else without the
+// change than with it.
+type PreviewMove struct {
+	Devices  int
+	Model    workload.ModelName
+	From, To workload.Use // without rank
+}
+
+// PlanChange decides a changed policy beside the present one, each with the
+// tariffs and constant prices that it names and with what feeds say that the log
+// has not heard yet. Both are what comes out once nothing is too new to move.
+func PlanChange(v *state.View, changed *config.Set, ahead Ahead, now, wall workload.Instant) Preview {
+	before := planner.ComposeLongRun(reprice(v, v.Policy, now), v.Policy, now, wall)
+	then, _ := ahead.viewAt(v, changed, now, now)
+	after := planner.ComposeLongRun(then, changed, now, wall)
+	p := Preview{}
+	var warm *solve.Warm
+	p.Before, warm = before.Decide(nil, decide.Budget{})
+	p.After, _ = after.Decide(warm, decide.Budget{})
+	p.Cost = planner.CostOf(p.Before, p.After)
+	p.countMoves(v)
+	for _, id := range p.After.StoppedJobs() {
+		if !p.Before.Stops(id) {
+			p.Displaced = append(p.Displaced, id)
+		}
+	}
+	p.priceTargets(v, changed, ahead, warm)
+	return p
+}
+
+// priceTargets finds what each target that a change adds or edits costs, now and
+// on the dates to come.
+func (p *Preview) priceTargets(v *state.View, changed *config.Set, ahead Ahead, warm *solve.Warm) {
+	p.Targets = p.After.Targets()
+	b := p.After.Board
+	names, alone := editedTargets(v.Policy, changed)
+	if len(names) == 0 || len(b.Inventory.Devices) > costLimit {
+		return
+	}
+	var s *Trial
+	for i := range p.Targets {
+		t := &p.Targets[i]
+		switch {
+		case !slices.Contains(names, t.Name):
+			continue
+		case alone: // the policy without it is the one in force
+			t.Price(p.Cost)
+			continue
+		case s == nil:
+			s = runTrial(b.View, changed, b.Now, b.Wall, warm, names)
+		}
+		t.Price(s.Cost(t.Name))
+	}
+	for _, name := range names {
+		p.Dates = append(p.Dates, ahead.Price(v, changed, name, b.Now, b.Wall)...)
+	}
+}
+
+// editedTargets names the targets that a change adds or edits; alone tells that it
+// adds one and does nothing else.
+func editedTargets(before, after *config.Set) (names []string, alone bool) {
+	diff := config.Diff(before, after)
+	for _, d := range diff {
+		if d.Key.Kind == config.KindTarget && d.Op != config.Removed {
+			names = append(names, d.Key.Name)
+		}
+	}
+	return names, len(diff) == 1 && diff[0].Op == config.Added
+}
+
+// countMoves compares what devices do under both plans. Where like devices merely trade
+// places nothing changes.
+func (p *Preview) countMoves(v *state.View) {
+	type place struct {
+		site workload.SiteName
+		hall workload.HallName
+		PreviewMove
+	}
+	counts := map[place]int{}
+	for _, id := range v.DeviceIDs() {
+		d := v.Devices.At(id)
+		from, to, now := p.Before.PlannedUse(id), p.After.PlannedUse(id), d.Assigned
+		now.Rank = 0
+		switch m := (place{d.Site, d.Hall, PreviewMove{Model: d.Model, From: from, To: to}}); {
+		case from != to:
+			back := m
+			back.From, back.To = to, from
+			if counts[back] > 0 {
+				counts[back]--
+			} else {
+				counts[m]++
+			}
+		case to != now:
+			p.AnywayDevices++
+		}
+	}
+	sums := map[PreviewMove]int{}
+	for m, n := range counts { // sums: order does not matter
+		if n > 0 {
+			sums[m.PreviewMove] += n
+			p.MovedDevices += n
+		}
+	}
+	for m, n := range sums {
+		m.Devices = n
+		p.Moves = append(p.Moves, m)
+	}
+	slices.SortFunc(p.Moves, func(a, b PreviewMove) int {
+		return cmp.Or(cmp.Compare(b.Devices, a.Devices), cmp.Compare(a.Model, b.Model), cmp.Compare(a.From.String(), b.From.String()), cmp.Compare(a.To.String(), b.To.String()))
+	})
+}
