@@ -13,6 +13,51 @@ import (
 
 const module = "github.com/sluice-project/sluice/"
 
+// layers orders the folders of scheduler. A folder imports only itself and earlier ones.
+var layers = []string{"model", "format", "auth", "decision", "report", "store", "connect", "replay", "parts", "web", "api"}
+
+// impure lists the imports that bring input, output, chance or concurrency.
+var impure = []string{module + "proto", "google.golang.org/", "context", "math/rand", "os", "net", "sync"}
+
+const pureReason = "the core is a function of values, so that every server, replay and simulation gets the same result"
+
+func impureBut(allowed ...string) []string {
+	imports := slices.Clone(impure)
+	for _, name := range allowed {
+		imports = append(imports, "!"+name)
+	}
+	return imports
+}
+
+func TestSchedulerFoldersImportOnlyEarlierOnes(t *testing.T) {
+	t.Parallel()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"scheduler/...").Output()
+	if err != nil {
+		t.Fatalf("go list: %v", err)
+	}
+	for line := range strings.Lines(string(out)) {
+		names := strings.Fields(line)
+		own := layerOf(names[0])
+		if own < 0 {
+			t.Errorf("got the package %s, want it in one of %v", names[0], layers)
+			continue
+		}
+		for _, imported := range names[1:] {
+			if layerOf(imported) > own {
+				t.Errorf("%s: got the import %s, want only those of %v", names[0], imported, layers[:own+1])
+			}
+		}
+	}
+}
+
+// layerOf returns a package's position in layers, or -1. The server's assembly lies above all layers.
+func layerOf(path string) int {
+	if path == module+"scheduler" {
+		return len(layers)
+	}
+	return slices.IndexFunc(layers, func(folder string) bool { return within(path, module+"scheduler/"+folder) })
+}
+
 // forbidden is the import rule: shell imports core, core imports vocabulary,
 // vocabulary imports the standard library; and each foreign system has one
 // home. The rule covers what a package's own files import, tests aside.
@@ -24,7 +69,13 @@ var forbidden = []struct {
 }{
 	{"workload", nil, []string{"golang.org/", "google.golang.org/", "go.etcd.io/", module + "scheduler", module + "agent", module + "proto", module + "cmd"},
 		"the vocabulary imports only the standard library: reading it must be enough to describe the product"},
-	{"scheduler/decision/decide", nil, []string{"time", "math/rand", "os", "net", "sync"},
+	{"scheduler/model", []string{"scheduler/model/config", "scheduler/model/state"}, impure, pureReason},
+	{"scheduler/model/config", nil, impureBut("net", "net/url", "net/netip", "context", "sync"), pureReason}, // It parses addresses, and declares the store.
+	{"scheduler/model/state", nil, impureBut("sync", "sync/atomic"), pureReason},                             // Views share its tables.
+	{"scheduler/decision", nil, append(impureBut(), module+"scheduler/auth"), pureReason},
+	{"scheduler/report", nil, impure, pureReason},
+	{"scheduler/format", nil, []string{"net"}, "a file is read without knowing who fetched it"},
+	{"scheduler/decision/decide", nil, []string{"time"},
 		"the decision is a function of values: no clock, entropy, input or output"},
 	{"scheduler/decision/decide", []string{"scheduler/decision/decide/solve", "scheduler/decision/decide/verify", "scheduler/decision/decide/decidetest"}, []string{module},
 		"the words of the decision, and its simplex method, stand alone"},
@@ -32,37 +83,17 @@ var forbidden = []struct {
 		"the checker shares the words with the solver and nothing else: a mistake of the one cannot hide in the other"},
 	{"scheduler/decision/decide/solve", nil, []string{module, "!" + module + "scheduler/decision/decide", "!" + module + "scheduler/decision/decide/lp"},
 		"the solver knows the words and its simplex method: neither its checker nor the product around it"},
-	{"scheduler/model/state", nil, []string{module + "scheduler/decision/decide", module + "scheduler/decision/planner", module + "proto", "math/rand", "os", "net"},
-		"the log records outcomes: applying a command never decides, and reads nothing of the machine"},
-	{"scheduler/model/ledger", nil, []string{module + "scheduler", "time", "math/rand", "os"},
+	{"scheduler/model/ledger", nil, []string{module + "scheduler", "time"},
 		"the accounts are integers and market time alone"},
-	{"scheduler/report/settle", nil, []string{module + "scheduler", "!" + module + "scheduler/model/ledger", module + "proto", "time", "math/rand", "os"},
+	{"scheduler/report/settle", nil, []string{module + "scheduler", "!" + module + "scheduler/model/ledger", "time"},
 		"income is a function of the payments alone"},
-	{"scheduler/model/market", nil, []string{module + "proto", "math/rand", "os", "net"},
-		"what things earn is a function of policy and quotes"},
-	{"scheduler/model/tariff", nil, []string{module + "proto", module + "scheduler/decision/planner", "math/rand", "os", "net", "sync"},
-		"the planner, previews and books price a contract by the same function of the view"},
-	{"scheduler/decision/planner", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
-		"a round is a function of view and instant"},
-	{"scheduler/decision/admission", nil, []string{module + "proto", module + "scheduler/auth/identity", module + "scheduler/decision/planner", "context", "math/rand", "os", "net", "sync"},
-		"the handlers and the planner admit a job by the same function of the view"},
-	{"scheduler/decision/scaling", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/scaling", nil, []string{module + "scheduler"},
 		"the leader and the replay scale a service by the same function of numbers"},
-	{"scheduler/decision/headroom", nil, []string{module + "proto", module + "scheduler/parts/part", "context", "math/rand", "os", "net", "sync"},
-		"a meter's bound is a function of readings and instants, so that a test plays a day in seconds"},
-	{"scheduler/decision/lookahead", nil, []string{module, "time", "math/rand", "os", "net", "sync"},
+	{"scheduler/decision/lookahead", nil, []string{module, "time"},
 		"the prices of the future are a function of numbers"},
 	{"scheduler/replay", []string{"scheduler/replay/scenario"}, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
 		"a play is a function of its scene"},
 	{"scheduler", []string{"scheduler/replay/plot"}, []string{"golang.org/x/image/"}, "pictures are drawn in scheduler/replay/plot"},
-	{"scheduler/decision/nodeplan", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
-		"what nodes are told is a function of view and instants, so that the simulator runs the same"},
-	{"scheduler/decision/leader", nil, []string{module + "proto", module + "scheduler/store/raftlog", "google.golang.org/", "context", "math/rand", "os", "net", "sync"},
-		"what a leader does is a function of views and instants, so that the simulator plays the same"},
-	{"scheduler/report/incident", nil, []string{module + "proto", module + "scheduler/api", "context", "math/rand", "os", "net", "sync"},
-		"what is broken is a function of the view and of what a leader measures"},
-	{"scheduler/report/audit", nil, []string{module + "proto", "math/rand", "os", "net", "sync"},
-		"who changed what is a function of the log, so that every server and every replay says the same"},
 	{"test/faultsim", nil, []string{module + "proto", "os", "net", "sync"},
 		"a simulated cluster is a function of its seed"},
 	{"agent/reconcile", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
@@ -87,8 +118,6 @@ var forbidden = []struct {
 	{"scheduler", []string{"scheduler/connect/mqtt", "scheduler/connect/gridtest"}, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/connect/mqtt"},
 	{"agent", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/connect/mqtt"},
 	{"cmd", nil, []string{"github.com/eclipse/"}, "MQTT lives in scheduler/connect/mqtt"},
-	{"scheduler/report/proof", nil, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
-		"a proof is a function of the log, so that every server and every replay gives the same"},
 	{"scheduler", []string{"scheduler/format/ical"}, []string{"github.com/arran4/", "github.com/teambition/"}, "calendar files are read in scheduler/format/ical"},
 	{"scheduler", []string{"scheduler/model/config"}, []string{"github.com/rickar/"}, "holidays are known in scheduler/model/config"},
 	{"agent", []string{"agent/device/nvml"}, []string{"github.com/NVIDIA/"}, "NVML lives in agent/device/nvml"},
@@ -105,13 +134,10 @@ var forbidden = []struct {
 	{"proto/sluicev1", nil, []string{module, "github.com/grpc-ecosystem/"}, "generated messages know nothing of us, nor of REST"},
 	{"proto", []string{"proto/gateway"}, []string{"net/http", "github.com/grpc-ecosystem/"}, "REST lives in proto/gateway, which only servers need"},
 	{"scheduler/store/books/payouts", nil, []string{module + "proto"}, "the rules of payouts do not know the wire"},
-	{"scheduler/format/tabular", nil, []string{module + "scheduler/connect/feed", module + "scheduler/store/books", "net"}, "a table is read without knowing who fetched it or books it"},
 	{"cmd/sluice/setup", nil, []string{module + "cmd", "github.com/spf13/", "go.etcd.io/"}, "other programs can set up a machine; flags and questions are the verbs'"},
 	{"cmd/sluice/cli", nil, []string{module + "cmd", module + "scheduler", module + "agent", "google.golang.org/grpc", "crypto/tls"},
 		"the common parts of both programs know neither program, and reach the servers through proto/client"},
 	{"cmd/sluice/slurmtools", nil, []string{"google.golang.org/grpc", "crypto/tls"}, "Slurm's tools reach the servers through proto/client"},
-	{"scheduler/model/config", []string{"scheduler/store/etcd"}, []string{module + "proto", module + "scheduler/model/state", "os", "net/http", "math/rand"},
-		"documents are read and judged without looking at the machine"},
 }
 
 // unreachable lists what a package must not import even through other packages. A pattern that
@@ -120,8 +146,6 @@ var unreachable = []struct {
 	packages, except, targets []string
 	reason                    string
 }{
-	{[]string{"scheduler/..."}, []string{"scheduler", "scheduler/api/..."}, []string{"scheduler/api/..."},
-		"handlers call the parts, and only server.go knows the handlers"},
 	{[]string{"scheduler/api/rest", "scheduler/api/metrics"}, nil, []string{"scheduler/api"}, "REST and metrics declare what they need"},
 	{[]string{"scheduler/..."}, nil, []string{"cmd/..."}, "other programs can use the scheduler's packages: none knows a command line"},
 	{[]string{"agent/..."}, nil, []string{"scheduler/..."}, "an agent shares only the vocabulary and the wire with the scheduler"},

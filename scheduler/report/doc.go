@@ -1,0 +1,3 @@
+// Package report derives what people read from the state and the log, in pure functions: incidents, the audit
+// trail, proofs of curtailment, settled payouts and the checks of an upgrade.
+package report
