@@ -20,7 +20,9 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 	rater := v.Rater(v.Policy)
 	for _, id := range v.DeviceIDs() {
 		device := v.Devices.Ref(id)
-		if now.Sub(device.Since) > maxWarmup+DrawsEvery || device.Use.Kind != workload.Mining || device.Sim || !device.Settled() {
+		switching := device.Use.Kind == workload.Draining
+		recent := now.Sub(device.Since) <= maxWarmup+DrawsEvery
+		if device.Sim || device.Assigned.Kind != workload.Mining || !(recent || switching) {
 			continue
 		}
 		u := d.usageOf(device)
@@ -28,7 +30,7 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 			warmup := rater.Rate(device).Warmup(device.Work.Coin, device.Work.Miner)
 			u.warm = device.Since.Add(min(warmup, maxWarmup) + DrawsEvery)
 		}
-		if now >= u.warm {
+		if now >= u.warm && !switching {
 			continue
 		}
 		if drew, ok := u.observeStart(v, device, now, freshSample(sample, id)); ok {
@@ -38,23 +40,32 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 	return drewCommands(changed)
 }
 
-// observeStart is observe for a device that is warming up. The device earns nothing until it reports a rate.
+// observeStart is observe for a device that is switching or warming up. Its draw counts at once, whichever use
+// causes it.
 func (u *usage) observeStart(v *state.View, d *state.Device, now workload.Instant, s workload.Sample) (state.DeviceDrew, bool) {
-	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Watts: d.Draw, NodeWatts: d.NodeWatts}
-	next := state.Hashing{}
+	drew := state.DeviceDrew{Device: d.ID, Since: d.Since, Hashing: d.Hashing}
+	drew.Watts = u.watts.followWatts(s.Watts, d.Draw)
+	drew.NodeWatts = u.node.followWatts(s.NodeWatts, d.NodeWatts)
+	if d.Settled() {
+		drew.Hashing = u.startHashing(v, d, now, s)
+	}
+	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || drew.Hashing != d.Hashing
+}
+
+// startHashing is hashing during a warm-up. The device earns nothing until it reports a rate.
+func (u *usage) startHashing(v *state.View, d *state.Device, now workload.Instant, s workload.Sample) *state.Hashing {
+	var next state.Hashing
 	if d.Hashing != nil {
 		next = *d.Hashing
 	} else {
 		u.unreported = true
 	}
-	if measurable(d, now) {
-		drew.Watts = u.watts.followWatts(s.Watts, d.Draw)
-		drew.NodeWatts = u.node.followWatts(s.NodeWatts, d.NodeWatts)
-		if rate := rateOf(d, s); rate != unknown {
-			u.unreported = false
-			next = state.Hashing{Hashrate: u.hash.follow(rate, next.Hashrate), Unpaid: s.NoPool || u.forOthers(v, s.Pool)}
-		}
+	if rate := rateOf(d, s); rate != unknown && measurable(d, now) {
+		u.unreported = false
+		next = state.Hashing{Hashrate: u.hash.follow(rate, next.Hashrate), Unpaid: s.NoPool || u.forOthers(v, s.Pool)}
 	}
-	drew.Hashing = &next
-	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || d.Hashing == nil || *d.Hashing != next
+	if d.Hashing != nil && *d.Hashing == next {
+		return d.Hashing
+	}
+	return &next
 }

@@ -46,8 +46,8 @@ func (f *Fleet) nextReadTime(k *minerEntry, now time.Time) time.Time {
 	switch {
 	case k.awaitingSleep(), k.needsIdentity && k.err == nil, k.uuid == "" && k.err == nil:
 		return now.Add(min(fastPollInterval, f.config.PollEvery))
-	case k.err == nil && k.isWaking(now): // Waking takes seconds or minutes, so the interval grows.
-		return now.Add(min(max(now.Sub(k.sleep.woken)/4, f.wakeInterval()), f.config.PollEvery))
+	case k.err == nil && k.isWaking(now): // Waking takes seconds or minutes, but the books miss its end by one interval.
+		return now.Add(min(max(now.Sub(k.sleep.woken)/4, f.wakeInterval()), 2*f.wakeInterval(), f.config.PollEvery))
 	case k.err == nil:
 		return now.Add(f.steadyInterval())
 	}

@@ -33,13 +33,13 @@ func TestAHallAtRestIsReadSeldom(t *testing.T) {
 	}
 }
 
-// People wait for a device to work that was just woken: it is looked at soon and then ever more
-// seldom, as some take minutes.
+// People wait for a device to work that was just woken: it is looked at soon and often, as its
+// income counts from the first reading with a rate.
 func TestWhoWakesIsReadSoon(t *testing.T) {
 	t.Parallel()
 	f := &Fleet{config: Config{PollEvery: 10 * time.Second}, entries: map[netip.Addr]*minerEntry{}}
 	woken := time.Unix(1_000_000, 0)
-	for after, want := range map[time.Duration]time.Duration{time.Second: time.Second, 12 * time.Second: 3 * time.Second, 4 * time.Minute: 10 * time.Second} {
+	for after, want := range map[time.Duration]time.Duration{time.Second: time.Second, 12 * time.Second: 2 * time.Second, 4 * time.Minute: 2 * time.Second} {
 		k := &minerEntry{uuid: "a", sleep: sleepState{mining: woken, woken: woken}}
 		now := woken.Add(after)
 		for _, k.report = range []parse.Report{{Hashrate: &parse.Rate{}, State: parse.StateAsleep}, {State: parse.StateStarting}, {Hashrate: &parse.Rate{}, State: parse.StateMining}} {
