@@ -2,8 +2,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { defineConfig, type Plugin } from 'vite';
 import react from '@vitejs/plugin-react';
-// @ts-expect-error plain JavaScript, used by the development server only
-import { fixture } from './scripts/fixture.mjs';
 
 /** licenses writes the licence of every package in the bundle beside it. */
 function licenses(): Plugin {
@@ -34,19 +32,13 @@ function licenses(): Plugin {
 // server sets <base href> to the path it is reached under.
 export default defineConfig({
   base: './',
-  plugins: [
-    react(),
-    licenses(),
-    {
-      name: 'fixture',
-      configureServer(server) {
-        const answer = fixture();
-        server.middlewares.use((req, res, next) => {
-          if (!answer(req, res)) next();
-        });
-      },
+  plugins: [react(), licenses()],
+  server: {
+    proxy: {
+      // The Host header stays the browser's, as the server compares it with Origin.
+      '^/(api/|session$|logout$)': { target: process.env.SLUICE_DEV_URL ?? 'http://127.0.0.1:7080', changeOrigin: false },
     },
-  ],
+  },
   build: {
     outDir: 'dist',
     emptyOutDir: true,
