@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 const (
@@ -87,7 +88,7 @@ func (l *Lender) awaitExit(ctx context.Context, timeout time.Duration, kill bool
 				_ = p.Signal(unix.SIGKILL) // The next look shows whether it has worked.
 			}
 		}
-		if len(left) == 0 || time.Now().After(deadline) || !sleep(ctx, processPoll) {
+		if len(left) == 0 || time.Now().After(deadline) || !pace.Sleep(ctx, processPoll) {
 			return left
 		}
 	}

@@ -98,13 +98,3 @@ func (c Config) Complete(cache string) (Config, error) {
 	c.Start = cmp.Or(c.Start, "systemctl start "+daemon)
 	return c, err
 }
-
-// sleep waits for a while, and reports whether the context is still alive.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}

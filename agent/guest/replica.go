@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 const (
@@ -29,7 +31,7 @@ func Lend(ctx context.Context, g Guest, grace time.Duration, say func(string)) e
 			break
 		}
 		say("the node cannot be opened: " + err.Error())
-		sleep(ctx, time.Second)
+		pace.Sleep(ctx, time.Second)
 	}
 	<-ctx.Done()
 	return handBack(context.WithoutCancel(ctx), g, grace, say)
@@ -44,7 +46,7 @@ func handBack(ctx context.Context, g Guest, grace time.Duration, say func(string
 	defer cancelPatient()
 	var evicted time.Time
 	obstacle := errors.New("the grace is over")
-	for emptyLooks := 0; ctx.Err() == nil; sleep(ctx, confirmEvery) {
+	for emptyLooks := 0; ctx.Err() == nil; pace.Sleep(ctx, confirmEvery) {
 		node, err := closeNode(ctx, g)
 		if err != nil {
 			emptyLooks, obstacle = 0, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 const (
@@ -31,7 +32,7 @@ func (l *Lender) Run(ctx context.Context) {
 	for round := 0; ; round++ {
 		l.poll(ctx, round%quietPolls == 0)
 		l.host.Changed()
-		if !sleep(ctx, l.config.Poll) {
+		if !pace.Sleep(ctx, l.config.Poll) {
 			return
 		}
 	}

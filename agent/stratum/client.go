@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Errors of Submit beside a pool's *Error.
@@ -235,7 +237,7 @@ func (c *Client) Run(ctx context.Context) error {
 				attempt++
 			}
 		}
-		sleep(ctx, wait)
+		pace.Sleep(ctx, wait)
 	}
 	return nil
 }
@@ -308,7 +310,7 @@ func (c *Client) serve(ctx context.Context, ep Endpoint, at int) ending {
 // flapping primary would cost a switch each time.
 func (c *Client) watchPrimary(ctx context.Context, cancel context.CancelCauseFunc) {
 	var since time.Time
-	for sleep(ctx, c.cfg.ProbeEvery) {
+	for pace.Sleep(ctx, c.cfg.ProbeEvery) {
 		s, err := c.open(ctx, c.cfg.Endpoints[0], nil)
 		if err != nil {
 			since = time.Time{}
@@ -323,17 +325,5 @@ func (c *Client) watchPrimary(ctx context.Context, cancel context.CancelCauseFun
 			cancel(errReturn)
 			return
 		}
-	}
-}
-
-// sleep waits for d and reports whether ctx still lives.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return ctx.Err() == nil
 	}
 }

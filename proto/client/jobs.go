@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // pollInterval is the pause between checks of a job that is not running.
@@ -74,7 +75,7 @@ func (c *Client) ReadLog(ctx context.Context, req *sluicev1.JobLogsRequest, piec
 		if err == nil || ctx.Err() != nil || !req.GetFollow() || !away.tolerate(err) {
 			return err
 		}
-		if !sleep(ctx, pause) {
+		if !pace.Sleep(ctx, pause) {
 			return ctx.Err()
 		}
 	}

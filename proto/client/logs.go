@@ -11,6 +11,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // LogWriter merges the logs of several nodes and jobs, a whole line at a time. The lines of a job's first
@@ -109,10 +110,10 @@ func (c *Client) followAttempt(ctx context.Context, id string, a *sluicev1.Attem
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() { // A dead node never ends its log.
-		for sleep(reading, lostLogWait) {
+		for pace.Sleep(reading, lostLogWait) {
 			job, _ := c.GetJob(reading, &sluicev1.GetJobRequest{Id: id})
 			if now := attemptFrom(job, a.GetNumber()); now.GetNumber() == a.GetNumber() && now.GetPhase() == string(workload.Lost) {
-				sleep(reading, lostLogWait)
+				pace.Sleep(reading, lostLogWait)
 				cancel()
 			}
 		}
@@ -155,7 +156,7 @@ func (c *Client) copyNodeLog(ctx context.Context, id string, a *sluicev1.Attempt
 		return w.write(lines.add(m.GetData()))
 	}
 	err := c.ReadLog(ctx, req, piece)
-	for follow && err != nil && isTemporary(err) && !c.hasEnded(ctx, id, a) && sleep(ctx, max(pause, workload.WaitOf(err))) {
+	for follow && err != nil && isTemporary(err) && !c.hasEnded(ctx, id, a) && pace.Sleep(ctx, max(pause, workload.WaitOf(err))) {
 		err = c.ReadLog(ctx, req, piece)
 	}
 	if rest := lines.flush(); len(rest) > 0 && err == nil {
@@ -207,7 +208,7 @@ func (c *Client) FollowFrom(ctx context.Context, id string, attempt int32, prefi
 			attempt = a.GetNumber() + 1
 		case job.GetEndedMs() != 0:
 			return job, nil
-		case !sleep(ctx, pollInterval):
+		case !pace.Sleep(ctx, pollInterval):
 			return job, ctx.Err()
 		}
 	}

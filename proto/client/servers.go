@@ -21,6 +21,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 const (
@@ -146,7 +147,7 @@ func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) 
 			s.notice("no server leads yet; waiting for an election")
 		}
 		lastRound = joinErrors(failed)
-		if !sleep(ctx, pause) {
+		if !pace.Sleep(ctx, pause) {
 			return lastRound
 		}
 	}
@@ -160,7 +161,7 @@ func (s *servers) callServer(ctx context.Context, conn *grpc.ClientConn, giveUp 
 	for {
 		err := call(conn)
 		wait := workload.WaitOf(wire.FromStatus(err))
-		if wait <= 0 || !time.Now().Add(wait).Before(giveUp) || !sleep(ctx, wait) {
+		if wait <= 0 || !time.Now().Add(wait).Before(giveUp) || !pace.Sleep(ctx, wait) {
 			return err
 		}
 	}
@@ -198,15 +199,6 @@ func isUnavailable(err error) bool {
 
 // isTemporary reports whether a later call may succeed.
 func isTemporary(err error) bool { return isUnavailable(err) || workload.WaitOf(err) > 0 }
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
 
 func (s *servers) timeoutError(ctx context.Context, failed []error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {

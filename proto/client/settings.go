@@ -17,6 +17,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 const maxContextFile = 64 << 10
@@ -162,7 +163,7 @@ func (r Settings) contextValues(env func(string) string) (contextValues, error) 
 	}
 	var file contextFile
 	if err := yaml.UnmarshalWithOptions(raw, &file, yaml.Strict()); err != nil {
-		return contextValues{}, invalidf("%s: %s", path, firstLine(err.Error())).Hint("its keys are current: NAME and contexts: {NAME: {addr, cacert, tokenFile}}")
+		return contextValues{}, invalidf("%s: %s", path, display.FirstLine(err.Error())).Hint("its keys are current: NAME and contexts: {NAME: {addr, cacert, tokenFile}}")
 	}
 	name := cmp.Or(wanted, file.Current)
 	if name == "" {
@@ -205,9 +206,4 @@ func (r Settings) loginToken(env func(string) string) string {
 		return ""
 	}
 	return strings.TrimSpace(string(raw))
-}
-
-func firstLine(s string) string {
-	line, _, _ := strings.Cut(s, "\n")
-	return line
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 const (
@@ -81,7 +82,7 @@ func (c *Client) watchChanges(ctx context.Context, changes chan<- struct{}) {
 		}
 		return err
 	}
-	for again := true; again; again = sleep(ctx, watchFallback) {
+	for again := true; again; again = pace.Sleep(ctx, watchFallback) {
 		_ = c.Try(ctx, listen) // fetch reports the same error.
 	}
 }

@@ -147,7 +147,7 @@ func Timestamp(ms int64) string {
 }
 
 // Count formats a number with its noun, such as "1 job" or "2 jobs".
-func Count(n int64, singular string) string {
+func Count[N int | int64](n N, singular string) string {
 	if n == 1 {
 		return "1 " + singular
 	}

@@ -1,6 +1,7 @@
 package slurm
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -179,7 +180,7 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 			return Job{}, workload.Errorf(workload.Invalid, "%s: the parts ask for unlike GPUs, %s and %s: all that a job gets are of one kind", file, modelList(j.Spec.Gang.Models), modelList(g.Models)).
 				Hint("submit one job for each kind, and let them find each other by a file or --dependency=after:JOB")
 		}
-		j.Spec.Gang.Models, j.GPUType = models, cmpOr(j.GPUType, p.GPUType)
+		j.Spec.Gang.Models, j.GPUType = models, cmp.Or(j.GPUType, p.GPUType)
 	}
 	seats, nodes, perNode := packParts(asked, room)
 	if nodes*perNode > workload.MaxGang {
@@ -205,8 +206,8 @@ func Join(parts []Job, room func(nodes int) int) (Job, error) {
 				env[name+PartInfix+strconv.Itoa(i)] = v
 			}
 		}
-		tasks, _ := strconv.Atoi(cmpOr(of["SLURM_NTASKS"], strconv.Itoa(asked[i].nodes)))
-		cpus, _ := strconv.Atoi(cmpOr(of["SLURM_CPUS_PER_TASK"], "1"))
+		tasks, _ := strconv.Atoi(cmp.Or(of["SLURM_NTASKS"], strconv.Itoa(asked[i].nodes)))
+		cpus, _ := strconv.Atoi(cmp.Or(of["SLURM_CPUS_PER_TASK"], "1"))
 		all[i] = Part{Tasks: tasks, CPUs: cpus, Seats: seats[i]}
 	}
 	if idle > 0 && !bare {

@@ -1,6 +1,7 @@
 package slurm
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -53,5 +54,5 @@ func (c *compiler) applyShard(j *Job, want *request, nodes int) {
 	default:
 		j.Spec.Gang.Part.Share, j.Shards = workload.One/100, s.count // No part is smaller.
 	}
-	want.node, want.model, want.at = 1, cmpOr(want.model, s.model), s.at
+	want.node, want.model, want.at = 1, cmp.Or(want.model, s.model), s.at
 }

@@ -1,6 +1,7 @@
 package slurm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -61,7 +62,7 @@ var updates = map[string]func(u *Update, value string, now time.Time) error{
 		return nil
 	},
 	"nice": func(u *Update, v string, _ time.Time) error {
-		n, err := strconv.Atoi(cmpOr(v, "100"))
+		n, err := strconv.Atoi(cmp.Or(v, "100"))
 		if err != nil {
 			return fmt.Errorf("%q is no number", v)
 		}
@@ -221,11 +222,4 @@ func instant(to **time.Time, v string, now time.Time) error {
 		*to = &at
 	}
 	return err
-}
-
-func cmpOr(a, b string) string {
-	if a != "" {
-		return a
-	}
-	return b
 }

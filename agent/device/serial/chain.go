@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/serial/bm"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Waits of a bring-up, as other drivers keep them.
@@ -101,18 +102,6 @@ func (c *chain) write(chip int, reg byte, value uint32) error {
 	return c.link.command(bm.Write(chip, reg, value))
 }
 
-// pause waits; false when ctx ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
-}
-
 // setBaud changes both sides. The command must have left at the old speed
 // before the host changes.
 func (c *chain) setBaud(ctx context.Context, divider, baud int) error {
@@ -120,7 +109,7 @@ func (c *chain) setBaud(ctx context.Context, divider, baud int) error {
 		return err
 	}
 	// The kernel has the bytes; the wire needs ten bit times for each.
-	if !pause(ctx, settle+time.Second*11*10/time.Duration(c.baud)) {
+	if !pace.Sleep(ctx, settle+time.Second*11*10/time.Duration(c.baud)) {
 		return ctx.Err()
 	}
 	if err := c.link.port.SetBaud(baud); err != nil {
@@ -168,13 +157,13 @@ func (c *chain) address(ctx context.Context) error {
 				return err
 			}
 		}
-		pause(ctx, settle)
+		pace.Sleep(ctx, settle)
 		for i := range n {
 			if err := c.link.command(bm.SetAddress(byte(i * bm.Interval(n)))); err != nil {
 				return err
 			}
 		}
-		pause(ctx, settle)
+		pace.Sleep(ctx, settle)
 		answered := 0
 		for i := range n {
 			ok, err := c.answers(ctx, i*bm.Interval(n))
@@ -292,7 +281,7 @@ func (c *chain) set(ctx context.Context, s bm.Step) error {
 		}
 	}
 	if s.Reg == bm.RegReset {
-		pause(ctx, settle)
+		pace.Sleep(ctx, settle)
 	}
 	return nil
 }
@@ -310,7 +299,7 @@ func (c *chain) climb(ctx context.Context, target bm.PLL) error {
 			}
 		}
 		c.pll = p
-		if !pause(ctx, c.ramp) {
+		if !pace.Sleep(ctx, c.ramp) {
 			return ctx.Err()
 		}
 	}
@@ -414,7 +403,7 @@ func (c *chain) temperature(ctx context.Context) (int64, error) {
 		if err := c.write(bm.All, bm.RegTempControl, v); err != nil {
 			return -1, err
 		}
-		pause(ctx, settle)
+		pace.Sleep(ctx, settle)
 	}
 	regs, err := c.link.ask(ctx, bm.All, bm.RegTempResult, c.chips, silentLimit, answerQuiet)
 	hottest := int64(-1)

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/agent/stratum"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Agent is what pools are told that mines.
@@ -156,7 +157,7 @@ func (m *Miner) persist(ctx context.Context) error {
 		default:
 			return err
 		}
-		if !pause(ctx, time.Second) {
+		if !pace.Sleep(ctx, time.Second) {
 			return nil
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Waits of a power cycle.
@@ -68,7 +69,7 @@ func pulseReset(ctx context.Context, control io.ReadWriter) error {
 		if err := controlAnswer(control, byte(i+1)); err != nil {
 			return err
 		}
-		if !pause(ctx, resetHold) {
+		if !pace.Sleep(ctx, resetHold) {
 			return ctx.Err()
 		}
 	}
@@ -102,12 +103,12 @@ func reauthorise(ctx context.Context, dir, path string) error {
 	if err := os.WriteFile(file, []byte("0"), 0); err != nil {
 		return workload.Errorf(workload.Denied, "%w", err)
 	}
-	ok := pause(ctx, unplugged)
+	ok := pace.Sleep(ctx, unplugged)
 	// Also when we are to end: a device must not be left off the bus.
 	if err := os.WriteFile(file, []byte("1"), 0); err != nil {
 		return workload.Errorf(workload.Unavailable, "%w", err)
 	}
-	for end := time.Now().Add(returnLimit); ok && time.Now().Before(end); ok = pause(ctx, 100*time.Millisecond) {
+	for end := time.Now().Add(returnLimit); ok && time.Now().Before(end); ok = pace.Sleep(ctx, 100*time.Millisecond) {
 		if _, _, err := deviceNumber(path); err == nil {
 			return nil
 		}

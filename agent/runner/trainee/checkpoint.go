@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sluice-project/sluice/workload/atomicfile"
 )
 
 // A checkpoint is magic(8) step(8) config(32) params(8 each) sha256(32), all
@@ -133,7 +135,7 @@ func (s *store) save(step int64, params []float64) (file, error) {
 	if err := os.Rename(final+tempMark, final); err != nil {
 		return fail(err)
 	}
-	if err := syncDir(s.dir); err != nil {
+	if err := atomicfile.SyncDir(s.dir); err != nil {
 		return fail(err)
 	}
 	entries, err := os.ReadDir(s.dir)
@@ -159,14 +161,6 @@ func writeSync(name string, b []byte) error {
 	}
 	_, err = f.Write(b)
 	return errors.Join(err, f.Sync(), f.Close())
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // loaded is one checkpoint file; own says it lies in the run's own directory.

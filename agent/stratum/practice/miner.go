@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/agent/stratum"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Pacing of the miner. Bursts are short so that a neighbour on the core waits
@@ -124,7 +125,7 @@ func (m *Miner) Run(ctx context.Context) error {
 	if m.developer != nil {
 		wg.Go(func() { m.developer.Run(ctx) })
 	}
-	if !pause(ctx, m.cfg.Startup.Start) {
+	if !pace.Sleep(ctx, m.cfg.Startup.Start) {
 		return nil
 	}
 	return m.mine(ctx)
@@ -176,7 +177,7 @@ func (m *Miner) exhaust(ctx context.Context, payee *stratum.Client, a stratum.As
 			hashed += burstHashes
 		}
 		m.rate.add(m.second(), hashed)
-		if !pause(ctx, m.rest(hashed, time.Since(start))) || payee.Generation() != a.Generation || m.payee() != payee {
+		if !pace.Sleep(ctx, m.rest(hashed, time.Since(start))) || payee.Generation() != a.Generation || m.payee() != payee {
 			return nil
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // PoolConfig says how the practice pool behaves; zero values take the defaults
@@ -130,7 +131,7 @@ func (p *Pool) Run(ctx context.Context) error {
 			return fmt.Errorf("practice: pool: %w", err)
 		case err != nil: // out of descriptors, or an aborted connection: not fatal
 			p.cfg.Log.Warn("accept failed", "err", err)
-			if !pause(ctx, 100*time.Millisecond) {
+			if !pace.Sleep(ctx, 100*time.Millisecond) {
 				return nil
 			}
 			continue
@@ -284,16 +285,4 @@ func (p *Pool) Stats() PoolStats {
 	}
 	slices.SortFunc(s.Workers, func(a, b WorkerStats) int { return strings.Compare(a.Name, b.Name) })
 	return s
-}
-
-// pause waits for d and reports whether ctx still lives.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return ctx.Err() == nil
-	}
 }

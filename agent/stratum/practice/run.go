@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/minerapi"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // RunPool runs a pool until ctx ends or SIGINT or SIGTERM arrives. It logs the
@@ -27,7 +28,7 @@ func RunPool(ctx context.Context, cfg PoolConfig, log *slog.Logger) error {
 	if log != nil {
 		log.Info("practice pool listening", "addr", p.Addr())
 		go func() {
-			for pause(ctx, time.Minute) {
+			for pace.Sleep(ctx, time.Minute) {
 				s := p.Stats()
 				log.Info("practice pool", "height", s.Height, "sessions", s.Connections, "workers", len(s.Workers), "accepted", s.Accepted)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 // lineWidth is the most columns that a line of the story takes.
@@ -113,7 +114,7 @@ func (n *narrator) jobStarts(v *state.View) (lines []string) {
 		}
 		seen.started = a.Number
 		n.jobs[id] = seen
-		gpus := count(len(a.Devices), "GPU")
+		gpus := display.Count(len(a.Devices), "GPU")
 		if step, saved := lastSave(j.Attempts[:len(j.Attempts)-1]); saved {
 			lines = append(lines, fmt.Sprintf("Job %s resumes from step %d on %s.", j.Spec.Name, step, gpus))
 		} else if from := n.formerUses(v, j, a.Devices); from != "" {
@@ -186,10 +187,10 @@ func (n *narrator) serviceNews(v *state.View, requests int64) (lines []string) {
 			verb = "shrinks"
 		}
 		if id == chat {
-			cause = " has " + count(int(requests), "open request") + " and"
+			cause = " has " + display.Count(int(requests), "open request") + " and"
 		}
 		n.replicas[id] = ready
-		lines = append(lines, fmt.Sprintf("Service %s%s %s to %s.", svc.Spec.Job.Name, cause, verb, count(ready, "replica")))
+		lines = append(lines, fmt.Sprintf("Service %s%s %s to %s.", svc.Spec.Job.Name, cause, verb, display.Count(ready, "replica")))
 	}
 	return lines
 }
@@ -272,19 +273,12 @@ func describeDevices(devices []*state.Device) string {
 	}
 	var parts []string
 	if asics > 0 {
-		parts = append(parts, count(asics, "ASIC"))
+		parts = append(parts, display.Count(asics, "ASIC"))
 	}
 	if gpus := len(devices) - asics; gpus > 0 {
-		parts = append(parts, count(gpus, "GPU"))
+		parts = append(parts, display.Count(gpus, "GPU"))
 	}
 	return strings.Join(parts, " and ")
-}
-
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // formatLine puts the time before a sentence, and cuts what does not fit the line.

@@ -2,6 +2,7 @@
 package jobcmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -178,7 +179,7 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 		l.Add("ended", "%s, exit code %d", a.Time(j.GetEndedMs()), j.GetExitCode())
 	}
 	for _, at := range j.GetAttempts() {
-		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.Time(firstNonZero(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
+		text := fmt.Sprintf("%d  %s  %s  %s", at.GetNumber(), at.GetPhase(), a.Time(cmp.Or(at.GetStartedMs(), at.GetCreatedMs())), strings.Join(at.GetDevices(), " "))
 		if at.GetEndedMs() != 0 {
 			text += "  ended " + a.Time(at.GetEndedMs())
 			if at.GetPhase() != string(workload.Lost) { // Nobody saw a lost attempt end, so it has no exit code.
@@ -203,11 +204,4 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 			fmt.Fprintf(a.Out, "  %s\n", cli.Clean(strings.TrimRight(line, "\r\n")))
 		}
 	}
-}
-
-func firstNonZero(a, b int64) int64 {
-	if a != 0 {
-		return a
-	}
-	return b
 }

@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -164,7 +165,7 @@ func (a *app) printHelp(tool string, known []slurmOption) {
 		case mayHaveValue:
 			text += "[=VALUE]"
 		}
-		if why := cmpOr(o.warning, o.refusal); why != "" {
+		if why := cmp.Or(o.warning, o.refusal); why != "" {
 			text += "  " + why
 		}
 		fmt.Fprintln(a.out, "  "+text)

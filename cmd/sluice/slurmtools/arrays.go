@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -62,7 +63,7 @@ func (j slurmJob) indices() string {
 		return formatRanges(j.tasks)
 	}
 	_, index := j.array()
-	return cmpOr(index, "N/A")
+	return cmp.Or(index, "N/A")
 }
 
 // allReasons lists the distinct reasons for which an entry waits.

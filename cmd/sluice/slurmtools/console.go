@@ -2,6 +2,7 @@ package slurmtools
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -71,7 +72,7 @@ func (a *app) scontrolCompleting(ctx context.Context) error {
 	jobs, err := a.fetchJobs(ctx, everyJob())
 	for _, j := range jobs {
 		if j.queueState() == "COMPLETING" {
-			since := max(time.Duration(j.wall()-firstNonZero(j.endMs(), j.wall()))*time.Millisecond, 0)
+			since := max(time.Duration(j.wall()-cmp.Or(j.endMs(), j.wall()))*time.Millisecond, 0)
 			fmt.Fprintf(a.out, "JobId=%s EndTime=%s CompletingTime=%s Nodes(COMPLETING)=%s\n", j.GetId(), j.stamp(j.endMs(), "Unknown"), slurmTime(since, true), slurm.Compress(j.nodes))
 		}
 	}

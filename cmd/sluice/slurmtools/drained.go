@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -74,19 +75,19 @@ func (n slurmNode) markIfDrained(gpus []*sluicev1.Gpu) bool {
 			n.draining.why = g.GetReasonText()
 			for _, f := range g.GetReasonFigures() {
 				if f.GetName() == string(workload.FigBecause) { // This is the reason that the operator gave.
-					n.draining.why = cmpOr(f.GetText(), n.draining.why)
+					n.draining.why = cmp.Or(f.GetText(), n.draining.why)
 				}
 			}
 		}
 	}
 	if count > 0 {
 		n.Devices.Trainable, n.draining.drained = count, true
-		n.draining.why = cmpOr(n.draining.why, "kept off jobs")
+		n.draining.why = cmp.Or(n.draining.why, "kept off jobs")
 	}
 	return count > 0
 }
 
-func (n slurmNode) drainedBy() string { return cmpOr(n.GetMaintenance().GetBy(), "Unknown") }
+func (n slurmNode) drainedBy() string { return cmp.Or(n.GetMaintenance().GetBy(), "Unknown") }
 
 // drainState says whether a node is drained, and why.
 type drainState struct {

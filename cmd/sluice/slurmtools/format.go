@@ -169,7 +169,7 @@ func (a *app) printOptions(given givenOptions, known []slurmOption) {
 		case name == "verbose":
 			value = strconv.Itoa(len(given[name]))
 		case name == "iterate":
-			value = cmpOr(given.last(name), "0")
+			value = cmp.Or(given.last(name), "0")
 		case o.takes == noValue:
 			value = strconv.FormatBool(given.has(name))
 		case given.has(name):

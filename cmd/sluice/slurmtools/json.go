@@ -2,6 +2,7 @@ package slurmtools
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -58,7 +59,7 @@ func exitOf(code int, ended bool) object {
 
 // signalName is a signal's name without its SIG, or its number where it has none.
 func signalName(n int) string {
-	return cmpOr(strings.TrimPrefix(unix.SignalName(syscall.Signal(n)), "SIG"), strconv.Itoa(n))
+	return cmp.Or(strings.TrimPrefix(unix.SignalName(syscall.Signal(n)), "SIG"), strconv.Itoa(n))
 }
 
 // wantsDocument reports whether --json or --yaml is given.

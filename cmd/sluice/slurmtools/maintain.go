@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -92,7 +93,7 @@ func (a *app) scontrolReboot(ctx context.Context, words []string) error {
 		if len(these) == 0 {
 			continue
 		}
-		if _, err := c.DrainNodes(ctx, &sluicev1.DrainNodesRequest{Nodes: idsOf(these), Reason: cmpOr(reason, "Reboot ASAP"), Reboot: true, Stay: stay}); err != nil {
+		if _, err := c.DrainNodes(ctx, &sluicev1.DrainNodesRequest{Nodes: idsOf(these), Reason: cmp.Or(reason, "Reboot ASAP"), Reboot: true, Stay: stay}); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -40,7 +41,7 @@ func (n slurmNode) features() []string {
 	return names
 }
 
-func (n slurmNode) featureList() string { return cmpOr(strings.Join(n.features(), ","), "(null)") }
+func (n slurmNode) featureList() string { return cmp.Or(strings.Join(n.features(), ","), "(null)") }
 
 // gpuType returns a colon and the GPU type that a job requests, or "" if several types will do.
 func (j slurmJob) gpuType() string {

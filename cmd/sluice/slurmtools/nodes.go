@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -56,7 +57,7 @@ func processorsOf(n slurmNode) int64 { return n.GetProcessors() }
 
 // gresUsed is how many of a node's GPUs jobs have.
 func (n slurmNode) gresUsed() string {
-	return cmpOr(n.gresByModel((*sluicev1.NodeGpus).GetHeld), "gpu:"+strconv.FormatInt(n.GetDevices().GetTraining(), 10))
+	return cmp.Or(n.gresByModel((*sluicev1.NodeGpus).GetHeld), "gpu:"+strconv.FormatInt(n.GetDevices().GetTraining(), 10))
 }
 
 // statesJSON returns a node's state and its flags.
@@ -109,7 +110,7 @@ func sinfoJSON(groups []nodeGroup, all []slurmNode) []object {
 		reason["time"] = n.reasonMs() / 1000
 		var addresses []string
 		for _, m := range g.nodes {
-			addresses = append(addresses, cmpOr(m.GetAddress(), m.GetId()))
+			addresses = append(addresses, cmp.Or(m.GetAddress(), m.GetId()))
 		}
 		out = append(out, object{
 			"port": 0, "node": object{"state": n.statesJSON()},
@@ -129,7 +130,7 @@ func nodesJSON(nodes []slurmNode) []object {
 	for _, n := range nodes {
 		d, cpus, mib := n.GetDevices(), n.GetProcessors(), n.memory()
 		out = append(out, object{
-			"name": n.GetId(), "hostname": n.GetId(), "address": cmpOr(n.GetAddress(), n.GetId()), "port": 0, "version": n.GetVersion(), "state": n.statesJSON(),
+			"name": n.GetId(), "hostname": n.GetId(), "address": cmp.Or(n.GetAddress(), n.GetId()), "port": 0, "version": n.GetVersion(), "state": n.statesJSON(),
 			"architecture": "", "operating_system": "", "boards": 1, "sockets": cpus, "cores": 1, "threads": 1, "cpus": cpus, "effective_cpus": cpus, "cpu_load": 0,
 			"alloc_cpus": n.allocatedShare(cpus), "alloc_idle_cpus": cpus - n.allocatedShare(cpus), "real_memory": mib, "alloc_memory": n.allocatedShare(mib), "free_mem": numberOf(0, false), "temporary_disk": 0,
 			"features": n.features(), "active_features": n.features(), "gres": strings.TrimPrefix(n.gres(), "(null)"), "gres_used": n.gresUsed(), "gres_drained": "N/A",

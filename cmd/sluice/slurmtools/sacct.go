@@ -159,7 +159,7 @@ func sacctFields() []sacctField {
 			if r.batch {
 				return r.batchHost()
 			}
-			return cmpOr(slurm.Compress(r.nodes), "None assigned")
+			return cmp.Or(slurm.Compress(r.nodes), "None assigned")
 		}},
 		{"NTasks", 8, func(r record) string {
 			if r.batch {
@@ -348,7 +348,7 @@ func (a *app) sacct(ctx context.Context, args []string) error {
 	case given.has("long"):
 		format = sacctLong
 	case format == "":
-		format = cmpOr(a.env("SACCT_FORMAT"), sacctFormat)
+		format = cmp.Or(a.env("SACCT_FORMAT"), sacctFormat)
 	}
 	columns, err := a.recordColumns("sacct", sacctFields(), format)
 	if err != nil {
@@ -635,7 +635,7 @@ func recordsJSON(jobs []slurmJob, steps bool) []object {
 			"comment":   object{"administrator": "", "job": j.env("SLURM_JOB_COMMENT", ""), "system": ""},
 			"exit_code": exitOf(int(j.GetExitCode()), ended), "derived_exit_code": exitOf(int(j.GetExitCode()), ended), "failed_node": j.failedNode(), "flags": []string{},
 			"group": accountOf(j.user()).group, "het": object{"job_id": j.idNumber() * int64(oneIf(j.part > 0)), "job_offset": numberOf(int64(j.offset()), j.part > 0)}, "job_id": j.idNumber(), "name": j.name(),
-			"nodes": cmpOr(slurm.Compress(j.nodes), "None assigned"), "partition": j.partition(), "priority": numberOf(j.priority(), true), "qos": j.qos(),
+			"nodes": cmp.Or(slurm.Compress(j.nodes), "None assigned"), "partition": j.partition(), "priority": numberOf(j.priority(), true), "qos": j.qos(),
 			"required": object{"CPUs": j.cpuCount(), "memory_per_cpu": j.envNumber("SLURM_MEM_PER_CPU"), "memory_per_node": j.envNumber("SLURM_MEM_PER_NODE")}, "qosreq": j.qos(), "hold": j.priority() == 0,
 			"tres": object{"requested": j.tresJSON(), "allocated": allocated}, "container": j.spec.Run.Image, "licenses": j.env("SLURM_JOB_LICENSES", ""), "reservation": object{"id": 0, "name": j.env("SLURM_JOB_RESERVATION", ""), "requested": ""},
 			"block": "", "constraints": "", "extra": "", "kill_request_user": "", "mcs": object{"label": ""}, "script": "", "segment_size": 0, "submit_line": "", "used_gres": "", "wckey": object{"wckey": "", "flags": []string{}},

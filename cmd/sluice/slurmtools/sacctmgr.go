@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -104,9 +105,9 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		switch key = strings.TrimSuffix(strings.ToLower(key), "s"); {
 		case key == "where", key == "tree", strings.HasPrefix(key, "with"), strings.HasPrefix(key, "wop"), key == "cluster", thing == "cluster" && word == slurmPartition:
 		case !assigned && thing == "user", key == "user", key == "name" && thing == "user":
-			user = cmpOr(value, word)
+			user = cmp.Or(value, word)
 		case !assigned && (thing == "account" || thing == "qos"), key == "account" && thing != "qos", key == "name" && (thing == "account" || thing == "qos"):
-			wanted = append(wanted, splitCommas(cmpOr(value, word))...)
+			wanted = append(wanted, splitCommas(cmp.Or(value, word))...)
 		case key == "format":
 			format = value
 		default:
@@ -161,7 +162,7 @@ func (a *app) sacctmgr(ctx context.Context, args []string) error {
 		if len(wanted) > 0 && !slices.Contains(wanted, e) {
 			continue
 		}
-		cell := map[string]string{"Account": e, "Admin": "None", "Cluster": slurmPartition, "DefaultAccount": usual, "DefaultQOS": "normal", "Descr": e, "Name": cmpOr(e, map[string]string{"user": user, "cluster": slurmPartition}[thing]), "Org": e, "QOS": "high,low,normal", "User": user}
+		cell := map[string]string{"Account": e, "Admin": "None", "Cluster": slurmPartition, "DefaultAccount": usual, "DefaultQOS": "normal", "Descr": e, "Name": cmp.Or(e, map[string]string{"user": user, "cluster": slurmPartition}[thing]), "Org": e, "QOS": "high,low,normal", "User": user}
 		if thing == "account" {
 			cell["User"] = ""
 		}

@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,7 +57,7 @@ func (a *app) printScripts(ctx context.Context, given givenOptions, jobs []slurm
 		if !given.has("noheader") {
 			fmt.Fprintf(a.out, "%s\n%s\n", clean(title), strings.Repeat("-", 80))
 		}
-		fmt.Fprint(a.out, cmpOr(text, "NONE\n"))
+		fmt.Fprint(a.out, cmp.Or(text, "NONE\n"))
 	}
 	return errors.Join(failed...)
 }

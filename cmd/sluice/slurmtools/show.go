@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -32,7 +33,7 @@ func (a *app) scontrolShow(ctx context.Context, given givenOptions, words []stri
 	}
 	switch thing {
 	case "hostnames":
-		nodes, err := slurm.Expand(cmpOr(names, a.env("SLURM_JOB_NODELIST")))
+		nodes, err := slurm.Expand(cmp.Or(names, a.env("SLURM_JOB_NODELIST")))
 		if err != nil {
 			return err
 		}
@@ -224,7 +225,7 @@ func (a *app) showSlurmNodes(ctx context.Context, given givenOptions, list strin
 	for _, n := range nodes {
 		var e entry
 		d, cpus, mib := n.GetDevices(), n.GetProcessors(), n.memory()
-		e.add("NodeName=%s NodeAddr=%s NodeHostName=%s Version=%s", n.GetId(), cmpOr(n.GetAddress(), n.GetId()), n.GetId(), n.GetVersion())
+		e.add("NodeName=%s NodeAddr=%s NodeHostName=%s Version=%s", n.GetId(), cmp.Or(n.GetAddress(), n.GetId()), n.GetId(), n.GetVersion())
 		e.add("CPUAlloc=%d CPUEfctv=%d CPUTot=%d CPULoad=N/A", n.allocatedShare(cpus), cpus, cpus)
 		e.add("AvailableFeatures=%s", n.featureList())
 		e.add("ActiveFeatures=%s", n.featureList())
@@ -273,7 +274,7 @@ func (a *app) showSlurmPartition(ctx context.Context, given givenOptions, name s
 	e.add("AllocNodes=ALL Default=YES QoS=N/A")
 	e.add("DefaultTime=NONE DisableRootJobs=NO ExclusiveUser=NO GraceTime=0 Hidden=NO")
 	e.add("MaxNodes=UNLIMITED MaxTime=UNLIMITED MinNodes=1 LLN=NO MaxCPUsPerNode=UNLIMITED MaxCPUsPerSocket=UNLIMITED")
-	e.add("Nodes=%s", cmpOr(slurm.Compress(nodeGroup{nodes: nodes}.names()), "(null)"))
+	e.add("Nodes=%s", cmp.Or(slurm.Compress(nodeGroup{nodes: nodes}.names()), "(null)"))
 	e.add("PriorityJobFactor=1 PriorityTier=1 RootOnly=NO ReqResv=NO OverSubscribe=NO")
 	e.add("OverTimeLimit=NONE PreemptMode=REQUEUE")
 	e.add("State=UP %s SelectTypeParameters=NONE", total)
@@ -297,7 +298,7 @@ func (a *app) showSlurmConfig(ctx context.Context) error {
 	fmt.Fprintf(a.out, "Configuration data as of %s\n", slurmStamp(a.now().UnixMilli(), ""))
 	for _, line := range [][2]string{
 		{"AccountingStorageType", "accounting_storage/sluice"},
-		{"ClusterName", cmpOr(s.GetCluster(), slurmPartition)},
+		{"ClusterName", cmp.Or(s.GetCluster(), slurmPartition)},
 		{"DefMemPerNode", "UNLIMITED"},
 		{"GresTypes", "gpu"},
 		{"KillWait", "30 sec"},

@@ -93,7 +93,7 @@ func (n slurmNode) reasonMs() int64 {
 
 func (n slurmNode) gres() string {
 	if g := n.GetDevices().GetTrainable(); g > 0 {
-		return cmpOr(n.gresByModel((*sluicev1.NodeGpus).GetTotal), "gpu:"+strconv.FormatInt(g, 10))
+		return cmp.Or(n.gresByModel((*sluicev1.NodeGpus).GetTotal), "gpu:"+strconv.FormatInt(g, 10))
 	}
 	return "(null)"
 }
@@ -178,7 +178,7 @@ func sinfoFields() []slurmField[nodeGroup] {
 		{letter: 'd', name: "Disk", head: "TMP_DISK", cell: fixed[nodeGroup]("0")},
 		{letter: 'D', name: "Nodes", head: "NODES", cell: func(g nodeGroup) string { return strconv.Itoa(len(g.nodes)) }, number: func(g nodeGroup) int64 { return int64(len(g.nodes)) }},
 		{letter: 'e', name: "FreeMem", head: "FREE_MEM", cell: fixed[nodeGroup](notAvailable)},
-		{letter: 'E', name: "Reason", head: "REASON", cell: firstNodeCell(func(n slurmNode) string { return cmpOr(n.reason(), "none") })},
+		{letter: 'E', name: "Reason", head: "REASON", cell: firstNodeCell(func(n slurmNode) string { return cmp.Or(n.reason(), "none") })},
 		{letter: 'f', name: "Features", head: "AVAIL_FEATURES", cell: firstNodeCell(slurmNode.featureList)},
 		{letter: 'F', name: "NodeAIOT", head: "NODES(A/I/O/T)", cell: func(g nodeGroup) string {
 			taken, free, other := g.counts()
@@ -198,7 +198,7 @@ func sinfoFields() []slurmField[nodeGroup] {
 		{letter: 'M', name: "PreemptMode", head: "PREEMPT_MODE", cell: fixed[nodeGroup]("REQUEUE")},
 		{letter: 'n', name: "NodeHost", head: "HOSTNAMES", keepHead: true, cell: func(g nodeGroup) string { return slurm.Compress(g.names()) }},
 		{letter: 'N', name: "NodeList", head: "NODELIST", keepHead: true, cell: func(g nodeGroup) string { return slurm.Compress(g.names()) }},
-		{letter: 'o', name: "NodeAddr", head: "NODE_ADDR", cell: firstNodeCell(func(n slurmNode) string { return cmpOr(n.GetAddress(), n.GetId()) })},
+		{letter: 'o', name: "NodeAddr", head: "NODE_ADDR", cell: firstNodeCell(func(n slurmNode) string { return cmp.Or(n.GetAddress(), n.GetId()) })},
 		{letter: 'O', name: "CPUsLoad", head: "CPU_LOAD", cell: fixed[nodeGroup](notAvailable)},
 		{letter: 'p', name: "PriorityTier", head: "PRIO_TIER", cell: fixed[nodeGroup]("1")},
 		{letter: 'P', name: "Partition", head: "PARTITION", cell: fixed[nodeGroup](slurmPartition + "*")},
@@ -314,7 +314,7 @@ func (a *app) sinfoOnce(ctx context.Context, given givenOptions) error {
 	if err != nil {
 		return err
 	}
-	partitions := splitCommas(cmpOr(given.last("partition"), a.env("SINFO_PARTITION")))
+	partitions := splitCommas(cmp.Or(given.last("partition"), a.env("SINFO_PARTITION")))
 	nodes = slices.DeleteFunc(nodes, func(n slurmNode) bool {
 		return (len(wanted) > 0 && !slices.Contains(wanted, n.GetId())) || (typed != "" && !slices.Contains(states, n.state())) ||
 			(len(partitions) > 0 && !slices.Contains(partitions, slurmPartition)) || (given.has("dead") && n.state() != "down") || (given.has("responding") && n.state() == "down")
@@ -324,7 +324,7 @@ func (a *app) sinfoOnce(ctx context.Context, given givenOptions) error {
 		return err
 	}
 	groups := groupNodes(nodes, apart)
-	order := cmpOr(given.last("sort"), a.env("SINFO_SORT"))
+	order := cmp.Or(given.last("sort"), a.env("SINFO_SORT"))
 	if order != "" {
 		if err := sortBy("sinfo", order, sinfoFields(), groups); err != nil {
 			return err

@@ -130,13 +130,6 @@ func dash(s string) string {
 	return s
 }
 
-func firstNonZero(a, b int64) int64 {
-	if a != 0 {
-		return a
-	}
-	return b
-}
-
 func (a *app) hold(ctx context.Context, c *client.Client, id string) (*sluicev1.Job, error) {
 	return c.HoldJob(ctx, &sluicev1.HoldJobRequest{Id: id})
 }

@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -82,7 +83,7 @@ func (a *app) sprio(ctx context.Context, args []string) error {
 		fmt.Fprintf(a.out, "%15s %-9s %10s %10d %10d\n", "Weights", "", "", 1, workload.High.Weight())
 		return nil
 	}
-	columns, err := letterFormat("sprio", cmpOr(given.last("format"), cmpOr(a.env("SPRIO_FORMAT"), sprioFormat(given))), sprioFields())
+	columns, err := letterFormat("sprio", cmp.Or(given.last("format"), a.env("SPRIO_FORMAT"), sprioFormat(given)), sprioFields())
 	if err != nil {
 		return err
 	}
@@ -107,7 +108,7 @@ func (a *app) sprio(ctx context.Context, args []string) error {
 		fmt.Fprintln(a.out, "Unable to find jobs matching user/id(s) specified")
 		return nil
 	}
-	if err := sortBy("sprio", cmpOr(given.last("sort"), "i"), sprioFields(), jobs); err != nil {
+	if err := sortBy("sprio", cmp.Or(given.last("sort"), "i"), sprioFields(), jobs); err != nil {
 		return err
 	}
 	printColumns(a, columns, !given.has("noheader"), jobs)

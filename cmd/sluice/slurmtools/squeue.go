@@ -104,11 +104,11 @@ func squeueFields() []slurmField[slurmJob] {
 		{letter: 'y', name: "Nice", head: "NICE", cell: fixed[slurmJob]("0")},
 		{letter: 'z', name: "SCT", head: "S:C:T", cell: fixed[slurmJob]("*:*:*")},
 		{letter: 'A', name: "JobId", head: "JOBID", cell: slurmJob.rawID, number: slurmJob.idNumber},
-		{letter: 'B', name: "BatchHost", head: "EXEC_HOST", cell: func(j slurmJob) string { return cmpOr(j.batchHost(), "n/a") }},
+		{letter: 'B', name: "BatchHost", head: "EXEC_HOST", cell: func(j slurmJob) string { return cmp.Or(j.batchHost(), "n/a") }},
 		{letter: 'C', name: "NumCPUs", head: "CPUS", cell: func(j slurmJob) string { return strconv.Itoa(j.cpuCount()) }, number: func(j slurmJob) int64 { return int64(j.cpuCount()) }},
 		{letter: 'D', name: "NumNodes", head: "NODES", cell: func(j slurmJob) string { return strconv.Itoa(j.nodeCount()) }, number: func(j slurmJob) int64 { return int64(j.nodeCount()) }},
 		{letter: 'E', name: "Dependency", head: "DEPENDENCY", cell: slurmJob.dependency},
-		{letter: 'F', name: "ArrayJobId", head: "ARRAY_JOB_ID", cell: func(j slurmJob) string { first, _ := j.array(); return cmpOr(first, j.GetId()) }},
+		{letter: 'F', name: "ArrayJobId", head: "ARRAY_JOB_ID", cell: func(j slurmJob) string { first, _ := j.array(); return cmp.Or(first, j.GetId()) }},
 		{letter: 'K', name: "ArrayTaskId", head: "ARRAY_TASK_ID", cell: slurmJob.pendingIndices},
 		{letter: 'L', name: "TimeLeft", head: "TIME_LEFT", keepValue: true, cell: slurmJob.timeLeft},
 		{letter: 'M', name: "TimeUsed", head: "TIME", keepValue: true, cell: func(j slurmJob) string { return slurmTime(j.elapsed(), false) }, number: func(j slurmJob) int64 { return int64(j.elapsed()) }},
@@ -506,7 +506,7 @@ func (a *app) squeueOnce(ctx context.Context, given givenOptions, want queueFilt
 		jobs = foldArrays(jobs, slurmJob.pending)
 	}
 	slices.SortStableFunc(jobs, func(x, y slurmJob) int { return cmp.Compare(y.marketStartMs(), x.marketStartMs()) }) // Ties list the newest first.
-	order := cmpOr(given.last("sort"), a.env("SQUEUE_SORT"))
+	order := cmp.Or(given.last("sort"), a.env("SQUEUE_SORT"))
 	if order == "" {
 		order = squeueOrder
 		if given.has("start") {

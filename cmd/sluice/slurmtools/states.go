@@ -194,7 +194,7 @@ func (j slurmJob) slurmReason() string {
 		}
 		return "JobHeldUser"
 	case workload.Active:
-		return cmpOr(map[workload.Code]string{workload.CodeSilent: "NodeDown", workload.CodeIdle: "InactiveLimit"}[j.code()], "None")
+		return cmp.Or(map[workload.Code]string{workload.CodeSilent: "NodeDown", workload.CodeIdle: "InactiveLimit"}[j.code()], "None")
 	case workload.Queued:
 		if int64(j.spec.NotBefore) > j.wall() {
 			return "BeginTime"
@@ -273,7 +273,7 @@ func (j slurmJob) startMs() int64 {
 // beginMs returns when a job started or is expected to. A configuring job reports when it got its nodes. A job
 // that ended without starting reports its end, as under Slurm, since clients compute with both.
 func (j slurmJob) beginMs() int64 {
-	if start := firstNonZero(j.startMs(), j.expectedMs()); start != 0 {
+	if start := cmp.Or(j.startMs(), j.expectedMs()); start != 0 {
 		return start
 	}
 	if j.queueState() == "CONFIGURING" {
@@ -375,7 +375,7 @@ func (j slurmJob) batchHost() string {
 
 func (j slurmJob) partition() string { return j.env("SLURM_JOB_PARTITION", slurmPartition) }
 func (j slurmJob) qos() string {
-	return j.env("SLURM_JOB_QOS", cmpOr(string(j.spec.Value.Priority), "normal"))
+	return j.env("SLURM_JOB_QOS", cmp.Or(string(j.spec.Value.Priority), "normal"))
 }
 
 // slurmPartition is the name of the only partition.
@@ -418,13 +418,6 @@ func slurmExit(code int) string {
 		return fmt.Sprintf("0:%d", code-128)
 	}
 	return fmt.Sprintf("%d:0", code)
-}
-
-func cmpOr(a, b string) string {
-	if a != "" {
-		return a
-	}
-	return b
 }
 
 // splitCommas splits a comma-separated list and drops empty items.

@@ -2,6 +2,7 @@ package slurmtools
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -120,11 +121,11 @@ func (a *app) testOnly(ctx context.Context, c *client.Client, j slurm.Job) error
 	text := "nothing was submitted; the job could be, in partition " + shown.partition()
 	if start := a.dryRunJob.GetExpectedStartMs(); start != 0 {
 		start = max(shown.now+start-a.dryRunJob.GetSubmittedMs(), int64(j.Spec.NotBefore))
-		text = fmt.Sprintf("Job 0 to start at %s using %d processors on nodes %s in partition %s", slurmStamp(start, ""), shown.cpuCount(), cmpOr(slurm.Compress(shown.nodes), "(any)"), shown.partition())
+		text = fmt.Sprintf("Job 0 to start at %s using %d processors on nodes %s in partition %s", slurmStamp(start, ""), shown.cpuCount(), cmp.Or(slurm.Compress(shown.nodes), "(any)"), shown.partition())
 	} else if shown.code() != "" && shown.code() != workload.CodeNew {
 		text += "; no start time is known: " + a.dryRunJob.GetReason().GetText()
 	}
-	fmt.Fprintf(a.err, "%s: %s\n", cmpOr(j.Tool(), "sbatch"), clean(text))
+	fmt.Fprintf(a.err, "%s: %s\n", cmp.Or(j.Tool(), "sbatch"), clean(text))
 	return nil
 }
 
@@ -158,7 +159,7 @@ func (a *app) submitSlurm(ctx context.Context, c *client.Client, j slurm.Job, dr
 		return nil, err
 	}
 	for _, line := range j.Given {
-		fmt.Fprintf(a.err, "%s: %s\n", cmpOr(j.Tool(), "sbatch"), clean(line))
+		fmt.Fprintf(a.err, "%s: %s\n", cmp.Or(j.Tool(), "sbatch"), clean(line))
 	}
 	if !j.Quiet && (!j.Parsable || !oneStream(a.out, a.err)) {
 		a.warnSlurm(j)

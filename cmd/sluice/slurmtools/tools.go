@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -136,7 +137,7 @@ func (a *app) fitSlurm(ctx context.Context, c *client.Client, j *slurm.Job) erro
 	j.Spec.Tenant = ""
 	if own := defaultAccount(callerOf(ctx, c)); own != "default" && own != "" {
 		pays, j.Spec.Tenant = "tenant "+own, workload.TenantName(own)
-		j.Spec.Run.Env["SLURM_JOB_ACCOUNT"] = cmpOr(j.Spec.Run.Env["SLURM_JOB_ACCOUNT"], own)
+		j.Spec.Run.Env["SLURM_JOB_ACCOUNT"] = cmp.Or(j.Spec.Run.Env["SLURM_JOB_ACCOUNT"], own)
 	}
 	if named && string(j.Spec.Tenant) != j.Account {
 		j.Warnings = append(j.Warnings, slurm.Warning{At: "account", Option: "--account", Text: fmt.Sprintf("%q is no tenant here; %s pays", j.Account, pays)})

@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,9 +48,9 @@ func (a *app) scontrolUpdate(ctx context.Context, words []string) error {
 	}
 	switch {
 	case found == 0:
-		return workload.Errorf(workload.NotFound, "scontrol update: Invalid job id specified: %s", cmpOr(u.Jobs, u.Named))
+		return workload.Errorf(workload.NotFound, "scontrol update: Invalid job id specified: %s", cmp.Or(u.Jobs, u.Named))
 	case len(live) == 0:
-		return workload.Errorf(workload.Conflict, "scontrol update: Job has already finished: %s", cmpOr(u.Jobs, u.Named)).Hint("to run it again, submit it again")
+		return workload.Errorf(workload.Conflict, "scontrol update: Job has already finished: %s", cmp.Or(u.Jobs, u.Named)).Hint("to run it again, submit it again")
 	}
 	for _, note := range u.Notes {
 		fmt.Fprintf(a.err, "warning: %s\n", note)

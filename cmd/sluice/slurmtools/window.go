@@ -1,6 +1,7 @@
 package slurmtools
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -81,7 +82,7 @@ func (j slurmJob) wasIn(state string, from, to int64) bool {
 	start, end := j.startMs(), j.finishedMs()
 	switch state {
 	case "PENDING":
-		until := firstNonZero(start, end)
+		until := cmp.Or(start, end)
 		return j.eligibleMs() <= to && (until == 0 || until >= from)
 	case "RUNNING":
 		return start != 0 && start <= to && (end == 0 || end >= from)

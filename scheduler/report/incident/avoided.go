@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 // outage gathers the devices that avoid one pool, or one miner on one node.
@@ -89,7 +90,7 @@ func (o *outage) describe() Incident {
 	i, a := o.Incident, o.avoid
 	where := string(i.Node)
 	if len(o.nodes) > 1 {
-		where = count(len(o.nodes), "node")
+		where = display.Count(len(o.nodes), "node")
 	}
 	i.What, i.Command = FormatDevices(i.Devices), getDocument(i.Document)
 	switch a.Cause {

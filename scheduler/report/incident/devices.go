@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 // Spans of the real clock, in milliseconds.
@@ -323,14 +324,14 @@ func (l *list) findNodeFaults() {
 				}
 			}
 			i.Key, i.Kind, i.Code = key(NotHeard, string(id)), NotHeard, string(workload.CodeSilent)
-			i.Text = fmt.Sprintf("Node %s is silent; its %s may still follow the last orders", id, count(len(n.Devices), "device"))
+			i.Text = fmt.Sprintf("Node %s is silent; its %s may still follow the last orders", id, display.Count(len(n.Devices), "device"))
 			i.Next, i.Command = "check its agent and its network; if it is powered off, fence it", "sluice node fence "+string(id)
 			i.Cost = l.worth.sum(n.Devices, l.standsStill)
 			l.add(i)
 			continue
 		case "fenced":
 			i.Key, i.Kind, i.Code = key(Fenced, string(id)), Fenced, string(workload.CodeFenced)
-			i.Text = fmt.Sprintf("Node %s is powered off, as %s said; its %s are used again after it has booted", id, n.FencedBy, count(len(n.Devices), "device"))
+			i.Text = fmt.Sprintf("Node %s is powered off, as %s said; its %s are used again after it has booted", id, n.FencedBy, display.Count(len(n.Devices), "device"))
 			i.Next, i.Command = "boot it, or reboot it if it still runs", "sluice node show "+string(id)
 			i.Cost = l.worth.sum(n.Devices, func(state.Device) bool { return true })
 			l.add(i)

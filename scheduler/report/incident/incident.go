@@ -279,10 +279,3 @@ func FormatDevices(ids []workload.DeviceID) string {
 	}
 	return string(ids[0].Node()) + "/" + strings.Join(runs, ", ")
 }
-
-func count(n int, word string) string {
-	if n == 1 {
-		return "1 " + word
-	}
-	return fmt.Sprintf("%d %ss", n, word)
-}

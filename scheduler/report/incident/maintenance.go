@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 // overdue is how long a step of a maintenance may take before a person should look.
@@ -96,7 +97,7 @@ func (l *list) failsJobs(v state.Verdict, i Incident) {
 		jobs[n] = id.String()
 	}
 	i.Key, i.Kind, i.Code = key(FailsJobs, string(i.Node)), FailsJobs, string(workload.CodeNodeFault)
-	i.Text = fmt.Sprintf("%s in a row failed quickly on node %s (job %s)", count(v.Strikes, "attempt"), i.Node, strings.Join(jobs, ", "))
+	i.Text = fmt.Sprintf("%s in a row failed quickly on node %s (job %s)", display.Count(v.Strikes, "attempt"), i.Node, strings.Join(jobs, ", "))
 	if v.Proven > 0 {
 		i.Text += fmt.Sprintf(", and after %d of them the job ran well elsewhere", v.Proven)
 	}

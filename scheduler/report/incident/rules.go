@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 // findLostServers reports a missing leader, unreachable servers and failing backups.
@@ -199,7 +200,7 @@ func (l *list) findUnheardOrders() {
 		}
 		doc := config.Key{Kind: d.Kind, Name: d.Name}
 		l.add(Incident{Key: key(OrderUnheard, d.Name), Kind: OrderUnheard, Code: "ORDER_UNHEARD", Place: placeOf(deaf[0]), Node: deaf[0].Node, Document: doc, What: doc.String(), Cost: Unpriced,
-			Text: fmt.Sprintf("The order to %s has not reached %s on %s, because of lost contact", o.Use, count(len(deaf), "device"), on),
+			Text: fmt.Sprintf("The order to %s has not reached %s on %s, because of lost contact", o.Use, display.Count(len(deaf), "device"), on),
 			Next: "check the node; it obeys once it reconnects", Command: "sluice node show " + nodes[0]})
 	}
 }

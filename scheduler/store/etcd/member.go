@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // etcd accepts a new member only after its members have been connected for five seconds.
@@ -150,7 +151,7 @@ func (s *Source) RemoveMember(ctx context.Context, name string) error {
 		if err == nil || errors.Is(rpctypes.Error(err), rpctypes.ErrMemberNotFound) {
 			return nil
 		}
-		pause(ctx, time.Second/2)
+		pace.Sleep(ctx, time.Second/2)
 		if ctx.Err() != nil { // The removed member may have been the endpoint or the leader.
 			return s.failure("remove member "+name, err)
 		}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Watch delivers the policy after every change. Each delivery is a whole
@@ -19,7 +21,7 @@ func (s *Source) Watch(ctx context.Context, after int64) <-chan config.Snapshot 
 		for ctx.Err() == nil {
 			snap, at, err := s.read(ctx)
 			if err != nil {
-				pause(ctx, s.probe/10)
+				pace.Sleep(ctx, s.probe/10)
 				continue
 			}
 			if at.raw != seen.raw && (seen.raw != 0 || snap.Regressed || snap.Revision > after) {
@@ -56,7 +58,7 @@ func (s *Source) await(ctx context.Context, since position) {
 			return
 		case resp, ok := <-ch:
 			if !ok || resp.Err() != nil {
-				pause(ctx, s.probe/100)
+				pace.Sleep(ctx, s.probe/100)
 				return
 			}
 			if len(resp.Events) > 0 {
@@ -76,13 +78,4 @@ func (s *Source) wentBack(ctx context.Context, since position) bool {
 	defer cancel()
 	resp, err := s.client.Get(call, s.prefix+metaKey, clientv3.WithKeysOnly())
 	return err == nil && (resp.Header.Revision < since.raw || resp.Header.ClusterId != since.cluster)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
 }
