@@ -164,17 +164,13 @@ func secretListCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List the secrets that your jobs can name; never their values",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.ListSecrets(cmd.Context(), &sluicev1.ListSecretsRequest{})
 			if err != nil {
 				return err
 			}
 			return secretList().Show(&a.Printer, r.GetSecrets())
-		},
+		}),
 	}
 	a.AddListFlags(cmd)
 	return cmd
@@ -225,17 +221,13 @@ func secretDeleteCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"rm"},
 		Short:   "Delete a secret; jobs that name it do not start any more",
 		Args:    checkSecretNameArg,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			s, err := c.DeleteSecret(cmd.Context(), &sluicev1.DeleteSecretRequest{Name: args[0], Tenant: tenant, Person: person, Policy: policy})
 			if err != nil {
 				return err
 			}
 			return output.ShowOne(&a.Printer, s, (*sluicev1.Secret).GetName, func(s *sluicev1.Secret) { fmt.Fprintf(a.Out, "secret %s is deleted\n", s.GetName()) })
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&tenant, "tenant", "", "a tenant's secret, instead of yours")
 	cmd.Flags().StringVar(&person, "person", "", "another person's secret, for operators")

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload/display"
 )
@@ -19,17 +20,13 @@ func tokenListCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List the tokens of people, and valid join tokens",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.ListTokens(cmd.Context(), &sluicev1.ListTokensRequest{})
 			if err != nil {
 				return err
 			}
 			return tokenList(a).Show(&a.Printer, r.GetTokens())
-		},
+		}),
 	}
 	a.AddListFlags(cmd)
 	return cmd

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -25,11 +26,7 @@ func authorityCommand(a *command.App) *cobra.Command {
 			"needs it.\n\n" +
 			"Every server has the authority's key, until `keep` limits it to some servers.",
 		Args: command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.GetAuthority(cmd.Context(), &sluicev1.GetAuthorityRequest{})
 			if err != nil {
 				return err
@@ -39,7 +36,7 @@ func authorityCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			return showAuthority(a, r)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&pem, "pem", false, "print the certificates, as --cacert takes them, and nothing else")
 	cmd.AddCommand(authorityStepCommand(a, false), authorityStepCommand(a, true), authorityKeepCommand(a))

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/parts/doctor"
 	"github.com/sluice-project/sluice/workload"
@@ -154,11 +155,7 @@ func clusterTransferCommand(a *command.App) *cobra.Command {
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments([]string{"SERVER"}[:min(len(args), 1)]...)(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			r, err := c.TransferLeadership(cmd.Context(), &sluicev1.TransferLeadershipRequest{Server: strings.Join(args, "")})
 			if err != nil {
 				return err
@@ -170,7 +167,7 @@ func clusterTransferCommand(a *command.App) *cobra.Command {
 				}
 				fmt.Fprintf(a.Out, "%s leads in term %d, handed over by %s in %s\n", r.GetLeader(), r.GetTerm(), r.GetFrom(), display.Duration(r.GetMilliseconds()))
 			})
-		},
+		}),
 	}
 }
 

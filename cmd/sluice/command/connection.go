@@ -58,6 +58,18 @@ func (a *App) Connect() (*client.Client, error) {
 	return c, err
 }
 
+// Connected returns a RunE that connects and then calls run. A verb that first checks its input
+// or extends its timeout calls Connect itself.
+func (a *App) Connected(run func(*cobra.Command, []string, *client.Client) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := a.Connect()
+		if err != nil {
+			return err
+		}
+		return run(cmd, args, c)
+	}
+}
+
 // Dial returns a new client for addr, which has the form of --addr. The caller closes it.
 func (a *App) Dial(addr string) (*client.Client, error) {
 	r := a.Remote

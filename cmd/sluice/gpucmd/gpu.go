@@ -32,15 +32,11 @@ func Command(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List devices with their use, income, draw and reason",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			var currency string
 			node, known := string(where.Node), place.NewFleet(c)
 			where.Node = "" // The server filters by the node, and checks its name.
-			err = output.WatchList(cmd.Context(), &a.Printer, c, DeviceList(a, &currency), func() ([]*sluicev1.Gpu, error) {
+			err := output.WatchList(cmd.Context(), &a.Printer, c, DeviceList(a, &currency), func() ([]*sluicev1.Gpu, error) {
 				resp, err := c.ListGpus(cmd.Context(), &sluicev1.ListGpusRequest{Node: node})
 				if err != nil {
 					return nil, err
@@ -53,7 +49,7 @@ func Command(a *command.App) *cobra.Command {
 				warnOfUnusableMiners(cmd.Context(), a, c, node)
 			}
 			return err
-		},
+		}),
 	}
 	place.AddDeviceFlags(ls, &where, "only devices")
 	ls.Flags().Var(&kind, "kind", "only devices of this kind")

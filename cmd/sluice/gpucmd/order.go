@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -40,12 +41,8 @@ func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Comma
 			"--hall and --rack need the places above them only where the name is not unique.",
 		Example: "  sluice gpu " + verb + " n07/3 --reason \"fan swap\"\n  sluice gpu " + verb + " --hall air --rack r1 --for 2h",
 		Args:    g.checkArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			ctx := cmd.Context()
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
 			fleet := place.NewFleet(c)
 			if err := g.checkOrder(ctx, fleet, inAdvance); err != nil {
 				return err
@@ -58,7 +55,7 @@ func gpuOverrideCommand(a *command.App, verb, rule, summary string) *cobra.Comma
 				overrides = append(overrides, policycmd.Override{Name: overrideName(s), Rule: policycmd.RenderScope(s) + rule + "\n"})
 			}
 			return policycmd.ApplyOverrides(ctx, a, verb, overrides, o, strings.ToUpper(verb[:1])+verb[1:]+" "+g.String()+"?")
-		},
+		}),
 	}
 	if stopsJobs {
 		cmd.Long += "\n\nRunning jobs save a checkpoint and leave these devices."
@@ -90,12 +87,8 @@ func gpuResumeCommand(a *command.App) *cobra.Command {
 		Use:   "resume [DEVICE|NODE...]",
 		Short: "Return devices to Sluice's control after park, mine, train or pin",
 		Args:  g.checkArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			ctx := cmd.Context()
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
 			fleet := place.NewFleet(c)
 			if err := g.checkOrder(ctx, fleet, true); err != nil { // An Override may outlive its devices.
 				return err
@@ -104,12 +97,12 @@ func gpuResumeCommand(a *command.App) *cobra.Command {
 			for _, s := range g.scopes {
 				names = append(names, overrideName(s))
 			}
-			err = policycmd.RemoveOverrides(ctx, a, names, o, "Resume "+g.String()+"?")
+			err := policycmd.RemoveOverrides(ctx, a, names, o, "Resume "+g.String()+"?")
 			if workload.KindOf(err) == workload.NotFound {
 				return policycmd.ExplainMissingOverride(ctx, c, fleet, g.scopes, resumption, err)
 			}
 			return err
-		},
+		}),
 	}
 	o.AddFlags(cmd)
 	g.addFlags(cmd)

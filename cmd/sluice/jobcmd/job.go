@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/place"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
@@ -30,11 +31,7 @@ func Command(a *command.App) *cobra.Command {
 		Aliases: []string{"ls", "ps"},
 		Short:   "List jobs with their phase and its reason",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			req.All, req.Phases = all, canonicalPhases(req.Phases)
 			if mine {
 				me, err := c.GetCaller(cmd.Context(), &sluicev1.GetCallerRequest{})
@@ -58,7 +55,7 @@ func Command(a *command.App) *cobra.Command {
 				}
 				return jobsIn(cmd.Context(), c, where, resp.GetJobs())
 			})
-		},
+		}),
 	}
 	ls.Flags().BoolVarP(&all, "all", "a", false, "finished jobs too")
 	ls.Flags().BoolVar(&mine, "mine", false, "only your own jobs")
@@ -72,11 +69,7 @@ func Command(a *command.App) *cobra.Command {
 		Use:   "show JOB",
 		Short: "Show one job, its attempts and its document",
 		Args:  command.Arguments("JOB"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			sweep, err := listSweep(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
@@ -93,7 +86,7 @@ func Command(a *command.App) *cobra.Command {
 				showJob(a, j, sweep)
 				printFailure(cmd.Context(), c, a.Out, j)
 			})
-		},
+		}),
 	}
 	return a.WithClientFlags(command.Noun("job", "Submit, watch and cancel jobs", submitCommand(a), ls, show, logsCommand(a), waitCommand(a), cancelCommand(a),
 		holdCommand(a), releaseCommand(a), requeueCommand(a), execCommand(a), forwardCommand(a), signalCommand(a)))

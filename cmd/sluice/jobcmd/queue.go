@@ -49,11 +49,7 @@ func queueCommand(a *command.App, verb, short string, change func(context.Contex
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			ids, err := expandSweeps(cmd.Context(), c, args, verb == "requeue")
 			if err != nil {
 				return err
@@ -70,7 +66,7 @@ func queueCommand(a *command.App, verb, short string, change func(context.Contex
 				}
 			}
 			return nil
-		},
+		}),
 	}
 }
 

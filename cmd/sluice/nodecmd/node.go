@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/place"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
@@ -30,11 +31,7 @@ func Command(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List nodes: state, devices by use, power",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			fleet := place.NewFleet(c)
 			return output.WatchList(cmd.Context(), &a.Printer, c, nodeList(a), func() ([]*sluicev1.Node, error) {
 				resp, err := c.ListNodes(cmd.Context(), &sluicev1.ListNodesRequest{})
@@ -43,7 +40,7 @@ func Command(a *command.App) *cobra.Command {
 				}
 				return place.Filter(cmd.Context(), fleet, where, resp.GetNodes(), func(n *sluicev1.Node) bool { return where.Includes(place.Of(n, n.GetId())) })
 			})
-		},
+		}),
 	}
 	place.AddFlags(ls, &where, "only nodes")
 	a.AddListFlags(ls)

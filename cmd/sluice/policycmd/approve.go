@@ -20,11 +20,7 @@ func policyProposalsCommand(a *command.App) *cobra.Command {
 		Use:   "proposals [ID]",
 		Short: "List changes that wait for another person, or preview one of them",
 		Args:  cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			if len(args) == 0 {
 				m, err := c.ListProposals(cmd.Context(), &sluicev1.ListProposalsRequest{})
 				if err != nil {
@@ -37,7 +33,7 @@ func policyProposalsCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			return output.ShowOne(&a.Printer, p, (*sluicev1.Proposal).GetId, func(p *sluicev1.Proposal) { showProposal(a, p) })
-		},
+		}),
 	}
 	a.AddListFlags(cmd)
 	return cmd
@@ -103,11 +99,7 @@ func policyApproveCommand(a *command.App) *cobra.Command {
 			"is refused if the policy has changed since. On a terminal it shows the proposal\n" +
 			"and asks first.",
 		Args: command.Arguments("ID"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			req.Id = args[0]
 			if a.InTTY && a.ErrTTY {
 				p, err := fetchProposal(cmd.Context(), a, c, args[0])
@@ -128,7 +120,7 @@ func policyApproveCommand(a *command.App) *cobra.Command {
 				}
 			}
 			return sendProposalDecision(cmd.Context(), a, c, req, "is in force")
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask")
@@ -143,14 +135,10 @@ func policyRejectCommand(a *command.App) *cobra.Command {
 		Use:   "reject ID",
 		Short: "Reject another person's proposal, or withdraw your own",
 		Args:  command.Arguments("ID"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			req.Id = args[0]
 			return sendProposalDecision(cmd.Context(), a, c, req, "is dropped")
-		},
+		}),
 	}
 	cmd.Flags().StringVarP(&req.Why, "comment", "m", "", "why, for the record")
 	return cmd

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -26,18 +27,14 @@ func TargetCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List targets with their goal, progress and cost",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			var currency string
 			return output.WatchList(cmd.Context(), &a.Printer, c, targetList(&currency), func() ([]*sluicev1.TargetStatus, error) {
 				resp, err := c.ListTargets(cmd.Context(), &sluicev1.ListTargetsRequest{})
 				currency = resp.GetCurrency()
 				return resp.GetTargets(), err
 			})
-		},
+		}),
 	}
 	a.AddListFlags(ls)
 	a.AddWatchFlag(ls)
@@ -50,17 +47,13 @@ func targetHistoryCommand(a *command.App) *cobra.Command {
 		Use:   "history TARGET",
 		Short: "Show a target's goal, result and cost by day",
 		Args:  command.Arguments("TARGET"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			h, err := c.GetTargetHistory(cmd.Context(), &sluicev1.GetTargetHistoryRequest{Name: args[0], Days: days})
 			if err != nil {
 				return err
 			}
 			return TargetDays(h.GetCurrency()).Show(&a.Printer, h.GetDays())
-		},
+		}),
 	}
 	cmd.Flags().Int64Var(&days, "days", 0, "how many, up to today; 30 if not given")
 	a.AddListFlags(cmd)
@@ -138,17 +131,13 @@ func ExplainTargetCommand(a *command.App) *cobra.Command {
 		Use:   "target TARGET",
 		Short: "Explain a target's effect on each place, and its cost",
 		Args:  command.Arguments("TARGET"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			e, err := c.ExplainTarget(cmd.Context(), &sluicev1.ExplainTargetRequest{Name: args[0]})
 			if err != nil {
 				return err
 			}
 			return output.ShowOne(&a.Printer, e, func(e *sluicev1.TargetExplanation) string { return e.GetTarget().GetName() }, func(e *sluicev1.TargetExplanation) { showTargetExplanation(a, e) })
-		},
+		}),
 	}
 }
 

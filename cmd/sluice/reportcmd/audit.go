@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
@@ -169,18 +170,14 @@ func auditHeadCommand(a *command.App) *cobra.Command {
 			"no earlier entry was altered or removed, even by the servers' administrators.",
 		Example: "  sluice audit head > head-$(date +%F).json",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.GetAuditHead(cmd.Context(), &sluicev1.GetAuditHeadRequest{})
 			if err != nil {
 				return err
 			}
 			_, err = a.Out.Write(append(wire.JSON(m), '\n'))
 			return err
-		},
+		}),
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/sitecmd"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -30,11 +31,7 @@ func reportCallsCommand(a *command.App) *cobra.Command {
 			"proves one of them.",
 		Example: "  sluice report calls --from 2026-11 --site north",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.ListCalls(cmd.Context(), req)
 			if err != nil {
 				return err
@@ -43,7 +40,7 @@ func reportCallsCommand(a *command.App) *cobra.Command {
 				fmt.Fprintln(a.Err, partialRecordWarning)
 			}
 			return gridCallList(a).Show(&a.Printer, m.GetCalls())
-		},
+		}),
 	}
 	addPeriodFlags(cmd.Flags(), &req.From, &req.To)
 	cmd.Flags().StringVar(&req.Site, "site", "", "those of one site alone")

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -19,11 +20,7 @@ func reportMonthsCommand(a *command.App) *cobra.Command {
 		Use:   "months",
 		Short: "List the months, and which are closed",
 		Args:  command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.ListMonths(cmd.Context(), &sluicev1.ListMonthsRequest{})
 			if err != nil {
 				return err
@@ -37,7 +34,7 @@ func reportMonthsCommand(a *command.App) *cobra.Command {
 				}
 			}
 			return nil
-		},
+		}),
 	}
 	a.AddListFlags(cmd)
 	return cmd
@@ -83,11 +80,7 @@ func reportCloseCommand(a *command.App) *cobra.Command {
 			"fact that arrives later, such as a price, is booked as a correction on the day of\n" +
 			"its arrival: sluice report pnl --by month,corrects.",
 		Args: command.Arguments("MONTH"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			req.Month = args[0]
 			m, err := c.CloseMonth(cmd.Context(), req)
 			if err != nil {
@@ -100,7 +93,7 @@ func reportCloseCommand(a *command.App) *cobra.Command {
 				}
 				fmt.Fprintf(a.Out, "%s is closed: net %s, digest %s\n", cli.Clean(m.GetMonth()), workload.Decimal(m.GetTotal().GetNet(), 2), cli.Clean(m.GetDigest()))
 			})
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&req.Note, "note", "", "note for the record")
 	cmd.Flags().BoolVar(&req.Unpriced, "unpriced", false, "close it though a price is missing")

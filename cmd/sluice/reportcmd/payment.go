@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/format/sheet"
 	"github.com/sluice-project/sluice/scheduler/store/books/export"
@@ -127,17 +128,13 @@ func paymentListCommand(a *command.App) *cobra.Command {
 			"files contain the column INCOME: every credit, and the part of each payout that\n" +
 			"no credit of its pool covers.",
 		Args: command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.ListPayments(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
 			return showPayments(a, m)
-		},
+		}),
 	}
 	addPaymentFilters(cmd, req)
 	cmd.Flags().StringVar(&req.ImportId, "import", "", "list this import's payments instead of a period, even after an undo")

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/store/books/export"
 	"github.com/sluice-project/sluice/workload/display"
@@ -21,17 +22,13 @@ func paymentImportsCommand(a *command.App) *cobra.Command {
 		Use:   "imports",
 		Short: "List the imported files of payments, including undone imports",
 		Args:  command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.ListImports(cmd.Context(), &sluicev1.ListImportsRequest{})
 			if err != nil {
 				return err
 			}
 			return importList(a).Show(&a.Printer, m.GetImports())
-		},
+		}),
 	}
 	a.AddListFlags(cmd)
 	return cmd
@@ -78,11 +75,7 @@ func paymentUndoCommand(a *command.App) *cobra.Command {
 			"lists the import, and you can import its file again.",
 		Example: "  sluice payment undo 3f9a1c07d2 --because 'amounts were satoshis'",
 		Args:    command.Arguments("IMPORT"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			req.Id = args[0]
 			m, err := c.UndoImport(cmd.Context(), req)
 			if err != nil {
@@ -94,7 +87,7 @@ func paymentUndoCommand(a *command.App) *cobra.Command {
 					fmt.Fprintf(a.Err, "note: other imports contain %d of them too, and still count\n", m.GetStaying())
 				}
 			})
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&req.Because, "because", "", "why, for the record")
 	return cmd

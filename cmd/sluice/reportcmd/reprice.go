@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -24,11 +25,7 @@ func reportRepriceCommand(a *command.App) *cobra.Command {
 			"without a price in the files stay unchanged.",
 		Example: "  sluice report reprice --from 2026-11 --site bratsk-1 --because 'network fee had a zero too many'",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.Reprice(cmd.Context(), req)
 			if err != nil {
 				return err
@@ -39,7 +36,7 @@ func reportRepriceCommand(a *command.App) *cobra.Command {
 					fmt.Fprintln(a.Err, "note:", cli.Clean(note))
 				}
 			})
-		},
+		}),
 	}
 	f := cmd.Flags()
 	f.StringVar(&req.From, "from", "", "first day, month or year: 2026-11-03, 2026-11 or 2026")

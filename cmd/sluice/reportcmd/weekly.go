@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/store/books/export"
@@ -69,17 +70,13 @@ func reportBridgeCommand(a *command.App) *cobra.Command {
 			"one counts only up to the same day and hour.",
 		Example: "  sluice report bridge --from 2026-11-09 --to 2026-11-15\n  sluice report bridge --from 2026-11 --against 2025-11",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.GetBridge(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
 			return showNetIncomeChange(a, m)
-		},
+		}),
 	}
 	f := cmd.Flags()
 	addPeriodFlags(f, &req.From, &req.To)
@@ -144,17 +141,13 @@ func reportCostsCommand(a *command.App) *cobra.Command {
 			"device-hours. They share the site's peak charges by kWh. Mining pays its share\n" +
 			"like a tenant, so the rows add up to the whole cost of power.",
 		Args: command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.GetTenantCosts(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
 			return showTenantCosts(a, m)
-		},
+		}),
 	}
 	addPeriodFlags(cmd.Flags(), &req.From, &req.To)
 	cmd.Flags().StringVar(&req.Site, "site", "", "only this site")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -19,11 +20,7 @@ func listCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List the services, with their replicas, load and earnings",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			r, err := c.ListServices(cmd.Context(), &sluicev1.ListServicesRequest{Tenants: tenants})
 			if err != nil {
 				return err
@@ -33,7 +30,7 @@ func listCommand(a *command.App) *cobra.Command {
 				currency = all[0].GetCurrency()
 			}
 			return serviceList(currency).Show(&a.Printer, r.GetServices())
-		},
+		}),
 	}
 	cmd.Flags().StringSliceVar(&tenants, "tenant", nil, "only these tenants")
 	a.AddListFlags(cmd)

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
@@ -27,11 +28,7 @@ func siteCallCommand(a *command.App) *cobra.Command {
 			"date, by the site's clock. Without --hours, the call covers the calendar's window.",
 		Example: "  sluice site call ejp tomorrow\n  sluice site call rate-cb 2027-01-12 --hours 06:00-09:00",
 		Args:    command.Arguments("CALENDAR", "DAY"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			name := strings.TrimPrefix(args[0], "Calendar/")
 			found, err := c.ListPolicies(cmd.Context(), &sluicev1.ListPoliciesRequest{Kind: string(config.KindCalendar), Name: name})
 			if err != nil {
@@ -64,7 +61,7 @@ func siteCallCommand(a *command.App) *cobra.Command {
 			}
 			o.CheckIndex = cmp.Or(o.CheckIndex, found.GetRevision()) // Fail rather than overwrite a date that somebody else adds meanwhile.
 			return policycmd.Apply(cmd.Context(), a, policycmd.Edit{File: "Calendar/" + name, Document: string(config.Render(docs[0]))}, o, "Apply?")
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&hours, "hours", "", "the hours of this call, such as 17:00-19:00")
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "take the call back")

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/place"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
@@ -36,11 +37,7 @@ func siteListCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List sites with their draw, cap and energy price",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			var currency string
 			l := output.List[site]{Noun: "sites", Currency: &currency, Name: site.GetName, Columns: []output.Column[site]{
 				{Name: "name", Header: "NAME", Cell: site.GetName},
@@ -64,7 +61,7 @@ func siteListCommand(a *command.App) *cobra.Command {
 				currency = s.GetCurrency()
 				return s.GetSites(), err
 			})
-		},
+		}),
 	}
 	a.AddListFlags(cmd)
 	a.AddWatchFlag(cmd)
@@ -260,12 +257,8 @@ func siteResumeCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resume [SITE]",
 		Short: "End a curtailment: the site's own cap and calendars apply again",
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			ctx := cmd.Context()
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
 			fleet := place.NewFleet(c)
 			status, err := a.ClusterStatus(ctx)
 			if err != nil {
@@ -291,7 +284,7 @@ func siteResumeCommand(a *command.App) *cobra.Command {
 				return policycmd.ExplainMissingOverride(ctx, c, fleet, []config.Scope{where}, how, err)
 			}
 			return err
-		},
+		}),
 	}
 	addPlaceFlags(cmd, &where)
 	o.AddFlags(cmd)

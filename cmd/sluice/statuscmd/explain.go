@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
 	"github.com/sluice-project/sluice/cmd/sluice/servicecmd"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
@@ -43,17 +44,13 @@ func ExplainCommand(a *command.App) *cobra.Command {
 		Use:   "job JOB",
 		Short: "Explain why a job waits or runs, and how to change that",
 		Args:  command.Arguments("JOB"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
 			e, err := c.ExplainJob(cmd.Context(), &sluicev1.ExplainJobRequest{Id: args[0]})
 			if err != nil {
 				return err
 			}
 			return output.ShowOne(&a.Printer, e, func(e *sluicev1.JobExplanation) string { return e.GetJob().GetId() }, func(e *sluicev1.JobExplanation) { showJobExplanation(a, e) })
-		},
+		}),
 	}
 	return a.WithClientFlags(command.Noun("explain", "Explain the decision about a device, job, service or target", gpu, job, servicecmd.ExplainCommand(a), policycmd.ExplainTargetCommand(a)))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/place"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
@@ -24,11 +25,7 @@ func IncidentCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"ls"},
 		Short:   "List incidents, the worst first, with their start, cost, next step and owner",
 		Args:    command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
+		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			latest, fleet := &sluicev1.ListIncidentsResponse{}, place.NewFleet(c)
 			req.Site, req.Node = string(where.Site), string(where.Node)
 			where.Site, where.Node = "", "" // The server filters by these, and checks their names.
@@ -40,7 +37,7 @@ func IncidentCommand(a *command.App) *cobra.Command {
 				latest.Currency, latest.MarketMs = m.GetCurrency(), m.GetMarketMs()
 				return place.Filter(cmd.Context(), fleet, where, m.GetIncidents(), func(i *sluicev1.Incident) bool { return where.Includes(place.Of(i, i.GetNode())) })
 			})
-		},
+		}),
 	}
 	f := ls.Flags()
 	place.AddFlags(ls, &where, "only those")
