@@ -16,6 +16,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Maintenance holds a site's health check and maintenance commands. Each is a line for sh; an empty one is not
@@ -47,15 +48,8 @@ type maintenanceState struct {
 // maintenanceLoop advances a maintenance and repeats the node's checks.
 func (a *Agent) maintenanceLoop(ctx context.Context) {
 	a.wg.Go(func() { a.checkLoop(ctx) })
-	ticker := time.NewTicker(a.config.SampleEvery)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			a.call(ctx, a.advanceMaintenance)
-		}
+	for range pace.Every(ctx, a.config.SampleEvery) {
+		a.call(ctx, a.advanceMaintenance)
 	}
 }
 

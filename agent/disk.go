@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 	"github.com/sluice-project/sluice/workload/training"
 )
 
@@ -34,15 +35,8 @@ const (
 
 // pruneLoop removes old runs, and ends the jobs that fill the disk.
 func (a *Agent) pruneLoop(ctx context.Context) {
-	tick := time.NewTicker(diskCheckEvery)
-	defer tick.Stop()
 	pruned, pause, wasFull := time.Now(), time.Duration(0), false
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range pace.Every(ctx, diskCheckEvery) {
 		jobs := make(chan []runner.DiskJob, 1)
 		a.call(ctx, func() { jobs <- a.diskJobs() })
 		var live []runner.DiskJob

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/agent/nodepower"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/atomicfile"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // NodePower says what a node draws besides its devices. The zero value counts nothing.
@@ -67,14 +68,7 @@ func (a *Agent) meterLoop(ctx context.Context) {
 	if meter == nil {
 		return
 	}
-	ticker := time.NewTicker(positiveOr(a.config.NodePower.Every, 5*time.Second))
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	for range pace.Every(ctx, positiveOr(a.config.NodePower.Every, 5*time.Second)) {
 		limited, cancel := context.WithTimeout(ctx, meterTimeout)
 		watts, err := meter(limited)
 		cancel()

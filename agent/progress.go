@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // progressEvery is how often the shims of training runs are asked how far they
@@ -20,14 +21,7 @@ const progressEvery = 2 * time.Second
 // progressLoop asks each shim what its workload says of itself and passes on
 // what changed: the newest state alone, never a message for every step.
 func (a *Agent) progressLoop(ctx context.Context) {
-	tick := time.NewTicker(min(progressEvery, a.config.SampleEvery))
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range pace.Every(ctx, min(progressEvery, a.config.SampleEvery)) {
 		asked := make(chan []reconcile.Run, 1)
 		a.call(ctx, func() {
 			var runs []reconcile.Run

@@ -4,6 +4,7 @@ package pace
 
 import (
 	"context"
+	"iter"
 	"time"
 )
 
@@ -14,4 +15,23 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	case <-time.After(d):
 	}
 	return ctx.Err() == nil
+}
+
+// Every yields the time once per interval until ctx ends, first after one interval. Like a
+// time.Ticker, it drops the ticks that a slow loop misses.
+func Every(ctx context.Context, interval time.Duration) iter.Seq[time.Time] {
+	return func(yield func(time.Time) bool) {
+		ticker := time.NewTicker(interval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case now := <-ticker.C:
+				if !yield(now) {
+					return
+				}
+			}
+		}
+	}
 }

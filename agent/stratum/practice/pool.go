@@ -175,20 +175,13 @@ func (p *Pool) drop(c *conn) {
 
 // issue replaces the job on schedule.
 func (p *Pool) issue(ctx context.Context) {
-	t := time.NewTicker(p.cfg.JobEvery)
-	defer t.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-t.C:
-			p.mu.Lock()
-			if p.age++; p.age >= p.cfg.BlockEvery {
-				p.newBlock([32]byte{})
-			}
-			p.newJob(now)
-			p.mu.Unlock()
+	for now := range pace.Every(ctx, p.cfg.JobEvery) {
+		p.mu.Lock()
+		if p.age++; p.age >= p.cfg.BlockEvery {
+			p.newBlock([32]byte{})
 		}
+		p.newJob(now)
+		p.mu.Unlock()
 	}
 }
 

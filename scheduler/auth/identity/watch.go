@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // recheckInterval is how often open streams are authorized again. With the log's delay, a revoked
@@ -57,14 +58,7 @@ func (o *openStreams) add(s *openStream) (done func()) {
 
 // Watch ends the streams of callers who have lost their rights, until ctx ends.
 func (g *Guard) Watch(ctx context.Context) error {
-	tick := time.NewTicker(recheckInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
+	for range pace.Every(ctx, recheckInterval) {
 		g.open.mu.Lock()
 		all := slices.Collect(maps.Keys(g.open.all))
 		g.open.mu.Unlock()
@@ -78,6 +72,7 @@ func (g *Guard) Watch(ctx context.Context) error {
 			}
 		}
 	}
+	return ctx.Err()
 }
 
 // reauthorize checks whether a stream could be opened now. It does not verify the certificate

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // The first command after an outage would book all of it at the rates of the last plan. A leader
@@ -28,14 +29,7 @@ type coverage struct {
 
 // watchCoverage runs on every server, so that a new leader knows until when the old one watched.
 func (s *Service) watchCoverage(ctx context.Context) error {
-	tick := time.NewTicker(coverageEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
+	for range pace.Every(ctx, coverageEvery) {
 		_, known := s.replica.Leader()
 		if s.replica.IsLeader() || (known && time.Since(s.replica.LastContact()) < leaderContact) {
 			v := s.View()
@@ -44,6 +38,7 @@ func (s *Service) watchCoverage(ctx context.Context) error {
 			s.coverage.mu.Unlock()
 		}
 	}
+	return ctx.Err()
 }
 
 // admitCovered holds a command back while a lapse is not in the log.
@@ -100,17 +95,11 @@ func (s *Service) commitHere(ctx context.Context, c state.Command) error {
 // logLapses is a duty of the leader, which may be frozen without losing its term. A node's unseen
 // time ends when it registers, so a lapse ends all sessions.
 func (s *Service) logLapses(ctx context.Context) error {
-	tick := time.NewTicker(coverageEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
+	for range pace.Every(ctx, coverageEvery) {
 		if s.logLapse(ctx) {
 			s.parts.Nodes.Close()
 			s.parts.Nodes.Open()
 		}
 	}
+	return ctx.Err()
 }

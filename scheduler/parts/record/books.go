@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/audit"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 const (
@@ -22,15 +23,8 @@ const (
 // maintainBooks writes new bookings, and backfills from the history what the books missed. On a
 // server's first start with books, that is everything.
 func (s *Service) maintainBooks(ctx context.Context) error {
-	tick := time.NewTicker(writeBooksEvery)
-	defer tick.Stop()
 	logged := ""
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
+	for range pace.Every(ctx, writeBooksEvery) {
 		err := s.machine.books.Sync()
 		if upTo := s.machine.books.Missing(); err == nil && upTo > 0 && s.historyReadable() {
 			err = s.fillBooks(ctx, upTo)
@@ -53,6 +47,7 @@ func (s *Service) maintainBooks(ctx context.Context) error {
 			s.Logger.Error("the books are behind; trying again", "err", err)
 		}
 	}
+	return ctx.Err()
 }
 
 // fillBooks replays the history up to an entry and stores the bookings.

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // progressStore guards the progress reports of all running jobs.
@@ -46,16 +47,9 @@ func (s *Service) storeProgress(node workload.NodeID, runs []*sluicev1.RunProgre
 
 // recordSaves commits all due checkpoints in one entry, and reports idle and stalled jobs.
 func (s *Service) recordSaves(ctx context.Context) error {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	var idlers leader.IdleWatcher
 	var stalls leader.StallWatcher
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
+	for range pace.Every(ctx, time.Second) {
 		v := s.group.View()
 		s.usage.prune(v)
 		s.replicas.prune(v)
@@ -71,6 +65,7 @@ func (s *Service) recordSaves(ctx context.Context) error {
 			s.Logger.Warn("checkpoints were not recorded", "checkpoints", len(saves), "err", err)
 		}
 	}
+	return ctx.Err()
 }
 
 // finalProgress converts a run's last progress report to the form that the log keeps.

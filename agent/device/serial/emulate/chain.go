@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device/serial/bm"
+	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // Config of a Chain.
@@ -311,20 +312,13 @@ func (c *Chain) transmit(b []byte) error {
 const burst = 5 * time.Millisecond
 
 func (c *Chain) hashLoop(ctx context.Context) {
-	tick := time.NewTicker(burst)
-	defer tick.Stop()
 	h := newHasher()
 	last := time.Now()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-tick.C:
-			c.mu.Lock()
-			c.hash(h, now.Sub(last))
-			c.mu.Unlock()
-			last = now
-		}
+	for now := range pace.Every(ctx, burst) {
+		c.mu.Lock()
+		c.hash(h, now.Sub(last))
+		c.mu.Unlock()
+		last = now
 	}
 }
 
