@@ -15,9 +15,11 @@ $(BIN)/gotestsum: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ gotest.tools/gotestsum
 $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
+$(BIN)/govulncheck: test/tools/vulncheck/go.sum
+	@$(GO) build -C test/tools/vulncheck -o $@ golang.org/x/vuln/cmd/govulncheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint
+.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
 
 ## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
@@ -35,8 +37,8 @@ try-packages:
 	@$(PRIVATE) deploy/packages/check
 
 TESTS = $(PRIVATE) GO="$(GO)" $(BIN)/gotestsum --format pkgname --format-hide-empty-pkg --jsonfile .tmp/$@.json
-## test: every test in its short form, for newcomers and developers
-test: deps $(BIN)/gotestsum
+## test: every test in its short form, for newcomers and developers; tests skip without the programs of make deps
+test: $(BIN)/gotestsum
 	@$(TESTS) --hide-summary skipped --raw-command -- test/tools/test short $(TESTFLAGS)
 
 ## test-all: every test in full and under the race detector, with campaigns, upgrades and the reinstallation
@@ -218,3 +220,8 @@ lint: $(BIN)/staticcheck $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_m
 	@$(PRIVATE) $(GO) vet -tags real ./... && $(BIN)/staticcheck -tags real ./...
 	@cd $(WEB) && node_modules/.bin/tsc --noEmit
 	@$(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js .
+
+# Not part of .ci/run: it needs the network, and a new advisory would fail an unchanged commit.
+## vulncheck: look for known vulnerabilities in the Go code that Sluice calls (asks vuln.go.dev; ARGS="-db URL" for a mirror)
+vulncheck: $(BIN)/govulncheck
+	@$(PRIVATE) $(BIN)/govulncheck $(ARGS) ./...
