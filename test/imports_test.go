@@ -17,7 +17,7 @@ const module = "github.com/sluice-project/sluice/"
 var layers = []string{"model", "format", "auth", "decision", "report", "store", "connect", "replay", "parts", "web", "api"}
 
 // impure lists the imports that bring input, output, chance or concurrency.
-var impure = []string{module + "proto", "google.golang.org/", "context", "math/rand", "os", "net", "sync"}
+var impure = []string{module + "proto", module + "workload/pace", module + "workload/workers", module + "workload/atomicfile", "google.golang.org/", "context", "math/rand", "os", "net", "sync"}
 
 const pureReason = "the core is a function of values, so that every server, replay and simulation gets the same result"
 
@@ -237,7 +237,7 @@ func TestImportRule(t *testing.T) {
 			}
 			for _, imp := range p.Imports {
 				for _, bad := range rule.imports {
-					allowed := strings.HasPrefix(imp, module+"workload") || slices.Contains(rule.imports, "!"+imp)
+					allowed := (strings.HasPrefix(imp, module+"workload") && imp != bad) || slices.Contains(rule.imports, "!"+imp)
 					if prefixed(imp, bad) && !allowed {
 						t.Errorf("%s imports %s: %s", path, imp, rule.reason)
 					}

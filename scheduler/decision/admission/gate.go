@@ -19,7 +19,7 @@ type Gate struct {
 	unlisted config.Terms                         // These terms hold for a tenant without a document.
 }
 
-// NewGate reads a policy that state.Acting has returned.
+// NewGate reads each tenant's terms from the rules.
 func NewGate(v *state.View, policy config.Rules) *Gate {
 	g := &Gate{view: v, policy: policy, several: policy.DefaultLimitsApply(), terms: map[workload.TenantName]config.Terms{}, unlisted: policy.TermsOf("")}
 	for d := range policy.OfKind(config.KindTenant) {

@@ -25,8 +25,11 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 		if device.Sim || device.Assigned.Kind != workload.Mining || !(recent || switching) {
 			continue
 		}
+		followed := d.devices[id] != nil
 		u := d.usageOf(device)
-		if u.warm == 0 && justStarted(device, now) {
+		waitsForRate := device.Hashing != nil && *device.Hashing == state.Hashing{} // An earlier leader may have seen the start.
+		if u.warm == 0 && (justStarted(device, now) || (waitsForRate && !followed)) {
+			u.unreported = waitsForRate
 			warmup := rater.Rate(device).Warmup(device.Work.Coin, device.Work.Miner)
 			u.warm = device.Since.Add(min(warmup, maxWarmup) + DrawsEvery)
 		}

@@ -140,6 +140,8 @@ func TestAMinerWithoutARateIsBookedAfterItsWarmup(t *testing.T) {
 	if got := b.s.Book.Open.Of(benchGPU).Hash; got != 0 {
 		t.Errorf("during the warm-up: got the rate %d, want 0", got)
 	}
+	b.run(10 * time.Second)
+	b.draws = Draws{} // A new leader knows only the log.
 	b.run(2 * time.Minute)
 	if got, want := b.s.Book.Open.Of(benchGPU).Hash, b.gpu().Work.Hash; got != want || got == 0 {
 		t.Errorf("after the warm-up: got the rate %d, want the plan's %d", got, want)

@@ -83,6 +83,10 @@ func (t *tracker) follow(sample, booked int64) int64 {
 // followWatts is follow for a draw.
 func (t *tracker) followWatts(sample, booked int64) int64 {
 	if sample <= 0 {
+		return t.addWatts(sample, booked) // It drops a figure that stays missing.
+	}
+	t.missing = 0
+	if distance(sample, booked) < minWatts {
 		return booked
 	}
 	return t.follow(sample, booked)

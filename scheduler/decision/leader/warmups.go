@@ -31,6 +31,7 @@ type warmups struct {
 type start struct {
 	key     market.WarmupKey
 	since   workload.Instant
+	planned int64 // planned is the hashrate of the order, or 0 in a first trial.
 	samples []startSample
 	hashing int // hashing counts the samples with a rate.
 }
@@ -80,7 +81,7 @@ func (w *warmups) followNewStarts(v *state.View, now workload.Instant) {
 		key := rater.Rate(d).WarmupKey(d.Work.Coin, d.Work.Miner)
 		if followed[key] < maxStarts {
 			followed[key]++
-			w.starts[id] = &start{key: key, since: d.Since}
+			w.starts[id] = &start{key: key, since: d.Since, planned: d.Work.Hash}
 		}
 	}
 }
@@ -131,6 +132,9 @@ func (s *start) duration() (time.Duration, bool) {
 	var final mean
 	for _, sample := range s.samples[len(s.samples)-firstWindow:] {
 		final.add(sample.hashrate)
+	}
+	if s.hashing < startSamples && final.value < (workload.One-jump).Of(s.planned, workload.Down) {
+		return 0, false // Another order cut the start short.
 	}
 	low := func(sample startSample) bool {
 		return sample.hashrate <= (workload.One-jump).Of(final.value, workload.Down)

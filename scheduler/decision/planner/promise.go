@@ -24,7 +24,7 @@ type Promise struct {
 }
 
 // Promises returns the promises that a site is paid for at an instant. The policy must be converted to the
-// accounting currency (state.Acting).
+// accounting currency.
 func Promises(set config.Effective, name workload.SiteName, at workload.Instant) []Promise {
 	var out []Promise
 	forEachPromise(set.Set, name, at, func(p Promise, c *config.Calendar) {

@@ -39,7 +39,7 @@ func (s *siteNow) better(name string, o *config.Offer) {
 }
 
 // OfferSteps lists what a site is paid for power left undrawn and for calls from an instant
-// on: now, and every change within the span. The policy is converted (state.Acting).
+// on: now, and every change within the span.
 func OfferSteps(set config.Effective, name workload.SiteName, from, until workload.Instant) []ledger.OfferStep {
 	steps := []ledger.OfferStep{{At: from}}
 	site := set.Site(name)

@@ -252,7 +252,7 @@ func (m *Miner) check(bad report) {
 			bad(at+".algorithm", "%q is not one of the miner's algorithms", f.Algorithm)
 		case priced[f.Algorithm]:
 			bad(at+".algorithm", "%q is given twice", f.Algorithm)
-		case f.Fee > 0 && m.DevFee == 0: // Only devFee tells a node to expect connections to the developer's pool.
+		case f.Fee > 0 && m.DevFee == 0: // Only devFee tells a node how many shares may go to the developer's pool.
 			bad(at+".fee", "needs a devFee above 0%%: give the highest fee there, and list the algorithms without a fee here")
 		}
 		priced[f.Algorithm] = true

@@ -60,8 +60,8 @@ func (r Rating) reading(o Option) (Reading, bool) {
 		reading, ok = r.Own.Find(setting)
 		reading.Hashrate = nearestStep(reading.Hashrate, o.Mode.Hashrate)
 		reading.Watts = stepAbove(reading.Watts, o.Mode.Power)
-	} else if own, measured := r.Own.Find(setting); measured {
-		reading = cardReading(own, reading)
+	} else if i := r.Own.Index(setting, reading.Release); i >= 0 { // Another release's figures say nothing of the card.
+		reading = cardReading(r.Own[i], reading)
 	}
 	return reading, ok && reading.Hashrate > 0 && Plausible(reading.Hashrate, o.Mode.Hashrate)
 }

@@ -338,7 +338,7 @@ func (s *State) put(d Device) {
 }
 
 // account tells the book what a device does. A device on the way from one use
-// to another draws its idle power and earns nothing. Before version 12, a device
+// to another earns nothing, and counts as idle unless measured. Before version 12, a device
 // whose node is silent is presumed to do what it was told.
 func (s *State) account(d Device) {
 	if d.unseen() {

@@ -35,7 +35,7 @@ const (
 func (c Command) Needs() int {
 	tagged := newestOfCommand()(reflect.ValueOf(c))
 	// No tag covers a new value of an old field, which older servers refuse.
-	if c.Policy != nil && c.Policy.Documents.NamesStratum2() {
+	if c.Policy != nil && c.Policy.namesStratum2() {
 		return max(tagged, Version13)
 	}
 	if tagged >= Version12 {
@@ -54,6 +54,10 @@ func (c Command) Needs() int {
 		return Version10
 	}
 	return Version4
+}
+
+func (c *PolicyChanged) namesStratum2() bool {
+	return c.Documents.NamesStratum2() || (c.Delta != nil && config.NewSet(c.Delta.Put...).NamesStratum2())
 }
 
 // newKind reports a kind of command that version 4 lacks.

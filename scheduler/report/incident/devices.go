@@ -304,6 +304,9 @@ func Ends(past []ledger.Interval, since workload.Instant) int {
 		if iv.From < since || iv.Use.Kind != workload.Draining || was.Use.Kind != workload.Mining || was.Plan != iv.Plan {
 			continue
 		}
+		for i+1 < len(past) && past[i+1].Use == iv.Use && past[i+1].Plan == iv.Plan { // A new draw splits an interval.
+			i++
+		}
 		if i+1 == len(past) || (past[i+1].Use == was.Use && past[i+1].Plan == iv.Plan) {
 			n++
 		}

@@ -334,6 +334,7 @@ func TestEnds(t *testing.T) {
 	for i := range 3 {
 		crashes = append(crashes, span(workload.Instant(20*i), workload.Mining, 7, "KAS"), span(workload.Instant(20*i+10), workload.Draining, 7, ""))
 	}
+	crashes = slices.Insert(crashes, 2, span(15, workload.Draining, 7, "")) // The draw changes during a restart.
 	ordered := []ledger.Interval{span(0, workload.Mining, 7, "KAS"), span(10, workload.Draining, 8, ""), span(20, workload.Mining, 8, "RVN")}
 	if all, late, none := Ends(crashes, 0), Ends(crashes, 20), Ends(ordered, 0); all != 3 || late != 2 || none != 0 {
 		t.Errorf("%d, %d, %d", all, late, none)

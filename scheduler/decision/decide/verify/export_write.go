@@ -138,19 +138,6 @@ func (x *Program) WriteLP(w io.Writer) error {
 	return b.Flush()
 }
 
-// SplitJobs counts the jobs that a solution of the program, one value per
-// column, runs in part.
-func (x *Program) SplitJobs(values []float64) int {
-	const whole = 1e-6
-	n, last := 0, 0
-	for j, c := range x.cols {
-		if v := values[j]; c.job > 0 && c.job != last && v > whole && v < 1-whole {
-			n, last = n+1, c.job
-		}
-	}
-	return n
-}
-
 // Solver takes a linear program row by row, then column by column.
 type Solver interface {
 	AddRow(lo, up float64) int
