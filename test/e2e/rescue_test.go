@@ -182,7 +182,7 @@ func TestTheWorstDays(t *testing.T) {
 		s2.losesPower()
 		s3.losesPower()
 		s3.boots()
-		s3.shows("sluice doctor", `fail +leader .*rescue\.md`)
+		s3.shows("sluice doctor", `fail +leader .*recovery\.md`)
 		page := blocksOf(t, "admin/recovery.md", "Bring the cluster back", 2)
 		if said := s3.follows(page[0][:2]); !strings.Contains(said, "up to entry") || !strings.Contains(said, "next: "+page[0][2]) {
 			t.Errorf("recover says:\n%s", said)

@@ -33,6 +33,9 @@ const (
 
 // Needs is the version that a server must read to take the command.
 func (c Command) Needs() int {
+	if c.Raise != nil && c.Raise.To >= Version13 { // An older server must stop here. Earlier raises had a field that it lacked.
+		return c.Raise.To
+	}
 	tagged := newestOfCommand()(reflect.ValueOf(c))
 	// No tag covers a new value of an old field, which older servers refuse.
 	if c.Policy != nil && c.Policy.namesStratum2() {
