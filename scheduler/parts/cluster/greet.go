@@ -93,7 +93,7 @@ func (p Peer) Greet(ctx context.Context, r *sluicev1.JoinRequest) (*sluicev1.Gre
 	if err := identity.MaySpeakFor(identity.CallerFrom(ctx), identity.Server, r.Id); err != nil {
 		return nil, wire.ToStatus(err)
 	}
-	if why := p.s.removalReason(ctx, r); why != "" {
+	if why, _ := p.s.removalReason(ctx, r); why != "" { // The next greeting settles a doubt.
 		return &sluicev1.GreetResponse{Id: p.s.Self, Out: why}, nil
 	}
 	p.s.recordAddresses(raftlog.Server{ID: r.Id, Life: r.Life, Address: r.RaftAddress}, r.GrpcAddress)
@@ -110,25 +110,26 @@ func (s *Service) recordAddresses(m raftlog.Server, grpc string) {
 }
 
 // removalReason says why a server with a log no longer belongs to the cluster. It is empty if the server
-// belongs, or if this server is unsure: a wrong answer stops a healthy server.
-func (s *Service) removalReason(ctx context.Context, r *sluicev1.JoinRequest) string {
+// belongs, or if this server is unsure: a wrong answer stops a healthy server. An error says that a likely
+// removal could not be confirmed.
+func (s *Service) removalReason(ctx context.Context, r *sluicev1.JoinRequest) (string, error) {
 	v := s.View()
 	if n := len(v.Revived); n > 0 && 0 < r.LastIndex && r.LastIndex < v.Revived[n-1].Index {
 		why := fmt.Sprintf("the cluster was rebuilt without it at %s", v.Revived[n-1].At.Time().UTC().Format(time.RFC3339))
 		s.dismissed.note(r.Id, why)
-		return why
+		return why, nil
 	}
 	// A caller far ahead is of a cluster that was restored from this one.
 	if _, known := v.Servers[r.Id]; !known || r.LastIndex == 0 || r.LastIndex > v.Index+state.ReviveLeap/2 || !s.Leads() {
-		return ""
+		return "", nil
 	}
 	if seat, member := s.findMember(r.Id); member && seat.Life == r.Life {
-		return ""
+		return "", nil
 	}
-	if s.replica.Barrier(ctx) != nil { // it commits a removal that is under way, and fails for a deposed leader
-		return ""
+	if err := s.replica.Barrier(ctx); err != nil { // it commits a removal that is under way, and fails for a deposed leader
+		return "", err
 	}
-	return "it was removed"
+	return "it was removed", nil
 }
 
 // greetOthers runs for as long as the server does.

@@ -41,7 +41,11 @@ func (s *Service) addMember(ctx context.Context, r *sluicev1.JoinRequest) error 
 	if !s.Leads() { // until then its state may lack a restore or a server
 		return workload.Errorf(workload.NotLeader, "server %s does not lead", s.Self)
 	}
-	if why := s.removalReason(ctx, r); why != "" {
+	why, err := s.removalReason(ctx, r)
+	if err != nil { // Raft would add the voter even if the caller has hung up.
+		return err
+	}
+	if why != "" {
 		return workload.Errorf(workload.Denied, "server %s is out of the cluster: %s", r.Id, why)
 	}
 	was, member := s.findMember(r.Id)
