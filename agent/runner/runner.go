@@ -444,6 +444,9 @@ func (r *Runner) Extend(id string, deadline time.Duration, epoch workload.Epoch,
 // is reported by Ends.
 func (r *Runner) Stop(id string, sig unix.Signal, grace time.Duration) error {
 	_, err := r.ask(id, shim.Request{Op: "stop", Signal: int(sig), Grace: grace})
+	if errors.Is(err, io.EOF) && shim.ReadJSON(r.Dir(id), shim.ExitFile, new(shim.Exit)) == nil {
+		return nil // The workload and its shim ended before the answer went out.
+	}
 	return err
 }
 
