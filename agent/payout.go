@@ -129,9 +129,9 @@ func (a *Agent) payoutsChecked(checks []*payoutCheck) {
 }
 
 func (c *payoutCheck) judgeShares(stats mining.Stats, now time.Duration) {
-	look := diversion.Look{At: now, Stats: stats, Traffic: c.traffic}
-	look.Incomplete = look.Incomplete || c.unread != nil
-	if loss, diverts := c.watch.shares.Observe(look, c.run.Mine.DevFee); diverts {
+	sample := diversion.Sample{At: now, Stats: stats, Traffic: c.traffic}
+	sample.Incomplete = sample.Incomplete || c.unread != nil
+	if loss, diverts := c.watch.shares.Observe(sample, c.run.Mine.DevFee); diverts {
 		c.found = fmt.Sprintf("it sent about %d of %d shares to %s instead of pool %s, which is more than its devFee allows",
 			loss.Diverted, loss.Found, c.watch.meter.busiest.remote, c.run.Mine.Pool)
 	}

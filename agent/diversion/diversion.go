@@ -11,14 +11,14 @@ import (
 	"github.com/sluice-project/sluice/workload/mining"
 )
 
-// Spans are numbers of looks. Their times hold for the usual look every 15 s.
+// Spans are numbers of samples. Their times hold for the usual sample every 15 s.
 const (
-	// lagLooks is how late a miner may update its counters: 2 minutes.
-	lagLooks = 8
-	// windowLooks is when a window without a loss ends, so that honest hours earn no credit: 10 minutes.
-	windowLooks = 40
-	// feeCycleLooks is the span whose whole fee a miner may take at once: XMRig's 100 minutes.
-	feeCycleLooks = 400
+	// lagSamples is how late a miner may update its counters: 2 minutes.
+	lagSamples = 8
+	// windowSamples is when a window without a loss ends, so that honest hours earn no credit: 10 minutes.
+	windowSamples = 40
+	// feeCycleSamples is the span whose whole fee a miner may take at once: XMRig's 100 minutes.
+	feeCycleSamples = 400
 )
 
 const (
@@ -26,11 +26,11 @@ const (
 	tolerance workload.PPM = 100_000
 	// sigmas is by how many standard deviations a loss must exceed bad luck.
 	sigmas = 6
-	// maxShares bounds the shares of one look, so that no miner's answer overflows a sum.
+	// maxShares bounds the shares of one sample, so that no miner's answer overflows a sum.
 	maxShares = 1_000_000
 )
 
-// Traffic is what a miner has sent since the previous look, by the kernel's count.
+// Traffic is what a miner has sent since the previous sample, by the kernel's count.
 type Traffic struct {
 	ToPool, Elsewhere int64 // messages
 	Connected         bool  // The miner holds a connection to our pool.
@@ -38,8 +38,8 @@ type Traffic struct {
 	Incomplete        bool  // A connection to our pool has closed, and its count is lost.
 }
 
-// Look is one observation of a miner.
-type Look struct {
+// Sample is one observation of a miner.
+type Sample struct {
 	At    time.Duration // monotonic
 	Stats mining.Stats
 	Traffic
@@ -51,67 +51,67 @@ type Loss struct{ Found, Diverted int64 }
 // Watch is the state of one run of a miner. The zero value is ready.
 type Watch struct {
 	started   bool
-	last      Look
+	last      Sample
 	shareWork int64 // shareWork is the size of the newest accepted shares, in thousands of hashes.
 	window    window
 }
 
-// window holds the sums over some looks.
+// window holds the sums over some samples.
 type window struct {
-	looks, looksElsewhere int64
-	accepted              int64 // shares, by the miner's count
-	dueMilli              int64 // thousandths of shares
-	toPool, elsewhere     int64 // messages
+	samples, samplesElsewhere int64
+	accepted                  int64 // shares, by the miner's count
+	dueMilli                  int64 // thousandths of shares
+	toPool, elsewhere         int64 // messages
 }
 
-// Observe adds a look, and reports whether the miner diverts more than its fee.
-func (w *Watch) Observe(l Look, fee workload.PPM) (Loss, bool) {
-	if w.started && !l.Incomplete {
-		w.add(l)
+// Observe adds a sample, and reports whether the miner diverts more than its fee.
+func (w *Watch) Observe(s Sample, fee workload.PPM) (Loss, bool) {
+	if w.started && !s.Incomplete {
+		w.add(s)
 	}
-	w.started, w.last = true, l
+	w.started, w.last = true, s
 
 	sum := w.window
 	found := max(sum.accepted, sum.dueMilli/1000)
 	loss := Loss{Found: found, Diverted: min(found-sum.toPool, sum.elsewhere)}
 	excess := loss.Diverted - (fee+tolerance).Of(found, workload.Up)
-	if excess <= 0 && sum.looks >= windowLooks {
+	if excess <= 0 && sum.samples >= windowSamples {
 		w.window = window{}
 	}
-	grace := lagLooks + fee.Of(feeCycleLooks, workload.Up)
-	if sum.looksElsewhere <= grace {
+	grace := lagSamples + fee.Of(feeCycleSamples, workload.Up)
+	if sum.samplesElsewhere <= grace {
 		return loss, false
 	}
-	excess -= found * grace / sum.looks
+	excess -= found * grace / sum.samples
 	return loss, excess > 0 && excess*excess > sigmas*sigmas*found
 }
 
-func (w *Watch) add(l Look) {
+func (w *Watch) add(s Sample) {
 	before := w.last.Stats
-	if accepted := l.Stats.Accepted - before.Accepted; before.Accepted >= 0 && accepted > 0 {
+	if accepted := s.Stats.Accepted - before.Accepted; before.Accepted >= 0 && accepted > 0 {
 		w.window.accepted += min(accepted, maxShares)
-		w.shareWork = (l.Stats.Work - before.Work) / accepted
+		w.shareWork = (s.Stats.Work - before.Work) / accepted
 	}
-	w.window.dueMilli += min(w.dueMilli(l), maxShares*1000)
-	w.window.toPool += l.ToPool
-	w.window.elsewhere += l.Elsewhere
-	w.window.looks++
-	if l.Elsewhere > 0 {
-		w.window.looksElsewhere++
+	w.window.dueMilli += min(w.dueMilli(s), maxShares*1000)
+	w.window.toPool += s.ToPool
+	w.window.elsewhere += s.Elsewhere
+	w.window.samples++
+	if s.Elsewhere > 0 {
+		w.window.samplesElsewhere++
 	}
 }
 
-// dueMilli estimates the thousandths of shares since the previous look, for a miner that does not count all of them.
-func (w *Watch) dueMilli(l Look) int64 {
-	size := max(l.Stats.Difficulty, w.shareWork)
+// dueMilli estimates the thousandths of shares since the previous sample, for a miner that does not count all of them.
+func (w *Watch) dueMilli(s Sample) int64 {
+	size := max(s.Stats.Difficulty, w.shareWork)
 	switch {
-	case !l.PoolUp || l.Stats.Idle || l.Stats.Hashrate <= 0:
+	case !s.PoolUp || s.Stats.Idle || s.Stats.Hashrate <= 0:
 		return 0
 	case size > 0:
-		hashes := workload.MulDiv(l.Stats.Hashrate, (l.At - w.last.At).Milliseconds(), 1_000_000, workload.Down)
+		hashes := workload.MulDiv(s.Stats.Hashrate, (s.At - w.last.At).Milliseconds(), 1_000_000, workload.Down)
 		return hashes / size
-	case !l.Connected: // The miner hashes without our pool's jobs, so its messages are another pool's shares.
-		return l.Elsewhere * 1000
+	case !s.Connected: // The miner hashes without our pool's jobs, so its messages are another pool's shares.
+		return s.Elsewhere * 1000
 	}
 	return 0
 }

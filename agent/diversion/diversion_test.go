@@ -16,7 +16,7 @@ type miner struct {
 	fee       workload.PPM
 	diverts   func(at time.Duration) bool
 	countsAll bool // Its counter includes the shares that went elsewhere.
-	alter     func(*Look)
+	alter     func(*Sample)
 }
 
 // stopsAfter returns when a watch stops the miner, or 0 if the miner lasts a day.
@@ -42,11 +42,11 @@ func (m miner) stopsAfter(seed uint64) time.Duration {
 				stats.Accepted++
 			}
 		}
-		look := Look{at, stats, traffic}
+		sample := Sample{at, stats, traffic}
 		if m.alter != nil {
-			m.alter(&look)
+			m.alter(&sample)
 		}
-		if _, stop := w.Observe(look, m.fee); stop {
+		if _, stop := w.Observe(sample, m.fee); stop {
 			return at
 		}
 	}
@@ -64,13 +64,13 @@ func TestHonestMinersLastADay(t *testing.T) {
 		"a fee of 20 % at once":     {fee: 200_000, diverts: minutesOf(20, 100), every: time.Second},
 		"a counted fee":             {fee: 50_000, diverts: minutesOf(5, 100), countsAll: true},
 		"a share in 20 minutes":     {every: 20 * time.Minute},
-		"an overstated hashrate":    {alter: func(l *Look) { l.Stats.Hashrate += l.Stats.Hashrate / 20 }},
-		"no statistics":             {alter: func(l *Look) { l.Stats = mining.Unknown }},
-		"a pool outage":             {alter: func(l *Look) { l.Stats.Accepted, l.Traffic = 0, Traffic{Elsewhere: 3} }},
-		"a pool that never answers": {alter: func(l *Look) { l.Stats.Accepted = 0 }},
-		"a pool that hangs up":      {alter: func(l *Look) { l.ToPool, l.Incomplete = 0, true }},
-		"a broken card":             {alter: func(l *Look) { l.Stats.Accepted, l.ToPool, l.Elsewhere = 0, 0, 0 }},
-		"an absurd hashrate":        {alter: func(l *Look) { l.Stats.Hashrate = math.MaxInt64 }},
+		"an overstated hashrate":    {alter: func(s *Sample) { s.Stats.Hashrate += s.Stats.Hashrate / 20 }},
+		"no statistics":             {alter: func(s *Sample) { s.Stats = mining.Unknown }},
+		"a pool outage":             {alter: func(s *Sample) { s.Stats.Accepted, s.Traffic = 0, Traffic{Elsewhere: 3} }},
+		"a pool that never answers": {alter: func(s *Sample) { s.Stats.Accepted = 0 }},
+		"a pool that hangs up":      {alter: func(s *Sample) { s.ToPool, s.Incomplete = 0, true }},
+		"a broken card":             {alter: func(s *Sample) { s.Stats.Accepted, s.ToPool, s.Elsewhere = 0, 0, 0 }},
+		"an absurd hashrate":        {alter: func(s *Sample) { s.Stats.Hashrate = math.MaxInt64 }},
 	} {
 		for seed := range uint64(20) {
 			if got := m.stopsAfter(seed); got != 0 {
@@ -86,11 +86,11 @@ func TestThievesAreStopped(t *testing.T) {
 		miner
 		within time.Duration
 	}{
-		"all, counted":               {miner{diverts: always, countsAll: true, alter: func(l *Look) { l.Stats.Difficulty = 0 }}, 20 * time.Minute},
+		"all, counted":               {miner{diverts: always, countsAll: true, alter: func(s *Sample) { s.Stats.Difficulty = 0 }}, 20 * time.Minute},
 		"all, uncounted":             {miner{diverts: always}, 20 * time.Minute},
-		"all, without our pool":      {miner{diverts: always, alter: func(l *Look) { l.Stats.Difficulty, l.Connected = 0, false }}, 20 * time.Minute},
+		"all, without our pool":      {miner{diverts: always, alter: func(s *Sample) { s.Stats.Difficulty, s.Connected = 0, false }}, 20 * time.Minute},
 		"half, uncounted":            {miner{diverts: minutesOf(1, 2)}, 90 * time.Minute},
-		"half, by its accepted work": {miner{diverts: minutesOf(1, 2), alter: func(l *Look) { l.Stats.Work, l.Stats.Difficulty = l.Stats.Accepted*l.Stats.Difficulty, 0 }}, 90 * time.Minute},
+		"half, by its accepted work": {miner{diverts: minutesOf(1, 2), alter: func(s *Sample) { s.Stats.Work, s.Stats.Difficulty = s.Stats.Accepted*s.Stats.Difficulty, 0 }}, 90 * time.Minute},
 		"a quarter":                  {miner{diverts: minutesOf(1, 4)}, 10 * time.Hour},
 		"after 12 honest hours":      {miner{diverts: func(at time.Duration) bool { return at > 12*time.Hour }}, 13 * time.Hour},
 	} {
