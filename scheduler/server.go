@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/authority"
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
 	"github.com/sluice-project/sluice/scheduler/parts/codestore"
+	"github.com/sluice-project/sluice/scheduler/parts/duties"
 	"github.com/sluice-project/sluice/scheduler/parts/grid"
 	"github.com/sluice-project/sluice/scheduler/parts/listeners"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
@@ -30,7 +31,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/prices"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/parts/rounds"
-	"github.com/sluice-project/sluice/scheduler/parts/services"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
 	"github.com/sluice-project/sluice/scheduler/parts/settings"
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
@@ -129,7 +129,6 @@ type Server struct {
 	prices    *prices.Service
 	rounds    *rounds.Service
 	sessions  *sessions.Service
-	services  *services.Service
 	authority *authority.Service
 	whatIf    *whatif.Service
 	draws     *metering.Recorder
@@ -208,9 +207,8 @@ func (s *Server) make() error {
 	s.prices = prices.New(s.env, s.cluster, s.machine, s.keys, conf.Replay)
 	s.rounds = rounds.New(s.env, s.cluster, observe)
 	s.sessions = sessions.New(s.env, sessions.Config{Keys: s.keys, Touched: s.machine.Touched, Count: count}, s.cluster)
-	s.services = services.New(s.env, s.cluster, s.sessions)
 	s.authority = authority.New(s.env, s.cluster, s.sessions, s.keys, shared.login)
-	s.whatIf = whatif.New(s.core(), conf.Log)
+	s.whatIf = whatif.New(s.core())
 	s.draws = metering.NewRecorder(s.core(), conf.Log)
 	s.grid = grid.New(s.env, s.cluster, s.keys, s.draws.GridSamples)
 	s.grid.ReportFrom(s.record.Power().Drawn)
@@ -223,13 +221,19 @@ func (s *Server) make() error {
 		return err
 	}
 	checks := s.env.Panics.Restarting("doctor", s.alarms.RunChecks(s.checkRegularly))
-	shadow := s.env.Panics.Restarting("shadow policy", s.whatIf.RunShadow)
 	s.cluster.Attach(cluster.Parts{
 		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
 		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics},
-		Duties:        []part.Loop{s.policy.Lead, s.prices.Lead, s.rounds.Lead, s.sessions.Lead, s.services.Lead, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead, shadow},
+		Duties:        []part.Loop{s.policy.Lead, s.rounds.Lead, s.sessions.Lead, s.runDuties, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead},
 	})
 	return nil
+}
+
+// runDuties does the leader's periodic work during a term.
+func (s *Server) runDuties(ctx context.Context) error {
+	leader := duties.Leader{Log: s.cluster, Clock: s.env.Clock, Logger: s.env.Logger, Nodes: s.sessions, Prices: s.prices, Grid: s.grid,
+		Round: s.rounds.Newest, Incidents: s.operator.Incidents, Shadow: s.whatIf.NextShadow}
+	return leader.Run(ctx, s.env.Panics)
 }
 
 func (s *Server) openKeys() (err error) {

@@ -255,7 +255,7 @@ func TestImportRule(t *testing.T) {
 func TestPartsKnowNoOtherPart(t *testing.T) {
 	t.Parallel()
 	var parts []string
-	for _, name := range strings.Fields("alarms authority cluster codestore grid listeners policy prices record rounds services sessions settings") {
+	for _, name := range strings.Fields("alarms authority cluster codestore duties grid listeners policy prices record rounds sessions settings") {
 		parts = append(parts, module+"scheduler/parts/"+name)
 	}
 	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts...)...).Output()

@@ -91,8 +91,7 @@ type Policies interface {
 
 // Prices come from the feeds.
 type Prices interface {
-	// Market is the market clock and its speed.
-	Market() (now workload.Instant, speed int64)
+	part.Market
 	// FeedFaults are the feeds that the leader cannot read now, by name.
 	FeedFaults(ctx context.Context) []*sluicev1.FeedFault
 	// ReadFeed reads a feed now. Errors: NotFound, NotLeader, and why it cannot be read.

@@ -338,6 +338,8 @@ func (f *fake) CaughtUp(context.Context) error {
 	return f.behind
 }
 
+func (f *fake) Wall() workload.Instant { return part.Wall() }
+
 func (f *fake) Market() (workload.Instant, int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -502,7 +504,7 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f, quiet()), metering.NewRecorder(f, quiet()), reports{}}
+	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), reports{}}
 }
 
 func newMetrics(core Core, conf metrics.Config) *metrics.Metrics {

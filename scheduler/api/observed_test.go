@@ -66,7 +66,7 @@ func TestOrderedAndSeenStandSideBySide(t *testing.T) {
 		}
 		s := workload.UnknownSample(d.ID, 0)
 		s.Hashrate, s.Watts, s.Pool = tt.rate, tt.watts, tt.pool
-		f := metering.NewSnapshot(v, nil)
+		f := metering.NewSnapshot(v, new(fake))
 		watts, estimated := f.Watts(&d, s)
 		if got := f.Mismatch(&d, s); got != tt.seen || watts != tt.draws || estimated != tt.estimated {
 			t.Errorf("%s: %q, %d W, estimated %v", name, got, watts, estimated)

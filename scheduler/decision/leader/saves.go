@@ -88,6 +88,15 @@ func sameSave(old, s checkpoint.Saved) bool {
 	return old.Step == s.Step && old.Path == s.Path && sameParts && s.AtMs-old.AtMs < saveToleranceMillis
 }
 
+// RunReports is what the nodes have said of running attempts.
+type RunReports struct {
+	// Used covers at least the attempts with a limit on idle time.
+	Used  map[workload.AttemptID]workload.Usage
+	Steps map[workload.AttemptID]int64
+	// Saves are the checkpoints that the log lacks.
+	Saves []state.JobSave
+}
+
 // saveEvery is the minimum time between two logged checkpoints of one part. The newest is logged.
 const saveEvery = 5 * time.Second
 

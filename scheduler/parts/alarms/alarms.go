@@ -1,4 +1,4 @@
-// Package alarms reports trouble: the leader records incidents in the log and sends notifications.
+// Package alarms reports trouble: the leader runs doctor's checks and sends notifications.
 package alarms
 
 import (
@@ -21,7 +21,7 @@ type Group interface {
 	Reach(ctx context.Context, addr string) (sluicev1.PeerClient, bool)
 }
 
-// Service notes incidents and sends notices.
+// Service sends notices.
 type Service struct {
 	part.Env
 	log  Group
@@ -41,10 +41,8 @@ func New(env part.Env, group Group, find func(context.Context) []incident.Incide
 	return &Service{Env: env, log: group, find: find, conf: conf, send: send}
 }
 
-// Lead records incidents and sends notifications during a term.
-func (s *Service) Lead(ctx context.Context) error {
-	return part.Run(ctx, s.Panics.Restarting("incidents", s.recordIncidents), s.notifying(s.notify))
-}
+// Lead sends notifications during a term.
+func (s *Service) Lead(ctx context.Context) error { return s.notifying(s.notify)(ctx) }
 
 // notifying runs a loop with the present notification settings, and restarts it after a panic.
 func (s *Service) notifying(loop func(context.Context, *notify.Config) error) part.Loop {

@@ -24,8 +24,8 @@ const (
 	maxNoticesShown = 3
 )
 
-// ven follows the events of one Signal.
-type ven struct {
+// VEN follows the events of one Signal.
+type VEN struct {
 	*Service
 	name    string
 	signal  *config.Signal
@@ -37,10 +37,15 @@ type ven struct {
 	historyAfter time.Time
 }
 
+// NewVEN returns the follower of a Signal. It has no connection yet.
+func (s *Service) NewVEN(name string, signal *config.Signal) *VEN {
+	return &VEN{Service: s, name: name, signal: signal, planner: eventPlanner{name: name, signal: signal}}
+}
+
 // followEvents keeps a site's orders in step with the events of a VTN. While the VTN cannot be
 // read, the orders stand as they are.
 func (s *Service) followEvents(ctx context.Context, name string, signal *config.Signal) {
-	v := ven{Service: s, name: name, signal: signal, planner: eventPlanner{name: name, signal: signal}}
+	v := s.NewVEN(name, signal)
 	for pause := time.Duration(0); part.Wait(ctx, nil, pause); pause = cmp.Or(signal.OpenADR.Every, defaultPollInterval) {
 		err := v.poll(ctx)
 		if ctx.Err() != nil {
@@ -54,10 +59,10 @@ func (s *Service) followEvents(ctx context.Context, name string, signal *config.
 	}
 }
 
-func (v *ven) now() workload.Instant { return v.Clock.At(v.log.View()) }
+func (v *VEN) now() workload.Instant { return v.Clock.At(v.log.View()) }
 
 // poll reads the events, commits their orders and sends their reports. It returns why a call may be missed.
-func (v *ven) poll(ctx context.Context) error {
+func (v *VEN) poll(ctx context.Context) error {
 	if v.client == nil {
 		t, err := v.transport(v.signal)
 		if err != nil {
@@ -73,10 +78,10 @@ func (v *ven) poll(ctx context.Context) error {
 	}
 	v.polled = time.Now()
 	// The present limits come first, because a long history takes long to read.
-	notices := v.order(ctx, events, behind)
+	notices := v.Order(ctx, events, behind)
 	if behind {
 		if all, read := v.readHistory(ctx); read {
-			events, notices = all, v.order(ctx, all, false)
+			events, notices = all, v.Order(ctx, all, false)
 		}
 	}
 	if unsent := v.report(ctx, events); ctx.Err() == nil {
@@ -86,7 +91,7 @@ func (v *ven) poll(ctx context.Context) error {
 	return cmp.Or(unfollowed, v.client.CheckProgram(ctx))
 }
 
-func (v *ven) readHistory(ctx context.Context) (events []openadr.Event, read bool) {
+func (v *VEN) readHistory(ctx context.Context) (events []openadr.Event, read bool) {
 	limited, cancel := context.WithTimeout(ctx, historyTimeout)
 	defer cancel()
 	events, err := v.client.History(limited, v.now())
@@ -97,8 +102,8 @@ func (v *ven) readHistory(ctx context.Context) (events []openadr.Event, read boo
 	return events, err == nil
 }
 
-// order commits an order for each limit. With keepPast it withdraws no order that is over.
-func (v *ven) order(ctx context.Context, events []openadr.Event, keepPast bool) []openadr.Notice {
+// Order commits an order for each limit. With keepPast it withdraws no order that is over.
+func (v *VEN) Order(ctx context.Context, events []openadr.Event, keepPast bool) []openadr.Notice {
 	view := v.log.View()
 	now := v.Clock.At(view)
 	p := v.planner.plan(view.Orders, events, now, view.Has(state.FeatureGridReports))

@@ -46,9 +46,9 @@ func idleWorld(t *testing.T) *world {
 }
 
 // newVEN returns what a new leader follows a VTN with.
-func (w *world) newVEN(signal config.Signal, url string) *ven {
+func (w *world) newVEN(signal config.Signal, url string) *VEN {
 	signal.Site, signal.OpenADR = "north", &config.OpenADR{URL: url, Program: "44", Levels: []int64{800, 300}}
-	return &ven{Service: w.Service, name: "vtn", signal: &signal, planner: eventPlanner{name: "vtn", signal: &signal}}
+	return w.NewVEN("vtn", &signal)
 }
 
 func TestOrdersKeepTheTimesOfTheContract(t *testing.T) {
@@ -143,7 +143,7 @@ func TestAMissedEventIsRecordedAndReportedOnce(t *testing.T) {
 	vtn.SetPast(shed("missed", start, `"reportDescriptors": [{"payloadType": "USAGE"}],`, 2))
 	vtn.Set(shed("next", start+2*workload.HourMillis, `"reportDescriptors": [{"payloadType": "BASELINE"}],`, 0))
 	vtn.Fail(false)
-	for _, leader := range []*ven{v, v, w.newVEN(signal, vtn.URL)} {
+	for _, leader := range []*VEN{v, v, w.newVEN(signal, vtn.URL)} {
 		if err := leader.poll(t.Context()); err != nil {
 			t.Fatal(err)
 		}

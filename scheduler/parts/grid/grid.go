@@ -3,7 +3,6 @@
 package grid
 
 import (
-	"context"
 	"sync"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -24,18 +23,18 @@ type Service struct {
 	sampleDraws DrawSampler
 	readDraw    DrawReader
 
+	// control keeps a meter open while it is judged, so that a closed one leaves no fault.
+	control sync.Mutex
+
 	mu     sync.Mutex
-	meters map[string]*meter              // The key is the name of a running signal.
+	meters map[string]*LiveMeter          // The key is the name of a running signal.
 	faults map[string]*sluicev1.FeedFault // The key is the signal's name.
 }
 
 // New returns a service that follows no signal yet.
 func New(env part.Env, log part.Log, keys part.Keys, looks DrawSampler) *Service {
-	return &Service{Env: env, log: log, keys: keys, sampleDraws: looks, meters: map[string]*meter{}, faults: map[string]*sluicev1.FeedFault{}}
+	return &Service{Env: env, log: log, keys: keys, sampleDraws: looks, meters: map[string]*LiveMeter{}, faults: map[string]*sluicev1.FeedFault{}}
 }
-
-// Lead records the draw and follows the signals.
-func (s *Service) Lead(ctx context.Context) error { return part.Run(ctx, s.record, s.follow) }
 
 // prices returns a lookup of the energy prices in a view.
 func prices(v *state.View) proof.Prices {

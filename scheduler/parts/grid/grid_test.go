@@ -91,7 +91,9 @@ func newWorld(t *testing.T, signals string) *world {
 	w.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	w.policy(signals)
 	done := make(chan error)
-	go func() { done <- w.Lead(t.Context()) }()
+	go func() {
+		done <- part.Run(t.Context(), w.Lead, w.RecordDraw().Repeat, part.Pass(w.ControlMeters).Repeat)
+	}()
 	t.Cleanup(func() { <-done })
 	return w
 }

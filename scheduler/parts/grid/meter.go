@@ -17,62 +17,88 @@ import (
 
 const controlInterval = 500 * time.Millisecond
 
-// meter joins the controller of a running Signal to its source and to the recorder of the draw.
-type meter struct {
+// LiveMeter joins the controller of a running Signal to its source and to the recorder of the draw.
+type LiveMeter struct {
 	mu sync.Mutex
 	*headroom.Controller
 	trouble error // It is the error of the connection or of the last message.
 }
 
-func (m *meter) setTrouble(err error) {
+func (m *LiveMeter) setTrouble(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.trouble = err
 }
 
-func (m *meter) addReading(at time.Time, watts int64) {
+// Report takes a reading of the meter.
+func (m *LiveMeter) Report(at time.Time, watts int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.AddReading(at, watts)
 }
 
-// followMeter keeps a Signal's orders in step with its meter.
-func (s *Service) followMeter(ctx context.Context, name string, signal *config.Signal) {
-	m := &meter{Controller: headroom.New(config.Document{Kind: config.KindSignal, Name: name, Signal: signal}, time.Now())}
+// OpenMeter puts a Signal under control until CloseMeter. The caller supplies the readings.
+func (s *Service) OpenMeter(signal config.Document) *LiveMeter {
+	m := &LiveMeter{Controller: headroom.New(signal, s.Clock.Time())}
 	s.mu.Lock()
-	s.meters[name] = m
-	s.mu.Unlock()
-	defer func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		delete(s.meters, name)
-	}()
+	defer s.mu.Unlock()
+	s.meters[signal.Name] = m
+	return m
+}
 
+// CloseMeter ends the control of a Signal. Its orders stay.
+func (s *Service) CloseMeter(name string) {
+	s.control.Lock()
+	defer s.control.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.meters, name)
+}
+
+// readMeter passes on the readings of a Signal's meter until ctx ends.
+func (s *Service) readMeter(ctx context.Context, d config.Document) {
+	m := s.OpenMeter(d)
+	defer s.CloseMeter(d.Name)
 	read := s.listen
-	if signal.Meter.Prometheus != "" {
+	if d.Signal.Meter.Prometheus != "" {
 		read = s.poll
 	}
-	var reading sync.WaitGroup
-	defer reading.Wait()
-	reading.Go(func() {
-		for pause := time.Duration(0); part.Wait(ctx, nil, pause); pause = retryEvery {
-			m.setTrouble(read(ctx, signal, m))
-		}
-	})
-
-	for part.Wait(ctx, nil, controlInterval) {
-		v := s.log.View()
-		want, fault := m.decide(v, s.Clock.At(v))
-		s.setFault(name, fault)
-		s.syncOrders(ctx, name, want, nil, "no cap holds at the meter")
+	for pause := time.Duration(0); part.Wait(ctx, nil, pause); pause = retryEvery {
+		m.setTrouble(read(ctx, d.Signal, m))
 	}
 }
 
+// ControlMeters is the duty that keeps the orders of Signals in step with their meters.
+func (s *Service) ControlMeters(ctx context.Context) time.Duration {
+	for d := range s.log.View().Policy.OfKind(config.KindSignal) {
+		if want, open := s.meterOrders(d.Name); open {
+			s.syncOrders(ctx, d.Name, want, nil, "no cap holds at the meter")
+		}
+	}
+	s.withdrawOrphans(ctx)
+	return controlInterval
+}
+
+// meterOrders returns the orders that a Signal's meter asks for, and notes its fault.
+func (s *Service) meterOrders(name string) (want map[string]*config.Override, open bool) {
+	s.control.Lock()
+	defer s.control.Unlock()
+	s.mu.Lock()
+	m := s.meters[name]
+	s.mu.Unlock()
+	if m == nil {
+		return nil, false
+	}
+	v := s.log.View()
+	want, fault := m.decide(v, s.Clock.At(v), s.Clock.Time())
+	s.setFault(name, fault)
+	return want, true
+}
+
 // decide returns the orders that should be in force, and why the meter cannot be followed.
-func (m *meter) decide(v *state.View, market workload.Instant) (map[string]*config.Override, error) {
+func (m *LiveMeter) decide(v *state.View, market workload.Instant, now time.Time) (map[string]*config.Override, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now := time.Now()
 	want, fault := m.Orders(v, market, now), m.trouble
 	if !m.Silent(now) {
 		return want, fault
@@ -110,7 +136,7 @@ func (s *Service) applyMeters(samples []proof.Sample, at time.Time) []proof.Samp
 	return samples
 }
 
-func (m *meter) apply(samples []proof.Sample, at time.Time) {
+func (m *LiveMeter) apply(samples []proof.Sample, at time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	place := m.Place()

@@ -25,7 +25,7 @@ const (
 )
 
 // listen passes on the readings of an MQTT meter until the connection fails.
-func (s *Service) listen(ctx context.Context, signal *config.Signal, m *meter) error {
+func (s *Service) listen(ctx context.Context, signal *config.Signal, m *LiveMeter) error {
 	password, err := s.password(signal)
 	if err != nil {
 		return err
@@ -41,13 +41,13 @@ func (s *Service) listen(ctx context.Context, signal *config.Signal, m *meter) e
 		sum.add(now, topic, message)
 		m.setTrouble(sum.trouble(now, m.Stale()))
 		if at, watts, whole := sum.total(); whole {
-			m.addReading(at, watts)
+			m.Report(at, watts)
 		}
 	})
 }
 
 // poll passes on the readings of a Prometheus query until one fails.
-func (s *Service) poll(ctx context.Context, signal *config.Signal, m *meter) error {
+func (s *Service) poll(ctx context.Context, signal *config.Signal, m *LiveMeter) error {
 	password, err := s.password(signal)
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (s *Service) poll(ctx context.Context, signal *config.Signal, m *meter) err
 		m.setTrouble(nil)
 		if sample.Taken != taken {
 			taken = sample.Taken
-			m.addReading(time.Now().Add(-sample.Age), watts)
+			m.Report(time.Now().Add(-sample.Age), watts)
 		}
 	}
 	return ctx.Err()

@@ -11,9 +11,10 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// samplePace keeps sampling to a twentieth of the time.
+var samplePace = part.Pace{Every: time.Second, Rest: 20, Longest: 10 * time.Second}
+
 const (
-	// Sampling takes at most a twentieth of the time, so a large fleet is sampled less often.
-	sampleInterval, samplePauseFactor, maxSampleInterval = time.Second, 20, 10 * time.Second
 	// maxSampleAge is how long a sample counts. After a longer stall the draw is unknown.
 	maxSampleAge = 30 * time.Second
 	// A leader that dies loses its uncommitted samples: at most a minute, or commitCalled during a grid
@@ -23,30 +24,30 @@ const (
 	maxSpans, maxWaitingSpans = 1000, 100_000
 )
 
-// record samples the draw of every site and hall, and commits it.
-func (s *Service) record(ctx context.Context) error {
+// RecordDraw returns a new term's duty that samples the draw of every site and hall, and commits it.
+func (s *Service) RecordDraw() part.Pass {
 	var recorder proof.Recorder
 	var waiting []state.Span
 	var minute workload.Instant // It is the market minute of the last commit.
-	committed := time.Now()
-	for pause := sampleInterval; part.Wait(ctx, nil, pause); {
-		began, v := time.Now(), s.log.View()
+	committed := s.Clock.Time()
+	return func(ctx context.Context) time.Duration {
+		began, v := s.Clock.Time(), s.log.View()
 		if !v.Has(state.FeaturePowerRecord) || v.Revision == 0 {
-			continue
+			return samplePace.Every
 		}
 		now := s.Clock.At(v)
 		holds := proof.InForce(v.Policy, now, prices(v))
 		changed := recorder.Look(now, maxSampleAge.Milliseconds()*s.Clock.Speed(), s.applyMeters(s.sampleDraws(v, now), began), holds)
-		pause = min(max(sampleInterval, samplePauseFactor*time.Since(began)), maxSampleInterval)
+		pause := samplePace.After(s.Clock.Time().Sub(began))
 
-		since := time.Since(committed)
+		since := began.Sub(committed)
 		soon := changed || (since >= commitCalled && slices.ContainsFunc(holds, func(o proof.Obligation) bool { return o.Kind == proof.Called }))
 		if soon || (since >= minCommitInterval && now/60_000 != minute) {
 			waiting = s.commit(ctx, append(waiting, recorder.Take(soon)...))
-			minute, committed = now/60_000, time.Now()
+			minute, committed = now/60_000, s.Clock.Time()
 		}
+		return pause
 	}
-	return ctx.Err()
 }
 
 // commit proposes spans and returns those that must be sent again. A duplicate counts only once.

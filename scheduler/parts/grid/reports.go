@@ -43,7 +43,7 @@ type failedReport struct {
 }
 
 // report sends the reports that are due. It returns notices of those that it cannot send.
-func (v *ven) report(ctx context.Context, events []openadr.Event) []openadr.Notice {
+func (v *VEN) report(ctx context.Context, events []openadr.Event) []openadr.Notice {
 	if !v.log.View().Has(state.FeatureGridReports) { // Until then, no Signal can decline a report.
 		return nil
 	}
@@ -81,7 +81,7 @@ func (r *reporter) keep(due []openadr.Report) {
 }
 
 // send sends a report, unless the VTN has it or its draw is not on record yet.
-func (v *ven) send(ctx context.Context, r openadr.Report) error {
+func (v *VEN) send(ctx context.Context, r openadr.Report) error {
 	if !v.reports.asked[r.Event] {
 		names, err := v.client.Sent(ctx, r)
 		if err != nil {

@@ -33,8 +33,8 @@ type signalLoop struct {
 	stop func() // It also waits for the loop to end.
 }
 
-// follow runs a loop for each Signal of the policy, and takes back the orders of those that are gone.
-func (s *Service) follow(ctx context.Context) error {
+// Lead connects to the source of each Signal during a term.
+func (s *Service) Lead(ctx context.Context) error {
 	loops := map[string]signalLoop{}
 	defer func() {
 		for _, l := range loops {
@@ -54,15 +54,24 @@ func (s *Service) follow(ctx context.Context) error {
 				loops[d.Name] = s.start(ctx, d)
 			}
 		}
-		gone := map[string]bool{}
-		for _, o := range v.Orders {
-			if name, is := strings.CutPrefix(o.Actor, config.SignalActor); is && o.Override != nil && loops[name].stop == nil && !gone[name] {
-				gone[name] = true
-				s.syncOrders(ctx, name, nil, nil, "its Signal was removed")
-			}
-		}
 		if !part.Wait(ctx, nil, signalsEvery) {
 			return ctx.Err()
+		}
+	}
+}
+
+// withdrawOrphans takes back the orders of Signals that the policy no longer has.
+func (s *Service) withdrawOrphans(ctx context.Context) {
+	v := s.log.View()
+	done := map[string]bool{}
+	for _, o := range v.Orders {
+		name, bySignal := strings.CutPrefix(o.Actor, config.SignalActor)
+		if !bySignal || o.Override == nil || done[name] {
+			continue
+		}
+		done[name] = true
+		if _, exists := v.Policy.Get(config.Key{Kind: config.KindSignal, Name: name}); !exists {
+			s.syncOrders(ctx, name, nil, nil, "its Signal was removed")
 		}
 	}
 }
@@ -75,7 +84,7 @@ func (s *Service) start(ctx context.Context, d config.Document) signalLoop {
 		defer s.setFault(d.Name, nil)
 		switch {
 		case d.Signal.Meter != nil:
-			s.followMeter(ctx, d.Name, d.Signal)
+			s.readMeter(ctx, d)
 		case d.Signal.OpenADR != nil:
 			s.followEvents(ctx, d.Name, d.Signal)
 		}

@@ -30,3 +30,5 @@ func TestDrawsIncludeTheNodesOwn(t *testing.T) {
 		}
 	}
 }
+
+func (nodeMeter) Wall() workload.Instant { return part.Wall() }

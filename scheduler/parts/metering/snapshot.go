@@ -8,7 +8,6 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
-	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -19,6 +18,8 @@ const SampleTTL = time.Minute
 // Sampler is a source of the devices' newest measurements.
 type Sampler interface {
 	Sample(id workload.DeviceID) (workload.Sample, bool)
+	// Wall returns the real time, which decides the age of samples.
+	Wall() workload.Instant
 }
 
 // Snapshot reads the devices of one view together with their samples. It is not safe for
@@ -36,7 +37,7 @@ type Snapshot struct {
 
 // NewSnapshot returns a snapshot of a view at the present time.
 func NewSnapshot(v *state.View, sampler Sampler) *Snapshot {
-	return &Snapshot{View: v, Wall: part.Wall(), Rater: v.Rater(v.Policy), sampler: sampler, solo: map[workload.CoinName]bool{}}
+	return &Snapshot{View: v, Wall: sampler.Wall(), Rater: v.Rater(v.Policy), sampler: sampler, solo: map[workload.CoinName]bool{}}
 }
 
 // Sample returns a device's sample. Every figure is -1 if the device has no fresh one.

@@ -112,3 +112,5 @@ func TestSummaryReadsOnlyWhatMayHaveChanged(t *testing.T) {
 		expect("in a small fleet", LargeFleet-perNode)
 	})
 }
+
+func (*evenSampler) Wall() workload.Instant { return part.Wall() }

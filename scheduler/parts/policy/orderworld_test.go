@@ -394,6 +394,7 @@ type alone struct {
 	api.Prices
 }
 
+func (alone) Wall() workload.Instant            { return part.Wall() }
 func (alone) Market() (workload.Instant, int64) { return part.Wall(), 1 }
 func (alone) Group(context.Context) part.Group  { return part.Group{} }
 

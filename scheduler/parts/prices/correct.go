@@ -51,7 +51,7 @@ func (s *Service) correctPrices(ctx context.Context, v *state.View) error {
 	if !v.Has(state.FeatureRepricing) || v.Book == nil {
 		return nil
 	}
-	deadline := time.Now().Add(correctionBudget)
+	deadline := s.Clock.Time().Add(correctionBudget)
 	for _, kind := range []config.Kind{config.KindSite, config.KindCoin} {
 		for d := range v.Policy.OfKind(kind) {
 			name := d.Key().String()
@@ -171,7 +171,7 @@ func (m *corrector) correctHours(ctx context.Context, version string, deadline t
 	if w.next == 0 && w.version != version {
 		w.version, w.next, w.running = version, now-hour, now
 	}
-	for ; w.next != 0 && len(found) < maxLateHours && time.Now().Before(deadline); w.next -= hour {
+	for ; w.next != 0 && len(found) < maxLateHours && m.Clock.Time().Before(deadline); w.next -= hour {
 		if w.next < m.terms[0].From {
 			w.next = 0
 			break

@@ -62,7 +62,7 @@ func newCompany(t *testing.T) *company {
 	}
 	t.Cleanup(func() { c.books.Close() })
 	c.state.KeepSheet()
-	c.service = &Service{Env: part.Env{Logger: slog.New(slog.DiscardHandler)}, group: c, gaps: c, poller: &feed.Poller{}, sweeps: map[string]*sweep{}}
+	c.service = &Service{Env: part.Env{Clock: part.NewClock(part.Wall(), 1), Logger: slog.New(slog.DiscardHandler)}, group: c, gaps: c, poller: &feed.Poller{}, sweeps: map[string]*sweep{}}
 	for name, value := range map[string]string{"power": "50", "euro": "1", "hash": "48", "coin": "90000"} {
 		c.write(name, value, value)
 	}

@@ -21,7 +21,7 @@ type feedFaults struct {
 	also     func() []*sluicev1.FeedFault
 }
 
-// AddFaultSource registers the faults of other sources, to be reported with those of feeds. Call it before Lead.
+// AddFaultSource registers the faults of other sources, to be reported with those of feeds. Call it before PollFeeds.
 func (s *Service) AddFaultSource(faults func() []*sluicev1.FeedFault) { s.feeds.also = faults }
 
 func (f *feedFaults) others() []*sluicev1.FeedFault {

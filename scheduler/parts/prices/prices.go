@@ -63,54 +63,45 @@ func New(env part.Env, group Group, gaps Gaps, keys part.Keys, replay bool) *Ser
 	return &Service{Env: env, group: group, gaps: gaps, poller: poller(), ahead: poller()}
 }
 
-// Lead polls the feeds and proposes what changed, with the energy prices
-// that follow.
-func (s *Service) Lead(ctx context.Context) error {
+// PollFeeds returns a new term's duty that logs the feeds' changes, with the energy prices and bills that follow.
+func (s *Service) PollFeeds() part.Pass {
 	// Poll every 15 market minutes, but between once and ten times a second.
 	every := min(max(15*time.Minute/time.Duration(s.Clock.Speed()), 100*time.Millisecond), time.Second)
-	tick := time.NewTicker(every)
-	defer tick.Stop()
 	s.recordFaults(nil) // Clear the faults of an earlier term.
 	s.sweeps = map[string]*sweep{}
-	var late time.Time // This is when unpriced hours were last retried.
+	var retryAt time.Duration // Unpriced hours wait until then, by the steady clock.
 	var curves curveInputs
-	for {
-		changed := s.group.Changed()
-		v := s.group.View()
+	return func(ctx context.Context) time.Duration {
+		v, began := s.group.View(), s.Clock.Steady()
 		now := s.Clock.At(v)
-		polled := feed.Convert(v.Policy, v.Quotes, s.poller.Poll(ctx, v.Policy, now), now)
-		readings := s.recordFaults(refuseTooFine(v, polled))
-		for i, o := range readings {
-			readings[i] = feed.Supersede(v.Policy.Feed(o.Feed), v.Quotes[o.Feed], o, now)
-		}
-		if cmd, some := leader.Quotes(v, readings, now); some {
-			if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
-				s.Logger.Warn("quotes were not committed", "err", err)
-			}
-		}
+		answered := s.proposeQuotes(ctx, v, now)
 		s.proposeBills(ctx, now)
-		if read := (curveInputs{v.Revision, v.Agreed(), now / curveEvery, len(readings)}); read != curves && s.proposeCurves(ctx, now) {
+		if read := (curveInputs{v.Revision, v.Agreed(), now / curveEvery, answered}); read != curves && s.proposeCurves(ctx, now) {
 			curves = read
 		}
-		if time.Since(late) >= lateEvery {
-			late = time.Now()
+		if began >= retryAt {
+			retryAt = began + lateEvery
 			if err := s.priceLate(ctx, v, now); err != nil && ctx.Err() == nil {
 				s.Logger.Warn("late prices were not committed", "err", err)
 			}
 		}
-		// A new policy wakes the feeds early; other changes do not concern them.
-		for waiting := true; waiting; {
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-tick.C:
-				waiting = false
-			case <-changed:
-				changed = s.group.Changed()
-				waiting = s.group.View().Revision == v.Revision
-			}
+		return began + every - s.Clock.Steady()
+	}
+}
+
+// proposeQuotes polls the feeds and logs their changes. It returns how many feeds have a value.
+func (s *Service) proposeQuotes(ctx context.Context, v *state.View, now workload.Instant) int {
+	polled := feed.Convert(v.Policy, v.Quotes, s.poller.Poll(ctx, v.Policy, now), now)
+	readings := s.recordFaults(refuseTooFine(v, polled))
+	for i, o := range readings {
+		readings[i] = feed.Supersede(v.Policy.Feed(o.Feed), v.Quotes[o.Feed], o, now)
+	}
+	if cmd, some := leader.Quotes(v, readings, now); some {
+		if _, _, err := s.group.Propose(ctx, cmd); err != nil && ctx.Err() == nil {
+			s.Logger.Warn("quotes were not committed", "err", err)
 		}
 	}
+	return len(readings)
 }
 
 // proposeBills books the demand charges, fees and tiers that are due.
@@ -164,6 +155,9 @@ func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *s
 func (s *Service) Market() (workload.Instant, int64) {
 	return s.Clock.At(s.group.View()), s.Clock.Speed()
 }
+
+// Wall returns the real time.
+func (s *Service) Wall() workload.Instant { return workload.InstantOf(s.Clock.Time()) }
 
 // ReadAhead reads a policy's feeds at an instant, as far as constants and files have values.
 func (s *Service) ReadAhead(set *config.Set, at workload.Instant) []feed.Reading {

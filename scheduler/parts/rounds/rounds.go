@@ -65,10 +65,10 @@ func New(env part.Env, group Group, observe func(stage string, took time.Duratio
 // Begin lets the rounds begin. It is called once.
 func (s *Service) Begin() { close(s.begun) }
 
-// Lead decides rounds, starts arrivals between them, and records how the targets stand.
+// Lead decides rounds, and starts arrivals between them.
 func (s *Service) Lead(ctx context.Context) error {
 	s.arrivals.reset()
-	return part.Run(ctx, s.decide, s.watchArrivals, s.Panics.Restarting("target costs", s.recordTargets), s.giveTurns)
+	return part.Run(ctx, s.decide, s.watchArrivals)
 }
 
 // decide runs the global round at every change and, since dwell, calendars and
@@ -167,6 +167,9 @@ func (s *Service) enact(ctx context.Context, r Info) error {
 	s.startFitting(ctx)
 	return nil
 }
+
+// Newest returns this server's last decision as a leader, or nil.
+func (s *Service) Newest() *planner.Round { return s.newest.Load().Round }
 
 // Round is the leader's last decision; a follower decides its own view, which
 // gives the same.

@@ -1,9 +1,7 @@
 package sessions
 
 import (
-	"context"
 	"sync"
-	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
@@ -11,7 +9,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
-	"github.com/sluice-project/sluice/workload/pace"
 )
 
 // progressStore guards the progress reports of all running jobs.
@@ -43,29 +40,6 @@ func (s *Service) storeProgress(node workload.NodeID, runs []*sluicev1.RunProgre
 		}
 		s.progress.saves.Take(node, run, now)
 	}
-}
-
-// recordSaves commits all due checkpoints in one entry, and reports idle and stalled jobs.
-func (s *Service) recordSaves(ctx context.Context) error {
-	var idlers leader.IdleWatcher
-	var stalls leader.StallWatcher
-	for range pace.Every(ctx, time.Second) {
-		v := s.group.View()
-		s.usage.prune(v)
-		s.replicas.prune(v)
-		s.recordIdle(ctx, v, &idlers)
-		s.recordStalls(ctx, v, &stalls)
-		s.progress.mu.Lock()
-		saves := s.progress.saves.Due(v, s.Clock.Read(v))
-		s.progress.mu.Unlock()
-		if len(saves) == 0 {
-			continue
-		}
-		if _, _, err := s.group.Propose(ctx, state.Command{Actor: "scheduler", Saved: &state.CheckpointsSaved{Saves: saves}}); err != nil && ctx.Err() == nil {
-			s.Logger.Warn("checkpoints were not recorded", "checkpoints", len(saves), "err", err)
-		}
-	}
-	return ctx.Err()
 }
 
 // finalProgress converts a run's last progress report to the form that the log keeps.

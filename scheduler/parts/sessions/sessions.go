@@ -1,5 +1,5 @@
 // Package sessions is the part of a server that talks to nodes. It holds each agent's session with
-// the leader, sends plans, commits reports and detects silent nodes.
+// the leader, sends plans and commits reports.
 package sessions
 
 import (
@@ -77,10 +77,8 @@ func (s *Service) Open() {
 // Close ends all sessions at the end of a term.
 func (s *Service) Close() { s.hub.depose() }
 
-// Lead sends plans, and commits silence, checkpoints and measured draws.
-func (s *Service) Lead(ctx context.Context) error {
-	return part.Run(ctx, s.dispatch, s.watchLiveness, s.recordSaves, s.recordDraws, s.avoidFailures)
-}
+// Lead sends plans during a term.
+func (s *Service) Lead(ctx context.Context) error { return s.dispatch(ctx) }
 
 // AddStatus adds live data to the server's description, if the request asks for it.
 func (s *Service) AddStatus(_ context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {

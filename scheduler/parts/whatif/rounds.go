@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/decision/preview"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // maxJobsToDecide is the most jobs for which a server runs the planner only to explain or forecast them.
@@ -16,7 +17,7 @@ const maxJobsToDecide = 500
 // cachedRound is a scheduling round that was computed only to explain decisions, and is never carried out.
 type cachedRound struct {
 	index uint64
-	at    time.Time
+	at    workload.Instant
 	round *planner.Round
 }
 
@@ -29,10 +30,10 @@ func (w *Service) Round(v *state.View, usable func(decided *state.View) bool) *p
 	if r := w.source.Round().Round; r != nil && r.Board.View.Edition() == v.Edition() && usable(r.Board.View) {
 		return r
 	}
-	if w.round.round == nil || w.round.index != v.Index || time.Since(w.round.at) > roundTTL {
+	if w.round.round == nil || w.round.index != v.Index || w.wall().Sub(w.round.at).Abs() > roundTTL {
 		at := w.captureBaseState(v)
 		r, _ := planner.Compose(v, v.Policy, at.now, at.wall).Decide(nil, decide.Budget{})
-		w.round = cachedRound{index: v.Index, at: time.Now(), round: r}
+		w.round = cachedRound{index: v.Index, at: at.wall, round: r}
 	}
 	return w.round.round
 }

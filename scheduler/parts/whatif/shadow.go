@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
@@ -13,13 +12,6 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
 	"github.com/sluice-project/sluice/workload"
-)
-
-const (
-	// shadowInterval is how often the leader checks for a new hour.
-	shadowInterval = time.Second
-	// shadowPauseFactor is the ratio of pause to work. It limits shadow simulations to a twentieth of the time.
-	shadowPauseFactor = 20
 )
 
 // ShadowRecord returns the stored comparison of a Shadow document's policy with the policy in force. The
@@ -31,24 +23,6 @@ func ShadowRecord(v *state.View, d config.Document) state.Shadow {
 		return *v.Shadow
 	}
 	return state.Shadow{Of: of}
-}
-
-// RunShadow simulates the shadow policy for each hour that has ended, and commits the results to the log. It
-// runs on the leader until ctx ends.
-func (w *Service) RunShadow(ctx context.Context) error {
-	for {
-		start := time.Now()
-		if record, changed := w.NextShadow(ctx); changed && ctx.Err() == nil {
-			if _, _, err := w.source.Propose(ctx, state.Command{Actor: "scheduler", Shadow: &record}); err != nil && ctx.Err() == nil {
-				w.log.Warn("the hours of the second policy were not recorded", "err", err)
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(max(shadowInterval, shadowPauseFactor*time.Since(start))):
-		}
-	}
 }
 
 // NextShadow simulates the hours that the shadow policy's record lacks, a month at most, and reports whether

@@ -4,7 +4,6 @@ package whatif
 
 import (
 	"context"
-	"log/slog"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
@@ -30,7 +29,6 @@ type Source interface {
 // time from the leader's real scheduling.
 type Service struct {
 	source Source
-	log    *slog.Logger
 	wall   func() workload.Instant // It reads the real clock.
 	turns  identity.Turns
 
@@ -42,8 +40,8 @@ type Service struct {
 }
 
 // New returns the service of a server.
-func New(source Source, log *slog.Logger) *Service {
-	return &Service{source: source, log: log, wall: part.Wall, slot: make(chan struct{}, 1)}
+func New(source Source) *Service {
+	return &Service{source: source, wall: source.Wall, slot: make(chan struct{}, 1)}
 }
 
 // Acquire waits until no other computation runs, and locks the service. Each tenant has one place in the

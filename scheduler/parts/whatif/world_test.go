@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"sync"
 	"testing"
 	"time"
@@ -62,8 +61,7 @@ type world struct {
 
 func newWorld(t *testing.T, documents ...string) *world {
 	w := &world{t: t, state: state.New(), now: start}
-	w.service = New(w, slog.New(slog.DiscardHandler))
-	w.service.wall = func() workload.Instant { return w.now }
+	w.service = New(w)
 	w.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	w.put(must(hallDocuments())(t))
 	for _, text := range documents {
@@ -75,6 +73,7 @@ func newWorld(t *testing.T, documents ...string) *world {
 func (w *world) View() *state.View                 { return w.state.View() }
 func (w *world) Changed() <-chan struct{}          { return nil }
 func (w *world) Market() (workload.Instant, int64) { return w.now, 1 }
+func (w *world) Wall() workload.Instant            { return w.now }
 func (w *world) Book(read func(*ledger.Book))      { read(w.state.Book) }
 func (w *world) Round() rounds.Info                { return rounds.Info{Round: w.last} }
 
