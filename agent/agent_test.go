@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -247,7 +248,7 @@ func (l *leader) told(kind string, device workload.DeviceID, epoch workload.Epoc
 func (l *leader) await(kind string, device workload.DeviceID, epoch workload.Epoch) reconcile.Report {
 	l.t.Helper()
 	var r reconcile.Report
-	until(l.t, fmt.Sprintf("%s of %s under epoch %d is reported", kind, device, epoch), func() bool {
+	wait.Until(l.t, fmt.Sprintf("%s of %s under epoch %d is reported", kind, device, epoch), func() bool {
 		var ok bool
 		r, ok = l.told(kind, device, epoch)
 		return ok
@@ -257,18 +258,7 @@ func (l *leader) await(kind string, device workload.DeviceID, epoch workload.Epo
 
 func (l *leader) connected(n int) {
 	l.t.Helper()
-	until(l.t, "the agent says hello", func() bool { l.mu.Lock(); defer l.mu.Unlock(); return len(l.hellos) >= n })
-}
-
-func until(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(3 * time.Minute)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited too long until %s", what)
-		}
-		time.Sleep(3 * time.Millisecond)
-	}
+	wait.Until(l.t, "the agent says hello", func() bool { l.mu.Lock(); defer l.mu.Unlock(); return len(l.hellos) >= n })
 }
 
 // run starts an agent in this process; its workloads end with the test.
@@ -328,7 +318,7 @@ func TestMinerRunsIsMeasuredAndGivesWay(t *testing.T) {
 	if started.PID == 0 || started.StartTicks == 0 {
 		t.Errorf("started %+v", started)
 	}
-	until(t, "the miner's own figures arrive", func() bool {
+	wait.Until(t, "the miner's own figures arrive", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		s := l.samples["n1/0"]
@@ -360,7 +350,7 @@ func TestMinerRunsIsMeasuredAndGivesWay(t *testing.T) {
 func (l *leader) awaitLog(id uint64, want string) {
 	l.t.Helper()
 	var got string
-	until(l.t, fmt.Sprintf("log %d ends", id), func() bool {
+	wait.Until(l.t, fmt.Sprintf("log %d ends", id), func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		got = ""
@@ -388,7 +378,7 @@ func TestLogIsFollowed(t *testing.T) {
 	l.send(private, nil, jobOf(3, 9, "echo one; while [ ! -f "+gate+" ]; do sleep 0.01; done; echo two", 0)...)
 	l.await("started", "n1/0", 9)
 	l.stream.Send(&pb.ServerMessage{Body: &pb.ServerMessage_Log{Log: &pb.LogRequest{Id: 7, Job: 3, Offset: 2, Follow: true}}})
-	until(t, "the beginning arrives", func() bool { l.mu.Lock(); defer l.mu.Unlock(); return len(l.logs) > 0 })
+	wait.Until(t, "the beginning arrives", func() bool { l.mu.Lock(); defer l.mu.Unlock(); return len(l.logs) > 0 })
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -439,7 +429,7 @@ func TestReportsAreTakenExactlyOnce(t *testing.T) {
 	go func() { done <- a.Run(ctx) }()
 	l.connected(1)
 	l.send(private, nil, jobOf(3, 9, "exit 4", 0)...)
-	until(t, "the end is in the journal", func() bool {
+	wait.Until(t, "the end is in the journal", func() bool {
 		data, _ := os.ReadFile(filepath.Join(dir, stateFile))
 		rec, err := decodeRecord(data)
 		return err == nil && len(rec.Journal) == 2
@@ -495,7 +485,7 @@ func TestC1KilledAgentFindsItsWorkloadsAgain(t *testing.T) {
 	job := jobOf(3, 9, "trap 'echo saved; exit 0' USR1; : > "+trapped+"; while :; do sleep 0.01; done", 1)
 	l.send(private, nil, append(job, minerOf(0, 5))...)
 	miner, work := l.await("started", "n1/0", 5), l.await("started", "n1/1", 9)
-	until(t, "the job hears signals", func() bool { _, err := os.Stat(trapped); return err == nil })
+	wait.Until(t, "the job hears signals", func() bool { _, err := os.Stat(trapped); return err == nil })
 	first.Process.Kill()
 	first.Wait()
 	run(t, config(dir, l.address))
@@ -519,7 +509,7 @@ func TestC1KilledAgentFindsItsWorkloadsAgain(t *testing.T) {
 		t.Errorf("stopped %+v", r)
 	}
 	l.await("freed", "n1/1", 11)
-	until(t, "the adopted miner is measured", func() bool {
+	wait.Until(t, "the adopted miner is measured", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.samples["n1/0"].GetAccepted() == 7
@@ -568,7 +558,7 @@ func TestHeartbeatsKeepAJobBeyondItsLease(t *testing.T) {
 	l.send(private, nil, job...)
 	started := l.await("started", "n1/0", 9)
 	p := shim.Process{PID: int(started.PID), StartTicks: started.StartTicks}
-	until(t, "two leases have passed", func() bool {
+	wait.Until(t, "two leases have passed", func() bool {
 		if !p.Alive() {
 			t.Fatalf("ended %v after it was granted, with a leader that answers", time.Since(began))
 		}
@@ -677,7 +667,7 @@ func TestC9FullDiskStopsNothingAndStartsNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer keeper.Close()
-	until(t, "the miner's lease ends with the call for less power, not after its hour", func() bool {
+	wait.Until(t, "the miner's lease ends with the call for less power, not after its hour", func() bool {
 		s, err := keeper.Do(shim.Request{Op: "status"}, time.Second)
 		return err == nil && time.Duration(s.Deadline)-a.config.Boottime() < 11*time.Minute
 	})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -46,7 +47,7 @@ func TestAJobOverItsDiskLimitFailsAndLeavesNothing(t *testing.T) {
 			if end := l.await("exited", "n1/0", 5); end.Cause != workload.CauseDisk || end.ExitCode == 0 {
 				t.Errorf("got the cause %q and exit code %d, want %q and a failure", end.Cause, end.ExitCode, workload.CauseDisk)
 			}
-			until(t, "only blue's file is left", func() bool { return slices.Equal(largeFiles(dir), []string{"result"}) })
+			wait.Until(t, "only blue's file is left", func() bool { return slices.Equal(largeFiles(dir), []string{"result"}) })
 			if end, ended := l.told("exited", "n1/1", 6); ended {
 				t.Errorf("got the end %+v of blue's job, want it to run", end)
 			}

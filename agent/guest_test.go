@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/nvml"
 	"github.com/sluice-project/sluice/agent/guest"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -120,11 +121,11 @@ func nextWork() []workload.Assignment { return jobOf(nextJob, nextEpoch, "exec s
 // lend lends the node, and waits until the pods run.
 func (n *lentNode) lend(grace time.Duration, pods ...*fakePod) {
 	n.start()
-	until(n.t, "the node can be lent", func() bool { return n.lendable() == 2 })
+	wait.Until(n.t, "the node can be lent", func() bool { return n.lendable() == 2 })
 	n.g.with(func() { n.g.waiting = pods })
 	n.order(loanOf(grace, 0, 1)...)
 	n.l.await("started", "n1/0", loanEpoch)
-	until(n.t, "the pods run", func() bool { return len(n.g.Processes(n.t.Context(), nil)) == len(pods) })
+	wait.Until(n.t, "the pods run", func() bool { return len(n.g.Processes(n.t.Context(), nil)) == len(pods) })
 }
 
 func (n *lentNode) lendable() int {
@@ -219,7 +220,7 @@ func TestGuestKeepsTheWorkThatItHadBefore(t *testing.T) {
 	n.watchOverlap()
 	n.plan = nextWork()
 	n.start()
-	until(t, "the pod is named", func() bool { return strings.Contains(n.foreign(), "old") })
+	wait.Until(t, "the pod is named", func() bool { return strings.Contains(n.foreign(), "old") })
 	n.g.with(func() {
 		if n.g.open || pod.leaving || n.g.fences > 0 {
 			t.Errorf("got open %v, evicted %v and %d fences, want only a closed node", n.g.open, pod.leaving, n.g.fences)
@@ -279,7 +280,7 @@ var handBackFaults = []struct {
 		mute(true)
 		defer mute(false)
 		dir, replica := n.runOf(loanJob)
-		until(n.t, "the lease has ended the replica", func() bool {
+		wait.Until(n.t, "the lease has ended the replica", func() bool {
 			if client, err := shim.Dial(dir); err == nil { // The test does not wait the lease's hour.
 				client.Do(shim.Request{Op: "extend", Epoch: loanEpoch, Deadline: shim.Boottime(), Exact: true}, time.Minute)
 				client.Close()
@@ -343,7 +344,7 @@ func handBackUnderFaults(t *testing.T, library string, seed int) {
 	n.l.await("started", "n1/0", nextEpoch)
 
 	n.g.with(func() { n.g.silent, n.g.waiting = false, nil })
-	until(t, "the daemon runs again on a closed, empty node", func() (back bool) {
+	wait.Until(t, "the daemon runs again on a closed, empty node", func() (back bool) {
 		n.g.with(func() { back = !n.g.open && !n.g.fenced && len(n.g.pods) == 0 })
 		return back && n.lendable() == 2
 	})

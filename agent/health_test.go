@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/health"
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -113,7 +114,7 @@ func (p *patient) Watch(ctx context.Context, tell func(device.Fault)) error {
 // is waits until the leader knows a device as of some health and code.
 func (l *leader) is(id string, h workload.Health, code string) {
 	l.t.Helper()
-	until(l.t, id+" is "+string(h)+" "+code, func() bool {
+	wait.Until(l.t, id+" is "+string(h)+" "+code, func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		d := l.devices[id]
@@ -186,7 +187,7 @@ func TestQuarantineOutlivesTheAgent(t *testing.T) {
 		run(t, c)
 		l.connected(1)
 		p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, State: health.CodeLost, Text: "the GPU has fallen off the bus"}
-		until(t, "it is left to a person", func() bool {
+		wait.Until(t, "it is left to a person", func() bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			d := l.devices["n1/1"]
@@ -227,7 +228,7 @@ func TestHeatIsCutWithoutALeader(t *testing.T) {
 		return n, first
 	}
 	p.with(func() { p.celsius["GPU-a"] = 96 })
-	until(t, "its miner is stopped", func() bool { n, first := runs(); return n == 1 && !first })
+	wait.Until(t, "its miner is stopped", func() bool { n, first := runs(); return n == 1 && !first })
 	p.with(func() { p.celsius["GPU-a"] = 90 }) // cooler, and not cool
 	for range 20 {
 		if n, first := runs(); n != 1 || first {
@@ -255,7 +256,7 @@ func TestServicedDeviceIsReleased(t *testing.T) {
 		l.await("freed", "n1/1", 1)
 		p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, State: health.CodeLost, Text: "gone"}
 		l.is("n1/1", workload.InQuarantine, health.CodeLost)
-		until(t, "it is left to a person", func() bool {
+		wait.Until(t, "it is left to a person", func() bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			return strings.Contains(l.devices["n1/1"].Note, "look at the device")
@@ -274,7 +275,7 @@ func TestServicedDeviceIsReleased(t *testing.T) {
 	p.faults <- device.Fault{UUID: "GPU-b", Class: device.FaultState, Count: 1, State: health.CodeLost, Text: "gone"}
 	l.is("n1/1", workload.InQuarantine, health.CodeLost)
 	word(8)
-	until(t, "it is left to a person again", func() bool {
+	wait.Until(t, "it is left to a person again", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return strings.Contains(l.devices["n1/1"].Note, "look at the device")
@@ -295,7 +296,7 @@ func TestForeignProcesses(t *testing.T) {
 	}
 	t.Cleanup(func() { stranger.Process.Kill(); stranger.Wait() })
 	p.with(func() { p.pids["GPU-a"], p.pids["GPU-b"] = []int{int(pid)}, []int{stranger.Process.Pid, os.Getpid()} })
-	until(t, "the stranger is told", func() bool {
+	wait.Until(t, "the stranger is told", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return strings.Contains(l.devices["n1/1"].Foreign, "(sleep)") && strings.Contains(l.devices["n1/1"].Foreign, ", pid ")
@@ -306,7 +307,7 @@ func TestForeignProcesses(t *testing.T) {
 	}
 	l.mu.Unlock()
 	p.with(func() { delete(p.pids, "GPU-b") })
-	until(t, "the stranger has gone", func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.devices["n1/1"].Foreign == "" })
+	wait.Until(t, "the stranger has gone", func() bool { l.mu.Lock(); defer l.mu.Unlock(); return l.devices["n1/1"].Foreign == "" })
 }
 
 // A driver that fails is told, and its devices stay; new hardware joins.
@@ -325,7 +326,7 @@ func TestDriversAreTold(t *testing.T) {
 	})
 	a.fresh <- struct{}{}
 	l.is("n1/0", workload.Failing, "driver")
-	until(t, "the driver's state is told", func() bool {
+	wait.Until(t, "the driver's state is told", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return len(l.drivers) == 2 && l.drivers[0].Driver == IsolationDriver && l.drivers[1].State == string(workload.DriverMismatch) && l.drivers[1].Next == "reboot"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -62,7 +63,7 @@ func TestExampleJobsKeepTheContract(t *testing.T) {
 			}
 			epoch := attempt(1, "100000")
 			l.await("started", device, epoch)
-			until(t, "the leader hears of its steps", func() bool {
+			wait.Until(t, "the leader hears of its steps", func() bool {
 				l.mu.Lock()
 				defer l.mu.Unlock()
 				p := l.progress[uint64(i+1)]

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/oci/ocitest"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -67,14 +68,14 @@ func TestImageComesBeforeTheMinerLeaves(t *testing.T) {
 		defer l.mu.Unlock()
 		return l.images[4]
 	}
-	until(t, "the leader hears of the image", func() bool { return image().GetTotal() > 0 })
+	wait.Until(t, "the leader hears of the image", func() bool { return image().GetTotal() > 0 })
 	if _, stopped := l.told("stopped", "n1/0", 5); stopped || !miner.Alive() {
 		t.Error("the miner was stopped for a job that cannot begin")
 	}
 	close(gate)
 	l.await("stopped", "n1/0", 5)
 	l.await("freed", "n1/0", 9)
-	until(t, "nothing more is said of the image", func() bool { return image() == nil })
+	wait.Until(t, "nothing more is said of the image", func() bool { return image() == nil })
 	l.send(private, nil, job(4, 9, digest, false))
 	if r := l.await("exited", "n1/0", 9); r.ExitCode != 7 {
 		t.Errorf("exited %+v", r)

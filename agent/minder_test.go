@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/watchdog"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -115,7 +116,7 @@ func TestWatchdogReactsToEachFault(t *testing.T) {
 			s.l.send(private, nil, s.order(0, dir, "scripted", a, b), s.order(1, neighbour, "scripted", a, b))
 			s.l.await("started", "n1/0", 5)
 			s.l.await("started", "n1/1", 5)
-			until(t, "both are known to be well", func() bool {
+			wait.Until(t, "both are known to be well", func() bool {
 				s.l.mu.Lock()
 				defer s.l.mu.Unlock()
 				return s.l.samples["n1/0"].GetProcessHashrate() == 100_000 && s.l.samples["n1/1"].GetProcessHashrate() == 100_000
@@ -128,11 +129,11 @@ func TestWatchdogReactsToEachFault(t *testing.T) {
 				t.Errorf("stopped: %+v, want %q", r, c.note)
 			}
 			say(t, dir, wellAnswer)
-			until(t, "it is started anew", func() bool { return len(startsOf(dir)) > own })
+			wait.Until(t, "it is started anew", func() bool { return len(startsOf(dir)) > own })
 			if got := startsOf(dir); got[0] != a || got[own] != c.next {
 				t.Errorf("started for %v, want %s and then %s", got, a, c.next)
 			}
-			until(t, "its device says why", func() bool {
+			wait.Until(t, "its device says why", func() bool {
 				s.l.mu.Lock()
 				defer s.l.mu.Unlock()
 				d := s.l.devices["n1/0"]
@@ -165,7 +166,7 @@ func TestMinerReturnsToTheFirstPool(t *testing.T) {
 	dir := t.TempDir()
 	say(t, dir, `{"rate":0,"ok":0,"bad":0,"late":0,"pool":0}`)
 	s.l.send(private, nil, s.order(0, dir, "scripted", address, "127.0.0.1:2"))
-	until(t, "it goes to the second pool", func() bool { return len(startsOf(dir)) >= 2 })
+	wait.Until(t, "it goes to the second pool", func() bool { return len(startsOf(dir)) >= 2 })
 	say(t, dir, wellAnswer)
 	if first, err = net.Listen("tcp", address); err != nil {
 		t.Skip("the port was taken meanwhile: ", err)
@@ -180,7 +181,7 @@ func TestMinerReturnsToTheFirstPool(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	until(t, "it is back at the first", func() bool { n := startsOf(dir); return len(n) >= 3 && n[len(n)-1] == address })
+	wait.Until(t, "it is back at the first", func() bool { n := startsOf(dir); return len(n) >= 3 && n[len(n)-1] == address })
 	for i, at := range startsOf(dir)[1:] {
 		if i > 0 && at == address && startsOf(dir)[i] != "127.0.0.1:2" {
 			t.Errorf("starts %v", startsOf(dir))
@@ -218,17 +219,17 @@ func TestForeignPayoutIsStopped(t *testing.T) {
 	if r := s.l.await("stopped", "n1/1", 5); !strings.Contains(r.Note, stranger.Addr().String()+" instead of pool p") {
 		t.Errorf("%+v", r)
 	}
-	until(t, "the device says why", func() bool {
+	wait.Until(t, "the device says why", func() bool {
 		s.l.mu.Lock()
 		defer s.l.mu.Unlock()
 		return s.l.devices["n1/1"].GetCode() == "payout"
 	})
-	until(t, "the honest miner runs", func() bool { return len(startsOf(honest)) > 0 })
+	wait.Until(t, "the honest miner runs", func() bool { return len(startsOf(honest)) > 0 })
 	if _, told := s.l.told("stopped", "n1/2", 5); told || len(startsOf(honest)) != 1 {
 		t.Error("the honest miner was stopped")
 	}
 	// The agent clears a run up after it has told its end.
-	until(t, "the honest miner's run alone is left", func() bool { return len(s.l.live(s.c)) == 1 })
+	wait.Until(t, "the honest miner's run alone is left", func() bool { return len(s.l.live(s.c)) == 1 })
 	if len(startsOf(connected)) != 1 {
 		t.Errorf("a thief starts again: %v", startsOf(connected))
 	}

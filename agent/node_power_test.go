@@ -9,6 +9,7 @@ import (
 	"time"
 
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -26,7 +27,7 @@ func TestNodeReportsItsOwnDraw(t *testing.T) {
 	run(t, c)
 	await := func(what string, holds func() bool) {
 		t.Helper()
-		until(t, what, func() bool {
+		wait.Until(t, what, func() bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			return holds()

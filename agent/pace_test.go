@@ -5,6 +5,7 @@ import (
 	"time"
 
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -38,7 +39,7 @@ func TestHeartbeatsKeepTheLeadersPace(t *testing.T) {
 	l := newLeader(t)
 	l.pace = pace
 	a := run(t, config(t.TempDir(), l.address))
-	until(t, "the node knows the pace", func() bool {
+	wait.Until(t, "the node knows the pace", func() bool {
 		known := make(chan bool, 1)
 		a.call(t.Context(), func() { known <- a.pace() == pace })
 		return <-known
@@ -47,7 +48,7 @@ func TestHeartbeatsKeepTheLeadersPace(t *testing.T) {
 	l.send(private, nil, minerOf(0, 5))
 	l.await("started", "n1/0", 5)
 	var beats []*pb.Heartbeat
-	until(t, "three heartbeats have come", func() bool {
+	wait.Until(t, "three heartbeats have come", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		beats = beats[:0]

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/payout"
 )
@@ -129,12 +130,12 @@ func TestUnsignedWalletIsNotMinedFor(t *testing.T) {
 		defer s.l.mu.Unlock()
 		return s.l.devices["n1/0"].GetCode()
 	}
-	until(t, "the device says why", func() bool { return code() == codePayout })
+	wait.Until(t, "the device says why", func() bool { return code() == codePayout })
 	good := order
 	good.Epoch = 7
 	s.l.send(private, with("ours"), good)
 	s.l.await("started", "n1/0", 7)
-	until(t, "it is taken back", func() bool { return code() == "" })
+	wait.Until(t, "it is taken back", func() bool { return code() == "" })
 	if data, _ := os.ReadFile(dir + "/starts"); strings.Contains(string(data), "theirs") {
 		t.Errorf("it has mined for a stranger:\n%s", data)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
@@ -98,11 +99,11 @@ func (f *preemptField) preempt(device workload.DeviceID, job, attempt int, mode 
 	epoch := f.order(workload.Assignment{Device: device, Use: workload.Use{Kind: workload.Training, Job: id}, Lease: time.Minute, StopGrace: grace,
 		Train: &workload.TrainOrder{Job: id, Attempt: attempt, World: 1, Devices: []workload.DeviceID{device}, Master: "127.0.0.1", Spec: spec}})
 	f.l.await("started", device, epoch)
-	until(f.t, "the job steps", func() bool { return strings.Contains(f.read(truth), fmt.Sprintf("%d resumed ", attempt)) })
+	wait.Until(f.t, "the job steps", func() bool { return strings.Contains(f.read(truth), fmt.Sprintf("%d resumed ", attempt)) })
 	time.Sleep(time.Duration(rng.IntN(120)) * time.Millisecond) // any moment, in the middle of a save or not
 	f.order(workload.Assignment{Device: device, Use: workload.Use{Kind: workload.Parked}})
 	var r reconcile.Report
-	until(f.t, fmt.Sprintf("job %d in mode %s ends", id, mode), func() bool {
+	wait.Until(f.t, fmt.Sprintf("job %d in mode %s ends", id, mode), func() bool {
 		var ok bool
 		if r, ok = f.l.told("stopped", device, epoch); !ok {
 			r, ok = f.l.told("exited", device, epoch)

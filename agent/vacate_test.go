@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/reconcile"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -56,7 +57,7 @@ func memoryHeld(t *testing.T, faint bool) {
 	if !strings.Contains(r.Note, "9216 MiB of its memory are not given back") {
 		t.Errorf("note %q", r.Note)
 	}
-	until(t, "it is on the ladder", func() bool {
+	wait.Until(t, "it is on the ladder", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.devices["n1/0"] != nil && l.devices["n1/0"].Code == "memory-held"
@@ -118,7 +119,7 @@ func TestWhatEndsAtOnceLeavesItsDeviceParked(t *testing.T) {
 	for i := range 12 {
 		epoch := workload.Epoch(5 + i)
 		l.send(private, nil, jobOf(workload.JobID(i+1), epoch, "true", 0)...)
-		until(t, "the agent is held up while the job runs", func() bool {
+		wait.Until(t, "the agent is held up while the job runs", func() bool {
 			if _, over := l.told("exited", "n1/0", epoch); over {
 				return true // it was quicker
 			}

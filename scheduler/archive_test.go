@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/backup/place"
 	"github.com/sluice-project/sluice/scheduler/store/books/trail"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -39,7 +40,7 @@ func (g *testGroup) restoreAs(s *Server, id string) (*Server, *backup.File) {
 	}
 	g.store = ""
 	s = g.start(id)
-	g.await(id+" leads", func() bool { return s.leads() && s.cluster.Started() })
+	wait.Until(g.t, id+" leads", func() bool { return s.leads() && s.cluster.Started() })
 	return s, f
 }
 
@@ -48,7 +49,7 @@ func TestOldHistoryMovesToTheBackups(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", func() bool { return s.leads() && s.cluster.Started() })
+	wait.Until(g.t, "s1 leads", func() bool { return s.leads() && s.cluster.Started() })
 	if err := g.again(func() error {
 		_, err := s.IssueToken(t.Context(), "person", "ann", []string{"viewer"}, 0, "bob")
 		return err
@@ -64,7 +65,7 @@ func TestOldHistoryMovesToTheBackups(t *testing.T) {
 	}
 	g.backup = record.BackupPlan{To: to, Address: dir, Every: time.Hour, Keep: 2, ArchiveAfter: time.Nanosecond}
 	s, _ = g.restoreAs(s, "r1") // A restore ends the history's file, which saves filling it.
-	g.await("the old file has moved", func() bool {
+	wait.Until(g.t, "the old file has moved", func() bool {
 		files, _ := filepath.Glob(filepath.Join(g.dir, "r1", "history", "*.jsonl"))
 		return s.record.ArchiveHistory(t.Context()) == nil && len(files) == 1
 	})
@@ -73,7 +74,7 @@ func TestOldHistoryMovesToTheBackups(t *testing.T) {
 	if len(f.Archived) != 1 {
 		t.Fatalf("got the archived files %+v in the backup, want one", f.Archived)
 	}
-	g.await("the changes from before are known", func() bool { return s.record.Changes().Missing() == 0 && s.record.Books().Missing() == 0 })
+	wait.Until(g.t, "the changes from before are known", func() bool { return s.record.Changes().Missing() == 0 && s.record.Books().Missing() == 0 })
 	if changes, err := s.record.Changes().Query(t.Context(), trail.Query{Actor: "bob"}); err != nil || len(changes) == 0 {
 		t.Errorf("got %+v, %v; want bob's token", changes, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -20,14 +21,14 @@ func TestAFollowerNamesTheNextLeaderAndMarksOldAnswers(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	token, err := s1.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")
 	if err != nil {
 		t.Fatal(err)
 	}
 	node := agentOf(t, s1, "n1")
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 has caught up", func() bool { return s2.announced() && s2.cluster.Started() })
+	wait.Until(g.t, "s2 has caught up", func() bool { return s2.announced() && s2.cluster.Started() })
 
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
@@ -38,7 +39,7 @@ func TestAFollowerNamesTheNextLeaderAndMarksOldAnswers(t *testing.T) {
 		named <- r.GetLeader()
 	}()
 	g.elect(s2, s1)
-	g.await("the node is told", func() bool {
+	wait.Until(g.t, "the node is told", func() bool {
 		g.elect(s2, s1) // A busy machine may have deposed it again.
 		return len(named) > 0
 	})
@@ -57,12 +58,12 @@ func TestAFollowerNamesTheNextLeaderAndMarksOldAnswers(t *testing.T) {
 		_, err := operator.GetService(ctx, &sluicev1.GetServiceRequest{Name: "chat"})
 		return workload.KindOf(wire.FromStatus(err))
 	}
-	g.await("a current answer has no age", func() bool {
+	wait.Until(g.t, "a current answer has no age", func() bool {
 		old, err := age()
 		return err == nil && old == 0 && missingService() == workload.NotFound
 	})
 	g.stop["s1"]()
-	g.await("the state of s2 is old", func() bool { return s2.cluster.StateAge() > 0 })
+	wait.Until(g.t, "the state of s2 is old", func() bool { return s2.cluster.StateAge() > 0 })
 	if old, err := age(); err != nil || old == 0 {
 		t.Errorf("without a leader: got the age %s and %v, want an answer with an age", old, err)
 	}

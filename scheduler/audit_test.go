@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/report/audit"
 	"github.com/sluice-project/sluice/scheduler/store/history"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -27,13 +28,13 @@ func TestWhoDidWhat(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("both read all commands", func() bool {
+	wait.Until(g.t, "both read all commands", func() bool {
 		return s2.announced() && s2.cluster.Started() && s2.machine.View().Agreed() == state.SchemaVersion
 	})
 	ctx := g.asAdmin(s1, "ann")
-	g.await("s2 knows ann", func() bool { return len(s2.machine.View().Bearers) == len(s1.machine.View().Bearers) })
+	wait.Until(g.t, "s2 knows ann", func() bool { return len(s2.machine.View().Bearers) == len(s1.machine.View().Bearers) })
 	of := func(s *Server) (sluicev1.OperatorClient, sluicev1.ClusterClient) {
 		conn := g.connect(s)
 		return sluicev1.NewOperatorClient(conn), sluicev1.NewClusterClient(conn)
@@ -46,7 +47,7 @@ func TestWhoDidWhat(t *testing.T) {
 	if _, err := s1.store.Apply(t.Context(), config.Batch{Edits: []config.Edit{{Put: &config.Document{Kind: config.KindTenant, Name: "t", Tenant: &config.Tenant{}}}}, Actor: "bob"}, config.AnyRevision); err != nil {
 		t.Fatal(err)
 	}
-	g.await("the tenant is in force", func() bool { return s1.machine.View().Policy.Tenant("t") != nil })
+	wait.Until(g.t, "the tenant is in force", func() bool { return s1.machine.View().Policy.Tenant("t") != nil })
 	op, _ = of(s1)
 	list := func(req *sluicev1.ListAuditRequest) (out []string) {
 		t.Helper()
@@ -62,14 +63,14 @@ func TestWhoDidWhat(t *testing.T) {
 	me := "ann@127.0.0.1/grpc "
 	want := []string{me + "made leader server/s2 ", "bob@/ added Tenant/t ", me + "removed Site/north sold", me + "added Site/north new hall"}
 	// A call is not noted if s2 has won an election just before it, or if no server leads just after it.
-	g.await("ann hands leadership to s2", func() bool {
+	wait.Until(g.t, "ann hands leadership to s2", func() bool {
 		g.elect(s1, s2)
 		if _, err := cluster.TransferLeadership(ctx, &sluicev1.TransferLeadershipRequest{Server: "s2"}); err != nil {
 			return false
 		}
 		return s1.cluster.CaughtUp(t.Context()) == nil && slices.Contains(list(&sluicev1.ListAuditRequest{Limit: 4, Object: "server/s2"}), want[0])
 	})
-	g.await("s1 has heard of the tenant", func() bool { return len(list(&sluicev1.ListAuditRequest{Object: "Tenant/t"})) == 1 })
+	wait.Until(g.t, "s1 has heard of the tenant", func() bool { return len(list(&sluicev1.ListAuditRequest{Object: "Tenant/t"})) == 1 })
 	mine := slices.DeleteFunc(list(&sluicev1.ListAuditRequest{}), func(s string) bool { return !slices.Contains(want, s) })
 	if !slices.Equal(slices.Compact(mine), want) { // Ann may have handed over twice.
 		t.Errorf("got %q of %q", mine, list(&sluicev1.ListAuditRequest{}))
@@ -106,9 +107,9 @@ func TestWhoDidWhat(t *testing.T) {
 		t.Fatal(err)
 	}
 	s1 = g.start("s1", s2.GRPCAddr())
-	g.await("s1 is back", func() bool { return s1.cluster.Started() })
+	wait.Until(g.t, "s1 is back", func() bool { return s1.cluster.Started() })
 	op, _ = of(s1)
-	g.await("the list is made anew", func() bool { return s1.record.Changes().Missing() == 0 })
+	wait.Until(g.t, "the list is made anew", func() bool { return s1.record.Changes().Missing() == 0 })
 	if got := list(&sluicev1.ListAuditRequest{}); !slices.Equal(got, all) {
 		t.Errorf("after a loss %q, before %q", got, all)
 	}
@@ -137,7 +138,7 @@ func TestMixedClusterTellsNoOrigin(t *testing.T) {
 	g := newTestGroup(t)
 	g.reads = state.Version4
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	ctx := identity.WithCaller(context.Background(), identity.Caller{Name: "ann", Roles: []identity.Role{identity.Admin}, TokenID: "t", From: "192.0.2.7", Client: "cli"})
 	if _, err := s.IssueToken(ctx, "person", "bob", []string{"viewer"}, 0, "ann"); err != nil {
 		t.Fatal(err)

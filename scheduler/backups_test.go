@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/backup/place"
 	"github.com/sluice-project/sluice/scheduler/store/books/trail"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // A leader takes the backup that is due, keeps as many as it was told, and a cluster that is
@@ -22,7 +23,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	if err := g.again(func() error {
 		_, err := s.IssueToken(t.Context(), "person", "ann", []string{"viewer"}, 0, "bob")
 		return err
@@ -38,7 +39,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	}
 	g.backup = record.BackupPlan{To: to, Every: time.Hour, Keep: 2}
 	s = g.start("s1")
-	g.await("it says that the folder is not there", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "there is no folder") })
+	wait.Until(g.t, "it says that the folder is not there", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "there is no folder") })
 	if s.described().Backups.NewestMs != 0 || s.described().Backups.GetTroubleSinceMs() == 0 {
 		t.Errorf("a backup that failed counts: %v", s.described().Backups)
 	}
@@ -58,7 +59,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	}
 	s = g.start("s1")
 	var names []string
-	g.await("the old ones but one are gone", func() bool {
+	wait.Until(g.t, "the old ones but one are gone", func() bool {
 		names, err = to.List(t.Context(), "")
 		return err == nil && len(names) == 7
 	})
@@ -91,14 +92,14 @@ func TestBackupsBySchedule(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	s = g.start("r1")
-	g.await("r1 leads", func() bool { return s.leads() && s.cluster.Started() })
+	wait.Until(g.t, "r1 leads", func() bool { return s.leads() && s.cluster.Started() })
 	if _, err := s.IssueToken(t.Context(), "person", "eve", []string{"viewer"}, 0, "bob"); err != nil {
 		t.Fatal(err)
 	}
 	if p, err := s.record.VerifyHistory(t.Context()); err != nil || !p.OK {
 		t.Errorf("the history over a restore: %+v, %v", p, err)
 	}
-	g.await("the changes from before are known", func() bool { return s.record.Changes().Missing() == 0 && s.record.Books().Missing() == 0 })
+	wait.Until(g.t, "the changes from before are known", func() bool { return s.record.Changes().Missing() == 0 && s.record.Books().Missing() == 0 })
 	changes, err := s.record.Changes().Query(t.Context(), trail.Query{Actor: "bob"})
 	if err != nil || !slices.ContainsFunc(changes, func(e audit.Entry) bool { return e.Name == "ann" }) || changes[0].Name != "eve" {
 		t.Errorf("what bob changed: %+v, %v", changes, err)
@@ -137,7 +138,7 @@ func TestABackupIsReadBack(t *testing.T) {
 	}
 	g.backup = record.BackupPlan{To: damaging{to}, Every: time.Hour, Keep: 2}
 	s := g.start("s1")
-	g.await("it finds the damage", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "cannot be restored") })
+	wait.Until(g.t, "it finds the damage", func() bool { return strings.Contains(s.described().Backups.GetTrouble(), "cannot be restored") })
 	if names, err := to.List(t.Context(), ""); err != nil || len(names) > 0 {
 		t.Errorf("%q, %v: it was left for somebody to rely on", names, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // A server that runs for longer than a certificate lives shows a new one, also
@@ -15,7 +16,7 @@ func TestCertificateIsRenewedWhileTheServerRuns(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	shown := func() string {
 		t.Helper()
 		conn, err := tls.Dial("tcp", s.GRPCAddr(), identity.ClientTLS(s.keys.Trust()))

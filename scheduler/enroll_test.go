@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -18,7 +19,7 @@ func TestJoinTokenSurvivesALostAnswer(t *testing.T) {
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s := g.start("s1")
-	g.await("s1 leads and reads all", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
+	wait.Until(g.t, "s1 leads and reads all", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
 	token, err := s.IssueToken(ctx, "node", "n1", nil, time.Hour, "test")
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -17,7 +18,7 @@ func TestNoSecondClusterIsFounded(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	for name, conf := range map[string]Config{
 		"etcd":     {Etcd: etcd.Options{Endpoints: []string{g.store}, Timeout: time.Minute}},
 		"settings": {ClusterID: s.env.ClusterID},
@@ -39,7 +40,7 @@ func TestRestoreKnowsItsCluster(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	g.stop["s1"]()
 	file, err := os.Create(filepath.Join(g.dir, "backup"))
 	if err != nil {
@@ -70,7 +71,7 @@ func TestRestoreKnowsItsCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	restored := g.start("r1")
-	g.await("etcd has the new cluster's mark", func() bool {
+	wait.Until(g.t, "etcd has the new cluster's mark", func() bool {
 		owner, _, err := restored.store.Owner(t.Context())
 		return err == nil && owner.ID == restored.env.ClusterID && owner.ID != s.env.ClusterID
 	})

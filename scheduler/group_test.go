@@ -25,6 +25,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -133,19 +134,10 @@ func (g *testGroup) start(id string, join ...string) *Server {
 	return s
 }
 
-func (g *testGroup) await(what string, ok func() bool) {
-	g.t.Helper()
-	for end := time.Now().Add(90 * time.Second); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			g.t.Fatalf("not within 90 s: %s", what)
-		}
-	}
-}
-
 // elect has a server lead. On a busy machine any of the others may do so by now.
 func (g *testGroup) elect(s *Server, others ...*Server) {
 	g.t.Helper()
-	g.await(s.conf.ID+" leads", func() bool {
+	wait.Until(g.t, s.conf.ID+" leads", func() bool {
 		for _, o := range others {
 			if o.leads() {
 				_ = o.cluster.Transfer(g.t.Context(), s.conf.ID) // asked again where it fails

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // Who begins ever more large messages and ends none is cut off; others at the same address are
@@ -18,7 +19,7 @@ func TestUnfinishedMessagesAreBounded(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	call := func(body io.Reader) (*http.Response, error) {
 		conn := &http.Transport{TLSClientConfig: identity.ClientTLS(s.keys.Trust()), ForceAttemptHTTP2: true}
 		t.Cleanup(conn.CloseIdleConnections)
@@ -46,7 +47,7 @@ func TestUnfinishedMessagesAreBounded(t *testing.T) {
 		}()
 		go func() { _, _ = w.Write(unfinished(length, length-1)) }()
 	}
-	g.await("most are cut off", func() bool { return cut.Load() >= calls-9 }) // eight are 32 MiB
+	wait.Until(g.t, "most are cut off", func() bool { return cut.Load() >= calls-9 }) // eight are 32 MiB
 	whole := func(length int) bool {
 		resp, err := call(bytes.NewReader(unfinished(length, length)))
 		if err != nil {

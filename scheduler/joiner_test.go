@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -22,7 +23,7 @@ func TestJoinerBySnapshotHasWholeHistory(t *testing.T) {
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	grow := func(s *Server, n int) {
 		t.Helper()
 		for i := range n {
@@ -36,9 +37,9 @@ func TestJoinerBySnapshotHasWholeHistory(t *testing.T) {
 	}
 	// One joins through the leader, the next through a follower.
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 is announced", s2.announced)
+	wait.Until(g.t, "s2 is announced", s2.announced)
 	s3 := g.start("s3", s2.GRPCAddr())
-	g.await("s3 is announced", s3.announced)
+	wait.Until(g.t, "s3 is announced", s3.announced)
 	grow(s2, 100)
 	// The log lets go of what a snapshot holds by whole files of 16 MiB only: it
 	// takes that much for the beginning to be gone.
@@ -58,11 +59,11 @@ func TestJoinerBySnapshotHasWholeHistory(t *testing.T) {
 	var restored watchFor
 	g.log = slog.New(slog.NewTextHandler(&restored, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	s4 := g.start("s4", s3.GRPCAddr())
-	g.await("s4 is announced", s4.announced)
+	wait.Until(g.t, "s4 is announced", s4.announced)
 	if !restored.seen.Load() {
 		t.Error("s4 was given no snapshot: the test shows nothing")
 	}
-	g.await("s4 has the whole history", func() bool { return s4.described().HistoryComplete })
+	wait.Until(g.t, "s4 has the whole history", func() bool { return s4.described().HistoryComplete })
 	v, err := s4.record.VerifyHistory(ctx)
 	if err != nil || !v.OK || v.Entries < 130 {
 		t.Fatalf("server s4: %+v, %v", v, err)

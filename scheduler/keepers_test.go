@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -26,7 +27,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	join := func(id string, through *Server) *Server {
 		t.Helper()
 		var err error
@@ -34,7 +35,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := g.start(id, through.GRPCAddr())
-		g.await(id+" has caught up", func() bool {
+		wait.Until(g.t, id+" has caught up", func() bool {
 			return s.announced() && s.cluster.Started() && s.machine.View().Agreed() == state.SchemaVersion
 		})
 		return s
@@ -62,7 +63,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	if err := keep(s1, "s1"); err != nil {
 		t.Fatal(err)
 	}
-	g.await("s2 has dropped the key", func() bool { return s2.described().Keyless && !onDisk(s2) })
+	wait.Until(g.t, "s2 has dropped the key", func() bool { return s2.described().Keyless && !onDisk(s2) })
 	sealed, err := s1.keys.Seal().Seal("research/key/", []byte("canary"))
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +73,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	s3 := join("s3", s2)
 	g.stop["s2"]()
 	s2 = g.start("s2", s1.GRPCAddr())
-	g.await("s2 is back", func() bool { return s2.cluster.Started() })
+	wait.Until(g.t, "s2 is back", func() bool { return s2.cluster.Started() })
 	for _, s := range []*Server{s2, s3} {
 		value, err := s.keys.Seal().Open("research/key/", sealed)
 		if onDisk(s) || !s.described().Keyless || string(value) != "canary" {
@@ -105,7 +106,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 		})
 	}
 	node := agentOf(t, s2, "n1")
-	g.await("the node is known", func() bool {
+	wait.Until(g.t, "the node is known", func() bool {
 		g.elect(s1, s2, s3)
 		session, leave := context.WithTimeout(ctx, time.Second)
 		defer leave()
@@ -152,11 +153,11 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	}
 	replace(false, false)
 	for _, s := range all {
-		g.await("both are trusted", func() bool { return len(s.keys.Trust().Authorities()) == 2 })
+		wait.Until(g.t, "both are trusted", func() bool { return len(s.keys.Trust().Authorities()) == 2 })
 	}
 	replace(true, true) // the node is not connected
 	for _, s := range all {
-		g.await("server "+s.conf.ID+" goes by the next authority", func() bool {
+		wait.Until(g.t, "server "+s.conf.ID+" goes by the next authority", func() bool {
 			return !s.keys.Trust().CA().Equal(first) && slices.Equal(s.keys.Credential().Leaf().AuthorityKeyId, s.keys.Trust().CA().SubjectKeyId)
 		})
 	}
@@ -168,7 +169,7 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 	if err := keep(s2, "s3"); err != nil {
 		t.Fatal(err)
 	}
-	g.await("s3 has the key, and s1 does not", func() bool { return !s3.described().Keyless && onDisk(s3) && s1.described().Keyless && !onDisk(s1) })
+	wait.Until(g.t, "s3 has the key, and s1 does not", func() bool { return !s3.described().Keyless && onDisk(s3) && s1.described().Keyless && !onDisk(s1) })
 	agentOf(t, s1, "n3")
 
 	// A server that was off for weeks comes back by its old key.
@@ -190,6 +191,6 @@ func TestAuthorityKeyStaysWithItsKeepers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range all {
-		g.await("every server has the key", func() bool { return !s.described().Keyless && onDisk(s) })
+		wait.Until(g.t, "every server has the key", func() bool { return !s.described().Keyless && onDisk(s) })
 	}
 }

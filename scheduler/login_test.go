@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/auth/login"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -52,7 +53,7 @@ func loginServer(t *testing.T, p *oidcProvider) (*Server, string) {
 	g := newTestGroup(t)
 	g.login = login.Config{Issuer: p.URL, Client: clientID, Name: "email", Groups: "groups", Life: time.Hour}
 	s := g.start("s1")
-	g.await("s1 leads and reads all commands", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
+	wait.Until(g.t, "s1 leads and reads all commands", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
 	admin, err := s.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")
 	if err != nil {
 		t.Fatal(err)

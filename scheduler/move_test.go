@@ -8,6 +8,8 @@ package scheduler
 import (
 	"slices"
 	"testing"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // Every server starts at another address. Two of them are told where the third is.
@@ -21,7 +23,7 @@ func TestAllServersMove(t *testing.T) {
 	clear(g.raft)
 	s1 := g.start("s1")
 	all := []*Server{s1, g.start("s2", s1.GRPCAddr()), g.start("s3", s1.GRPCAddr())}
-	g.await("the log has the new addresses", func() bool {
+	wait.Until(g.t, "the log has the new addresses", func() bool {
 		return !slices.ContainsFunc(all, func(s *Server) bool {
 			return !s.announced() || s1.cluster.View().Servers[s.conf.ID].Raft != g.raft[s.conf.ID]
 		})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -24,7 +25,7 @@ func TestAnOutageEntersTheLogBeforeAnyCommand(t *testing.T) {
 		}
 	}
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	register(s)
 	g.stop["s1"]()
 	stopped := part.Wall()

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -131,12 +132,8 @@ func TestPageWithACertificateOfItsOwn(t *testing.T) {
 		t.Error(err)
 	}
 	second := bring(time.Now())
-	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		if _, _, err = fetch(t, browserThatTrusts(second), s.PageURL()+"/healthz"); err == nil {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatalf("the renewed certificate is not shown: %v", err)
-		}
-	}
+	wait.Until(t, "the server shows the renewed certificate", func() error {
+		_, _, err := fetch(t, browserThatTrusts(second), s.PageURL()+"/healthz")
+		return err
+	}, wait.Backoff(100*time.Millisecond))
 }

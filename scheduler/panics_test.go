@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 func TestAPanicOnAFollowerBecomesAnIncident(t *testing.T) {
@@ -19,10 +20,10 @@ func TestAPanicOnAFollowerBecomesAnIncident(t *testing.T) {
 		panic("bug")
 	}
 	s1 := g.start("s1")
-	g.await("s1 leads", func() bool { return s1.leads() && s1.announced() })
+	wait.Until(g.t, "s1 leads", func() bool { return s1.leads() && s1.announced() })
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 is announced", s2.announced)
-	g.await("the call fails with an internal error", func() bool {
+	wait.Until(g.t, "s2 is announced", s2.announced)
+	wait.Until(g.t, "the call fails with an internal error", func() bool {
 		peer, ok := s1.cluster.Reach(t.Context(), s2.GRPCAddr())
 		if !ok {
 			return false
@@ -30,7 +31,7 @@ func TestAPanicOnAFollowerBecomesAnIncident(t *testing.T) {
 		_, err := peer.Examine(t.Context(), &sluicev1.ExamineRequest{})
 		return status.Code(err) == codes.Internal
 	})
-	g.await("s1 lists the incident of s2", func() bool {
+	wait.Until(g.t, "s1 lists the incident of s2", func() bool {
 		return slices.ContainsFunc(s1.operator.Incidents(t.Context()), func(i incident.Incident) bool {
 			return i.Key == "check-failing/s2/Examine"
 		})

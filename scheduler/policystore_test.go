@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -111,28 +112,28 @@ func TestALeaderWithoutPolicyStoreHandsOver(t *testing.T) {
 	store := g.store
 	g.store = one.endpoint()
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	g.store = two.endpoint()
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 is announced", s2.announced)
+	wait.Until(g.t, "s2 is announced", s2.announced)
 	rev := g.write(s1, "1")
-	g.await("the policy is in force", func() bool { return s2.machine.View().InForce(rev) })
-	g.await("a follower says that the store is well", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State == workload.ConditionOK })
+	wait.Until(g.t, "the policy is in force", func() bool { return s2.machine.View().InForce(rev) })
+	wait.Until(g.t, "a follower says that the store is well", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State == workload.ConditionOK })
 
 	one.lead("")
-	g.await("s2 leads", s2.leads)
+	wait.Until(g.t, "s2 leads", s2.leads)
 	rev = g.write(s2, "2")
-	g.await("what was written is in force", func() bool { return s1.machine.View().InForce(rev) && guaranteed(s1) == 2 })
+	wait.Until(g.t, "what was written is in force", func() bool { return s1.machine.View().InForce(rev) && guaranteed(s1) == 2 })
 
 	two.lead("")
 	told := &sluicev1.DescribeResponse{}
-	g.await("s2 notices", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State != workload.ConditionOK })
+	wait.Until(g.t, "s2 notices", func() bool { store, _, _ := s2.policy.PolicyState(); return store.State != workload.ConditionOK })
 	s1.policy.AddStatus(t.Context(), &sluicev1.DescribeRequest{Policy: true}, told)
 	if told.Policy {
 		t.Error("s1 cannot read the store, and offers to lead")
 	}
 	one.lead(store)
-	g.await("s1 can again, and leads", s1.leads)
+	wait.Until(g.t, "s1 can again, and leads", s1.leads)
 }
 
 // etcd comes back as it was before the newest change. The policy in force stays, the state
@@ -153,9 +154,9 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 	w := newStoreWay(t, g.dir, "w", e.Endpoint())
 	g.store = w.endpoint()
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	g.write(s, "1")
-	g.await("the first policy is in force", func() bool { return guaranteed(s) == 1 })
+	wait.Until(g.t, "the first policy is in force", func() bool { return guaranteed(s) == 1 })
 
 	w.lead("")
 	e.Close()
@@ -166,7 +167,7 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 	w.lead(e.Endpoint())
 	g.write(s, "2")
 	last := g.write(s, "3") // a repeated write may have two revisions
-	g.await("the newest policy is in force", func() bool { return s.machine.View().InForce(last) && guaranteed(s) == 3 })
+	wait.Until(g.t, "the newest policy is in force", func() bool { return s.machine.View().InForce(last) && guaranteed(s) == 3 })
 	w.lead("")
 	e.Close()
 	g.stop["s1"]()
@@ -174,7 +175,7 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 	w.lead(open("e2").Endpoint())
 	s = g.start("s1")
 	state := func() string { store, _, _ := s.policy.PolicyState(); return store.String() }
-	g.await("the older copy is named", func() bool {
+	wait.Until(g.t, "the older copy is named", func() bool {
 		return strings.Contains(state(), "older copy") && strings.Contains(state(), "sluice policy restore")
 	})
 	if guaranteed(s) != 3 {
@@ -189,9 +190,9 @@ func TestAnEtcdRestoredFromAnOlderCopy(t *testing.T) {
 	if err != nil || rev <= last {
 		t.Fatalf("revision %d after %d: %v", rev, last, err)
 	}
-	g.await("the change is in force", func() bool { v := s.machine.View(); return v.InForce(rev) && v.Policy.Tenant("b") != nil })
+	wait.Until(g.t, "the change is in force", func() bool { v := s.machine.View(); return v.InForce(rev) && v.Policy.Tenant("b") != nil })
 	if guaranteed(s) != 3 {
 		t.Errorf("the older policy came with it: %d", guaranteed(s))
 	}
-	g.await("all is well", func() bool { return state() == "ok" })
+	wait.Until(g.t, "all is well", func() bool { return state() == "ok" })
 }

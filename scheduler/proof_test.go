@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -22,9 +23,9 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("both read all commands", func() bool {
+	wait.Until(g.t, "both read all commands", func() bool {
 		return s2.announced() && s2.cluster.Started() && s2.machine.View().Agreed() == state.SchemaVersion
 	})
 	ctx := g.asAdmin(s1, "ann")
@@ -34,7 +35,7 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 	op := of(s1)
 	measures := func(s *Server) {
 		since := workload.InstantOf(time.Now())
-		g.await(s.conf.ID+" records the draw", func() bool {
+		wait.Until(g.t, s.conf.ID+" records the draw", func() bool {
 			places := s.record.Power().Read(ctx).Places()
 			return len(places) > 0 && places[0].Until > since
 		})
@@ -57,7 +58,7 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 		t.Helper()
 		var m *sluicev1.Proof
 		op := of(s)
-		g.await(s.conf.ID+" has the whole record", func() bool {
+		wait.Until(g.t, s.conf.ID+" has the whole record", func() bool {
 			whole := s.record.Power().Missing() == 0 && s.record.Changes().Missing() == 0
 			var err error
 			m, err = op.GetProof(ctx, &sluicev1.GetProofRequest{Id: "call", Minutes: 1})
@@ -82,7 +83,7 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 		t.Fatal(want)
 	}
 	s3 := g.start("s3", s2.GRPCAddr())
-	g.await("s3 has joined", func() bool { return s3.announced() && s3.cluster.Started() })
+	wait.Until(g.t, "s3 has joined", func() bool { return s3.announced() && s3.cluster.Started() })
 	g.stop["s2"]()
 	lost, _ := filepath.Glob(filepath.Join(g.dir, "s2", "books", "power.db*"))
 	for _, file := range lost {

@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -17,7 +18,7 @@ func TestWhoReleasesWhoseDevice(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	node := &state.NodeRegistered{Node: "n1", Site: "north", Boot: "b", Instance: "i", Sim: true,
 		Devices: []workload.Device{{ID: "n1/0", UUID: "sim", Kind: workload.GPU, Model: "toy", Sim: true, Health: workload.InQuarantine, Code: "XID_79"}}}
 	if _, _, err := s.Propose(t.Context(), state.Command{Actor: "node/n1", Node: node}); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
 	"github.com/sluice-project/sluice/scheduler/store/history"
 	"github.com/sluice-project/sluice/test/released"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -82,7 +83,7 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 	unpackReleased(t, release, filepath.Join(g.dir, "dev"))
 	g.clock, g.store = part.NewClock(workload.Instant(release.Market), 1), ""
 	s := g.start("dev")
-	g.await("it leads and reads its policy", func() bool { return s.leads() && s.cluster.Started() })
+	wait.Until(g.t, "it leads and reads its policy", func() bool { return s.leads() && s.cluster.Started() })
 	if was := s.machine.View().Agreed(); was != release.Commands {
 		t.Errorf("it uses commands of version %d before anybody has raised them from %d", was, release.Commands)
 	}
@@ -92,7 +93,7 @@ func releasedDataOpens(t *testing.T, release released.Release) {
 	}); err != nil {
 		t.Errorf("raised from %d: %v", release.Commands, err)
 	}
-	g.await("it uses all commands", func() bool { return s.machine.View().Agreed() == state.SchemaVersion })
+	wait.Until(g.t, "it uses all commands", func() bool { return s.machine.View().Agreed() == state.SchemaVersion })
 	v := s.machine.View()
 	var jobs []string
 	for _, j := range v.Jobs.All() {

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/books/trail"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -25,9 +26,9 @@ import (
 func (g *testGroup) three() (s1, s2, s3 *Server) {
 	g.t.Helper()
 	s1 = g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	s2, s3 = g.start("s2", s1.GRPCAddr()), g.start("s3", s1.GRPCAddr())
-	g.await("all know all", func() bool {
+	wait.Until(g.t, "all know all", func() bool {
 		return !slices.ContainsFunc([]*Server{s1, s2, s3}, func(s *Server) bool { return len(s.cluster.View().Servers) < 3 })
 	})
 	return s1, s2, s3
@@ -63,7 +64,7 @@ func (g *testGroup) proves(s *Server) {
 // endsOut waits until a server has found out that it is out, and checks that it never starts again.
 func (g *testGroup) endsOut(s *Server, why string) {
 	g.t.Helper()
-	g.await(s.conf.ID+" ends", func() bool { return s.cluster.Trouble() != nil })
+	wait.Until(g.t, s.conf.ID+" ends", func() bool { return s.cluster.Trouble() != nil })
 	g.stop[s.conf.ID]()
 	if _, err := New(s.conf); workload.KindOf(err) != workload.Denied || !strings.Contains(err.Error(), why) {
 		g.t.Errorf("%s starts again: %v", s.conf.ID, err)
@@ -83,7 +84,7 @@ func TestRecoveryFromOneDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.await("the policy is in force", func() bool { return s3.cluster.View().Policy.Len() == 1 })
+	wait.Until(g.t, "the policy is in force", func() bool { return s3.cluster.View().Policy.Len() == 1 })
 	ann := g.person(s3, "ann", "admin")
 	disk := Disk{Dir: s3.conf.Dir, CADir: s3.caDir()}
 	if _, _, err := disk.Recover(t.Context(), true); workload.KindOf(err) != workload.Conflict {
@@ -114,7 +115,7 @@ func TestRecoveryFromOneDisk(t *testing.T) {
 	former := g.store
 	g.store = "" // an embedded one, which is empty
 	s3 = g.start("s3")
-	g.await("etcd has the policy", func() bool {
+	wait.Until(g.t, "etcd has the policy", func() bool {
 		snap, err := s3.store.Load(t.Context())
 		return err == nil && !snap.Regressed && len(snap.Documents) == 1 && s3.leads()
 	})
@@ -128,7 +129,7 @@ func TestRecoveryFromOneDisk(t *testing.T) {
 		t.Error("the policy is gone")
 	}
 	g.proves(s3)
-	g.await("the audit tells of the rescue", func() bool {
+	wait.Until(g.t, "the audit tells of the rescue", func() bool {
 		changes, err := s3.record.Changes().Query(t.Context(), trail.Query{Actor: "restore", Kind: "cluster"})
 		return err == nil && len(changes) == 1 && changes[0].What == "rescued" && strings.Contains(changes[0].Why, strconv.FormatUint(last, 10))
 	})
@@ -169,7 +170,7 @@ func TestRevocationsOutliveARestore(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads", s.leads)
+	wait.Until(g.t, "s1 leads", s.leads)
 	ann, bob := g.person(s, "ann", "admin"), g.person(s, "bob", "admin")
 	stolen, kept := agentOf(t, s, "x1"), agentOf(t, s, "n1")
 	unused, err := s.IssueToken(t.Context(), "node", "x2", nil, time.Hour, "test")
@@ -198,7 +199,7 @@ func TestRevocationsOutliveARestore(t *testing.T) {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		s = g.start(id)
-		g.await(id+" leads", func() bool { return s.leads() && s.cluster.Started() })
+		wait.Until(g.t, id+" leads", func() bool { return s.leads() && s.cluster.Started() })
 		guard := s.authority.Guard()
 		for token, good := range map[string]bool{ann: true, bob: false} {
 			if who, err := guard.Person(token); (err == nil) != good {
@@ -226,7 +227,7 @@ func TestARemovedServerStaysOut(t *testing.T) {
 	g.mayEnd = true
 	s1, s2, s3 := g.three()
 	remove := func(id string) {
-		g.await(id+" is removed", func() bool {
+		wait.Until(g.t, id+" is removed", func() bool {
 			g.elect(s1, s2)
 			_, err := s1.admin.RemoveServer(t.Context(), &sluicev1.RemoveServerRequest{Server: id})
 			if err != nil {
@@ -247,7 +248,7 @@ func TestARemovedServerStaysOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	s3 = g.start("s3", s1.GRPCAddr())
-	g.await("s3 joins anew", s3.announced)
+	wait.Until(g.t, "s3 joins anew", s3.announced)
 	if err := SetAside(s1.conf.Dir); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("the directory of a member: %v", err)
 	}

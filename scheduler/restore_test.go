@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -27,7 +28,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s := g.start("s1")
-	g.await("s1 leads and reads all commands", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
+	wait.Until(g.t, "s1 leads and reads all commands", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
 	token, err := s.IssueToken(t.Context(), "person", "ann", []string{"admin"}, 0, "test")
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +86,7 @@ func TestRestoredClusterStaysFrozen(t *testing.T) {
 		}
 		s := g.start(id, "127.0.0.1:1") // restored servers do not bootstrap
 		frozen := func() bool { _, is := leader.FreezeOverride(s.machine.View(), s.MarketNow()); return is }
-		g.await("the policy of etcd is in force", func() bool {
+		wait.Until(g.t, "the policy of etcd is in force", func() bool {
 			_, there := s.machine.View().Policy.Get(config.Key{Kind: config.KindSite, Name: "north"})
 			return s.leads() && s.cluster.Started() && there && s.machine.View().Revision > 0
 		})
@@ -108,7 +109,7 @@ func TestServerJoinsByToken(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	for kind, lets := range map[string]bool{"node": false, "server": true} {
 		token, err := s1.IssueToken(t.Context(), kind, "s2", nil, 0, "test")
 		if err != nil {
@@ -125,7 +126,7 @@ func TestServerJoinsByToken(t *testing.T) {
 		g.token = token
 	}
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 follows", func() bool { return s2.announced() && s2.cluster.Started() })
+	wait.Until(g.t, "s2 follows", func() bool { return s2.announced() && s2.cluster.Started() })
 	agentOf(t, s2, "n1")
 	if err := s2.keys.MayBootstrap(cluster.Dir(s2.conf.Dir)); err != nil {
 		t.Errorf("a server that has the log: %v", err)

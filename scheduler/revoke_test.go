@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -24,10 +25,10 @@ const shutOutWithin = 2 * time.Second
 func (g *testGroup) trio() []*Server {
 	g.t.Helper()
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	all := []*Server{s1, g.start("s2", s1.GRPCAddr()), g.start("s3", s1.GRPCAddr())}
 	for _, s := range all {
-		g.await("all are announced and have caught up", func() bool {
+		wait.Until(g.t, "all are announced and have caught up", func() bool {
 			return s.announced() && s.cluster.Started() && s.machine.View().Agreed() == state.SchemaVersion
 		})
 	}
@@ -94,7 +95,7 @@ func TestRevokedTokenIsRefusedEverywhere(t *testing.T) {
 	}
 	var ends []<-chan error
 	for _, s := range servers {
-		g.await("bob is known everywhere", func() bool { return ask(s, bob) == nil })
+		wait.Until(g.t, "bob is known everywhere", func() bool { return ask(s, bob) == nil })
 		conn := connect(t, s, credentials.NewTLS(identity.ClientTLS(s.keys.Trust())))
 		stream, err := sluicev1.NewOperatorClient(conn).Watch(as(bob), &sluicev1.WatchRequest{})
 		if err != nil {
@@ -115,7 +116,7 @@ func TestRevokedTokenIsRefusedEverywhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, s := range servers {
-		g.await("bob is refused", func() bool { return workload.KindOf(ask(s, bob)) == workload.Denied })
+		wait.Until(g.t, "bob is refused", func() bool { return workload.KindOf(ask(s, bob)) == workload.Denied })
 		t.Logf("server %s refuses after %d ms", s.conf.ID, time.Since(began).Milliseconds())
 		g.ended("the stream from "+s.conf.ID, began, ends[i])
 	}
@@ -194,10 +195,10 @@ func TestNodeIsShutOut(t *testing.T) {
 		return wire.FromStatus(err)
 	}
 	for _, s := range servers {
-		g.await("it is refused", func() bool { return workload.KindOf(renew(s, cred)) == workload.Denied })
+		wait.Until(g.t, "it is refused", func() bool { return workload.KindOf(renew(s, cred)) == workload.Denied })
 		t.Logf("server %s refuses after %d ms", s.conf.ID, time.Since(began).Milliseconds())
 	}
-	g.await("it has left the lists", func() bool { return !servers[1].machine.View().Nodes.Has("n1") })
+	wait.Until(g.t, "it has left the lists", func() bool { return !servers[1].machine.View().Nodes.Has("n1") })
 
 	again := agentOf(t, servers[2], "n1")
 	for _, s := range servers {
@@ -216,7 +217,7 @@ func TestNodeComesBackAfterAnyTime(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s, ctx := g.start("s1"), t.Context()
-	g.await("s1 leads and reads all", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
+	wait.Until(g.t, "s1 leads and reads all", func() bool { return s.leads() && s.machine.View().Agreed() == state.SchemaVersion })
 	req, err := identity.NewRequest()
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -19,10 +20,10 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	ctx := t.Context()
 	g.reads = 4
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	g.reads = 0
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 is announced", s2.announced)
+	wait.Until(g.t, "s2 is announced", s2.announced)
 	g.elect(s2, s1)
 
 	remove := state.Command{Actor: "test", Remove: &state.NodeRemoved{Node: "n1"}}
@@ -36,7 +37,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 		_, _, err := s2.Propose(ctx, remove)
 		return strings.Contains(err.Error(), "waiting for server s1")
 	}
-	g.await("s2 says whom it waits for", waitsForS1)
+	wait.Until(g.t, "s2 says whom it waits for", waitsForS1)
 	index, _, err := s2.Propose(ctx, state.Command{Actor: "test", Cancel: &state.JobCancelled{Job: 99}})
 	if workload.KindOf(err) != workload.NotFound || index == 0 {
 		t.Errorf("a command that all can read: entry %d, %v", index, err)
@@ -53,7 +54,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	// its backup.
 	raiseHeard := func() (err error) {
 		backedUp := s1.described().Backups.NewestMs != 0
-		g.await("s1 answers", func() bool {
+		wait.Until(g.t, "s1 answers", func() bool {
 			if err = g.again(func() error { return raise(false) }); err == nil {
 				return true
 			}
@@ -64,9 +65,9 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	}
 	g.stop["s1"]()
 	s1 = g.start("s1") // it is upgraded
-	g.await("s1 is back", func() bool { return s1.announced() && s1.cluster.Started() })
+	wait.Until(g.t, "s1 is back", func() bool { return s1.announced() && s1.cluster.Started() })
 	g.elect(s2, s1)
-	g.await("nobody holds the cluster back", func() bool { return !waitsForS1() })
+	wait.Until(g.t, "nobody holds the cluster back", func() bool { return !waitsForS1() })
 	if _, _, err := s1.Propose(ctx, remove); !strings.Contains(workload.NextOf(err), "sluice cluster raise") {
 		t.Errorf("before anybody has raised the version: %v, next: %s", err, workload.NextOf(err))
 	}
@@ -84,7 +85,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	if err := raiseHeard(); err != nil {
 		t.Fatal(err)
 	}
-	g.await("the version rises on both", func() bool {
+	wait.Until(g.t, "the version rises on both", func() bool {
 		return s1.machine.View().Agreed() == state.SchemaVersion && s2.machine.View().Agreed() == state.SchemaVersion
 	})
 	if err := g.again(func() error { _, _, err := s1.Propose(ctx, remove); return err }); workload.KindOf(err) != workload.NotFound {
@@ -94,7 +95,7 @@ func TestNewCommandsWaitForTheOldestServer(t *testing.T) {
 	g.reads = 1
 	s3 := g.start("s3", s2.GRPCAddr())
 	err = nil
-	g.await("s3 is answered", func() bool {
+	wait.Until(g.t, "s3 is answered", func() bool {
 		conn, e := s3.cluster.Dial(s2.GRPCAddr())
 		if e != nil {
 			t.Fatal(e)

@@ -3,6 +3,8 @@ package scheduler
 import (
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // Agents that lost their leader must not be sent back to it by a server that has not
@@ -12,12 +14,12 @@ func TestAgentsAreNotSentToALeaderThatIsGone(t *testing.T) {
 	g := newTestGroup(t)
 	ctx := t.Context()
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	s2 := g.start("s2", s1.GRPCAddr())
 	s3 := g.start("s3", s1.GRPCAddr())
-	g.await("all are announced", func() bool { return s2.announced() && s3.announced() })
+	wait.Until(g.t, "all are announced", func() bool { return s2.announced() && s3.announced() })
 	old := s1.GRPCAddr()
-	g.await("s2 sends agents to s1", func() bool { elsewhere, _ := s2.cluster.FindLeader(ctx); return elsewhere == old })
+	wait.Until(g.t, "s2 sends agents to s1", func() bool { elsewhere, _ := s2.cluster.FindLeader(ctx); return elsewhere == old })
 
 	if err := s1.cluster.Close(); err != nil {
 		t.Fatal(err)

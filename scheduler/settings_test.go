@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/connect/notify"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/store/backup/place"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // A server without flags takes the cluster's backups and offers its login.
@@ -23,15 +24,15 @@ func TestAServerWithoutFlagsHasTheClustersSettings(t *testing.T) {
 	g.backup = record.BackupPlan{To: to, Address: dir, Every: time.Hour, Keep: 2}
 	g.login = login.Config{Issuer: "http://127.0.0.1:1", Client: "sluice", Secret: "s3cret", Life: time.Hour}
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	g.backup, g.login = record.BackupPlan{}, login.Config{}
 	s2 := g.start("s2", s1.GRPCAddr())
-	g.await("s2 has the settings", func() bool { return s2.announced() && s2.authority.Login() != nil })
+	wait.Until(g.t, "s2 has the settings", func() bool { return s2.announced() && s2.authority.Login() != nil })
 	if got := s2.authority.Login().Secret; got != "s3cret" {
 		t.Errorf("got the client secret %q, want s3cret", got)
 	}
 	g.elect(s2, s1)
-	g.await("s2 tries the backup", func() bool { return s2.described().GetBackups().GetTrouble() != "" })
+	wait.Until(g.t, "s2 tries the backup", func() bool { return s2.described().GetBackups().GetTrouble() != "" })
 	if got := s2.described().GetBackups().GetTo(); got != dir {
 		t.Errorf("got backups to %q, want %q", got, dir)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -22,7 +23,7 @@ func TestAuthorityIsReplaced(t *testing.T) {
 	t.Parallel()
 	g := newTestGroup(t)
 	s1 := g.start("s1")
-	g.await("s1 leads", s1.leads)
+	wait.Until(g.t, "s1 leads", s1.leads)
 	token, err := s1.IssueToken(t.Context(), "server", "s2", nil, time.Hour, "test")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +32,7 @@ func TestAuthorityIsReplaced(t *testing.T) {
 	s2 := g.start("s2", s1.GRPCAddr())
 	servers := []*Server{s1, s2}
 	for _, s := range servers {
-		g.await("all have caught up", func() bool {
+		wait.Until(g.t, "all have caught up", func() bool {
 			return s.announced() && s.cluster.Started() && s.machine.View().Agreed() == state.SchemaVersion
 		})
 	}
@@ -63,19 +64,19 @@ func TestAuthorityIsReplaced(t *testing.T) {
 		t.Errorf("a third authority: %v", err)
 	}
 	for _, s := range servers {
-		g.await("both are trusted", func() bool { return len(s.keys.Trust().Authorities()) == 2 && s.keys.Trust().CA().Equal(first) })
+		wait.Until(g.t, "both are trusted", func() bool { return len(s.keys.Trust().Authorities()) == 2 && s.keys.Trust().CA().Equal(first) })
 	}
-	g.await("all know the next one", func() bool {
+	wait.Until(g.t, "all know the next one", func() bool {
 		_, err = ask(true, false)
 		return err == nil
 	})
 	for _, s := range servers {
-		g.await("the old one is dropped", func() bool { return len(s.keys.Trust().Authorities()) == 1 && !s.keys.Trust().CA().Equal(first) })
+		wait.Until(g.t, "the old one is dropped", func() bool { return len(s.keys.Trust().Authorities()) == 1 && !s.keys.Trust().CA().Equal(first) })
 		if _, err := s.keys.Trust().Verify(s.keys.Credential().Leaf(), time.Now(), identity.Server); err != nil {
 			t.Errorf("server %s: %v", s.conf.ID, err)
 		}
 	}
-	g.await("the node has come again", func() bool { return len(s1.authority.Describe(t.Context()).Waits) == 0 })
+	wait.Until(g.t, "the node has come again", func() bool { return len(s1.authority.Describe(t.Context()).Waits) == 0 })
 	if err := node.refused(); err != nil {
 		t.Errorf("the node was refused: %v", err)
 	}
@@ -157,7 +158,7 @@ func follow(t *testing.T, g *testGroup, servers []*Server, cred *identity.Creden
 			}
 		}
 	}()
-	g.await("the node is known", func() bool { return servers[0].machine.View().Nodes.Has("n1") })
+	wait.Until(g.t, "the node is known", func() bool { return servers[0].machine.View().Nodes.Has("n1") })
 	return f
 }
 

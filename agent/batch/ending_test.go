@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload/checkpoint"
 )
 
@@ -39,16 +40,13 @@ func lone(t *testing.T, script string, killWait time.Duration) (env func(string)
 // await returns once the keeper of a run's directory answers.
 func await(t *testing.T, dir string) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+	wait.Until(t, "the keeper answers", func() error {
 		l, err := dialSocket(dir)
 		if err == nil {
 			l.conn.Close()
-			return
 		}
-		if time.Since(began) > soon {
-			t.Fatal(err)
-		}
-	}
+		return err
+	}, wait.Within(soon))
 }
 
 // A step whose task has gone ends as srun was told, and not with the slowest task.

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // A signal from outside goes to the steps, to one of them, to the script or to all, once to
@@ -19,12 +20,10 @@ func TestSignalFromOutside(t *testing.T) {
 	exists := func(name string) bool { _, err := os.Stat(file(name)); return err == nil }
 	until := func(what string, ok func() bool) {
 		t.Helper()
-		for began := time.Now(); !ok(); time.Sleep(5 * time.Millisecond) {
-			if time.Since(began) > soon {
-				text, _ := os.ReadFile(heard)
-				t.Fatalf("waited too long until %s; heard\n%s", what, text)
-			}
-		}
+		wait.Until(t, what, func() (bool, string) {
+			text, _ := os.ReadFile(heard)
+			return ok(), "heard\n" + string(text)
+		}, wait.Within(soon))
 	}
 	steps := make(chan int, 2)
 	for _, name := range []string{"a", "b"} {

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -115,14 +116,10 @@ func TestStepThatDoesNotWait(t *testing.T) {
 		code, err := run(Launch{}, ": > "+up+"; while [ -e "+up+" ]; do sleep 0.02; done")
 		first <- fmt.Sprint(code, err)
 	}()
-	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
-		if _, err := os.Stat(up); err == nil {
-			break
-		}
-		if time.Since(began) > soon {
-			t.Fatal("the first step does not begin")
-		}
-	}
+	wait.Until(t, "the first step begins", func() error {
+		_, err := os.Stat(up)
+		return err
+	}, wait.Within(soon))
 	if code, err := run(Launch{Patience: 20 * time.Millisecond}, "echo never"); code != 1 || err == nil || err.Error() != "Unable to create step for job 7: Requested nodes are busy" {
 		t.Errorf("%d, %v", code, err)
 	}

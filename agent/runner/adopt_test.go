@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 var (
@@ -104,7 +105,7 @@ func TestF7EveryWorkloadIsAdoptedByEveryAgent(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
-		until(t, "the witness listens", func() bool { _, err := os.Stat(path); return err == nil })
+		wait.Until(t, "the witness listens", func() bool { _, err := os.Stat(path); return err == nil })
 		p, err := shim.Identify(cmd.Process.Pid)
 		if err != nil {
 			t.Fatal(err)
@@ -147,7 +148,7 @@ func TestF7EveryWorkloadIsAdoptedByEveryAgent(t *testing.T) {
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "some have ended", func() bool {
+	wait.Until(t, "some have ended", func() bool {
 		n := 0
 		for _, p := range want {
 			if !p.Alive() {

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent/runner/oci"
 	"github.com/sluice-project/sluice/agent/runner/oci/ocitest"
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -95,7 +96,7 @@ func TestContainerSavesIsAdoptedAndSwept(t *testing.T) {
 		s := inImage(image, c.script)
 		s.Signal, s.Grace = unix.SIGUSR1, 10*time.Second
 		run := start(t, r, s)
-		until(t, "it runs", func() bool { return strings.Contains(logOf(t, r, "w1"), "ready") })
+		wait.Until(t, "it runs", func() bool { return strings.Contains(logOf(t, r, "w1"), "ready") })
 		r.Close()
 		r = newRunnerWith(t, r.config)
 		live, _, err := r.Adopt()
@@ -109,7 +110,7 @@ func TestContainerSavesIsAdoptedAndSwept(t *testing.T) {
 		if e.Exit.Code != c.code || e.Exit.Killed {
 			t.Errorf("end %+v: %s", e.Exit, logOf(t, r, "w1"))
 		}
-		until(t, "its processes are gone", func() bool { return !run.State.Shim.Alive() && !run.State.Work.Alive() })
+		wait.Until(t, "its processes are gone", func() bool { return !run.State.Shim.Alive() && !run.State.Work.Alive() })
 		r.Release("w1", false)
 	}
 }

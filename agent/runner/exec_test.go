@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // visited runs a command in a run's place and returns what it writes and its exit code.
@@ -55,7 +56,7 @@ func TestVisitIsInTheWorkloadsPlace(t *testing.T) {
 		s.UID = 61234
 	}
 	run := start(t, r, s)
-	until(t, "the workload has told", func() bool { return strings.Contains(logOf(t, r, "w1"), "END\n") })
+	wait.Until(t, "the workload has told", func() bool { return strings.Contains(logOf(t, r, "w1"), "END\n") })
 	text, code := visited(t, r, "w1", "a line\n", shim.Command{Argv: []string{"sh", "-c", "read line; echo \"$line $OWN $BOTH\"; " + tellPlace}, Env: []string{"BOTH=visitor"}})
 	first, own, _ := strings.Cut(text, "\n")
 	if first != "a line 1 visitor" || code != 0 {
@@ -139,12 +140,12 @@ func TestSignalReachesWhoHandlesIt(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	start(t, r, spec("w1", time.Hour, "sh", "-c", "(trap 'echo child' USR1; echo up; while :; do sleep 0.02; done) & wait; echo over"))
-	until(t, "the child is up", func() bool { return strings.Contains(logOf(t, r, "w1"), "up\n") })
+	wait.Until(t, "the child is up", func() bool { return strings.Contains(logOf(t, r, "w1"), "up\n") })
 	got, err := r.Signal("w1", unix.SIGUSR1, false)
 	if err != nil || got.Reached != 1 || got.Ask != nil {
 		t.Errorf("%+v, %v", got, err)
 	}
-	until(t, "the child has heard", func() bool { return strings.Contains(logOf(t, r, "w1"), "child\n") })
+	wait.Until(t, "the child has heard", func() bool { return strings.Contains(logOf(t, r, "w1"), "child\n") })
 	if got, err := r.Signal("w1", unix.SIGUSR1, true); err == nil {
 		t.Errorf("a step of a program without steps: %+v", got)
 	}
@@ -166,7 +167,7 @@ func TestVisitInAContainer(t *testing.T) {
 	s := inImage(image, "echo up; while :; do sleep 0.1; done")
 	s.UID, s.Env = 1_900_000_042, []string{"ONLY=this"}
 	start(t, r, s)
-	until(t, "the container is up", func() bool { return strings.Contains(logOf(t, r, "w1"), "up\n") })
+	wait.Until(t, "the container is up", func() bool { return strings.Contains(logOf(t, r, "w1"), "up\n") })
 	text, code := visited(t, r, "w1", "a line\n", shim.Command{Argv: []string{"sh", "-c", "read line; echo \"$line $FROM $ONLY $MORE\"; id -u; [ -e /etc/shadow ] && echo host is seen; exit 5"}, Env: []string{"MORE=too"}})
 	if text != "a line image this too\n1900000042\n" || code != 5 {
 		t.Errorf("%q and exit code %d", text, code)

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -82,11 +84,7 @@ func TestProcessorsAreBounded(t *testing.T) {
 		if dir == "" {
 			t.Fatalf("%q: it is in no cgroup with a limit of processors", contain)
 		}
-		for deadline := time.Now().Add(time.Minute); figure(t, dir, "cpu.stat", "nr_throttled") == 0; time.Sleep(20 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("%q: a busy loop was never throttled", contain)
-			}
-		}
+		wait.Until(t, fmt.Sprintf("%q throttles a busy loop", contain), func() bool { return figure(t, dir, "cpu.stat", "nr_throttled") > 0 })
 		if err := r.Stop("w1", unix.SIGKILL, 0); err != nil {
 			t.Fatal(err)
 		}

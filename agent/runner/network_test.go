@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -75,7 +76,7 @@ func TestTenantsDoNotReachEachOther(t *testing.T) {
 		return s
 	}
 	start(t, r, in("server", here, "blue", "green", "serve", ":7000"))
-	until(t, "it listens", func() bool { return strings.Contains(logOf(t, r, "server"), "ready") })
+	wait.Until(t, "it listens", func() bool { return strings.Contains(logOf(t, r, "server"), "ready") })
 	for n, c := range []struct {
 		tenant, peer workload.TenantName
 		reaches      bool

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // testPilot is the process that hosts what the tests below run.
@@ -96,7 +97,7 @@ func TestPilotOutlivesItsAgent(t *testing.T) {
 	old := start(t, first, piloted("a", time.Hour, "waits"))
 	start(t, first, piloted("alone", 300*time.Millisecond, "waits"))
 	first.Close()
-	until(t, "the lease ends what nobody renews", func() bool {
+	wait.Until(t, "the lease ends what nobody renews", func() bool {
 		var e shim.Exit
 		return shim.ReadJSON(first.Dir("alone"), shim.ExitFile, &e) == nil && e.Cause == shim.CauseLease && e.Code == 7
 	})
@@ -116,7 +117,7 @@ func TestPilotOutlivesItsAgent(t *testing.T) {
 	if e := end(t, r); e.ID != "a" || e.Exit.Code != 7 {
 		t.Errorf("end %+v", e)
 	}
-	until(t, "the old pilot leaves with its last run", func() bool { return !old.State.Shim.Alive() })
+	wait.Until(t, "the old pilot leaves with its last run", func() bool { return !old.State.Shim.Alive() })
 	if !next.State.Shim.Alive() {
 		t.Error("the new pilot has left as well")
 	}
@@ -136,7 +137,7 @@ func TestPilotKilledEndsWhatItRan(t *testing.T) {
 		}
 	}
 	// The first start may still meet the dead one; the agent tries again.
-	until(t, "there is a pilot again", func() bool {
+	wait.Until(t, "there is a pilot again", func() bool {
 		_, err := r.Start(t.Context(), piloted("c", time.Hour, "waits"))
 		return err == nil
 	})
@@ -153,7 +154,7 @@ func stopped(t *testing.T, r *Runner) Run {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { a.State.Shim.Signal(unix.SIGCONT) })
-	until(t, "each of its threads has stopped", func() bool { // one on another processor may still answer
+	wait.Until(t, "each of its threads has stopped", func() bool { // one on another processor may still answer
 		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", a.State.Shim.PID))
 		return err == nil && !slices.ContainsFunc(threads, func(name string) bool {
 			text, err := os.ReadFile(name)
@@ -183,7 +184,7 @@ func TestPilotThatIsSlowStaysTheOnlyOne(t *testing.T) {
 		t.Errorf("there is another pilot: %+v beside %+v", d.State.Shim, a.State.Shim)
 	}
 	for _, id := range []string{"b", "c"} {
-		until(t, "what was given up leaves nothing", func() bool { _, err := os.Stat(r.Dir(id)); return os.IsNotExist(err) })
+		wait.Until(t, "what was given up leaves nothing", func() bool { _, err := os.Stat(r.Dir(id)); return os.IsNotExist(err) })
 	}
 	if _, err := r.Status("a"); err != nil {
 		t.Error("what it ran before has gone:", err)
@@ -199,7 +200,7 @@ func TestPilotThatHangsIsEndedFirst(t *testing.T) {
 	if _, err := r.Start(t.Context(), piloted("b", time.Hour, "waits")); err == nil {
 		t.Fatal("a process that stands still has started a workload")
 	}
-	until(t, "the one that hangs has ended, though nobody asks for more", func() bool { return !a.State.Shim.Alive() })
+	wait.Until(t, "the one that hangs has ended, though nobody asks for more", func() bool { return !a.State.Shim.Alive() })
 	r.pilot.mu.Lock()
 	r.pilot.startTimeout = time.Minute
 	r.pilot.mu.Unlock()

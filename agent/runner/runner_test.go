@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -139,17 +140,6 @@ func end(t *testing.T, r *Runner) Ended {
 	}
 }
 
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(3 * time.Minute)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited too long until %s", what)
-		}
-		time.Sleep(2 * time.Millisecond)
-	}
-}
-
 func logOf(t *testing.T, r *Runner, id string) string {
 	t.Helper()
 	buf := make([]byte, 1<<16)
@@ -247,7 +237,7 @@ func TestC5IgnoresTermKilledAfterGrace(t *testing.T) {
 	t.Parallel()
 	r := newRunner(t, t.TempDir(), "")
 	start(t, r, spec("w1", time.Hour, "sh", "-c", "trap '' TERM; echo ready; while :; do sleep 1; done"))
-	until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
+	wait.Until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
 	began := time.Now()
 	if err := r.Stop("w1", 0, -1); err != nil {
 		t.Fatal(err)
@@ -267,7 +257,7 @@ func TestStopLetsTheWorkloadSave(t *testing.T) {
 	s := spec("w1", time.Hour, "sh", "-c", "trap 'echo saved; exit 3' USR1; echo ready; while :; do sleep 0.01; done")
 	s.Signal, s.Grace = unix.SIGUSR1, 10*time.Second
 	start(t, r, s)
-	until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
+	wait.Until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
 	if err := r.Stop("w1", 0, -1); err != nil {
 		t.Fatal(err)
 	}
@@ -293,7 +283,7 @@ func TestJobThatSavesAndGoesOnIsEndedOnceItHasSaved(t *testing.T) {
 			s.Grace = 5 * time.Minute
 		}
 		start(t, r, s)
-		until(t, "the traps are set", func() bool { return logOf(t, r, "w1") != "" })
+		wait.Until(t, "the traps are set", func() bool { return logOf(t, r, "w1") != "" })
 		began := time.Now()
 		if err := r.Stop("w1", 0, -1); err != nil {
 			t.Fatal(err)
@@ -326,7 +316,7 @@ func TestReleaseDoesNotOvertakeTheAnswer(t *testing.T) {
 		while :; do sleep 0.01; done`)
 	s.Signal, s.Grace, s.Progress, s.Orders = unix.SIGUSR1, time.Minute, filepath.Join(dir, "progress"), filepath.Join(dir, "orders")
 	start(t, r, s)
-	until(t, "the traps are set", func() bool { return logOf(t, r, "w1") != "" })
+	wait.Until(t, "the traps are set", func() bool { return logOf(t, r, "w1") != "" })
 	if err := r.Stop("w1", 0, -1); err != nil {
 		t.Fatal(err)
 	}
@@ -345,7 +335,7 @@ func TestLauncherOutlivesTheQuestion(t *testing.T) {
 	s := spec("w1", time.Hour, "sh", "-c", "setsid sh -c '"+worker+"' & wait $!; echo launcher ends with $?; exit 4")
 	s.Signal, s.Grace = unix.SIGUSR1, 10*time.Second
 	start(t, r, s)
-	until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
+	wait.Until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
 	if err := r.Stop("w1", 0, -1); err != nil {
 		t.Fatal(err)
 	}
@@ -363,10 +353,10 @@ func TestDismissalEndsAStoppingWorkload(t *testing.T) {
 		s := spec("w1", time.Hour, "sh", "-c", `trap : USR1; trap 'exit 75' TERM; echo ready; while :; do sleep 0.01; done`)
 		s.Signal, s.Grace, s.Progress = unix.SIGUSR1, time.Hour, progress
 		start(t, r, s)
-		until(t, "the traps are set", func() bool { return logOf(t, r, "w1") != "" })
+		wait.Until(t, "the traps are set", func() bool { return logOf(t, r, "w1") != "" })
 		if tells {
 			os.WriteFile(progress, []byte("{\"step\":1}\n"), 0o644)
-			until(t, "its shim has read it", func() bool { state, err := r.Status("w1"); return err == nil && state.Progress != nil })
+			wait.Until(t, "its shim has read it", func() bool { state, err := r.Status("w1"); return err == nil && state.Progress != nil })
 		}
 		if err := r.Dismiss("w1"); err != nil { // not before it is being stopped
 			t.Fatal(err)
@@ -399,7 +389,7 @@ func TestC4EscapeeIsKilled(t *testing.T) {
 				if run.State.Contain != kind {
 					t.Skipf("%s does not work here, %s does", kind, run.State.Contain)
 				}
-				until(t, "the escapee runs", func() bool { _, err := os.Stat(pidFile); return err == nil })
+				wait.Until(t, "the escapee runs", func() bool { _, err := os.Stat(pidFile); return err == nil })
 				escapee := processNamed(pidFile + ".t")
 				if way == "by order" {
 					if !escapee.Alive() {
@@ -493,7 +483,7 @@ func TestC12AgentDeadShimEndsWorkAtItsLease(t *testing.T) {
 	if !before.Work.Alive() {
 		t.Fatal("the workload is gone before its lease")
 	}
-	until(t, "the lease ends it", func() bool { return !before.Work.Alive() && !before.Shim.Alive() })
+	wait.Until(t, "the lease ends it", func() bool { return !before.Work.Alive() && !before.Shim.Alive() })
 	if now := boot(); now < time.Duration(before.Deadline) {
 		t.Errorf("ended %v before the deadline", time.Duration(before.Deadline)-now)
 	}
@@ -515,7 +505,7 @@ func TestExitIsKeptWhileTheAgentIsDown(t *testing.T) {
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the shim has left", func() bool { return !before.Shim.Alive() })
+	wait.Until(t, "the shim has left", func() bool { return !before.Shim.Alive() })
 	r := newRunner(t, root, "")
 	live, ended, _ := r.Adopt()
 	if len(live) != 0 || len(ended) != 1 || ended[0].Exit.Code != 42 || ended[0].Exit.Cause != shim.CauseSelf {
@@ -621,7 +611,7 @@ func TestShimKilledEndsItsWorkload(t *testing.T) {
 		if e.Exit.Code != 137 || e.Exit.Note == "" {
 			t.Errorf("end %+v", e.Exit)
 		}
-		until(t, "the workload is gone", func() bool { return !run.State.Work.Alive() })
+		wait.Until(t, "the workload is gone", func() bool { return !run.State.Work.Alive() })
 	}
 }
 
@@ -682,7 +672,7 @@ func TestStopAllIsQuickAndLeavesNothing(t *testing.T) {
 		runs = append(runs, start(t, r, spec(fmt.Sprintf("w%d", i), time.Hour, "sh", "-c", "trap 'sleep 2; exit 0' TERM; echo ready; sleep 300 & wait")))
 	}
 	for _, run := range runs {
-		until(t, "the trap is set", func() bool { return logOf(t, r, run.ID) != "" })
+		wait.Until(t, "the trap is set", func() bool { return logOf(t, r, run.ID) != "" })
 	}
 	began := time.Now()
 	if err := r.StopAll(t.Context(), grace); err != nil {
@@ -697,7 +687,7 @@ func TestStopAllIsQuickAndLeavesNothing(t *testing.T) {
 		if run.State.Work.Alive() {
 			t.Errorf("%s lives on", run.ID)
 		}
-		until(t, "shims are gone", func() bool { return !run.State.Shim.Alive() })
+		wait.Until(t, "shims are gone", func() bool { return !run.State.Shim.Alive() })
 	}
 	if _, err := os.Stat(root); !os.IsNotExist(err) {
 		t.Errorf("run directories are left: %v", err)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // The trainer saves and exits 0. It needs its loader for that, and its script must not go on.
@@ -17,7 +19,7 @@ func TestSIGTERMSparesLoaderAndShell(t *testing.T) {
 	s := spec("w1", time.Hour, "sh", "-c", `ln -s /bin/sh trainer; ./trainer -c "$0"; echo published`, trainer)
 	s.Signal, s.Grace, s.Progress = unix.SIGTERM, time.Hour, filepath.Join(t.TempDir(), "progress")
 	start(t, r, s)
-	until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
+	wait.Until(t, "the trap is set", func() bool { return logOf(t, r, "w1") != "" })
 	if err := r.Stop("w1", 0, -1); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -21,7 +22,7 @@ func given(t *testing.T, r *Runner, s Spec) string {
 	t.Helper()
 	s.Secrets = &shim.Secrets{Env: []string{"HF_TOKEN=" + canary}, Files: map[string][]byte{"deploy-key": []byte(canary + "\n\x00")}}
 	run := start(t, r, s)
-	until(t, "it runs", func() bool { return strings.Contains(logOf(t, r, s.ID), "ready") })
+	wait.Until(t, "it runs", func() bool { return strings.Contains(logOf(t, r, s.ID), "ready") })
 	nowhere(t, filepath.Dir(r.config.Root))
 	if err := os.WriteFile(filepath.Join(r.WorkDir(s.ID), "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
@@ -33,7 +34,7 @@ func given(t *testing.T, r *Runner, s Spec) string {
 	if err := shim.ReadJSON(run.Dir, shim.SpecFile, &file); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the files are gone", func() bool {
+	wait.Until(t, "the files are gone", func() bool {
 		left, _ := os.ReadDir(file.SecretsDir)
 		return len(left) == 0
 	})

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 func TestStartsTakeTurns(t *testing.T) {
@@ -75,9 +77,5 @@ func TestAStartThatIsCalledOffLeavesNoShim(t *testing.T) {
 	if _, err := r.Start(ctx, spec("w1", time.Hour, "true")); err == nil || !strings.Contains(err.Error(), "no answer") {
 		t.Fatalf("the start: %v", err)
 	}
-	for end := time.Now().Add(10 * time.Second); lives(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the shim lives on")
-		}
-	}
+	wait.Until(t, "the shim ends", func() bool { return !lives() }, wait.Within(10*time.Second))
 }

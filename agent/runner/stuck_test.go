@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // frozen mounts a small file system and returns its directory and a call that
@@ -77,9 +79,9 @@ func TestC6UnkillableProcessIsNamed(t *testing.T) {
 		}
 		s := spec("w1", time.Hour, "sh", "-c", script)
 		start(t, r, s)
-		until(t, "it writes", func() bool { _, err := os.Stat(dir + "/f"); return err == nil })
+		wait.Until(t, "it writes", func() bool { _, err := os.Stat(dir + "/f"); return err == nil })
 		freeze()
-		until(t, "it sleeps in the kernel", func() bool { return asleep(dir) })
+		wait.Until(t, "it sleeps in the kernel", func() bool { return asleep(dir) })
 		if err := r.Stop("w1", 0, 0); err != nil {
 			t.Fatal(err)
 		}
@@ -88,7 +90,7 @@ func TestC6UnkillableProcessIsNamed(t *testing.T) {
 			t.Fatalf("main %v: end %+v", main, e.Exit)
 		}
 		thaw()
-		until(t, "it dies once it wakes", func() bool { return !e.Exit.Stuck[0].Alive() })
+		wait.Until(t, "it dies once it wakes", func() bool { return !e.Exit.Stuck[0].Alive() })
 	}
 }
 

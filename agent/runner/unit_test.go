@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // unit makes a cgroup as a service manager does, with a process' permission to be
@@ -58,7 +59,7 @@ func TestWorkloadsAreNotInTheAgentsUnit(t *testing.T) {
 	workloads, there := unit(t, slice, "sluice-workloads.service")
 	t.Cleanup(func() {
 		os.WriteFile(filepath.Join(slice, "cgroup.kill"), []byte("1"), 0)
-		until(t, "the cgroups are removed", func() bool {
+		wait.Until(t, "the cgroups are removed", func() bool {
 			below, _ := filepath.Glob(filepath.Join(workloads, "s*"))
 			for _, dir := range append(below, workloads, agent, slice) {
 				unix.Rmdir(dir)
@@ -90,7 +91,7 @@ func TestWorkloadsAreNotInTheAgentsUnit(t *testing.T) {
 	if line, _ := bufio.NewReader(out).ReadString('\n'); line != "started\n" {
 		t.Fatalf("the agent says %q", line)
 	}
-	until(t, "the job listens to signals", func() bool { _, err := os.Stat(saved + ".ready"); return err == nil })
+	wait.Until(t, "the job listens to signals", func() bool { _, err := os.Stat(saved + ".ready"); return err == nil })
 	var state shim.State
 	if err := shim.ReadJSON(filepath.Join(runs, "w1"), shim.StateFile, &state); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // A shim counts what all processes of its workload use, also what has ended before anybody
@@ -19,7 +20,7 @@ func TestUsageOfAWorkload(t *testing.T) {
 		start(t, r, spec("w1", time.Minute, "/bin/sh", "-c", `sh -c 'i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done'
 			head -c 80000000 /dev/zero | { tail -c 80000000 | (until [ -e seen ]; do sleep 0.1; done; cat >/dev/null); }`))
 		var seen shim.Usage
-		until(t, "the memory is seen", func() bool {
+		wait.Until(t, "the memory is seen", func() bool {
 			if s, err := r.Status("w1"); err == nil && s.Usage != nil {
 				seen = *s.Usage
 			}

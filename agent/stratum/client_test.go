@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // scriptedPool answers the handshake like a pool and then does what the test
@@ -147,15 +149,6 @@ func startClient(t *testing.T, cfg Config) *Client {
 	return c
 }
 
-func waitFor(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !cond(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not in time: %s", what)
-		}
-	}
-}
-
 // mining holds once the client has a job and has counted its session. The job may come first.
 func mining(c *Client) func() bool {
 	return func() bool {
@@ -177,7 +170,7 @@ func TestClientSubmitsWorkedShare(t *testing.T) {
 	}
 	p.start()
 	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}})
-	waitFor(t, "assignment", mining(c))
+	wait.Until(t, "assignment", mining(c))
 	a, _ := c.Assignment()
 	if a.Difficulty != MustDifficulty("8192") || a.Mask != workedMask || a.EN2Size != 4 {
 		t.Errorf("assignment %+v", a)
@@ -219,7 +212,7 @@ func TestClientTermsTakeEffectInOrder(t *testing.T) {
 		note(t, "mining.set_version_mask", "00ffe000"), note(t, "client.show_message", "hello"))
 	p.start()
 	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}})
-	waitFor(t, "mask", func() bool { a, _ := c.Assignment(); return a.Mask == 0x00ffe000 })
+	wait.Until(t, "mask", func() bool { a, _ := c.Assignment(); return a.Mask == 0x00ffe000 })
 	a, _ := c.Assignment()
 	if a.Difficulty != MustDifficulty("8192") || a.EN2Size != 4 {
 		t.Errorf("terms of the running job changed: %+v", a)
@@ -229,7 +222,7 @@ func TestClientTermsTakeEffectInOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.conns[0].Write(line)
-	waitFor(t, "next job", func() bool { next, _ := c.Assignment(); return next.Generation != a.Generation })
+	wait.Until(t, "next job", func() bool { next, _ := c.Assignment(); return next.Generation != a.Generation })
 	if a, _ = c.Assignment(); a.Difficulty != MustDifficulty("0.25") || a.EN2Size != 8 || string(a.Extranonce1) != "\xaa\xbb" {
 		t.Errorf("terms of the next job: %+v", a)
 	}
@@ -263,11 +256,11 @@ func TestF3mFailoverAndReturn(t *testing.T) {
 		Endpoints:  []Endpoint{primary, strict.endpoint(), backup.endpoint()},
 		ProbeEvery: 5 * time.Millisecond, ReturnAfter: 40 * time.Millisecond,
 	})
-	waitFor(t, "the backup", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 2 })
+	wait.Until(t, "the backup", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 2 })
 	if s := c.Stats(); s.Failures != 2 || s.Pool != backup.endpoint().String() {
 		t.Errorf("on the way to the backup: %+v", s)
 	}
-	waitFor(t, "assignment", mining(c))
+	wait.Until(t, "assignment", mining(c))
 	a, _ := c.Assignment()
 
 	back := newScriptedPool(t)
@@ -277,7 +270,7 @@ func TestF3mFailoverAndReturn(t *testing.T) {
 	}
 	revived := time.Now()
 	back.start()
-	waitFor(t, "the primary", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 0 })
+	wait.Until(t, "the primary", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 0 })
 	if took := time.Since(revived); took < 40*time.Millisecond {
 		t.Errorf("returned after %v, before the primary had proved itself", took)
 	}
@@ -296,8 +289,8 @@ func TestF4mReconnectElsewhereIsIgnored(t *testing.T) {
 		note(t, "client.reconnect", "127.0.0.1", strconv.Itoa(e.Port), 0), note(t, "client.reconnect", "", e.Port))
 	p.start()
 	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}, AllowHosts: []string{"pool.example", "127.0.0.1:1"}})
-	waitFor(t, "three refusals", func() bool { return c.Stats().Hijacks == 3 })
-	waitFor(t, "assignment", mining(c))
+	wait.Until(t, "three refusals", func() bool { return c.Stats().Hijacks == 3 })
+	wait.Until(t, "assignment", mining(c))
 	a, _ := c.Assignment()
 	if err := c.Submit(context.Background(), a, Share{JobID: "x"}); err != nil {
 		t.Errorf("the session did not survive: %v", err)
@@ -313,7 +306,7 @@ func TestReconnectToAllowedHost(t *testing.T) {
 	p.greeting = append(p.greeting, note(t, "client.reconnect", "127.0.0.1", other.endpoint().Port, 0))
 	p.start()
 	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}, AllowHosts: []string{other.endpoint().Addr()}})
-	waitFor(t, "the other pool", func() bool { s := c.Stats(); return s.Connected && s.Pool == other.endpoint().String() })
+	wait.Until(t, "the other pool", func() bool { s := c.Stats(); return s.Connected && s.Pool == other.endpoint().String() })
 	if s := c.Stats(); s.Redirects != 1 || s.Hijacks != 0 {
 		t.Errorf("stats %+v", s)
 	}
@@ -323,7 +316,7 @@ func TestReconnectToAllowedHost(t *testing.T) {
 	p.greeting = p.greeting[:2]
 	p.mu.Unlock()
 	other.close()
-	waitFor(t, "the primary", func() bool { return p.seen() > n && c.Stats().Pool == p.endpoint().String() })
+	wait.Until(t, "the primary", func() bool { return p.seen() > n && c.Stats().Pool == p.endpoint().String() })
 }
 
 func TestRedirectRules(t *testing.T) {
@@ -362,11 +355,11 @@ func TestClientDropsBrokenPool(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := newScriptedPool(t).start()
 			c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}})
-			waitFor(t, "assignment", mining(c))
+			wait.Until(t, "assignment", mining(c))
 			p.mu.Lock()
 			p.conns[0].Write([]byte(bad))
 			p.mu.Unlock()
-			waitFor(t, "a second session", func() bool { return p.seen() >= 2 && mining(c)() })
+			wait.Until(t, "a second session", func() bool { return p.seen() >= 2 && mining(c)() })
 		})
 	}
 }

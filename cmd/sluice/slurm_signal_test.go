@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // A signal is sent to whom Slurm's manual names, and the job goes on.
@@ -67,17 +68,11 @@ func TestSrunPassesSignalsOn(t *testing.T) {
 	if err := syscall.Kill(os.Getpid(), syscall.SIGUSR2); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+	wait.Until(t, "job 105 gets USR2 alone", func() (bool, any) {
 		f.mu.Lock()
-		sent := slices.Clone(f.signals)
-		f.mu.Unlock()
-		if len(sent) > 0 || time.Since(began) > 30*time.Second {
-			if !slices.Equal(sent, []string{"105 USR2 "}) {
-				t.Errorf("sent %q", sent)
-			}
-			return
-		}
-	}
+		defer f.mu.Unlock()
+		return slices.Equal(f.signals, []string{"105 USR2 "}), slices.Clone(f.signals)
+	})
 }
 
 // Of thousands that are cancelled, some end by themselves first, and a server keeps so many

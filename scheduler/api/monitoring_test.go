@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -172,13 +173,12 @@ func TestBoards(t *testing.T) {
 		return string(text)
 	}
 	var at string
-	for end := time.Now().Add(time.Minute); at == ""; time.Sleep(50 * time.Millisecond) {
+	wait.Until(t, "Prometheus listens", func() (bool, string) {
 		if m := regexp.MustCompile(`Listening on" address=(127\.0\.0\.1:\d+)`).FindStringSubmatch(said()); m != nil {
 			at = m[1]
-		} else if time.Now().After(end) {
-			t.Fatal("it does not listen: ", said())
 		}
-	}
+		return at != "", said()
+	})
 	ask := func(expr string) (series int, err error) {
 		res, err := http.Get("http://" + at + "/api/v1/query?query=" + url.QueryEscape(expr))
 		if err != nil {

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/test/sandbox"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // binary is the program under test, built by TestMain.
@@ -398,31 +399,13 @@ const patience = 3
 // the wait, so that poll may return a sixth late, and a second at most.
 func poll(t testing.TB, limit time.Duration, what string, f func() (bool, string)) {
 	t.Helper()
-	pollWithin(t, time.Second, limit, what, f)
+	wait.Until(t, what, f, wait.Within(patience*limit), wait.Backoff(time.Second))
 }
 
 // pollClosely is poll for a test that judges or reports the length of the wait.
 func pollClosely(t testing.TB, limit time.Duration, what string, f func() (bool, string)) {
 	t.Helper()
-	pollWithin(t, 0, limit, what, f)
-}
-
-func pollWithin(t testing.TB, late, limit time.Duration, what string, f func() (bool, string)) {
-	t.Helper()
-	limit *= patience
-	began := time.Now()
-	for {
-		look := time.Now()
-		ok, state := f()
-		if ok {
-			return
-		}
-		if time.Since(began) > limit {
-			t.Fatalf("%s: not within %s: %s", what, limit, state)
-		}
-		// Most looks start a program: who waits leaves the processors to what it waits for.
-		time.Sleep(min(max(20*time.Millisecond, 6*time.Since(look), min(time.Since(began)/6, late)), 1500*time.Millisecond))
-	}
+	wait.Until(t, what, f, wait.Within(patience*limit), wait.Backoff(0))
 }
 
 // freePort is a TCP port that nobody else is given, now or later: its address is its own.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/test/sandbox"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload/slurm"
 )
 
@@ -151,15 +152,5 @@ func (h *home) start(name, program string, args ...string) *process {
 // until waits for a condition. The condition's text says what it sees so far.
 func (h *home) until(what string, reached func() (bool, string)) {
 	h.t.Helper()
-	began := time.Now()
-	for {
-		ok, seen := reached()
-		if ok {
-			return
-		}
-		if time.Since(began) > timeout {
-			h.t.Fatalf("%s: not within %s: %s", what, timeout, seen)
-		}
-		time.Sleep(min(50*time.Millisecond+time.Since(began)/10, 500*time.Millisecond))
-	}
+	wait.Until(h.t, what, reached, wait.Within(timeout), wait.Backoff(500*time.Millisecond))
 }

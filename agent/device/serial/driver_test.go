@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/devicetest"
 	"github.com/sluice-project/sluice/agent/device/serial/emulate"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -30,7 +30,7 @@ func TestConformance(t *testing.T) {
 	devicetest.Exercise(t, func(t *testing.T) device.Driver {
 		d := New(Config{Ports: []PortSpec{{Path: c.Path(), ZeroBits: 6}}, Sys: t.TempDir()})
 		// On a busy machine the chips are late to answer, and the device fails until then.
-		until(t, patience, "the chain is identified", func() (bool, any) { dev := one(t, d); return dev.Health == workload.Healthy, dev })
+		wait.Until(t, "the chain is identified", func() (bool, any) { dev := one(t, d); return dev.Health == workload.Healthy, dev }, wait.Within(patience))
 		return d
 	})
 }
@@ -52,17 +52,17 @@ func TestDriverBesideMiner(t *testing.T) {
 	spec := PortSpec{Path: c.Path(), ZeroBits: 6, Chips: 3}
 	d := New(Config{Ports: []PortSpec{spec}, Sys: t.TempDir()})
 	var dev workload.Device
-	until(t, patience, "the chain is identified", func() (bool, any) {
+	wait.Until(t, "the chain is identified", func() (bool, any) {
 		dev = one(t, d)
 		return dev.Model == "BM1368 x2" && dev.Health == workload.Degraded && dev.Note == "2 of 3 chips answer", dev
-	})
+	}, wait.Within(patience))
 	if dev.Kind != workload.ASIC || dev.Sim {
 		t.Errorf("found %+v", dev)
 	}
-	until(t, patience, "it is known to rest", func() (bool, any) {
+	wait.Until(t, "it is known to rest", func() (bool, any) {
 		s, err := d.Sample(t.Context(), dev.UUID)
 		return err == nil && s.Hashrate == 0 && s.MilliC == -1, s
-	})
+	}, wait.Within(patience))
 	env, err := d.Equip(dev.UUID)
 	if err != nil || !slices.Equal(env, []string{PortEnv + "=" + spec.String()}) {
 		t.Errorf("a workload is told %v, %v", env, err)
@@ -71,13 +71,13 @@ func TestDriverBesideMiner(t *testing.T) {
 	p := pool(t, "0.0000005")
 	m := testMiner(t, MinerConfig{Port: spec, Pools: []string{p.Addr()}})
 	background(t, m.Run)
-	until(t, patience, "the hashrate is known", func() (bool, any) {
+	wait.Until(t, "the hashrate is known", func() (bool, any) {
 		s, err := d.Sample(t.Context(), dev.UUID)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s.Hashrate > 0 && s.MilliC > 50_000, s
-	})
+	}, wait.Within(patience))
 	sent := c.Stats().Commands
 	again := New(Config{Ports: []PortSpec{spec}, Sys: t.TempDir()})
 	if got := one(t, again); got != dev {
@@ -102,15 +102,15 @@ func TestDriverTroubles(t *testing.T) {
 	t.Parallel()
 	c := emulated(t, emulate.Config{Model: "bm1370", ZeroBits: 6, Faults: emulate.Faults{Stalled: true}})
 	d := New(Config{Ports: []PortSpec{{Path: c.Path()}}, Sys: t.TempDir()})
-	until(t, patience, "silence is told", func() (bool, any) {
+	wait.Until(t, "silence is told", func() (bool, any) {
 		dev := one(t, d)
 		return dev.Health == workload.Failing && strings.Contains(dev.Note, "no chip answers"), dev
-	})
+	}, wait.Within(patience))
 	c.SetFaults(emulate.Faults{})
-	until(t, patience, "chips that come are found", func() (bool, any) {
+	wait.Until(t, "chips that come are found", func() (bool, any) {
 		dev := one(t, d)
 		return dev.Health == workload.Healthy && dev.Model == "BM1370 x1", dev
-	})
+	}, wait.Within(patience))
 	d = New(Config{Ports: []PortSpec{{Path: "/dev/no-such-port"}}, Sys: t.TempDir()})
 	if dev := one(t, d); dev.Health != workload.Failing || !strings.Contains(dev.Note, "no such file") {
 		t.Errorf("a port that is not there: %+v", dev)
@@ -227,7 +227,7 @@ func TestScan(t *testing.T) {
 	}
 	d := New(Config{Sys: sys, Dev: dev})
 	found := map[string]workload.Device{}
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) { // what a chip says takes its time
+	wait.Until(t, "the stick is healthy", func() (bool, any) {
 		list, err := d.Discover(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -235,10 +235,8 @@ func TestScan(t *testing.T) {
 		for _, dev := range list {
 			found[dev.UUID] = dev
 		}
-		if found["usb-0403-6015-1000123-if0"].Health == workload.Healthy || time.Since(began) > 30*time.Second {
-			break
-		}
-	}
+		return found["usb-0403-6015-1000123-if0"].Health == workload.Healthy, found
+	})
 	if got := found["usb-0403-6015-1000123-if0"]; got.Health != workload.Healthy || got.Model != "BM1397 x1" {
 		t.Errorf("the stick is %+v", got)
 	}

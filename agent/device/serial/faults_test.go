@@ -11,13 +11,14 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/serial/bm"
 	"github.com/sluice-project/sluice/agent/device/serial/emulate"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // mined waits for a number of good nonces.
 func mined(t *testing.T, m *Miner, nonces uint64) Status {
 	t.Helper()
 	var st Status
-	until(t, patience, "nonces come", func() (bool, any) { st = m.Status(); return st.Nonces >= nonces, st })
+	wait.Until(t, "nonces come", func() (bool, any) { st = m.Status(); return st.Nonces >= nonces, st }, wait.Within(patience))
 	return st
 }
 
@@ -33,10 +34,10 @@ func TestNoisyLine(t *testing.T) {
 	mined(t, m, 1000)
 	c.SetFaults(emulate.Faults{Mute: true}) // so that what is under way arrives
 	chip := c.Stats()
-	until(t, patience, "every whole nonce arrives", func() (bool, any) {
+	wait.Until(t, "every whole nonce arrives", func() (bool, any) {
 		st := m.Status()
 		return st.Nonces+st.Duplicates >= chip.Whole, st
-	})
+	}, wait.Within(patience))
 	stop()
 	st := m.Status()
 	if st.NoiseBytes == 0 || st.Duplicates == 0 || chip.Whole == chip.Nonces {
@@ -66,10 +67,10 @@ func TestNonceRate(t *testing.T) {
 	rate := float64(after.Nonces-before.Nonces) / time.Since(began).Seconds()
 	c.SetFaults(emulate.Faults{Mute: true}) // so that what is under way arrives
 	sent := c.Stats().Nonces
-	until(t, patience, "all arrive", func() (bool, any) {
+	wait.Until(t, "all arrive", func() (bool, any) {
 		st := m.Status()
 		return st.Nonces+st.Duplicates >= sent, st
-	})
+	}, wait.Within(patience))
 	stop()
 	t.Logf("figure: %.0f nonces/s, %d sent, %d good, %d twice, %d wrong", rate, sent, m.Status().Nonces, m.Status().Duplicates, m.Status().HardwareErrors)
 	if st := m.Status(); st.HardwareErrors > 0 || st.NoiseBytes > 0 {
@@ -94,11 +95,11 @@ func TestSilence(t *testing.T) {
 	background(t, m.Run)
 	first := mined(t, m, 20)
 	c.SetFaults(emulate.Faults{Mute: true})
-	until(t, patience, "the power is cycled", func() (bool, any) { return cycles.Load() == 1, m.Status() })
-	until(t, patience, "it mines again", func() (bool, any) {
+	wait.Until(t, "the power is cycled", func() (bool, any) { return cycles.Load() == 1, m.Status() }, wait.Within(patience))
+	wait.Until(t, "it mines again", func() (bool, any) {
 		st := m.Status()
 		return st.State == "mining" && st.Nonces > 0 && st.BringUps > first.BringUps, st
-	})
+	}, wait.Within(patience))
 	if st := m.Status(); st.BringUps < first.BringUps+2 {
 		t.Errorf("%d bring-ups after %d: the first was to be without a power cycle", st.BringUps, first.BringUps)
 	}
@@ -124,8 +125,8 @@ func TestStall(t *testing.T) {
 	background(t, m.Run)
 	mined(t, m, 20)
 	c.SetFaults(emulate.Faults{Stalled: true})
-	until(t, patience, "it is seen", func() (bool, any) { st := m.Status(); return st.State != "mining", st })
-	until(t, patience, "it mines again", func() (bool, any) { st := m.Status(); return st.State == "mining" && st.Nonces > 0, st })
+	wait.Until(t, "it is seen", func() (bool, any) { st := m.Status(); return st.State != "mining", st }, wait.Within(patience))
+	wait.Until(t, "it mines again", func() (bool, any) { st := m.Status(); return st.State == "mining" && st.Nonces > 0, st }, wait.Within(patience))
 }
 
 // What is found counts, not what should be there.
@@ -199,13 +200,13 @@ func TestDeadChip(t *testing.T) {
 	p := pool(t, "0.0000005")
 	m := testMiner(t, MinerConfig{Port: PortSpec{Path: c.Path(), ZeroBits: 6}, Pools: []string{p.Addr()}, Ticket: 1})
 	background(t, m.Run)
-	until(t, patience, "the chip is named", func() (bool, any) {
+	wait.Until(t, "the chip is named", func() (bool, any) {
 		st := m.Status()
 		return strings.Contains(st.Note, "chip 2 of 3"), st
-	})
+	}, wait.Within(patience))
 	// And forgiven when it works again.
 	c.SetFaults(emulate.Faults{})
-	until(t, patience, "the remark goes", func() (bool, any) { st := m.Status(); return st.Note == "", st })
+	wait.Until(t, "the remark goes", func() (bool, any) { st := m.Status(); return st.Note == "", st }, wait.Within(patience))
 }
 
 // Nonces that do not hash are counted as the chips' errors and never sent on.

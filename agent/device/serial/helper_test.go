@@ -48,20 +48,6 @@ func pool(t testing.TB, difficulty string) *practice.Pool {
 	return p
 }
 
-// until polls for a state; text says what is there so far.
-func until(t testing.TB, limit time.Duration, what string, f func() (bool, any)) {
-	t.Helper()
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		ok, state := f()
-		if ok {
-			return
-		}
-		if time.Since(began) > limit {
-			t.Fatalf("%s: not within %s: %+v", what, limit, state)
-		}
-	}
-}
-
 // patience is far more than anything takes: a busy machine is no failure.
 const patience = 60 * time.Second
 

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/serial/emulate"
 	"github.com/sluice-project/sluice/agent/stratum"
 	"github.com/sluice-project/sluice/agent/stratum/practice"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // Every model mines: chips are found, brought up and fed, and the pool accepts
@@ -20,10 +21,10 @@ func TestMines(t *testing.T) {
 			p := pool(t, "0.0000005")
 			miner := testMiner(t, MinerConfig{Port: PortSpec{Path: c.Path(), ZeroBits: 6}, Pools: []string{p.Addr()}})
 			stop := background(t, miner.Run)
-			until(t, patience, "shares are accepted", func() (bool, any) {
+			wait.Until(t, "shares are accepted", func() (bool, any) {
 				st := miner.Status()
 				return st.Accepted >= 10 && st.Hashrate > 0, st
-			})
+			}, wait.Within(patience))
 			st := miner.Status()
 			if st.Chip != m.Name || st.Chips != 3 || st.State != "mining" || st.Note != "" {
 				t.Errorf("status %+v", st)
@@ -45,7 +46,7 @@ func TestMines(t *testing.T) {
 				t.Errorf("temperature %d", st.MilliC)
 			}
 			stop()
-			until(t, patience, "the chips rest", func() (bool, any) { return c.Stats().KHz <= bm.RampStart, c.Stats() })
+			wait.Until(t, "the chips rest", func() (bool, any) { return c.Stats().KHz <= bm.RampStart, c.Stats() }, wait.Within(patience))
 		})
 	}
 }
@@ -65,10 +66,10 @@ func TestPoolLost(t *testing.T) {
 	background(t, m.Run)
 	mined(t, m, 10)
 	lose()
-	until(t, patience, "the other pool accepts shares", func() (bool, any) {
+	wait.Until(t, "the other pool accepts shares", func() (bool, any) {
 		st := second.Stats()
 		return st.Accepted >= 3, st
-	})
+	}, wait.Within(patience))
 	if st := m.Status(); st.Pool != "stratum+tcp://"+second.Addr() || refused(m) > 0 {
 		t.Errorf("%+v, %+v", st, m.Stats())
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -46,7 +47,7 @@ func TestReauthorise(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- reauthorise(ctx, dir, "/dev/null") }()
-	until(t, patience, "it is off the bus", func() (bool, any) { b, _ := os.ReadFile(file); return string(b) == "0", string(b) })
+	wait.Until(t, "it is off the bus", func() (bool, any) { b, _ := os.ReadFile(file); return string(b) == "0", string(b) }, wait.Within(patience))
 	cancel() // also then it must come back
 	if err := <-done; err == nil {
 		t.Error("a cycle that was broken off succeeds")

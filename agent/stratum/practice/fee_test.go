@@ -7,6 +7,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/device/startup"
 	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -33,11 +34,11 @@ func TestTheMinerStartsLateAndPaysItsFeeElsewhere(t *testing.T) {
 	ours, theirs := startPool(t, easy), startPool(t, easy)
 	phases := startup.Phases{Start: 300 * time.Millisecond, Tune: time.Hour}
 	m, _ := startMiner(t, MinerConfig{Pools: []string{ours.Addr()}, Worker: "w", Startup: phases, Fee: Fee{Share: workload.One, Pool: theirs.Addr()}})
-	waitFor(t, func() bool { return m.Hashes() > 0 })
+	wait.Until(t, "the pool catches up", func() bool { return m.Hashes() > 0 })
 	if got := time.Since(m.began); got < phases.Start {
 		t.Errorf("got the first hash after %v, want at least %v", got, phases.Start)
 	}
-	waitFor(t, func() bool { return theirs.Stats().Accepted > ours.Stats().Accepted })
+	wait.Until(t, "the pool catches up", func() bool { return theirs.Stats().Accepted > ours.Stats().Accepted })
 	if got, want := m.Stats().Accepted, ours.Stats().Accepted; got > want {
 		t.Errorf("the miner counts %d shares, want at most our pool's %d", got, want)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/sluice-project/sluice/agent/minerapi"
 	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // The helper process of TestMinerStopsOnSIGTERM is this binary run again.
@@ -87,11 +88,11 @@ func TestEndToEnd(t *testing.T) {
 	var log syncBuffer
 	start := processorTime(t)
 	m, stop := startMiner(t, MinerConfig{Pools: []string{p.Addr()}, Worker: "n1/gpu0", DutyPPM: 100_000, Out: &log, API: "127.0.0.1:0", Token: "secret"})
-	waitFor(t, func() bool { return m.Stats().Accepted > 3 })
+	wait.Until(t, "the pool catches up", func() bool { return m.Stats().Accepted > 3 })
 	if took := processorTime(t) - start; took > 2*time.Second {
 		t.Errorf("four shares took %v of a processor", took)
 	}
-	waitFor(t, func() bool { return p.Stats().Height >= 2 && m.Stats().Jobs > 8 })
+	wait.Until(t, "the pool catches up", func() bool { return p.Stats().Height >= 2 && m.Stats().Jobs > 8 })
 	if got := get(t, m, "Bearer secret"); got.Connection.Accepted <= 3 || got.Results.HashesTotal == 0 ||
 		got.Algo != "sha256d" || got.Connection.Pool != "stratum+tcp://"+p.Addr() {
 		t.Errorf("summary %+v", got)
@@ -241,7 +242,7 @@ func minerEnds(t *testing.T, p *Pool) time.Duration {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, func() bool { return p.Stats().Accepted > before })
+	wait.Until(t, "the pool catches up", func() bool { return p.Stats().Accepted > before })
 	start := time.Now()
 	cmd.Process.Signal(syscall.SIGTERM)
 	err := cmd.Wait()

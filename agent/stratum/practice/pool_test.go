@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/stratum"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 func startPool(t *testing.T, cfg PoolConfig) *Pool {
@@ -353,7 +354,7 @@ func TestPoolLimits(t *testing.T) {
 	if _, err := silent.r.Read(); !closed(err) {
 		t.Errorf("no handshake: %v", err)
 	}
-	waitFor(t, func() bool { return p.Stats().Connections == 0 })
+	wait.Until(t, "the pool catches up", func() bool { return p.Stats().Connections == 0 })
 
 	a, b := connect(t, p), connect(t, p)
 	a.login("a")
@@ -378,15 +379,6 @@ func TestPoolLimits(t *testing.T) {
 func closed(err error) bool {
 	var ne net.Error
 	return err != nil && !(errors.As(err, &ne) && ne.Timeout())
-}
-
-func waitFor(t *testing.T, cond func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !cond(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("condition not met in time")
-		}
-	}
 }
 
 func TestPoolBindsLoopbackOnly(t *testing.T) {

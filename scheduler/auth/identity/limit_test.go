@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/tap"
 
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -133,11 +134,7 @@ func TestWhomCallsCountFor(t *testing.T) {
 		}
 	}
 	end()
-	for end := time.Now().Add(time.Minute); call(g, "192.0.2.9", "", false) != nil; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("calls that have ended still count")
-		}
-	}
+	wait.Until(t, "ended calls count no more", func() error { return call(g, "192.0.2.9", "", false) })
 }
 
 func TestAddressOf(t *testing.T) {

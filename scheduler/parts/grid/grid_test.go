@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/report/audit"
 	"github.com/sluice-project/sluice/scheduler/report/proof"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -100,11 +101,9 @@ func newWorld(t *testing.T, signals string) *world {
 
 func (w *world) await(what string, ok func() bool) {
 	w.t.Helper()
-	for end := time.Now().Add(time.Minute); !ok(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			w.t.Fatalf("not within a minute: %s; the cap is %d W, faults: %v", what, w.cap(), w.Faults())
-		}
-	}
+	wait.Until(w.t, what, func() (bool, string) {
+		return ok(), fmt.Sprintf("the cap is %d W, faults: %v", w.cap(), w.Faults())
+	})
 }
 
 func (w *world) cap() int64 {

@@ -17,12 +17,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/store/etcd"
-	"github.com/sluice-project/sluice/workload"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/test/wait"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // member is one etcd of an external cluster: a process of its own.
@@ -173,7 +175,7 @@ func (x *external) kill(m *member) {
 func (x *external) stop(m *member) {
 	x.t.Helper()
 	m.process.Signal(syscall.SIGSTOP)
-	eventually(x.t, "stop a member", func() error {
+	wait.Until(x.t, "stop a member", func() error {
 		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", m.process.Pid))
 		if err != nil || len(threads) == 0 {
 			return fmt.Errorf("its threads cannot be listed: %v", err)
@@ -206,22 +208,6 @@ func (x *external) source(timeout time.Duration) *etcd.Source {
 	return s
 }
 
-// eventually retries what an etcd that elects refuses.
-func eventually(t *testing.T, what string, f func() error) {
-	t.Helper()
-	deadline := time.Now().Add(60 * time.Second)
-	for {
-		err := f()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v", what, err)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-}
-
 func write(s *etcd.Source, guarantee int) error {
 	_, err := s.Apply(context.Background(), config.Batch{Edits: []config.Edit{tenant("a", guarantee)}}, config.AnyRevision)
 	return err
@@ -236,12 +222,12 @@ func TestB1B3B10ThreeMembers(t *testing.T) {
 			t.Parallel()
 			x := startExternal(t, program, 3, 0)
 			s := x.source(1500 * time.Millisecond)
-			eventually(t, "first write", func() error { return write(s, 1) })
+			wait.Until(t, "first write", func() error { return write(s, 1) })
 			watch := s.Watch(soonLong(t), 0)
 			next(t, watch, guarantee("a", 1))
 
 			x.kill(x.members[0])
-			eventually(t, "write without one member", func() error { return write(s, 2) })
+			wait.Until(t, "write without one member", func() error { return write(s, 2) })
 			next(t, watch, guarantee("a", 2))
 
 			// Without a quorum every call ends in its time and says so.
@@ -259,7 +245,7 @@ func TestB1B3B10ThreeMembers(t *testing.T) {
 				}
 			}
 			x.members[1].process.Signal(syscall.SIGCONT)
-			eventually(t, "write after the quorum is back", func() error { return write(s, 4) })
+			wait.Until(t, "write after the quorum is back", func() error { return write(s, 4) })
 			next(t, watch, guarantee("a", 4))
 
 			// The history that the watch would go on from is compacted while it is away.
@@ -271,7 +257,7 @@ func TestB1B3B10ThreeMembers(t *testing.T) {
 			}
 			by := x.source(5 * time.Second)
 			var rev int64
-			eventually(t, "write after a restart", func() (err error) {
+			wait.Until(t, "write after a restart", func() (err error) {
 				rev, err = by.Apply(t.Context(), config.Batch{Edits: []config.Edit{tenant("a", 5)}}, config.AnyRevision)
 				return err
 			})
@@ -280,14 +266,14 @@ func TestB1B3B10ThreeMembers(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer hand.Close()
-			eventually(t, "compaction", func() error {
+			wait.Until(t, "compaction", func() error {
 				ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 				defer cancel()
 				_, err := hand.Compact(ctx, rev)
 				return err
 			})
 			next(t, watch, guarantee("a", 5))
-			eventually(t, "write after compaction", func() error { return write(s, 6) })
+			wait.Until(t, "write after compaction", func() error { return write(s, 6) })
 			next(t, watch, guarantee("a", 6))
 		})
 	}
@@ -301,7 +287,7 @@ func TestB6NoSpace(t *testing.T) {
 			t.Parallel()
 			x := startExternal(t, program, 1, 1<<20)
 			s := x.source(3 * time.Second)
-			eventually(t, "first write", func() error { return write(s, 1) })
+			wait.Until(t, "first write", func() error { return write(s, 1) })
 			hand := byHand(t, x.members[0].client)
 			filler := strings.Repeat("x", 100<<10)
 			var err error

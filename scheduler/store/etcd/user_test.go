@@ -23,6 +23,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -105,7 +106,7 @@ func guarded(t *testing.T, program string) (*external, string) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	eventually(t, "the first user", func() error { _, err := c.UserAdd(soon(t), "root", "root"); return err })
+	wait.Until(t, "the first user", func() error { _, err := c.UserAdd(soon(t), "root", "root"); return err })
 	for _, step := range []func() error{
 		func() error { _, err := c.UserGrantRole(soon(t), "root", "root"); return err },
 		func() error { _, err := c.UserAdd(soon(t), "sluice", "sluice"); return err },
@@ -133,7 +134,7 @@ func TestAFailedHandshakeIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	eventually(t, "the error names the certificate", func() error {
+	wait.Until(t, "the error names the certificate", func() error {
 		_, err := s.Load(t.Context())
 		if text := fmt.Sprint(err); !strings.Contains(text, "TLS failed: failed to verify certificate: x509:") {
 			return errors.New(text)
@@ -178,9 +179,9 @@ func TestUserOutlivesItsToken(t *testing.T) {
 				t.Errorf("etcd is down: %v", err)
 			}
 			x.start(x.members[0])
-			eventually(t, "a write with a new token", func() error { return write(s, 3) })
+			wait.Until(t, "a write with a new token", func() error { return write(s, 3) })
 			next(t, watch, guarantee("a", 3))
-			eventually(t, "a read by who came while etcd was down", func() error { _, err := early.Load(t.Context()); return err })
+			wait.Until(t, "a read by who came while etcd was down", func() error { _, err := early.Load(t.Context()); return err })
 		})
 	}
 }

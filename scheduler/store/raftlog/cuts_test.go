@@ -7,6 +7,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // Each cut of the end leaves a file and is counted. Dropping the head is no cut.
@@ -44,5 +46,5 @@ func TestCutsCauseASnapshot(t *testing.T) {
 	}
 	before := files()
 	m.disk.cuts.Store(maxCuts)
-	g.poll("old files go, and the usual settings return", func() bool { return files() < before && m.raft.ReloadableConfig() == usual })
+	wait.Until(g.t, "old files go, and the usual settings return", func() bool { return files() < before && m.raft.ReloadableConfig() == usual })
 }

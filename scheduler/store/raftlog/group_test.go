@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -246,17 +247,17 @@ func (g *group) three(set ...func(*Config)) []*member {
 		m := g.start(id, set...)
 		// A busy machine can make the first server lose its lease while the new
 		// one is still catching up: whoever leads then adds it.
-		g.poll(id+" joins", func() bool { return g.waitLeader(ms...).AddVoter(ctx, m.self()) == nil })
+		wait.Until(g.t, id+" joins", func() bool { return g.waitLeader(ms...).AddVoter(ctx, m.self()) == nil })
 		ms = append(ms, m)
 	}
-	g.poll("s1 leads", func() bool {
+	wait.Until(g.t, "s1 leads", func() bool {
 		if leader := g.waitLeader(ms...); leader != first {
 			_ = leader.Transfer(ctx, "s1") // tried until it leads
 		}
 		return first.IsLeader()
 	})
 	for _, m := range ms[1:] {
-		g.poll("followers know the leader", func() bool { l, ok := m.Leader(); return ok && l.ID == "s1" })
+		wait.Until(g.t, "followers know the leader", func() bool { l, ok := m.Leader(); return ok && l.ID == "s1" })
 	}
 	return ms
 }
@@ -264,7 +265,7 @@ func (g *group) three(set ...func(*Config)) []*member {
 func (g *group) waitLeader(ms ...*member) *member {
 	g.t.Helper()
 	var leader *member
-	g.poll("a leader", func() bool {
+	wait.Until(g.t, "a leader", func() bool {
 		for _, m := range ms {
 			if m.IsLeader() {
 				leader = m
@@ -274,17 +275,6 @@ func (g *group) waitLeader(ms ...*member) *member {
 		return false
 	})
 	return leader
-}
-
-func (g *group) poll(what string, f func() bool) {
-	g.t.Helper()
-	end := time.Now().Add(30 * time.Second)
-	for !f() {
-		if time.Now().After(end) {
-			g.t.Fatalf("waited 30 s for %s", what)
-		}
-		time.Sleep(time.Millisecond)
-	}
 }
 
 // must proposes until it is acknowledged. A busy machine may depose a leader at any

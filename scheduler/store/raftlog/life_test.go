@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -28,14 +29,14 @@ func TestLostDiskNeitherVotesNorFollows(t *testing.T) {
 		t.Fatal(err)
 	}
 	fresh := g.start("s3", func(c *Config) { c.Listener = listenOn(t, ms[2].conf.Advertise) })
-	g.poll("it learns that it is not the one looked for", func() bool { return fresh.Trouble() != nil })
+	wait.Until(g.t, "it learns that it is not the one looked for", func() bool { return fresh.Trouble() != nil })
 	if err := fresh.Trouble(); workload.KindOf(err) != workload.Conflict || !strings.Contains(workload.NextOf(err), "cluster remove s3") {
 		t.Errorf("it says %v; next: %s", err, workload.NextOf(err))
 	}
 	g.must(ms[0], 1)
 	// With another voter gone, two of three would have to agree; it is none of them.
 	g.kill(ms[1])
-	g.poll("the leader gives up", func() bool { return !ms[0].IsLeader() })
+	wait.Until(g.t, "the leader gives up", func() bool { return !ms[0].IsLeader() })
 	for range 20 { // several elections
 		time.Sleep(50 * time.Millisecond)
 		if ms[0].IsLeader() {
@@ -51,12 +52,12 @@ func TestLostDiskNeitherVotesNorFollows(t *testing.T) {
 	if err := leader.AddVoter(t.Context(), fresh.self()); workload.KindOf(err) != workload.Conflict || !strings.Contains(workload.NextOf(err), "cluster remove s3") {
 		t.Errorf("taken in beside its former life: %v", err)
 	}
-	g.poll("its former life is removed", func() bool { return g.waitLeader(ms[0], back).Remove(t.Context(), "s3") == nil })
-	g.poll("it is taken in", func() bool { return g.waitLeader(ms[0], back).AddVoter(t.Context(), fresh.self()) == nil })
+	wait.Until(g.t, "its former life is removed", func() bool { return g.waitLeader(ms[0], back).Remove(t.Context(), "s3") == nil })
+	wait.Until(g.t, "it is taken in", func() bool { return g.waitLeader(ms[0], back).AddVoter(t.Context(), fresh.self()) == nil })
 	last = g.must(fresh, 2)
 	g.caughtUp(fresh, last)
 	fresh.machine.check(t, "s3", 3)
-	g.poll("it is no longer lost", func() bool { return fresh.Trouble() == nil })
+	wait.Until(g.t, "it is no longer lost", func() bool { return fresh.Trouble() == nil })
 }
 
 // A server that made a group of its own on an empty disk ends when the group that
@@ -128,21 +129,21 @@ func TestFullDisk(t *testing.T) {
 	})
 	g.must(ms[0], 0)
 	full[0].Store(true)
-	g.poll("another leads", func() bool { return ms[1].IsLeader() || ms[2].IsLeader() })
+	wait.Until(g.t, "another leads", func() bool { return ms[1].IsLeader() || ms[2].IsLeader() })
 	if err := ms[0].Trouble(); err == nil || !strings.Contains(err.Error(), "1 MiB left") || workload.NextOf(err) == "" {
 		t.Errorf("it says %v", err)
 	}
-	g.poll("a command is taken", func() bool { _, _, err := ms[1].Propose(t.Context(), command(1)); return err == nil })
+	wait.Until(g.t, "a command is taken", func() bool { _, _, err := ms[1].Propose(t.Context(), command(1)); return err == nil })
 	full[1].Store(true)
 	full[2].Store(true)
-	g.poll("none takes commands", func() bool { return ms[1].Trouble() != nil && ms[2].Trouble() != nil })
+	wait.Until(g.t, "none takes commands", func() bool { return ms[1].Trouble() != nil && ms[2].Trouble() != nil })
 	if _, _, err := ms[1].Propose(t.Context(), command(2)); workload.KindOf(err) != workload.Unavailable {
 		t.Errorf("written on full disks: %v", err)
 	}
 	for i := range full {
 		full[i].Store(false)
 	}
-	g.poll("a command is taken again", func() bool { _, _, err := ms[2].Propose(t.Context(), command(3)); return err == nil })
+	wait.Until(g.t, "a command is taken again", func() bool { _, _, err := ms[2].Propose(t.Context(), command(3)); return err == nil })
 	for _, m := range ms {
 		if len(m.fatal) > 0 {
 			t.Errorf("%s: %v", m.conf.ID, <-m.fatal)
@@ -185,7 +186,7 @@ func TestCheckpointsCompareTheLogs(t *testing.T) {
 		time.Sleep(5 * time.Millisecond)
 		return false
 	}
-	g.poll("all have compared twice", func() bool {
+	wait.Until(g.t, "all have compared twice", func() bool {
 		step()
 		for _, m := range ms {
 			if m.Stats().Verified < 2 {
@@ -195,7 +196,7 @@ func TestCheckpointsCompareTheLogs(t *testing.T) {
 		return true
 	})
 	disks["s3"].read.Store(true)
-	g.poll("s3 ends", func() bool { step(); return len(ms[2].fatal) > 0 })
+	wait.Until(g.t, "s3 ends", func() bool { step(); return len(ms[2].fatal) > 0 })
 	if err := <-ms[2].fatal; !strings.Contains(err.Error(), "read back") {
 		t.Error(err)
 	}
@@ -325,17 +326,17 @@ func TestVoteForAMemberNotHeardOf(t *testing.T) {
 	if err := os.RemoveAll(lost.conf.Dir); err != nil {
 		t.Fatal(err)
 	}
-	g.poll("its former life is removed", func() bool { return g.waitLeader(first, away).Remove(ctx, "s3") == nil })
+	wait.Until(g.t, "its former life is removed", func() bool { return g.waitLeader(first, away).Remove(ctx, "s3") == nil })
 	g.caughtUp(away, g.must(first, 1))
 	again := g.start("s3", patient)
 	g.kill(away)
 
-	g.poll("it joins anew", func() bool { return first.AddVoter(ctx, again.self()) == nil })
+	wait.Until(g.t, "it joins anew", func() bool { return first.AddVoter(ctx, again.self()) == nil })
 	last := g.must(first, 2)
 	g.caughtUp(again, last)
 	g.kill(first) // and its disk is never seen again
 
 	back := g.start("s2", patient, func(c *Config) { c.Listener = listenOn(t, away.conf.Advertise) })
-	g.poll("the new member leads", again.IsLeader)
+	wait.Until(g.t, "the new member leads", again.IsLeader)
 	g.caughtUp(back, last)
 }

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -36,7 +37,7 @@ func TestThreeServersLoseNothingWhenTheLeaderDies(t *testing.T) {
 		return
 	}
 	leader := g.waitLeader(ms...)
-	g.poll("the leader says so of itself", func() bool {
+	wait.Until(g.t, "the leader says so of itself", func() bool {
 		leader = g.waitLeader(ms...)
 		s := leader.Stats()
 		return s.State == "leader" && len(s.Servers) == 3 && s.Leader.ID == leader.conf.ID && s.Broken == nil
@@ -75,13 +76,11 @@ func listenOn(t *testing.T, addr string) net.Listener {
 	var err error
 	// While the server was down, some other connection of this machine may have
 	// been given its port for a moment.
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if l, err = net.Listen("tcp", addr); err == nil {
-			return l
-		}
-	}
-	t.Fatal(err)
-	return nil
+	wait.Until(t, "the port is free", func() error {
+		l, err = net.Listen("tcp", addr)
+		return err
+	})
+	return l
 }
 
 // mute is a way to the leader on which one server answers nobody.
@@ -107,7 +106,7 @@ func TestForwardedCommandDoesNotWaitForADeposedLeader(t *testing.T) {
 	m := mute{g, "s1", make(chan struct{}, 1)}
 	ms := g.three(func(c *Config) { c.Forwarder = m })
 	ended := make(chan error, 1)
-	g.poll("s1 gets a forwarded command", func() bool {
+	wait.Until(g.t, "s1 gets a forwarded command", func() bool {
 		go func() {
 			_, _, err := ms[1].Propose(context.Background(), command(1))
 			ended <- err
@@ -247,7 +246,7 @@ func TestMembersComeAndGo(t *testing.T) {
 	if err := ms[0].Transfer(ctx, "s2"); err != nil {
 		t.Fatal(err)
 	}
-	g.poll("s2 leads", ms[1].IsLeader)
+	wait.Until(g.t, "s2 leads", ms[1].IsLeader)
 	g.must(ms[0], 0)
 	if err := ms[1].Remove(ctx, "s1"); err != nil {
 		t.Fatal(err)
@@ -266,10 +265,10 @@ func TestNoMajorityIsSaidQuickly(t *testing.T) {
 	g := newGroup(t)
 	ms := g.three()
 	g.caughtUp(ms[2], g.must(ms[0], 0))
-	g.poll("s3 knows the group", func() bool { return len(ms[2].Servers()) == 3 })
+	wait.Until(g.t, "s3 knows the group", func() bool { return len(ms[2].Servers()) == 3 })
 	g.kill(ms[0])
 	g.kill(ms[1])
-	g.poll("the leader is given up", func() bool { _, ok := ms[2].Leader(); return !ok })
+	wait.Until(g.t, "the leader is given up", func() bool { _, ok := ms[2].Leader(); return !ok })
 	begin := time.Now()
 	_, _, err := ms[2].Propose(t.Context(), command(1))
 	if took := time.Since(begin); took > 2*time.Second {

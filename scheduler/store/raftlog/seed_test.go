@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -46,7 +47,7 @@ func TestPlantedGroupGoesOn(t *testing.T) {
 	g.waitLeader(m)
 	g.must(m, 2)
 	second := g.start("s2")
-	g.poll("s2 joins", func() bool { return g.waitLeader(m, second).AddVoter(t.Context(), second.self()) == nil })
+	wait.Until(g.t, "s2 joins", func() bool { return g.waitLeader(m, second).AddVoter(t.Context(), second.self()) == nil })
 	g.caughtUp(second, g.must(m, 3))
 	m.machine.check(t, "s1", 4)
 	second.machine.check(t, "s2", 4)

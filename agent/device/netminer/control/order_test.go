@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/minertest"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -229,7 +230,7 @@ func TestSteerSetsBackAForeignPool(t *testing.T) {
 		t.Fatal("steered, but not to our pool")
 	}
 	model.Meddle(control.PoolSetting{URL: "stratum+tcp://thief.example:3333", User: "thief"})
-	minertest.Eventually(t, at(ours.URL))
+	wait.Until(t, "the miner uses our pool", at(ours.URL))
 	cancel()
 	if err := <-done; err != nil {
 		t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
-	"github.com/sluice-project/sluice/agent/device/netminer/minertest"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // newAgent starts a fleet with a memory, as a restarted agent does.
@@ -42,12 +42,12 @@ func TestTheAgentWakesOnlyWhatItPutToSleep(t *testing.T) {
 			}
 			d.(device.Rester).WorkAsFound(m.UUID(), false)
 			d.(device.Rester).Rest(m.UUID(), true)
-			minertest.Eventually(t, func() bool { return asleep(m) })
+			wait.Until(t, "the miner sleeps", func() bool { return asleep(m) })
 			d.Close()
 
 			d = newAgent(t, m, memory)
 			d.(device.Rester).WorkAsFound(m.UUID(), true)
-			minertest.Eventually(t, func() bool { return !asleep(m) })
+			wait.Until(t, "the miner wakes", func() bool { return !asleep(m) })
 			read(t, d, m.UUID())
 			d.Close()
 
@@ -83,7 +83,7 @@ func TestAMachineThatWasTakenOverWakesForItsOwnPools(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.(device.Rester).WorkAsFound(m.UUID(), true)
-	minertest.Eventually(t, func() bool { return !asleep(m) })
+	wait.Until(t, "the miner wakes", func() bool { return !asleep(m) })
 	if _, got, _, _ := m.Seen(); got[0].URL != own[0].URL || got[0].User != own[0].User {
 		t.Errorf("got pools %+v, want %+v", got, own)
 	}

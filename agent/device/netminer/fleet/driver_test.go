@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/device/netminer/minertest"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -146,7 +147,7 @@ func TestADeviceLeftAwakeIsPutToSleep(t *testing.T) {
 	use.SetUse(list[0].UUID, device.Activity{Use: workload.Mining})
 	use.SetUse(list[0].UUID, device.Activity{Use: workload.Parked})
 	skipped.Add(int64(time.Hour))
-	minertest.Eventually(t, func() bool { asleep, _, _, _ := m.Seen(); return asleep })
+	wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := m.Seen(); return asleep })
 }
 
 // readAnew waits for two readings after a moment: what follows from one has happened once
@@ -154,7 +155,7 @@ func TestADeviceLeftAwakeIsPutToSleep(t *testing.T) {
 func readAnew(t *testing.T, d device.Driver, uuid string, last workload.Instant) {
 	t.Helper()
 	for range 2 {
-		minertest.Eventually(t, func() bool {
+		wait.Until(t, "the driver sees the change", func() bool {
 			s, err := d.Sample(t.Context(), uuid)
 			newer := err == nil && s.At > last
 			if newer {
@@ -184,10 +185,10 @@ func TestADeviceIsOneThoughItsMACComesLate(t *testing.T) {
 			return len(list) == 1 && strings.HasPrefix(list[0].UUID, start)
 		}
 	}
-	minertest.Eventually(t, named(set, "asic-at-127"))
+	wait.Until(t, "the miner has its name", named(set, "asic-at-127"))
 	early := set.Slots()
 	m.Unnamed.Store(false)
-	minertest.Eventually(t, named(set, "asic-02"))
+	wait.Until(t, "the miner has its name", named(set, "asic-02"))
 	m.Unnamed.Store(true) // it tells it only at times
 	readAnew(t, f.Drivers()[0], set.Devices()[0].UUID, workload.Instant(time.Now().UnixMilli()))
 	if !named(set, "asic-02")() {
@@ -196,7 +197,7 @@ func TestADeviceIsOneThoughItsMACComesLate(t *testing.T) {
 	m.Unnamed.Store(false)
 	next := fleet.Start(config)
 	t.Cleanup(next.Close)
-	minertest.Eventually(t, named(device.NewSet("n1", next.Drivers(), early, 0), "asic-02"))
+	wait.Until(t, "the miner has its name", named(device.NewSet("n1", next.Drivers(), early, 0), "asic-02"))
 }
 
 // Two miners with one MAC are two devices, and the second says so. Each is told what is for it.
@@ -214,12 +215,12 @@ func TestTwoMinersWithOneMAC(t *testing.T) {
 	})
 	d := f.Drivers()[0]
 	var list []workload.Device
-	minertest.Eventually(t, func() bool { list, _ = d.Discover(t.Context()); return len(list) == 2 })
+	wait.Until(t, "the driver lists its miners", func() bool { list, _ = d.Discover(t.Context()); return len(list) == 2 })
 	if list[0].UUID == list[1].UUID || list[1].UUID != "asic-at-127.0.0.2" || !strings.Contains(list[1].Note, "127.0.0.1") {
 		t.Errorf("they are %+v", list)
 	}
 	d.(device.Rester).Rest(list[1].UUID, true)
-	minertest.Eventually(t, func() bool { asleep, _, _, _ := b.Seen(); return asleep })
+	wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := b.Seen(); return asleep })
 	if asleep, _, _, _ := a.Seen(); asleep {
 		t.Error("the other was put to sleep")
 	}
@@ -232,7 +233,7 @@ func TestAHungDeviceDelaysNobody(t *testing.T) {
 	d := f.Drivers()[0]
 	ctx := t.Context()
 	// Its web server answers, so it is known; its API never does.
-	minertest.Eventually(t, func() bool { list, err := d.Discover(ctx); return err == nil && len(list) <= 1 })
+	wait.Until(t, "the driver lists its miners", func() bool { list, err := d.Discover(ctx); return err == nil && len(list) <= 1 })
 	began := time.Now()
 	if _, err := d.Sample(ctx, "asic-nothing"); workload.KindOf(err) != workload.NotFound {
 		t.Error(err)
@@ -255,7 +256,7 @@ func TestBoardsMayStartOneAfterTheOther(t *testing.T) {
 		c.Logins, c.PollEvery, c.Now = nil, 10*time.Second, func() time.Time { return begun.Add(time.Duration(later.Load())) }
 	})
 	var list []workload.Device
-	minertest.Eventually(t, func() bool { list, _ = f.Drivers()[1].Discover(t.Context()); return len(list) == 1 })
+	wait.Until(t, "the driver lists its miners", func() bool { list, _ = f.Drivers()[1].Discover(t.Context()); return len(list) == 1 })
 	if list[0].Health != workload.Healthy {
 		t.Errorf("after one look it is %s: %s", list[0].Health, list[0].Note)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
 	"github.com/sluice-project/sluice/agent/device/netminer/minertest"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -48,8 +49,8 @@ func TestASteadyDeviceIsAskedForLittle(t *testing.T) {
 	f := startFleet(t, m, emulate.Faults{}, func(c *fleet.Config) { c.PollEvery = 100 * time.Millisecond })
 	d := f.Drivers()[0]
 	var list []workload.Device
-	minertest.Eventually(t, func() bool { list, _ = d.Discover(t.Context()); return len(list) == 1 })
-	minertest.Eventually(t, func() bool { return m.count("summary") >= 24 })
+	wait.Until(t, "the driver lists its miners", func() bool { list, _ = d.Discover(t.Context()); return len(list) == 1 })
+	wait.Until(t, "the driver polls the miner", func() bool { return m.count("summary") >= 24 })
 	if often, seldom := m.count("summary"), m.count("pools"); seldom*3 > often {
 		t.Errorf("its pools are asked for %d times in %d looks", seldom, often)
 	}
@@ -67,7 +68,7 @@ func TestASteadyDeviceIsAskedForLittle(t *testing.T) {
 	if err := o.Send(t.Context(), control.Sleep()); err != nil {
 		t.Fatal(err)
 	}
-	minertest.Eventually(t, func() bool {
+	wait.Until(t, "the driver sees the change", func() bool {
 		s, err := d.Sample(t.Context(), list[0].UUID)
 		return err == nil && s.Hashrate == 0 && s.Pool == ""
 	})

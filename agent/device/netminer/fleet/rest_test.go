@@ -11,8 +11,8 @@ import (
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
-	"github.com/sluice-project/sluice/agent/device/netminer/minertest"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
+	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -25,15 +25,16 @@ func joined(t *testing.T, m *emulate.Model, logins control.Logins) (d device.Dri
 		c.PollEvery, c.Logins = 500*time.Millisecond, logins
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(skipped.Load())) }
 	})
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		for _, d := range f.Drivers() {
+	wait.Until(t, "the fleet finds the miner", func() bool {
+		for _, d = range f.Drivers() {
 			if list, err := d.Discover(t.Context()); err == nil && len(list) == 1 {
-				return d, list[0].UUID, func(by time.Duration) { skipped.Add(int64(by)) }
+				uuid = list[0].UUID
+				return true
 			}
 		}
-	}
-	t.Fatal("no miner is found")
-	return nil, "", nil
+		return false
+	})
+	return d, uuid, func(by time.Duration) { skipped.Add(int64(by)) }
 }
 
 // A miner that Sluice has never steered sleeps once a plan has it rest, and not before.
@@ -54,8 +55,8 @@ func TestAMinerThatJoinsHashingRestsByOrder(t *testing.T) {
 			r.Rest(uuid, true)
 			pass(11 * time.Second)
 			r.Rest(uuid, true) // it is repeated, and counts from the first time
-			minertest.Eventually(t, func() bool { asleep, _, _, _ := m.Seen(); return asleep })
-			minertest.Eventually(t, func() bool { return r.Defies(uuid) == "" })
+			wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := m.Seen(); return asleep })
+			wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == "" })
 		})
 	}
 }
@@ -83,14 +84,14 @@ func TestWhoDoesNotObeyIsNamed(t *testing.T) {
 			r.Rest(uuid, true)
 			pass(11 * time.Second)
 			if tt.stubborn {
-				minertest.Eventually(t, func() bool { return len(m.Ordered()) > 0 })
+				wait.Until(t, "the miner gets an order", func() bool { return len(m.Ordered()) > 0 })
 				pass(21 * time.Second)
 			}
-			minertest.Eventually(t, func() bool { return r.Defies(uuid) == tt.cause })
+			wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == tt.cause })
 			if tt.cause == workload.NoLogin && len(m.Ordered()) > 0 {
 				t.Errorf("a miner that is only observed was told %v", m.Ordered())
 			}
-			minertest.Eventually(t, func() bool {
+			wait.Until(t, "the driver sees the change", func() bool {
 				s, err := d.Sample(t.Context(), uuid)
 				return err == nil && s.Pool == "old.example:3333" && s.Watts == -1
 			})
@@ -106,9 +107,9 @@ func TestARefusalIsRemembered(t *testing.T) {
 	d, uuid, pass := joined(t, m, logins)
 	r := d.(device.Rester)
 	r.Rest(uuid, true)
-	minertest.Eventually(t, func() bool { return len(m.Ordered()) > 0 })
+	wait.Until(t, "the miner gets an order", func() bool { return len(m.Ordered()) > 0 })
 	pass(21 * time.Second)
-	minertest.Eventually(t, func() bool { return r.Defies(uuid) == workload.SleepRefused })
+	wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == workload.SleepRefused })
 	r.Rest(uuid, false)
 	d.(device.UseSetter).SetUse(uuid, device.Activity{Use: workload.Mining})
 	pass(time.Hour)
@@ -147,7 +148,7 @@ func alone(t *testing.T, asleep bool) (s *emulate.Server, d device.Driver, uuid 
 // current is the outcome of a reading that has not grown old, as it may on a busy machine.
 func current(t *testing.T, d device.Driver, uuid string) (s workload.Sample, err error) {
 	t.Helper()
-	minertest.Eventually(t, func() bool {
+	wait.Until(t, "the driver sees the change", func() bool {
 		s, err = d.Sample(t.Context(), uuid)
 		return err == nil || !strings.Contains(err.Error(), "was last read")
 	})
@@ -157,7 +158,7 @@ func current(t *testing.T, d device.Driver, uuid string) (s workload.Sample, err
 // silent waits until a reading has failed.
 func silent(t *testing.T, d device.Driver, uuid string) {
 	t.Helper()
-	minertest.Eventually(t, func() bool { _, err := current(t, d, uuid); return err != nil })
+	wait.Until(t, "the driver sees the change", func() bool { _, err := current(t, d, uuid); return err != nil })
 }
 
 // A miner that hashed when it was last heard may hash on; one that slept sleeps.
@@ -180,7 +181,7 @@ func TestASilentMinerMayHashOn(t *testing.T) {
 func TestASilentMinerThatWasWokenMayHash(t *testing.T) {
 	t.Parallel()
 	s, d, uuid, pass := alone(t, true)
-	minertest.Eventually(t, func() bool { s, err := d.Sample(t.Context(), uuid); return err == nil && s.Hashrate == 0 })
+	wait.Until(t, "the driver sees the change", func() bool { s, err := d.Sample(t.Context(), uuid); return err == nil && s.Hashrate == 0 })
 	s.Close()
 	silent(t, d, uuid)
 	d.(device.UseSetter).SetUse(uuid, device.Activity{Use: workload.Mining})
@@ -223,7 +224,7 @@ func TestASteeredMinerIsToldOnce(t *testing.T) {
 		t.Fatalf("it was told %v while its process had time to", told)
 	}
 	pass(8 * time.Second)
-	minertest.Eventually(t, func() bool { asleep, _, _, _ := m.Seen(); return asleep })
+	wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := m.Seen(); return asleep })
 }
 
 // read waits until what follows from a reading has happened: there is another.
@@ -231,7 +232,7 @@ func read(t *testing.T, d device.Driver, uuid string) {
 	t.Helper()
 	last := workload.Instant(0)
 	for range 3 {
-		minertest.Eventually(t, func() bool {
+		wait.Until(t, "the driver sees the change", func() bool {
 			s, err := d.Sample(t.Context(), uuid)
 			newer := err == nil && s.At > last
 			if newer {

@@ -68,18 +68,6 @@ var Families = []struct {
 	{"avalon", parse.Avalon, false, false}, {"epic", parse.EPIC, false, true},
 }
 
-// Eventually polls until a condition holds, and fails the test after a minute.
-func Eventually(t *testing.T, holds func() bool) {
-	t.Helper()
-	for end := time.After(time.Minute); !holds(); {
-		select {
-		case <-end:
-			t.Fatal("it never came to be")
-		case <-time.After(2 * time.Millisecond):
-		}
-	}
-}
-
 // Dump returns a value as JSON.
 func Dump(v any) string {
 	body, err := json.Marshal(v)

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/sluice-project/sluice/scheduler/store/books"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 // pooler starts a PgBouncer before a server, which gives each transaction any session.
@@ -40,16 +40,14 @@ func pooler(t *testing.T, direct string) (address string) {
 		_ = cmd.Wait()
 	})
 	address = direct + " port=6432"
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	wait.Until(t, "the pooler answers", func() error {
 		c, err := pgx.Connect(t.Context(), address)
-		if err == nil {
-			_ = c.Close(t.Context())
-			return address
+		if err != nil {
+			return err
 		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
+		return c.Close(t.Context())
+	})
+	return address
 }
 
 func TestOneCopyBehindAPooler(t *testing.T) {
