@@ -11,15 +11,13 @@ PRIVATE = export TMPDIR="$${TMPDIR:-/tmp}/sluice-$$(id -u)" && mkdir -p -m 700 "
   { [ -O "$$TMPDIR" ] || { echo "$$TMPDIR belongs to somebody else; set TMPDIR to another folder"; exit 1; }; } &&
 # Tools come from modules of their own, so that the product does not depend on them.
 BIN = $(CURDIR)/.tmp/bin
-$(BIN)/gotestsum: test/tools/checks/go.sum
-	@$(GO) build -C test/tools/checks -o $@ gotest.tools/gotestsum
 $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
 $(BIN)/govulncheck: test/tools/vulncheck/go.sum
 	@$(GO) build -C test/tools/vulncheck -o $@ golang.org/x/vuln/cmd/govulncheck
 
 .DEFAULT_GOAL = run
-.PHONY: generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
+.PHONY: compile-tests mutate generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
 
 ## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
@@ -36,14 +34,23 @@ packages:
 try-packages:
 	@$(PRIVATE) deploy/packages/check
 
-TESTS = $(PRIVATE) GO="$(GO)" $(BIN)/gotestsum --format pkgname --format-hide-empty-pkg --jsonfile .tmp/$@.json
-## test: every test in its short form, for newcomers and developers; tests skip without the programs of make deps
-test: $(BIN)/gotestsum
-	@$(TESTS) --hide-summary skipped --raw-command -- test/tools/test short $(TESTFLAGS)
+# Fewer garbage collections save the compiler, the linker and the tests processor time.
+build compile-tests test test-all mutate: export GOGC ?= 400
 
-## test-all: every test in full and under the race detector, with campaigns, upgrades and the reinstallation
-test-all: deps $(BIN)/gotestsum generators
-	@$(TESTS) --raw-command -- test/tools/test all $(TESTFLAGS)
+# $(call TESTS,FORM,WHAT IT LEAVES OUT) keeps the events and the skipped tests in .tmp.
+TESTS = $(PRIVATE) set -o pipefail && mkdir -p .tmp && GO="$(GO)" test/tools/test $(1) $(TESTFLAGS) | \
+  tee .tmp/$@.json | $(GO) run ./test/tools/summary .tmp/$@.skips "$(2)"
+## test: the short tests and one run of the whole program (needs Go alone)
+test:
+	@$(call TESTS,short,most end-to-end tests and the long forms (make test-all) and real programs (make test-real))
+
+## test-all: every test in full and under the race detector, with upgrades and the reinstallation
+test-all: deps generators
+	@$(call TESTS,all,the long campaigns (make faults) and real programs (make test-real))
+
+# CI fills its own build cache before it lends that to an ordinary user.
+compile-tests:
+	@$(PRIVATE) $(GO) list -export -test ./... >/dev/null
 
 # The generators of clients that TestGeneratedClients runs. Go fetches its own. Where pip cannot
 # install Python's, that part of the test skips.
@@ -122,6 +129,13 @@ fuzz:
 mutants:
 	@$(PRIVATE) $(GO) run ./test/tools/mutants $(MUTANTS)
 
+## mutate: draw N=40 random mutants from RANGE=main.. and PACKAGES, and report those that the short tests miss (SEED repeats a draw, ONLY a mutant)
+mutate:
+	@$(PRIVATE) $(GO) run ./test/tools/mutate -range "$(RANGE)" -n $(or $(N),40) -seed $(or $(SEED),0) -only "$(ONLY)" $(ARGS) $(or $(PACKAGES),$(if $(RANGE),./...,$(RULES)))
+# RULES hold the rules of money, safety and rights. Without RANGE and PACKAGES, the draw is from all their lines.
+RULES = ./agent/{guest,reconcile,watchdog} ./workload/payout ./scheduler/auth/... ./scheduler/model/{ledger,state,tariff} \
+  ./scheduler/decision/{admission,headroom,leader,nodeplan,planner,scaling} ./scheduler/report/{proof,settle}
+
 ## test-gpu: the checks of `sluice agent check` and the conformance suite on this machine's NVIDIA GPUs; REPORT=FILE keeps the report
 test-gpu:
 	@$(PRIVATE) SLUICE_TEST_GPU=1 SLUICE_GPU_REPORT="$(abspath $(REPORT))" $(GO) test -count=1 -v -run '^TestRealGPU$$' ./agent/device/nvml
@@ -138,8 +152,8 @@ test-vm:
 # can be frozen, strace to end a program at one of its writes, systemd to read units,
 # prometheus to read metrics, alerts and boards, mosquitto to carry a meter's readings,
 # etcd and PostgreSQL as companies have them, nginx to stand before the page,
-# iproute2 for networks of the tests' own.
-DEBIAN = gcc libc6-dev chromium procps coinor-clp crun docker-registry e2fsprogs strace systemd prometheus mosquitto etcd-server postgresql pgbouncer nginx-light iproute2 openssl
+# iproute2 for networks of the tests' own, openssl, python3 and git for the manual's commands.
+DEBIAN = gcc libc6-dev chromium procps coinor-clp crun docker-registry e2fsprogs strace systemd prometheus mosquitto etcd-server postgresql pgbouncer nginx-light iproute2 openssl python3 git
 ## deps: install what the tests need (Debian, as root; NO_DEPS=1 declines)
 deps:
 	@missing=""; for p in $(DEBIAN); do dpkg -s $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \

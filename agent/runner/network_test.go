@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -58,6 +59,7 @@ func chat(args []string) int {
 
 // Two network namespaces stand for two nodes.
 func TestTenantsDoNotReachEachOther(t *testing.T) {
+	testenv.NeedPrograms(t, "ip")
 	r := newRunnerWith(t, Config{Root: t.TempDir()})
 	need(t, r, "tenant network", r.Available().TenantNetwork)
 	here, there := fmt.Sprint("sluice-a-", os.Getpid()), fmt.Sprint("sluice-b-", os.Getpid())

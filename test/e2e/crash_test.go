@@ -102,7 +102,7 @@ func (c *crasher) use(victim *process, point int) bool {
 // -crashes.
 func TestCrashPoints(t *testing.T) {
 	if *crashes == 0 {
-		return
+		t.Skip("this campaign needs make faults, or -crashes N")
 	}
 	if _, err := exec.LookPath("strace"); err != nil {
 		t.Skip("strace is not installed")

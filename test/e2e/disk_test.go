@@ -67,7 +67,7 @@ func (d *ownDisk) freeze(on bool) {
 // plays nothing without -hangs.
 func TestDiskHang(t *testing.T) {
 	if *diskHangs == 0 {
-		return
+		t.Skip("this campaign needs make faults, or -hangs N")
 	}
 	if os.Getuid() != 0 {
 		t.Fatal("-hangs needs root: it mounts file systems")

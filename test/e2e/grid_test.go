@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/connect/gridtest"
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // The page about the grid: a call is proven, openssl checks the file, an event and a meter bound
 // the site, and after a restart the proof is the same.
 func TestGuideToTheGrid(t *testing.T) {
+	testenv.NeedPrograms(t, "openssl")
 	t.Parallel()
 	data, dir := filepath.Join(t.TempDir(), "demo"), t.TempDir()
 	start := func() *demo {

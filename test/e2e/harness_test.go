@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +21,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/test/sandbox"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/test/wait"
 )
 
@@ -89,7 +89,7 @@ func buildAndRun(m *testing.M) int {
 	}
 	binary = filepath.Join(dir, "sluice")
 	// As the tests' own packages are compiled, so that they are so once.
-	args := []string{"build", "-ldflags=-s -w", "-race=" + strconv.FormatBool(underRace()), "-o", dir + "/",
+	args := []string{"build", "-ldflags=-s -w", "-race=" + strconv.FormatBool(testenv.Race()), "-o", dir + "/",
 		"github.com/sluice-project/sluice/cmd/sluice", "github.com/sluice-project/sluice/cmd/sluice-slurm"}
 	began := time.Now()
 	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil {
@@ -99,13 +99,6 @@ func buildAndRun(m *testing.M) int {
 	fmt.Printf("go build (%.1f s)\n", time.Since(began).Seconds())
 	code := m.Run()
 	return max(code, tidy())
-}
-
-// underRace reports whether the tests run with the race detector; the program is
-// built as they are.
-func underRace() bool {
-	info, _ := debug.ReadBuildInfo()
-	return slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
 }
 
 // home is the world of one test: a directory, a link to the binary in it by

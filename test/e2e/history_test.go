@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
-var faultRounds = flag.Int("rounds", 0, "how many faults TestHistoryKeepsItsPromises brings about")
+var faultRounds = flag.Int("rounds", 1, "how many faults TestHistoryKeepsItsPromises brings about")
 
 const heldJob = `kind: Job
 name: held
@@ -295,7 +295,10 @@ func (r *record) judge(t *testing.T) {
 // there is an order that explains all answers. It plays nothing without -rounds.
 func TestHistoryKeepsItsPromises(t *testing.T) {
 	if *faultRounds == 0 {
-		return
+		t.Skip("this campaign needs make faults, or -rounds N")
+	}
+	if *faultRounds == 1 { // A longer campaign reports times, so it runs alone.
+		t.Parallel()
 	}
 	h := newHome(t)
 	if os.Getuid() == 0 {

@@ -73,7 +73,7 @@ func (l *links) whole(what string) *server {
 func TestCutLinks(t *testing.T) {
 	t.Parallel()
 	if !*cutLinks {
-		return
+		t.Skip("this campaign needs make faults, or -cuts")
 	}
 	h := newHome(t)
 	h.wire = newWire(t)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -179,7 +180,7 @@ func isClosed(c <-chan struct{}) bool {
 // capMemory makes the server end if it takes more than neighbourMemory.
 func capMemory(t *testing.T, s *server) {
 	t.Helper()
-	if underRace() { // The race detector takes several times the program's memory.
+	if testenv.Race() { // The race detector takes several times the program's memory.
 		return
 	}
 	if err := unix.Prlimit(s.pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: neighbourMemory << 10, Max: neighbourMemory << 10}, nil); err != nil {
@@ -191,7 +192,7 @@ func checkPeak(t *testing.T, s *server, when string) {
 	t.Helper()
 	peak := s.memory(t, "VmHWM")
 	figure(t, "the server's memory %s: at most %d MiB", when, peak>>10)
-	if peak > neighbourMemory && !underRace() {
+	if peak > neighbourMemory && !testenv.Race() {
 		t.Errorf("the server had %d MiB %s, want at most %d", peak>>10, when, neighbourMemory>>10)
 	}
 }

@@ -24,7 +24,7 @@ const (
 // The test plays nothing without -soak.
 func TestSoakLight(t *testing.T) {
 	if *soakFor == 0 {
-		return
+		t.Skip("this campaign needs make soak-light")
 	}
 	h := newHome(t)
 	c := lone(h)

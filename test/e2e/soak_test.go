@@ -200,7 +200,7 @@ func favour(t testing.TB, p *process) {
 // plays nothing without -soak.
 func TestSoak(t *testing.T) {
 	if *soakFor == 0 {
-		return
+		t.Skip("this campaign needs make soak")
 	}
 	h := newHome(t)
 	pool := "127.0.0.1:3333" // each host has one: practice never leaves a machine

@@ -8,12 +8,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 // Commands, shells and signals reach a running job on its own nodes, whichever server is
 // asked, with what they read and their exit code. A caller who is killed takes the command
 // along, and the job goes on.
 func TestWorkWithARunningJob(t *testing.T) {
+	testenv.NeedPrograms(t, "pgrep")
 	t.Parallel()
 	h := newHome(t)
 	c := trio(h)

@@ -41,7 +41,7 @@ var weekSteps = []weekStep{
 // plays nothing without -week.
 func TestBadWeek(t *testing.T) {
 	if *weekFrom == "" {
-		return
+		t.Skip("this campaign needs make faults, or -week STEP")
 	}
 	first := slices.IndexFunc(weekSteps, func(s weekStep) bool { return s.name == *weekFrom })
 	if first < 0 {

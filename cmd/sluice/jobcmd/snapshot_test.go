@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/code"
 )
@@ -25,6 +26,7 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 }
 
 func TestASnapshotLeavesOutWhatGitIgnores(t *testing.T) {
+	testenv.NeedPrograms(t, "git")
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{".gitignore": "*.pt\r\n!keep.pt\nruns/\n", "train.py": "", "old.pt": "", "keep.pt": "", "gone.py": "",
@@ -54,6 +56,7 @@ func TestASnapshotLeavesOutWhatGitIgnores(t *testing.T) {
 }
 
 func TestALargeFolderIsRefusedWithItsLargestPart(t *testing.T) {
+	testenv.NeedPrograms(t, "git")
 	dir := t.TempDir()
 	writeFiles(t, dir, map[string]string{"train.py": "x", "weights/model.bin": ""})
 	if err := os.Truncate(filepath.Join(dir, "weights/model.bin"), code.MaxBytes); err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -57,6 +58,10 @@ func TestAWideLineIsRefusedBeforeItIsSplit(t *testing.T) {
 
 // Each file has less than 2 MB, and stands for gigabytes.
 func TestLimitsCountWhatAFileExpandsTo(t *testing.T) {
+	limit := 250 // MiB
+	if testenv.Race() {
+		limit = 600 // The race detector doubles the allocations.
+	}
 	hours := numbered(",Hour %d", 24)
 	sheet := func(rows string) []byte {
 		return bookOf(t, false, "x", "<worksheet><sheetData>"+rows+"</sheetData></worksheet>")
@@ -72,8 +77,8 @@ func TestLimitsCountWhatAFileExpandsTo(t *testing.T) {
 			`<mergeCell ref="A1:A1001"/>`),
 	} {
 		var err error
-		if mebibytes := allocatedBy(func() { _, err = readSeries("f", data, Options{}) }); !errors.Is(err, ErrTooLong) || mebibytes > 600 { // The race detector doubles it.
-			t.Errorf("%s: got %.200v after %d MiB, want ErrTooLong within 600 MiB", name, err, mebibytes)
+		if mebibytes := allocatedBy(func() { _, err = readSeries("f", data, Options{}) }); !errors.Is(err, ErrTooLong) || int(mebibytes) > limit {
+			t.Errorf("%s: got %.200v after %d MiB, want ErrTooLong within %d MiB", name, err, mebibytes, limit)
 		}
 	}
 	for name, data := range map[string][]byte{

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/sluice-project/sluice/test/testenv"
 )
 
 var (
@@ -150,7 +152,7 @@ func (w *world) judge() {
 func TestLinearizable(t *testing.T) {
 	n := *windows
 	if n == 0 {
-		if n = 10; raceEnabled || testing.Short() {
+		if n = 10; testenv.Race() || testing.Short() {
 			n = 1
 		}
 	}

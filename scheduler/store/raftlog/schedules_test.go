@@ -30,6 +30,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/sluice-project/sluice/test/testenv"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -59,7 +60,7 @@ func TestSchedules(t *testing.T) {
 	}
 	n := *schedules
 	if n == 0 {
-		if n = gateSchedules; raceEnabled {
+		if n = gateSchedules; testenv.Race() {
 			n = 30
 		} else if testing.Short() {
 			n = 100
