@@ -116,6 +116,7 @@ const (
 	RowTenant  RowKind = "tenant_devices" // at most Limit devices for one tenant; never yields
 	RowCoin    RowKind = "coin_share"     // one coin's share of gross mining revenue, at most
 	RowShare   RowKind = "share"          // the share of Use in a scope, by any measure, either sense
+	RowAmount  RowKind = "amount"         // at least, or at most, Limit devices, watts or micro per hour for Part in a scope
 	RowPower   RowKind = "power"          // at most, or at least, Limit watts drawn in a scope, idle draw included
 	RowCash    RowKind = "cash"           // at least Limit micro per hour in cash, after all energy
 	RowPreempt RowKind = "preemptions"    // at most Limit running jobs stopped
@@ -137,14 +138,16 @@ type Measure string
 // MeasureActive: devices, of those that work now; MeasurePower: watts at the
 // meter, of the watts drawn by working devices in scope. MeasureRevenue, for
 // RowShare only: gross mining revenue and what the jobs pay, of both together.
+// A RowAmount has no total. It counts power, revenue or, with MeasureDevices, devices of any class.
 const (
 	MeasureOwned   Measure = "owned"
 	MeasureActive  Measure = "active"
+	MeasureDevices Measure = "devices"
 	MeasurePower   Measure = "power"
 	MeasureRevenue Measure = "revenue"
 )
 
-// Part is what a RowShare counts.
+// Part is what a RowShare or RowAmount counts.
 type Part string
 
 // The parts: all jobs, all mining, the mining of Row.Coin, the jobs of
@@ -165,14 +168,15 @@ type Row struct {
 	Kind     RowKind `json:"kind"`
 	Tier     int     `json:"tier"`
 	Sense    Sense   `json:"sense"`
-	Measure  Measure `json:"measure,omitempty"` // RowAIShare, RowShare
-	Part     Part    `json:"part,omitempty"`    // RowShare
+	Measure  Measure `json:"measure,omitempty"` // RowAIShare, RowShare, RowAmount
+	Part     Part    `json:"part,omitempty"`    // RowShare, RowAmount
+	Others   bool    `json:"others,omitempty"`  // RowAmount: all work but Part counts
 	SharePPM int64   `json:"share_ppm"`         // RowAIShare, RowCoin, RowShare
-	Limit    int64   `json:"limit"`             // RowTenant devices, RowPower watts, RowCash micro per hour, RowPreempt jobs
+	Limit    int64   `json:"limit"`             // RowTenant devices, RowPower watts, RowCash micro per hour, RowPreempt jobs, RowAmount by Measure
 	Tenant   int     `json:"tenant"`            // RowTenant, PartTenant
 	Coin     int     `json:"coin"`              // RowCoin, PartCoin
 	Coins    []int   `json:"coins,omitempty"`   // RowCash: coins that are turned into cash; the others count as nothing
-	Zones    []int   `json:"zones,omitempty"`   // scope of RowAIShare, RowShare, RowPower, with subtrees; empty: all
+	Zones    []int   `json:"zones,omitempty"`   // scope of RowAIShare, RowShare, RowAmount, RowPower, with subtrees; empty: all
 	Classes  []int   `json:"classes,omitempty"` // scope of the same; empty: all
 }
 
@@ -188,6 +192,27 @@ func Counts(p *Problem, r Row, class int) bool {
 		}
 	}
 	return r.Kind == RowShare && len(r.Classes) > 0
+}
+
+// CountsCoin reports whether a RowAmount counts the mining of a coin.
+func (r *Row) CountsCoin(coin int) bool {
+	return r.Others != (r.Part == PartMining || r.Part == PartCoin && r.Coin == coin)
+}
+
+// CountsTenant reports whether a RowAmount counts the jobs of a tenant.
+func (r *Row) CountsTenant(tenant int) bool {
+	return r.Others != (r.Part == PartJobs || r.Part == PartTenant && r.Tenant == tenant)
+}
+
+// Pick returns the figure that the measure counts.
+func (m Measure) Pick(devices, watts, micro int64) int64 {
+	switch m {
+	case MeasurePower:
+		return watts
+	case MeasureRevenue:
+		return micro
+	}
+	return devices
 }
 
 // Policy is the operator's part of the question.

@@ -242,7 +242,7 @@ func (v *validator) rows() {
 		v.figure("rows", i, "tier", int64(r.Tier), MaxCount)
 		v.figure("rows", i, "share_ppm", r.SharePPM, PPM)
 		most := int64(MaxCount)
-		if r.Kind == RowPower || r.Kind == RowCash {
+		if r.Kind == RowPower || r.Kind == RowCash || r.Kind == RowAmount {
 			most = MaxTotalGross
 		}
 		v.figure("rows", i, "limit", r.Limit, most)
@@ -253,7 +253,7 @@ func (v *validator) rows() {
 		case RowCoin:
 			kind = "money"
 			v.ref("rows", i, "coin", r.Coin, v.p.Coins)
-		case RowAIShare, RowShare:
+		case RowAIShare, RowShare, RowAmount:
 			senses = []Sense{AtMost, AtLeast}
 			kind = v.share(i, r)
 		case RowPower:
@@ -265,9 +265,9 @@ func (v *validator) rows() {
 				v.ref("rows", i, "coins", m, v.p.Coins)
 			}
 		default:
-			v.bad(path+".kind", "is %q, not ai_share, share, tenant_devices, coin_share, power, cash or preemptions", r.Kind)
+			v.bad(path+".kind", "is %q, not ai_share, share, amount, tenant_devices, coin_share, power, cash or preemptions", r.Kind)
 		}
-		if r.Kind == RowAIShare || r.Kind == RowShare || r.Kind == RowPower {
+		if r.Kind == RowAIShare || r.Kind == RowShare || r.Kind == RowAmount || r.Kind == RowPower {
 			for _, z := range r.Zones {
 				v.ref("rows", i, "zones", z, len(v.p.Zones))
 			}
@@ -292,7 +292,7 @@ func (v *validator) rows() {
 // share checks what a share counts and returns the unit.
 func (v *validator) share(i int, r Row) string {
 	path := fmt.Sprintf("rows[%d]", i)
-	if r.Kind == RowShare {
+	if r.Kind != RowAIShare {
 		switch r.Part {
 		case PartJobs, PartMining:
 		case PartCoin:
@@ -304,12 +304,14 @@ func (v *validator) share(i int, r Row) string {
 		}
 	}
 	switch {
-	case r.Measure == MeasureOwned || r.Measure == MeasureActive:
+	case r.Kind == RowAmount && r.Measure == MeasureDevices, r.Kind != RowAmount && (r.Measure == MeasureOwned || r.Measure == MeasureActive):
 		return "devices"
 	case r.Measure == MeasurePower:
 		return "power"
-	case r.Measure == MeasureRevenue && r.Kind == RowShare:
+	case r.Measure == MeasureRevenue && r.Kind != RowAIShare:
 		return "money"
+	case r.Kind == RowAmount:
+		v.bad(path+".measure", "is %q, not devices, power or revenue", r.Measure)
 	case r.Kind == RowShare:
 		v.bad(path+".measure", "is %q, not owned, active, power or revenue", r.Measure)
 	default:
@@ -378,7 +380,7 @@ func (v *validator) totals() {
 // stay as small as what mining brings: rows count in ppm.
 func (v *validator) countsMoney() bool {
 	return slices.ContainsFunc(v.p.Rows, func(r Row) bool {
-		return r.Kind == RowCash || r.Kind == RowShare && r.Measure == MeasureRevenue
+		return r.Kind == RowCash || (r.Kind == RowShare || r.Kind == RowAmount) && r.Measure == MeasureRevenue
 	})
 }
 

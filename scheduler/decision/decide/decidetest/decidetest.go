@@ -132,6 +132,9 @@ func Tiny(pick func(n int) int) decide.Problem {
 			if pick(3) == 0 {
 				r.Zones = []int{pick(len(p.Zones))}
 			}
+			if r.SharePPM%3 == 0 {
+				r = amountLike(r)
+			}
 		case 5:
 			r = decide.Row{Kind: decide.RowPower, Tier: 4, Sense: decide.AtMost, Limit: int64(pick(2000)), Zones: []int{pick(len(p.Zones))}}
 			if r.Limit%2 == 1 {
@@ -213,4 +216,14 @@ func TakeUp(p *decide.Problem, inv decide.Inventory, pl decide.Placement) {
 			}
 		}
 	}
+}
+
+// amountLike turns a row of a share into one of an amount.
+func amountLike(r decide.Row) decide.Row {
+	if r.Measure == decide.MeasureOwned || r.Measure == decide.MeasureActive {
+		r.Measure = decide.MeasureDevices
+	}
+	r.Kind, r.Others = decide.RowAmount, r.SharePPM%2 == 0
+	r.Limit, r.SharePPM = r.SharePPM%r.Measure.Pick(7, 1999, 399_999), 0
+	return r
 }

@@ -152,6 +152,10 @@ func weigh(p *decide.Problem, pl *decide.Plan) ([]int64, int64, bool) {
 			}
 			continue
 		}
+		if r.Kind == decide.RowAmount {
+			short[r.Tier] += max(0, lacksAmount(p, pl, r, under))
+			continue
+		}
 		if special(r.Kind) {
 			short[r.Tier] += max(0, lacks(p, pl, r, watts, under))
 			continue
@@ -363,4 +367,21 @@ func lacks(p *decide.Problem, pl *decide.Plan, r decide.Row, watts []int64, unde
 		return part*decide.PPM - r.SharePPM*base
 	}
 	return r.SharePPM*base - part*decide.PPM
+}
+
+// lacksAmount is by how much a plan misses a row of an amount.
+func lacksAmount(p *decide.Problem, pl *decide.Plan, r decide.Row, under func(zone, top int) bool) int64 {
+	inScope := func(class int) bool { return len(r.Zones) == 0 || under(p.Classes[class].Zone, r.Zones[0]) }
+	miss := r.Limit
+	for k, x := range pl.Cells {
+		if m := p.Mining[k]; inScope(m.Class) && r.CountsCoin(m.Coin) {
+			miss -= (x.Keep + x.Enter) * r.Measure.Pick(1, m.WattsMeter, m.GrossMicroPerHour)
+		}
+	}
+	for j, f := range pl.Jobs {
+		if f != decide.None && inScope(p.Offers[f].Class) && r.CountsTenant(p.Jobs[j].Tenant) {
+			miss -= r.Measure.Pick(p.Offers[f].Width, p.Offers[f].WattsMeter, p.Offers[f].NetMicroPerHour)
+		}
+	}
+	return sign(&r) * miss * decide.PPM
 }

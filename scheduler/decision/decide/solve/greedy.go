@@ -165,10 +165,12 @@ func (s *state) tryOffers(j int, offers []int) bool {
 	return false
 }
 
-// breaksCeiling: an AI ceiling in owned devices cannot be repaired by mining.
+// breaksCeiling: an AI ceiling in owned devices, or on an amount, cannot be repaired by mining.
 func (s *state) breaksCeiling(f int) bool {
 	for _, r := range s.in.scope[s.in.p.Offers[f].Class] {
-		if s.in.p.Rows[r].Sense == decide.AtMost && s.in.p.Rows[r].Measure == decide.MeasureOwned && s.act[r]+s.in.offerRow(r, f) < 0 {
+		row := &s.in.p.Rows[r]
+		fixed := row.Measure == decide.MeasureOwned || row.Kind == decide.RowAmount && s.in.offerRow(r, f) < 0
+		if row.Sense == decide.AtMost && fixed && s.act[r]+s.in.offerRow(r, f) < 0 {
 			return true
 		}
 	}

@@ -2,7 +2,7 @@ package solve
 
 import "github.com/sluice-project/sluice/scheduler/decision/decide"
 
-// Rows of the kinds share, power, cash and preemptions have coefficients of
+// Rows of the kinds share, amount, power, cash and preemptions have coefficients of
 // their own per cell and offer. They stand in the scope of their classes like
 // the AI shares, so that whatever goes through cellRow and offerRow serves them
 // without knowing them; only the price walk, which adds up AI shares by class,
@@ -10,7 +10,7 @@ import "github.com/sluice-project/sluice/scheduler/decision/decide"
 
 // special tells the kinds that are counted column by column.
 func special(k decide.RowKind) bool {
-	return k == decide.RowShare || k == decide.RowPower || k == decide.RowCash || k == decide.RowPreempt
+	return k == decide.RowShare || k == decide.RowAmount || k == decide.RowPower || k == decide.RowCash || k == decide.RowPreempt
 }
 
 // energyUnit turns a nano of energy cost into units of a money row: one micro is
@@ -23,7 +23,7 @@ func (in *instance) compileSpecial(r int) int64 {
 	p, pr := in.p, in.p.Rows[r]
 	var c int64
 	switch pr.Kind {
-	case decide.RowPower:
+	case decide.RowPower, decide.RowAmount:
 		c = -sign(&pr) * decide.PPM * pr.Limit
 	case decide.RowCash:
 		c = -decide.PPM * pr.Limit
@@ -82,6 +82,10 @@ func (in *instance) specialCell(r, k int) int64 {
 	switch pr.Kind {
 	case decide.RowPower:
 		return sign(pr) * decide.PPM * in.cellW[k]
+	case decide.RowAmount:
+		if pr.CountsCoin(m.Coin) {
+			return sign(pr) * decide.PPM * pr.Measure.Pick(1, m.WattsMeter, m.GrossMicroPerHour)
+		}
 	case decide.RowCash:
 		var got int64
 		if seen(pr.Coins, m.Coin) {
@@ -89,13 +93,7 @@ func (in *instance) specialCell(r, k int) int64 {
 		}
 		return got - energyUnit*in.cellW[k]*in.tariff(m.Class)
 	case decide.RowShare:
-		u := int64(1)
-		switch pr.Measure {
-		case decide.MeasurePower:
-			u = m.WattsMeter
-		case decide.MeasureRevenue:
-			u = m.GrossMicroPerHour
-		}
+		u := pr.Measure.Pick(1, m.WattsMeter, m.GrossMicroPerHour)
 		return weight(pr, pr.Part == decide.PartMining || pr.Part == decide.PartCoin && pr.Coin == m.Coin, u)
 	}
 	return 0
@@ -108,6 +106,11 @@ func (in *instance) specialOffer(r, f int) int64 {
 	switch pr.Kind {
 	case decide.RowPower:
 		return sign(pr) * decide.PPM * in.offW[f]
+	case decide.RowAmount:
+		if pr.CountsTenant(p.Jobs[o.Job].Tenant) {
+			return sign(pr) * decide.PPM * pr.Measure.Pick(o.Width, o.WattsMeter, o.NetMicroPerHour)
+		}
+		return 0
 	case decide.RowCash:
 		return decide.PPM*o.NetMicroPerHour - energyUnit*in.offW[f]*in.tariff(o.Class)
 	case decide.RowPreempt:
@@ -119,13 +122,7 @@ func (in *instance) specialOffer(r, f int) int64 {
 	if pr.Part == decide.PartCoin {
 		return 0
 	}
-	u := o.Width
-	switch pr.Measure {
-	case decide.MeasurePower:
-		u = o.WattsMeter
-	case decide.MeasureRevenue:
-		u = o.NetMicroPerHour
-	}
+	u := pr.Measure.Pick(o.Width, o.WattsMeter, o.NetMicroPerHour)
 	return weight(pr, pr.Part == decide.PartJobs || pr.Part == decide.PartTenant && pr.Tenant == p.Jobs[o.Job].Tenant, u)
 }
 
@@ -135,7 +132,7 @@ func (in *instance) tariff(class int) int64 {
 
 // absolute tells the kinds that hold a quantity against Limit.
 func absolute(r *decide.Row) bool {
-	return r.Kind == decide.RowPower || r.Kind == decide.RowCash || r.Kind == decide.RowPreempt
+	return r.Kind == decide.RowAmount || r.Kind == decide.RowPower || r.Kind == decide.RowCash || r.Kind == decide.RowPreempt
 }
 
 // wanted is what the report of a row calls its target, in ppm of its base.

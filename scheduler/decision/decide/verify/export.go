@@ -85,7 +85,7 @@ func (x *exporter) whole(r int, v *big.Int) int64 {
 
 // inMoney tells whether a row is counted in money.
 func inMoney(row decide.Row) bool {
-	return row.Kind == decide.RowCoin || row.Kind == decide.RowCash || row.Kind == decide.RowShare && row.Measure == decide.MeasureRevenue
+	return row.Kind == decide.RowCoin || row.Kind == decide.RowCash || (row.Kind == decide.RowShare || row.Kind == decide.RowAmount) && row.Measure == decide.MeasureRevenue
 }
 
 func (x *exporter) most(name string, up int64, digits int) int {

@@ -140,7 +140,7 @@ func (a *audit) targets(r *decide.Result) error {
 		}
 		proof := r.Cert.Tiers[slices.Index(a.order, row.Tier)]
 		t := decide.TargetReport{Row: q, WantedPPM: row.SharePPM, Short: max(0, -a.rowSum[q]), With: decide.None, AchievedPPM: parts(a.part[q], a.base[q]), BestPossiblePPM: a.reach(q, proof.ShortBound)}
-		if row.Kind == decide.RowPower || row.Kind == decide.RowCash || row.Kind == decide.RowPreempt {
+		if row.Kind == decide.RowAmount || row.Kind == decide.RowPower || row.Kind == decide.RowCash || row.Kind == decide.RowPreempt {
 			t.WantedPPM = decide.PPM
 		}
 		price := r.Cert.Duals.Row[q]

@@ -11,7 +11,7 @@ import (
 // of its unit. A ceiling is negated.
 
 func (a *audit) counted(kind decide.RowKind) bool { // These kinds are summed column by column.
-	return kind == decide.RowShare || kind == decide.RowPower || kind == decide.RowCash || kind == decide.RowPreempt
+	return kind == decide.RowShare || kind == decide.RowAmount || kind == decide.RowPower || kind == decide.RowCash || kind == decide.RowPreempt
 }
 
 // covers tells whether a class stands in a row's scope.
@@ -44,7 +44,7 @@ func (a *audit) constant(r int) *big.Int {
 	p, row := a.p, a.p.Rows[r]
 	c := new(big.Int)
 	switch row.Kind {
-	case decide.RowPower:
+	case decide.RowPower, decide.RowAmount:
 		c = mul(row.Limit, -wattCoefficient(row))
 	case decide.RowPreempt:
 		c = mul(row.Limit, decide.PPM)
@@ -96,7 +96,7 @@ func (a *audit) cellAdds(r, k int) *big.Int {
 		return x
 	case decide.RowCoin:
 		counts, unit = m.Coin == row.Coin, m.GrossMicroPerHour
-	case decide.RowShare:
+	case decide.RowShare, decide.RowAmount:
 		counts = row.Part == decide.PartMining || (row.Part == decide.PartCoin && m.Coin == row.Coin)
 	}
 	return a.adds(row, counts, unit, m.WattsMeter, m.GrossMicroPerHour)
@@ -122,7 +122,7 @@ func (a *audit) offerAdds(r, f int) *big.Int {
 		x := mul(-1000, above, a.price(o.Class))
 		return x.Add(x, mul(o.NetMicroPerHour, decide.PPM))
 	}
-	if row.Part == decide.PartCoin {
+	if row.Part == decide.PartCoin && row.Kind != decide.RowAmount {
 		return new(big.Int) // A coin's share refers to mining alone.
 	}
 	counts := row.Kind == decide.RowAIShare || row.Part == decide.PartJobs || (row.Part == decide.PartTenant && row.Tenant == job.Tenant)
@@ -136,6 +136,9 @@ func (a *audit) adds(row decide.Row, counts bool, unit, watts, money int64) *big
 		unit = watts
 	case decide.MeasureRevenue:
 		unit = money
+	}
+	if row.Kind == decide.RowAmount {
+		counts, row.SharePPM = counts != row.Others, 0
 	}
 	rate := int64(0)
 	if counts {
