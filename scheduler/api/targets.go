@@ -89,9 +89,13 @@ var targetStates = map[string]struct {
 
 // limitSentences words the limits of a target that are not the name of a rule.
 var limitSentences = map[string]string{
-	planner.LimitJobs:    "Too few jobs that fit are queued.",
-	planner.LimitDevices: "Too few devices are available.",
-	planner.LimitDwell:   "Some devices changed their use too recently (Cluster.minDwell).",
+	planner.LimitJobs:      "Too few jobs that fit are queued.",
+	planner.LimitDevices:   "Too few devices are available.",
+	planner.LimitBlocked:   "The queued jobs cannot start; `sluice job list` says why.",
+	planner.LimitProtected: "Running jobs may not be stopped yet.",
+	planner.LimitCoins:     "No device in its scope can mine that now.",
+	planner.LimitOtherWork: "No other work can take the devices over, and parking them would only shrink the total.",
+	planner.LimitDwell:     "Some devices changed their use too recently (Cluster.minDwell).",
 }
 
 // targetText says in whole sentences whether a target is met, what limits it and what it costs.

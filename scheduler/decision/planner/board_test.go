@@ -18,7 +18,7 @@ import (
 // writers lists, for each type that a Board holds, the functions that may write its fields.
 // A type's name stands for all its methods.
 var writers = map[string][]string{
-	"Board":     {"compose"},
+	"Board":     {"compose", "Board.withRows"},     // The second writes a copy.
 	"base":      {"newBase", "base.withoutOffers"}, // The second writes a copy.
 	"sites":     {"newSites"},
 	"zones":     {"newZones"},

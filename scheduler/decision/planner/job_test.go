@@ -22,7 +22,7 @@ func TestTargets(t *testing.T) {
 		"floor of devices":    {target("measure: devices\nmin: 50%"), "0.001", 4},
 		"ceiling of devices":  {target("measure: devices\nmax: 25%"), "0.5", 2},
 		"ceiling of power":    {target("measure: power\nmax: 60%"), "0.5", 4},   // 4 x 300 of 1200 + 800
-		"floor of power":      {target("measure: power\nmin: 50%"), "0.001", 3}, // 900 of 1700 W: parking one is cheaper than a fourth
+		"floor of power":      {target("measure: power\nmin: 50%"), "0.001", 4}, // Three would do only if a miner were parked.
 		"other site":          {"\nkind: Site\nname: south\nzone: UTC\npower: {cap: 1kW}\n" + "---" + target("measure: devices\nmin: 50%\nscope: {site: south}"), "0.001", 0},
 		"glide before":        {target("measure: devices\nglide: [{date: 2026-02-01, min: 50%}]"), "0.001", 0},
 		"glide half way":      {target("measure: devices\nglide: [{date: 2026-01-10, min: 0%}, {date: 2026-01-20, min: 100%}]"), "0.001", 4},

@@ -51,9 +51,7 @@ func (s solver) again(r *Round, t terms) *Round { return s.decide(r.Board.recomp
 // nodes. The solver only counts devices, so it can tell neither.
 func (b *Board) solveChecked(w *solve.Warm, budget decide.Budget) *Round {
 	for try := 0; ; try++ {
-		result, next := solve.Solve(&b.Problem, w, budget)
-		r := b.settle(result)
-		r.warm = next
+		r := b.solveShares(w, budget)
 		unplaced, refused := r.unplaced(), r.checkStarts()
 		if len(unplaced)+len(refused) == 0 {
 			return r

@@ -1,9 +1,6 @@
 package planner
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -60,54 +57,6 @@ func (p PowerPrice) figures() []workload.Figure {
 	}
 	if p.LessOK {
 		out = append(out, workload.FigLessPower(p.StepW).Of(p.Less))
-	}
-	return out
-}
-
-// Limits of a target that are no rule or zone. Clients read these values.
-const (
-	LimitJobs    = "fitting jobs"
-	LimitDevices = "devices"
-	LimitDwell   = "Cluster.minDwell"
-)
-
-// limits names what keeps a missed target from getting closer.
-func (r *Round) limits(rep decide.TargetReport) []string {
-	b := r.Board
-	tier := b.Problem.Rows[rep.Row].Tier
-	at := slices.IndexFunc(r.Result.Cert.Tiers, func(t decide.TierProof) bool { return t.Tier == tier })
-	if at < 0 {
-		return nil
-	}
-	if rep.With != decide.None {
-		return []string{b.rowText(rep.With)}
-	}
-	var out []string
-	classes := 0
-	for _, l := range solve.Limiting(&b.Problem, &r.Result.Cert.Tiers[at]) {
-		switch l.Scope {
-		case "zone":
-			out = append(out, "power of "+b.zones.name(l.Index))
-		case "row":
-			out = append(out, b.rowText(l.Index))
-		case "class":
-			classes++
-		case "moves":
-			out = append(out, "Cluster.maxMoves")
-		}
-	}
-	if slices.ContainsFunc(b.Inventory.Devices, func(d decide.Device) bool { return d.Dwell && b.inRowScope(b.Problem.Rows[rep.Row], d.Class) }) {
-		out = append(out, LimitDwell)
-	}
-	if classes > 0 {
-		out = append(out, LimitDevices)
-	}
-	if len(out) == 0 {
-		out = append(out, LimitJobs)
-	}
-	const most = 4
-	if len(out) > most {
-		out = append(out[:most], fmt.Sprintf("%d more", len(out)-most))
 	}
 	return out
 }

@@ -380,48 +380,23 @@ func (r *Round) whyRuns(pos int) workload.Reason {
 // job of an offer; empty when none would.
 func (r *Round) floorOver(f int) string {
 	b := r.Board
+	without := decide.Plan{Cells: r.Result.Plan.Cells}
 	for _, rep := range r.Result.Targets {
-		row, n := b.Problem.Rows[rep.Row], b.rows[rep.Row]
-		if n.kind != config.KindTarget || row.Sense != decide.AtLeast || !b.counts(row, f) {
+		n := b.rows[rep.Row]
+		if n.kind != config.KindTarget || b.Problem.Rows[rep.Row].Sense != decide.AtLeast || !b.countsOffer(b.countedBy(rep.Row), f) {
 			continue
 		}
-		if rep.Code != decide.TargetNotBinding || r.reachedWithout(rep, f) < rep.WantedPPM {
+		if rep.Code != decide.TargetNotBinding {
+			return n.name
+		}
+		without.Jobs = append(without.Jobs[:0], r.Result.Plan.Jobs...)
+		without.Jobs[b.Problem.Offers[f].Job] = decide.None
+		_, total := b.reached(n.goal, r.Result.Plan)
+		if part, _ := b.reached(n.goal, without); n.slack(part, total) < 0 {
 			return n.name
 		}
 	}
 	return ""
-}
-
-// counts tells whether the job of an offer is part of what a target's share counts.
-func (b *Board) counts(row decide.Row, f int) bool {
-	o := b.Problem.Offers[f]
-	if len(row.Classes) > 0 && !slices.Contains(row.Classes, o.Class) {
-		return false
-	}
-	return row.Kind == decide.RowAIShare || row.Part == decide.PartJobs || row.Part == decide.PartTenant && b.Problem.Jobs[o.Job].Tenant == row.Tenant
-}
-
-// reachedWithout is about the share that a target would reach if the job of an
-// offer ended: its part of what is counted goes, the whole stays.
-func (r *Round) reachedWithout(rep decide.TargetReport, f int) int64 {
-	b := r.Board
-	row := b.Problem.Rows[rep.Row]
-	size := func(f int) int64 {
-		switch row.Measure {
-		case decide.MeasurePower:
-			return b.Problem.Offers[f].WattsMeter
-		case decide.MeasureRevenue:
-			return int64(b.offering.offers[f].money.Gross) * int64(b.offering.offers[f].width)
-		}
-		return int64(b.offering.offers[f].width)
-	}
-	all := int64(0)
-	for _, placed := range r.Result.Plan.Jobs {
-		if placed != decide.None && b.counts(row, placed) {
-			all += size(placed)
-		}
-	}
-	return workload.MulDiv(rep.AchievedPPM, max(all-size(f), 0), max(all, 1), workload.Down)
 }
 
 // whyKept says why a device stays with its job while another use pays more.
@@ -457,7 +432,7 @@ func (r *Round) decidingRow(ci, cell int, works bool) int {
 	empty := map[int]bool{}
 	for _, rep := range r.Result.Targets {
 		row := b.Problem.Rows[rep.Row]
-		empty[rep.Row] = row.Sense == decide.AtLeast && rep.AchievedPPM == 0 && (row.Kind == decide.RowAIShare || row.Kind == decide.RowShare)
+		empty[rep.Row] = row.Sense == decide.AtLeast && rep.AchievedPPM == 0 && b.rows[rep.Row].goal != nil
 		if rep.Code != decide.TargetNotBinding {
 			rows = append(rows, rep.Row)
 		}
@@ -466,7 +441,7 @@ func (r *Round) decidingRow(ci, cell int, works bool) int {
 	for _, i := range rows {
 		switch row := b.Problem.Rows[i]; {
 		case empty[i] || !b.inRowScope(row, ci) || row.Kind == decide.RowPower && (row.Sense == decide.AtLeast || !works):
-		case cell != decide.None && row.Kind == decide.RowCoin && row.Coin == b.Problem.Mining[cell].Coin:
+		case cell != decide.None && b.rows[i].sense == decide.AtMost && row.Part == decide.PartCoin && row.Coin == b.Problem.Mining[cell].Coin:
 			return i
 		case first == decide.None:
 			first = i

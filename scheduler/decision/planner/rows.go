@@ -3,7 +3,6 @@ package planner
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -29,14 +28,21 @@ type rowBuilder struct {
 	excluded  *excluded
 	inventory *inventory
 	energy    *energy
+	problem   *decide.Problem
 
 	rules
 }
 
 type rowName struct {
-	kind   config.Kind
-	name   string
-	target *config.Target
+	kind config.Kind
+	name string
+	// goal is set for a target or a coin's own ceiling, and sense says which of its bounds the row keeps.
+	goal  *goal
+	sense decide.Sense
+	// amount is the bound in the goal's measure, unless seeks is set.
+	amount int64
+	// seeks is a share of a moving total, for which the round has to find the row's limit; see target_search.go.
+	seeks workload.PPM
 }
 
 // Step is an energy price from an instant on.
@@ -95,14 +101,11 @@ func Unsupported(d config.Document) string {
 func (rb *rowBuilder) build(coins []workload.CoinName, tenants []workload.TenantName) rules {
 	rb.coins, rb.tenants = slices.Clone(coins), slices.Clone(tenants)
 	for d := range rb.Policy.OfKind(config.KindTarget) {
-		rb.addTarget(d.Name, d.Target)
+		rb.addTarget(d.Key(), d.Target)
 	}
 	for d := range rb.Policy.OfKind(config.KindCoin) {
-		if limit := d.Coin.Risk.MaxShare; limit != nil {
-			if coin := indexOf(rb.coins, workload.CoinName(d.Name)); coin >= 0 {
-				rb.row(rowName{kind: config.KindCoin, name: d.Name}, decide.Row{Kind: decide.RowCoin, Tier: tierOf(defaultTier+1, inMoney),
-					Sense: decide.AtMost, SharePPM: int64(*limit), Coin: coin})
-			}
+		if limit := d.Coin.Risk.MaxShare; limit != nil && slices.Contains(rb.coins, workload.CoinName(d.Name)) {
+			rb.addTarget(d.Key(), &config.Target{Measure: config.MeasureRevenue, Use: ofCoin + d.Name, Max: limit, Tier: defaultTier + 1})
 		}
 	}
 	for i, name := range rb.tenants {
@@ -147,87 +150,8 @@ func (rb *rowBuilder) row(n rowName, r decide.Row) {
 	rb.names, rb.rows = append(rb.names, n), append(rb.rows, r)
 }
 
-func (rb *rowBuilder) addTarget(name string, t *config.Target) {
-	if Unsupported(config.Document{Target: t}) != "" {
-		return // stored by hand or by a later version; listed as such on the targets page
-	}
-	lo, hi, hasMin, hasMax := t.BoundsAt(rb.Now, TargetZone(rb.Policy.Set, t))
-	n := rowName{kind: config.KindTarget, name: name, target: t}
-	classes, ok := rb.inventory.scopeOf(t.Scope)
-	if ok && t.Use != "training" {
-		classes, ok = rb.inventory.withoutFailing(classes)
-	}
-	if !ok {
-		return
-	}
-	row, ok := rb.shareRow(t, classes, hasMin)
-	if !ok {
-		return
-	}
-	row = rb.scopeToMachines(t, row)
-	if hasMin {
-		row.Sense, row.SharePPM = decide.AtLeast, int64(lo)
-		rb.row(n, row)
-	}
-	if !hasMax {
-		return
-	}
-	row.Sense, row.SharePPM = decide.AtMost, int64(hi)
-	if row.Part == decide.PartTenant && row.Measure == decide.MeasureOwned && t.Scope == nil {
-		// A plain ceiling on a tenant is a contract and does not yield.
-		trainable := int64(0)
-		for _, c := range rb.inventory.classes {
-			if c.trainable() {
-				trainable += int64(len(c.devices))
-			}
-		}
-		row = decide.Row{Kind: decide.RowTenant, Sense: decide.AtMost, Limit: rb.left(rb.tenants[row.Tenant], hi.Of(trainable, workload.Down)), Tenant: row.Tenant}
-	}
-	rb.row(n, row)
-}
-
 func unitOf(m config.Measure) int {
 	return map[config.Measure]int{config.MeasureDevices: inDevices, config.MeasurePower: inPower, config.MeasureRevenue: inMoney}[m]
-}
-
-// shareRow is a target's row without its bound; ok is false where nothing that
-// it speaks of exists, and a ceiling is kept by itself.
-func (rb *rowBuilder) shareRow(t *config.Target, classes []int, floor bool) (row decide.Row, ok bool) {
-	kind, subject, _ := strings.Cut(t.Use, "/")
-	row = decide.Row{Kind: decide.RowShare, Tier: tierOf(t.Tier, unitOf(t.Measure)), Measure: measureOf(t), Classes: classes}
-	switch kind {
-	case "training":
-		if row.Part = decide.PartJobs; t.Measure != config.MeasureRevenue {
-			row.Kind, row.Part = decide.RowAIShare, ""
-		}
-	case "mining":
-		row.Part = decide.PartMining
-	case "coin":
-		row.Part, row.Coin = decide.PartCoin, indexOf(rb.coins, workload.CoinName(subject))
-		if row.Coin < 0 && floor { // a floor on what nothing can mine is missed, and has to be seen
-			row.Coin = enlist(&rb.coins, workload.CoinName(subject))
-		}
-		if t.Measure == config.MeasureRevenue && t.Scope == nil && !floor { // of mining alone
-			row = decide.Row{Kind: decide.RowCoin, Tier: row.Tier, Coin: row.Coin}
-		}
-		return row, row.Coin >= 0
-	case "tenant":
-		row.Part, row.Tenant = decide.PartTenant, indexOf(rb.tenants, workload.TenantName(subject))
-		if row.Tenant < 0 && floor {
-			row.Tenant = enlist(&rb.tenants, workload.TenantName(subject))
-		}
-		return row, row.Tenant >= 0
-	}
-	return row, true
-}
-
-func indexOf[T comparable](list []T, v T) int {
-	for i, l := range list {
-		if l == v {
-			return i
-		}
-	}
-	return -1
 }
 
 // enlist returns the position of a name in a list, at whose end a new one goes.
@@ -237,18 +161,6 @@ func enlist[T comparable](list *[]T, name T) int {
 	}
 	*list = append(*list, name)
 	return len(*list) - 1
-}
-
-func measureOf(t *config.Target) decide.Measure {
-	switch {
-	case t.Measure == config.MeasurePower:
-		return decide.MeasurePower
-	case t.Measure == config.MeasureRevenue:
-		return decide.MeasureRevenue
-	case t.Of == config.OfActive:
-		return decide.MeasureActive
-	}
-	return decide.MeasureOwned
 }
 
 // TargetZone is the zone by which a target counts days: its site's or, where it

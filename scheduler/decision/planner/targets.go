@@ -15,7 +15,11 @@ type Target struct {
 	Use      string
 	Actual   workload.PPM
 	Min, Max workload.PPM // negative = none
-	Code     string
+	// Amount is what the use has of Total, in devices, watts or micro per hour. Whole names the total, such as "GPUs".
+	Amount, Total int64
+	Whole         string
+	Measure       config.Measure
+	Code          string
 	// Best is the share that no plan can better, as far as is proven, and Limits
 	// what stands in the way; of a target that is missed. Best is -1 where nothing is
 	// proven.
@@ -58,67 +62,85 @@ func (t *Target) Price(c Cost) {
 func (r *Round) Targets() []Target {
 	b := r.Board
 	var out []Target
-	entry := func(row int) *Target {
-		n := b.rows[row]
-		i := slices.IndexFunc(out, func(t Target) bool { return t.Name == n.name })
-		if i < 0 {
-			i = len(out)
-			out = append(out, Target{Name: n.name, Use: n.target.Use, Min: -1, Max: -1, Code: string(decide.TargetNotBinding)})
-		}
-		return &out[i]
-	}
-	for _, rep := range r.Result.Targets {
-		if b.rows[rep.Row].kind != config.KindTarget {
+	for row, n := range b.rows {
+		if n.kind != config.KindTarget {
 			continue
 		}
-		t := entry(rep.Row)
-		t.Actual = workload.PPM(rep.AchievedPPM)
-		if b.Problem.Rows[rep.Row].Sense == decide.AtLeast {
-			t.Min = workload.PPM(rep.WantedPPM)
-		} else {
-			t.Max = workload.PPM(rep.WantedPPM)
+		if row == 0 || b.rows[row-1].goal != n.goal {
+			out = append(out, r.standing(n.name, n.goal))
 		}
-		if rank(rep.Code) > rank(decide.TargetCode(t.Code)) {
-			t.Code = string(rep.Code)
-		}
-		if rep.Short > 0 {
-			t.Best, t.Limits = workload.PPM(rep.BestPossiblePPM), r.limits(rep)
-			if floor := b.Problem.Rows[rep.Row].Sense == decide.AtLeast; floor == (rep.BestPossiblePPM >= rep.WantedPPM) {
-				t.Best = -1 // nothing closer is proven than what would do
-			}
-		}
-	}
-	for row, n := range b.rows { // a ceiling that does not yield is in no report
-		if n.kind == config.KindTarget && b.Problem.Rows[row].Kind == decide.RowTenant {
-			r.addCeiling(entry(row), row)
-		}
+		r.checkBound(&out[len(out)-1], row)
 	}
 	slices.SortFunc(out, func(a, b Target) int { return cmp.Compare(a.Name, b.Name) })
 	r.markConflicts(out)
-	r.markEmpty(out)
 	return out
 }
 
-// addCeiling reports a tenant's hard limit on devices.
-func (r *Round) addCeiling(t *Target, row int) {
-	b := r.Board
-	tenant := b.Problem.Rows[row].Tenant
-	has, all := b.excluded.outside[b.tenants[tenant]], int64(0)
-	for pos, f := range r.Result.Plan.Jobs {
-		if f != decide.None && b.Problem.Jobs[pos].Tenant == tenant {
-			has += b.Problem.Offers[f].Width
-		}
+// standing returns a target's figures under the plan.
+func (r *Round) standing(name string, g *goal) Target {
+	t := Target{Name: name, Use: g.Use, Measure: g.Measure, Whole: g.whole, Min: g.min, Max: g.max, Code: string(decide.TargetNotBinding)}
+	t.Amount, t.Total = r.Board.reached(g, r.Result.Plan)
+	t.Actual = shareOf(t.Amount, t.Total)
+	return t
+}
+
+func shareOf(part, total int64) workload.PPM {
+	return workload.PPM(workload.MulDiv(part, int64(workload.One), max(total, 1), workload.Down))
+}
+
+// checkBound enters whether the plan keeps the bound of a row, and why not.
+func (r *Round) checkBound(t *Target, row int) {
+	b, n, rep := r.Board, r.Board.rows[row], r.reportOf(row)
+	if t.Missed() {
+		return
 	}
-	for _, c := range b.Problem.Classes {
-		if c.Trainable {
-			all += c.Devices
+	noWork := t.Total == 0 && n.seeks > 0 && n.sense == decide.AtLeast && !b.canGrow(n.goal.part, r.Result.Plan)
+	switch {
+	case t.Total == 0 && !n.goal.moving:
+		t.Code, t.Why = TargetEmpty, WhyNoDevices
+	case n.slack(t.Amount, t.Total) < 0 || noWork:
+		t.Code, t.Best, t.Limits = string(decide.TargetUnattainable), -1, r.limits(rep)
+		if rep.Short > 0 {
+			t.Code, t.Best = string(rep.Code), b.bestShare(rep, t.Total)
 		}
-	}
-	t.Actual, t.Max = workload.PPM(workload.MulDiv(has, int64(workload.One), max(all, 1), workload.Down)), *b.rows[row].target.Max
-	if slices.ContainsFunc(r.Result.Binding, func(bind decide.RowReport) bool { return bind.Scope == "row" && bind.Index == row }) && t.Code == string(decide.TargetNotBinding) {
+	case rep.Code != decide.TargetNotBinding:
 		t.Code = string(decide.TargetMet)
+	case t.Total == 0 && n.goal.part.Part == decide.PartCoin:
+		t.Code, t.Why = TargetEmpty, "nothing in its scope mines"
+	case t.Total == 0:
+		t.Code, t.Why = TargetEmpty, "no device in its scope works"
 	}
 }
+
+// WhyNoDevices is the reason of an empty target whose total has no devices.
+const WhyNoDevices = "its scope has no GPU that can take a job"
+
+// reportOf returns the solver's report on a row. A tenant's hard limit has none, and gets one by whether it binds.
+func (r *Round) reportOf(row int) decide.TargetReport {
+	if i := slices.IndexFunc(r.Result.Targets, func(rep decide.TargetReport) bool { return rep.Row == row }); i >= 0 {
+		return r.Result.Targets[i]
+	}
+	rep := decide.TargetReport{Row: row, Code: decide.TargetNotBinding, With: decide.None}
+	if slices.ContainsFunc(r.Result.Binding, func(bind decide.RowReport) bool { return bind.Scope == "row" && bind.Index == row }) {
+		rep.Code = decide.TargetMet
+	}
+	return rep
+}
+
+// bestShare returns the share that no plan can better, or -1 if the proof does not rule out the bound itself.
+func (b *Board) bestShare(rep decide.TargetReport, total int64) workload.PPM {
+	row, g := b.Problem.Rows[rep.Row], b.rows[rep.Row].goal
+	switch {
+	case g.moving || (row.Sense == decide.AtLeast) == (rep.BestPossiblePPM >= rep.WantedPPM):
+		return -1
+	case row.Kind == decide.RowAIShare:
+		return workload.PPM(rep.BestPossiblePPM)
+	}
+	return shareOf(g.aside+workload.PPM(rep.BestPossiblePPM).Of(row.Limit, workload.Up), total)
+}
+
+// Missed reports whether the target is not met.
+func (t *Target) Missed() bool { return rank(decide.TargetCode(t.Code)) > rank(decide.TargetMet) }
 
 // WorseThan reports whether the target is further from being met than another.
 func (t *Target) WorseThan(other Target) bool {

@@ -1,0 +1,163 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Limits of a target that are no rule or zone. Clients read these values.
+const (
+	LimitJobs      = "fitting jobs"
+	LimitBlocked   = "blocked jobs"
+	LimitProtected = "protected jobs"
+	LimitDevices   = "devices"
+	LimitCoins     = "minable coins"
+	LimitOtherWork = "other work"
+	LimitDwell     = "Cluster.minDwell"
+)
+
+// limits names what keeps a missed target from getting closer, the main cause first.
+func (r *Round) limits(rep decide.TargetReport) []string {
+	b := r.Board
+	row, floor := b.countedBy(rep.Row), b.Problem.Rows[rep.Row].Sense == decide.AtLeast
+	if floor && !b.canGrow(row, r.Result.Plan) {
+		return []string{r.lacking(rep.Row)}
+	}
+	if rep.With != decide.None {
+		return []string{b.rowText(rep.With)}
+	}
+	out := append(r.limitingRules(row.Tier), r.limitingPromises(row, floor)...)
+	const most = 4
+	switch {
+	case len(out) > most:
+		return append(out[:most], fmt.Sprintf("%d more", len(out)-most))
+	case len(out) > 0:
+		return out
+	case floor:
+		return []string{r.lacking(rep.Row)}
+	}
+	return []string{LimitProtected} // Only work outside the decision is left to exceed a ceiling.
+}
+
+// limitingRules names the caps and rules that have a price in the proof of a tier.
+func (r *Round) limitingRules(tier int) (out []string) {
+	b := r.Board
+	at := slices.IndexFunc(r.Result.Cert.Tiers, func(t decide.TierProof) bool { return t.Tier == tier })
+	if at < 0 {
+		return nil
+	}
+	for _, l := range solve.Limiting(&b.Problem, &r.Result.Cert.Tiers[at]) {
+		switch l.Scope {
+		case "zone":
+			out = append(out, "power of "+b.zones.name(l.Index))
+		case "row":
+			out = append(out, b.rowText(l.Index))
+		case "moves":
+			out = append(out, "Cluster.maxMoves")
+		}
+	}
+	return out
+}
+
+// limitingPromises names the dwell and the protection that keep devices out of a floor's work, or in a ceiling's.
+func (r *Round) limitingPromises(row decide.Row, floor bool) (out []string) {
+	b, p := r.Board, &r.Board.Problem
+	open := b.growing(row, r.Result.Plan)
+	blocks := func(class int, counted bool) bool { return floor && open[class] && !counted || !floor && counted }
+	dwells := false
+	for ci, c := range p.Classes {
+		dwells = dwells || c.Resting > 0 && blocks(ci, false)
+	}
+	for k, m := range p.Mining {
+		dwells = dwells || m.Locked > 0 && blocks(m.Class, b.countsCell(row, k))
+	}
+	if dwells {
+		out = append(out, LimitDwell)
+	}
+	if slices.ContainsFunc(p.Jobs, func(j decide.Job) bool {
+		return (j.Protected || j.Pinned) && j.Current != decide.None && blocks(p.Offers[j.Current].Class, b.countsOffer(row, j.Current))
+	}) {
+		out = append(out, LimitProtected)
+	}
+	return out
+}
+
+// lacking names what a floor has run out of: work or devices.
+func (r *Round) lacking(i int) string {
+	b := r.Board
+	row, mines := b.countedBy(i), b.rows[i].goal.mines()
+	if row.Others {
+		return LimitOtherWork
+	}
+	left, open, room := b.uncounted(row, r.Result.Plan), b.growing(row, r.Result.Plan), false
+	for _, ci := range b.inventory.listed(row.Classes) {
+		c := &b.inventory.classes[ci]
+		if mines && c.banned != "" {
+			return "Calendar/" + c.banned
+		}
+		if open[ci] { // A gang or a miner may exceed a cap that has no price.
+			if z, _ := r.fullZone(ci); z != decide.None {
+				return "power of " + b.zones.name(z)
+			}
+		}
+		room = room || left[ci] > 0 && c.trainable()
+	}
+	switch {
+	case mines && b.amountOf(row, r.Result.Plan, b.paid) == 0:
+		return LimitCoins
+	case mines || !room:
+		return LimitDevices
+	}
+	for id, why := range b.offering.waits { // Any such job gives the same answer.
+		if why.Code != workload.CodeNoFit && (row.Part == decide.PartJobs || b.View.Jobs.Ref(id).Spec.Tenant == b.tenants[row.Tenant]) {
+			return LimitBlocked
+		}
+	}
+	return LimitJobs
+}
+
+// canGrow reports whether more devices could do the work that a row counts, if no rule stood in the way.
+func (b *Board) canGrow(row decide.Row, plan decide.Plan) bool {
+	return slices.Contains(b.growing(row, plan), true)
+}
+
+// growing marks the classes that have both further work for a row and devices to do it.
+func (b *Board) growing(row decide.Row, plan decide.Plan) []bool {
+	p, left := &b.Problem, b.uncounted(row, plan)
+	open := make([]bool, len(p.Classes))
+	for k, m := range p.Mining {
+		open[m.Class] = open[m.Class] || left[m.Class] > 0 && !m.Banned && b.countsCell(row, k)
+	}
+	for f, o := range p.Offers {
+		if open[o.Class] || left[o.Class] == 0 || !b.countsOffer(row, f) {
+			continue
+		}
+		runs := plan.Jobs[o.Job]
+		open[o.Class] = runs == decide.None || o.Width > p.Offers[runs].Width || !b.countsOffer(row, runs)
+	}
+	return open
+}
+
+// uncounted returns the devices of each class that do no work which a row counts.
+func (b *Board) uncounted(row decide.Row, plan decide.Plan) []int64 {
+	p := &b.Problem
+	left := make([]int64, len(p.Classes))
+	for ci, c := range p.Classes {
+		left[ci] = c.Devices
+	}
+	for k, cell := range plan.Cells {
+		if b.countsCell(row, k) {
+			left[p.Mining[k].Class] -= cell.Keep + cell.Enter
+		}
+	}
+	for _, f := range plan.Jobs {
+		if f != decide.None && b.countsOffer(row, f) {
+			left[p.Offers[f].Class] -= p.Offers[f].Width
+		}
+	}
+	return left
+}

@@ -1,0 +1,132 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// setTotal finds the total of a goal, and narrows its part to the classes that count.
+func (rb *rowBuilder) setTotal(g *goal) {
+	ofCoin := g.part.Part == decide.PartCoin
+	if g.Measure != config.MeasureDevices {
+		g.moving, g.whole = true, "of all work"
+		if ofCoin {
+			g.whole = "of mining"
+		}
+		return
+	}
+	var classes []int
+	if classes, g.whole = rb.countedDevices(g); len(classes) == 0 {
+		return
+	}
+	if len(classes) < len(rb.inventory.classes) {
+		g.part.Classes = classes
+	}
+	for _, ci := range classes {
+		g.total += int64(len(rb.inventory.classes[ci].devices))
+	}
+	if g.moving = g.Of == config.OfActive; g.moving && ofCoin {
+		g.whole = "mining " + g.whole
+	} else if g.moving {
+		g.whole = "working " + g.whole
+	}
+}
+
+// countedDevices returns the classes of which a share of devices is taken, and their name.
+func (rb *rowBuilder) countedDevices(g *goal) (classes []int, name string) {
+	s := rb.inventory
+	where := func(keep func(class) bool) []int {
+		return slices.DeleteFunc(s.listed(g.part.Classes), func(ci int) bool { return !keep(s.classes[ci]) })
+	}
+	gpus := where(func(c class) bool { return c.kind == workload.GPU })
+	if g.part.Part == decide.PartCoin {
+		coin := rb.coins[g.part.Coin]
+		able := where(func(c class) bool {
+			return slices.ContainsFunc(c.options, func(o market.Option) bool { return o.Coin == coin })
+		})
+		if len(able) > 0 {
+			return able, "devices that can mine " + string(coin)
+		}
+	}
+	gpusAside := slices.ContainsFunc(s.asideKind, func(d state.Device) bool { return d.Kind == workload.GPU && d.In(g.Scope) })
+	if g.mines() && len(gpus) == 0 && !gpusAside {
+		return s.listed(g.part.Classes), "ASICs"
+	}
+	return where(func(c class) bool { return c.trainable() }), "GPUs"
+}
+
+// listed returns a copy of a row's classes, which are all if it names none.
+func (s *inventory) listed(classes []int) []int {
+	if len(classes) > 0 {
+		return slices.Clone(classes)
+	}
+	all := make([]int, len(s.classes))
+	for ci := range all {
+		all[ci] = ci
+	}
+	return all
+}
+
+// reached returns what a goal's use has under a plan, and the total.
+func (b *Board) reached(g *goal, plan decide.Plan) (part, total int64) {
+	part = g.aside + b.amountOf(g.part, plan, b.paid)
+	if !g.moving {
+		return part, g.total
+	}
+	all := g.part
+	all.Part = decide.PartMining
+	total = g.aside + b.amountOf(all, plan, b.paid)
+	if g.part.Part != decide.PartCoin { // A coin's share is one of mining.
+		all.Part = decide.PartJobs
+		total += b.amountOf(all, plan, b.paid)
+	}
+	return part, total
+}
+
+// paid returns what an offer's owner pays per hour.
+func (b *Board) paid(f int) int64 {
+	o := &b.offering.offers[f]
+	return min(int64(o.money.Gross), maxBidMicro) * int64(o.width)
+}
+
+// claimed returns an offer's revenue as the solver sees it, with its uplifts.
+func (b *Board) claimed(f int) int64 { return b.Problem.Offers[f].NetMicroPerHour }
+
+// amountOf sums the work of a plan that a row of an amount counts.
+func (b *Board) amountOf(row decide.Row, plan decide.Plan, revenue func(offer int) int64) (sum int64) {
+	for k, cell := range plan.Cells {
+		if m, n := &b.Problem.Mining[k], cell.Keep+cell.Enter; n > 0 && b.countsCell(row, k) {
+			sum += n * row.Measure.Pick(1, m.WattsMeter, m.GrossMicroPerHour)
+		}
+	}
+	for _, f := range plan.Jobs {
+		if f != decide.None && b.countsOffer(row, f) {
+			o := &b.Problem.Offers[f]
+			sum += row.Measure.Pick(o.Width, o.WattsMeter, revenue(f))
+		}
+	}
+	return sum
+}
+
+func (b *Board) countsCell(row decide.Row, k int) bool {
+	m := &b.Problem.Mining[k]
+	return row.CountsCoin(m.Coin) && b.inRowScope(row, m.Class)
+}
+
+func (b *Board) countsOffer(row decide.Row, f int) bool {
+	o := &b.Problem.Offers[f]
+	return row.CountsTenant(b.Problem.Jobs[o.Job].Tenant) && b.inRowScope(row, o.Class)
+}
+
+// countedBy returns the work that a goal's row counts, as a row of an amount.
+func (b *Board) countedBy(row int) decide.Row {
+	if r := b.Problem.Rows[row]; r.Kind == decide.RowAmount {
+		return r
+	}
+	return b.rows[row].goal.part
+}
