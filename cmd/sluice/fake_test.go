@@ -472,7 +472,8 @@ func (f *fakeServer) diff(document string, deleted []string) ([]*sluicev1.Policy
 
 func (f *fakeServer) ListTargets(context.Context, *sluicev1.ListTargetsRequest) (*sluicev1.ListTargetsResponse, error) {
 	return &sluicev1.ListTargetsResponse{Currency: "USD", Past: []string{"summer"}, Targets: []*sluicev1.TargetStatus{
-		{Name: "ai-share", Use: "training", Measure: "devices", ActualPpm: 250_000, MinPpm: 200_000, MaxPpm: -1, Code: "TARGET_MET_COST", Text: "Met: 25 %, and the target is at least 20 %.", CostMicroPerHour: 11_400, CostKnown: true, Tier: 3},
+		{Name: "ai-share", Use: "training", Measure: "devices", ActualPpm: 250_000, MinPpm: 200_000, MaxPpm: -1, Code: "TARGET_MET_COST", Text: "Met: 25 %, and the target is at least 20 %.", CostMicroPerHour: 11_400, CostKnown: true, Tier: 3,
+			Count: "2 of 8 GPUs", Goal: "at least 20 %"},
 		{Name: "by-march", Use: "training", Measure: "devices", MinPpm: -1, MaxPpm: -1, Code: "TARGET_AHEAD", Text: "counts from 2027-03-01 on", From: "2027-03-01", Tier: 3}}}, nil
 }
 
@@ -488,8 +489,10 @@ func (f *fakeServer) GetTargetHistory(_ context.Context, req *sluicev1.GetTarget
 		return nil, workload.Errorf(workload.NotFound, "there is no target %q, and none is remembered", req.GetName())
 	}
 	return &sluicev1.TargetHistory{Name: "ai-share", Currency: "USD", Days: []*sluicev1.TargetDay{
-		{Date: "2026-12-01", MinPpm: 200_000, MaxPpm: -1, ReachedPpm: 187_500, Cost: 960_000, Millis: day, CostMillis: day, Code: "TARGET_UNATTAINABLE", Text: "cannot be reached now, limited by fitting jobs"},
-		{Date: "2026-12-02", MinPpm: 200_000, MaxPpm: -1, ReachedPpm: 250_000, Millis: day / 2}}}, nil
+		{Date: "2026-12-01", MinPpm: 200_000, MaxPpm: -1, ReachedPpm: 187_500, Cost: 960_000, Millis: day, CostMillis: day, Code: "TARGET_UNATTAINABLE", Text: "Too few jobs that fit are queued.",
+			MissedMs: day / 4, Result: "missed at times", Count: "1.5 of 8 GPUs on average"},
+		{Date: "2026-12-02", MinPpm: 200_000, MaxPpm: -1, ReachedPpm: 250_000, Millis: day / 2}},
+		Months: []*sluicev1.TargetDay{{Date: "2026-12", MinPpm: 200_000, MaxPpm: -1, ReachedPpm: 208_333, Cost: 960_000, Millis: day * 3 / 2, CostMillis: day, MissedMs: day / 4}}}, nil
 }
 
 func (f *fakeServer) ExplainTarget(context.Context, *sluicev1.ExplainTargetRequest) (*sluicev1.TargetExplanation, error) {

@@ -263,7 +263,7 @@ groups:
         annotations:
           summary: '{{ $value }} targets are missed'
           description: '`sluice target list` gives the cause and a remedy.'
-          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/finance/targets-and-reports.md
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/finance/targets.md
       - alert: SluiceQueueStands
         expr: 'max by (tenant) (last_over_time(sluice_tenant_queue_oldest_seconds[1m])) > 86400'
         for: 10m

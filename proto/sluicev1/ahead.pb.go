@@ -226,6 +226,10 @@ type TargetOutcome struct {
 	MaxPpm        int64                  `protobuf:"varint,5,opt,name=max_ppm,json=maxPpm,proto3" json:"max_ppm,omitempty"`          // at the end; -1 = none
 	MissedMs      int64                  `protobuf:"varint,6,opt,name=missed_ms,json=missedMs,proto3" json:"missed_ms,omitempty"`    // the time in which the share lies outside its bounds
 	CountedMs     int64                  `protobuf:"varint,7,opt,name=counted_ms,json=countedMs,proto3" json:"counted_ms,omitempty"` // the time in which the target counts
+	Goal          string                 `protobuf:"bytes,8,opt,name=goal,proto3" json:"goal,omitempty"`                             // the bounds at the end, in words
+	Count         string                 `protobuf:"bytes,9,opt,name=count,proto3" json:"count,omitempty"`                           // the amount and the total behind last_ppm
+	Cause         string                 `protobuf:"bytes,10,opt,name=cause,proto3" json:"cause,omitempty"`                          // the main cause of the time missed, as a sentence
+	Per           string                 `protobuf:"bytes,11,opt,name=per,proto3" json:"per,omitempty"`                              // day | month | year: missed_ms is the time in which that period's mean is behind
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,6 +311,34 @@ func (x *TargetOutcome) GetCountedMs() int64 {
 		return x.CountedMs
 	}
 	return 0
+}
+
+func (x *TargetOutcome) GetGoal() string {
+	if x != nil {
+		return x.Goal
+	}
+	return ""
+}
+
+func (x *TargetOutcome) GetCount() string {
+	if x != nil {
+		return x.Count
+	}
+	return ""
+}
+
+func (x *TargetOutcome) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *TargetOutcome) GetPer() string {
+	if x != nil {
+		return x.Per
+	}
+	return ""
 }
 
 // SupposedDemand is work that no job asks for yet. It comes evenly, in addition to today's jobs.
@@ -1786,7 +1818,7 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\fDisplacedJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
 	"\x06gpu_ms\x18\x02 \x01(\x03R\x05gpuMs\x12\x1b\n" +
-	"\tpay_micro\x18\x03 \x01(\x03R\bpayMicro\"\xc7\x01\n" +
+	"\tpay_micro\x18\x03 \x01(\x03R\bpayMicro\"\x99\x02\n" +
 	"\rTargetOutcome\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bmean_ppm\x18\x02 \x01(\x03R\ameanPpm\x12\x19\n" +
@@ -1795,7 +1827,12 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\amax_ppm\x18\x05 \x01(\x03R\x06maxPpm\x12\x1b\n" +
 	"\tmissed_ms\x18\x06 \x01(\x03R\bmissedMs\x12\x1d\n" +
 	"\n" +
-	"counted_ms\x18\a \x01(\x03R\tcountedMs\"\x84\x01\n" +
+	"counted_ms\x18\a \x01(\x03R\tcountedMs\x12\x12\n" +
+	"\x04goal\x18\b \x01(\tR\x04goal\x12\x14\n" +
+	"\x05count\x18\t \x01(\tR\x05count\x12\x14\n" +
+	"\x05cause\x18\n" +
+	" \x01(\tR\x05cause\x12\x10\n" +
+	"\x03per\x18\v \x01(\tR\x03per\"\x84\x01\n" +
 	"\x0eSupposedDemand\x12)\n" +
 	"\x11gpu_hours_per_day\x18\x01 \x01(\x03R\x0egpuHoursPerDay\x12+\n" +
 	"\x12bid_micro_per_hour\x18\x02 \x01(\x03R\x0fbidMicroPerHour\x12\x1a\n" +

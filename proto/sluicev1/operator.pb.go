@@ -1958,8 +1958,14 @@ type TargetStatus struct {
 	Limits              []string `protobuf:"bytes,34,rep,name=limits,proto3" json:"limits,omitempty"`                                                         // what keeps it from being met
 	From                string   `protobuf:"bytes,35,opt,name=from,proto3" json:"from,omitempty"`                                                             // the day from which it counts, where that is still to come
 	Tier                int32    `protobuf:"varint,36,opt,name=tier,proto3" json:"tier,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	Count               string   `protobuf:"bytes,37,opt,name=count,proto3" json:"count,omitempty"` // the amount and the total behind actual_ppm, such as "24 of 32 devices"
+	Goal                string   `protobuf:"bytes,38,opt,name=goal,proto3" json:"goal,omitempty"`   // today's bounds in words, such as "at least 16 GPUs"
+	Per                 string   `protobuf:"bytes,39,opt,name=per,proto3" json:"per,omitempty"`     // day | month | year: actual_ppm is the mean of that period so far; empty = of this instant
+	// min_forms is today's minimum as a document would write it, such as "50%", and then the same as an amount or a
+	// share, such as "4 GPUs". A new path starts from it.
+	MinForms      []string `protobuf:"bytes,40,rep,name=min_forms,json=minForms,proto3" json:"min_forms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TargetStatus) Reset() {
@@ -2109,6 +2115,34 @@ func (x *TargetStatus) GetTier() int32 {
 		return x.Tier
 	}
 	return 0
+}
+
+func (x *TargetStatus) GetCount() string {
+	if x != nil {
+		return x.Count
+	}
+	return ""
+}
+
+func (x *TargetStatus) GetGoal() string {
+	if x != nil {
+		return x.Goal
+	}
+	return ""
+}
+
+func (x *TargetStatus) GetPer() string {
+	if x != nil {
+		return x.Per
+	}
+	return ""
+}
+
+func (x *TargetStatus) GetMinForms() []string {
+	if x != nil {
+		return x.MinForms
+	}
+	return nil
 }
 
 type ListTargetsRequest struct {
@@ -2271,7 +2305,8 @@ type TargetHistory struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Currency      string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	Days          []*TargetDay           `protobuf:"bytes,3,rep,name=days,proto3" json:"days,omitempty"` // the oldest first, the running one last
+	Days          []*TargetDay           `protobuf:"bytes,3,rep,name=days,proto3" json:"days,omitempty"`     // the oldest first, the running one last
+	Months        []*TargetDay           `protobuf:"bytes,4,rep,name=months,proto3" json:"months,omitempty"` // the whole months of these days, with dates such as 2027-03
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2327,6 +2362,13 @@ func (x *TargetHistory) GetDays() []*TargetDay {
 	return nil
 }
 
+func (x *TargetHistory) GetMonths() []*TargetDay {
+	if x != nil {
+		return x.Months
+	}
+	return nil
+}
+
 // TargetDay is one day in the zone of the target: what was wanted and reached, on
 // average, and what that cost.
 type TargetDay struct {
@@ -2338,8 +2380,13 @@ type TargetDay struct {
 	Cost          int64                  `protobuf:"varint,5,opt,name=cost,proto3" json:"cost,omitempty"`                               // of the time whose cost is known
 	Millis        int64                  `protobuf:"varint,6,opt,name=millis,proto3" json:"millis,omitempty"`                           // how much of the day is recorded
 	CostMillis    int64                  `protobuf:"varint,7,opt,name=cost_millis,json=costMillis,proto3" json:"cost_millis,omitempty"` // how much of that has a known cost
-	Code          string                 `protobuf:"bytes,8,opt,name=code,proto3" json:"code,omitempty"`                                // why it was missed, when it was missed by most
+	Code          string                 `protobuf:"bytes,8,opt,name=code,proto3" json:"code,omitempty"`                                // the code of its longest miss
 	Text          string                 `protobuf:"bytes,9,opt,name=text,proto3" json:"text,omitempty"`
+	MissedMs      int64                  `protobuf:"varint,10,opt,name=missed_ms,json=missedMs,proto3" json:"missed_ms,omitempty"` // the time in which it was missed or behind
+	Misses        []*TargetMiss          `protobuf:"bytes,11,rep,name=misses,proto3" json:"misses,omitempty"`                      // that time by cause, the longest first
+	Count         string                 `protobuf:"bytes,12,opt,name=count,proto3" json:"count,omitempty"`                        // the amount and the total behind reached_ppm
+	Goal          string                 `protobuf:"bytes,13,opt,name=goal,proto3" json:"goal,omitempty"`                          // the last bounds in words
+	Result        string                 `protobuf:"bytes,14,opt,name=result,proto3" json:"result,omitempty"`                      // met | missed | missed at times; within a period: on track | behind | behind at times
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2437,6 +2484,102 @@ func (x *TargetDay) GetText() string {
 	return ""
 }
 
+func (x *TargetDay) GetMissedMs() int64 {
+	if x != nil {
+		return x.MissedMs
+	}
+	return 0
+}
+
+func (x *TargetDay) GetMisses() []*TargetMiss {
+	if x != nil {
+		return x.Misses
+	}
+	return nil
+}
+
+func (x *TargetDay) GetCount() string {
+	if x != nil {
+		return x.Count
+	}
+	return ""
+}
+
+func (x *TargetDay) GetGoal() string {
+	if x != nil {
+		return x.Goal
+	}
+	return ""
+}
+
+func (x *TargetDay) GetResult() string {
+	if x != nil {
+		return x.Result
+	}
+	return ""
+}
+
+// TargetMiss is the time for which one cause kept a target from being met.
+type TargetMiss struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limit         string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"` // as in TargetStatus.limits
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	MissedMs      int64                  `protobuf:"varint,3,opt,name=missed_ms,json=missedMs,proto3" json:"missed_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TargetMiss) Reset() {
+	*x = TargetMiss{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TargetMiss) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TargetMiss) ProtoMessage() {}
+
+func (x *TargetMiss) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TargetMiss.ProtoReflect.Descriptor instead.
+func (*TargetMiss) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *TargetMiss) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *TargetMiss) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *TargetMiss) GetMissedMs() int64 {
+	if x != nil {
+		return x.MissedMs
+	}
+	return 0
+}
+
 type ExplainTargetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2446,7 +2589,7 @@ type ExplainTargetRequest struct {
 
 func (x *ExplainTargetRequest) Reset() {
 	*x = ExplainTargetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	mi := &file_sluice_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2458,7 +2601,7 @@ func (x *ExplainTargetRequest) String() string {
 func (*ExplainTargetRequest) ProtoMessage() {}
 
 func (x *ExplainTargetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[27]
+	mi := &file_sluice_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2471,7 +2614,7 @@ func (x *ExplainTargetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainTargetRequest.ProtoReflect.Descriptor instead.
 func (*ExplainTargetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ExplainTargetRequest) GetName() string {
@@ -2495,7 +2638,7 @@ type TargetExplanation struct {
 
 func (x *TargetExplanation) Reset() {
 	*x = TargetExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[28]
+	mi := &file_sluice_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2650,7 @@ func (x *TargetExplanation) String() string {
 func (*TargetExplanation) ProtoMessage() {}
 
 func (x *TargetExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[28]
+	mi := &file_sluice_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2663,7 @@ func (x *TargetExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetExplanation.ProtoReflect.Descriptor instead.
 func (*TargetExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TargetExplanation) GetTarget() *TargetStatus {
@@ -2581,7 +2724,7 @@ type TargetStake struct {
 
 func (x *TargetStake) Reset() {
 	*x = TargetStake{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[29]
+	mi := &file_sluice_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2593,7 +2736,7 @@ func (x *TargetStake) String() string {
 func (*TargetStake) ProtoMessage() {}
 
 func (x *TargetStake) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[29]
+	mi := &file_sluice_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2606,7 +2749,7 @@ func (x *TargetStake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetStake.ProtoReflect.Descriptor instead.
 func (*TargetStake) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TargetStake) GetTarget() string {
@@ -2675,7 +2818,7 @@ type TargetDate struct {
 
 func (x *TargetDate) Reset() {
 	*x = TargetDate{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[30]
+	mi := &file_sluice_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2687,7 +2830,7 @@ func (x *TargetDate) String() string {
 func (*TargetDate) ProtoMessage() {}
 
 func (x *TargetDate) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[30]
+	mi := &file_sluice_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2700,7 +2843,7 @@ func (x *TargetDate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TargetDate.ProtoReflect.Descriptor instead.
 func (*TargetDate) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TargetDate) GetTarget() string {
@@ -2809,7 +2952,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[31]
+	mi := &file_sluice_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2821,7 +2964,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[31]
+	mi := &file_sluice_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2834,7 +2977,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 type ListNodesResponse struct {
@@ -2846,7 +2989,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[32]
+	mi := &file_sluice_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +3001,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[32]
+	mi := &file_sluice_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2871,7 +3014,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -2906,7 +3049,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[33]
+	mi := &file_sluice_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2918,7 +3061,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[33]
+	mi := &file_sluice_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2931,7 +3074,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Node) GetId() string {
@@ -3066,7 +3209,7 @@ type NodeGpus struct {
 
 func (x *NodeGpus) Reset() {
 	*x = NodeGpus{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[34]
+	mi := &file_sluice_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3078,7 +3221,7 @@ func (x *NodeGpus) String() string {
 func (*NodeGpus) ProtoMessage() {}
 
 func (x *NodeGpus) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[34]
+	mi := &file_sluice_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3091,7 +3234,7 @@ func (x *NodeGpus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeGpus.ProtoReflect.Descriptor instead.
 func (*NodeGpus) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NodeGpus) GetModel() string {
@@ -3137,7 +3280,7 @@ type NodeDriver struct {
 
 func (x *NodeDriver) Reset() {
 	*x = NodeDriver{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[35]
+	mi := &file_sluice_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3149,7 +3292,7 @@ func (x *NodeDriver) String() string {
 func (*NodeDriver) ProtoMessage() {}
 
 func (x *NodeDriver) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[35]
+	mi := &file_sluice_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3162,7 +3305,7 @@ func (x *NodeDriver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDriver.ProtoReflect.Descriptor instead.
 func (*NodeDriver) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *NodeDriver) GetDriver() string {
@@ -3216,7 +3359,7 @@ type ListGpusRequest struct {
 
 func (x *ListGpusRequest) Reset() {
 	*x = ListGpusRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[36]
+	mi := &file_sluice_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3371,7 @@ func (x *ListGpusRequest) String() string {
 func (*ListGpusRequest) ProtoMessage() {}
 
 func (x *ListGpusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[36]
+	mi := &file_sluice_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3384,7 @@ func (x *ListGpusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGpusRequest.ProtoReflect.Descriptor instead.
 func (*ListGpusRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListGpusRequest) GetNode() string {
@@ -3261,7 +3404,7 @@ type ListGpusResponse struct {
 
 func (x *ListGpusResponse) Reset() {
 	*x = ListGpusResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[37]
+	mi := &file_sluice_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3273,7 +3416,7 @@ func (x *ListGpusResponse) String() string {
 func (*ListGpusResponse) ProtoMessage() {}
 
 func (x *ListGpusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[37]
+	mi := &file_sluice_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3429,7 @@ func (x *ListGpusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListGpusResponse.ProtoReflect.Descriptor instead.
 func (*ListGpusResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListGpusResponse) GetGpus() []*Gpu {
@@ -3371,7 +3514,7 @@ type Gpu struct {
 
 func (x *Gpu) Reset() {
 	*x = Gpu{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[38]
+	mi := &file_sluice_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3383,7 +3526,7 @@ func (x *Gpu) String() string {
 func (*Gpu) ProtoMessage() {}
 
 func (x *Gpu) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[38]
+	mi := &file_sluice_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3396,7 +3539,7 @@ func (x *Gpu) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gpu.ProtoReflect.Descriptor instead.
 func (*Gpu) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Gpu) GetId() string {
@@ -3775,7 +3918,7 @@ type Defies struct {
 
 func (x *Defies) Reset() {
 	*x = Defies{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[39]
+	mi := &file_sluice_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3787,7 +3930,7 @@ func (x *Defies) String() string {
 func (*Defies) ProtoMessage() {}
 
 func (x *Defies) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[39]
+	mi := &file_sluice_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3800,7 +3943,7 @@ func (x *Defies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Defies.ProtoReflect.Descriptor instead.
 func (*Defies) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Defies) GetCause() string {
@@ -3847,7 +3990,7 @@ type MiningFailure struct {
 
 func (x *MiningFailure) Reset() {
 	*x = MiningFailure{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[40]
+	mi := &file_sluice_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4002,7 @@ func (x *MiningFailure) String() string {
 func (*MiningFailure) ProtoMessage() {}
 
 func (x *MiningFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[40]
+	mi := &file_sluice_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +4015,7 @@ func (x *MiningFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MiningFailure.ProtoReflect.Descriptor instead.
 func (*MiningFailure) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{40}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MiningFailure) GetCode() string {
@@ -3984,7 +4127,7 @@ type SubmitJobRequest struct {
 
 func (x *SubmitJobRequest) Reset() {
 	*x = SubmitJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[41]
+	mi := &file_sluice_v1_operator_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3996,7 +4139,7 @@ func (x *SubmitJobRequest) String() string {
 func (*SubmitJobRequest) ProtoMessage() {}
 
 func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[41]
+	mi := &file_sluice_v1_operator_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4009,7 +4152,7 @@ func (x *SubmitJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobRequest.ProtoReflect.Descriptor instead.
 func (*SubmitJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{41}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SubmitJobRequest) GetDocument() string {
@@ -4075,7 +4218,7 @@ type SubmitJobResponse struct {
 
 func (x *SubmitJobResponse) Reset() {
 	*x = SubmitJobResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[42]
+	mi := &file_sluice_v1_operator_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4230,7 @@ func (x *SubmitJobResponse) String() string {
 func (*SubmitJobResponse) ProtoMessage() {}
 
 func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[42]
+	mi := &file_sluice_v1_operator_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4243,7 @@ func (x *SubmitJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobResponse.ProtoReflect.Descriptor instead.
 func (*SubmitJobResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{42}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SubmitJobResponse) GetId() string {
@@ -4177,7 +4320,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[43]
+	mi := &file_sluice_v1_operator_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4189,7 +4332,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[43]
+	mi := &file_sluice_v1_operator_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4202,7 +4345,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{43}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListJobsRequest) GetAll() bool {
@@ -4337,7 +4480,7 @@ type ListJobsResponse struct {
 
 func (x *ListJobsResponse) Reset() {
 	*x = ListJobsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[44]
+	mi := &file_sluice_v1_operator_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4349,7 +4492,7 @@ func (x *ListJobsResponse) String() string {
 func (*ListJobsResponse) ProtoMessage() {}
 
 func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[44]
+	mi := &file_sluice_v1_operator_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4362,7 +4505,7 @@ func (x *ListJobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsResponse.ProtoReflect.Descriptor instead.
 func (*ListJobsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{44}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListJobsResponse) GetJobs() []*Job {
@@ -4438,7 +4581,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[45]
+	mi := &file_sluice_v1_operator_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4450,7 +4593,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[45]
+	mi := &file_sluice_v1_operator_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4463,7 +4606,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{45}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetJobRequest) GetId() string {
@@ -4492,7 +4635,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[46]
+	mi := &file_sluice_v1_operator_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4504,7 +4647,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[46]
+	mi := &file_sluice_v1_operator_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4517,7 +4660,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{46}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -4553,7 +4696,7 @@ type HoldJobRequest struct {
 
 func (x *HoldJobRequest) Reset() {
 	*x = HoldJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[47]
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4565,7 +4708,7 @@ func (x *HoldJobRequest) String() string {
 func (*HoldJobRequest) ProtoMessage() {}
 
 func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[47]
+	mi := &file_sluice_v1_operator_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4578,7 +4721,7 @@ func (x *HoldJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobRequest.ProtoReflect.Descriptor instead.
 func (*HoldJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{47}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *HoldJobRequest) GetId() string {
@@ -4620,7 +4763,7 @@ type ReleaseJobRequest struct {
 
 func (x *ReleaseJobRequest) Reset() {
 	*x = ReleaseJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4632,7 +4775,7 @@ func (x *ReleaseJobRequest) String() string {
 func (*ReleaseJobRequest) ProtoMessage() {}
 
 func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[48]
+	mi := &file_sluice_v1_operator_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4645,7 +4788,7 @@ func (x *ReleaseJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReleaseJobRequest) GetId() string {
@@ -4680,7 +4823,7 @@ type RequeueJobRequest struct {
 
 func (x *RequeueJobRequest) Reset() {
 	*x = RequeueJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4692,7 +4835,7 @@ func (x *RequeueJobRequest) String() string {
 func (*RequeueJobRequest) ProtoMessage() {}
 
 func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[49]
+	mi := &file_sluice_v1_operator_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4705,7 +4848,7 @@ func (x *RequeueJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobRequest.ProtoReflect.Descriptor instead.
 func (*RequeueJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RequeueJobRequest) GetId() string {
@@ -4752,7 +4895,7 @@ type UpdateJobRequest struct {
 
 func (x *UpdateJobRequest) Reset() {
 	*x = UpdateJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4764,7 +4907,7 @@ func (x *UpdateJobRequest) String() string {
 func (*UpdateJobRequest) ProtoMessage() {}
 
 func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[50]
+	mi := &file_sluice_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4777,7 +4920,7 @@ func (x *UpdateJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobRequest.ProtoReflect.Descriptor instead.
 func (*UpdateJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *UpdateJobRequest) GetId() string {
@@ -4889,7 +5032,7 @@ type JobConditions struct {
 
 func (x *JobConditions) Reset() {
 	*x = JobConditions{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4901,7 +5044,7 @@ func (x *JobConditions) String() string {
 func (*JobConditions) ProtoMessage() {}
 
 func (x *JobConditions) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[51]
+	mi := &file_sluice_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4914,7 +5057,7 @@ func (x *JobConditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobConditions.ProtoReflect.Descriptor instead.
 func (*JobConditions) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *JobConditions) GetConditions() []*JobCondition {
@@ -4944,7 +5087,7 @@ type JobCondition struct {
 
 func (x *JobCondition) Reset() {
 	*x = JobCondition{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4956,7 +5099,7 @@ func (x *JobCondition) String() string {
 func (*JobCondition) ProtoMessage() {}
 
 func (x *JobCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[52]
+	mi := &file_sluice_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4969,7 +5112,7 @@ func (x *JobCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCondition.ProtoReflect.Descriptor instead.
 func (*JobCondition) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *JobCondition) GetJob() string {
@@ -5057,7 +5200,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5212,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[53]
+	mi := &file_sluice_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5225,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Job) GetId() string {
@@ -5323,7 +5466,7 @@ type ImagePull struct {
 
 func (x *ImagePull) Reset() {
 	*x = ImagePull{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5335,7 +5478,7 @@ func (x *ImagePull) String() string {
 func (*ImagePull) ProtoMessage() {}
 
 func (x *ImagePull) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[54]
+	mi := &file_sluice_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5348,7 +5491,7 @@ func (x *ImagePull) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImagePull.ProtoReflect.Descriptor instead.
 func (*ImagePull) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ImagePull) GetNode() string {
@@ -5396,7 +5539,7 @@ type Checkpoint struct {
 
 func (x *Checkpoint) Reset() {
 	*x = Checkpoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5408,7 +5551,7 @@ func (x *Checkpoint) String() string {
 func (*Checkpoint) ProtoMessage() {}
 
 func (x *Checkpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[55]
+	mi := &file_sluice_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5421,7 +5564,7 @@ func (x *Checkpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
 func (*Checkpoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Checkpoint) GetAttempt() int32 {
@@ -5493,7 +5636,7 @@ type LostWork struct {
 
 func (x *LostWork) Reset() {
 	*x = LostWork{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5505,7 +5648,7 @@ func (x *LostWork) String() string {
 func (*LostWork) ProtoMessage() {}
 
 func (x *LostWork) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[56]
+	mi := &file_sluice_v1_operator_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5518,7 +5661,7 @@ func (x *LostWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostWork.ProtoReflect.Descriptor instead.
 func (*LostWork) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LostWork) GetDeviceMs() int64 {
@@ -5562,7 +5705,7 @@ type Attempt struct {
 
 func (x *Attempt) Reset() {
 	*x = Attempt{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5574,7 +5717,7 @@ func (x *Attempt) String() string {
 func (*Attempt) ProtoMessage() {}
 
 func (x *Attempt) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[57]
+	mi := &file_sluice_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5587,7 +5730,7 @@ func (x *Attempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attempt.ProtoReflect.Descriptor instead.
 func (*Attempt) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Attempt) GetNumber() int32 {
@@ -5689,7 +5832,7 @@ type Spent struct {
 
 func (x *Spent) Reset() {
 	*x = Spent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5701,7 +5844,7 @@ func (x *Spent) String() string {
 func (*Spent) ProtoMessage() {}
 
 func (x *Spent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[58]
+	mi := &file_sluice_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5714,7 +5857,7 @@ func (x *Spent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spent.ProtoReflect.Descriptor instead.
 func (*Spent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Spent) GetDeviceMs() int64 {
@@ -5774,7 +5917,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5786,7 +5929,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[59]
+	mi := &file_sluice_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5799,7 +5942,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Progress) GetStep() int64 {
@@ -5861,7 +6004,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5873,7 +6016,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[60]
+	mi := &file_sluice_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5886,7 +6029,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -5945,7 +6088,7 @@ type JobLogsResponse struct {
 
 func (x *JobLogsResponse) Reset() {
 	*x = JobLogsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5957,7 +6100,7 @@ func (x *JobLogsResponse) String() string {
 func (*JobLogsResponse) ProtoMessage() {}
 
 func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[61]
+	mi := &file_sluice_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5970,7 +6113,7 @@ func (x *JobLogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsResponse.ProtoReflect.Descriptor instead.
 func (*JobLogsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *JobLogsResponse) GetData() []byte {
@@ -6010,7 +6153,7 @@ type ExplainGpuRequest struct {
 
 func (x *ExplainGpuRequest) Reset() {
 	*x = ExplainGpuRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6022,7 +6165,7 @@ func (x *ExplainGpuRequest) String() string {
 func (*ExplainGpuRequest) ProtoMessage() {}
 
 func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[62]
+	mi := &file_sluice_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6035,7 +6178,7 @@ func (x *ExplainGpuRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainGpuRequest.ProtoReflect.Descriptor instead.
 func (*ExplainGpuRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExplainGpuRequest) GetId() string {
@@ -6070,7 +6213,7 @@ type GpuExplanation struct {
 
 func (x *GpuExplanation) Reset() {
 	*x = GpuExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6082,7 +6225,7 @@ func (x *GpuExplanation) String() string {
 func (*GpuExplanation) ProtoMessage() {}
 
 func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[63]
+	mi := &file_sluice_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6095,7 +6238,7 @@ func (x *GpuExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuExplanation.ProtoReflect.Descriptor instead.
 func (*GpuExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GpuExplanation) GetGpu() *Gpu {
@@ -6231,7 +6374,7 @@ type Breakdown struct {
 
 func (x *Breakdown) Reset() {
 	*x = Breakdown{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6243,7 +6386,7 @@ func (x *Breakdown) String() string {
 func (*Breakdown) ProtoMessage() {}
 
 func (x *Breakdown) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[64]
+	mi := &file_sluice_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6256,7 +6399,7 @@ func (x *Breakdown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Breakdown.ProtoReflect.Descriptor instead.
 func (*Breakdown) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Breakdown) GetGross() int64 {
@@ -6358,7 +6501,7 @@ type Alternative struct {
 
 func (x *Alternative) Reset() {
 	*x = Alternative{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6370,7 +6513,7 @@ func (x *Alternative) String() string {
 func (*Alternative) ProtoMessage() {}
 
 func (x *Alternative) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[65]
+	mi := &file_sluice_v1_operator_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6383,7 +6526,7 @@ func (x *Alternative) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Alternative.ProtoReflect.Descriptor instead.
 func (*Alternative) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{65}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Alternative) GetUse() string {
@@ -6444,7 +6587,7 @@ type ExplainJobRequest struct {
 
 func (x *ExplainJobRequest) Reset() {
 	*x = ExplainJobRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6456,7 +6599,7 @@ func (x *ExplainJobRequest) String() string {
 func (*ExplainJobRequest) ProtoMessage() {}
 
 func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[66]
+	mi := &file_sluice_v1_operator_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6469,7 +6612,7 @@ func (x *ExplainJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainJobRequest.ProtoReflect.Descriptor instead.
 func (*ExplainJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{66}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ExplainJobRequest) GetId() string {
@@ -6496,7 +6639,7 @@ type JobExplanation struct {
 
 func (x *JobExplanation) Reset() {
 	*x = JobExplanation{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6508,7 +6651,7 @@ func (x *JobExplanation) String() string {
 func (*JobExplanation) ProtoMessage() {}
 
 func (x *JobExplanation) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[67]
+	mi := &file_sluice_v1_operator_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6521,7 +6664,7 @@ func (x *JobExplanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobExplanation.ProtoReflect.Descriptor instead.
 func (*JobExplanation) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{67}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *JobExplanation) GetJob() *Job {
@@ -6598,7 +6741,7 @@ type ListPoliciesRequest struct {
 
 func (x *ListPoliciesRequest) Reset() {
 	*x = ListPoliciesRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6610,7 +6753,7 @@ func (x *ListPoliciesRequest) String() string {
 func (*ListPoliciesRequest) ProtoMessage() {}
 
 func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[68]
+	mi := &file_sluice_v1_operator_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6623,7 +6766,7 @@ func (x *ListPoliciesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesRequest.ProtoReflect.Descriptor instead.
 func (*ListPoliciesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{68}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ListPoliciesRequest) GetKind() string {
@@ -6660,7 +6803,7 @@ type ListPoliciesResponse struct {
 
 func (x *ListPoliciesResponse) Reset() {
 	*x = ListPoliciesResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6672,7 +6815,7 @@ func (x *ListPoliciesResponse) String() string {
 func (*ListPoliciesResponse) ProtoMessage() {}
 
 func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[69]
+	mi := &file_sluice_v1_operator_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6685,7 +6828,7 @@ func (x *ListPoliciesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPoliciesResponse.ProtoReflect.Descriptor instead.
 func (*ListPoliciesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{69}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ListPoliciesResponse) GetPolicies() []*Policy {
@@ -6734,7 +6877,7 @@ type LimitsPreview struct {
 
 func (x *LimitsPreview) Reset() {
 	*x = LimitsPreview{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +6889,7 @@ func (x *LimitsPreview) String() string {
 func (*LimitsPreview) ProtoMessage() {}
 
 func (x *LimitsPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[70]
+	mi := &file_sluice_v1_operator_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +6902,7 @@ func (x *LimitsPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsPreview.ProtoReflect.Descriptor instead.
 func (*LimitsPreview) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{70}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *LimitsPreview) GetJobs() int32 {
@@ -6791,7 +6934,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6803,7 +6946,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[71]
+	mi := &file_sluice_v1_operator_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6816,7 +6959,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{71}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Policy) GetKind() string {
@@ -6880,7 +7023,7 @@ type PlanPolicyRequest struct {
 
 func (x *PlanPolicyRequest) Reset() {
 	*x = PlanPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6892,7 +7035,7 @@ func (x *PlanPolicyRequest) String() string {
 func (*PlanPolicyRequest) ProtoMessage() {}
 
 func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[72]
+	mi := &file_sluice_v1_operator_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6905,7 +7048,7 @@ func (x *PlanPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanPolicyRequest.ProtoReflect.Descriptor instead.
 func (*PlanPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{72}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PlanPolicyRequest) GetDocument() string {
@@ -6950,7 +7093,7 @@ type ApplyPolicyRequest struct {
 
 func (x *ApplyPolicyRequest) Reset() {
 	*x = ApplyPolicyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6962,7 +7105,7 @@ func (x *ApplyPolicyRequest) String() string {
 func (*ApplyPolicyRequest) ProtoMessage() {}
 
 func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[73]
+	mi := &file_sluice_v1_operator_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6975,7 +7118,7 @@ func (x *ApplyPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{73}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ApplyPolicyRequest) GetDocument() string {
@@ -7044,7 +7187,7 @@ type ApplyPolicyResponse struct {
 
 func (x *ApplyPolicyResponse) Reset() {
 	*x = ApplyPolicyResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7056,7 +7199,7 @@ func (x *ApplyPolicyResponse) String() string {
 func (*ApplyPolicyResponse) ProtoMessage() {}
 
 func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[74]
+	mi := &file_sluice_v1_operator_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7069,7 +7212,7 @@ func (x *ApplyPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPolicyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{74}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ApplyPolicyResponse) GetRevision() int64 {
@@ -7151,7 +7294,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7163,7 +7306,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[75]
+	mi := &file_sluice_v1_operator_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7176,7 +7319,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{75}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Proposal) GetId() string {
@@ -7279,7 +7422,7 @@ type ListProposalsRequest struct {
 
 func (x *ListProposalsRequest) Reset() {
 	*x = ListProposalsRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7291,7 +7434,7 @@ func (x *ListProposalsRequest) String() string {
 func (*ListProposalsRequest) ProtoMessage() {}
 
 func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[76]
+	mi := &file_sluice_v1_operator_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7304,7 +7447,7 @@ func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsRequest.ProtoReflect.Descriptor instead.
 func (*ListProposalsRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{76}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ListProposalsRequest) GetId() string {
@@ -7323,7 +7466,7 @@ type ListProposalsResponse struct {
 
 func (x *ListProposalsResponse) Reset() {
 	*x = ListProposalsResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7335,7 +7478,7 @@ func (x *ListProposalsResponse) String() string {
 func (*ListProposalsResponse) ProtoMessage() {}
 
 func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[77]
+	mi := &file_sluice_v1_operator_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7348,7 +7491,7 @@ func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsResponse.ProtoReflect.Descriptor instead.
 func (*ListProposalsResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{77}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ListProposalsResponse) GetProposals() []*Proposal {
@@ -7370,7 +7513,7 @@ type JudgeProposalRequest struct {
 
 func (x *JudgeProposalRequest) Reset() {
 	*x = JudgeProposalRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7382,7 +7525,7 @@ func (x *JudgeProposalRequest) String() string {
 func (*JudgeProposalRequest) ProtoMessage() {}
 
 func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[78]
+	mi := &file_sluice_v1_operator_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7395,7 +7538,7 @@ func (x *JudgeProposalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeProposalRequest.ProtoReflect.Descriptor instead.
 func (*JudgeProposalRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{78}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *JudgeProposalRequest) GetId() string {
@@ -7438,7 +7581,7 @@ type PolicyChange struct {
 
 func (x *PolicyChange) Reset() {
 	*x = PolicyChange{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7450,7 +7593,7 @@ func (x *PolicyChange) String() string {
 func (*PolicyChange) ProtoMessage() {}
 
 func (x *PolicyChange) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[79]
+	mi := &file_sluice_v1_operator_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7463,7 +7606,7 @@ func (x *PolicyChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyChange.ProtoReflect.Descriptor instead.
 func (*PolicyChange) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{79}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PolicyChange) GetKind() string {
@@ -7526,7 +7669,7 @@ type PolicyPlan struct {
 
 func (x *PolicyPlan) Reset() {
 	*x = PolicyPlan{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7538,7 +7681,7 @@ func (x *PolicyPlan) String() string {
 func (*PolicyPlan) ProtoMessage() {}
 
 func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[80]
+	mi := &file_sluice_v1_operator_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7551,7 +7694,7 @@ func (x *PolicyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyPlan.ProtoReflect.Descriptor instead.
 func (*PolicyPlan) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{80}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PolicyPlan) GetCheckIndex() int64 {
@@ -7713,7 +7856,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7725,7 +7868,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[81]
+	mi := &file_sluice_v1_operator_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7738,7 +7881,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{81}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *PlannedMove) GetDevices() int64 {
@@ -7778,7 +7921,7 @@ type GetTimelineRequest struct {
 
 func (x *GetTimelineRequest) Reset() {
 	*x = GetTimelineRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7790,7 +7933,7 @@ func (x *GetTimelineRequest) String() string {
 func (*GetTimelineRequest) ProtoMessage() {}
 
 func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[82]
+	mi := &file_sluice_v1_operator_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7803,7 +7946,7 @@ func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimelineRequest.ProtoReflect.Descriptor instead.
 func (*GetTimelineRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{82}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *GetTimelineRequest) GetHours() int64 {
@@ -7826,7 +7969,7 @@ type Timeline struct {
 
 func (x *Timeline) Reset() {
 	*x = Timeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7838,7 +7981,7 @@ func (x *Timeline) String() string {
 func (*Timeline) ProtoMessage() {}
 
 func (x *Timeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[83]
+	mi := &file_sluice_v1_operator_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7851,7 +7994,7 @@ func (x *Timeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timeline.ProtoReflect.Descriptor instead.
 func (*Timeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{83}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Timeline) GetFromMs() int64 {
@@ -7899,7 +8042,7 @@ type DeviceTimeline struct {
 
 func (x *DeviceTimeline) Reset() {
 	*x = DeviceTimeline{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7911,7 +8054,7 @@ func (x *DeviceTimeline) String() string {
 func (*DeviceTimeline) ProtoMessage() {}
 
 func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[84]
+	mi := &file_sluice_v1_operator_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7924,7 +8067,7 @@ func (x *DeviceTimeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceTimeline.ProtoReflect.Descriptor instead.
 func (*DeviceTimeline) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{84}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *DeviceTimeline) GetId() string {
@@ -7963,7 +8106,7 @@ type Interval struct {
 
 func (x *Interval) Reset() {
 	*x = Interval{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7975,7 +8118,7 @@ func (x *Interval) String() string {
 func (*Interval) ProtoMessage() {}
 
 func (x *Interval) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[85]
+	mi := &file_sluice_v1_operator_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7988,7 +8131,7 @@ func (x *Interval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Interval.ProtoReflect.Descriptor instead.
 func (*Interval) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{85}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Interval) GetFromMs() int64 {
@@ -8087,7 +8230,7 @@ type PriceStep struct {
 
 func (x *PriceStep) Reset() {
 	*x = PriceStep{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8099,7 +8242,7 @@ func (x *PriceStep) String() string {
 func (*PriceStep) ProtoMessage() {}
 
 func (x *PriceStep) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[86]
+	mi := &file_sluice_v1_operator_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8112,7 +8255,7 @@ func (x *PriceStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceStep.ProtoReflect.Descriptor instead.
 func (*PriceStep) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{86}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *PriceStep) GetAtMs() int64 {
@@ -8154,7 +8297,7 @@ type GetFleetRequest struct {
 
 func (x *GetFleetRequest) Reset() {
 	*x = GetFleetRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8166,7 +8309,7 @@ func (x *GetFleetRequest) String() string {
 func (*GetFleetRequest) ProtoMessage() {}
 
 func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[87]
+	mi := &file_sluice_v1_operator_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8179,7 +8322,7 @@ func (x *GetFleetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{87}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *GetFleetRequest) GetNodes() []string {
@@ -8199,7 +8342,7 @@ type Fleet struct {
 
 func (x *Fleet) Reset() {
 	*x = Fleet{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8211,7 +8354,7 @@ func (x *Fleet) String() string {
 func (*Fleet) ProtoMessage() {}
 
 func (x *Fleet) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[88]
+	mi := &file_sluice_v1_operator_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8224,7 +8367,7 @@ func (x *Fleet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fleet.ProtoReflect.Descriptor instead.
 func (*Fleet) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{88}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Fleet) GetRows() []*FleetRow {
@@ -8265,7 +8408,7 @@ type FleetRow struct {
 
 func (x *FleetRow) Reset() {
 	*x = FleetRow{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8277,7 +8420,7 @@ func (x *FleetRow) String() string {
 func (*FleetRow) ProtoMessage() {}
 
 func (x *FleetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[89]
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8290,7 +8433,7 @@ func (x *FleetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetRow.ProtoReflect.Descriptor instead.
 func (*FleetRow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{89}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *FleetRow) GetSite() string {
@@ -8412,7 +8555,7 @@ type GetFleetPastRequest struct {
 
 func (x *GetFleetPastRequest) Reset() {
 	*x = GetFleetPastRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8424,7 +8567,7 @@ func (x *GetFleetPastRequest) String() string {
 func (*GetFleetPastRequest) ProtoMessage() {}
 
 func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8437,7 +8580,7 @@ func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetPastRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetPastRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *GetFleetPastRequest) GetHours() int64 {
@@ -8489,7 +8632,7 @@ type FleetPast struct {
 
 func (x *FleetPast) Reset() {
 	*x = FleetPast{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8501,7 +8644,7 @@ func (x *FleetPast) String() string {
 func (*FleetPast) ProtoMessage() {}
 
 func (x *FleetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8514,7 +8657,7 @@ func (x *FleetPast) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetPast.ProtoReflect.Descriptor instead.
 func (*FleetPast) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *FleetPast) GetFromMs() int64 {
@@ -8624,7 +8767,7 @@ type FleetLane struct {
 
 func (x *FleetLane) Reset() {
 	*x = FleetLane{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8636,7 +8779,7 @@ func (x *FleetLane) String() string {
 func (*FleetLane) ProtoMessage() {}
 
 func (x *FleetLane) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8649,7 +8792,7 @@ func (x *FleetLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetLane.ProtoReflect.Descriptor instead.
 func (*FleetLane) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *FleetLane) GetKey() string {
@@ -8756,7 +8899,7 @@ type FleetUse struct {
 
 func (x *FleetUse) Reset() {
 	*x = FleetUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8768,7 +8911,7 @@ func (x *FleetUse) String() string {
 func (*FleetUse) ProtoMessage() {}
 
 func (x *FleetUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8781,7 +8924,7 @@ func (x *FleetUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetUse.ProtoReflect.Descriptor instead.
 func (*FleetUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *FleetUse) GetUse() string {
@@ -8825,7 +8968,7 @@ type FleetStretch struct {
 
 func (x *FleetStretch) Reset() {
 	*x = FleetStretch{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8837,7 +8980,7 @@ func (x *FleetStretch) String() string {
 func (*FleetStretch) ProtoMessage() {}
 
 func (x *FleetStretch) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8850,7 +8993,7 @@ func (x *FleetStretch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetStretch.ProtoReflect.Descriptor instead.
 func (*FleetStretch) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *FleetStretch) GetStep() int64 {
@@ -8902,7 +9045,7 @@ type FleetDevice struct {
 
 func (x *FleetDevice) Reset() {
 	*x = FleetDevice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8914,7 +9057,7 @@ func (x *FleetDevice) String() string {
 func (*FleetDevice) ProtoMessage() {}
 
 func (x *FleetDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8927,7 +9070,7 @@ func (x *FleetDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetDevice.ProtoReflect.Descriptor instead.
 func (*FleetDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *FleetDevice) GetId() string {
@@ -9030,7 +9173,7 @@ type GetMoneyRequest struct {
 
 func (x *GetMoneyRequest) Reset() {
 	*x = GetMoneyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9042,7 +9185,7 @@ func (x *GetMoneyRequest) String() string {
 func (*GetMoneyRequest) ProtoMessage() {}
 
 func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9055,7 +9198,7 @@ func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMoneyRequest.ProtoReflect.Descriptor instead.
 func (*GetMoneyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *GetMoneyRequest) GetHours() int64 {
@@ -9077,7 +9220,7 @@ type Money struct {
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9089,7 +9232,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9102,7 +9245,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Money) GetPoints() []*MoneyPoint {
@@ -9147,7 +9290,7 @@ type EntityMoney struct {
 
 func (x *EntityMoney) Reset() {
 	*x = EntityMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9159,7 +9302,7 @@ func (x *EntityMoney) String() string {
 func (*EntityMoney) ProtoMessage() {}
 
 func (x *EntityMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9172,7 +9315,7 @@ func (x *EntityMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityMoney.ProtoReflect.Descriptor instead.
 func (*EntityMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *EntityMoney) GetLegalEntity() string {
@@ -9238,7 +9381,7 @@ type MoneyPoint struct {
 
 func (x *MoneyPoint) Reset() {
 	*x = MoneyPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9250,7 +9393,7 @@ func (x *MoneyPoint) String() string {
 func (*MoneyPoint) ProtoMessage() {}
 
 func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9263,7 +9406,7 @@ func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyPoint.ProtoReflect.Descriptor instead.
 func (*MoneyPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *MoneyPoint) GetAtMs() int64 {
@@ -9417,7 +9560,7 @@ type MoneyTotals struct {
 
 func (x *MoneyTotals) Reset() {
 	*x = MoneyTotals{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9429,7 +9572,7 @@ func (x *MoneyTotals) String() string {
 func (*MoneyTotals) ProtoMessage() {}
 
 func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9442,7 +9585,7 @@ func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyTotals.ProtoReflect.Descriptor instead.
 func (*MoneyTotals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *MoneyTotals) GetRevenue() int64 {
@@ -9573,7 +9716,7 @@ type GetPowerRequest struct {
 
 func (x *GetPowerRequest) Reset() {
 	*x = GetPowerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9585,7 +9728,7 @@ func (x *GetPowerRequest) String() string {
 func (*GetPowerRequest) ProtoMessage() {}
 
 func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9598,7 +9741,7 @@ func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPowerRequest.ProtoReflect.Descriptor instead.
 func (*GetPowerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *GetPowerRequest) GetHours() int64 {
@@ -9628,7 +9771,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9640,7 +9783,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9653,7 +9796,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Power) GetFromMs() int64 {
@@ -9742,7 +9885,7 @@ type PowerZone struct {
 
 func (x *PowerZone) Reset() {
 	*x = PowerZone{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9754,7 +9897,7 @@ func (x *PowerZone) String() string {
 func (*PowerZone) ProtoMessage() {}
 
 func (x *PowerZone) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9767,7 +9910,7 @@ func (x *PowerZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerZone.ProtoReflect.Descriptor instead.
 func (*PowerZone) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *PowerZone) GetSite() string {
@@ -9873,7 +10016,7 @@ type PowerOrder struct {
 
 func (x *PowerOrder) Reset() {
 	*x = PowerOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9885,7 +10028,7 @@ func (x *PowerOrder) String() string {
 func (*PowerOrder) ProtoMessage() {}
 
 func (x *PowerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9898,7 +10041,7 @@ func (x *PowerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerOrder.ProtoReflect.Descriptor instead.
 func (*PowerOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *PowerOrder) GetKind() string {
@@ -9987,7 +10130,7 @@ type PriceLine struct {
 
 func (x *PriceLine) Reset() {
 	*x = PriceLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9999,7 +10142,7 @@ func (x *PriceLine) String() string {
 func (*PriceLine) ProtoMessage() {}
 
 func (x *PriceLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10012,7 +10155,7 @@ func (x *PriceLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceLine.ProtoReflect.Descriptor instead.
 func (*PriceLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *PriceLine) GetSite() string {
@@ -10065,7 +10208,7 @@ type VerifyLedgerRequest struct {
 
 func (x *VerifyLedgerRequest) Reset() {
 	*x = VerifyLedgerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10077,7 +10220,7 @@ func (x *VerifyLedgerRequest) String() string {
 func (*VerifyLedgerRequest) ProtoMessage() {}
 
 func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10090,7 +10233,7 @@ func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyLedgerRequest.ProtoReflect.Descriptor instead.
 func (*VerifyLedgerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
 }
 
 type LedgerVerification struct {
@@ -10112,7 +10255,7 @@ type LedgerVerification struct {
 
 func (x *LedgerVerification) Reset() {
 	*x = LedgerVerification{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10124,7 +10267,7 @@ func (x *LedgerVerification) String() string {
 func (*LedgerVerification) ProtoMessage() {}
 
 func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10137,7 +10280,7 @@ func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerVerification.ProtoReflect.Descriptor instead.
 func (*LedgerVerification) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *LedgerVerification) GetOk() bool {
@@ -10233,7 +10376,7 @@ type IssueTokenRequest struct {
 
 func (x *IssueTokenRequest) Reset() {
 	*x = IssueTokenRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10245,7 +10388,7 @@ func (x *IssueTokenRequest) String() string {
 func (*IssueTokenRequest) ProtoMessage() {}
 
 func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10258,7 +10401,7 @@ func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssueTokenRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *IssueTokenRequest) GetKind() string {
@@ -10328,7 +10471,7 @@ type IssueTokenResponse struct {
 
 func (x *IssueTokenResponse) Reset() {
 	*x = IssueTokenResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10340,7 +10483,7 @@ func (x *IssueTokenResponse) String() string {
 func (*IssueTokenResponse) ProtoMessage() {}
 
 func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10353,7 +10496,7 @@ func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssueTokenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *IssueTokenResponse) GetToken() string {
@@ -10385,7 +10528,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10397,7 +10540,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10410,7 +10553,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
 }
 
 // WatchResponse lists what changed since the stream's previous message.
@@ -10431,7 +10574,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10443,7 +10586,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10456,7 +10599,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *WatchResponse) GetLogIndex() uint64 {
@@ -10522,7 +10665,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10534,7 +10677,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10547,7 +10690,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *JobEvent) GetId() string {
@@ -10599,7 +10742,7 @@ type DeviceEvent struct {
 
 func (x *DeviceEvent) Reset() {
 	*x = DeviceEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10611,7 +10754,7 @@ func (x *DeviceEvent) String() string {
 func (*DeviceEvent) ProtoMessage() {}
 
 func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10624,7 +10767,7 @@ func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceEvent.ProtoReflect.Descriptor instead.
 func (*DeviceEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DeviceEvent) GetId() string {
@@ -10674,7 +10817,7 @@ type DocumentEvent struct {
 
 func (x *DocumentEvent) Reset() {
 	*x = DocumentEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10686,7 +10829,7 @@ func (x *DocumentEvent) String() string {
 func (*DocumentEvent) ProtoMessage() {}
 
 func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10699,7 +10842,7 @@ func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DocumentEvent.ProtoReflect.Descriptor instead.
 func (*DocumentEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *DocumentEvent) GetKind() string {
@@ -10907,7 +11050,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06points\x18\a \x03(\v2\x14.sluice.v1.FeedPointR\x06points\"6\n" +
 	"\tFeedPoint\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xca\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xa3\x04\n" +
 	"\fTargetStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03use\x18\x02 \x01(\tR\x03use\x12\x1d\n" +
@@ -10928,7 +11071,11 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\bbest_ppm\x18! \x01(\x03R\abestPpm\x12\x16\n" +
 	"\x06limits\x18\" \x03(\tR\x06limits\x12\x12\n" +
 	"\x04from\x18# \x01(\tR\x04from\x12\x12\n" +
-	"\x04tier\x18$ \x01(\x05R\x04tier\"\x14\n" +
+	"\x04tier\x18$ \x01(\x05R\x04tier\x12\x14\n" +
+	"\x05count\x18% \x01(\tR\x05count\x12\x12\n" +
+	"\x04goal\x18& \x01(\tR\x04goal\x12\x10\n" +
+	"\x03per\x18' \x01(\tR\x03per\x12\x1b\n" +
+	"\tmin_forms\x18( \x03(\tR\bminForms\"\x14\n" +
 	"\x12ListTargetsRequest\"\x95\x01\n" +
 	"\x13ListTargetsResponse\x121\n" +
 	"\atargets\x18\x01 \x03(\v2\x17.sluice.v1.TargetStatusR\atargets\x12\x1a\n" +
@@ -10937,11 +11084,12 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04past\x18\x04 \x03(\tR\x04past\"A\n" +
 	"\x17GetTargetHistoryRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04days\x18\x02 \x01(\x03R\x04days\"i\n" +
+	"\x04days\x18\x02 \x01(\x03R\x04days\"\x97\x01\n" +
 	"\rTargetHistory\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12(\n" +
-	"\x04days\x18\x03 \x03(\v2\x14.sluice.v1.TargetDayR\x04days\"\xe7\x01\n" +
+	"\x04days\x18\x03 \x03(\v2\x14.sluice.v1.TargetDayR\x04days\x12,\n" +
+	"\x06months\x18\x04 \x03(\v2\x14.sluice.v1.TargetDayR\x06months\"\xf5\x02\n" +
 	"\tTargetDay\x12\x12\n" +
 	"\x04date\x18\x01 \x01(\tR\x04date\x12\x17\n" +
 	"\amin_ppm\x18\x02 \x01(\x03R\x06minPpm\x12\x17\n" +
@@ -10953,7 +11101,18 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\vcost_millis\x18\a \x01(\x03R\n" +
 	"costMillis\x12\x12\n" +
 	"\x04code\x18\b \x01(\tR\x04code\x12\x12\n" +
-	"\x04text\x18\t \x01(\tR\x04text\"*\n" +
+	"\x04text\x18\t \x01(\tR\x04text\x12\x1b\n" +
+	"\tmissed_ms\x18\n" +
+	" \x01(\x03R\bmissedMs\x12-\n" +
+	"\x06misses\x18\v \x03(\v2\x15.sluice.v1.TargetMissR\x06misses\x12\x14\n" +
+	"\x05count\x18\f \x01(\tR\x05count\x12\x12\n" +
+	"\x04goal\x18\r \x01(\tR\x04goal\x12\x16\n" +
+	"\x06result\x18\x0e \x01(\tR\x06result\"S\n" +
+	"\n" +
+	"TargetMiss\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1b\n" +
+	"\tmissed_ms\x18\x03 \x01(\x03R\bmissedMs\"*\n" +
 	"\x14ExplainTargetRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\xeb\x01\n" +
 	"\x11TargetExplanation\x12/\n" +
@@ -11877,7 +12036,7 @@ func file_sluice_v1_operator_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_operator_proto_rawDescData
 }
 
-var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 118)
+var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 119)
 var file_sluice_v1_operator_proto_goTypes = []any{
 	(*Reason)(nil),                  // 0: sluice.v1.Reason
 	(*Figure)(nil),                  // 1: sluice.v1.Figure
@@ -11906,194 +12065,195 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*GetTargetHistoryRequest)(nil), // 24: sluice.v1.GetTargetHistoryRequest
 	(*TargetHistory)(nil),           // 25: sluice.v1.TargetHistory
 	(*TargetDay)(nil),               // 26: sluice.v1.TargetDay
-	(*ExplainTargetRequest)(nil),    // 27: sluice.v1.ExplainTargetRequest
-	(*TargetExplanation)(nil),       // 28: sluice.v1.TargetExplanation
-	(*TargetStake)(nil),             // 29: sluice.v1.TargetStake
-	(*TargetDate)(nil),              // 30: sluice.v1.TargetDate
-	(*ListNodesRequest)(nil),        // 31: sluice.v1.ListNodesRequest
-	(*ListNodesResponse)(nil),       // 32: sluice.v1.ListNodesResponse
-	(*Node)(nil),                    // 33: sluice.v1.Node
-	(*NodeGpus)(nil),                // 34: sluice.v1.NodeGpus
-	(*NodeDriver)(nil),              // 35: sluice.v1.NodeDriver
-	(*ListGpusRequest)(nil),         // 36: sluice.v1.ListGpusRequest
-	(*ListGpusResponse)(nil),        // 37: sluice.v1.ListGpusResponse
-	(*Gpu)(nil),                     // 38: sluice.v1.Gpu
-	(*Defies)(nil),                  // 39: sluice.v1.Defies
-	(*MiningFailure)(nil),           // 40: sluice.v1.MiningFailure
-	(*SubmitJobRequest)(nil),        // 41: sluice.v1.SubmitJobRequest
-	(*SubmitJobResponse)(nil),       // 42: sluice.v1.SubmitJobResponse
-	(*ListJobsRequest)(nil),         // 43: sluice.v1.ListJobsRequest
-	(*ListJobsResponse)(nil),        // 44: sluice.v1.ListJobsResponse
-	(*GetJobRequest)(nil),           // 45: sluice.v1.GetJobRequest
-	(*CancelJobRequest)(nil),        // 46: sluice.v1.CancelJobRequest
-	(*HoldJobRequest)(nil),          // 47: sluice.v1.HoldJobRequest
-	(*ReleaseJobRequest)(nil),       // 48: sluice.v1.ReleaseJobRequest
-	(*RequeueJobRequest)(nil),       // 49: sluice.v1.RequeueJobRequest
-	(*UpdateJobRequest)(nil),        // 50: sluice.v1.UpdateJobRequest
-	(*JobConditions)(nil),           // 51: sluice.v1.JobConditions
-	(*JobCondition)(nil),            // 52: sluice.v1.JobCondition
-	(*Job)(nil),                     // 53: sluice.v1.Job
-	(*ImagePull)(nil),               // 54: sluice.v1.ImagePull
-	(*Checkpoint)(nil),              // 55: sluice.v1.Checkpoint
-	(*LostWork)(nil),                // 56: sluice.v1.LostWork
-	(*Attempt)(nil),                 // 57: sluice.v1.Attempt
-	(*Spent)(nil),                   // 58: sluice.v1.Spent
-	(*Progress)(nil),                // 59: sluice.v1.Progress
-	(*JobLogsRequest)(nil),          // 60: sluice.v1.JobLogsRequest
-	(*JobLogsResponse)(nil),         // 61: sluice.v1.JobLogsResponse
-	(*ExplainGpuRequest)(nil),       // 62: sluice.v1.ExplainGpuRequest
-	(*GpuExplanation)(nil),          // 63: sluice.v1.GpuExplanation
-	(*Breakdown)(nil),               // 64: sluice.v1.Breakdown
-	(*Alternative)(nil),             // 65: sluice.v1.Alternative
-	(*ExplainJobRequest)(nil),       // 66: sluice.v1.ExplainJobRequest
-	(*JobExplanation)(nil),          // 67: sluice.v1.JobExplanation
-	(*ListPoliciesRequest)(nil),     // 68: sluice.v1.ListPoliciesRequest
-	(*ListPoliciesResponse)(nil),    // 69: sluice.v1.ListPoliciesResponse
-	(*LimitsPreview)(nil),           // 70: sluice.v1.LimitsPreview
-	(*Policy)(nil),                  // 71: sluice.v1.Policy
-	(*PlanPolicyRequest)(nil),       // 72: sluice.v1.PlanPolicyRequest
-	(*ApplyPolicyRequest)(nil),      // 73: sluice.v1.ApplyPolicyRequest
-	(*ApplyPolicyResponse)(nil),     // 74: sluice.v1.ApplyPolicyResponse
-	(*Proposal)(nil),                // 75: sluice.v1.Proposal
-	(*ListProposalsRequest)(nil),    // 76: sluice.v1.ListProposalsRequest
-	(*ListProposalsResponse)(nil),   // 77: sluice.v1.ListProposalsResponse
-	(*JudgeProposalRequest)(nil),    // 78: sluice.v1.JudgeProposalRequest
-	(*PolicyChange)(nil),            // 79: sluice.v1.PolicyChange
-	(*PolicyPlan)(nil),              // 80: sluice.v1.PolicyPlan
-	(*PlannedMove)(nil),             // 81: sluice.v1.PlannedMove
-	(*GetTimelineRequest)(nil),      // 82: sluice.v1.GetTimelineRequest
-	(*Timeline)(nil),                // 83: sluice.v1.Timeline
-	(*DeviceTimeline)(nil),          // 84: sluice.v1.DeviceTimeline
-	(*Interval)(nil),                // 85: sluice.v1.Interval
-	(*PriceStep)(nil),               // 86: sluice.v1.PriceStep
-	(*GetFleetRequest)(nil),         // 87: sluice.v1.GetFleetRequest
-	(*Fleet)(nil),                   // 88: sluice.v1.Fleet
-	(*FleetRow)(nil),                // 89: sluice.v1.FleetRow
-	(*GetFleetPastRequest)(nil),     // 90: sluice.v1.GetFleetPastRequest
-	(*FleetPast)(nil),               // 91: sluice.v1.FleetPast
-	(*FleetLane)(nil),               // 92: sluice.v1.FleetLane
-	(*FleetUse)(nil),                // 93: sluice.v1.FleetUse
-	(*FleetStretch)(nil),            // 94: sluice.v1.FleetStretch
-	(*FleetDevice)(nil),             // 95: sluice.v1.FleetDevice
-	(*GetMoneyRequest)(nil),         // 96: sluice.v1.GetMoneyRequest
-	(*Money)(nil),                   // 97: sluice.v1.Money
-	(*EntityMoney)(nil),             // 98: sluice.v1.EntityMoney
-	(*MoneyPoint)(nil),              // 99: sluice.v1.MoneyPoint
-	(*MoneyTotals)(nil),             // 100: sluice.v1.MoneyTotals
-	(*GetPowerRequest)(nil),         // 101: sluice.v1.GetPowerRequest
-	(*Power)(nil),                   // 102: sluice.v1.Power
-	(*PowerZone)(nil),               // 103: sluice.v1.PowerZone
-	(*PowerOrder)(nil),              // 104: sluice.v1.PowerOrder
-	(*PriceLine)(nil),               // 105: sluice.v1.PriceLine
-	(*VerifyLedgerRequest)(nil),     // 106: sluice.v1.VerifyLedgerRequest
-	(*LedgerVerification)(nil),      // 107: sluice.v1.LedgerVerification
-	(*IssueTokenRequest)(nil),       // 108: sluice.v1.IssueTokenRequest
-	(*IssueTokenResponse)(nil),      // 109: sluice.v1.IssueTokenResponse
-	(*WatchRequest)(nil),            // 110: sluice.v1.WatchRequest
-	(*WatchResponse)(nil),           // 111: sluice.v1.WatchResponse
-	(*JobEvent)(nil),                // 112: sluice.v1.JobEvent
-	(*DeviceEvent)(nil),             // 113: sluice.v1.DeviceEvent
-	(*DocumentEvent)(nil),           // 114: sluice.v1.DocumentEvent
-	nil,                             // 115: sluice.v1.ListJobsResponse.PhasesEntry
-	nil,                             // 116: sluice.v1.ListJobsResponse.TenantsEntry
-	nil,                             // 117: sluice.v1.UpdateJobRequest.EnvEntry
-	(*Condition)(nil),               // 118: sluice.v1.Condition
-	(*EnergyQuota)(nil),             // 119: sluice.v1.EnergyQuota
-	(*Floor)(nil),                   // 120: sluice.v1.Floor
-	(*NodeMaintenance)(nil),         // 121: sluice.v1.NodeMaintenance
-	(*Isolation)(nil),               // 122: sluice.v1.Isolation
-	(*Benchmark)(nil),               // 123: sluice.v1.Benchmark
-	(*Card)(nil),                    // 124: sluice.v1.Card
-	(*Usage)(nil),                   // 125: sluice.v1.Usage
-	(*DayCost)(nil),                 // 126: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 127: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 128: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 129: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 130: sluice.v1.Visit
-	(*ApplyServiceRequest)(nil),     // 131: sluice.v1.ApplyServiceRequest
-	(*ListServicesRequest)(nil),     // 132: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),       // 133: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),    // 134: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),    // 135: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),   // 136: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 137: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 138: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 139: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 140: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 141: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 142: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 143: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 144: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 145: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 146: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 147: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 148: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 149: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 150: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 151: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 152: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 153: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 154: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 155: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 156: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 157: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),     // 158: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),    // 159: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 160: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 161: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 162: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 163: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 164: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 165: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 166: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 167: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 168: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 169: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 170: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 171: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),       // 172: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),     // 173: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 174: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 175: sluice.v1.VisitReply
-	(*ApplyServiceResponse)(nil),    // 176: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 177: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 178: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 179: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 180: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 181: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 182: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 183: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 184: sluice.v1.RentPrices
-	(*Books)(nil),                   // 185: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 186: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 187: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 188: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 189: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 190: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 191: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 192: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 193: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 194: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 195: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 196: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 197: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 198: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 199: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 200: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),           // 201: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),   // 202: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 203: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 204: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 205: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 206: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 207: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 208: sluice.v1.Proof
-	(*Quarters)(nil),                // 209: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 210: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 211: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 212: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 213: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),      // 214: sluice.v1.ListLegacyResponse
+	(*TargetMiss)(nil),              // 27: sluice.v1.TargetMiss
+	(*ExplainTargetRequest)(nil),    // 28: sluice.v1.ExplainTargetRequest
+	(*TargetExplanation)(nil),       // 29: sluice.v1.TargetExplanation
+	(*TargetStake)(nil),             // 30: sluice.v1.TargetStake
+	(*TargetDate)(nil),              // 31: sluice.v1.TargetDate
+	(*ListNodesRequest)(nil),        // 32: sluice.v1.ListNodesRequest
+	(*ListNodesResponse)(nil),       // 33: sluice.v1.ListNodesResponse
+	(*Node)(nil),                    // 34: sluice.v1.Node
+	(*NodeGpus)(nil),                // 35: sluice.v1.NodeGpus
+	(*NodeDriver)(nil),              // 36: sluice.v1.NodeDriver
+	(*ListGpusRequest)(nil),         // 37: sluice.v1.ListGpusRequest
+	(*ListGpusResponse)(nil),        // 38: sluice.v1.ListGpusResponse
+	(*Gpu)(nil),                     // 39: sluice.v1.Gpu
+	(*Defies)(nil),                  // 40: sluice.v1.Defies
+	(*MiningFailure)(nil),           // 41: sluice.v1.MiningFailure
+	(*SubmitJobRequest)(nil),        // 42: sluice.v1.SubmitJobRequest
+	(*SubmitJobResponse)(nil),       // 43: sluice.v1.SubmitJobResponse
+	(*ListJobsRequest)(nil),         // 44: sluice.v1.ListJobsRequest
+	(*ListJobsResponse)(nil),        // 45: sluice.v1.ListJobsResponse
+	(*GetJobRequest)(nil),           // 46: sluice.v1.GetJobRequest
+	(*CancelJobRequest)(nil),        // 47: sluice.v1.CancelJobRequest
+	(*HoldJobRequest)(nil),          // 48: sluice.v1.HoldJobRequest
+	(*ReleaseJobRequest)(nil),       // 49: sluice.v1.ReleaseJobRequest
+	(*RequeueJobRequest)(nil),       // 50: sluice.v1.RequeueJobRequest
+	(*UpdateJobRequest)(nil),        // 51: sluice.v1.UpdateJobRequest
+	(*JobConditions)(nil),           // 52: sluice.v1.JobConditions
+	(*JobCondition)(nil),            // 53: sluice.v1.JobCondition
+	(*Job)(nil),                     // 54: sluice.v1.Job
+	(*ImagePull)(nil),               // 55: sluice.v1.ImagePull
+	(*Checkpoint)(nil),              // 56: sluice.v1.Checkpoint
+	(*LostWork)(nil),                // 57: sluice.v1.LostWork
+	(*Attempt)(nil),                 // 58: sluice.v1.Attempt
+	(*Spent)(nil),                   // 59: sluice.v1.Spent
+	(*Progress)(nil),                // 60: sluice.v1.Progress
+	(*JobLogsRequest)(nil),          // 61: sluice.v1.JobLogsRequest
+	(*JobLogsResponse)(nil),         // 62: sluice.v1.JobLogsResponse
+	(*ExplainGpuRequest)(nil),       // 63: sluice.v1.ExplainGpuRequest
+	(*GpuExplanation)(nil),          // 64: sluice.v1.GpuExplanation
+	(*Breakdown)(nil),               // 65: sluice.v1.Breakdown
+	(*Alternative)(nil),             // 66: sluice.v1.Alternative
+	(*ExplainJobRequest)(nil),       // 67: sluice.v1.ExplainJobRequest
+	(*JobExplanation)(nil),          // 68: sluice.v1.JobExplanation
+	(*ListPoliciesRequest)(nil),     // 69: sluice.v1.ListPoliciesRequest
+	(*ListPoliciesResponse)(nil),    // 70: sluice.v1.ListPoliciesResponse
+	(*LimitsPreview)(nil),           // 71: sluice.v1.LimitsPreview
+	(*Policy)(nil),                  // 72: sluice.v1.Policy
+	(*PlanPolicyRequest)(nil),       // 73: sluice.v1.PlanPolicyRequest
+	(*ApplyPolicyRequest)(nil),      // 74: sluice.v1.ApplyPolicyRequest
+	(*ApplyPolicyResponse)(nil),     // 75: sluice.v1.ApplyPolicyResponse
+	(*Proposal)(nil),                // 76: sluice.v1.Proposal
+	(*ListProposalsRequest)(nil),    // 77: sluice.v1.ListProposalsRequest
+	(*ListProposalsResponse)(nil),   // 78: sluice.v1.ListProposalsResponse
+	(*JudgeProposalRequest)(nil),    // 79: sluice.v1.JudgeProposalRequest
+	(*PolicyChange)(nil),            // 80: sluice.v1.PolicyChange
+	(*PolicyPlan)(nil),              // 81: sluice.v1.PolicyPlan
+	(*PlannedMove)(nil),             // 82: sluice.v1.PlannedMove
+	(*GetTimelineRequest)(nil),      // 83: sluice.v1.GetTimelineRequest
+	(*Timeline)(nil),                // 84: sluice.v1.Timeline
+	(*DeviceTimeline)(nil),          // 85: sluice.v1.DeviceTimeline
+	(*Interval)(nil),                // 86: sluice.v1.Interval
+	(*PriceStep)(nil),               // 87: sluice.v1.PriceStep
+	(*GetFleetRequest)(nil),         // 88: sluice.v1.GetFleetRequest
+	(*Fleet)(nil),                   // 89: sluice.v1.Fleet
+	(*FleetRow)(nil),                // 90: sluice.v1.FleetRow
+	(*GetFleetPastRequest)(nil),     // 91: sluice.v1.GetFleetPastRequest
+	(*FleetPast)(nil),               // 92: sluice.v1.FleetPast
+	(*FleetLane)(nil),               // 93: sluice.v1.FleetLane
+	(*FleetUse)(nil),                // 94: sluice.v1.FleetUse
+	(*FleetStretch)(nil),            // 95: sluice.v1.FleetStretch
+	(*FleetDevice)(nil),             // 96: sluice.v1.FleetDevice
+	(*GetMoneyRequest)(nil),         // 97: sluice.v1.GetMoneyRequest
+	(*Money)(nil),                   // 98: sluice.v1.Money
+	(*EntityMoney)(nil),             // 99: sluice.v1.EntityMoney
+	(*MoneyPoint)(nil),              // 100: sluice.v1.MoneyPoint
+	(*MoneyTotals)(nil),             // 101: sluice.v1.MoneyTotals
+	(*GetPowerRequest)(nil),         // 102: sluice.v1.GetPowerRequest
+	(*Power)(nil),                   // 103: sluice.v1.Power
+	(*PowerZone)(nil),               // 104: sluice.v1.PowerZone
+	(*PowerOrder)(nil),              // 105: sluice.v1.PowerOrder
+	(*PriceLine)(nil),               // 106: sluice.v1.PriceLine
+	(*VerifyLedgerRequest)(nil),     // 107: sluice.v1.VerifyLedgerRequest
+	(*LedgerVerification)(nil),      // 108: sluice.v1.LedgerVerification
+	(*IssueTokenRequest)(nil),       // 109: sluice.v1.IssueTokenRequest
+	(*IssueTokenResponse)(nil),      // 110: sluice.v1.IssueTokenResponse
+	(*WatchRequest)(nil),            // 111: sluice.v1.WatchRequest
+	(*WatchResponse)(nil),           // 112: sluice.v1.WatchResponse
+	(*JobEvent)(nil),                // 113: sluice.v1.JobEvent
+	(*DeviceEvent)(nil),             // 114: sluice.v1.DeviceEvent
+	(*DocumentEvent)(nil),           // 115: sluice.v1.DocumentEvent
+	nil,                             // 116: sluice.v1.ListJobsResponse.PhasesEntry
+	nil,                             // 117: sluice.v1.ListJobsResponse.TenantsEntry
+	nil,                             // 118: sluice.v1.UpdateJobRequest.EnvEntry
+	(*Condition)(nil),               // 119: sluice.v1.Condition
+	(*EnergyQuota)(nil),             // 120: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 121: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 122: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),               // 123: sluice.v1.Isolation
+	(*Benchmark)(nil),               // 124: sluice.v1.Benchmark
+	(*Card)(nil),                    // 125: sluice.v1.Card
+	(*Usage)(nil),                   // 126: sluice.v1.Usage
+	(*DayCost)(nil),                 // 127: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 128: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 129: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 130: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 131: sluice.v1.Visit
+	(*ApplyServiceRequest)(nil),     // 132: sluice.v1.ApplyServiceRequest
+	(*ListServicesRequest)(nil),     // 133: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 134: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 135: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 136: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 137: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 138: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 139: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 140: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 141: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 142: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 143: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 144: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 145: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 146: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 147: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 148: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 149: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 150: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 151: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 152: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 153: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 154: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 155: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 156: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 157: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 158: sluice.v1.RotateSecretsRequest
+	(*RemoveTenantRequest)(nil),     // 159: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),    // 160: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 161: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 162: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 163: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 164: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 165: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 166: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 167: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 168: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 169: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 170: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 171: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 172: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),       // 173: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),     // 174: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 175: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 176: sluice.v1.VisitReply
+	(*ApplyServiceResponse)(nil),    // 177: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 178: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 179: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 180: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 181: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 182: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 183: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 184: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 185: sluice.v1.RentPrices
+	(*Books)(nil),                   // 186: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 187: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 188: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 189: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 190: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 191: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 192: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 193: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 194: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 195: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 196: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 197: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 198: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 199: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 200: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 201: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),           // 202: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),   // 203: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 204: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 205: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 206: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 207: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 208: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 209: sluice.v1.Proof
+	(*Quarters)(nil),                // 210: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 211: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 212: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 213: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 214: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),      // 215: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12107,7 +12267,7 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	11,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
 	11,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
 	21,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
-	118, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
+	119, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
 	7,   // 12: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
 	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
 	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
@@ -12115,258 +12275,260 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	5,   // 16: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
 	5,   // 17: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
 	6,   // 18: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	119, // 19: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	120, // 20: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	120, // 19: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	121, // 20: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
 	16,  // 21: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
 	20,  // 22: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
 	21,  // 23: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
 	26,  // 24: sluice.v1.TargetHistory.days:type_name -> sluice.v1.TargetDay
-	21,  // 25: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
-	29,  // 26: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
-	30,  // 27: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
-	33,  // 28: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
-	9,   // 29: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
-	35,  // 30: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	121, // 31: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
-	34,  // 32: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	122, // 33: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
-	38,  // 34: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
-	1,   // 35: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
-	11,  // 36: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	123, // 37: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
-	39,  // 38: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
-	40,  // 39: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	124, // 40: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
-	53,  // 41: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
-	53,  // 42: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	115, // 43: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	116, // 44: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
-	51,  // 45: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	117, // 46: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
-	52,  // 47: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
-	0,   // 48: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
-	57,  // 49: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
-	59,  // 50: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
-	55,  // 51: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 52: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
-	54,  // 53: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
-	58,  // 54: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
-	0,   // 55: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
-	55,  // 56: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
-	56,  // 57: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	125, // 58: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
-	38,  // 59: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
-	12,  // 60: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
-	64,  // 61: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
-	65,  // 62: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
-	85,  // 63: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
-	29,  // 64: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
-	14,  // 65: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
-	15,  // 66: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
-	64,  // 67: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
-	0,   // 68: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
-	53,  // 69: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
-	12,  // 70: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
-	0,   // 71: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
-	29,  // 72: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
-	71,  // 73: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
-	70,  // 74: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
-	79,  // 75: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
-	21,  // 76: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 77: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
-	75,  // 78: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
-	79,  // 79: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
-	80,  // 80: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
-	75,  // 81: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
-	79,  // 82: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
-	81,  // 83: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
-	11,  // 84: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
-	11,  // 85: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
-	21,  // 86: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
-	30,  // 87: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	126, // 88: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	126, // 89: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	126, // 90: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	84,  // 91: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	86,  // 92: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	85,  // 93: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 94: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	89,  // 95: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	86,  // 96: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	92,  // 97: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	93,  // 98: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	94,  // 99: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	95,  // 100: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	85,  // 101: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	99,  // 102: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	100, // 103: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	98,  // 104: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	127, // 105: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	103, // 106: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	104, // 107: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	86,  // 108: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	105, // 109: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	127, // 110: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	112, // 111: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	113, // 112: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	114, // 113: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 114: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	31,  // 115: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	36,  // 116: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	128, // 117: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	41,  // 118: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	43,  // 119: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	45,  // 120: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	46,  // 121: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	47,  // 122: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	48,  // 123: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	49,  // 124: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	50,  // 125: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	60,  // 126: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	129, // 127: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	130, // 128: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	131, // 129: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	132, // 130: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	133, // 131: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	134, // 132: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	135, // 133: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	62,  // 134: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	66,  // 135: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	27,  // 136: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 137: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 138: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	68,  // 139: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	72,  // 140: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	136, // 141: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	137, // 142: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	138, // 143: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	139, // 144: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	140, // 145: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	73,  // 146: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	76,  // 147: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	78,  // 148: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	82,  // 149: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	87,  // 150: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	90,  // 151: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	96,  // 152: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	141, // 153: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	142, // 154: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	143, // 155: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	144, // 156: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	145, // 157: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	146, // 158: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	147, // 159: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	148, // 160: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	149, // 161: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	150, // 162: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	151, // 163: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	101, // 164: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	106, // 165: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 166: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	108, // 167: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	152, // 168: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	153, // 169: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	154, // 170: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	155, // 171: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	156, // 172: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	157, // 173: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	158, // 174: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	159, // 175: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	160, // 176: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	161, // 177: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	162, // 178: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	163, // 179: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	164, // 180: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	165, // 181: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	166, // 182: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	167, // 183: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	168, // 184: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	169, // 185: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	170, // 186: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	171, // 187: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	172, // 188: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	110, // 189: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 190: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	32,  // 191: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	37,  // 192: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	173, // 193: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	42,  // 194: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	44,  // 195: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	53,  // 196: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	53,  // 197: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	53,  // 198: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	53,  // 199: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	53,  // 200: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	53,  // 201: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	61,  // 202: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	174, // 203: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	175, // 204: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	176, // 205: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	177, // 206: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	178, // 207: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	178, // 208: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	179, // 209: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	63,  // 210: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	67,  // 211: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	28,  // 212: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 213: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 214: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	69,  // 215: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	80,  // 216: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	180, // 217: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	181, // 218: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	182, // 219: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	183, // 220: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	184, // 221: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	74,  // 222: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	77,  // 223: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	74,  // 224: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	83,  // 225: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	88,  // 226: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	91,  // 227: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	97,  // 228: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	185, // 229: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	186, // 230: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	187, // 231: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	188, // 232: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	189, // 233: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	190, // 234: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	191, // 235: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	192, // 236: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	193, // 237: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	194, // 238: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	195, // 239: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	102, // 240: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	107, // 241: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 242: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	109, // 243: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	196, // 244: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	197, // 245: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	198, // 246: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	199, // 247: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	198, // 248: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	200, // 249: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	201, // 250: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	202, // 251: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	203, // 252: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	203, // 253: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	204, // 254: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	205, // 255: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	206, // 256: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	207, // 257: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	208, // 258: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	209, // 259: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	210, // 260: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	211, // 261: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	212, // 262: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	213, // 263: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	214, // 264: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	111, // 265: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	190, // [190:266] is the sub-list for method output_type
-	114, // [114:190] is the sub-list for method input_type
-	114, // [114:114] is the sub-list for extension type_name
-	114, // [114:114] is the sub-list for extension extendee
-	0,   // [0:114] is the sub-list for field type_name
+	26,  // 25: sluice.v1.TargetHistory.months:type_name -> sluice.v1.TargetDay
+	27,  // 26: sluice.v1.TargetDay.misses:type_name -> sluice.v1.TargetMiss
+	21,  // 27: sluice.v1.TargetExplanation.target:type_name -> sluice.v1.TargetStatus
+	30,  // 28: sluice.v1.TargetExplanation.stakes:type_name -> sluice.v1.TargetStake
+	31,  // 29: sluice.v1.TargetExplanation.dates:type_name -> sluice.v1.TargetDate
+	34,  // 30: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
+	9,   // 31: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
+	36,  // 32: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
+	122, // 33: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	35,  // 34: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
+	123, // 35: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	39,  // 36: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
+	1,   // 37: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
+	11,  // 38: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
+	124, // 39: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	40,  // 40: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
+	41,  // 41: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
+	125, // 42: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	54,  // 43: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
+	54,  // 44: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
+	116, // 45: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	117, // 46: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	52,  // 47: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
+	118, // 48: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	53,  // 49: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
+	0,   // 50: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
+	58,  // 51: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
+	60,  // 52: sluice.v1.Job.progress:type_name -> sluice.v1.Progress
+	56,  // 53: sluice.v1.Job.checkpoint:type_name -> sluice.v1.Checkpoint
+	57,  // 54: sluice.v1.Job.lost:type_name -> sluice.v1.LostWork
+	55,  // 55: sluice.v1.Job.pulls:type_name -> sluice.v1.ImagePull
+	59,  // 56: sluice.v1.Job.spent:type_name -> sluice.v1.Spent
+	0,   // 57: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
+	56,  // 58: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
+	57,  // 59: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
+	126, // 60: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	39,  // 61: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
+	12,  // 62: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
+	65,  // 63: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
+	66,  // 64: sluice.v1.GpuExplanation.alternatives:type_name -> sluice.v1.Alternative
+	86,  // 65: sluice.v1.GpuExplanation.history:type_name -> sluice.v1.Interval
+	30,  // 66: sluice.v1.GpuExplanation.targets:type_name -> sluice.v1.TargetStake
+	14,  // 67: sluice.v1.GpuExplanation.quotes:type_name -> sluice.v1.Quote
+	15,  // 68: sluice.v1.GpuExplanation.hashprices:type_name -> sluice.v1.CoinHashprice
+	65,  // 69: sluice.v1.Alternative.money:type_name -> sluice.v1.Breakdown
+	0,   // 70: sluice.v1.Alternative.reason:type_name -> sluice.v1.Reason
+	54,  // 71: sluice.v1.JobExplanation.job:type_name -> sluice.v1.Job
+	12,  // 72: sluice.v1.JobExplanation.plan:type_name -> sluice.v1.PlanSummary
+	0,   // 73: sluice.v1.JobExplanation.reasons:type_name -> sluice.v1.Reason
+	30,  // 74: sluice.v1.JobExplanation.targets:type_name -> sluice.v1.TargetStake
+	72,  // 75: sluice.v1.ListPoliciesResponse.policies:type_name -> sluice.v1.Policy
+	71,  // 76: sluice.v1.ListPoliciesResponse.limits_preview:type_name -> sluice.v1.LimitsPreview
+	80,  // 77: sluice.v1.ApplyPolicyResponse.changes:type_name -> sluice.v1.PolicyChange
+	21,  // 78: sluice.v1.ApplyPolicyResponse.targets:type_name -> sluice.v1.TargetStatus
+	31,  // 79: sluice.v1.ApplyPolicyResponse.dates:type_name -> sluice.v1.TargetDate
+	76,  // 80: sluice.v1.ApplyPolicyResponse.proposal:type_name -> sluice.v1.Proposal
+	80,  // 81: sluice.v1.Proposal.changes:type_name -> sluice.v1.PolicyChange
+	81,  // 82: sluice.v1.Proposal.plan:type_name -> sluice.v1.PolicyPlan
+	76,  // 83: sluice.v1.ListProposalsResponse.proposals:type_name -> sluice.v1.Proposal
+	80,  // 84: sluice.v1.PolicyPlan.changes:type_name -> sluice.v1.PolicyChange
+	82,  // 85: sluice.v1.PolicyPlan.moves:type_name -> sluice.v1.PlannedMove
+	11,  // 86: sluice.v1.PolicyPlan.before:type_name -> sluice.v1.MoneyPerHour
+	11,  // 87: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
+	21,  // 88: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
+	31,  // 89: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
+	127, // 90: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	127, // 91: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	127, // 92: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	85,  // 93: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	87,  // 94: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	86,  // 95: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 96: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	90,  // 97: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	87,  // 98: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	93,  // 99: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	94,  // 100: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	95,  // 101: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	96,  // 102: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	86,  // 103: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	100, // 104: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	101, // 105: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	99,  // 106: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	128, // 107: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	104, // 108: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	105, // 109: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	87,  // 110: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	106, // 111: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	128, // 112: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	113, // 113: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	114, // 114: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	115, // 115: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 116: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	32,  // 117: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	37,  // 118: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	129, // 119: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	42,  // 120: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	44,  // 121: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	46,  // 122: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	47,  // 123: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	48,  // 124: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	49,  // 125: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	50,  // 126: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	51,  // 127: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	61,  // 128: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	130, // 129: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	131, // 130: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	132, // 131: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	133, // 132: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	134, // 133: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	135, // 134: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	136, // 135: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	63,  // 136: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	67,  // 137: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	28,  // 138: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 139: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 140: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	69,  // 141: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	73,  // 142: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	137, // 143: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	138, // 144: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	139, // 145: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	140, // 146: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	141, // 147: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	74,  // 148: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	77,  // 149: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	79,  // 150: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	83,  // 151: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	88,  // 152: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	91,  // 153: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	97,  // 154: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	142, // 155: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	143, // 156: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	144, // 157: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	145, // 158: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	146, // 159: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	147, // 160: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	148, // 161: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	149, // 162: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	150, // 163: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	151, // 164: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	152, // 165: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	102, // 166: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	107, // 167: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 168: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	109, // 169: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	153, // 170: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	154, // 171: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	155, // 172: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	156, // 173: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	157, // 174: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	158, // 175: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	159, // 176: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	160, // 177: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	161, // 178: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	162, // 179: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	163, // 180: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	164, // 181: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	165, // 182: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	166, // 183: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	167, // 184: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	168, // 185: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	169, // 186: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	170, // 187: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	171, // 188: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	172, // 189: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	173, // 190: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	111, // 191: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 192: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	33,  // 193: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	38,  // 194: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	174, // 195: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	43,  // 196: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	45,  // 197: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	54,  // 198: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	54,  // 199: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	54,  // 200: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	54,  // 201: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	54,  // 202: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	54,  // 203: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	62,  // 204: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	175, // 205: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	176, // 206: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	177, // 207: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	178, // 208: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	179, // 209: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	179, // 210: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	180, // 211: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	64,  // 212: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	68,  // 213: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	29,  // 214: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 215: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 216: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	70,  // 217: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	81,  // 218: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	181, // 219: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	182, // 220: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	183, // 221: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	184, // 222: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	185, // 223: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	75,  // 224: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	78,  // 225: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	75,  // 226: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	84,  // 227: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	89,  // 228: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	92,  // 229: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	98,  // 230: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	186, // 231: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	187, // 232: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	188, // 233: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	189, // 234: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	190, // 235: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	191, // 236: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	192, // 237: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	193, // 238: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	194, // 239: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	195, // 240: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	196, // 241: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	103, // 242: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	108, // 243: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 244: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	110, // 245: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	197, // 246: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	198, // 247: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	199, // 248: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	200, // 249: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	199, // 250: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	201, // 251: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	202, // 252: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	203, // 253: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	204, // 254: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	204, // 255: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	205, // 256: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	206, // 257: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	207, // 258: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	208, // 259: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	209, // 260: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	210, // 261: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	211, // 262: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	212, // 263: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	213, // 264: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	214, // 265: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	215, // 266: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	112, // 267: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	192, // [192:268] is the sub-list for method output_type
+	116, // [116:192] is the sub-list for method input_type
+	116, // [116:116] is the sub-list for extension type_name
+	116, // [116:116] is the sub-list for extension extendee
+	0,   // [0:116] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -12392,15 +12554,15 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_token_proto_init()
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[50].OneofWrappers = []any{}
-	file_sluice_v1_operator_proto_msgTypes[59].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[51].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[60].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_operator_proto_rawDesc), len(file_sluice_v1_operator_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   118,
+			NumMessages:   119,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

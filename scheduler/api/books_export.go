@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/store/books/export"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -69,6 +71,10 @@ func (o *operator) workbook(ctx context.Context, req *sluicev1.ExportBooksReques
 	}
 	p.Payments, p.Balances = payments.GetPayments(), payments.GetBalances()
 	p.Months = slices.DeleteFunc(months.GetMonths(), func(m *sluicev1.Month) bool { return m.GetMonth()+"-31" < from || m.GetMonth() > to })
+	v := o.core.View()
+	now, _ := o.clock(v)
+	p.Targets = targetHistories(v, config.Date(from), config.Date(to), now)
+	o.core.Book(func(b *ledger.Book) { p.Gain = export.GainByDay(b.Hours, from, to, v.Policy.Zone()) })
 	var out bytes.Buffer
 	err = p.WriteWorkbook(&out)
 	return &sluicev1.BooksFile{Name: "sluice-" + from + "-" + to + ".xlsx", Data: out.Bytes()}, err

@@ -9,13 +9,13 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
-	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/scheduler/report/targets"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -57,8 +57,8 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 	facts.Store, _, facts.Invalid = o.core.PolicyState()
 	if r := o.core.Round().Round; r != nil {
 		for _, t := range withCosts(r.Targets(), v) {
-			if missed(t.Code) {
-				facts.Missed = append(facts.Missed, incident.Target{Name: t.Name, Code: t.Code, Text: targetText(t, f.currency), Cost: costOf(t.Cost)})
+			if t.Missed() || t.NoDevices && t.Min > 0 {
+				facts.Missed = append(facts.Missed, incident.Target{Name: t.Name, Code: t.Code, Text: targetText(t, f.currency), Cost: costOf(t.Cost), Next: targets.NextStep(t)})
 			}
 		}
 		for _, m := range r.MissedFloors() {
@@ -88,10 +88,6 @@ func costOf(c planner.Cost) workload.Rate {
 		return incident.Unpriced
 	}
 	return max(c.Rate, 0)
-}
-
-func missed(code string) bool {
-	return slices.Contains([]decide.TargetCode{decide.TargetMissed, decide.TargetConflict, decide.TargetUnattainable}, decide.TargetCode(code))
 }
 
 // countMinerExits counts how often miners ended by themselves since an instant, of those that did so

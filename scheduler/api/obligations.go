@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/report/targets"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -90,19 +91,12 @@ func obligationsOf(policy *config.Set, d config.Document, from, until workload.I
 		var next workload.Instant
 		for at := from; at < until; at = max(next, at+1) { // its bounds change at midnight
 			_, next = config.PeriodOf("day", at, zone)
-			lo, hi, hasMin, hasMax := d.Target.BoundsAt(at, zone)
-			bounds := planner.Target{Min: -1, Max: -1}
-			if hasMin {
-				bounds.Min = lo
-			}
-			if hasMax {
-				bounds.Max = hi
-			}
-			text := d.Target.Use + " " + boundsText(bounds) + narrowed(d.Target.Scope)
+			bounds := d.Target.BoundsAt(at, zone)
+			text := d.Target.Use + " " + targets.Goal(bounds, d.Target.Per) + narrowed(d.Target.Scope)
 			if open != nil && open.Text != text {
 				open.UntilMs, open = int64(at), nil
 			}
-			if open == nil && (hasMin || hasMax) {
+			if open == nil && bounds.Any() {
 				add(scopedSite(d.Target.Scope), workload.Window{From: at}, "target", -1, text, "")
 				open = out[len(out)-1]
 			}

@@ -133,14 +133,6 @@ func displacedJobs(jobs []whatif.Displaced) (out []*sluicev1.DisplacedJob) {
 	return out
 }
 
-func targetOutcomes(targets []whatif.TargetOutcome) (out []*sluicev1.TargetOutcome) {
-	for _, t := range targets {
-		out = append(out, &sluicev1.TargetOutcome{Name: t.Name, MeanPpm: int64(t.Mean), LastPpm: int64(t.Last.Actual), MinPpm: int64(t.Last.Min), MaxPpm: int64(t.Last.Max),
-			MissedMs: t.Missed, CountedMs: t.Counted})
-	}
-	return out
-}
-
 // preview decides with a change and without.
 func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) (*sluicev1.PolicyPlan, error) {
 	p, notes, err := o.core.WhatIf.Preview(ctx, v, c)
@@ -150,7 +142,7 @@ func (o *operator) preview(ctx context.Context, v *state.View, c change.Change) 
 	c.Notes = append(slices.Clip(c.Notes), c.RightsNotes(v, identity.CallerFrom(ctx))...)
 	now, _ := o.clock(v)
 	m := &sluicev1.PolicyPlan{CheckIndex: v.Edition().Number(), Changes: changeMessages(c.Diff), Notes: slices.Concat(c.Notes, c.PriceNotes(v, identity.CallerFrom(ctx), o.core, now), notes), CostMicroPerHour: int64(p.Cost.Rate), PlanCostMicroPerHour: int64(p.Cost.Rate),
-		BelowResolution: p.Cost.Unclear, Targets: targets(p.Targets, c.After), Dates: targetDates(p.Dates, c.After), Currency: c.After.Cluster().Currency,
+		BelowResolution: p.Cost.Unclear, Targets: targetStatuses(p.Targets, c.After), Dates: targetDates(p.Dates, c.After), Currency: c.After.Cluster().Currency,
 		MovedDevices: int64(p.MovedDevices), AnywayDevices: int64(p.AnywayDevices), Before: perHour(p.Before.Money()), After: perHour(p.After.Money())}
 	for _, site := range p.Cost.Unpriced {
 		m.Unpriced = append(m.Unpriced, string(site))

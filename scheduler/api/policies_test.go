@@ -206,16 +206,25 @@ func TestTargetText(t *testing.T) {
 		target planner.Target
 		want   string
 	}{
-		{planner.Target{Code: "TARGET_MET", Actual: 200_000, Min: 200_000, Max: -1}, "Met: 20 %, and the target is at least 20 %."},
-		{planner.Target{Code: "TARGET_UNATTAINABLE", Actual: 50_000, Min: 200_000, Max: 600_000}, "Missed: 5 % instead of at least 20 % and at most 60 %."},
-		{planner.Target{Code: "TARGET_NOT_BINDING", Actual: 0, Min: -1, Max: 600_000}, "Met at no cost: 0 %, and the target is at most 60 %."},
+		{planner.Target{Code: "TARGET_MET", Actual: 200_000, Min: 200_000, Max: -1}, "Met: 20 % (20 of 100 GPUs), and the target is at least 20 %."},
+		{planner.Target{Code: "TARGET_UNATTAINABLE", Actual: 50_000, Min: 200_000, Max: 600_000}, "Missed: 5 % (5 of 100 GPUs) instead of at least 20 % and at most 60 %."},
+		{planner.Target{Code: "TARGET_NOT_BINDING", Actual: 0, Min: -1, Max: 600_000}, "Met at no cost: 0 % (0 of 100 GPUs), and the target is at most 60 %."},
 		{planner.Target{Code: "TARGET_CONFLICT", Actual: 50_000, Min: 200_000, Max: -1, Best: 60_000, Limits: []string{"Target/mine", "power of north"}},
-			"Missed for a stronger rule: 5 % instead of at least 20 %. The best possible now is 6 %. It is limited by Target/mine, power of north."},
+			"Missed for a stronger rule: 5 % (5 of 100 GPUs) instead of at least 20 %. The best possible now is 6 %. It is limited by Target/mine, power of north."},
 		{planner.Target{Code: "TARGET_MET_COST", Actual: 200_000, Min: 200_000, Max: -1, Cost: planner.Cost{Rate: 1_460_000, Known: true}},
-			"Met: 20 %, and the target is at least 20 %. It costs 1.46 USD/h now."},
+			"Met: 20 % (20 of 100 GPUs), and the target is at least 20 %. It costs 1.46 USD/h now."},
 		{planner.Target{Code: "TARGET_MET", Actual: 200_000, Min: 200_000, Max: -1, Cost: planner.Cost{Unpriced: []workload.SiteName{"north"}}},
-			"Met: 20 %, and the target is at least 20 %. It has an unknown cost, as energy has no price at north."},
+			"Met: 20 % (20 of 100 GPUs), and the target is at least 20 %. It has an unknown cost, as energy has no price at north."},
 	} {
+		bound := func(share workload.PPM) *config.Bound {
+			if share < 0 {
+				return nil
+			}
+			return &config.Bound{Value: int64(share)}
+		}
+		c.target.Amount, c.target.Total = int64(c.target.Actual/10_000), 100
+		c.target.Terms.Measure, c.target.Terms.Whole = config.MeasureDevices, "GPUs"
+		c.target.Terms.Bounds = config.Bounds{Min: bound(c.target.Min), Max: bound(c.target.Max)}
 		if got := targetText(c.target, "USD"); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}

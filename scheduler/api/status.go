@@ -37,7 +37,7 @@ func (o *operator) GetStatus(ctx context.Context, _ *sluicev1.GetStatusRequest) 
 		m.GainMicroPerHour = new(int64(v.Book.Base.Gain))
 	}
 	if info.Round != nil {
-		m.Targets = targets(withCosts(info.Round.Targets(), v), v.Policy)
+		m.Targets = targetStatuses(withCosts(info.Round.Targets(), v), v.Policy)
 	}
 	m.FeedsFailing = o.core.FeedFaults(ctx)
 	_, wall := o.clock(v)

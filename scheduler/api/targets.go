@@ -14,6 +14,8 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
+	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/scheduler/report/targets"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -46,7 +48,11 @@ func (o *operator) allTargets(v *state.View, now workload.Instant) []*sluicev1.T
 			list = append(list, preview.InactiveTarget(v.Policy, d, now))
 		}
 	}
-	return targets(list, v.Policy)
+	out := targetStatuses(list, v.Policy)
+	for i, t := range list {
+		out[i].MinForms = targets.MinForms(v.Policy, t, now)
+	}
+	return out
 }
 
 // withCosts adds to targets the costs that the leader recorded.
@@ -59,103 +65,28 @@ func withCosts(list []planner.Target, v *state.View) []planner.Target {
 	return list
 }
 
-func targets(list []planner.Target, set *config.Set) []*sluicev1.TargetStatus {
+func targetStatuses(list []planner.Target, set *config.Set) []*sluicev1.TargetStatus {
 	currency := set.Cluster().Currency
 	out := make([]*sluicev1.TargetStatus, len(list))
 	for i, t := range list {
 		out[i] = &sluicev1.TargetStatus{Name: t.Name, Use: t.Use, ActualPpm: int64(t.Actual), MinPpm: int64(max(t.Min, -1)), MaxPpm: int64(max(t.Max, -1)),
 			Code: t.Code, Text: targetText(t, currency), CostMicroPerHour: int64(t.Cost.Rate), CostKnown: t.Cost.Known, CostBelowResolution: t.Cost.Unclear,
-			BestPpm: int64(t.Best), Limits: t.Limits, From: string(t.From)}
+			BestPpm: int64(t.Best), Limits: t.Limits, From: string(t.From),
+			Count: targets.Reached(t), Goal: targets.Goal(t.Terms.Bounds, t.Terms.Per), Per: t.Terms.Per}
 		if d, ok := set.Get(config.Key{Kind: config.KindTarget, Name: t.Name}); ok {
-			out[i].Measure, out[i].Of, out[i].Scope, out[i].Tier = string(d.Target.Measure), string(d.Target.Of), scopeText(d.Target.Scope), int32(planner.TierOf(d.Target))
+			out[i].Measure, out[i].Of, out[i].Scope, out[i].Tier = string(d.Target.Measure), string(cmp.Or(d.Target.Of, config.OfOwned)), scopeText(d.Target.Scope), int32(planner.TierOf(d.Target))
 		}
 	}
 	return out
 }
 
-// targetStates words a target's codes.
-var targetStates = map[string]struct {
-	text string
-	met  bool
-}{
-	"TARGET_NOT_BINDING":  {"met at no cost", true},
-	"TARGET_MET":          {"met", true},
-	"TARGET_MET_COST":     {"met", true},
-	"BELOW_RESOLUTION":    {"met", true},
-	"TARGET_MISSED":       {"missed for now", false},
-	"TARGET_CONFLICT":     {"missed for a stronger rule", false},
-	"TARGET_UNATTAINABLE": {"missed", false},
-}
-
-// limitSentences words the limits of a target that are not the name of a rule.
-var limitSentences = map[string]string{
-	planner.LimitJobs:      "Too few jobs that fit are queued.",
-	planner.LimitDevices:   "Too few devices are available.",
-	planner.LimitBlocked:   "The queued jobs cannot start; `sluice job list` says why.",
-	planner.LimitProtected: "Running jobs may not be stopped yet.",
-	planner.LimitCoins:     "No device in its scope can mine that now.",
-	planner.LimitOtherWork: "No other work can take the devices over, and parking them would only shrink the total.",
-	planner.LimitDwell:     "Some devices changed their use too recently (Cluster.minDwell).",
-}
-
 // targetText says in whole sentences whether a target is met, what limits it and what it costs.
 func targetText(t planner.Target, currency string) string {
-	switch {
-	case t.Code == planner.TargetAhead:
-		return "It counts from " + string(t.From) + "."
-	case t.Code == planner.TargetOver:
-		return "It has ended."
-	case t.Code == planner.TargetEmpty && t.Why == "":
-		return "Its scope is empty."
-	}
-	st, known := targetStates[t.Code]
-	text := capital(cmp.Or(st.text, t.Code)) + ": " + share(t.Actual)
-	switch bounds := boundsText(t); {
-	case t.Code == planner.TargetEmpty:
-		text = "Neither met nor missed, because " + t.Why
-	case bounds == "":
-	case known && !st.met:
-		text += " instead of " + bounds
-	default:
-		text += ", and the target is " + bounds
-	}
-	text += "."
-	if len(t.Limits) > 0 && t.Best >= 0 && share(t.Best) != share(t.Actual) {
-		text += " The best possible now is " + share(t.Best) + "."
-	}
-	text += limitsText(t.Limits)
+	text := targets.Status(t)
 	if len(t.Cost.Unpriced) > 0 || (t.Cost.Known && t.Cost.Rate != 0) {
 		text += " It " + costText(t.Cost, currency, false) + "."
 	}
 	return text
-}
-
-// limitsText says what keeps a target from being met. Each sentence begins with a space.
-func limitsText(limits []string) string {
-	text := ""
-	var rules []string
-	for _, limit := range limits {
-		if sentence, ok := limitSentences[limit]; ok {
-			text += " " + sentence
-		} else {
-			rules = append(rules, limit)
-		}
-	}
-	if len(rules) > 0 {
-		text += " It is limited by " + strings.Join(rules, ", ") + "."
-	}
-	return text
-}
-
-func boundsText(t planner.Target) string {
-	var parts []string
-	if t.Min >= 0 {
-		parts = append(parts, "at least "+share(t.Min))
-	}
-	if t.Max >= 0 {
-		parts = append(parts, "at most "+share(t.Max))
-	}
-	return strings.Join(parts, " and ")
 }
 
 // costText is a sentence's predicate. It says what something costs now or, where the rate is a day's mean, on that day.
@@ -201,13 +132,13 @@ func targetDates(list []preview.TargetDate, set *config.Set) []*sluicev1.TargetD
 		out[i] = &sluicev1.TargetDate{Target: t.Name, Date: string(d.Date), AtMs: int64(d.At), MinPpm: int64(t.Min), MaxPpm: int64(t.Max), ReachedPpm: int64(t.Actual),
 			MovedDevices: int64(d.Moved), CostMicroPerHour: int64(t.Cost.Rate), CostMicroPerDay: int64(t.Cost.Rate.Over(dayMillis, workload.Up)),
 			CostKnown: t.Cost.Known, CostBelowResolution: t.Cost.Unclear, Code: t.Code, Prices: pricesText(d.Prices)}
-		out[i].Text = "A share of " + boundsText(t) + " " + costText(t.Cost, currency, true)
+		out[i].Text = "A share of " + targets.Goal(t.Terms.Bounds, t.Terms.Per) + " " + costText(t.Cost, currency, true)
 		if t.Cost.Known {
 			out[i].Text += ", at " + out[i].Prices
 		}
 		out[i].Text += "."
 		if len(t.Limits) > 0 {
-			out[i].Text += " Only " + share(t.Actual) + " is possible now." + limitsText(t.Limits)
+			out[i].Text += " Only " + share(t.Actual) + " is possible now. " + targets.Causes(t.Limits...)
 		}
 	}
 	return out
@@ -297,50 +228,6 @@ func (o *operator) explainTarget(ctx context.Context, name string) (*sluicev1.Ta
 	return m, nil
 }
 
-// maxTargetDays is how far a history goes back, and defaultTargetDays what is given
-// where nothing is asked for.
-const (
-	maxTargetDays     = state.TargetDaysKept
-	defaultTargetDays = 30
-)
-
-func (o *operator) GetTargetHistory(_ context.Context, req *sluicev1.GetTargetHistoryRequest) (*sluicev1.TargetHistory, error) {
-	return o.targetHistory(req.GetName(), req.GetDays())
-}
-
-func (o *operator) targetHistory(name string, days int64) (*sluicev1.TargetHistory, error) {
-	v := o.core.View()
-	now, _ := o.clock(v)
-	switch {
-	case days == 0:
-		days = defaultTargetDays
-	case days < 0 || days > maxTargetDays:
-		return nil, workload.Errorf(workload.Invalid, "days: %d is not between 1 and %d", days, maxTargetDays)
-	}
-	r, ok := v.Targets[name]
-	if _, set := v.Policy.Get(config.Key{Kind: config.KindTarget, Name: name}); !ok && !set {
-		return nil, workload.Errorf(workload.NotFound, "there is no target %.100q, and none is remembered", name).Hint("sluice target list")
-	}
-	m := &sluicev1.TargetHistory{Name: name, Currency: v.Policy.Cluster().Currency}
-	r = r.Until(now)
-	list := r.Days[max(0, len(r.Days)-int(days)+1):]
-	if r.Today.Millis > 0 {
-		list = append(slices.Clip(list), r.Today)
-	}
-	for _, d := range list {
-		day := &sluicev1.TargetDay{Date: d.Day, MinPpm: int64(d.Min), MaxPpm: int64(d.Max), ReachedPpm: int64(d.Reached), Cost: int64(d.Cost),
-			Millis: d.Millis, CostMillis: d.Millis - d.Unpriced, Code: d.Code}
-		if d.Code != "" {
-			day.Text = targetStates[d.Code].text
-			if len(d.Limits) > 0 {
-				day.Text = strings.TrimPrefix(day.Text+", limited by "+strings.Join(d.Limits, ", "), ", ")
-			}
-		}
-		m.Days = append(m.Days, day)
-	}
-	return m, nil
-}
-
 // priceTargets adds to the response the cost of the targets that a change adds or edits, if the fleet
 // is small enough to decide at once.
 func (o *operator) priceTargets(ctx context.Context, v *state.View, c change.Change, m *sluicev1.ApplyPolicyResponse) error {
@@ -360,4 +247,14 @@ func (o *operator) priceTargets(ctx context.Context, v *state.View, c change.Cha
 	m.Targets = slices.DeleteFunc(p.Targets, func(t *sluicev1.TargetStatus) bool { return !edited[t.GetName()] })
 	m.Dates = p.Dates
 	return nil
+}
+
+func targetOutcomes(list []replay.TargetOutcome) (out []*sluicev1.TargetOutcome) {
+	for _, t := range list {
+		last := t.Last
+		out = append(out, &sluicev1.TargetOutcome{Name: t.Name, MeanPpm: int64(t.Mean), LastPpm: int64(last.Actual), MinPpm: int64(last.Min), MaxPpm: int64(last.Max),
+			MissedMs: t.Missed, CountedMs: t.Counted, Goal: targets.Goal(last.Terms.Bounds, last.Terms.Per), Per: last.Terms.Per,
+			Count: targets.Count(last.Terms, last.Amount, last.Total), Cause: targets.Causes(t.Limit)})
+	}
+	return out
 }

@@ -14,6 +14,7 @@ const (
 	SourceQuota     Source = "quota"      // The quota goes to the best hours of its whole period.
 	SourcePeaks     Source = "peaks"      // The draw heeds the demand charge.
 	SourceGridPay   Source = "grid_pay"   // The site takes up the grid's offers.
+	SourceTargets   Source = "targets"    // The fleet keeps the policy's targets, which costs money.
 )
 
 // Step measures a source: its gain is the net of After less the net of Before. Both are the same strategy if the
@@ -41,7 +42,11 @@ func (s Scene) Steps() []Step {
 		{SourceDearHours, withDearHours, true},
 		{SourceQuota, withQuota, quota},
 		{SourcePeaks, withPeaks, peaks},
-		{SourceGridPay, Sluice, offers},
+		{SourceGridPay, withOffers, offers},
+		{SourceTargets, Sluice, true},
+	}
+	if !s.HasTargets() {
+		ladder = ladder[:len(ladder)-1]
 	}
 	for i := len(ladder) - 1; i >= 0; i-- {
 		ladder[i].after = Sluice // No later ability changes anything.

@@ -89,7 +89,11 @@ func (p *play) recordChanges() {
 
 // recordRound logs what a leader logs beside the plan: the gain, and the status of the targets.
 func (p *play) recordRound(r *planner.Round, plan *state.Plan) {
-	if p.recording == nil || r == nil {
+	if r == nil {
+		return
+	}
+	if p.recording == nil {
+		p.countTargets(r)
 		return
 	}
 	base := *plan.Baseline
@@ -103,13 +107,23 @@ func (p *play) recordRound(r *planner.Round, plan *state.Plan) {
 	}
 }
 
+// countTargets logs the shares from which the planner paces the target of a period.
+func (p *play) countTargets(r *planner.Round) {
+	if !p.Policy.HasPeriodTarget() {
+		return
+	}
+	if c, due := leader.UnpricedTargets(r.Board.View, r, p.now); due {
+		p.do(c)
+	}
+}
+
 // targetsStand reports whether every target is slack, at no cost and at the share that the log has for today.
 // Pricing such targets again would take as long as all rounds together.
 func (p *play) targetsStand(r *planner.Round) bool {
 	const slack = string(decide.TargetNotBinding)
 	for _, t := range r.Targets() {
 		logged := p.s.Targets[t.Name].Now
-		if logged == nil || t.Code != slack || logged.Code != slack || logged.Reached != t.Actual || p.now >= logged.Ends {
+		if logged == nil || t.Code != slack || logged.Code != slack || logged.Reached != t.ShareNow() || p.now >= logged.Ends {
 			return false
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Strategy is a way to run the fleet. All keep the policy's caps, bans, quotas and targets.
+// Strategy is a way to run the fleet. All keep the policy's caps, bans and quotas.
 type Strategy string
 
 const (
@@ -30,14 +30,18 @@ const (
 	withDearHours Strategy = "with_dear_hours"
 	withQuota     Strategy = "with_quota"
 	withPeaks     Strategy = "with_peaks"
+	withOffers    Strategy = "with_offers"
 )
+
+// withoutTargets lists the strategies that know no Target, as a hall without Sluice has none.
+var withoutTargets = []Strategy{WithoutSluice, FixedSplit, withGPUMining, withDearHours, withQuota, withPeaks, withOffers}
 
 // Baselines are the strategies that Sluice is held against.
 var Baselines = []Strategy{WithoutSluice, FixedSplit, AllMining, AllAI, Greedy, Threshold, Foresight}
 
 const threshold = 5 * workload.One / 100
 
-// rules lacks Sluice and Foresight, which decide by the zero rule.
+// rules lacks withOffers, Sluice and Foresight, which decide by the zero rule.
 var rules = map[Strategy]planner.Rule{
 	WithoutSluice: {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
 	FixedSplit:    {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
@@ -64,6 +68,9 @@ func (s Scene) under(strategy Strategy) (Scene, planner.Rule) {
 		edits = append(edits, config.Edit{Put: &d})
 	}
 	s.Policy = s.Policy.With(edits...)
+	if slices.Contains(withoutTargets, strategy) {
+		s.Policy = s.Policy.Without(config.KindTarget)
+	}
 	if rule.JobsAtAnyPrice { // A batch scheduler lets a job run to its end.
 		s.Jobs = slices.Clone(s.Jobs)
 		for i := range s.Jobs {

@@ -1,11 +1,13 @@
 package replay
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -32,10 +34,13 @@ type Run struct {
 type Share struct {
 	workload.Window
 	Actual, Min, Max workload.PPM
+	Amount, Total    int64 // The use has this amount of this total, in the target's measure.
+	Terms            state.TargetTerms
+	Limit            string // Limit is the main cause of a miss, or empty.
 }
 
-// Missed reports whether the share lies outside its bounds.
-func (s Share) Missed() bool { return s.Actual < s.Min || (s.Max >= 0 && s.Actual > s.Max) }
+// Missed reports whether the planner called the target missed or behind.
+func (s Share) Missed() bool { return s.Limit != "" }
 
 // Usage is what a job used and paid in a period.
 type Usage struct {
@@ -103,7 +108,8 @@ func (p *play) traceStep() {
 		t.Jobs[id] = extend(t.Jobs[id], run, func(r *Run) *workload.Window { return &r.Window })
 	}
 	for _, target := range t.standing {
-		share := Share{Window: step, Actual: target.Actual, Min: target.Min, Max: target.Max}
+		share := Share{Window: step, Actual: target.ShareNow(), Min: target.Min, Max: target.Max,
+			Amount: target.Amount, Total: target.Total, Limit: cmp.Or(target.Limits...), Terms: target.Terms}
 		t.Targets[target.Name] = extend(t.Targets[target.Name], share, func(s *Share) *workload.Window { return &s.Window })
 	}
 }

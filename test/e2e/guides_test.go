@@ -77,8 +77,9 @@ func (s *slurmSite) guideToCheckpoints(t *testing.T) {
 func (d *demo) guideToATarget(t *testing.T) {
 	d.settled(t, 3, 17) // the target costs money only while less than a fifth trains
 	env := append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH"))
-	out := runPage(t, "finance/targets-and-reports.md", t.TempDir(), env) + runPage(t, "finance/payouts.md", t.TempDir(), env)
-	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-by-march +A share of at least 20 % costs about [0-9.]+ USD a day`, `ai-by-march +training +devices .* TARGET_`, `why +\S`,
+	out := runPage(t, "finance/targets-and-reports.md", t.TempDir(), env) + runPage(t, "finance/targets.md", t.TempDir(), env) +
+		runPage(t, "finance/payouts.md", t.TempDir(), env)
+	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-gpus +A share of at least 20 % costs about [0-9.]+ USD a day`, `ai-gpus +training +devices .* TARGET_`, `why +\S`,
 		`1 payment, 1 of them new: would be booked`, `BTC +0\.03242367 +paid .* practice-btc +practice +7d1f2a`,
 		`practice-btc +BTC +0\.04 +0 +0 +0 +0\.03242367 +0 +0\.00757633 +0\n`, `2026-01-31 00:00 UTC,0\.02,BTC,mining`} {
 		if !regexp.MustCompile(want).MatchString(out) {

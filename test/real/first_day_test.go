@@ -20,14 +20,7 @@ func TestFirstDay(t *testing.T) {
 	}
 	c := bootCluster(newHome(t), torch)
 	c.install()
-	for _, node := range c.nodes { // The practice pool listens on loopback only.
-		node.start(node.name+"-pool", "nsenter", node.login("member", "sluice practice pool --listen 127.0.0.1:3333")...)
-	}
-	policy, err := os.ReadFile("testdata/first-day.yaml")
-	check(t, err)
-	c.server.writeFile("root", "policy.yaml", string(policy))
-	c.server.shell("root", "sluice policy apply --yes -f policy.yaml")
-	c.awaitAllMining()
+	c.startMining()
 
 	c.followPage("start/first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time",
 		" GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled")
@@ -38,6 +31,17 @@ func TestFirstDay(t *testing.T) {
 
 	c.awaitAllMining()
 	c.server.shell("root", "sluice ledger verify")
+}
+
+func (c *installedCluster) startMining() {
+	for _, node := range c.nodes { // The practice pool listens on loopback only.
+		node.start(node.name+"-pool", "nsenter", node.login("member", "sluice practice pool --listen 127.0.0.1:3333")...)
+	}
+	policy, err := os.ReadFile("testdata/first-day.yaml")
+	check(c.server.t, err)
+	c.server.writeFile("root", "policy.yaml", string(policy))
+	c.server.shell("root", "sluice policy apply --yes -f policy.yaml")
+	c.awaitAllMining()
 }
 
 func (c *installedCluster) awaitAllMining() {

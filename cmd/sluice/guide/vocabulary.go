@@ -70,6 +70,8 @@ func vocabularies() map[string]vocabulary {
 		"--role":     listed(identity.PeopleRoles()),
 		"--color":    oneOf("auto always never"),
 		"gpu --kind": listed([]workload.DeviceKind{workload.GPU, workload.ASIC}), "incident --kind": listed(incident.Kinds),
+		"target set --total": oneOf("gpus asics devices cap"), "target set --per": oneOf("day month year"),
+		"target history --by": oneOf("day month"), "report targets --by": oneOf("day month"),
 		"report --by": oneOf("year month day hour site hall entity use coin model tenant person job kind corrects entry billing"), "report --output": listed(append(slices.Clone(output.Formats), "xlsx", "focus")),
 		"payment --output":     listed(append(slices.Clone(output.Formats), "xlsx", "koinly", "cointracking")),
 		"report journal --for": oneOf("quickbooks xero datev"), "report invoice --unit": oneOf("Wh kWh MWh kW MW"),

@@ -1,6 +1,7 @@
 package policycmd
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -98,11 +99,20 @@ func describeShare(t *sluicev1.TargetOutcome) string {
 	if t.GetMaxPpm() >= 0 {
 		bounds = append(bounds, "at most "+describePercent(t.GetMaxPpm()))
 	}
-	verdict := "met throughout " + formatRoundedDuration(t.GetCountedMs())
-	if t.GetMissedMs() > 0 {
-		verdict = "missed for " + formatRoundedDuration(t.GetMissedMs()) + " of " + formatRoundedDuration(t.GetCountedMs())
+	good, bad := "met", "missed"
+	if t.GetPer() != "" {
+		good, bad = "on track", "behind"
 	}
-	return fmt.Sprintf("%s (%s) is %s. It averages %s and ends at %s.", t.GetName(), strings.Join(bounds, " and "), verdict, describePercent(t.GetMeanPpm()), describePercent(t.GetLastPpm()))
+	verdict := good + " throughout " + formatRoundedDuration(t.GetCountedMs())
+	if t.GetMissedMs() > 0 {
+		verdict = bad + " for " + formatRoundedDuration(t.GetMissedMs()) + " of " + formatRoundedDuration(t.GetCountedMs())
+	}
+	last := describePercent(t.GetLastPpm())
+	if t.GetCount() != "" {
+		last += " (" + t.GetCount() + ")"
+	}
+	goal := cmp.Or(t.GetGoal(), strings.Join(bounds, " and ")) // An older server names no goal.
+	return strings.TrimSpace(fmt.Sprintf("%s (%s) is %s. It averages %s and ends at %s. %s", t.GetName(), goal, verdict, describePercent(t.GetMeanPpm()), last, t.GetCause()))
 }
 
 // showEffects prints, for each compared policy, its cost from now on, the shares that its targets reach,

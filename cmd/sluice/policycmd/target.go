@@ -41,25 +41,6 @@ func TargetCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(command.Noun("target", "Set targets, and show whether they are met and at what cost", ls, targetSetCommand(a), targetHistoryCommand(a)))
 }
 
-func targetHistoryCommand(a *command.App) *cobra.Command {
-	var days int64
-	cmd := &cobra.Command{
-		Use:   "history TARGET",
-		Short: "Show a target's goal, result and cost by day",
-		Args:  command.Arguments("TARGET"),
-		RunE: a.Connected(func(cmd *cobra.Command, args []string, c *client.Client) error {
-			h, err := c.GetTargetHistory(cmd.Context(), &sluicev1.GetTargetHistoryRequest{Name: args[0], Days: days})
-			if err != nil {
-				return err
-			}
-			return TargetDays(h.GetCurrency()).Show(&a.Printer, h.GetDays())
-		}),
-	}
-	cmd.Flags().Int64Var(&days, "days", 0, "how many, up to today; 30 if not given")
-	a.AddListFlags(cmd)
-	return cmd
-}
-
 // formatShareBound formats a target's minimum or maximum share. The value -1 means that there is none.
 func formatShareBound(ppm int64) string {
 	if ppm < 0 {
@@ -96,31 +77,8 @@ func targetList(currency *string) output.List[*sluicev1.TargetStatus] {
 			{Name: "code", Header: "STATE", Cell: target.GetCode},
 			{Name: "tier", Header: "TIER", Wide: true, Num: func(t target) int64 { return int64(t.GetTier()) }},
 			{Name: "why", Header: "WHY", Wide: true, Cell: target.GetText},
-		},
-	}
-}
-
-// TargetDays returns the table layout for a target's daily bounds, reached share and cost.
-func TargetDays(currency string) output.List[*sluicev1.TargetDay] {
-	type day = *sluicev1.TargetDay
-	return output.List[day]{
-		Noun:     "days on record",
-		Currency: &currency,
-		Name:     day.GetDate,
-		Columns: []output.Column[day]{
-			{Name: "date", Header: "DAY", Cell: day.GetDate},
-			{Name: "min", Header: "MIN", CSV: "min_ppm", Num: day.GetMinPpm, Cell: func(d day) string { return formatShareBound(d.GetMinPpm()) }},
-			{Name: "max", Header: "MAX", CSV: "max_ppm", Num: day.GetMaxPpm, Cell: func(d day) string { return formatShareBound(d.GetMaxPpm()) }},
-			{Name: "reached", Header: "REACHED", CSV: "reached_ppm", Num: day.GetReachedPpm, Cell: func(d day) string { return display.Percent(d.GetReachedPpm()) }},
-			{Name: "cost", Header: "COST CUR", CSV: "cost_micro", Num: day.GetCost, Cell: func(d day) string {
-				if d.GetCostMillis() == 0 {
-					return display.Unknown
-				}
-				return workload.Decimal(d.GetCost(), 2)
-			}},
-			{Name: "recorded", Header: "RECORDED", CSV: "recorded_ms", Num: day.GetMillis, Cell: func(d day) string { return display.Duration(d.GetMillis()) }},
-			{Name: "priced", Header: "PRICED", CSV: "priced_ms", Wide: true, Num: day.GetCostMillis, Cell: func(d day) string { return display.Duration(d.GetCostMillis()) }},
-			{Name: "why", Header: "WHY MISSED", Cell: func(d day) string { return display.OrUnknown(d.GetText()) }, Raw: day.GetText},
+			{Name: "count", Header: "COUNT", Cell: func(t target) string { return display.OrUnknown(t.GetCount()) }, Raw: target.GetCount},
+			{Name: "goal", Header: "GOAL", Minor: true, Cell: func(t target) string { return display.OrUnknown(t.GetGoal()) }, Raw: target.GetGoal},
 		},
 	}
 }

@@ -23,6 +23,7 @@ type targetFlags struct {
 	ApplyOptions
 	min, max, by, start string
 	use, measure, of    string
+	total, per          string
 	site, hall, model   string
 	from, until         string
 	tier                int
@@ -37,21 +38,25 @@ func targetSetCommand(a *command.App) *cobra.Command {
 		Use:   "set NAME",
 		Short: "Set a target, after showing its cost and the share that it will reach",
 		Long: "Set a target, after showing its cost and the share that it will reach.\n\n" +
-			"With --by the least share rises evenly from --start to --min, and then stays. A target\n" +
+			"With --by the minimum moves evenly from today's to --min, and then stays. A target\n" +
 			"of that name stays as it is unless you give --replace. --dry-run and --demand change nothing.",
 		Example: "  sluice target set ai-by-march --min 20% --by 2027-03-01\n" +
 			"  sluice target set ai-by-march --min 20% --by 2027-03-01 --demand '200 GPU-h/day at 1.50 USD'\n" +
-			"  sluice target set less-mining --use mining --measure power --max 60% --site north",
+			"  sluice target set ai-power --min 200kW\n" +
+			"  sluice target set ai-hours --min 20% --per month\n" +
+			"  sluice target set less-mining --use mining --total cap --max 60% --site north",
 		Args: command.Arguments("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error { return t.setTarget(a, cmd, args[0]) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&t.min, "min", "", "the least share, such as 20%")
-	f.StringVar(&t.max, "max", "", "the greatest share")
+	f.StringVar(&t.min, "min", "", "the least share or amount, such as 20%, 200kW or '16 GPUs'")
+	f.StringVar(&t.max, "max", "", "the greatest share or amount")
 	f.StringVar(&t.by, "by", "", "the day on which the share reaches --min, such as 2027-03-01; default: at once")
-	f.StringVar(&t.start, "start", "0%", "the share from which the path to --by rises")
+	f.StringVar(&t.start, "start", "", "where the path to --by begins; default: the target's minimum today, or 0")
 	f.StringVar(&t.use, "use", "training", "training, mining, coin/NAME or tenant/NAME: the use that gets the share")
-	f.StringVar(&t.measure, "measure", "devices", "devices, power or revenue: the counted quantity")
+	f.StringVar(&t.measure, "measure", "", "devices, power or revenue: the counted quantity; default devices, or power for watts and the cap")
+	f.StringVar(&t.total, "total", "", "gpus, asics, devices or cap: the total of the share; default: the GPUs, or the power of all work")
+	f.StringVar(&t.per, "per", "", "day, month or year: keep the mean of that period, in its cheapest hours; default: every instant")
 	f.StringVar(&t.of, "of", "", "owned or active: all devices that can work, or those at work; default owned for devices")
 	f.StringVar(&t.site, "site", "", "only this site")
 	f.StringVar(&t.hall, "hall", "", "only this hall of --site")
@@ -84,7 +89,7 @@ func (t targetFlags) setTarget(a *command.App, cmd *cobra.Command, name string) 
 	}
 	pathDays := int64(0)
 	if t.by != "" {
-		if pathDays, err = t.addGlidePath(ctx, a, target); err != nil {
+		if pathDays, err = t.addGlidePath(ctx, a, name, target); err != nil {
 			return err
 		}
 	}
@@ -130,7 +135,18 @@ func (t targetFlags) buildTarget() (*config.Target, error) {
 	if t.use == "jobs" || t.use == "ai" {
 		target.Use = "training"
 	}
-	if t.measure == "devices" {
+	var err error
+	if target.Min, err = parseBound("--min", t.min); err != nil {
+		return nil, err
+	}
+	if target.Max, err = parseBound("--max", t.max); err != nil {
+		return nil, err
+	}
+	target.Total, target.Per = config.Total(t.total), t.per
+	if target.ChosenTotal() == config.TotalCap {
+		target.Measure = cmp.Or(target.Measure, config.MeasurePower)
+	}
+	if target.Measure = cmp.Or(target.Measure, config.MeasureDevices); target.Measure == config.MeasureDevices {
 		target.Of = config.Of(cmp.Or(t.of, "owned"))
 	}
 	switch {
@@ -138,10 +154,14 @@ func (t targetFlags) buildTarget() (*config.Target, error) {
 		return nil, cli.Usagef("a target needs --min or --max").Hint("--min 20%% keeps a fifth of the GPUs on jobs")
 	case t.min == "" && t.by != "":
 		return nil, cli.Usagef("--by needs --min").Hint("--from gives the first day of a --max")
-	case !slices.Contains([]string{"devices", "power", "revenue"}, t.measure):
+	case !slices.Contains([]string{"", "devices", "power", "revenue"}, t.measure):
 		return nil, cli.Usagef("--measure %q is not devices, power or revenue", t.measure)
 	case target.Of != "owned" && target.Of != "active":
 		return nil, cli.Usagef("--of %q is neither owned nor active", t.of)
+	case !slices.Contains([]string{"", "gpus", "asics", "devices", "cap"}, t.total):
+		return nil, cli.Usagef("--total %q is not gpus, asics, devices or cap", t.total)
+	case !slices.Contains([]string{"", "day", "month", "year"}, t.per):
+		return nil, cli.Usagef("--per %q is not day, month or year", t.per)
 	case t.hall != "" && t.site == "":
 		return nil, cli.Usagef("--hall needs --site")
 	}
@@ -153,18 +173,13 @@ func (t targetFlags) buildTarget() (*config.Target, error) {
 	if scope := (config.Scope{Site: workload.SiteName(t.site), Hall: workload.HallName(t.hall), Model: workload.ModelName(t.model)}); scope != (config.Scope{}) {
 		target.Scope = &scope
 	}
-	var err error
-	if target.Min, err = parseShare("--min", t.min); err != nil {
-		return nil, err
-	}
-	target.Max, err = parseShare("--max", t.max)
-	return target, err
+	return target, nil
 }
 
-// addGlidePath replaces the target's fixed minimum by one that rises from --start to --min on the day --by.
+// addGlidePath replaces the target's fixed minimum by one that moves from its start to --min on the day --by.
 // It returns the number of days from today until that day.
-func (t targetFlags) addGlidePath(ctx context.Context, a *command.App, target *config.Target) (days int64, err error) {
-	start, err := parseShare("--start", cmp.Or(t.start, "0%"))
+func (t targetFlags) addGlidePath(ctx context.Context, a *command.App, name string, target *config.Target) (days int64, err error) {
+	start, err := t.pathStart(ctx, a, name, target)
 	if err != nil {
 		return 0, err
 	}
@@ -190,14 +205,41 @@ func (t targetFlags) addGlidePath(ctx context.Context, a *command.App, target *c
 	return int64(end.Sub(begin) / (24 * time.Hour)), nil
 }
 
-// parseShare parses a flag's percentage, such as "20%". It returns nil if the flag was not given.
-func parseShare(flag, text string) (*workload.PPM, error) {
+// pathStart returns --start, or else today's minimum of the target that this one replaces, or else zero.
+func (t targetFlags) pathStart(ctx context.Context, a *command.App, name string, target *config.Target) (*config.Bound, error) {
+	if t.start != "" {
+		return parseBound("--start", t.start)
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return nil, err
+	}
+	list, err := c.ListTargets(ctx, &sluicev1.ListTargetsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	for _, old := range list.GetTargets() {
+		if old.GetName() != name || old.GetUse() != target.Use || old.GetMeasure() != string(target.Measure) {
+			continue
+		}
+		share := config.Bound{Value: max(old.GetMinPpm(), 0)} // An older server lists no forms.
+		for _, form := range append(old.GetMinForms(), share.String()) {
+			if b, err := config.ParseBound(form); err == nil && b.Unit == target.Unit() {
+				return &b, nil
+			}
+		}
+	}
+	return &config.Bound{Unit: target.Unit()}, nil
+}
+
+// parseBound parses a flag's share or amount. It returns nil if the flag was not given.
+func parseBound(flag, text string) (*config.Bound, error) {
 	if text == "" {
 		return nil, nil
 	}
-	share, err := workload.ParseShare(text)
+	b, err := config.ParseBound(text)
 	if err != nil {
-		return nil, cli.Usagef("%s %q is not a share from 0%% to 100%%", flag, text).Hint("write it with its sign: %s 20%%", flag)
+		return nil, cli.Usagef("%s %q is neither a share from 0%% to 100%% nor an amount", flag, text).Hint("write it with its unit: %s 20%%, 200kW or '16 GPUs'", flag)
 	}
-	return &share, nil
+	return &b, nil
 }

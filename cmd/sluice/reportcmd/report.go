@@ -267,15 +267,19 @@ func coinColumn(name, header string, nanoCoins, miningMs func(booksRow) int64, w
 // reportTargetsCommand returns the command that lists the daily results of all targets.
 func reportTargetsCommand(a *command.App) *cobra.Command {
 	var from, to string
+	var by policycmd.TargetSpan
 	cmd := &cobra.Command{
 		Use:   "targets",
-		Short: "Goal, result and cost of the targets, day by day",
-		Long: "Goal, result and cost of the targets, day by day: the last 30 days\n" +
+		Short: "Goal, result and cost of the targets, by day and month",
+		Long: "Goal, result and cost of the targets, by day and month: the last 30 days\n" +
 			"unless --from or --to says otherwise. Targets that were taken back count as well.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			within, err := dayFilter(from, to)
 			if err != nil {
+				return err
+			}
+			if err := by.Check(); err != nil {
 				return err
 			}
 			days := int64(0) // Zero selects the server's default.
@@ -304,11 +308,15 @@ func reportTargetsCommand(a *command.App) *cobra.Command {
 					return err
 				}
 				h.Days = slices.DeleteFunc(h.Days, func(d *sluicev1.TargetDay) bool { return !within(d.GetDate()) })
+				h.Months = slices.DeleteFunc(h.Months, func(month *sluicev1.TargetDay) bool {
+					return !slices.ContainsFunc(h.Days, func(d *sluicev1.TargetDay) bool { return strings.HasPrefix(d.GetDate(), month.GetDate()) })
+				})
 				all = append(all, h)
 			}
-			return showTargetDays(a, all, m.GetCurrency())
+			return showTargetDays(a, by, all, m.GetCurrency())
 		},
 	}
+	by.AddFlag(cmd)
 	cmd.Flags().StringVar(&from, "from", "", "first day, month or year")
 	cmd.Flags().StringVar(&to, "to", "", "last day, month or year; default the period that --from names")
 	a.AddListFlags(cmd)
@@ -351,6 +359,7 @@ var targetCSVColumns = map[string]struct {
 		return workload.Decimal(d.GetCost(), 6)
 	}},
 	"recorded": {"recorded_hours", func(d *sluicev1.TargetDay) string { return export.Hours(d.GetMillis()) }},
+	"missed":   {"missed_hours", func(d *sluicev1.TargetDay) string { return export.Hours(d.GetMissedMs()) }},
 	"priced":   {"priced_hours", func(d *sluicev1.TargetDay) string { return export.Hours(d.GetCostMillis()) }},
 }
 
@@ -361,15 +370,14 @@ func formatPPMAsPercent(ppm int64) string {
 	return workload.Decimal(ppm*100, 4)
 }
 
-func showTargetDays(a *command.App, all []*sluicev1.TargetHistory, currency string) error {
+func showTargetDays(a *command.App, by policycmd.TargetSpan, all []*sluicev1.TargetHistory, currency string) error {
 	if slices.Contains([]string{"json", "yaml", "jsonl", "name"}, a.View.Format) {
 		return output.List[*sluicev1.TargetHistory]{Name: (*sluicev1.TargetHistory).GetName}.Show(&a.Printer, all)
 	}
 	target := map[*sluicev1.TargetDay]string{}
-	var days []*sluicev1.TargetDay
 	for _, h := range all {
-		for _, d := range h.GetDays() {
-			target[d], days = h.GetName(), append(days, d)
+		for _, d := range slices.Concat(h.GetDays(), h.GetMonths()) {
+			target[d] = h.GetName()
 		}
 	}
 	l := policycmd.TargetDays(currency)
@@ -384,5 +392,5 @@ func showTargetDays(a *command.App, all []*sluicev1.TargetHistory, currency stri
 		}
 	}
 	l.Columns = append([]output.Column[*sluicev1.TargetDay]{{Name: "target", Header: "TARGET", Cell: func(d *sluicev1.TargetDay) string { return target[d] }}}, l.Columns...)
-	return l.Show(&a.Printer, days)
+	return by.Show(a, l, all...)
 }

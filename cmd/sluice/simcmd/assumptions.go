@@ -30,7 +30,8 @@ func (c *comparison) assumptions(r simReport) []string {
 	}
 	assume(compared, "the sources are switched on in the order of the table; what two bring only together counts for the later one")
 	assume(compared && r.Hours != replay.HoursAYear, "a year is %d hours like the %d that were played; other seasons and hashprices give another gain", replay.HoursAYear, r.Hours)
-	assume(true, "every rule obeys the policy's caps, bans, quotas and targets; a quota or demand charge counts pro rata for part of its period")
+	assume(c.HasTargets(), "the hall without Sluice and the fixed split keep no target, so the cost of targets lowers the gain")
+	assume(true, "every rule obeys the policy's caps, bans and quotas; a quota or demand charge counts pro rata for part of its period")
 	assume(true, "energy prices are known from 13:00 on the day before, and the hashprice only as it comes")
 	assume(true, "devices never fail, and reach their rated hashrate after a warm-up without pay; wear, staff and rent are not counted")
 	assume(jobs, "jobs pay their bid for each GPU-hour, also unfinished ones; a job starts without loading time and loses no work when stopped")

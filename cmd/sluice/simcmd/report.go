@@ -92,6 +92,7 @@ func simulateAndReport(ctx context.Context, a *command.App, s *scenario.Scenario
 // simulateStrategies simulates the scenario under each strategy that the report needs, in parallel.
 func simulateStrategies(ctx context.Context, a *command.App, s *scenario.Scenario, flags reportFlags) (*comparison, error) {
 	c := &comparison{Scenario: s, outcomes: map[replay.Strategy]*replay.Outcome{}}
+	s.Traced = s.Traced || s.HasTargets()
 	strategies := []replay.Strategy{replay.Sluice}
 	if !flags.noBaselines {
 		c.steps, c.split = s.Steps(), s.DefaultSplit()
@@ -233,6 +234,7 @@ func (c *comparison) buildReport() simReport {
 	if n := replay.Total(c.hours()).Unpriced; n > 0 {
 		r.Notes = append(r.Notes, "energy had no price in "+display.Count(n, "hour")+", and the net is without it")
 	}
+	r.Notes = append(r.Notes, c.targetNotes()...)
 	r.Assumptions = c.assumptions(r)
 	c.addServiceToReport(&r)
 	return r

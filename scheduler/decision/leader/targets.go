@@ -1,38 +1,49 @@
 package leader
 
 import (
+	"cmp"
 	"slices"
-	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/decision/preview"
-	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// The leader logs the targets' status when a target begins, ends or is no longer met. Prices change all
-// the time, so it otherwise logs only as often as a daily mean requires.
+// The leader logs the targets' status when a target begins or ends, or its share or cause changes. Prices change
+// all the time, so it otherwise logs only as often as a daily mean requires.
 const (
-	statusEvery    = 15 * 60_000 // It is in market milliseconds.
-	minShareChange = 1_000       // A share must move by more than this many ppm.
+	statusEvery    = 15 * 60_000       // It is in market milliseconds.
+	minShareChange = 1_000             // A share must move by more than this many ppm.
+	minTotalChange = workload.One / 50 // A total of power or revenue moves with every reading and price.
 )
 
 // Targets returns the command that logs the targets' status after a round. It reports false if the log
 // is up to date, or if an older server could not read the command. Pricing the targets takes as long as
 // several rounds.
 func Targets(v *state.View, r *planner.Round, market workload.Instant) (state.Command, bool) {
+	return reportTargets(v, r, market, preview.TrialOf)
+}
+
+// UnpricedTargets is Targets without the costs. A replay needs no more to pace the targets of a period.
+func UnpricedTargets(v *state.View, r *planner.Round, market workload.Instant) (state.Command, bool) {
+	return reportTargets(v, r, market, func(*planner.Round) *preview.Trial { return nil })
+}
+
+func reportTargets(v *state.View, r *planner.Round, market workload.Instant, price func(*planner.Round) *preview.Trial) (state.Command, bool) {
 	list := r.Targets()
 	if !v.Has(state.FeatureTargetHistory) || !statusOutdated(v, list, market) {
 		return state.Command{}, false
 	}
-	trial := preview.TrialOf(r)
+	trial := price(r)
 	told := state.TargetsReported{Targets: []state.TargetStatus{}}
 	for _, t := range list {
 		t.Price(trial.Cost(t.Name))
-		day, ends := dayOf(r.Board.Policy.Set, t.Name, market)
-		told.Targets = append(told.Targets, state.TargetStatus{Name: t.Name, Day: day, Ends: ends, Min: t.Min, Max: t.Max, Reached: t.Actual,
-			Cost: t.Cost.Rate, Unpriced: !t.Cost.Known, Unclear: t.Cost.Unclear, Code: t.Code, Limits: t.Limits})
+		status := t.Status(r.Board.Policy.Set, market)
+		if !v.Has(state.FeatureTargetCounts) {
+			status.Count = nil
+		}
+		told.Targets = append(told.Targets, status)
 	}
 	return state.Command{Actor: "scheduler", Targets: &told}, true
 }
@@ -53,16 +64,17 @@ func statusOutdated(v *state.View, list []planner.Target, market workload.Instan
 		if r.Now == nil {
 			return true
 		}
-		moved := max(t.Actual-r.Now.Reached, r.Now.Reached-t.Actual)
-		missed := state.TargetStatus{Min: t.Min, Max: t.Max, Reached: t.Actual}.Missed() > 0
-		return market >= r.Now.Ends || market-r.Since >= statusEvery || t.Min != r.Now.Min || t.Max != r.Now.Max || (moved > minShareChange && missed != (r.Now.Missed() > 0))
+		return market >= r.Now.Ends || market-r.Since >= statusEvery || statusChanged(t, r.Now)
 	})
 }
 
-// dayOf returns a target's date at an instant, and the end of that day.
-func dayOf(policy *config.Set, name string, at workload.Instant) (day string, ends workload.Instant) {
-	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: name})
-	now := at.Time().In(planner.TargetZone(policy, d.Target))
-	y, m, date := now.Date()
-	return now.Format(time.DateOnly), workload.InstantOf(time.Date(y, m, date+1, 0, 0, 0, 0, now.Location()))
+// statusChanged reports whether a target differs from its logged status in more than its cost.
+func statusChanged(t planner.Target, logged *state.TargetStatus) bool {
+	moved := max(t.ShareNow()-logged.Reached, logged.Reached-t.ShareNow())
+	if t.Min != logged.Min || t.Max != logged.Max || moved > minShareChange || cmp.Or(t.Limits...) != cmp.Or(logged.Limits...) {
+		return true
+	}
+	c := logged.Count
+	return c != nil && (c.Subject != t.Terms.Subject || c.Whole != t.Terms.Whole || c.Per != t.Terms.Per ||
+		minTotalChange.Of(c.Total, workload.Down) < max(t.Total-c.Total, c.Total-t.Total))
 }

@@ -1,6 +1,7 @@
 // Package lookahead turns the known future of a site into four prices: a kilowatt-hour of its
 // quota, a kilowatt above its highest draw, a later start of a job, and the duration of a
-// switch. The planner puts them into one decision as coefficients. The package is pure and
+// switch. The planner puts them into one decision as coefficients. A target over a period gets
+// its pace in the same way as a quota. The package is pure and
 // counts in integers: prices in micro-units per kWh, power in watts, time in seconds.
 package lookahead
 

@@ -38,9 +38,15 @@ func (o Outcomes) Quota(d Demand, leftWh int64, charges []Charge) Quota {
 	sure, all := d.draw(&o.spans[0], last, charges), d.draw(&o.spans[0], last-1, charges)
 	if all > sure {
 		fits := need(last)
-		q.Shared, q.Watts = true, sure+workload.MulDiv(all-sure, left-fits, need(last-1)-fits, workload.Down)
+		q.Shared, q.Watts = true, shareOut(sure, all, left-fits, need(last-1)-fits)
 	}
 	return q
+}
+
+// shareOut returns the present span's amount, between sure and all, if the spans at the last price ask for more than
+// is left. Each of them gets the same part.
+func shareOut(sure, all, left, asked int64) int64 {
+	return sure + workload.MulDiv(all-sure, left, asked, workload.Down)
 }
 
 // errorDivisor lets a price give way by up to a quarter of the forecast's error.

@@ -198,6 +198,10 @@ type constraint struct {
 	amount float64      // Other rules set an amount of devices or kW.
 	// ofMining says that the share refers to the revenue of mining.
 	ofMining bool
+	bound    config.Bound // bound is a target's share or amount as written.
+	capKW    float64      // capKW is the total of a share of the cap.
+	// counts selects the groups of a rule in devices. Nil selects the GPUs.
+	counts func(deviceGroup) bool
 }
 
 // isShareOf reports whether a use is part of the total that the share refers to.
@@ -283,8 +287,8 @@ func (p *feasibility) addUse(use string) {
 
 func (p *feasibility) addTarget(policy *config.Set, d config.Document, at workload.Instant) {
 	t := d.Target
-	lo, hi, hasMin, hasMax := t.BoundsAt(at, TargetZone(policy, t))
-	if !hasMin && !hasMax {
+	bounds := t.BoundsAt(at, TargetZone(policy, t))
+	if !bounds.Any() {
 		return
 	}
 	p.addUse(t.Use)
@@ -295,19 +299,25 @@ func (p *feasibility) addTarget(policy *config.Set, d config.Document, at worklo
 		}
 		p.groups = append(p.groups, g)
 	}
-	c := constraint{doc: d.Key(), target: t, use: t.Use, scope: t.Scope, unit: unitOf(t.Measure)}
-	of := " of " + string(t.Measure)
+	c := constraint{doc: d.Key(), target: t, use: t.Use, scope: t.Scope, unit: unitOf(t.Measure), counts: countedGroups(policy, t)}
+	of := ""
+	if t.Unit() == config.UnitPPM {
+		of = " of " + cmp.Or(string(t.Total), string(t.Measure))
+	}
 	if t.Scope != nil {
 		of += " in " + strings.Trim(fmt.Sprintf("%s/%s/%s", t.Scope.Site, t.Scope.Hall, t.Scope.Model), "/")
 	}
-	if hasMin {
-		c.isMin, c.share, c.text = true, lo, t.Use+" at least "+showShare(lo)+of
-		p.constraints = append(p.constraints, c)
+	if t.Total == config.TotalCap && t.Unit() == config.UnitPPM {
+		c.capKW = p.capacity(policy, t.Scope)
 	}
-	if hasMax {
-		c.isMin, c.share, c.text = false, hi, t.Use+" at most "+showShare(hi)+of
+	if b := bounds.Min; b != nil {
+		c.isMin, c.text = true, t.Use+" at least "+showBound(*b)+of
+		p.constraints = append(p.constraints, c.bounded(*b))
+	}
+	if b := bounds.Max; b != nil {
+		c.isMin, c.text = false, t.Use+" at most "+showBound(*b)+of
 		c.ofMining = c.unit == inMoney && t.Scope == nil && strings.HasPrefix(t.Use, ofCoin)
-		p.constraints = append(p.constraints, c)
+		p.constraints = append(p.constraints, c.bounded(*b))
 	}
 }
 
@@ -425,7 +435,7 @@ func (p *feasibility) feasible(demands []constraint) bool {
 		row, atWork := p.addRows(&m, c)
 		for i := range cells {
 			x := &cells[i]
-			if !x.g.in(c.scope) || (c.unit == inDevices && !x.g.trains) {
+			if !x.g.in(c.scope) || (c.unit == inDevices && !c.countsGroup(x.g)) {
 				continue
 			}
 			v := 0.0
@@ -460,7 +470,7 @@ func (p *feasibility) addRows(m *lp.Model, c constraint) (row, atWork int) {
 	} else {
 		row = m.AddRow(-lp.Inf, limit+slack)
 	}
-	if c.target != nil && !c.ofMining && (c.unit != inDevices || c.target.Of == config.OfActive) {
+	if c.target != nil && c.bound.Unit == config.UnitPPM && c.capKW == 0 && !c.ofMining && (c.unit != inDevices || c.target.Of == config.OfActive) {
 		n := 0.0
 		for _, g := range p.groups {
 			if g.in(c.scope) {
@@ -505,7 +515,7 @@ func (p *feasibility) describe(core []constraint) Conflict {
 		if x.isMin {
 			word = "min"
 		}
-		ways = append(ways, fmt.Sprintf("%s %s in %s", word, showShare(p.nearestShare(x, others)), x.doc))
+		ways = append(ways, fmt.Sprintf("%s %s in %s", word, showBound(p.nearestBound(x, others)), x.doc))
 	}
 	slices.SortFunc(c.Documents, func(a, b config.Key) int { return cmp.Compare(a.String(), b.String()) })
 	c.Documents = slices.Compact(c.Documents)
@@ -521,23 +531,4 @@ func (p *feasibility) describe(core []constraint) Conflict {
 	}
 	c.Next = strings.Join(ways, ", or ") + " would do"
 	return c
-}
-
-// nearestShare returns the share closest to a target's bound that can hold with the other constraints.
-func (p *feasibility) nearestShare(x constraint, others []constraint) workload.PPM {
-	const step = 100 // Shares are shown with two decimals of a percent.
-	good, bad := workload.PPM(0), x.share/step
-	if !x.isMin {
-		good = workload.One / step
-	}
-	for good-bad > 1 || bad-good > 1 {
-		mid := (good + bad) / 2
-		x.share = mid * step
-		if p.feasible(append(slices.Clone(others), x)) {
-			good = mid
-		} else {
-			bad = mid
-		}
-	}
-	return good * step
 }

@@ -41,7 +41,7 @@ func newLater(in *base, s *inventory, ps *paces, q *queue, v *values) *later {
 		return l
 	}
 	for d := range in.Policy.OfKind(config.KindTarget) {
-		if _, _, floor, _ := d.Target.BoundsAt(in.Now, TargetZone(in.Policy.Set, d.Target)); floor {
+		if d.Target.BoundsAt(in.Now, TargetZone(in.Policy.Set, d.Target)).Min != nil {
 			return l
 		}
 	}

@@ -27,6 +27,8 @@ type rowBuilder struct {
 	zones     *zones
 	excluded  *excluded
 	inventory *inventory
+	values    *values
+	offering  *offering
 	energy    *energy
 	problem   *decide.Problem
 
@@ -43,6 +45,8 @@ type rowName struct {
 	amount int64
 	// seeks is a share of a moving total, for which the round has to find the row's limit; see target_search.go.
 	seeks workload.PPM
+	// outOfReach says that the expected work cannot bring a period's mean within the bound.
+	outOfReach bool
 }
 
 // Step is an energy price from an instant on.
@@ -105,7 +109,7 @@ func (rb *rowBuilder) build(coins []workload.CoinName, tenants []workload.Tenant
 	}
 	for d := range rb.Policy.OfKind(config.KindCoin) {
 		if limit := d.Coin.Risk.MaxShare; limit != nil && slices.Contains(rb.coins, workload.CoinName(d.Name)) {
-			rb.addTarget(d.Key(), &config.Target{Measure: config.MeasureRevenue, Use: ofCoin + d.Name, Max: limit, Tier: defaultTier + 1})
+			rb.addTarget(d.Key(), &config.Target{Measure: config.MeasureRevenue, Use: ofCoin + d.Name, Max: &config.Bound{Value: int64(*limit)}, Tier: defaultTier + 1})
 		}
 	}
 	for i, name := range rb.tenants {

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
@@ -15,6 +16,8 @@ import (
 type siteForecast struct {
 	future      *lookahead.Future
 	quota, peak lookahead.Outcomes // Each reaches to the end of its period.
+	// periods serves the targets that bound a mean. The key is the end of a period.
+	periods map[workload.Instant]lookahead.Outcomes
 }
 
 const (
@@ -34,7 +37,7 @@ func (b *base) forecastSites() map[workload.SiteName]siteForecast {
 			continue
 		}
 		l := b.newForecaster(name)
-		s := siteForecast{future: l.futureUntil(b.Now+nearHorizon, false)}
+		s := siteForecast{future: l.futureUntil(b.Now+nearHorizon, false), periods: l.targetPeriods()}
 		var end workload.Instant
 		if d.Site.EnergyQuota != nil {
 			_, end, _ = b.terms.rule.Quota(d.Site, b.Now)
@@ -81,6 +84,18 @@ func (b *base) newForecaster(name workload.SiteName) *forecaster {
 		l.timed = l.timed || (d.Calendar != nil && d.Calendar.Reduce != nil) || (d.Override != nil && d.Override.Power != nil)
 	}
 	return l
+}
+
+// targetPeriods returns the outcomes up to the end of each target's period.
+func (l *forecaster) targetPeriods() map[workload.Instant]lookahead.Outcomes {
+	out := map[workload.Instant]lookahead.Outcomes{}
+	for d := range l.Policy.OfKind(config.KindTarget) {
+		if t := d.Target; t.Per != "" && (t.Scope == nil || cmp.Or(t.Scope.Site, l.name) == l.name) {
+			_, until := l.periodOf(t)
+			out[until] = l.futureUntil(until, true).Outcomes()
+		}
+	}
+	return out
 }
 
 // futureUntil lists the spans up to an instant. Without guess they end with the published prices.
@@ -196,14 +211,24 @@ func (l *forecaster) minesSolo() bool {
 
 // modesOf lists how a device of a class could mine, ignoring present bans.
 func (s *inventory) modesOf(ci int) lookahead.Device {
-	c := &s.classes[ci]
-	d := lookahead.Device{Idle: c.idle.Watts}
-	for _, o := range c.options {
-		price, _, ok := market.HeldYield(s.Policy, o.Coin, s.View.Quotes, s.Now)
-		m := c.miningMoney(o, price, market.Haircut(s.Policy.Set, o.Coin, s.View.Quotes), s.levy(c.site))
-		if ok && !o.Trial && o.ID != c.key.fails && m.Watts > d.Idle {
-			d.Modes = append(d.Modes, lookahead.Mode{Watts: m.Watts, Gross: min(int64(m.Net()), maxMiningMicro)})
-		}
+	d := lookahead.Device{Idle: s.classes[ci].idle.Watts}
+	for _, m := range s.modes(ci) {
+		d.Modes = append(d.Modes, m)
 	}
 	return d
+}
+
+// modes yields those ways to mine with their coins.
+func (s *inventory) modes(ci int) iter.Seq2[workload.CoinName, lookahead.Mode] {
+	return func(yield func(workload.CoinName, lookahead.Mode) bool) {
+		c := &s.classes[ci]
+		for _, o := range c.options {
+			price, _, ok := market.HeldYield(s.Policy, o.Coin, s.View.Quotes, s.Now)
+			m := c.miningMoney(o, price, market.Haircut(s.Policy.Set, o.Coin, s.View.Quotes), s.levy(c.site))
+			usable := ok && !o.Trial && o.ID != c.key.fails && m.Watts > c.idle.Watts
+			if usable && !yield(o.Coin, lookahead.Mode{Watts: m.Watts, Gross: min(int64(m.Net()), maxMiningMicro)}) {
+				return
+			}
+		}
+	}
 }

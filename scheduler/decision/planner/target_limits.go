@@ -17,6 +17,7 @@ const (
 	LimitDevices   = "devices"
 	LimitCoins     = "minable coins"
 	LimitOtherWork = "other work"
+	LimitTime      = "time left"
 	LimitDwell     = "Cluster.minDwell"
 )
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -42,6 +43,11 @@ func drawTarget(rng *rand.Rand) drawnTarget {
 		{"measure: devices, of: owned", share, true},
 		{"measure: devices, of: active", share, false},
 		{"measure: power, of: active", share, false},
+		{"measure: devices, total: " + oneOf(rng, "gpus", "devices"), share, true},
+		{"measure: devices, of: active, total: devices", share, false},
+		{"measure: power, total: cap", share, true},
+		{"measure: power", fmt.Sprintf("%dW", 100*rng.IntN(90)), true},
+		{"measure: devices", fmt.Sprint(rng.IntN(12), oneOf(rng, " GPUs", " devices")), true},
 		{"measure: revenue, of: active", share, false},
 	}...)
 	key := "max"
@@ -49,7 +55,7 @@ func drawTarget(rng *rand.Rand) drawnTarget {
 		key = "min"
 	}
 	d.fixed = sort.fixed
-	d.doc = fmt.Sprintf("{kind: Target, name: t, use: %s, %s, %s: %s%s}", d.use, sort.keys, key, sort.bound, oneOf(rng, "", ", scope: {site: north}"))
+	d.doc = fmt.Sprintf("{kind: Target, name: t, use: %s, %s, %s: %s%s}", d.use, sort.keys, key, sort.bound, oneOf(rng, "", ", scope: {site: north}", ", per: day", ", per: month"))
 	return d
 }
 
@@ -79,9 +85,19 @@ func (w *world) census(use string) (c census) {
 	return c
 }
 
+// logTargets logs the status of the targets, as the leader does.
+func (w *world) logTargets() {
+	report := &state.TargetsReported{}
+	for _, t := range w.round.Targets() {
+		report.Targets = append(report.Targets, t.Status(w.docs, w.at))
+	}
+	w.do(state.Command{Targets: report})
+}
+
 func (w *world) outlastDwell() {
 	for range 4 {
 		w.run()
+		w.logTargets()
 		w.pass(11 * time.Minute)
 	}
 	w.run()

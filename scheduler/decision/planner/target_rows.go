@@ -1,11 +1,13 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -14,38 +16,45 @@ import (
 // goal is a target in the numbers of one round.
 type goal struct {
 	*config.Target
-	min, max workload.PPM // A negative bound is none.
+	bounds config.Bounds // These are today's bounds.
 	// part selects the work of the target's use. aside is its amount outside the decision.
 	part  decide.Row
 	aside int64
-	// moving says that the total is the work of the plan. Otherwise it is total.
+	// moving says that the total is the work of the plan. Only a period then uses total, as the mean so far.
 	moving bool
 	total  int64
-	whole  string // whole names the total.
+	whole  string  // whole names the total.
+	period *period // period is nil if the bounds hold at every instant.
 }
 
 func (rb *rowBuilder) addTarget(doc config.Key, t *config.Target) {
 	if Unsupported(config.Document{Target: t}) != "" {
 		return // stored by hand or by a later version; listed as such on the targets page
 	}
-	lo, hi, hasMin, hasMax := t.BoundsAt(rb.Now, TargetZone(rb.Policy.Set, t))
+	bounds := t.BoundsAt(rb.Now, TargetZone(rb.Policy.Set, t))
 	classes, ok := rb.inventory.scopeOf(t.Scope)
 	if ok && t.Use != allTrain {
 		classes, ok = rb.inventory.withoutFailing(classes)
 	}
-	if !ok || (!hasMin && !hasMax) {
+	if !ok || !bounds.Any() {
 		return
 	}
-	g := &goal{Target: t, min: -1, max: -1, part: rb.partOf(t, classes)}
+	g := &goal{Target: t, bounds: bounds, part: rb.partOf(t, classes)}
 	rb.setTotal(g)
-	if hasMin {
-		g.min = lo
-		rb.addBound(rowName{kind: doc.Kind, name: doc.Name, goal: g, sense: decide.AtLeast}, lo)
+	g.period = rb.newPeriod(doc.Name, g)
+	if bounds.Min != nil {
+		rb.addBound(rowName{kind: doc.Kind, name: doc.Name, goal: g, sense: decide.AtLeast}, *bounds.Min)
 	}
-	if hasMax {
-		g.max = hi
-		rb.addBound(rowName{kind: doc.Kind, name: doc.Name, goal: g, sense: decide.AtMost}, hi)
+	if bounds.Max != nil {
+		rb.addBound(rowName{kind: doc.Kind, name: doc.Name, goal: g, sense: decide.AtMost}, *bounds.Max)
 	}
+}
+
+// terms returns what the log keeps of the goal.
+func (g *goal) terms() state.TargetTerms {
+	in := cmp.Or(g.Scope, &config.Scope{})
+	subject := strings.Join([]string{g.Use, string(in.Site), string(in.Hall), string(in.Model)}, " ")
+	return state.TargetTerms{Subject: strings.TrimSpace(subject), Measure: g.Measure, Whole: g.whole, Per: g.Per, Bounds: g.bounds}
 }
 
 // partOf returns a target's row without its bound.
@@ -68,32 +77,51 @@ func (g *goal) mines() bool {
 	return g.part.Part == decide.PartMining || g.part.Part == decide.PartCoin
 }
 
+func bySense[T any](sense decide.Sense, floor, ceiling T) T {
+	if sense == decide.AtLeast {
+		return floor
+	}
+	return ceiling
+}
+
 // rounding keeps a whole amount within the bound.
 func rounding(sense decide.Sense) workload.Rounding {
-	if sense == decide.AtLeast {
-		return workload.Up
+	return bySense(sense, workload.Up, workload.Down)
+}
+
+// asking returns a row's name with what its bound asks for in this round.
+func (rb *rowBuilder) asking(n rowName, bound config.Bound) rowName {
+	switch g := n.goal; {
+	case g.period != nil:
+		amount, reachable := rb.pace(g, n.sense)
+		n.outOfReach = !reachable
+		if g.moving && n.sense == decide.AtMost && bound.Value > 0 {
+			n.seeks = min(max(shareOf(amount, g.total), 1), workload.One)
+		} else {
+			n.amount = amount
+		}
+	case g.moving:
+		n.seeks = workload.PPM(bound.Value)
+	default:
+		n.amount = bound.Amount(g.total, rounding(n.sense))
 	}
-	return workload.Down
+	return n
 }
 
 // addBound adds the row of a floor or a ceiling.
-func (rb *rowBuilder) addBound(n rowName, share workload.PPM) {
+func (rb *rowBuilder) addBound(n rowName, bound config.Bound) {
+	n = rb.asking(n, bound)
 	g := n.goal
-	if g.moving {
-		n.seeks = share
-	} else {
-		n.amount = share.Of(g.total, rounding(n.sense))
-	}
 	row := g.part
 	row.Sense, row.Limit = n.sense, min(max(n.amount-g.aside, 0), maxMiningMicro)
-	ofGPUs := !g.moving && g.Measure == config.MeasureDevices
+	ofGPUs := !g.moving && g.Measure == config.MeasureDevices && g.ChosenTotal() == "" && g.Per == ""
 	switch {
 	case !g.moving && g.total == 0: // The row asks for nothing, but the target is still reported.
 		row.Sense, row.Limit = decide.AtLeast, 0
 	case n.seeks > 0 && n.sense == decide.AtMost:
 		row = rb.replacing(g)
 	case ofGPUs && row.Part == decide.PartJobs: // The solver is fastest with this kind.
-		row = decide.Row{Kind: decide.RowAIShare, Tier: row.Tier, Sense: n.sense, Measure: decide.MeasureOwned, SharePPM: int64(share), Classes: row.Classes}
+		row = decide.Row{Kind: decide.RowAIShare, Tier: row.Tier, Sense: n.sense, Measure: decide.MeasureOwned, SharePPM: bound.Value, Classes: row.Classes}
 	case ofGPUs && row.Part == decide.PartTenant && n.sense == decide.AtMost && g.Scope == nil:
 		// A plain ceiling on a tenant is a contract and does not yield.
 		tenant := rb.tenants[row.Tenant]

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -13,6 +14,11 @@ import (
 // setTotal finds the total of a goal, and narrows its part to the classes that count.
 func (rb *rowBuilder) setTotal(g *goal) {
 	ofCoin := g.part.Part == decide.PartCoin
+	if g.ChosenTotal() == config.TotalCap {
+		g.aside, _ = rb.workAside(g)
+		g.total, g.whole = rb.capacity(g), "available"
+		return
+	}
 	if g.Measure != config.MeasureDevices {
 		g.moving, g.whole = true, "of all work"
 		if ofCoin {
@@ -30,7 +36,12 @@ func (rb *rowBuilder) setTotal(g *goal) {
 	for _, ci := range classes {
 		g.total += int64(len(rb.inventory.classes[ci].devices))
 	}
-	if g.moving = g.Of == config.OfActive; g.moving && ofCoin {
+	if g.Unit() != config.UnitPPM || g.Per != "" {
+		var working int64
+		g.aside, working = rb.workAside(g)
+		g.total += working
+	}
+	if g.moving = g.Of == config.OfActive && g.Unit() == config.UnitPPM; g.moving && ofCoin {
 		g.whole = "mining " + g.whole
 	} else if g.moving {
 		g.whole = "working " + g.whole
@@ -44,6 +55,14 @@ func (rb *rowBuilder) countedDevices(g *goal) (classes []int, name string) {
 		return slices.DeleteFunc(s.listed(g.part.Classes), func(ci int) bool { return !keep(s.classes[ci]) })
 	}
 	gpus := where(func(c class) bool { return c.kind == workload.GPU })
+	switch g.ChosenTotal() {
+	case config.TotalGPUs:
+		return gpus, "GPUs"
+	case config.TotalASICs:
+		return where(func(c class) bool { return c.kind != workload.GPU }), "ASICs"
+	case config.TotalDevices:
+		return s.listed(g.part.Classes), "devices"
+	}
 	if g.part.Part == decide.PartCoin {
 		coin := rb.coins[g.part.Coin]
 		able := where(func(c class) bool {
@@ -58,6 +77,70 @@ func (rb *rowBuilder) countedDevices(g *goal) (classes []int, name string) {
 		return s.listed(g.part.Classes), "ASICs"
 	}
 	return where(func(c class) bool { return c.trainable() }), "GPUs"
+}
+
+// workAside sums the work that goes on outside the decision, such as jobs on a drained node: that of the goal's use,
+// and all of it.
+func (rb *rowBuilder) workAside(g *goal) (part, all int64) {
+	kinds := map[workload.DeviceKind]bool{}
+	for _, ci := range rb.inventory.listed(g.part.Classes) {
+		kinds[rb.inventory.classes[ci].kind] = true
+	}
+	for id := range rb.excluded.fixed { // The order does not matter for sums.
+		d := rb.View.Devices.Ref(id)
+		_, inside := rb.inventory.place[id]
+		works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
+		if inside || !works || !d.In(g.Scope) || g.Measure == config.MeasureDevices && !kinds[d.Kind] {
+			continue
+		}
+		use := ofCoin + string(d.Work.Coin)
+		if d.Use.Kind == workload.Training {
+			use = ofTenant + string(d.Work.Tenant)
+		}
+		amount := g.part.Measure.Pick(1, rb.excluded.draw(id), 0)
+		all += amount
+		if isPart(use, g.Use) {
+			part += amount
+		}
+	}
+	return part, all
+}
+
+// capacity sums the written caps of a goal's sites, or of its hall. A place without a cap counts with the most that
+// its devices can draw.
+func (rb *rowBuilder) capacity(g *goal) (watts int64) {
+	full := map[workload.SiteName]int64{}
+	for _, ci := range rb.inventory.listed(g.part.Classes) {
+		c := &rb.inventory.classes[ci]
+		each := c.idle.Watts
+		for _, m := range rb.inventory.modes(ci) {
+			each = max(each, m.Watts)
+		}
+		if p := rb.Policy.JobProfile(c.key.model); c.trainable() && p != nil && p.Training != nil {
+			each = max(each, market.MeterWatts(p.Training.Power, c.pue)+c.nodeRise)
+		}
+		full[c.site] += each * int64(len(c.devices))
+	}
+	for name, draw := range full { // The order does not matter for a sum.
+		watts = workload.AddClamped(watts, cmp.Or(writtenCap(rb.Policy.Site(name), g.Scope), draw))
+	}
+	return min(watts, maxMiningMicro)
+}
+
+// writtenCap returns the cap of a scope's hall or else of the site, or 0.
+func writtenCap(site *config.Site, in *config.Scope) int64 {
+	if site == nil {
+		return 0
+	}
+	if in == nil || in.Hall == "" {
+		return site.Power.Cap
+	}
+	for _, h := range site.Power.Halls {
+		if h.Name == in.Hall {
+			return h.Cap
+		}
+	}
+	return 0
 }
 
 // listed returns a copy of a row's classes, which are all if it names none.

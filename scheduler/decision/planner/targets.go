@@ -6,6 +6,7 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -15,11 +16,12 @@ type Target struct {
 	Use      string
 	Actual   workload.PPM
 	Min, Max workload.PPM // negative = none
-	// Amount is what the use has of Total, in devices, watts or micro per hour. Whole names the total, such as "GPUs".
+	Terms    state.TargetTerms
+	// Amount is what the use has of Total now, in devices, watts or micro per hour.
 	Amount, Total int64
-	Whole         string
-	Measure       config.Measure
-	Code          string
+	// Past holds the means of the present period. If it has any time, Actual is their share.
+	Past state.TargetMean
+	Code string
 	// Best is the share that no plan can better, as far as is proven, and Limits
 	// what stands in the way; of a target that is missed. Best is -1 where nothing is
 	// proven.
@@ -28,6 +30,8 @@ type Target struct {
 	Cost   Cost
 	From   config.Date // of one that is still to come
 	Why    string      // of TargetEmpty: why the share is 0 of 0
+	// NoDevices says that the total is empty for lack of devices, and not of work.
+	NoDevices bool
 }
 
 // What a target is called that counts for nothing now.
@@ -42,6 +46,9 @@ const (
 	TargetMetCost         decide.TargetCode = "TARGET_MET_COST"
 	TargetBelowResolution decide.TargetCode = "BELOW_RESOLUTION"
 )
+
+// TargetBehind says that a period's mean lies outside its bounds, and that the plan does not make up for it.
+const TargetBehind decide.TargetCode = "TARGET_BEHIND"
 
 // Price enters what a target costs; where it holds, its code says whether it has
 // a price.
@@ -78,11 +85,21 @@ func (r *Round) Targets() []Target {
 
 // standing returns a target's figures under the plan.
 func (r *Round) standing(name string, g *goal) Target {
-	t := Target{Name: name, Use: g.Use, Measure: g.Measure, Whole: g.whole, Min: g.min, Max: g.max, Code: string(decide.TargetNotBinding)}
+	t := Target{Name: name, Use: g.Use, Terms: g.terms(), Code: string(decide.TargetNotBinding)}
 	t.Amount, t.Total = r.Board.reached(g, r.Result.Plan)
-	t.Actual = shareOf(t.Amount, t.Total)
+	t.Actual, t.Min, t.Max = t.ShareNow(), g.bounds.Min.Share(t.Total), g.bounds.Max.Share(t.Total)
+	if g.Measure == config.MeasureRevenue {
+		t.Terms.Currency = r.Board.Cluster.Currency
+	}
+	if g.period != nil && g.period.past.Millis > 0 {
+		t.Past = g.period.past
+		t.Actual = t.Past.Share(t.Past.Amount)
+	}
 	return t
 }
+
+// ShareNow returns the share at this instant, also of a target that bounds a mean.
+func (t *Target) ShareNow() workload.PPM { return shareOf(t.Amount, t.Total) }
 
 func shareOf(part, total int64) workload.PPM {
 	return workload.PPM(workload.MulDiv(part, int64(workload.One), max(total, 1), workload.Down))
@@ -95,25 +112,32 @@ func (r *Round) checkBound(t *Target, row int) {
 		return
 	}
 	noWork := t.Total == 0 && n.seeks > 0 && n.sense == decide.AtLeast && !b.canGrow(n.goal.part, r.Result.Plan)
+	short, p := n.slack(t.Amount, t.Total) < 0 || noWork, n.goal.period
 	switch {
 	case t.Total == 0 && !n.goal.moving:
-		t.Code, t.Why = TargetEmpty, WhyNoDevices
-	case n.slack(t.Amount, t.Total) < 0 || noWork:
+		t.Code, t.Why, t.NoDevices = TargetEmpty, "its scope has no GPU that can take a job", true
+		if n.goal.ChosenTotal() == config.TotalASICs {
+			t.Why = "its scope has no ASIC that can work"
+		}
+	case p != nil && p.lags(n.sense) && (short || n.outOfReach):
+		t.Code, t.Best, t.Limits = string(TargetBehind), -1, []string{LimitTime}
+		if short {
+			t.Limits = r.limits(rep)
+		}
+	case p == nil && short:
 		t.Code, t.Best, t.Limits = string(decide.TargetUnattainable), -1, r.limits(rep)
 		if rep.Short > 0 {
 			t.Code, t.Best = string(rep.Code), b.bestShare(rep, t.Total)
 		}
 	case rep.Code != decide.TargetNotBinding:
 		t.Code = string(decide.TargetMet)
+	case p != nil: // The period has a total, even if this instant has none.
 	case t.Total == 0 && n.goal.part.Part == decide.PartCoin:
 		t.Code, t.Why = TargetEmpty, "nothing in its scope mines"
 	case t.Total == 0:
 		t.Code, t.Why = TargetEmpty, "no device in its scope works"
 	}
 }
-
-// WhyNoDevices is the reason of an empty target whose total has no devices.
-const WhyNoDevices = "its scope has no GPU that can take a job"
 
 // reportOf returns the solver's report on a row. A tenant's hard limit has none, and gets one by whether it binds.
 func (r *Round) reportOf(row int) decide.TargetReport {
@@ -148,5 +172,15 @@ func (t *Target) WorseThan(other Target) bool {
 }
 
 func rank(c decide.TargetCode) int {
-	return slices.Index([]decide.TargetCode{decide.TargetNotBinding, decide.TargetMet, decide.TargetMissed, decide.TargetConflict, decide.TargetUnattainable}, c)
+	return slices.Index([]decide.TargetCode{decide.TargetNotBinding, decide.TargetMet, TargetBehind, decide.TargetMissed, decide.TargetConflict, decide.TargetUnattainable}, c)
+}
+
+// Status returns the target as the log keeps it from an instant on.
+func (t *Target) Status(policy *config.Set, at workload.Instant) state.TargetStatus {
+	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: t.Name})
+	zone := TargetZone(policy, d.Target)
+	_, midnight := config.PeriodOf("day", at, zone)
+	return state.TargetStatus{Name: t.Name, Day: string(config.DateOf(at, zone)), Ends: midnight, Min: t.Min, Max: t.Max, Reached: t.ShareNow(),
+		Cost: t.Cost.Rate, Unpriced: !t.Cost.Known, Unclear: t.Cost.Unclear, Code: t.Code, Limits: t.Limits,
+		Count: &state.TargetCount{TargetTerms: t.Terms, Amount: t.Amount, Total: t.Total, Missed: t.Missed()}}
 }

@@ -136,7 +136,7 @@ func HoursAhead(v *state.View, policy *config.Set, name string, now workload.Ins
 // InactiveTarget describes a target that has no effect now: it has not begun, is over, or has an empty scope.
 func InactiveTarget(policy *config.Set, d config.Document, now workload.Instant) planner.Target {
 	t := planner.Target{Name: d.Name, Use: d.Target.Use, Min: -1, Max: -1, Code: planner.TargetEmpty}
-	if _, _, hasMin, hasMax := d.Target.BoundsAt(now, planner.TargetZone(policy, d.Target)); hasMin || hasMax {
+	if d.Target.BoundsAt(now, planner.TargetZone(policy, d.Target)).Any() {
 		return t
 	}
 	t.Code = planner.TargetOver
@@ -153,14 +153,10 @@ func (a Ahead) Price(v *state.View, policy *config.Set, name string, now, wall w
 	most, _ := pricingEffort(v.Devices.Len())
 	for i := range dates {
 		date := &dates[i]
-		date.Target = planner.Target{Name: name, Use: d.Target.Use, Min: -1, Max: -1}
-		if lo, hi, hasMin, hasMax := d.Target.BoundsAt(date.At, planner.TargetZone(policy, d.Target)); hasMin || hasMax {
-			if hasMin {
-				date.Target.Min = lo
-			}
-			if hasMax {
-				date.Target.Max = hi
-			}
+		bounds := d.Target.BoundsAt(date.At, planner.TargetZone(policy, d.Target))
+		date.Target = planner.Target{Name: name, Use: d.Target.Use, Min: -1, Max: -1, Terms: state.TargetTerms{Bounds: bounds, Per: d.Target.Per}}
+		if d.Target.Unit() == config.UnitPPM {
+			date.Target.Min, date.Target.Max = bounds.Min.Share(0), bounds.Max.Share(0)
 		}
 		if i >= len(dates)-most && v.Devices.Len() <= costLimit {
 			a.priceDay(date, v, policy, now, wall)
@@ -189,7 +185,8 @@ func (a Ahead) priceDay(date *TargetDate, v *state.View, policy *config.Set, now
 			if t.Name != name {
 				continue
 			}
-			reached += int64(t.Actual) * sp.hours
+			reached += int64(t.ShareNow()) * sp.hours
+			date.Target.Terms, date.Target.Total, date.Target.Min, date.Target.Max = t.Terms, t.Total, t.Min, t.Max
 			if date.Target.Code == "" || t.WorseThan(date.Target) {
 				date.Target.Code, date.Target.Best, date.Target.Limits = t.Code, t.Best, t.Limits
 			}

@@ -152,33 +152,6 @@ func checkCooling(path string, c *Cooling, bad report) {
 	}
 }
 
-func (t *Target) check(bad report) {
-	checkScope("scope", t.Scope, bad, notNarrowing[KindTarget]...)
-	if t.Min == nil && t.Max == nil && len(t.Glide) == 0 {
-		bad("", "needs min, max or glide")
-	}
-	if t.Min != nil && len(t.Glide) > 0 {
-		bad("glide", "replaces min: give one of them, not both")
-	}
-	if t.Min != nil && t.Max != nil && *t.Min > *t.Max {
-		bad("min", "%s is above max %s", showShare(*t.Min), showShare(*t.Max))
-	}
-	for i, g := range t.Glide {
-		if i > 0 && g.Date <= t.Glide[i-1].Date {
-			bad(fmt.Sprintf("glide[%d].date", i), "%s is not after %s, the date before", g.Date, t.Glide[i-1].Date)
-		}
-		if t.Max != nil && g.Min > *t.Max {
-			bad(fmt.Sprintf("glide[%d].min", i), "%s is above max %s", showShare(g.Min), showShare(*t.Max))
-		}
-	}
-	if t.From != "" && t.Until != "" && t.From > t.Until {
-		bad("until", "%s is before from %s", t.Until, t.From)
-	}
-	if t.Tier > 100 {
-		bad("tier", "must be at most 100")
-	}
-}
-
 func showShare(p workload.PPM) string { return showDecimal(int64(p), 4) + "%" }
 
 func (o *Override) check(bad report) {

@@ -230,7 +230,7 @@ type Scope struct {
 type Measure string
 
 const (
-	MeasureDevices Measure = "devices" // training-capable ones only
+	MeasureDevices Measure = "devices"
 	MeasurePower   Measure = "power"
 	MeasureRevenue Measure = "revenue"
 )
@@ -243,24 +243,26 @@ const (
 	OfActive Of = "active" // those in any use but parked or out of order
 )
 
-// Target is a share of the scope that a use must have at least or at most.
+// Target is a share or an amount that a use must have at least or at most.
 type Target struct {
-	Scope   *Scope        `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which it applies"`
-	Measure Measure       `json:"measure" doc:"measure,enum:devices|power|revenue,required,the counted quantity: devices, watts at the meter, or revenue; devices counts those that can train; a mining target counts all devices if its scope has none that can train"`
-	Of      Of            `json:"of" doc:"of,enum:owned|active,required,the base of the share: owned counts all GPUs that can take a job now, which excludes broken, silent and manually parked GPUs; active counts the working GPUs; power and revenue always count the working GPUs"`
-	Use     string        `json:"use" doc:"use,use,required,the use that gets the share: jobs, mining, one coin, or the jobs of one tenant"`
-	Min     *workload.PPM `json:"min,omitempty" doc:"min,share,none,the least share; give this or glide"`
-	Max     *workload.PPM `json:"max,omitempty" doc:"max,share,none,the greatest share"`
-	Glide   []GlidePoint  `json:"glide,omitempty" doc:"glide,,none,a min that moves evenly from day to day between points and then stays"`
-	Tier    int           `json:"tier,omitempty" doc:"tier,int,=3,its rank when targets conflict: the highest tier yields first; at most 100"`
-	From    Date          `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
-	Until   Date          `json:"until,omitempty" doc:"until,date,for good,the last day"`
+	Scope   *Scope       `json:"scope,omitempty" doc:"scope,,everywhere,the part of the fleet in which it applies"`
+	Measure Measure      `json:"measure" doc:"measure,enum:devices|power|revenue,required,the counted quantity: devices, watts at the meter, or revenue"`
+	Of      Of           `json:"of" doc:"of,enum:owned|active,owned,owned counts the devices that can work now, which excludes broken, silent and manually parked ones; active counts the working ones; only a share of devices heeds it"`
+	Total   Total        `json:"total,omitempty" since:"13" doc:"total,enum:gpus|asics|devices|cap,by measure and use,the total of the share; without it, devices are the GPUs, or the ASICs in a scope without GPUs, or those that can mine the coin; power and revenue are those of all work, or for a coin those of mining"`
+	Use     string       `json:"use" doc:"use,use,required,the use that gets the share: jobs, mining, one coin, or the jobs of one tenant"`
+	Min     *Bound       `json:"min,omitempty" doc:"min,bound,none,the least share or amount; give this or glide"`
+	Max     *Bound       `json:"max,omitempty" doc:"max,bound,none,the greatest share or amount"`
+	Per     string       `json:"per,omitempty" since:"13" doc:"per,enum:day|month|year,every instant,the period whose mean must keep the bounds; Sluice picks its cheapest hours"`
+	Glide   []GlidePoint `json:"glide,omitempty" doc:"glide,,none,a min that moves evenly from day to day between points and then stays"`
+	Tier    int          `json:"tier,omitempty" doc:"tier,int,=3,its rank when targets conflict: the highest tier yields first; at most 100"`
+	From    Date         `json:"from,omitempty" doc:"from,date,at once,the first day, in the site's time zone"`
+	Until   Date         `json:"until,omitempty" doc:"until,date,for good,the last day"`
 }
 
-// GlidePoint is a share from the beginning of a day in the scope's zone.
+// GlidePoint is a minimum from the beginning of a day in the scope's zone.
 type GlidePoint struct {
-	Date Date         `json:"date" doc:"date,date,required,the day, later than the previous point's"`
-	Min  workload.PPM `json:"min" doc:"min,share,required,the least share on that day"`
+	Date Date  `json:"date" doc:"date,date,required,the day, later than the previous point's"`
+	Min  Bound `json:"min" doc:"min,bound,required,the least share or amount on that day"`
 }
 
 // Override is a person acting now: exactly one of Use, Power and Freeze.

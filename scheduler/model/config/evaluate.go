@@ -137,33 +137,6 @@ func NextEdge(at workload.Instant, zone *time.Location, minutes []int, days int,
 	return 0, false
 }
 
-// BoundsAt returns the target's bounds at an instant in its scope's zone.
-func (t *Target) BoundsAt(at workload.Instant, zone *time.Location) (lo, hi workload.PPM, hasMin, hasMax bool) {
-	today := Date(at.Time().In(zone).Format(time.DateOnly))
-	if t.From != "" && today < t.From || t.Until != "" && today > t.Until {
-		return 0, 0, false, false
-	}
-	if t.Max != nil {
-		hi, hasMax = *t.Max, true
-	}
-	if t.Min != nil {
-		return *t.Min, hi, true, hasMax
-	}
-	for i := len(t.Glide) - 1; i >= 0; i-- {
-		g := t.Glide[i]
-		if today < g.Date {
-			continue
-		}
-		lo, hasMin = g.Min, true
-		if i+1 < len(t.Glide) {
-			next := t.Glide[i+1]
-			lo += workload.PPM(workload.MulDiv(int64(next.Min-g.Min), daysBetween(g.Date, today), max(daysBetween(g.Date, next.Date), 1), workload.Down))
-		}
-		break
-	}
-	return lo, hi, hasMin, hasMax
-}
-
 func daysBetween(a, b Date) int64 {
 	from, err1 := time.Parse(time.DateOnly, string(a))
 	to, err2 := time.Parse(time.DateOnly, string(b))

@@ -235,16 +235,15 @@ until: 2027-12-31
 		"2026-11-30T23:59:59-05:00": -1, "2026-12-01T00:00:00-05:00": 50_000, "2026-12-02T12:00:00-05:00": 65_000, "2026-12-10T23:59:00-05:00": 185_000,
 		"2026-12-11T00:00:00-05:00": 200_000, "2026-12-12T00:00:00-05:00": 150_000, "2027-06-01T00:00:00-04:00": 100_000,
 	} {
-		lo, hi, hasMin, hasMax := target.BoundsAt(at(t, text), zone)
-		if want == -1 && hasMin || want >= 0 && (!hasMin || lo != want) || !hasMax || hi != 600_000 {
-			t.Errorf("%s: %d %v, %d %v", text, lo, hasMin, hi, hasMax)
+		if got := target.BoundsAt(at(t, text), zone); got.Min.Share(0) != want || got.Max.Share(0) != 600_000 {
+			t.Errorf("%s: got %s, want %d ppm to 60 %%", text, got.InWords(), want)
 		}
 	}
-	if _, _, hasMin, hasMax := target.BoundsAt(at(t, "2028-01-01T05:00:00Z"), zone); hasMin || hasMax {
+	if target.BoundsAt(at(t, "2028-01-01T05:00:00Z"), zone).Any() {
 		t.Error("goes on after its last day")
 	}
 	zero := one(t, "kind: Target\nname: t\nmeasure: power\nof: active\nuse: mining\nmin: 0%\nmax: 0%\n").Target
-	if _, hi, hasMin, hasMax := zero.BoundsAt(0, time.UTC); hi != 0 || !hasMin || !hasMax {
+	if got := zero.BoundsAt(0, time.UTC); got.Min.Share(0) != 0 || got.Max.Share(0) != 0 {
 		t.Error("zero is a bound")
 	}
 }

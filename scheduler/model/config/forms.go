@@ -26,6 +26,7 @@ var Forms = []Form{
 	{Unit: "threshold", Name: "bound of a tier", Example: "20MWh", Units: []string{"kWh", "kWh/day", "kWh/kW", "kW"}, Accepts: "energy in a month, for each of its days or each kW of its peak; or power"},
 	{Unit: "hashrate", Name: "hashrate", Example: "46.4MH/s", Units: []string{"H/s", "kH/s", "MH/s", "GH/s", "TH/s", "PH/s", "Sol/s", "kSol/s"}},
 	{Unit: "share", Name: "share", Example: "20%", Units: []string{"%"}, Accepts: "from 0% to 100%"},
+	{Unit: "bound", Name: "share or amount", Example: "20%", Units: []string{"%", "W", "kW", "MW", "GPUs", "ASICs", "devices"}, Accepts: "a share from 0% to 100%, or an amount such as 200kW or 16 GPUs"},
 	{Unit: "change", Name: "change", Example: "50%", Units: []string{"%"}, Accepts: "may exceed 100%"},
 	{Unit: "span", Name: "duration", Example: "30m", Units: []string{"ms", "s", "m", "h", "d"}, Accepts: "also joined, as in 2h30m"},
 	{Unit: "gpus", Name: "devices", Example: "64 GPU", Units: []string{"GPU"}},

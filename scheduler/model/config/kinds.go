@@ -77,7 +77,7 @@ reduce: {to: 60kW}
 window: {days: mon-fri, hours: "17:00-21:00", ramp: 2m}
 `},
 	KindTarget: {
-		For: "A minimum or maximum share of the fleet for one use. Finance may write these. " +
+		For: "A minimum or maximum for one use, as a share or an amount. Finance may write these. " +
 			"`sluice policy plan` shows a target's cost, now and on the days when it begins or rises. `sluice target list` shows whether it is met, and `sluice target history` shows its past cost. " +
 			"Two conflicting targets are refused, unless their tiers say which of them yields.",
 		Name: "its name",

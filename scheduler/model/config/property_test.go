@@ -104,6 +104,8 @@ func drawScalar(t *rapid.T, v reflect.Value, unit, label string) {
 		price, _ := parsePrice("1 USD/"+rapid.SampledFrom(priceUnits[name]).Draw(t, label+"/"), priceUnits[name])
 		price.Micro = rapid.Int64Range(-1<<62, 1<<62).Draw(t, label)
 		v.Set(reflect.ValueOf(price))
+	case "bound":
+		v.Set(reflect.ValueOf(Bound{rapid.Int64Range(0, 1e6).Draw(t, label), rapid.SampledFrom([]BoundUnit{UnitPPM, UnitWatt, UnitGPU, UnitASIC, UnitDevice}).Draw(t, label+"/")}))
 	case "threshold":
 		v.Set(reflect.ValueOf(Threshold{rapid.Int64Range(0, 1<<62).Draw(t, label), rapid.SampledFrom([]string{"W", "Wh", "Wh/day", "Wh/kW"}).Draw(t, label+"/")}))
 	case "enum":

@@ -95,6 +95,12 @@ func readScalar(unit string, v reflect.Value, text string) error {
 		p, err := parsePrice(text, priceUnits[name])
 		v.Set(reflect.ValueOf(p))
 		return err
+	case "bound":
+		b, err := ParseBound(text)
+		if err == nil {
+			v.Set(reflect.ValueOf(b))
+		}
+		return err
 	case "threshold":
 		t, err := parseThreshold(text)
 		v.Set(reflect.ValueOf(t))

@@ -29,6 +29,7 @@ func (s *State) mergeCurves(news map[string]market.Curve) {
 type JobLoad struct {
 	Devices, Watts int64
 	Pays           workload.Rate
+	MicroDevices   int64 // MicroDevices is Devices in millionths.
 	// Levels are sample hours, sorted by draw. Each stands for an equal share of the week.
 	Levels []JobLoad
 }
@@ -40,10 +41,11 @@ const (
 
 // loadOf averages sums over a number of milliseconds.
 func loadOf(held, drawn, paid, millis int64) JobLoad {
-	return JobLoad{Devices: held / millis, Watts: drawn / millis, Pays: workload.Rate(workload.MulDiv(paid, workload.HourMillis, millis, workload.Down))}
+	return JobLoad{Devices: held / millis, MicroDevices: workload.MulDiv(held, int64(workload.One), millis, workload.Down),
+		Watts: drawn / millis, Pays: workload.Rate(workload.MulDiv(paid, workload.HourMillis, millis, workload.Down))}
 }
 
-// jobLoads computes the job load of each site that has an energy quota or a demand charge.
+// jobLoads computes the job load of each site that has an energy quota, a demand charge or a period's target.
 func (s *State) jobLoads() map[workload.SiteName]JobLoad {
 	if s.memo == nil { // The state is itself a view, which has them already.
 		return s.JobLoads
@@ -51,7 +53,7 @@ func (s *State) jobLoads() map[workload.SiteName]JobLoad {
 	var out map[workload.SiteName]JobLoad
 	for d := range s.Policy.OfKind(config.KindSite) {
 		site := workload.SiteName(d.Name)
-		if d.Site.EnergyQuota == nil && !slices.ContainsFunc(s.Policy.Contracts(d.Site), (*config.Tariff).HasDemandCharge) {
+		if d.Site.EnergyQuota == nil && !s.Policy.HasPeriodTarget() && !slices.ContainsFunc(s.Policy.Contracts(d.Site), (*config.Tariff).HasDemandCharge) {
 			continue
 		}
 		var millis, held, drawn, paid int64
@@ -90,7 +92,7 @@ func Fork(v *View, past []ledger.Hour, at workload.Instant) *State {
 	s := v.copy()
 	s.memo, s.JobLoads, s.At, s.Schema = newMemo(), nil, max(at, v.At), SchemaVersion
 	s.Requests, s.RequestOrder = map[string]Request{}, nil
-	s.Waiting, s.Finished, s.Targets = slices.Clone(v.Waiting), slices.Clone(v.Finished), nil
+	s.Waiting, s.Finished = slices.Clone(v.Waiting), slices.Clone(v.Finished)
 	s.Book = ledger.New(s.At)
 	s.Book.Parted = true
 	for _, h := range past {

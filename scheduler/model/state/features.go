@@ -88,5 +88,6 @@ const (
 	FeatureUnservedASICs     Feature = Version13 // An ASIC with a profile but without work mines on.
 	FeatureMovableJobs       Feature = Version13 // A job without a checkpoint, or on a drained node, starts elsewhere.
 	FeatureEstimatedProfiles Feature = Version13 // In a new cluster, a GPU without a profile takes jobs by its power limit.
+	FeatureTargetCounts      Feature = Version13 // Targets have amounts, totals and periods, and the log times their misses.
 	FeaturePublicStartTimes  Feature = Version13 // A device's reason keeps the time from which a cap holds.
 )

@@ -31,6 +31,8 @@ type TargetStatus struct {
 	Unclear  bool     `json:"unclear,omitempty"`
 	Code     string   `json:"code"`
 	Limits   []string `json:"limits,omitempty"` // These limits keep the target from being met.
+
+	Count *TargetCount `json:"count,omitempty" since:"13"`
 }
 
 // Missed returns the distance by which the target misses a bound.
@@ -45,7 +47,7 @@ func (t TargetStatus) Missed() workload.PPM {
 	return missed
 }
 
-// TargetDay is the result of one target on one day. It takes about 100 bytes.
+// TargetDay is the result of one target on one day. It takes about 300 bytes.
 type TargetDay struct {
 	Day     string         `json:"day"`
 	Millis  int64          `json:"ms"` // It is the part of the day that is on record.
@@ -55,9 +57,11 @@ type TargetDay struct {
 	Cost    workload.Money `json:"cost"`
 	// Unpriced is the time in ms whose cost is not known.
 	Unpriced int64 `json:"unpriced,omitempty"`
-	// Code and Limits give the reason for the day's largest miss.
+	// Code and Limits give the reason for the day's longest miss. A day without a tally has that of its largest.
 	Code   string   `json:"code,omitempty"`
 	Limits []string `json:"limits,omitempty"`
+
+	Tally TargetTally `json:"tally,omitzero"`
 }
 
 // TargetRecord is the history of a target. It outlives the target.
@@ -96,6 +100,9 @@ func (s *State) applyTargets(c TargetsReported) Result {
 		}
 		r.Now, r.Since = &t, s.At
 		r.Today.Min, r.Today.Max = t.Min, t.Max
+		if t.Count != nil {
+			r.Today.Tally = r.Today.Tally.under(t.Count.TargetTerms)
+		}
 		out[t.Name] = r
 	}
 	s.Targets = out
@@ -110,7 +117,7 @@ func (r TargetRecord) recent(at workload.Instant) bool {
 // startDay closes the day and begins another.
 func (r TargetRecord) startDay(day string) TargetRecord {
 	if r.Today.Millis > 0 {
-		r.Days = append(r.Days, r.Today) // Readers of an older copy never look past its end.
+		r.Days = append(slices.Clip(r.Days), r.Today) // A fork shares the earlier days.
 	}
 	if over := len(r.Days) - TargetDaysKept; over > 0 {
 		r.Days = r.Days[over:]
@@ -138,7 +145,9 @@ func (r TargetRecord) Until(at workload.Instant) TargetRecord {
 	} else {
 		day.Cost += t.Cost.Over(span, workload.Up)
 	}
-	if missed := t.Missed(); missed > r.Worst {
+	if t.Count != nil {
+		day.count(t, span)
+	} else if missed := t.Missed(); missed > r.Worst {
 		r.Worst, day.Code, day.Limits = missed, t.Code, t.Limits
 	}
 	r.Since = at

@@ -7,6 +7,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
+	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -28,9 +29,9 @@ type Variant struct {
 	Days []state.PlayedDay
 	// Today covers the time from now to the first day, if that is tomorrow.
 	Today      *state.PlayedDay
-	Targets    []TargetOutcome
-	DayTargets [][]TargetOutcome // It has one entry for each day.
-	Displaced  []Displaced       // It includes Today.
+	Targets    []replay.TargetOutcome
+	DayTargets [][]replay.TargetOutcome // It has one entry for each day.
+	Displaced  []Displaced              // It includes Today.
 	// Served is the device-milliseconds that the hypothetical work of Assumptions.Demand receives.
 	Served int64
 	// CoinsKnown is false if today's coin prices stand in for those of the days.
@@ -80,10 +81,10 @@ func (w *Service) Compare(ctx context.Context, v *state.View, changes []change.C
 		}
 		runs = append(runs, p)
 		out.Published = min(out.Published, p.publishedUntil)
-		variant := Variant{Days: p.dailyTotals(zone), Targets: p.targetOutcomes(s.period()), Served: p.trace.Usage(v.NextJob, s.period()).Millis, CoinsKnown: p.coinPricesKnown, Notes: notes}
+		variant := Variant{Days: p.dailyTotals(zone), Targets: p.trace.TargetOutcomes(s.period()), Served: p.trace.Usage(v.NextJob, s.period()).Millis, CoinsKnown: p.coinPricesKnown, Notes: notes}
 		for _, day := range variant.Days {
 			_, midnight := config.PeriodOf("day", day.At, zone)
-			variant.DayTargets = append(variant.DayTargets, p.targetOutcomes(workload.Window{From: day.At, Until: midnight}))
+			variant.DayTargets = append(variant.DayTargets, p.trace.TargetOutcomes(workload.Window{From: day.At, Until: midnight}))
 		}
 		shown := s.period()
 		if from == nextHour(tomorrow) {

@@ -2,7 +2,6 @@ package whatif
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -20,7 +19,7 @@ type Cost struct {
 	// WattHours is the energy that the change draws in addition.
 	WattHours int64
 	Displaced []Displaced
-	Targets   []TargetOutcome
+	Targets   []replay.TargetOutcome
 	// Known is false if energy has no price in some of the hours.
 	Known bool
 	// Published is false if some energy prices are estimates.
@@ -43,20 +42,11 @@ type Displaced struct {
 	Pay    workload.Money
 }
 
-// TargetOutcome says how well a Target of the policy was met during a simulated period.
-type TargetOutcome struct {
-	Name string
-	Mean workload.PPM
-	Last replay.Share
-	// Counted is the milliseconds in which the target applies, and Missed those in which it is not met.
-	Counted, Missed int64
-}
-
 // costOf compares a result with a baseline over the simulation's period.
 func (s *simulation) costOf(with, baseline simulationResult) Cost {
 	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
 	return Cost{From: s.from, Until: s.until, Amount: a.Net() - b.Net(), Restart: with.trace.Restart - baseline.trace.Restart, WattHours: b.WattHours - a.WattHours,
-		Displaced: s.displacedJobs(with, baseline, s.period()), Targets: with.targetOutcomes(s.period()),
+		Displaced: s.displacedJobs(with, baseline, s.period()), Targets: with.trace.TargetOutcomes(s.period()),
 		Known: a.Unpriced+b.Unpriced == 0, Published: min(with.publishedUntil, baseline.publishedUntil) >= s.until, Prices: describePrices(s.until, baseline, with)}
 }
 
@@ -81,31 +71,6 @@ func mostDisplaced(jobs []Displaced) []Displaced {
 	return jobs[:min(len(jobs), maxDisplaced)]
 }
 
-// targetOutcomes returns the outcome of each target that applies during a period, sorted by name.
-func (p simulationResult) targetOutcomes(period workload.Window) []TargetOutcome {
-	var out []TargetOutcome
-	for _, name := range slices.Sorted(maps.Keys(p.trace.Targets)) {
-		t, sum := TargetOutcome{Name: name}, int64(0)
-		for _, share := range p.trace.Targets[name] {
-			millis := replay.Overlap(share.Window, period)
-			if millis == 0 {
-				continue
-			}
-			t.Last = share
-			t.Counted += millis
-			sum += int64(share.Actual) * millis
-			if share.Missed() {
-				t.Missed += millis
-			}
-		}
-		if t.Counted > 0 {
-			t.Mean = workload.PPM(sum / t.Counted)
-			out = append(out, t)
-		}
-	}
-	return out
-}
-
 // addSample scales a sampled day's cost to millis milliseconds and adds it. Days must be added in order of time.
 func (c *Cost) addSample(day Cost, millis int64) {
 	scale := func(n int64) int64 { return workload.MulDiv(n, millis, int64(day.Until-day.From), workload.Up) }
@@ -124,14 +89,14 @@ func (c *Cost) addSample(day Cost, millis int64) {
 	}
 	c.Displaced = mostDisplaced(c.Displaced)
 	for _, t := range day.Targets {
-		i := slices.IndexFunc(c.Targets, func(o TargetOutcome) bool { return o.Name == t.Name })
+		i := slices.IndexFunc(c.Targets, func(o replay.TargetOutcome) bool { return o.Name == t.Name })
 		if i < 0 {
 			i = len(c.Targets)
-			c.Targets = append(c.Targets, TargetOutcome{Name: t.Name})
+			c.Targets = append(c.Targets, replay.TargetOutcome{Name: t.Name})
 		}
 		sum, counted := &c.Targets[i], scale(t.Counted)
 		sum.Mean = workload.PPM((int64(sum.Mean)*sum.Counted + int64(t.Mean)*counted) / (sum.Counted + counted))
-		sum.Last = t.Last
+		sum.Last, sum.Limit = t.Last, cmp.Or(t.Limit, sum.Limit)
 		sum.Counted += counted
 		sum.Missed += scale(t.Missed)
 	}

@@ -171,6 +171,7 @@ type Target struct {
 	Name, Code, Text string
 	Cost             workload.Rate
 	Kind             config.Kind // of the document, where it is a Calendar with a floor
+	Next             string      // Next is what to do. It may be empty.
 }
 
 // List returns all incidents: critical ones first, then by cost. An unknown cost ranks above a cost of

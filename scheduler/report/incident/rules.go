@@ -74,7 +74,7 @@ func (l *list) findMissedTargets() {
 			doc.Kind, id = t.Kind, "floor."+t.Name
 		}
 		l.add(Incident{Key: key(TargetMissed, id), Kind: TargetMissed, Code: t.Code, Document: doc, What: t.Name, Text: string(doc.Kind) + " " + t.Name + " " + t.Text, Cost: t.Cost,
-			Next: "remove the limit that blocks it, or lower its goal", Command: getDocument(doc)})
+			Next: cmp.Or(t.Next, "remove the limit that blocks it, or lower its goal"), Command: getDocument(doc)})
 	}
 }
 

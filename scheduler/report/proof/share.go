@@ -9,9 +9,10 @@ import (
 )
 
 // Promises reports whether a Target promises a minimum share of one site's devices to mining or to
-// jobs.
+// jobs at every instant.
 func Promises(t *config.Target) bool {
 	return t.Measure == config.MeasureDevices && t.Scope != nil && t.Scope.Site != "" && (t.Min != nil || len(t.Glide) > 0) &&
+		t.Unit() == config.UnitPPM && t.Per == "" &&
 		(t.Use == string(workload.Mining) || t.Use == string(workload.Training))
 }
 
@@ -25,9 +26,9 @@ func (l *listing) target(d config.Document) {
 		return
 	}
 	zone := l.site.Site.Location()
-	if least, _, holds, _ := d.Target.BoundsAt(l.at, zone); holds {
+	if least := d.Target.BoundsAt(l.at, zone).Min; least != nil {
 		month, _ := config.PeriodOf("month", l.at, zone)
-		l.all = append(l.all, Obligation{Subject{Place: PlaceOf(d), Kind: Share, Document: d.Key()}, Terms{Share: least, Period: month}, d})
+		l.all = append(l.all, Obligation{Subject{Place: PlaceOf(d), Kind: Share, Document: d.Key()}, Terms{Share: workload.PPM(least.Value), Period: month}, d})
 	}
 }
 
@@ -57,9 +58,12 @@ func (c *Census) Add(d *state.Device) bool {
 	return true
 }
 
-// Count returns the count of the GPUs. For mining in a scope without GPUs, it counts the other devices.
+// Count returns the count of the target's total. By default that is the GPUs or, for mining without GPUs, the others.
 func (c *Census) Count() state.Count {
-	if c.anyGPU || c.Target.Use != string(workload.Mining) {
+	switch total := c.Target.Total; {
+	case total == config.TotalDevices:
+		return state.Count{Counted: c.gpus.Counted + c.other.Counted, Serving: c.gpus.Serving + c.other.Serving}
+	case total == config.TotalGPUs, total == "" && (c.anyGPU || c.Target.Use != string(workload.Mining)):
 		return c.gpus
 	}
 	return c.other

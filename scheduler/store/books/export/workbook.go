@@ -16,6 +16,8 @@ type Period struct {
 	Payments                 []*sluicev1.Payment
 	Balances                 []*sluicev1.PoolBalance
 	Months                   []*sluicev1.Month
+	Targets                  []*sluicev1.TargetHistory
+	Gain                     []DayGain
 }
 
 // WriteWorkbook writes one sheet for each field of the period.
@@ -47,7 +49,11 @@ func (p Period) WriteWorkbook(out io.Writer) error {
 	for _, s := range []struct {
 		name string
 		rows [][]sheet.Cell
-	}{{"Sites", table(p.Sites, in)}, {"Days", table(p.Days, in)}, {"Tenants", costs}, {"Payments", lots}, {"Corrections", table(p.Corrections, in)}, {"Months", months}, {"Pools", balanceRows(p.Balances)}} {
+	}{{"Sites", table(p.Sites, in)}, {"Days", table(p.Days, in)}, {"Tenants", costs}, {"Payments", lots}, {"Corrections", table(p.Corrections, in)}, {"Months", months}, {"Pools", balanceRows(p.Balances)},
+		{"Targets", targetRows(p.Targets, "month", (*sluicev1.TargetHistory).GetMonths, in)},
+		{"Target days", targetRows(p.Targets, "day", (*sluicev1.TargetHistory).GetDays, in)},
+		{"Gain", gainRows(p.Gain, in)},
+	} {
 		sheets = append(sheets, sheet.Sheet{Name: s.name, Rows: s.rows, Heads: 1})
 	}
 	return sheet.WriteSheets(out, sheets...)

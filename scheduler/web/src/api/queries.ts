@@ -85,7 +85,7 @@ export const useTargetCosts = (from: string, to: string, now: number) => useQuer
     const all = await Promise.all([...new Set([...targets.map((t) => t.name), ...past])].sort().map((name) => api.targetHistory(name, days, signal).catch(none)));
     return all.flatMap((h) => {
       const within = h?.days.filter((d) => d.date >= from && d.date <= to) ?? [];
-      return h && within.length ? [{ name: h.name, days: within.length, missed: within.filter((d) => d.code === 'TARGET_MISSED' || d.code === 'TARGET_UNATTAINABLE').length, cost: within.reduce((a, d) => a + d.cost, 0), known: within.some((d) => d.cost_millis > 0) }] : [];
+      return h && within.length ? [{ name: h.name, days: within.length, missed: within.filter((d) => d.code !== '').length, cost: within.reduce((a, d) => a + d.cost, 0), known: within.some((d) => d.cost_millis > 0) }] : [];
     });
   },
 });

@@ -19,8 +19,8 @@ export interface Conversion { currency: string; value: number; scale: number; ra
 export const Conversion: Conversion = { currency: '', value: 0, scale: 0, rate_micro: 0, per_ours: false, feed: '', at_ms: 0, source: '', exact: '', exact_rate: '' };
 export interface Quote { feed: string; value: number; unit: string; at_ms: number; age_ms: number; stale: boolean; scale: number; currency: string; converted: Conversion; exact: string; hash_unit: string }
 export const Quote: Quote = { feed: '', value: 0, unit: '', at_ms: 0, age_ms: 0, stale: false, scale: 0, currency: '', converted: Conversion, exact: '', hash_unit: '' };
-export interface TargetStatus { name: string; use: string; actual_ppm: number; min_ppm: number; max_ppm: number; code: string; text: string; measure: string; of: string; scope: string; cost_micro_per_hour: number; cost_known: boolean; cost_below_resolution: boolean; best_ppm: number; limits: string[]; from: string; tier: number }
-export const TargetStatus: TargetStatus = { name: '', use: '', actual_ppm: 0, min_ppm: 0, max_ppm: 0, code: '', text: '', measure: '', of: '', scope: '', cost_micro_per_hour: 0, cost_known: false, cost_below_resolution: false, best_ppm: 0, limits: [], from: '', tier: 0 };
+export interface TargetStatus { name: string; use: string; actual_ppm: number; min_ppm: number; max_ppm: number; code: string; text: string; measure: string; of: string; scope: string; cost_micro_per_hour: number; cost_known: boolean; cost_below_resolution: boolean; best_ppm: number; limits: string[]; from: string; tier: number; count: string; goal: string; per: string; min_forms: string[] }
+export const TargetStatus: TargetStatus = { name: '', use: '', actual_ppm: 0, min_ppm: 0, max_ppm: 0, code: '', text: '', measure: '', of: '', scope: '', cost_micro_per_hour: 0, cost_known: false, cost_below_resolution: false, best_ppm: 0, limits: [], from: '', tier: 0, count: '', goal: '', per: '', min_forms: [] };
 export interface Condition { state: string; text: string; next: string }
 export const Condition: Condition = { state: '', text: '', next: '' };
 export interface HighestDraw { watts: number; from_ms: number; until_ms: number; micro_per_kw: number; cost: number; above_micro_per_kwh: number; name: string }
@@ -175,10 +175,12 @@ export interface ListTargetsResponse { targets: TargetStatus[]; currency: string
 export const ListTargetsResponse: ListTargetsResponse = { targets: [TargetStatus], currency: '', market_ms: 0, past: [] };
 export interface GetTargetHistoryRequest { name: string; days: number }
 export const GetTargetHistoryRequest: GetTargetHistoryRequest = { name: '', days: 0 };
-export interface TargetDay { date: string; min_ppm: number; max_ppm: number; reached_ppm: number; cost: number; millis: number; cost_millis: number; code: string; text: string }
-export const TargetDay: TargetDay = { date: '', min_ppm: 0, max_ppm: 0, reached_ppm: 0, cost: 0, millis: 0, cost_millis: 0, code: '', text: '' };
-export interface TargetHistory { name: string; currency: string; days: TargetDay[] }
-export const TargetHistory: TargetHistory = { name: '', currency: '', days: [TargetDay] };
+export interface TargetMiss { limit: string; text: string; missed_ms: number }
+export const TargetMiss: TargetMiss = { limit: '', text: '', missed_ms: 0 };
+export interface TargetDay { date: string; min_ppm: number; max_ppm: number; reached_ppm: number; cost: number; millis: number; cost_millis: number; code: string; text: string; missed_ms: number; misses: TargetMiss[]; count: string; goal: string; result: string }
+export const TargetDay: TargetDay = { date: '', min_ppm: 0, max_ppm: 0, reached_ppm: 0, cost: 0, millis: 0, cost_millis: 0, code: '', text: '', missed_ms: 0, misses: [TargetMiss], count: '', goal: '', result: '' };
+export interface TargetHistory { name: string; currency: string; days: TargetDay[]; months: TargetDay[] }
+export const TargetHistory: TargetHistory = { name: '', currency: '', days: [TargetDay], months: [TargetDay] };
 export interface ListPoliciesRequest { kind: string; name: string; preview_limits: boolean }
 export const ListPoliciesRequest: ListPoliciesRequest = { kind: '', name: '', preview_limits: false };
 export interface Policy { kind: string; name: string; yaml: string; revision: number; unstored: boolean; ended_ms: number; begins_ms: number }
@@ -195,8 +197,8 @@ export interface PlannedMove { devices: number; from: string; to: string; model:
 export const PlannedMove: PlannedMove = { devices: 0, from: '', to: '', model: '' };
 export interface DisplacedJob { job: string; gpu_ms: number; pay_micro: number }
 export const DisplacedJob: DisplacedJob = { job: '', gpu_ms: 0, pay_micro: 0 };
-export interface TargetOutcome { name: string; mean_ppm: number; last_ppm: number; min_ppm: number; max_ppm: number; missed_ms: number; counted_ms: number }
-export const TargetOutcome: TargetOutcome = { name: '', mean_ppm: 0, last_ppm: 0, min_ppm: 0, max_ppm: 0, missed_ms: 0, counted_ms: 0 };
+export interface TargetOutcome { name: string; mean_ppm: number; last_ppm: number; min_ppm: number; max_ppm: number; missed_ms: number; counted_ms: number; goal: string; count: string; cause: string; per: string }
+export const TargetOutcome: TargetOutcome = { name: '', mean_ppm: 0, last_ppm: 0, min_ppm: 0, max_ppm: 0, missed_ms: 0, counted_ms: 0, goal: '', count: '', cause: '', per: '' };
 export interface DayCost { from_ms: number; cost: number; known: boolean; prices: string; document: string; date: string; until_ms: number; restart_cost: number; displaced: DisplacedJob[]; targets: TargetOutcome[]; path: boolean; sampled_days: number }
 export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '', until_ms: 0, restart_cost: 0, displaced: [DisplacedJob], targets: [TargetOutcome], path: false, sampled_days: 0 };
 export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; total: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean }

@@ -31,6 +31,9 @@ export function displaced(jobs: DisplacedJob[], currency: string): string {
 /** reached says which share a target reaches in a period, and for how long it is missed. */
 export function reached(t: TargetOutcome): string {
   const bounds = [t.min_ppm >= 0 ? `at least ${share(t.min_ppm)}` : '', t.max_ppm >= 0 ? `at most ${share(t.max_ppm)}` : ''].filter(Boolean).join(' and ');
-  const verdict = t.missed_ms ? `missed for ${range(t.missed_ms)} of ${range(t.counted_ms)}` : `met throughout ${range(t.counted_ms)}`;
-  return `reaches ${share(t.last_ppm)} of ${bounds} in the end, and ${share(t.mean_ppm)} on average; ${verdict}`;
+  const [good, bad] = t.per ? ['on track', 'behind'] : ['met', 'missed'];
+  const verdict = t.missed_ms ? `${bad} for ${range(t.missed_ms)} of ${range(t.counted_ms)}` : `${good} throughout ${range(t.counted_ms)}`;
+  const last = share(t.last_ppm) + (t.count ? ` (${t.count})` : '');
+  const cause = t.cause ? `. ${t.cause.replace(/\.$/, '')}` : '';
+  return `reaches ${last} of ${t.goal || bounds} in the end, and ${share(t.mean_ppm)} on average; ${verdict}${cause}`;
 }

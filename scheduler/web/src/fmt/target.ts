@@ -5,10 +5,13 @@ import { share } from './number';
 export const missedBy = (t: TargetStatus): number =>
   Math.max(0, t.min_ppm >= 0 ? t.min_ppm - t.actual_ppm : 0, t.max_ppm >= 0 ? t.actual_ppm - t.max_ppm : 0);
 
-const codes = ['TARGET_NOT_BINDING', 'TARGET_MET', 'BELOW_RESOLUTION', 'TARGET_MET_COST', 'TARGET_MISSED', 'TARGET_CONFLICT', 'TARGET_UNATTAINABLE'];
+const codes = ['TARGET_NOT_BINDING', 'TARGET_MET', 'BELOW_RESOLUTION', 'TARGET_MET_COST', 'TARGET_BEHIND', 'TARGET_MISSED', 'TARGET_CONFLICT', 'TARGET_UNATTAINABLE'];
 
 /** isMissed goes by the server's word: within what it calls met there may be a device's rounding. */
-export const isMissed = (t: TargetStatus): boolean => (codes.includes(t.code) ? codes.indexOf(t.code) >= 4 : missedBy(t) > 0);
+export const isMissed = (t: TargetStatus): boolean => (codes.includes(t.code) ? codes.indexOf(t.code) >= 4 : t.code !== 'TARGET_EMPTY' && missedBy(t) > 0);
+
+/** missText names a miss. A period's target is only behind until the period ends. */
+export const missText = (t: TargetStatus): string => (t.per ? 'behind' : 'missed');
 
 /** worstFirst orders targets: missed by most, then those that decide something, then the rest. */
 export const worstFirst = (a: TargetStatus, b: TargetStatus): number =>
@@ -16,6 +19,7 @@ export const worstFirst = (a: TargetStatus, b: TargetStatus): number =>
 
 /** wholeOf names what a share is a share of. */
 export function wholeOf(t: TargetStatus): string {
+  if (t.count) return `(${t.count})`;
   switch (t.measure) {
     case 'power': return 'of power';
     case 'revenue': return 'of revenue';
@@ -25,7 +29,7 @@ export function wholeOf(t: TargetStatus): string {
 }
 
 /** ofDevices tells whether a target speaks of the share of GPUs that train, which the pages chart. */
-export const ofDevices = (t: TargetStatus): boolean => t.use === 'training' && t.measure === 'devices' && t.of !== 'active' && !t.scope;
+export const ofDevices = (t: TargetStatus): boolean => t.use === 'training' && t.measure === 'devices' && t.of !== 'active' && !t.scope && !t.per && !t.count.endsWith(' devices');
 
 export const boundsText = (t: TargetStatus): string =>
-  [t.min_ppm >= 0 ? `at least ${share(t.min_ppm)}` : '', t.max_ppm >= 0 ? `at most ${share(t.max_ppm)}` : ''].filter(Boolean).join(', ') || 'no bound';
+  t.goal || [t.min_ppm >= 0 ? `at least ${share(t.min_ppm)}` : '', t.max_ppm >= 0 ? `at most ${share(t.max_ppm)}` : ''].filter(Boolean).join(', ') || 'no bound';

@@ -5,7 +5,7 @@ import type { PolicyPlan, TargetStatus } from '../api/types';
 import { blank, draftOf, freeName } from '../fmt/draft';
 import { cents, share, trueMinus } from '../fmt/number';
 import { barredFrom } from '../fmt/rights';
-import { isMissed, wholeOf, worstFirst } from '../fmt/target';
+import { isMissed, missText, wholeOf, worstFirst } from '../fmt/target';
 import { kindText } from '../fmt/use';
 import { dayOf } from '../fmt/view';
 import { Code, Pending } from '../parts/bits';
@@ -13,6 +13,7 @@ import { Source, Well } from '../parts/known';
 import { Act } from '../parts/Layer';
 import { Limits } from '../parts/Limits';
 import { TargetForm } from '../parts/TargetForm';
+import { TargetMonths } from '../parts/TargetMonths';
 import { TargetPath } from '../parts/TargetPath';
 import { Scale } from '../parts/Targets';
 
@@ -43,17 +44,18 @@ export function Targets() {
       <div className="two even" style={{ marginTop: 0 }}>
         <div className="stackv">
           <section className="card" aria-label="All targets">
-            <p className="verdict" role="status">{list.length === 0 ? 'No target is set.' : missed.length ? <><span className="badge bad">missed</span> {missed.map((t) => t.name).join(', ')}.</> : <Well asks="targets" last="no missed target">The fleet meets every target that counts now.</Well>}</p>
+            <p className="verdict" role="status">{list.length === 0 ? 'No target is set.' : missed.length ? <><span className="badge bad">{[...new Set(missed.map(missText))].join(' or ')}</span> {missed.map((t) => t.name).join(', ')}.</> : <Well asks="targets" last="no missed target">The fleet meets every target that counts now.</Well>}</p>
             <ul className="gauges">{list.map((t) => <Row key={t.name} t={t} on={t === chosen} currency={q.data.currency} pick={pick} />)}</ul>
             <Source asks="targets" command="sluice target list" />
           </section>
           {chosen ? <TargetPath key={chosen.name} target={chosen} draft={plan} now={q.data.market_ms} zone={zone} currency={q.data.currency} /> : null}
+          {chosen ? <TargetMonths name={chosen.name} currency={q.data.currency} /> : null}
           <Limits status={status.data} zone={zone} />
         </div>
         {yaml || name === 'new' ? (
-          <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : { ...blank, name: freeName(named('Target')) }} stored={yaml} taken={named('Target')} today={dayOf(q.data.market_ms, zone)} onOpen={pick} sites={named('Site')} currency={q.data.currency} barred={barred} onPlan={setPlan} onDone={(to) => pick(to, true)}
+          <TargetForm key={(chosen?.name ?? 'new') + yaml} start={yaml ? draftOf(yaml) : { ...blank, name: freeName(named('Target')) }} inForce={chosen} stored={yaml} taken={named('Target')} today={dayOf(q.data.market_ms, zone)} onOpen={pick} sites={named('Site')} currency={q.data.currency} barred={barred} onPlan={setPlan} onDone={(to) => pick(to, true)}
             uses={['training', 'mining', ...named('Coin').map((c) => 'coin/' + c), ...named('Tenant').map((c) => 'tenant/' + c)]} />
-        ) : <section className="card"><p className="note">A target sets the least or the largest share of a use, such as 20 % of the GPUs for AI. “New target…” shows the cost before you set it.</p></section>}
+        ) : <section className="card"><p className="note">A target sets the least or the largest share or amount of a use, such as 20 % of the GPUs or 200 kW for AI. “New target…” shows the cost before you set it.</p></section>}
       </div>
     </div>
   );
@@ -65,7 +67,7 @@ function Row({ t, on, currency, pick }: { t: TargetStatus; on: boolean; currency
     <li className={on ? 'on' : undefined}>
       <div className="line">
         <button type="button" className="pick b" aria-current={on} onClick={() => pick(t.name)}>{t.name}</button>
-        {isMissed(t) ? <span className="badge bad">missed</span> : null}
+        {isMissed(t) ? <span className="badge bad">{missText(t)}</span> : null}
         <span className="sm mut">{[kindText(t.use), t.scope].filter(Boolean).join(', ')}</span>
         <span className="grow" />
         <span className="nw">{counts ? <><b>{share(t.actual_ppm)}</b> <span className="sec">{wholeOf(t)}</span></> : <span className="sec">{t.text}</span>}</span>

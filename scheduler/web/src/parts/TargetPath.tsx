@@ -38,8 +38,8 @@ export function TargetPath({ target: t, draft, now, zone, currency }: { target: 
   const past = history.data?.days ?? [];
   const dates = why.data?.dates ?? [];
   const grid = (): Grid => ({
-    head: ['day', 'at least %', 'at most %', 'reached %', `cost ${currency}`, 'why it was missed'],
-    rows: [...past].reverse().map((d) => [d.date, d.min_ppm >= 0 ? d.min_ppm / 1e4 : '', d.max_ppm >= 0 ? d.max_ppm / 1e4 : '', d.reached_ppm / 1e4, d.cost_millis ? money(d.cost, 2) : 'not known', d.text]),
+    head: ['day', 'at least %', 'at most %', 'reached %', `cost ${currency}`, 'why it was missed', 'hours missed', 'count'],
+    rows: [...past].reverse().map((d) => [d.date, d.min_ppm >= 0 ? d.min_ppm / 1e4 : '', d.max_ppm >= 0 ? d.max_ppm / 1e4 : '', d.reached_ppm / 1e4, d.cost_millis ? money(d.cost, 2) : 'not known', d.text, Math.round(d.missed_ms / 36e3) / 100, d.count]),
   });
   return (
     <Card title={t.name} sub="bounds and reached share, by day; drag to zoom" asks="targets" grid={past.length ? grid : undefined} file={'sluice-target-' + t.name}>

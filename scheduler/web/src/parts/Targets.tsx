@@ -2,7 +2,7 @@ import { useMemo } from 'react';
 import { Link } from '@tanstack/react-router';
 import type { TargetStatus } from '../api/types';
 import { share, trueMinus } from '../fmt/number';
-import { boundsText, isMissed, wholeOf, worstFirst } from '../fmt/target';
+import { boundsText, isMissed, missText, wholeOf, worstFirst } from '../fmt/target';
 import { kindText } from '../fmt/use';
 import { Card, Code } from './bits';
 
@@ -13,7 +13,7 @@ export function Targets({ targets }: { targets: TargetStatus[] }) {
   return (
     <Card title="Targets" sub="whole cluster, worst first" badge={missed ? <span className="badge bad">{missed} missed</span> : null} file="sluice-targets" asks="status" command="sluice target list" grid={list.length ? () => ({
       head: ['target', 'use', 'share of', 'where', 'now %', 'at least %', 'at most %', 'code', 'standing'],
-      rows: list.map((t) => [t.name, t.use, wholeOf(t).replace(/^of /, ''), t.scope || 'everywhere', t.actual_ppm / 1e4, t.min_ppm >= 0 ? t.min_ppm / 1e4 : '', t.max_ppm >= 0 ? t.max_ppm / 1e4 : '', t.code, t.text]),
+      rows: list.map((t) => [t.name, t.use, t.count || wholeOf(t).replace(/^of /, ''), t.scope || 'everywhere', t.actual_ppm / 1e4, t.min_ppm >= 0 ? t.min_ppm / 1e4 : '', t.max_ppm >= 0 ? t.max_ppm / 1e4 : '', t.code, t.text]),
     }) : undefined}>
       {list.length === 0 ? <p className="note">No target is set. <Link className="lnk" to="/targets" search={{ name: 'new' }}>New target…</Link></p> : (
         <ul className="gauges">
@@ -21,7 +21,7 @@ export function Targets({ targets }: { targets: TargetStatus[] }) {
             <li key={t.name}>
               <div className="line">
                 <Link className="b" to="/targets" search={{ name: t.name }}>{t.name}</Link>
-                {isMissed(t) ? <span className="badge bad">missed</span> : null}
+                {isMissed(t) ? <span className="badge bad">{missText(t)}</span> : null}
                 <span className="sm mut">{[kindText(t.use), t.scope].filter(Boolean).join(', ')}</span>
                 <span className="grow" />
                 <span className="nw"><b>{share(t.actual_ppm)}</b> <span className="sec">{wholeOf(t)}</span></span>

@@ -1,0 +1,104 @@
+package lookahead
+
+import "github.com/sluice-project/sluice/workload"
+
+// Work is one thing that a device could do. Watts is its draw above idle, and Amount what it adds to a target.
+type Work struct {
+	Watts, Gross, Amount int64
+	Mines                bool
+}
+
+// Lot is a group of like devices that could serve a target.
+type Lot struct {
+	// Now and Later count the devices in millionths: in the present span, and on average after it.
+	Now, Later int64
+	// Counted is the work that serves the target. Other is what the devices could do instead, besides resting.
+	Counted, Other []Work
+}
+
+// Supply lists what the spans of a period could add to a target, and at which cost.
+type Supply []portion
+
+// portion is one lot in one span. mean is what it adds to the period's mean, and now to the present amount.
+type portion struct{ cost, mean, now int64 }
+
+// maxCost bounds the net that a thousand units of a target cost in an hour.
+const maxCost = 1 << 60
+
+// Supply prices the lots of a site in each span.
+func (o Outcomes) Supply(lots []Lot) (out Supply) {
+	seconds := int64(0)
+	for _, s := range o.spans {
+		seconds += s.Seconds
+	}
+	for i := range o.spans {
+		s := &o.spans[i]
+		microwatts := workload.MulDiv(s.Cap, int64(workload.One), 1, workload.Down)
+		for _, lot := range lots {
+			work, net := s.best(lot.Counted)
+			devices := lot.Later
+			if i == 0 {
+				devices = lot.Now
+			}
+			if s.Cap >= 0 && work.Watts > 0 {
+				devices = min(devices, microwatts/work.Watts)
+				microwatts -= devices * work.Watts
+			}
+			amount := workload.MulDiv(devices, work.Amount, 1, workload.Down)
+			if amount <= 0 {
+				continue
+			}
+			_, forgone := s.best(lot.Other)
+			cost := workload.MulDiv(max(forgone, 0)-net, 1000, work.Amount, workload.Up)
+			p := portion{cost: min(max(cost, -maxCost), maxCost), mean: workload.MulDiv(amount, s.Seconds, seconds, workload.Up)}
+			if i == 0 {
+				p.now = amount
+			}
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// best returns the allowed work that nets most in the span, or zeros.
+func (s *Span) best(list []Work) (best Work, net int64) {
+	for _, w := range list {
+		gross := w.Gross
+		if w.Mines {
+			gross = s.Yield.Of(gross, workload.Down)
+		}
+		n := gross - workload.MulDiv(w.Watts, s.Price, 1000, workload.Up)
+		if (!w.Mines || !s.Banned) && (best == Work{} || n > net) {
+			best, net = w, n
+		}
+	}
+	return best, net
+}
+
+// upTo sums the portions that cost at most a price.
+func (s Supply) upTo(price int64) (mean, now int64) {
+	for _, p := range s {
+		if p.cost <= price {
+			mean, now = workload.AddClamped(mean, p.mean), workload.AddClamped(now, p.now)
+		}
+	}
+	return mean, now
+}
+
+// Range returns the mean that pays by itself, and the highest possible mean.
+func (s Supply) Range() (paying, possible int64) {
+	paying, _ = s.upTo(0)
+	possible, _ = s.upTo(maxCost)
+	return paying, possible
+}
+
+// Pace fills a mean with the cheapest portions, as Quota fills a quota, and returns the present span's amount.
+func (s Supply) Pace(mean int64) int64 {
+	last := searchMin(-maxCost, maxCost, func(price int64) bool {
+		filled, _ := s.upTo(price)
+		return filled >= mean
+	})
+	fits, sure := s.upTo(last - 1)
+	filled, all := s.upTo(last)
+	return shareOut(sure, all, mean-fits, filled-fits)
+}

@@ -1,0 +1,116 @@
+package planner
+
+import (
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A target for the mean of a period is paced like an energy quota. What the period still needs goes to its cheapest
+// hours, and the present hour's part becomes the amount of the row. Means are in millionths of the target's unit.
+
+// floorReserve is how much more than its remainder a floor plans for, as starts take time and forecasts err.
+const floorReserve = 5 * workload.One / 100
+
+// period is the state of a target's present period.
+type period struct {
+	until  workload.Instant
+	past   state.TargetMean
+	supply lookahead.Supply
+	blind  bool // blind says that a site has no forecast.
+}
+
+// periodOf returns the first day and the end of a target's present period.
+func (b *base) periodOf(t *config.Target) (first config.Date, until workload.Instant) {
+	zone := TargetZone(b.Policy.Set, t)
+	from, until := config.PeriodOf(t.Per, b.Now, zone)
+	if last, ends := t.Until.Begins(zone); ends {
+		_, end := config.PeriodOf("day", last, zone)
+		until = min(until, end)
+	}
+	if end := b.terms.rule.Until; end > b.Now {
+		until = min(until, end)
+	}
+	return max(config.DateOf(from, zone), t.From), until
+}
+
+// newPeriod returns nil for a target that holds at every instant. So does a share of a moving total, until some of
+// that total is on record.
+func (rb *rowBuilder) newPeriod(name string, g *goal) *period {
+	if g.Per == "" {
+		return nil
+	}
+	first, until := rb.periodOf(g.Target)
+	today := config.DateOf(rb.Now, TargetZone(rb.Policy.Set, g.Target))
+	p := &period{until: until, past: state.MeanOf(rb.View.Targets[name].Until(rb.Now).Between(first, today), g.terms())}
+	if g.moving {
+		g.total = workload.MulDiv(p.past.Total, 1, decide.PPM, workload.Up)
+	}
+	if g.total == 0 {
+		return nil
+	}
+	for d := range rb.Policy.OfKind(config.KindSite) {
+		site := workload.SiteName(d.Name)
+		lots := rb.lots(g, site, until)
+		ahead, sees := rb.terms.forecasts[site].periods[until]
+		p.blind = p.blind || len(lots) > 0 && !sees
+		p.supply = append(p.supply, ahead.Supply(lots)...)
+	}
+	return p
+}
+
+// remainder returns the mean that the rest of the period must have, so that the whole period ends on a bound.
+func (rb *rowBuilder) remainder(g *goal, sense decide.Sense) int64 {
+	p, zone := g.period, TargetZone(rb.Policy.Set, g.Target)
+	rest := int64(p.until - rb.Now)
+	mean := workload.MulDiv(bySense(sense, p.past.Min, p.past.Max)-p.past.Amount, p.past.Millis, rest, workload.Down)
+	var midnight workload.Instant
+	for at := rb.Now; at < p.until; at = max(midnight, at+1) {
+		_, midnight = config.PeriodOf("day", at, zone)
+		bounds := g.BoundsAt(at, zone)
+		b := bySense(sense, bounds.Min, bounds.Max)
+		scale := int64(decide.PPM)
+		if b.Unit == config.UnitPPM {
+			scale = g.total
+		}
+		daily := workload.MulDiv(b.Value, scale, 1, workload.Down)
+		mean = workload.AddClamped(mean, workload.MulDiv(daily, int64(min(midnight, p.until)-at), rest, bySense(sense, workload.Down, workload.Up)))
+	}
+	return mean
+}
+
+// pace returns the amount that a bound asks for now, and whether the period can still end within the bound.
+func (rb *rowBuilder) pace(g *goal, sense decide.Sense) (amount int64, reachable bool) {
+	p := g.period
+	need := workload.AddClamped(rb.remainder(g, sense), -g.aside*decide.PPM)
+	paying, possible := p.supply.Range()
+	now := need // Without a forecast, an even pace is all that can be said.
+	if sense == decide.AtLeast {
+		reachable = p.blind || need <= possible
+		switch planned := (workload.One + floorReserve).Of(need, workload.Up); {
+		case p.blind:
+		case !reachable:
+			now = max(need, p.supply.Pace(possible))
+		case planned <= paying:
+			now = 0
+		default:
+			now = p.supply.Pace(min(planned, possible))
+		}
+	} else if reachable = need >= 0; !p.blind {
+		rest := int64(p.until - rb.Now)
+		hour := max(int64(market.HourOf(rb.Now)+workload.HourMillis-rb.Now), quarter)
+		now = workload.MulDiv(need, rest, min(rest, hour), workload.Down) // The present hour gets no more than is left.
+		if need < paying {
+			now = min(now, p.supply.Pace(need))
+		}
+	}
+	return min(g.aside+workload.MulDiv(max(now, 0), 1, decide.PPM, rounding(sense)), maxMiningMicro), reachable
+}
+
+// lags reports whether the mean so far lies outside a bound. A period without a record has no lead either.
+func (p *period) lags(sense decide.Sense) bool {
+	return p.past.Millis == 0 || bySense(sense, p.past.Amount < p.past.Min, p.past.Amount > p.past.Max)
+}

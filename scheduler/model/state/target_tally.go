@@ -1,0 +1,129 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// TargetTerms say what a target counts, and what it asks for on one day.
+type TargetTerms struct {
+	// Subject identifies the use and its scope. Amounts add up only while it and Measure stay the same.
+	Subject  string         `json:"subject"`
+	Measure  config.Measure `json:"measure"`
+	Whole    string         `json:"whole"`              // Whole names the total, such as "GPUs".
+	Currency string         `json:"currency,omitempty"` // Currency is set for revenue.
+	Per      string         `json:"per,omitempty"`
+	Bounds   config.Bounds  `json:"bounds"`
+}
+
+func (t TargetTerms) countsLike(o TargetTerms) bool {
+	return t.Subject == o.Subject && t.Measure == o.Measure
+}
+
+// TargetCount is a target's result at one instant, in devices, watts or micro per hour.
+type TargetCount struct {
+	TargetTerms
+	Amount int64 `json:"amount"`
+	Total  int64 `json:"total"`
+	Missed bool  `json:"missed,omitempty"`
+}
+
+// TargetTally sums the counts of one day. Its terms are the day's last.
+type TargetTally struct {
+	TargetTerms
+	Millis       int64        `json:"ms"`
+	AmountMillis int64        `json:"amount_ms"`
+	TotalMillis  int64        `json:"total_ms"`
+	Misses       []TargetMiss `json:"misses,omitempty"` // The longest miss comes first.
+}
+
+// TargetMiss is the time for which one cause kept a target from being met.
+type TargetMiss struct {
+	Code   string `json:"code"`
+	Limit  string `json:"limit"`
+	Millis int64  `json:"ms"`
+}
+
+// AddMiss returns a new list with the time of a miss added to its cause, the longest first.
+func AddMiss(list []TargetMiss, m TargetMiss) []TargetMiss {
+	list = slices.Clone(list)
+	if i := slices.IndexFunc(list, func(o TargetMiss) bool { return o.Limit == m.Limit }); i >= 0 {
+		list[i].Millis += m.Millis
+	} else {
+		list = append(list, m)
+	}
+	slices.SortFunc(list, func(a, b TargetMiss) int {
+		return cmp.Or(cmp.Compare(b.Millis, a.Millis), cmp.Compare(a.Limit, b.Limit))
+	})
+	return list
+}
+
+// under returns the tally with new terms. It begins its sums again if they count something else.
+func (t TargetTally) under(terms TargetTerms) TargetTally {
+	if !t.countsLike(terms) {
+		t = TargetTally{Misses: t.Misses}
+	}
+	t.TargetTerms = terms
+	return t
+}
+
+// count adds a status that lasted for some milliseconds.
+func (d *TargetDay) count(status TargetStatus, millis int64) {
+	t, c := &d.Tally, status.Count
+	t.Millis += millis
+	t.AmountMillis = workload.AddClamped(t.AmountMillis, workload.MulDiv(c.Amount, millis, 1, workload.Down))
+	t.TotalMillis = workload.AddClamped(t.TotalMillis, workload.MulDiv(c.Total, millis, 1, workload.Down))
+	if c.Missed {
+		t.Misses = AddMiss(t.Misses, TargetMiss{Code: status.Code, Limit: cmp.Or(status.Limits...), Millis: millis})
+		d.Code, d.Limits = t.Misses[0].Code, []string{t.Misses[0].Limit}
+	}
+}
+
+// Between returns the recorded days from one date to another, both included.
+func (r TargetRecord) Between(from, to config.Date) []TargetDay {
+	first, _ := slices.BinarySearchFunc(r.Days, string(from), func(d TargetDay, day string) int { return cmp.Compare(d.Day, day) })
+	return slices.DeleteFunc(append(slices.Clone(r.Days[first:]), r.Today), func(d TargetDay) bool {
+		return d.Millis == 0 || d.Day < string(from) || d.Day > string(to)
+	})
+}
+
+// TargetMean holds the means of some days, in millionths of the target's unit. Each day counts with its own bounds.
+type TargetMean struct {
+	Millis                  int64
+	Amount, Total, Min, Max int64
+}
+
+// MeanOf averages the days that count the same as the terms.
+func MeanOf(days []TargetDay, terms TargetTerms) (m TargetMean) {
+	days = slices.DeleteFunc(slices.Clone(days), func(d TargetDay) bool { return !d.Tally.countsLike(terms) })
+	for _, d := range days {
+		m.Millis += d.Tally.Millis
+	}
+	const million = int64(workload.One)
+	for _, d := range days {
+		t := d.Tally
+		amount := workload.MulDiv(t.AmountMillis, million, m.Millis, workload.Down)
+		asked := func(b *config.Bound) int64 {
+			switch {
+			case b == nil: // A day without the bound leaves neither debt nor credit.
+				return amount
+			case b.Unit == config.UnitPPM:
+				return workload.MulDiv(t.TotalMillis, b.Value, m.Millis, workload.Down)
+			}
+			return workload.MulDiv(t.Millis*million, b.Value, m.Millis, workload.Down)
+		}
+		m.Amount += amount
+		m.Total += workload.MulDiv(t.TotalMillis, million, m.Millis, workload.Down)
+		m.Min += asked(t.Bounds.Min)
+		m.Max += asked(t.Bounds.Max)
+	}
+	return m
+}
+
+// Share returns one of the means as a share of the total.
+func (m TargetMean) Share(mean int64) workload.PPM {
+	return workload.PPM(workload.MulDiv(mean, int64(workload.One), m.Total, workload.Down))
+}
