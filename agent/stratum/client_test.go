@@ -8,9 +8,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc/test/bufconn"
 	"pgregory.net/rapid"
 
 	"github.com/sluice-project/sluice/test/wait"
@@ -20,7 +23,8 @@ import (
 // says.
 type scriptedPool struct {
 	t        *testing.T
-	ln       net.Listener
+	ln       *bufconn.Listener
+	address  string
 	greeting []Message // sent once a miner is authorised
 	answer   func(Message) (any, *Error)
 
@@ -30,13 +34,23 @@ type scriptedPool struct {
 	submits  []Message
 }
 
+// The pools listen in memory, so that the client's tests run in virtual time.
+var (
+	listening sync.Map // from address to *bufconn.Listener
+	lastPort  atomic.Int32
+)
+
+func dialScripted(ctx context.Context, e Endpoint) (net.Conn, error) {
+	ln, ok := listening.Load(strings.Replace(e.Addr(), "localhost", "127.0.0.1", 1))
+	if !ok {
+		return nil, errors.New("connection refused")
+	}
+	return ln.(*bufconn.Listener).DialContext(ctx)
+}
+
 func newScriptedPool(t *testing.T) *scriptedPool {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := &scriptedPool{t: t, ln: ln}
+	p := &scriptedPool{t: t, ln: bufconn.Listen(1 << 20), address: "127.0.0.1:" + strconv.Itoa(int(lastPort.Add(1)))}
 	p.greeting = []Message{note(t, "mining.set_difficulty", 8192), {Method: "mining.notify", Params: json.RawMessage(workedNotify)}}
 	t.Cleanup(p.close)
 	return p
@@ -52,6 +66,7 @@ func note(t *testing.T, method string, params ...any) Message {
 }
 
 func (p *scriptedPool) start() *scriptedPool {
+	listening.Store(p.address, p.ln)
 	go func() {
 		for {
 			nc, err := p.ln.Accept()
@@ -116,7 +131,7 @@ func (p *scriptedPool) seen() int {
 }
 
 func (p *scriptedPool) endpoint() Endpoint {
-	e, err := ParseEndpoint(p.ln.Addr().String())
+	e, err := ParseEndpoint(p.address)
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -136,6 +151,7 @@ func (p *scriptedPool) close() {
 func startClient(t *testing.T, cfg Config) *Client {
 	t.Helper()
 	cfg.User, cfg.VersionMask = "bench", 0x1fffe000
+	cfg.Dial = dialScripted
 	cfg.Entropy = func() uint64 { return 0 }
 	cfg.BackoffMin, cfg.BackoffMax = time.Millisecond, 5*time.Millisecond
 	c, err := NewClient(cfg)
@@ -160,163 +176,161 @@ func mining(c *Client) func() bool {
 // The worked share through the client: what the pool receives is byte for byte
 // what the real miner sent.
 func TestClientSubmitsWorkedShare(t *testing.T) {
-	p := newScriptedPool(t)
-	var refuse *Error
-	p.answer = func(m Message) (any, *Error) {
-		if m.Method == "mining.submit" {
-			return true, refuse
+	synctest.Test(t, func(t *testing.T) {
+		p := newScriptedPool(t)
+		var refuse *Error
+		p.answer = func(m Message) (any, *Error) {
+			if m.Method == "mining.submit" {
+				return true, refuse
+			}
+			return nil, nil
 		}
-		return nil, nil
-	}
-	p.start()
-	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}})
-	wait.Until(t, "assignment", mining(c))
-	a, _ := c.Assignment()
-	if a.Difficulty != MustDifficulty("8192") || a.Mask != workedMask || a.EN2Size != 4 {
-		t.Errorf("assignment %+v", a)
-	}
-	w := NewWork(a.Job, a.Extranonce1, unhex(t, "17000000"), a.Difficulty, a.Mask, 0x00b44000)
-	if !w.Target.Met(w.Hash(0x7552034c)) {
-		t.Fatal("the worked share does not meet its target")
-	}
-	share := w.Share(0x7552034c)
-	if err := c.Submit(context.Background(), a, share); err != nil {
-		t.Fatal(err)
-	}
-	if got := string(p.submits[0].Params); got != workedSubmit {
-		t.Errorf("pool received %s, want %s", got, workedSubmit)
-	}
-	for code := CodeOther; code <= CodeNotSubscribed; code++ {
-		p.mu.Lock()
-		refuse = &Error{Code: code, Message: "no"}
-		p.mu.Unlock()
-		var got *Error
-		if err := c.Submit(context.Background(), a, share); !errors.As(err, &got) || got.Code != code {
-			t.Errorf("code %d: %v", code, err)
+		p.start()
+		c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}})
+		wait.Until(t, "assignment", mining(c))
+		a, _ := c.Assignment()
+		if a.Difficulty != MustDifficulty("8192") || a.Mask != workedMask || a.EN2Size != 4 {
+			t.Errorf("assignment %+v", a)
 		}
-		if n := c.Stats().Rejected[code]; n != 1 {
-			t.Errorf("code %d counted %d times", code, n)
+		w := NewWork(a.Job, a.Extranonce1, unhex(t, "17000000"), a.Difficulty, a.Mask, 0x00b44000)
+		if !w.Target.Met(w.Hash(0x7552034c)) {
+			t.Fatal("the worked share does not meet its target")
 		}
-	}
-	s := c.Stats()
-	if s.Accepted != 1 || s.Rejects() != 6 || s.Stale != 1 || s.LastShare.IsZero() {
-		t.Errorf("stats %+v", s)
-	}
+		share := w.Share(0x7552034c)
+		if err := c.Submit(context.Background(), a, share); err != nil {
+			t.Fatal(err)
+		}
+		if got := string(p.submits[0].Params); got != workedSubmit {
+			t.Errorf("pool received %s, want %s", got, workedSubmit)
+		}
+		for code := CodeOther; code <= CodeNotSubscribed; code++ {
+			p.mu.Lock()
+			refuse = &Error{Code: code, Message: "no"}
+			p.mu.Unlock()
+			var got *Error
+			if err := c.Submit(context.Background(), a, share); !errors.As(err, &got) || got.Code != code {
+				t.Errorf("code %d: %v", code, err)
+			}
+			if n := c.Stats().Rejected[code]; n != 1 {
+				t.Errorf("code %d counted %d times", code, n)
+			}
+		}
+		s := c.Stats()
+		if s.Accepted != 1 || s.Rejects() != 6 || s.Stale != 1 || s.LastShare.IsZero() {
+			t.Errorf("stats %+v", s)
+		}
+	})
 }
 
 // A difficulty and an extranonce count from the next job on, the mask at once.
 func TestClientTermsTakeEffectInOrder(t *testing.T) {
-	p := newScriptedPool(t)
-	p.greeting = append(p.greeting,
-		note(t, "mining.set_difficulty", json.Number("0.25")), note(t, "mining.set_extranonce", "aabb", 8),
-		note(t, "mining.set_version_mask", "00ffe000"), note(t, "client.show_message", "hello"))
-	p.start()
-	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}})
-	wait.Until(t, "mask", func() bool { a, _ := c.Assignment(); return a.Mask == 0x00ffe000 })
-	a, _ := c.Assignment()
-	if a.Difficulty != MustDifficulty("8192") || a.EN2Size != 4 {
-		t.Errorf("terms of the running job changed: %+v", a)
-	}
-	line, err := Message{Method: "mining.notify", Params: json.RawMessage(workedNotify)}.Encode()
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.conns[0].Write(line)
-	wait.Until(t, "next job", func() bool { next, _ := c.Assignment(); return next.Generation != a.Generation })
-	if a, _ = c.Assignment(); a.Difficulty != MustDifficulty("0.25") || a.EN2Size != 8 || string(a.Extranonce1) != "\xaa\xbb" {
-		t.Errorf("terms of the next job: %+v", a)
-	}
-	if w := a.Work(0x0102); w.Share(0).VersionBits != 0x0102<<13&0x00ffe000 || string(w.Share(0).Extranonce2) != "\x00\x00\x00\x00\x00\x00\x01\x02" {
-		t.Errorf("work %+v", w.Share(0))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		p := newScriptedPool(t)
+		p.greeting = append(p.greeting,
+			note(t, "mining.set_difficulty", json.Number("0.25")), note(t, "mining.set_extranonce", "aabb", 8),
+			note(t, "mining.set_version_mask", "00ffe000"), note(t, "client.show_message", "hello"))
+		p.start()
+		c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}})
+		wait.Until(t, "mask", func() bool { a, _ := c.Assignment(); return a.Mask == 0x00ffe000 })
+		a, _ := c.Assignment()
+		if a.Difficulty != MustDifficulty("8192") || a.EN2Size != 4 {
+			t.Errorf("terms of the running job changed: %+v", a)
+		}
+		line, err := Message{Method: "mining.notify", Params: json.RawMessage(workedNotify)}.Encode()
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.conns[0].Write(line)
+		wait.Until(t, "next job", func() bool { next, _ := c.Assignment(); return next.Generation != a.Generation })
+		if a, _ = c.Assignment(); a.Difficulty != MustDifficulty("0.25") || a.EN2Size != 8 || string(a.Extranonce1) != "\xaa\xbb" {
+			t.Errorf("terms of the next job: %+v", a)
+		}
+		if w := a.Work(0x0102); w.Share(0).VersionBits != 0x0102<<13&0x00ffe000 || string(w.Share(0).Extranonce2) != "\x00\x00\x00\x00\x00\x00\x01\x02" {
+			t.Errorf("work %+v", w.Share(0))
+		}
+	})
 }
 
 // F3m: pools are tried in order; a refused login counts as a dead pool, and
 // the client returns to the primary only after it was healthy for a while.
 func TestF3mFailoverAndReturn(t *testing.T) {
-	dead, err := net.Listen("tcp", "127.0.0.3:0") // where nobody else is given its port meanwhile
-	if err != nil {
-		t.Fatal(err)
-	}
-	primary, err := ParseEndpoint(dead.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	dead.Close()
-	strict := newScriptedPool(t)
-	strict.answer = func(m Message) (any, *Error) {
-		if m.Method == "mining.authorize" {
-			return nil, &Error{CodeUnauthorized, "no"}
+	synctest.Test(t, func(t *testing.T) {
+		back := newScriptedPool(t)
+		primary := back.endpoint()
+		strict := newScriptedPool(t)
+		strict.answer = func(m Message) (any, *Error) {
+			if m.Method == "mining.authorize" {
+				return nil, &Error{CodeUnauthorized, "no"}
+			}
+			return nil, nil
 		}
-		return nil, nil
-	}
-	strict.start()
-	backup := newScriptedPool(t).start()
-	c := startClient(t, Config{
-		Endpoints:  []Endpoint{primary, strict.endpoint(), backup.endpoint()},
-		ProbeEvery: 5 * time.Millisecond, ReturnAfter: 40 * time.Millisecond,
-	})
-	wait.Until(t, "the backup", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 2 })
-	if s := c.Stats(); s.Failures != 2 || s.Pool != backup.endpoint().String() {
-		t.Errorf("on the way to the backup: %+v", s)
-	}
-	wait.Until(t, "assignment", mining(c))
-	a, _ := c.Assignment()
+		strict.start()
+		backup := newScriptedPool(t).start()
+		c := startClient(t, Config{
+			Endpoints:  []Endpoint{primary, strict.endpoint(), backup.endpoint()},
+			ProbeEvery: 5 * time.Millisecond, ReturnAfter: 40 * time.Millisecond,
+		})
+		wait.Until(t, "the backup", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 2 })
+		if s := c.Stats(); s.Failures != 2 || s.Pool != backup.endpoint().String() {
+			t.Errorf("on the way to the backup: %+v", s)
+		}
+		wait.Until(t, "assignment", mining(c))
+		a, _ := c.Assignment()
 
-	back := newScriptedPool(t)
-	back.ln.Close()
-	if back.ln, err = net.Listen("tcp", primary.Addr()); err != nil {
-		t.Skipf("the primary's port was taken meanwhile: %v", err)
-	}
-	revived := time.Now()
-	back.start()
-	wait.Until(t, "the primary", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 0 })
-	if took := time.Since(revived); took < 40*time.Millisecond {
-		t.Errorf("returned after %v, before the primary had proved itself", took)
-	}
-	if err := c.Submit(context.Background(), a, Share{}); !errors.Is(err, ErrStale) {
-		t.Errorf("share of the earlier session: %v", err)
-	}
+		revived := time.Now()
+		back.start()
+		wait.Until(t, "the primary", func() bool { s := c.Stats(); return s.Connected && s.Endpoint == 0 })
+		if took := time.Since(revived); took < 40*time.Millisecond {
+			t.Errorf("returned after %v, before the primary had proved itself", took)
+		}
+		if err := c.Submit(context.Background(), a, Share{}); !errors.Is(err, ErrStale) {
+			t.Errorf("share of the earlier session: %v", err)
+		}
+	})
 }
 
 // F4m: client.reconnect to a stranger is ignored and counted; the session and
 // its job go on.
 func TestF4mReconnectElsewhereIsIgnored(t *testing.T) {
-	thief := newScriptedPool(t).start()
-	p := newScriptedPool(t)
-	e := thief.endpoint()
-	p.greeting = append(p.greeting, note(t, "client.reconnect", "localhost", e.Port, 0),
-		note(t, "client.reconnect", "127.0.0.1", strconv.Itoa(e.Port), 0), note(t, "client.reconnect", "", e.Port))
-	p.start()
-	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}, AllowHosts: []string{"pool.example", "127.0.0.1:1"}})
-	wait.Until(t, "three refusals", func() bool { return c.Stats().Hijacks == 3 })
-	wait.Until(t, "assignment", mining(c))
-	a, _ := c.Assignment()
-	if err := c.Submit(context.Background(), a, Share{JobID: "x"}); err != nil {
-		t.Errorf("the session did not survive: %v", err)
-	}
-	if s := c.Stats(); thief.seen() != 0 || s.Sessions != 1 || s.Redirects != 0 {
-		t.Errorf("thief saw %d sessions, stats %+v", thief.seen(), s)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		thief := newScriptedPool(t).start()
+		p := newScriptedPool(t)
+		e := thief.endpoint()
+		p.greeting = append(p.greeting, note(t, "client.reconnect", "localhost", e.Port, 0),
+			note(t, "client.reconnect", "127.0.0.1", strconv.Itoa(e.Port), 0), note(t, "client.reconnect", "", e.Port))
+		p.start()
+		c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}, AllowHosts: []string{"pool.example", "127.0.0.1:1"}})
+		wait.Until(t, "three refusals", func() bool { return c.Stats().Hijacks == 3 })
+		wait.Until(t, "assignment", mining(c))
+		a, _ := c.Assignment()
+		if err := c.Submit(context.Background(), a, Share{JobID: "x"}); err != nil {
+			t.Errorf("the session did not survive: %v", err)
+		}
+		if s := c.Stats(); thief.seen() != 0 || s.Sessions != 1 || s.Redirects != 0 {
+			t.Errorf("thief saw %d sessions, stats %+v", thief.seen(), s)
+		}
+	})
 }
 
 func TestReconnectToAllowedHost(t *testing.T) {
-	other := newScriptedPool(t).start()
-	p := newScriptedPool(t)
-	p.greeting = append(p.greeting, note(t, "client.reconnect", "127.0.0.1", other.endpoint().Port, 0))
-	p.start()
-	c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}, AllowHosts: []string{other.endpoint().Addr()}})
-	wait.Until(t, "the other pool", func() bool { s := c.Stats(); return s.Connected && s.Pool == other.endpoint().String() })
-	if s := c.Stats(); s.Redirects != 1 || s.Hijacks != 0 {
-		t.Errorf("stats %+v", s)
-	}
-	// Once it is gone, the list counts again.
-	n := p.seen()
-	p.mu.Lock()
-	p.greeting = p.greeting[:2]
-	p.mu.Unlock()
-	other.close()
-	wait.Until(t, "the primary", func() bool { return p.seen() > n && c.Stats().Pool == p.endpoint().String() })
+	synctest.Test(t, func(t *testing.T) {
+		other := newScriptedPool(t).start()
+		p := newScriptedPool(t)
+		p.greeting = append(p.greeting, note(t, "client.reconnect", "127.0.0.1", other.endpoint().Port, 0))
+		p.start()
+		c := startClient(t, Config{Endpoints: []Endpoint{p.endpoint()}, AllowHosts: []string{other.endpoint().Addr()}})
+		wait.Until(t, "the other pool", func() bool { s := c.Stats(); return s.Connected && s.Pool == other.endpoint().String() })
+		if s := c.Stats(); s.Redirects != 1 || s.Hijacks != 0 {
+			t.Errorf("stats %+v", s)
+		}
+		// Once it is gone, the list counts again.
+		n := p.seen()
+		p.mu.Lock()
+		p.greeting = p.greeting[:2]
+		p.mu.Unlock()
+		other.close()
+		wait.Until(t, "the primary", func() bool { return p.seen() > n && c.Stats().Pool == p.endpoint().String() })
+	})
 }
 
 func TestRedirectRules(t *testing.T) {

@@ -15,6 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
@@ -117,6 +120,7 @@ func command(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 type group struct {
 	t       testing.TB
 	ca      *identity.CA
+	network *simNet // replaces loopback in virtual time
 	dir     string
 	mu      sync.Mutex
 	members map[string]*member
@@ -149,6 +153,14 @@ func newGroup(t testing.TB) *group {
 		t.Fatal(err)
 	}
 	return &group{t: t, ca: ca, dir: dir, members: map[string]*member{}, again: map[uint64]int{}}
+}
+
+// newVirtualGroup is a group for testing/synctest, in which no busy machine can depose a leader.
+func newVirtualGroup(t testing.TB) *group {
+	g := newGroup(t)
+	g.network = newSimNet(1)
+	t.Cleanup(func() { time.Sleep(time.Minute) }) // Calls that are under way end meanwhile.
+	return g
 }
 
 // credential is a certificate of the group's authority.
@@ -208,6 +220,12 @@ func (g *group) start(id string, set ...func(*Config)) *member {
 		Fatal:     func(err error) { m.fatal <- err },
 		OnRestore: func(i uint64) { m.restored <- i },
 		Logger:    slog.New(slog.NewTextHandler(testWriter{g.t}, &slog.HandlerOptions{Level: slog.LevelError})),
+	}
+	if g.network != nil {
+		conf.Listener, conf.Advertise = noListener{}, "127.0.0.1:700"+id[1:]
+		conf.transport = func(r *Replica, _ hclog.Logger) transport {
+			return g.network.join(raftID(id, r.life), raft.ServerAddress(conf.Advertise), r.stranger)
+		}
 	}
 	for _, f := range set {
 		f(&conf)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -116,39 +117,41 @@ func TestOldCopyIsRefused(t *testing.T) {
 // refused and the group stays up.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t)
-	var full [3]atomic.Bool
-	ms := g.three(func(c *Config) {
-		i := c.ID[1] - '1'
-		c.room = func(string) Room {
-			if full[i].Load() {
-				return Room{1 << 20, 1 << 40}
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		var full [3]atomic.Bool
+		ms := g.three(func(c *Config) {
+			i := c.ID[1] - '1'
+			c.room = func(string) Room {
+				if full[i].Load() {
+					return Room{1 << 20, 1 << 40}
+				}
+				return Room{1 << 40, 1 << 40}
 			}
-			return Room{1 << 40, 1 << 40}
+		})
+		g.must(ms[0], 0)
+		full[0].Store(true)
+		wait.Until(g.t, "another leads", func() bool { return ms[1].IsLeader() || ms[2].IsLeader() })
+		if err := ms[0].Trouble(); err == nil || !strings.Contains(err.Error(), "1 MiB left") || workload.NextOf(err) == "" {
+			t.Errorf("it says %v", err)
+		}
+		wait.Until(g.t, "a command is taken", func() bool { _, _, err := ms[1].Propose(t.Context(), command(1)); return err == nil })
+		full[1].Store(true)
+		full[2].Store(true)
+		wait.Until(g.t, "none takes commands", func() bool { return ms[1].Trouble() != nil && ms[2].Trouble() != nil })
+		if _, _, err := ms[1].Propose(t.Context(), command(2)); workload.KindOf(err) != workload.Unavailable {
+			t.Errorf("written on full disks: %v", err)
+		}
+		for i := range full {
+			full[i].Store(false)
+		}
+		wait.Until(g.t, "a command is taken again", func() bool { _, _, err := ms[2].Propose(t.Context(), command(3)); return err == nil })
+		for _, m := range ms {
+			if len(m.fatal) > 0 {
+				t.Errorf("%s: %v", m.conf.ID, <-m.fatal)
+			}
 		}
 	})
-	g.must(ms[0], 0)
-	full[0].Store(true)
-	wait.Until(g.t, "another leads", func() bool { return ms[1].IsLeader() || ms[2].IsLeader() })
-	if err := ms[0].Trouble(); err == nil || !strings.Contains(err.Error(), "1 MiB left") || workload.NextOf(err) == "" {
-		t.Errorf("it says %v", err)
-	}
-	wait.Until(g.t, "a command is taken", func() bool { _, _, err := ms[1].Propose(t.Context(), command(1)); return err == nil })
-	full[1].Store(true)
-	full[2].Store(true)
-	wait.Until(g.t, "none takes commands", func() bool { return ms[1].Trouble() != nil && ms[2].Trouble() != nil })
-	if _, _, err := ms[1].Propose(t.Context(), command(2)); workload.KindOf(err) != workload.Unavailable {
-		t.Errorf("written on full disks: %v", err)
-	}
-	for i := range full {
-		full[i].Store(false)
-	}
-	wait.Until(g.t, "a command is taken again", func() bool { _, _, err := ms[2].Propose(t.Context(), command(3)); return err == nil })
-	for _, m := range ms {
-		if len(m.fatal) > 0 {
-			t.Errorf("%s: %v", m.conf.ID, <-m.fatal)
-		}
-	}
 }
 
 // turningDisk alters an entry on its way to or from the disk.
@@ -171,38 +174,40 @@ func (d *turningDisk) GetLog(i uint64, l *raft.Log) error {
 // were written, and say nothing while all is well.
 func TestCheckpointsCompareTheLogs(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t)
-	disks := map[string]*turningDisk{}
-	ms := g.three(func(c *Config) {
-		c.wrapStore = func(s store) store {
-			disks[c.ID] = &turningDisk{store: s}
-			return disks[c.ID]
-		}
-	})
-	n := uint64(0)
-	step := func() bool {
-		g.must(ms[0], n)
-		n++
-		time.Sleep(5 * time.Millisecond)
-		return false
-	}
-	wait.Until(g.t, "all have compared twice", func() bool {
-		step()
-		for _, m := range ms {
-			if m.Stats().Verified < 2 {
-				return false
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		disks := map[string]*turningDisk{}
+		ms := g.three(func(c *Config) {
+			c.wrapStore = func(s store) store {
+				disks[c.ID] = &turningDisk{store: s}
+				return disks[c.ID]
 			}
+		})
+		n := uint64(0)
+		step := func() bool {
+			g.must(ms[0], n)
+			n++
+			time.Sleep(5 * time.Millisecond)
+			return false
 		}
-		return true
+		wait.Until(g.t, "all have compared twice", func() bool {
+			step()
+			for _, m := range ms {
+				if m.Stats().Verified < 2 {
+					return false
+				}
+			}
+			return true
+		})
+		disks["s3"].read.Store(true)
+		wait.Until(g.t, "s3 ends", func() bool { step(); return len(ms[2].fatal) > 0 })
+		if err := <-ms[2].fatal; !strings.Contains(err.Error(), "read back") {
+			t.Error(err)
+		}
+		if len(ms[0].fatal)+len(ms[1].fatal) > 0 {
+			t.Error("a good server ended")
+		}
 	})
-	disks["s3"].read.Store(true)
-	wait.Until(g.t, "s3 ends", func() bool { step(); return len(ms[2].fatal) > 0 })
-	if err := <-ms[2].fatal; !strings.Contains(err.Error(), "read back") {
-		t.Error(err)
-	}
-	if len(ms[0].fatal)+len(ms[1].fatal) > 0 {
-		t.Error("a good server ended")
-	}
 }
 
 // An entry that arrives otherwise than it was sent is told from one that the disk

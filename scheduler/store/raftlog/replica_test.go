@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -21,53 +22,55 @@ import (
 // A group takes commands through any server, survives its leader, and a
 // server that was killed comes back with all of them.
 func TestThreeServersLoseNothingWhenTheLeaderDies(t *testing.T) {
-	g := newGroup(t)
-	ms := g.three()
-	const before = 1000
-	var wg sync.WaitGroup
-	for w := range 10 {
-		wg.Go(func() {
-			for n := w; n < before; n += 10 {
-				g.must(ms[n%3], uint64(n))
-			}
-		})
-	}
-	wg.Wait()
-	if t.Failed() {
-		return
-	}
-	leader := g.waitLeader(ms...)
-	wait.Until(g.t, "the leader says so of itself", func() bool {
-		leader = g.waitLeader(ms...)
-		s := leader.Stats()
-		return s.State == "leader" && len(s.Servers) == 3 && s.Leader.ID == leader.conf.ID && s.Broken == nil
-	})
-	var rest []*member
-	for _, m := range ms {
-		if m != leader {
-			rest = append(rest, m)
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		ms := g.three()
+		const before = 1000
+		var wg sync.WaitGroup
+		for w := range 10 {
+			wg.Go(func() {
+				for n := w; n < before; n += 10 {
+					g.must(ms[n%3], uint64(n))
+				}
+			})
 		}
-	}
+		wg.Wait()
+		if t.Failed() {
+			return
+		}
+		leader := g.waitLeader(ms...)
+		wait.Until(g.t, "the leader says so of itself", func() bool {
+			leader = g.waitLeader(ms...)
+			s := leader.Stats()
+			return s.State == "leader" && len(s.Servers) == 3 && s.Leader.ID == leader.conf.ID && s.Broken == nil
+		})
+		var rest []*member
+		for _, m := range ms {
+			if m != leader {
+				rest = append(rest, m)
+			}
+		}
 
-	killed := time.Now()
-	g.kill(leader)
-	last := g.must(rest[0], before) // may meet the dead leader first
-	took := time.Since(killed)
-	t.Logf("first write accepted %s after the leader was closed", took.Round(time.Millisecond))
-	const after = before + 22
-	for n := uint64(before + 1); n < after-1; n++ {
-		g.must(rest[n%2], n)
-	}
+		killed := time.Now()
+		g.kill(leader)
+		last := g.must(rest[0], before) // may meet the dead leader first
+		took := time.Since(killed)
+		t.Logf("first write accepted %s after the leader was closed", took.Round(time.Millisecond))
+		const after = before + 22
+		for n := uint64(before + 1); n < after-1; n++ {
+			g.must(rest[n%2], n)
+		}
 
-	again := g.start(leader.conf.ID, func(c *Config) { c.Listener = listenOn(t, leader.conf.Advertise) })
-	last = max(last, g.must(rest[1], after-1))
-	for _, m := range append(rest, again) {
-		g.caughtUp(m, last)
-		m.machine.check(t, m.conf.ID, after)
-	}
-	if len(again.restored) != 0 {
-		t.Error("a replay of its own log was reported as a restore")
-	}
+		again := g.start(leader.conf.ID)
+		last = max(last, g.must(rest[1], after-1))
+		for _, m := range append(rest, again) {
+			g.caughtUp(m, last)
+			m.machine.check(t, m.conf.ID, after)
+		}
+		if len(again.restored) != 0 {
+			t.Error("a replay of its own log was reported as a restore")
+		}
+	})
 }
 
 func listenOn(t *testing.T, addr string) net.Listener {
@@ -102,34 +105,36 @@ func (m mute) Propose(ctx context.Context, leader Server, command []byte) (uint6
 // Who waits for a leader that is stopped or cut off is let go when another leads.
 func TestForwardedCommandDoesNotWaitForADeposedLeader(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t)
-	m := mute{g, "s1", make(chan struct{}, 1)}
-	ms := g.three(func(c *Config) { c.Forwarder = m })
-	ended := make(chan error, 1)
-	wait.Until(g.t, "s1 gets a forwarded command", func() bool {
-		go func() {
-			_, _, err := ms[1].Propose(context.Background(), command(1))
-			ended <- err
-		}()
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		m := mute{g, "s1", make(chan struct{}, 1)}
+		ms := g.three(func(c *Config) { c.Forwarder = m })
+		ended := make(chan error, 1)
+		wait.Until(g.t, "s1 gets a forwarded command", func() bool {
+			go func() {
+				_, _, err := ms[1].Propose(context.Background(), command(1))
+				ended <- err
+			}()
+			select {
+			case <-m.asked:
+				return true
+			case <-ended: // Another server leads, as happens on a busy machine.
+			}
+			for _, other := range ms[1:] {
+				_ = other.Transfer(t.Context(), "s1") // Only the leader can.
+			}
+			return false
+		})
+		g.kill(ms[0])
 		select {
-		case <-m.asked:
-			return true
-		case <-ended: // Another server leads, as happens on a busy machine.
+		case err := <-ended:
+			if workload.KindOf(err) != workload.Unavailable {
+				t.Errorf("it was told %v", err)
+			}
+		case <-time.After(30 * time.Second):
+			t.Fatal("it still waits for the old leader")
 		}
-		for _, other := range ms[1:] {
-			_ = other.Transfer(t.Context(), "s1") // Only the leader can.
-		}
-		return false
 	})
-	g.kill(ms[0])
-	select {
-	case err := <-ended:
-		if workload.KindOf(err) != workload.Unavailable {
-			t.Errorf("it was told %v", err)
-		}
-	case <-time.After(30 * time.Second):
-		t.Fatal("it still waits for the old leader")
-	}
 }
 
 func TestLoneServerLeadsAtOnceAndReplaysItsLog(t *testing.T) {
@@ -180,124 +185,132 @@ func TestLoneServerLeadsAtOnceAndReplaysItsLog(t *testing.T) {
 
 // A fresh server far behind gets a snapshot, is told so, and then follows.
 func TestFreshServerGetsASnapshot(t *testing.T) {
-	tiny := func(c *Config) {
-		c.Snapshots = Snapshots{Interval: time.Hour, Threshold: 1 << 30, Trailing: 2}
-		// The log serves what was cut from its head until a whole file goes.
-		c.segmentSize = 4 << 10
-	}
-	g := newGroup(t)
-	first := g.start("s1", tiny, func(c *Config) { c.Bootstrap = true })
-	g.waitLeader(first)
-	var last uint64
-	for n := range uint64(200) {
-		last = g.must(first, n)
-	}
-	if err := first.Snapshot(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	late := g.start("s2", tiny)
-	if err := first.AddVoter(t.Context(), late.self()); err != nil {
-		t.Fatal(err)
-	}
-	g.caughtUp(late, last)
-	late.machine.check(t, "s2", 200)
-	select {
-	case i := <-late.restored:
-		if i != last {
-			t.Errorf("told of a snapshot up to entry %d, not %d", i, last)
+	synctest.Test(t, func(t *testing.T) {
+		tiny := func(c *Config) {
+			c.Snapshots = Snapshots{Interval: time.Hour, Threshold: 1 << 30, Trailing: 2}
+			// The log serves what was cut from its head until a whole file goes.
+			c.segmentSize = 4 << 10
 		}
-	case <-time.After(time.Minute):
-		t.Error("the restore from another server was not reported")
-	}
-	last = g.must(late, 200)
-	g.caughtUp(late, last)
-	late.machine.check(t, "s2", 201)
+		g := newVirtualGroup(t)
+		first := g.start("s1", tiny, func(c *Config) { c.Bootstrap = true })
+		g.waitLeader(first)
+		var last uint64
+		for n := range uint64(200) {
+			last = g.must(first, n)
+		}
+		if err := first.Snapshot(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		late := g.start("s2", tiny)
+		if err := first.AddVoter(t.Context(), late.self()); err != nil {
+			t.Fatal(err)
+		}
+		g.caughtUp(late, last)
+		late.machine.check(t, "s2", 200)
+		select {
+		case i := <-late.restored:
+			if i != last {
+				t.Errorf("told of a snapshot up to entry %d, not %d", i, last)
+			}
+		case <-time.After(time.Minute):
+			t.Error("the restore from another server was not reported")
+		}
+		last = g.must(late, 200)
+		g.caughtUp(late, last)
+		late.machine.check(t, "s2", 201)
 
-	// Its own snapshot at the next start is no news.
-	if err := late.Snapshot(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	g.kill(late)
-	late = g.start("s2", tiny, func(c *Config) { c.Listener = listenOn(t, late.conf.Advertise) })
-	last = g.must(first, 201)
-	g.caughtUp(late, last)
-	late.machine.check(t, "s2", 202)
-	if late.machine.restores != 1 || len(late.restored) != 0 {
-		t.Errorf("%d restores, %d of them reported as from another server", late.machine.restores, len(late.restored))
-	}
+		// Its own snapshot at the next start is no news.
+		if err := late.Snapshot(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		g.kill(late)
+		late = g.start("s2", tiny)
+		last = g.must(first, 201)
+		g.caughtUp(late, last)
+		late.machine.check(t, "s2", 202)
+		if late.machine.restores != 1 || len(late.restored) != 0 {
+			t.Errorf("%d restores, %d of them reported as from another server", late.machine.restores, len(late.restored))
+		}
+	})
 }
 
 func TestMembersComeAndGo(t *testing.T) {
-	g := newGroup(t)
-	ms := g.three()
-	ctx := t.Context()
-	if err := ms[1].AddVoter(ctx, Server{ID: "s9", Address: "127.0.0.1:1"}); workload.KindOf(err) != workload.NotLeader {
-		t.Errorf("a follower added a member: %v", err)
-	}
-	if err := ms[0].AddVoter(ctx, ms[1].self()); err != nil {
-		t.Errorf("a member that asks again: %v", err)
-	}
-	if err := ms[0].AddVoter(ctx, Server{ID: "s4", Address: ms[1].conf.Advertise}); workload.KindOf(err) != workload.Conflict {
-		t.Errorf("two members with one address: %v", err)
-	}
-	if err := ms[0].Remove(ctx, "s9"); workload.KindOf(err) != workload.NotFound {
-		t.Errorf("removing a stranger: %v", err)
-	}
-	if err := ms[0].Transfer(ctx, "s2"); err != nil {
-		t.Fatal(err)
-	}
-	wait.Until(g.t, "s2 leads", ms[1].IsLeader)
-	g.must(ms[0], 0)
-	if err := ms[1].Remove(ctx, "s1"); err != nil {
-		t.Fatal(err)
-	}
-	last := g.must(ms[1], 1)
-	g.caughtUp(ms[2], last)
-	ms[2].machine.check(t, "s3", 2)
-	if n := len(ms[2].Servers()); n != 2 {
-		t.Errorf("%d members after one was removed", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		ms := g.three()
+		ctx := t.Context()
+		if err := ms[1].AddVoter(ctx, Server{ID: "s9", Address: "127.0.0.1:1"}); workload.KindOf(err) != workload.NotLeader {
+			t.Errorf("a follower added a member: %v", err)
+		}
+		if err := ms[0].AddVoter(ctx, ms[1].self()); err != nil {
+			t.Errorf("a member that asks again: %v", err)
+		}
+		if err := ms[0].AddVoter(ctx, Server{ID: "s4", Address: ms[1].conf.Advertise}); workload.KindOf(err) != workload.Conflict {
+			t.Errorf("two members with one address: %v", err)
+		}
+		if err := ms[0].Remove(ctx, "s9"); workload.KindOf(err) != workload.NotFound {
+			t.Errorf("removing a stranger: %v", err)
+		}
+		if err := ms[0].Transfer(ctx, "s2"); err != nil {
+			t.Fatal(err)
+		}
+		wait.Until(g.t, "s2 leads", ms[1].IsLeader)
+		g.must(ms[0], 0)
+		if err := ms[1].Remove(ctx, "s1"); err != nil {
+			t.Fatal(err)
+		}
+		last := g.must(ms[1], 1)
+		g.caughtUp(ms[2], last)
+		ms[2].machine.check(t, "s3", 2)
+		if n := len(ms[2].Servers()); n != 2 {
+			t.Errorf("%d members after one was removed", n)
+		}
+	})
 }
 
 // Without a majority writes are refused within 2 s, with who and since when.
 func TestNoMajorityIsSaidQuickly(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t)
-	ms := g.three()
-	g.caughtUp(ms[2], g.must(ms[0], 0))
-	wait.Until(g.t, "s3 knows the group", func() bool { return len(ms[2].Servers()) == 3 })
-	g.kill(ms[0])
-	g.kill(ms[1])
-	wait.Until(g.t, "the leader is given up", func() bool { _, ok := ms[2].Leader(); return !ok })
-	begin := time.Now()
-	_, _, err := ms[2].Propose(t.Context(), command(1))
-	if took := time.Since(begin); took > 2*time.Second {
-		t.Errorf("refused after %s", took)
-	}
-	if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "since") ||
-		!strings.Contains(err.Error(), "s1") || !strings.Contains(workload.NextOf(err), "2 of the voters s1, s2, s3") {
-		t.Errorf("said %v; next: %s", err, workload.NextOf(err))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		ms := g.three()
+		g.caughtUp(ms[2], g.must(ms[0], 0))
+		wait.Until(g.t, "s3 knows the group", func() bool { return len(ms[2].Servers()) == 3 })
+		g.kill(ms[0])
+		g.kill(ms[1])
+		wait.Until(g.t, "the leader is given up", func() bool { _, ok := ms[2].Leader(); return !ok })
+		begin := time.Now()
+		_, _, err := ms[2].Propose(t.Context(), command(1))
+		if took := time.Since(begin); took > 2*time.Second {
+			t.Errorf("refused after %s", took)
+		}
+		if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "since") ||
+			!strings.Contains(err.Error(), "s1") || !strings.Contains(workload.NextOf(err), "2 of the voters s1, s2, s3") {
+			t.Errorf("said %v; next: %s", err, workload.NextOf(err))
+		}
+	})
 }
 
 func TestServerInNoGroupSaysSo(t *testing.T) {
-	g := newGroup(t)
-	m := g.start("s1", func(c *Config) { c.LeaderWait = 10 * time.Millisecond })
-	_, _, err := m.Propose(t.Context(), command(0))
-	if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "in no group yet") {
-		t.Errorf("said %v", err)
-	}
-	if _, _, err := m.Apply(t.Context(), command(0)); workload.KindOf(err) != workload.NotLeader {
-		t.Errorf("a forwarded command was answered %v", err)
-	}
-	if _, _, err := m.Propose(t.Context(), make([]byte, MaxCommand+1)); workload.KindOf(err) != workload.Invalid {
-		t.Errorf("a command that is too long was answered %v", err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if err := m.WaitApplied(ctx, 5); err != context.Canceled {
-		t.Errorf("waiting for an entry that never comes: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		g := newVirtualGroup(t)
+		m := g.start("s1", func(c *Config) { c.LeaderWait = 10 * time.Millisecond })
+		_, _, err := m.Propose(t.Context(), command(0))
+		if workload.KindOf(err) != workload.Unavailable || !strings.Contains(err.Error(), "in no group yet") {
+			t.Errorf("said %v", err)
+		}
+		if _, _, err := m.Apply(t.Context(), command(0)); workload.KindOf(err) != workload.NotLeader {
+			t.Errorf("a forwarded command was answered %v", err)
+		}
+		if _, _, err := m.Propose(t.Context(), make([]byte, MaxCommand+1)); workload.KindOf(err) != workload.Invalid {
+			t.Errorf("a command that is too long was answered %v", err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := m.WaitApplied(ctx, 5); err != context.Canceled {
+			t.Errorf("waiting for an entry that never comes: %v", err)
+		}
+	})
 }
 
 // Only servers of this cluster reach Raft: no agent, no other cluster, nobody

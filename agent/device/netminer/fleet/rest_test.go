@@ -5,12 +5,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/netminer/control"
 	"github.com/sluice-project/sluice/agent/device/netminer/emulate"
 	"github.com/sluice-project/sluice/agent/device/netminer/fleet"
+	"github.com/sluice-project/sluice/agent/device/netminer/minertest"
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/test/wait"
 	"github.com/sluice-project/sluice/workload"
@@ -20,11 +22,14 @@ import (
 // at once.
 func joined(t *testing.T, m *emulate.Model, logins control.Logins) (d device.Driver, uuid string, pass func(time.Duration)) {
 	t.Helper()
+	var network emulate.Network
+	network.Plug(minertest.FirstAddr, m)
 	var skipped atomic.Int64
-	f := startFleet(t, m, emulate.Faults{}, func(c *fleet.Config) {
-		c.PollEvery, c.Logins = 500*time.Millisecond, logins
-		c.Now = func() time.Time { return time.Now().Add(time.Duration(skipped.Load())) }
+	f := fleet.Start(fleet.Config{
+		Targets: []netip.Addr{netip.MustParseAddr(minertest.FirstAddr)}, Dial: network.Dial, Logins: logins, PollEvery: 500 * time.Millisecond,
+		Now: func() time.Time { return time.Now().Add(time.Duration(skipped.Load())) },
 	})
+	t.Cleanup(f.Close)
 	wait.Until(t, "the fleet finds the miner", func() bool {
 		for _, d = range f.Drivers() {
 			if list, err := d.Discover(t.Context()); err == nil && len(list) == 1 {
@@ -43,20 +48,22 @@ func TestAMinerThatJoinsHashingRestsByOrder(t *testing.T) {
 	for _, family := range []parse.Family{parse.Antminer, parse.Whatsminer, parse.AxeOS} {
 		t.Run(string(family), func(t *testing.T) {
 			t.Parallel()
-			m := model(t, family)
-			d, uuid, pass := joined(t, m, logins)
-			r := d.(device.Rester)
-			r.Rest(uuid, false)
-			pass(time.Hour)
-			read(t, d, uuid)
-			if len(m.Ordered()) > 0 {
-				t.Fatalf("without an order it was told %v", m.Ordered())
-			}
-			r.Rest(uuid, true)
-			pass(11 * time.Second)
-			r.Rest(uuid, true) // it is repeated, and counts from the first time
-			wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := m.Seen(); return asleep })
-			wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == "" })
+			synctest.Test(t, func(t *testing.T) {
+				m := model(t, family)
+				d, uuid, pass := joined(t, m, logins)
+				r := d.(device.Rester)
+				r.Rest(uuid, false)
+				pass(time.Hour)
+				read(t, d, uuid)
+				if len(m.Ordered()) > 0 {
+					t.Fatalf("without an order it was told %v", m.Ordered())
+				}
+				r.Rest(uuid, true)
+				pass(11 * time.Second)
+				r.Rest(uuid, true) // it is repeated, and counts from the first time
+				wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := m.Seen(); return asleep })
+				wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == "" })
+			})
 		})
 	}
 }
@@ -77,23 +84,25 @@ func TestWhoDoesNotObeyIsNamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			m := model(t, parse.Antminer)
-			m.Stubborn = tt.stubborn
-			d, uuid, pass := joined(t, m, tt.logins)
-			r := d.(device.Rester)
-			r.Rest(uuid, true)
-			pass(11 * time.Second)
-			if tt.stubborn {
-				wait.Until(t, "the miner gets an order", func() bool { return len(m.Ordered()) > 0 })
-				pass(21 * time.Second)
-			}
-			wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == tt.cause })
-			if tt.cause == workload.NoLogin && len(m.Ordered()) > 0 {
-				t.Errorf("a miner that is only observed was told %v", m.Ordered())
-			}
-			wait.Until(t, "the driver sees the change", func() bool {
-				s, err := d.Sample(t.Context(), uuid)
-				return err == nil && s.Pool == "old.example:3333" && s.Watts == -1
+			synctest.Test(t, func(t *testing.T) {
+				m := model(t, parse.Antminer)
+				m.Stubborn = tt.stubborn
+				d, uuid, pass := joined(t, m, tt.logins)
+				r := d.(device.Rester)
+				r.Rest(uuid, true)
+				pass(11 * time.Second)
+				if tt.stubborn {
+					wait.Until(t, "the miner gets an order", func() bool { return len(m.Ordered()) > 0 })
+					pass(21 * time.Second)
+				}
+				wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == tt.cause })
+				if tt.cause == workload.NoLogin && len(m.Ordered()) > 0 {
+					t.Errorf("a miner that is only observed was told %v", m.Ordered())
+				}
+				wait.Until(t, "the driver sees the change", func() bool {
+					s, err := d.Sample(t.Context(), uuid)
+					return err == nil && s.Pool == "old.example:3333" && s.Watts == -1
+				})
 			})
 		})
 	}
@@ -102,21 +111,23 @@ func TestWhoDoesNotObeyIsNamed(t *testing.T) {
 // Who refused to sleep is known for it while it mines for us, until it has slept once.
 func TestARefusalIsRemembered(t *testing.T) {
 	t.Parallel()
-	m := model(t, parse.Antminer)
-	m.Stubborn = true
-	d, uuid, pass := joined(t, m, logins)
-	r := d.(device.Rester)
-	r.Rest(uuid, true)
-	wait.Until(t, "the miner gets an order", func() bool { return len(m.Ordered()) > 0 })
-	pass(21 * time.Second)
-	wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == workload.SleepRefused })
-	r.Rest(uuid, false)
-	d.(device.UseSetter).SetUse(uuid, device.Activity{Use: workload.Mining})
-	pass(time.Hour)
-	read(t, d, uuid)
-	if c := r.Defies(uuid); c != workload.SleepRefused {
-		t.Errorf("an hour later %q", c)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		m := model(t, parse.Antminer)
+		m.Stubborn = true
+		d, uuid, pass := joined(t, m, logins)
+		r := d.(device.Rester)
+		r.Rest(uuid, true)
+		wait.Until(t, "the miner gets an order", func() bool { return len(m.Ordered()) > 0 })
+		pass(21 * time.Second)
+		wait.Until(t, "the driver judges the order", func() bool { return r.Defies(uuid) == workload.SleepRefused })
+		r.Rest(uuid, false)
+		d.(device.UseSetter).SetUse(uuid, device.Activity{Use: workload.Mining})
+		pass(time.Hour)
+		read(t, d, uuid)
+		if c := r.Defies(uuid); c != workload.SleepRefused {
+			t.Errorf("an hour later %q", c)
+		}
+	})
 }
 
 // alone is a miner whose server can be closed, so that it falls silent.
@@ -214,17 +225,19 @@ func TestASilentMinerThatSleptAsItWokeMayHash(t *testing.T) {
 // not, the device is told from here.
 func TestASteeredMinerIsToldOnce(t *testing.T) {
 	t.Parallel()
-	m := model(t, parse.Whatsminer)
-	d, uuid, pass := joined(t, m, logins)
-	d.(device.UseSetter).SetUse(uuid, device.Activity{Use: workload.Mining})
-	d.(device.Rester).Rest(uuid, true)
-	pass(3 * time.Second)
-	read(t, d, uuid)
-	if told := m.Ordered(); len(told) > 0 {
-		t.Fatalf("it was told %v while its process had time to", told)
-	}
-	pass(8 * time.Second)
-	wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := m.Seen(); return asleep })
+	synctest.Test(t, func(t *testing.T) {
+		m := model(t, parse.Whatsminer)
+		d, uuid, pass := joined(t, m, logins)
+		d.(device.UseSetter).SetUse(uuid, device.Activity{Use: workload.Mining})
+		d.(device.Rester).Rest(uuid, true)
+		pass(3 * time.Second)
+		read(t, d, uuid)
+		if told := m.Ordered(); len(told) > 0 {
+			t.Fatalf("it was told %v while its process had time to", told)
+		}
+		pass(8 * time.Second)
+		wait.Until(t, "the miner sleeps", func() bool { asleep, _, _, _ := m.Seen(); return asleep })
+	})
 }
 
 // read waits until what follows from a reading has happened: there is another.
