@@ -75,10 +75,10 @@ func startLoanRig(h *home, g realGuest) *loanRig {
 	r.awaitUse("mining")
 	h.run("sluice", "service", "apply", "-f", h.write("service.yaml", fmt.Sprintf(`kind: Service
 name: guest
-job: {gang: {gpus: 2}, checkpoint: {grace: 10s}, value: {bid: 2 USD/GPU-h}}
+job: {gang: {gpus: 2}, checkpoint: {grace: %s}, value: {bid: 2 USD/GPU-h}}
 replicas: {min: 0, max: 1, linger: 3s}
 lend: {to: %s}
-`, g.kind)))
+`, guestGrace, g.kind)))
 	return r
 }
 
@@ -140,6 +140,17 @@ func (r *loanRig) gridCall(to string) {
 	r.apply("kind: Override\nname: call\nscope: {site: hall}\npower: {to: " + to + "}\nreason: the grid calls\n")
 }
 
+const guestGrace = 10 * time.Second
+
+// checkNotFenced judges the hand-back of a guest that obeys. Without -all, a busy machine may make it miss its grace.
+func checkNotFenced(h *home, took time.Duration) {
+	h.t.Helper()
+	fenced := os.Remove(h.path("fences")) == nil
+	if fenced && (took < guestGrace || *all) {
+		h.t.Errorf("got a fence in a hand-back of %s, want none for a guest that obeys", took)
+	}
+}
+
 // lendErrand lends the node three times. It gets the node back when the work ends, when the grid calls,
 // and from a guest that is silent. With -all it repeats the first two, and logs their medians.
 func lendErrand(h *home, g realGuest) {
@@ -161,21 +172,21 @@ func lendErrand(h *home, g realGuest) {
 	for i := range rounds {
 		ends, called := fmt.Sprint("ends", i), fmt.Sprint("called", i)
 		lend(ends)
+		withdrawn := time.Now()
 		g.withdraw(ends)
 		r.awaitUse("mining")
+		checkNotFenced(h, time.Since(withdrawn))
 
 		lend(called)
 		began := time.Now()
 		r.gridCall("100W")
 		r.awaitUse("parked")
 		calls = append(calls, time.Since(began).Round(10*time.Millisecond))
+		checkNotFenced(h, time.Since(began))
 		r.awaitWork(0)
 		g.withdraw(called)
 		r.gridCall("20kW")
 		r.awaitUse("mining")
-	}
-	if _, err := os.Stat(h.path("fences")); err == nil && *all { // On a loaded machine, even a guest that obeys may be late.
-		t.Error("a guest that obeys was fenced")
 	}
 
 	lend("frozen")
