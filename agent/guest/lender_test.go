@@ -1,0 +1,209 @@
+package guest
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/runner/shim"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// lenderOf returns the lender of a node with four GPUs, which finds a loan on its disk.
+func lenderOf(t *testing.T, g Guest, found loan) *Lender {
+	t.Helper()
+	host := Host{
+		Dir: t.TempDir(), Boot: "b", Log: slog.New(slog.DiscardHandler), Changed: func() {},
+		GPUs: func() int { return 4 }, GPUProcesses: func(context.Context) []int { return nil },
+	}
+	expect.NoError(t, shim.WriteJSON(host.Dir, loanFile, found, false))
+	l, err := NewLender(Config{Kind: workload.GuestSlurm, Guest: g, Stop: "true", Start: "true", Poll: time.Second}, host)
+	expect.NoError(t, err)
+	return l
+}
+
+func TestOnlyAGuestThatHasNotLeftIsFenced(t *testing.T) {
+	for name, c := range map[string]struct {
+		how    Ending
+		guest  fakeGuest
+		fenced bool
+	}{
+		"confirmed":                   {Confirmed, fakeGuest{}, false},
+		"overdue":                     {Overdue, fakeGuest{}, true},
+		"interrupted, and obeys":      {Interrupted, fakeGuest{node: busyNode(), obeys: true}, false},
+		"interrupted, and stays":      {Interrupted, fakeGuest{node: busyNode()}, true},
+		"the agent itself uses a GPU": {Confirmed, fakeGuest{pids: []int{os.Getpid()}}, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := lenderOf(t, &c.guest, loan{})
+			expect.NoError(t, l.Begin(time.Minute))
+			expect.Equal(t, name+": a second loan", workload.KindOf(l.Begin(time.Minute)), workload.Unavailable)
+			l.End(t.Context(), c.how)
+			expect.Equal(t, name+": fenced", l.current().Fenced, c.fenced)
+			expect.Equal(t, name+": held", l.Held(), "")
+			expect.Equal(t, name+": the next loan is refused", l.Begin(time.Minute) != nil, c.fenced)
+		})
+	}
+}
+
+func TestAProcessThatOutlivesTheConfirmationIsKilled(t *testing.T) {
+	t.Parallel()
+	work := exec.CommandContext(t.Context(), "sleep", "60")
+	expect.NoError(t, work.Start())
+	l := lenderOf(t, &fakeGuest{pids: []int{work.Process.Pid}}, loan{Lent: true})
+	l.End(t.Context(), Confirmed)
+	expect.Equal(t, "loan", l.current(), loan{Fenced: true, Boot: "b"})
+	expect.Equal(t, "the process", fmt.Sprint(work.Wait()), "signal: killed")
+}
+
+func TestAnAgentThatStopsLeavesTheLoanToTheNext(t *testing.T) {
+	l := lenderOf(t, &fakeGuest{}, loan{Lent: true})
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	l.End(ctx, Overdue)
+	expect.Equal(t, "loan", l.current(), loan{Lent: true})
+	expect.NoError(t, l.Status().Fault)
+}
+
+func TestALoanThatCannotBeRecordedDoesNotBegin(t *testing.T) {
+	l := lenderOf(t, &fakeGuest{}, loan{})
+	l.host.Dir = os.DevNull
+	expect.Equal(t, "refused", l.Begin(time.Minute) != nil, true)
+	expect.Equal(t, "loan", l.current(), loan{})
+}
+
+func TestAPollClosesANodeWithoutAReplica(t *testing.T) {
+	fenced := loan{Fenced: true, Boot: "b"}
+	stuck := loan{Lent: true, Fenced: true, Boot: "b"}
+	leaving := Node{Work: []Work{{Name: "a", Leaving: true}}}
+	for name, c := range map[string]struct {
+		before    loan
+		node      Node
+		command   string // It stops and starts the daemon.
+		want      loan
+		evictions int
+	}{
+		"open":                             {loan{}, Node{Open: true}, "true", loan{}, 0},
+		"work without a loan stays":        {loan{}, busyNode(), "true", loan{Occupied: "a"}, 0},
+		"that work is leaving":             {loan{Occupied: "a"}, leaving, "true", loan{Occupied: "a"}, 0},
+		"that work has left":               {loan{Occupied: "a"}, Node{}, "true", loan{}, 0},
+		"the record of killed work":        {loan{}, leaving, "true", loan{}, 0},
+		"fenced and empty":                 {fenced, Node{}, "true", loan{}, 0},
+		"fenced with work":                 {fenced, busyNode(), "true", fenced, 1},
+		"the daemon does not start":        {fenced, Node{}, "false", fenced, 0},
+		"the fence works at last":          {stuck, Node{}, "true", loan{}, 0},
+		"the fence fails":                  {stuck, busyNode(), "false", stuck, 1},
+		"the fence fails on an empty node": {stuck, Node{}, "false", stuck, 0},
+	} {
+		g := &fakeGuest{node: c.node}
+		l := lenderOf(t, g, c.before)
+		l.config.Stop, l.config.Start = c.command, c.command
+		l.poll(t.Context(), false)
+		expect.Equal(t, name, l.current(), c.want)
+		expect.Equal(t, name+": open", g.node.Open, false)
+		expect.Equal(t, name+": evictions", len(g.evictions), c.evictions)
+		expect.Equal(t, name+": lendable", l.Status().Lendable, c.want == loan{})
+	}
+}
+
+func TestAReadingFromBeforeTheLoanClosesNothing(t *testing.T) {
+	g := &fakeGuest{node: busyNode()}
+	l := lenderOf(t, g, loan{})
+	expect.NoError(t, l.Begin(time.Minute))
+	_, err := l.keepClosed(t.Context(), reading{node: g.node})
+	expect.NoError(t, err)
+	expect.Equal(t, "open", g.node.Open, true)
+}
+
+func TestAQuietNodeIsInspectedAtEveryFifthPoll(t *testing.T) {
+	for name, c := range map[string]struct {
+		guest fakeGuest
+		looks int
+	}{
+		"quiet":    {fakeGuest{}, 2},
+		"wanted":   {fakeGuest{queue: Queue{Fits: []workload.GuestRequest{{ID: "2"}}}}, 10},
+		"occupied": {fakeGuest{node: Node{Work: busyNode().Work}}, 10},
+		"silent":   {fakeGuest{err: errSilent}, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l, changes := lenderOf(t, &c.guest, loan{}), 0
+			l.host.Changed = func() { changes++ }
+			ctx, cancel := context.WithTimeout(t.Context(), 9500*time.Millisecond)
+			defer cancel()
+			l.Run(ctx)
+			expect.Equal(t, name+": looks and polls", [2]int{c.guest.looks, changes}, [2]int{c.looks, 10})
+		})
+	}
+}
+
+func TestTheStatusOfANodeThatIsNotLent(t *testing.T) {
+	fits := []workload.GuestRequest{{ID: "2", GPUs: 1}}
+	for name, c := range map[string]struct {
+		guest    fakeGuest
+		found    loan
+		lendable bool
+		waiting  int
+		why      string
+	}{
+		"wanted":                 {guest: fakeGuest{queue: Queue{Fits: fits, Elsewhere: true}}, lendable: true, waiting: 1},
+		"only others are wanted": {guest: fakeGuest{queue: Queue{Elsewhere: true}}},
+		"cordoned":               {guest: fakeGuest{node: Node{Unavailable: "cordoned"}, queue: Queue{Fits: fits}}, why: "cordoned"},
+		"occupied":               {guest: fakeGuest{node: busyNode()}, why: "slurm (a)"},
+		"fenced":                 {guest: fakeGuest{node: busyNode()}, found: loan{Fenced: true, Boot: "b"}, why: "the guest is fenced"},
+		"silent":                 {guest: fakeGuest{err: errSilent}, why: "silent"},
+	} {
+		l := lenderOf(t, &c.guest, c.found)
+		l.poll(t.Context(), true)
+		s := l.Status()
+		expect.Equal(t, name+": lendable", s.Lendable, c.lendable)
+		expect.Equal(t, name+": waiting", len(s.Report.Waiting), c.waiting)
+		expect.Equal(t, name+": why", s.Unavailable+s.Foreign+s.Report.Error, c.why)
+		expect.Equal(t, name+": fault", s.Fault != nil, c.guest.err != nil)
+		expect.Equal(t, name+": load", s.Replica.Load, -1)
+	}
+}
+
+func TestFreeGPUsStopCountingBesideWorkThatDoesNotTakeThem(t *testing.T) {
+	for asked, freeLater := range map[int]int{3: 0, 4: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			g := &fakeGuest{node: busyNode(), queue: Queue{Fits: []workload.GuestRequest{{ID: "2", GPUs: asked}}}}
+			l := lenderOf(t, g, loan{Lent: true})
+			l.Adopt()
+			after := func(d time.Duration) Status {
+				time.Sleep(d)
+				l.poll(t.Context(), false)
+				return l.Status()
+			}
+			expect.Equal(t, "status", after(0), Status{
+				Lendable: true, Replica: workload.ReplicaStatus{Ready: true, Load: 1},
+				Report: workload.GuestReport{Guest: workload.GuestSlurm, Waiting: g.queue.Fits, Running: []string{"1"}, Free: 3},
+			})
+			expect.Equal(t, "free after 20 s", after(stuckAfter).Report.Free, 3)
+			expect.Equal(t, "free after 21 s", after(time.Second).Report.Free, freeLater)
+			g.node.Unavailable = "cordoned"
+			expect.Equal(t, "ready when cordoned", after(0).Replica.Ready, false)
+			g.node = Node{}
+			expect.Equal(t, "ready when closed", after(0).Replica.Ready, false)
+			l.End(t.Context(), Confirmed)
+			expect.Equal(t, "load after the end", after(0).Replica.Load, -1)
+		})
+	}
+}
+
+func TestAnAgentWithoutAGuestForgetsOnlyAFinishedLoan(t *testing.T) {
+	for _, open := range []loan{{Lent: true}, {Fenced: true}} {
+		expect.Equal(t, fmt.Sprint(open), workload.KindOf(CheckReturned(lenderOf(t, nil, open).host.Dir)), workload.Conflict)
+	}
+	l := lenderOf(t, nil, loan{})
+	expect.NoError(t, CheckReturned(l.host.Dir))
+	expect.NoError(t, CheckReturned(l.host.Dir))
+	l, err := NewLender(l.config, l.host)
+	expect.NoError(t, err)
+	expect.Equal(t, "the next lender", l.Held(), "slurm (the node has yet to be closed)")
+}

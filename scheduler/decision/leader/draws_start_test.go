@@ -1,0 +1,85 @@
+package leader
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestWhatAWarmingMinerIsBookedWith(t *testing.T) {
+	v, u := currentView(t), &usage{}
+	d := &state.Device{Work: state.Work{Hash: 100}, Use: workload.Use{Kind: workload.Mining}, Assigned: workload.Use{Kind: workload.Mining}}
+	for i, c := range []struct {
+		at      workload.Instant
+		sample  workload.Sample
+		want    state.Hashing
+		changed bool
+	}{
+		{1000, workload.Sample{Hashrate: 100}, state.Hashing{}, true}, // This rate may be the last miner's.
+		{6000, workload.Sample{Hashrate: 50}, state.Hashing{Hashrate: 50}, true},
+		{7000, workload.Sample{Hashrate: -1}, state.Hashing{Hashrate: 50}, false},
+		{8000, workload.Sample{Hashrate: 1e9}, state.Hashing{Hashrate: 50}, false},
+		{9000, workload.Sample{Hashrate: 50, NoPool: true}, state.Hashing{Hashrate: 50, Unpaid: true}, true},
+		{9500, workload.Sample{Hashrate: 50, Pool: "other.example:1"}, state.Hashing{Hashrate: 50, Unpaid: true}, false},
+	} {
+		c.sample.Watts, c.sample.NodeWatts = 200, 30
+		got, changed := u.observeStart(v, d, c.at, c.sample)
+		expect.Equal(t, fmt.Sprint("sample ", i), got, state.DeviceDrew{Watts: 200, NodeWatts: 30, Hashing: &c.want})
+		expect.Equal(t, fmt.Sprint("sample ", i, " changes"), changed, c.changed)
+		d.Draw, d.NodeWatts, d.Hashing = got.Watts, got.NodeWatts, got.Hashing
+	}
+	silent := workload.Sample{Hashrate: -1}
+	expect.Equal(t, "one gap", u.hashing(v, d, silent), d.Hashing)
+	u.hashing(v, d, silent)
+	expect.Equal(t, "three gaps", u.hashing(v, d, silent), &state.Hashing{Lost: true})
+	d.Hashing = nil
+	expect.Equal(t, "a miner that never reports", u.hashing(v, d, silent), nil)
+	d.Work.Hash = 0
+	expect.Equal(t, "a trial's first rate", u.hashing(v, d, workload.Sample{Hashrate: 7}), &state.Hashing{Hashrate: 7})
+}
+
+func TestWhichSamplesMakeAReading(t *testing.T) {
+	idle, mines := &watch{subjects: []subject{{}}}, &watch{subjects: []subject{{setting: market.Setting{Algorithm: "a"}}}, expected: 100}
+	gpu, asic := workload.Device{Kind: workload.GPU}, workload.Device{Kind: workload.ASIC}
+	for name, c := range map[string]struct {
+		watch  *watch
+		device workload.Device
+		sample workload.Sample
+		want   bool
+	}{
+		"an idle GPU":      {idle, gpu, workload.Sample{Watts: 20, Hashrate: -1}, true},
+		"a busy GPU":       {idle, gpu, workload.Sample{Watts: 20, Utilisation: workload.One}, false},
+		"a divided GPU":    {idle, gpu, workload.Sample{Watts: 20, Utilisation: -1}, false},
+		"a stranger's GPU": {idle, workload.Device{Foreign: "x"}, workload.Sample{Watts: 20}, false},
+		"no draw":          {idle, gpu, workload.Sample{}, false},
+		"a sleeping ASIC":  {idle, asic, workload.Sample{Watts: 20, Utilisation: -1}, true},
+		"a miner":          {mines, gpu, workload.Sample{Hashrate: 90}, true},
+		"no rate":          {mines, gpu, workload.Sample{}, false},
+		"no pool":          {mines, gpu, workload.Sample{Hashrate: 90, NoPool: true}, false},
+		"an absurd rate":   {mines, gpu, workload.Sample{Hashrate: 1e9}, false},
+	} {
+		_, got := c.watch.figures(&state.Device{Device: c.device}, c.sample)
+		expect.Equal(t, name, got, c.want)
+	}
+}
+
+func TestAReadingExpiresUnlessASampleConfirmsIt(t *testing.T) {
+	for kind, ttl := range map[workload.DeviceKind]time.Duration{workload.ASIC: asicTTL, workload.GPU: modelTTL} {
+		v, device := currentView(t), owner{device: "n/0"}
+		v.Policy = config.NewSet(config.Document{Kind: config.KindDeviceProfile, Name: "m", DeviceProfile: &config.DeviceProfile{}})
+		v.Devices.Put("n/0", state.Device{Device: workload.Device{Kind: kind, Model: "m"}, Readings: market.Readings{{Hashrate: 1}}})
+		const confirmed = workload.Instant(1000)
+		r := Readings{series: map[subject]*series{{owner: device}: {confirmed: confirmed}}}
+		for late := range 2 {
+			lists := readingLists{view: v, changed: map[owner]market.Readings{}}
+			r.expire(lists, confirmed.Add(ttl)+workload.Instant(late))
+			expect.Equal(t, string(kind)+": expired", len(lists.changed), late)
+		}
+	}
+}

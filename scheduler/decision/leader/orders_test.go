@@ -1,0 +1,61 @@
+package leader
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+)
+
+// currentView is an empty cluster of the newest version with some documents.
+func currentView(t *testing.T, documents ...string) *state.View {
+	t.Helper()
+	v := state.New()
+	v.Schema, v.Founded, v.Book = state.SchemaVersion, state.SchemaVersion, ledger.New(0)
+	if len(documents) > 0 {
+		docs, err := config.Parse("p.yaml", []byte(strings.Join(documents, "\n---\n")))
+		expect.NoError(t, err)
+		v.Policy = config.NewSet(docs...)
+	}
+	return v
+}
+
+func TestAnOrderLeavesTheStoreOnlyAfterTheLogHasIt(t *testing.T) {
+	freeze := &config.Override{Freeze: true}
+	v := currentView(t)
+	v.Policy = config.NewSet(config.Document{Kind: config.KindOverride, Name: "taken", Override: freeze}, config.Document{Kind: config.KindOverride, Name: "older", Override: freeze})
+	v.Revision, v.Orders = 10, []state.Order{{Name: "taken"}}
+	for _, c := range []struct {
+		order              config.PostedOrder
+		pending, processed int
+	}{
+		{config.PostedOrder{Name: "new", Revision: 11}, 1, 0},
+		{config.PostedOrder{Name: "seen", Revision: 10}, 0, 1},
+		{config.PostedOrder{Name: "taken", Revision: 9, Override: freeze}, 0, 1},
+		{config.PostedOrder{Name: "older", Revision: 9}, 1, 0},
+		{config.PostedOrder{Name: "unreadable", Revision: 11, Unreadable: true}, 0, 0},
+	} {
+		s := config.Snapshot{Revision: 10, Orders: []config.PostedOrder{c.order}}
+		_, proposed := Policy(v, s)
+		expect.Equal(t, c.order.Name+": proposed", proposed, c.pending > 0)
+		expect.Equal(t, c.order.Name+": processed", len(ProcessedOrders(v, s)), c.processed)
+		s.Regressed = true
+		_, proposed = Policy(v, s)
+		expect.Equal(t, c.order.Name+": a restored store counts", proposed || ProcessedOrders(v, s) != nil, false)
+	}
+}
+
+func TestTheOldestWithdrawnOrdersAreForgotten(t *testing.T) {
+	v := currentView(t)
+	v.Orders = []state.Order{{Override: &config.Override{}}, {Below: &config.Override{}}}
+	for index := uint64(2 * withdrawnKept); index > 0; index-- {
+		v.Orders = append(v.Orders, state.Order{Index: index})
+	}
+	_, due := ForgetOrders(v, 2*withdrawnKept-1)
+	expect.Equal(t, "due before the store has seen all", due, false)
+	c, _ := ForgetOrders(v, 2*withdrawnKept)
+	expect.Equal(t, "the newest that goes", c.Stored.Orders[withdrawnKept-1:], []state.StoredOrder{{Index: withdrawnKept}})
+}

@@ -1,0 +1,96 @@
+package ledger
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	oneHour  = workload.HourMillis
+	halfHour = oneHour / 2
+	noon     = workload.Instant(12 * oneHour)
+	oneKWh   = 1000 * oneHour // in watt-milliseconds
+)
+
+// pricedBook begins at noon. A kWh costs 100, and 10 more for mining. kilowattMiner earns 400 an hour.
+func pricedBook() *Book {
+	b := unpricedBook()
+	b.Yields["c"] = Yield{} // A new coin's first hour would get no mean.
+	b.SetEnergy("s", []Step{{MicroPerKWh: 100, Levy: 10, Known: true}})
+	b.SetYield("c", workload.Hashprice{MicroPerHour: 400}, true)
+	return b
+}
+
+func unpricedBook() *Book {
+	b := New(noon)
+	b.Parted, b.Noting, b.Worked = true, true, noon
+	return b
+}
+
+var (
+	kilowattMiner = mining(1000, 1000)
+	kilowattJob   = Doing{Site: "s", Use: workload.Use{Kind: workload.Training}, Watts: 1000, Rate: 600, Tenant: "red", Estimated: true}
+	unseenUse     = Doing{Site: "s", Use: workload.Use{Kind: workload.Unknown}}
+)
+
+func atSite(site workload.SiteName, do Doing) Doing {
+	do.Site = site
+	return do
+}
+
+func TestRecoveredWorkIsBookedAsIfItHadBeenSeen(t *testing.T) {
+	rising := func() *Book {
+		b := pricedBook()
+		b.SetEnergy("s", []Step{{At: noon + 3*halfHour, MicroPerKWh: 300, Levy: 30, Known: true}})
+		return b
+	}
+	const from, to, end = noon + halfHour, noon + 7*oneHour/4, noon + 15*oneHour/8
+	for name, newBook := range map[string]func() *Book{"priced": pricedBook, "unpriced": unpricedBook, "rising": rising} {
+		for _, do := range []Doing{kilowattMiner, kilowattJob} {
+			seen, late := newBook(), newBook()
+			seen.Set("n/0", unseenUse)
+			seen.Advance(from)
+			seen.Set("n/0", do)
+			seen.Advance(to)
+			seen.Set("n/0", unseenUse)
+			late.SetUnseen("n/0", unseenUse, 0)
+			for _, b := range []*Book{seen, late} {
+				b.Advance(end)
+				b.Set("n/0", do)
+			}
+			expect.Equal(t, name+": changes", len(late.Recover("n/0", from, to, do)), 4)
+			expect.NoError(t, late.Check())
+			expect.Equal(t, name, late.Totals(), seen.Totals())
+			expect.Equal(t, name+": the interval", late.Closed["n/0"][1].Booked, seen.Closed["n/0"][1].Booked)
+			expect.Equal(t, name+": unknown time", UnknownMillis(late.Hours), 5*oneHour/8)
+			expect.Equal(t, name+": more than is unknown", late.Recover("n/0", noon, end, do), nil)
+		}
+	}
+}
+
+func TestARecoveredHourTakesItsCorrectedPrice(t *testing.T) {
+	b := pricedBook()
+	b.Set("n/0", unseenUse)
+	b.Set("n/1", kilowattJob)
+	b.Advance(noon + oneHour)
+	b.Set("n/0", kilowattJob)
+	b.Reprice(noon, Mean{Site: "s", Micro: 700})
+	b.Recover("n/0", noon, noon+oneHour, kilowattJob)
+	expect.Equal(t, "cost", b.Totals().Energy, 1400)
+	expect.Equal(t, "lines", len(b.Hours[0].Lines), 1)
+	expect.NoError(t, b.Check())
+}
+
+func TestAnOfferPaysNothingForWhatUnseenDevicesMayDraw(t *testing.T) {
+	b := pricedBook()
+	b.SetUnseen("n/0", unseenUse, 1000)
+	b.SetUnseen("m/0", atSite("other", unseenUse), 500)
+	b.SetOffer("s", []OfferStep{{At: noon, MicroPerKWh: 100, Baseline: 3000}})
+	b.Advance(noon + oneHour)
+	expect.Equal(t, "unseen", b.Totals().Revenue, 200)
+	b.Set("n/0", Doing{Site: "s", Use: workload.Use{Kind: workload.Parked}})
+	b.Advance(noon + 2*oneHour)
+	expect.Equal(t, "then seen at rest", b.Totals().Revenue, 500)
+}

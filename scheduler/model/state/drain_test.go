@@ -1,0 +1,86 @@
+package state
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestNodesTakeTurnsInAMaintenance(t *testing.T) {
+	c, all := founded(t), []workload.NodeID{"a", "b", "c"}
+	job := c.running(onA)
+	drain := func(terms DrainTerms) Command {
+		return Command{Drain: &NodesDrained{Nodes: all, Reason: "r", DrainTerms: terms}}
+	}
+	c.refuses("between 0", drain(DrainTerms{Within: new(-time.Second)}))
+	c.refuses("only with", drain(DrainTerms{AtOnce: 1}))
+	c.refuses("only with", drain(DrainTerms{Stay: true}))
+	c.refuses("x", Command{Drain: &NodesDrained{Nodes: []workload.NodeID{"x"}}})
+	c.refuses("x", Command{Resume: &NodesResumed{Nodes: []workload.NodeID{"x"}}})
+	c.do(drain(DrainTerms{Reboot: true, Stay: true, AtOnce: 1, Within: new(time.Second)}))
+	order := c.s.Index
+	step := func(node workload.NodeID) workload.ServiceStep { return c.s.StepOf(c.s.Nodes.At(node)) }
+	report := func(node workload.NodeID, step workload.ServiceStep) {
+		c.do(Command{Serviced: &NodeServiced{Node: node, Order: order, Step: step}})
+	}
+	expect.Equal(t, "deadline", c.s.Nodes.At("a").Drain.Deadline, c.at+1000)
+	expect.Equal(t, "with a job", step("a"), workload.StepDraining)
+	expect.Equal(t, "closed to jobs", c.s.closedTo("a/1", workload.Training), true)
+	c.report(c.event(EventExited, "a/0", c.rank(job), exit(0)))
+	expect.Equal(t, "empty", step("a"), workload.StepDrained)
+	expect.Equal(t, "closed to rest", c.s.closedTo("a/1", workload.Parked), false)
+	expect.Equal(t, "refused miners", len(c.try(Command{Plan: &Plan{Moves: []Move{c.mine("a/1")}}}).Refused), 1)
+	c.pass(5)
+	report("a", workload.StepRebooting)
+	c.register("a", 2)
+	c.do(Command{Serviced: &NodeServiced{Node: "a", Order: order - 1, Step: workload.StepDone}})
+	expect.Equal(t, "back", step("a"), workload.StepRebooting)
+	expect.Equal(t, "since", c.s.Nodes.At("a").Drain.Since, c.at)
+	expect.Equal(t, "the second waits", step("b"), workload.StepWaiting)
+	report("a", workload.StepDone)
+	expect.Equal(t, "it stays", step("a"), workload.StepDrained)
+	expect.Equal(t, "the second's turn", step("b"), workload.StepDrained)
+	c.do(Command{Resume: &NodesResumed{Nodes: all[:1]}})
+	expect.Equal(t, "the third waits", step("c"), workload.StepWaiting)
+	report("b", workload.StepFailed)
+	c.do(Command{Resume: &NodesResumed{Nodes: all[1:2]}})
+	why, _ := c.s.NodeClosed(c.s.Nodes.At("c"), c.at)
+	expect.Equal(t, "the third's turn", why.Code, workload.CodeDrain)
+}
+
+func TestOnlyAMissingAndIdleDeviceIsForgotten(t *testing.T) {
+	c := founded(t)
+	forget := func(ids ...workload.DeviceID) Command { return Command{Forget: &DevicesForgotten{Devices: ids}} }
+	c.running([]workload.DeviceID{"b/1"})
+	c.refuses("no device is named", forget())
+	c.refuses("still lists", forget("a/1"))
+	c.register("a", 1)
+	c.register("b", 1)
+	c.refuses("may still run", forget("b/1"))
+	c.replans(forget("a/1", "a/1"), "a")
+	expect.Equal(t, "devices", c.s.Nodes.At("a").Devices, onA)
+}
+
+func TestAFailedDriverHidesNoGPU(t *testing.T) {
+	for name, c := range map[string]struct {
+		driver  workload.DriverStatus
+		running []workload.DeviceID
+		want    int
+	}{
+		"a sound driver":             {workload.DriverStatus{Driver: "sim", State: workload.DriverOK}, []workload.DeviceID{"a/1"}, 1},
+		"another driver":             {workload.DriverStatus{Driver: "other"}, nil, 1},
+		"a partial list":             {workload.DriverStatus{Driver: "sim", State: workload.DriverPartial}, nil, 1},
+		"a partial list beside work": {workload.DriverStatus{Driver: "sim", State: workload.DriverPartial}, []workload.DeviceID{"a/1"}, 2},
+		"a failed driver":            {workload.DriverStatus{Driver: "sim"}, nil, 2},
+	} {
+		hello := registration("a", 1)
+		hello.Drivers, hello.Running = []workload.DriverStatus{c.driver}, []Running{{Devices: c.running}}
+		got := founded(t).s.CompleteDevices(hello)
+		expect.Equal(t, name, len(got), c.want)
+		for _, d := range got[1:] {
+			expect.Equal(t, name+": health", d.Health, workload.Failing)
+		}
+	}
+}
