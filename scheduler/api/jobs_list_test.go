@@ -193,6 +193,10 @@ func TestOneJobOfManyIsFoundAtOnce(t *testing.T) {
 	}
 	f.state.NextJob = jobs + 1
 	op, ctx := NewOperator(f.core(), quiet()), as(t, "sue", identity.Submitter)
+	// A process's first answer builds tables that have nothing to do with the number of jobs.
+	if _, err := NewOperator(queue(t).core(), quiet()).ListJobs(ctx, &sluicev1.ListJobsRequest{}); err != nil {
+		t.Fatal(err)
+	}
 	for id, n := range map[string]int{"77777": 1, "50000": 2, "50001": 1} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
