@@ -17,6 +17,7 @@ import (
 	grpcstatus "google.golang.org/grpc/status"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/test/wait"
 )
 
 var faultRounds = flag.Int("rounds", 1, "how many faults TestHistoryKeepsItsPromises brings about")
@@ -309,10 +310,24 @@ func TestHistoryKeepsItsPromises(t *testing.T) {
 	agent := c.agent("n1", "2xRTX 3080")
 	c.ready("n1", time.Minute)
 	tr := newTrouble(t, c, agent, 0)
+	tr.r.awaitTraffic(t)
 	for range *faultRounds {
 		tr.fault()
 	}
+	tr.r.awaitTraffic(t)
 	tr.end()
+}
+
+// awaitTraffic waits for ten more writes and reads, so that even a single fault has a history around it.
+func (r *record) awaitTraffic(t *testing.T) {
+	t.Helper()
+	count := func() int {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return min(len(r.wrote), len(r.saw))
+	}
+	before := count()
+	wait.Until(t, "the clients write and read", func() bool { return count() >= before+10 })
 }
 
 // histogram counts durations by quarters of a second.
