@@ -28,7 +28,7 @@ func (ob *offerBuilder) avoidanceOf(j state.Job, local []workload.NodeID, bound 
 	for { // If all nodes have failed it, the oldest failure is forgotten first.
 		s, off := avoidance{open: map[int]bool{}}, ob.inventory.positions(failed)
 		for ci, c := range ob.inventory.classes {
-			if ob.inventory.trains(j.Spec, c) && !(picky && c.key.slow) && ob.vacancy(ci).fitsGang(j.Spec.Gang, only, bound, off) {
+			if ob.inventory.trains(j.Spec, c) && !(picky && c.key.slow) && ob.vacancy(ci).fitsGang(j.Spec.Gang, max(narrowest(j.Spec.Gang), 1), only, bound, off) {
 				s.open[ci] = true
 			}
 		}
@@ -44,6 +44,15 @@ func (ob *offerBuilder) avoidanceOf(j state.Job, local []workload.NodeID, bound 
 			failed = failed[1:]
 		}
 	}
+}
+
+// needsAvoided reports whether a width of an elastic gang fits only with an avoided node. The solver would choose
+// that width in every round, and the job would never find its nodes.
+func (ob *offerBuilder) needsAvoided(c candidate, away avoidance) bool {
+	if len(away.nodes) == 0 {
+		return false
+	}
+	return !ob.vacancy(c.class).fitsGang(c.job.Spec.Gang, c.width, ob.inventory.positions(c.nodes), c.bound, away.nodes)
 }
 
 // failedOn lists the nodes that have just failed a job, the oldest failure first.
@@ -92,8 +101,7 @@ func (ob *offerBuilder) vacancy(ci int) vacancy {
 }
 
 // fitsGang reports whether a gang fits outside the nodes in off. A bound gang may use only the nodes in only.
-func (v vacancy) fitsGang(g workload.Gang, only []int, bound bool, off []int) bool {
-	width := max(narrowest(g), 1)
+func (v vacancy) fitsGang(g workload.Gang, width int, only []int, bound bool, off []int) bool {
 	share := func(vacant int) int {
 		switch perNode := min(g.PerNode, width); {
 		case perNode == 0:

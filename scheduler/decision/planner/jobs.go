@@ -127,7 +127,7 @@ func (ob *offerBuilder) candidates(request startRequest, away avoidance) ([]cand
 		for _, c.width = range widths(request.job.Spec.Gang, len(class.devices)) {
 			if rule := ob.filter.refusing(c); rule != nil {
 				refused.add(rule, c)
-			} else {
+			} else if !ob.needsAvoided(c, away) {
 				ob.allowed = append(ob.allowed, c)
 			}
 		}
