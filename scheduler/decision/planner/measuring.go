@@ -14,6 +14,8 @@ import (
 // minTrialLead is the minimum lead of a trial over the next best use.
 const minTrialLead workload.Rate = 1000
 
+func trialLead(energy workload.Rate) workload.Rate { return max(energy/10, minTrialLead) }
+
 // favourTrials raises the value of the trials among a class's cells, which begin at from. A running trial gets the
 // lead twice, so that it ends before the next begins.
 func (mb *miningBuilder) favourTrials(c *class, from int) {
@@ -31,7 +33,7 @@ func (mb *miningBuilder) favourTrials(c *class, from int) {
 	}
 	for _, i := range trials {
 		money, numbers := mb.cells[i].money, &mb.numbers[i]
-		lead := max(money.Energy/10, minTrialLead)
+		lead := trialLead(money.Energy)
 		net := money.Net() + max(best+lead-bestTrial, 0)
 		if numbers.Current > 0 {
 			net += lead
@@ -67,4 +69,16 @@ func whyOnTrial(c *class, o market.Option) workload.Reason {
 		return workload.Why(workload.CodeNoProfile, workload.FigModel.Of(string(c.key.model)), workload.FigMissing.Of("its power, which it does not report"))
 	}
 	return workload.Why(workload.CodeMeasuring, workload.FigAlgorithm.Of(o.Mode.Algorithm), workload.FigMiner.Of(o.Miner))
+}
+
+// whyNotMeasured gives the reason of a device that rests although a trial is due. A trial earns nothing that is
+// known, so any price on more power keeps it from starting.
+func (r *Round) whyNotMeasured(ci, trial int) workload.Reason {
+	cell := r.Board.mining.cells[trial]
+	waits := workload.FigWaitsToMeasure.Of(string(cell.option.ID))
+	more := cell.money.Watts - r.Board.inventory.classes[ci].idle.Watts
+	if why, priced := r.dearer(ci, more, trialLead(cell.money.Energy), waits); priced {
+		return why
+	}
+	return r.whyLimited(ci, trial, true, waits)
 }

@@ -391,7 +391,7 @@ func (dw *dwell) hides(why workload.Reason, spec workload.Spec) bool {
 func answered(c workload.Code) bool {
 	switch c {
 	case workload.CodeNoFit, workload.CodeNoModel, workload.CodeNoProfile, workload.CodeOverride, workload.CodePrice, workload.CodeCap,
-		workload.CodeQuota, workload.CodeDataLocal, workload.CodeHeld, workload.CodeIntegrality, workload.CodeReserved, workload.CodeQueue, workload.CodePeak, workload.CodeBudget, workload.CodeNotice, workload.CodeLater:
+		workload.CodeQuota, workload.CodeDataLocal, workload.CodeHeld, workload.CodeIntegrality, workload.CodeReserved, workload.CodeQueue, workload.CodePeak, workload.CodeBudget, workload.CodeNotice, workload.CodeLater, workload.CodeTarget:
 		return true
 	}
 	return false

@@ -132,7 +132,7 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 	case other.Kind != decide.UseMining:
 		return workload.Why(workload.CodeNoPrice, workload.FigMissing.Of("a fresh price of any coin for "+string(c.key.model)))
 	case otherNet <= idle && b.mining.trialOf(ci) != decide.None:
-		return r.whyLimited(ci, b.mining.trialOf(ci), true, workload.FigWaitsToMeasure.Of(string(b.mining.cells[b.mining.trialOf(ci)].option.ID)))
+		return r.whyNotMeasured(ci, b.mining.trialOf(ci))
 	case otherNet <= idle:
 		return workload.Why(workload.CodeUnprofit, workload.FigBest.Of(b.mining.nameOf(other)), workload.FigWouldNet.Of(otherNet), workload.FigParkedNets.Of(idle))
 	}
@@ -142,7 +142,8 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 		return why
 	}
 	pays, _ := b.energy.paid(c.site, more)
-	if late, ok := r.late(other.Index, gain-pays); ok {
+	full, _ := r.fullZone(ci) // A cap shortens the horizon too, and is then the true cause.
+	if late, ok := r.late(other.Index, gain-pays); ok && full == decide.None {
 		return workload.Why(workload.CodeStable, append([]workload.Figure{workload.FigBetter.Of(b.mining.nameOf(other)), workload.FigGain.Of(gain - pays)}, late...)...)
 	}
 	figures := []workload.Figure{workload.FigBest.Of(b.mining.nameOf(other)), workload.FigWouldNet.Of(otherNet)}
@@ -282,6 +283,10 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 		if why, ok := b.gangHolds.whyReserved(id); ok {
 			return why
 		}
+	case solve.CodePrice, solve.CodeIntegrality, solve.CodeHeld:
+		if why, ok := r.whyBlocked(l); ok {
+			return why
+		}
 	}
 	switch l.Code {
 	case solve.CodeNoFit, solve.CodeEligibility:
@@ -293,21 +298,15 @@ func (r *Round) whyJob(x *solve.Explainer, pos int) workload.Reason {
 		return workload.Why(workload.CodePrice, workload.FigBidsPerGPU.Of(bid), workload.FigPricesAsk.Of(b.bidFor(l)))
 	case solve.CodeQuota:
 		if l.Zone != decide.None {
-			if p := b.energy.peaks[b.zones.list[l.Zone].key.site]; p.capped() && p.root == l.Zone {
-				return workload.Why(workload.CodePeak, p.figures(p.side.beyond)...)
-			}
-			if l.Offer == decide.None {
-				return workload.Why(workload.CodeCap, workload.FigZone.Of(b.zones.name(l.Zone)))
-			}
-			return b.whyCapped(l.Zone, b.offering.offers[l.Offer])
+			return b.whyNoPower(l.Zone, l.Offer)
 		}
 		return r.whyQuota(l, pos)
 	case solve.CodeRunning: // the counts place it, the concrete nodes do not
 		return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(l.Need))
 	case solve.CodeHeld:
-		return workload.Why(workload.CodeHeld, workload.FigGap.Of(workload.PPM(r.Result.GapPPM)), workload.FigBidsPerGPU.Of(bid), workload.FigPricesAsk.Of(b.bidFor(l)))
+		return workload.Why(workload.CodeHeld, workload.FigGap.Of(workload.PPM(r.Result.GapPPM)), workload.FigBidsPerGPU.Of(bid))
 	}
-	return workload.Why(workload.CodeIntegrality, workload.FigBidsPerGPU.Of(bid), workload.FigPricesAsk.Of(b.bidFor(l)))
+	return workload.Why(workload.CodeIntegrality, workload.FigBidsPerGPU.Of(bid))
 }
 
 // bidFor converts a break-even per device and hour into the bid for a

@@ -1,0 +1,87 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// whyBlocked names the rule that keeps a job off GPUs that no other job has, although it pays best there. The solver
+// knows such a rule only as a price, and would tell the job's owner that the bid is too low.
+func (r *Round) whyBlocked(l solve.Line) (workload.Reason, bool) {
+	b := r.Board
+	o := b.offering.offers[l.Offer]
+	if _, net := b.mining.bestOther(o.class, decide.Use{Kind: decide.UseJob, Index: decide.None}); o.money.Net() <= net {
+		return workload.Reason{}, false
+	}
+	if zone := r.zoneFullOfJobs(l.Offer); zone != decide.None {
+		// Jobs bid for that power, so the price is a true answer where others pay clearly more.
+		outbid := l.Code == solve.CodePrice && l.Shortfall > l.Gross/20
+		return b.whyNoPower(zone, decide.None), !outbid
+	}
+	for i, n := range b.rows {
+		if n.kind == config.KindTarget && b.inRowScope(b.Problem.Rows[i], o.class) && r.opposes(i, l.Offer) {
+			return workload.Why(workload.CodeTarget, workload.FigTarget.Of(n.name)), true
+		}
+	}
+	return workload.Reason{}, false
+}
+
+// zoneFullOfJobs returns the zone that could not power an offer even if all its miners stopped, or None.
+func (r *Round) zoneFullOfJobs(f int) int {
+	b := r.Board
+	zoneOf := func(f int) int { return b.inventory.classes[b.Problem.Offers[f].Class].key.zone }
+	aboveIdle := func(f int) int64 {
+		o := b.Problem.Offers[f]
+		return o.WattsMeter - o.Width*b.inventory.classes[o.Class].idle.Watts
+	}
+	for z := zoneOf(f); z != decide.None; z = b.Problem.Zones[z].Parent {
+		limit := b.Problem.Zones[z].CapW
+		if limit < 0 || r.draw[z]+aboveIdle(f) <= limit {
+			continue
+		}
+		watts := b.headroom.idle[z] + aboveIdle(f)
+		for _, placed := range r.Result.Plan.Jobs {
+			if placed != decide.None && b.zones.below(zoneOf(placed), z) {
+				watts += aboveIdle(placed)
+			}
+		}
+		if watts > limit {
+			return z
+		}
+	}
+	return decide.None
+}
+
+// opposes reports whether a target's row would be missed, or missed by more, if an offer took the place of miners.
+func (r *Round) opposes(row, f int) bool {
+	b, n := r.Board, r.Board.rows[row]
+	o := b.Problem.Offers[f]
+	with := decide.Plan{Cells: slices.Clone(r.Result.Plan.Cells), Jobs: slices.Clone(r.Result.Plan.Jobs)}
+	with.Jobs[o.Job] = f
+	missing := o.Width
+	for i, cell := range b.Problem.Mining {
+		if cell.Class == o.Class {
+			miners := with.Cells[i].Keep + with.Cells[i].Enter
+			stopped := min(missing, miners)
+			with.Cells[i] = decide.CellPlan{Keep: miners - stopped}
+			missing -= stopped
+		}
+	}
+	after := n.slack(b.reached(n.goal, with))
+	return after < min(0, n.slack(b.reached(n.goal, r.Result.Plan)))
+}
+
+// whyNoPower gives the reason of a job that a zone cannot power. The offer may be None.
+func (b *Board) whyNoPower(zone, f int) workload.Reason {
+	if p := b.energy.peaks[b.zones.list[zone].key.site]; p.capped() && p.root == zone {
+		return workload.Why(workload.CodePeak, p.figures(p.side.beyond)...)
+	}
+	if f == decide.None {
+		return workload.Why(workload.CodeCap, workload.FigZone.Of(b.zones.name(zone)))
+	}
+	return b.whyCapped(zone, b.offering.offers[f])
+}
