@@ -13,6 +13,8 @@ type Rating struct {
 	Profile *config.DeviceProfile // It is nil if the policy has none for the model.
 	PUE     workload.PPM
 
+	// PowerLimit is the highest power limit that a GPU of the model has reported, or 0.
+	PowerLimit int64
 	// Measures says that the cluster decides by readings.
 	Measures bool
 	// SparesASICs says that an ASIC with a profile also works on as found while the policy has no work for it.
