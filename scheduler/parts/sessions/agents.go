@@ -151,7 +151,7 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 			if w := body.Heartbeat.WallMs; w != 0 {
 				ses.observeClock(workload.Instant(w), s.hub.steady())
 			}
-			s.hub.storeSamples(ses.node, body.Heartbeat.Samples)
+			s.hub.storeSamples(ses, body.Heartbeat.Samples)
 			s.usage.store(ses.node, body.Heartbeat.Usage)
 			if digest := body.Heartbeat.Trusts; len(digest) > 0 {
 				ses.setTrustDigest(digest)
@@ -225,7 +225,7 @@ func (s *Service) proposeEvents(ctx context.Context, ses *session) {
 func (s *Service) takeReport(ctx context.Context, ses *session, r *sluicev1.Report) {
 	ses.storeProbes(r.Probes)
 	ses.storeGuest(r.Guest)
-	s.hub.storeSamples(ses.node, r.Samples)
+	s.hub.storeSamples(ses, r.Samples)
 	s.hub.benchmarked(ses.node, r.Benchmarks)
 	s.storeProgress(ses.node, r.Runs)
 	s.storeReplicas(ses.node, r.Replicas)

@@ -97,15 +97,23 @@ func (s *session) observeClock(wall workload.Instant, steady time.Duration) {
 // clocks lists the nodes' clocks as differences from this server's.
 func (h *hub) clocks() map[workload.NodeID]time.Duration {
 	out := map[workload.NodeID]time.Duration{}
-	own := part.Wall().Sub(0) - h.steady()
 	for _, s := range h.all() {
-		s.mu.Lock()
-		if off, known := s.clock.offset(); known {
-			out[s.node] = off - own
+		if ahead, known := h.clockOf(s); known {
+			out[s.node] = ahead
 		}
-		s.mu.Unlock()
 	}
 	return out
+}
+
+// clockOf returns how far a node's clock is ahead of this server's.
+func (h *hub) clockOf(s *session) (ahead time.Duration, known bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	off, known := s.clock.offset()
+	if !known {
+		return 0, false
+	}
+	return off - (part.Wall().Sub(0) - h.steady()), true
 }
 
 // lead opens the hub to agents and drops the samples of earlier terms.
@@ -209,15 +217,18 @@ func (h *hub) session(id workload.NodeID) *session {
 	return s
 }
 
-// storeSamples keeps the newest samples of a node's devices.
-func (h *hub) storeSamples(node workload.NodeID, list []*sluicev1.Sample) {
+// storeSamples keeps the newest samples of a node's devices. It dates them by this server's clock: a node with a
+// wrong one would otherwise seem to measure nothing, and caps would be judged by estimates.
+func (h *hub) storeSamples(from *session, list []*sluicev1.Sample) {
 	if len(list) == 0 {
 		return
 	}
+	ahead, _ := h.clockOf(from)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, m := range list {
-		if s := wire.SampleFromProto(m); s.Device.Node() == node {
+		if s := wire.SampleFromProto(m); s.Device.Node() == from.node {
+			s.At = s.At.Add(-ahead)
 			h.samples[s.Device] = s
 		}
 	}

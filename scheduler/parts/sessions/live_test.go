@@ -28,7 +28,7 @@ func TestAFollowerTellsWhatTheLeaderHears(t *testing.T) {
 		t.Fatal(err)
 	}
 	leader.touch(ses)
-	leader.storeSamples("n1", sample(300))
+	leader.storeSamples(&session{node: "n1"}, sample(300))
 
 	asked := 0
 	ask := func() *sluicev1.Live { asked++; return leader.live() }
@@ -42,7 +42,7 @@ func TestAFollowerTellsWhatTheLeaderHears(t *testing.T) {
 	if _, ok := h.lastHeard(ask, "n2"); ok {
 		t.Error("a node that the leader never heard counts as heard")
 	}
-	leader.storeSamples("n1", sample(22))
+	leader.storeSamples(&session{node: "n1"}, sample(22))
 	h.asked = h.asked.Add(-liveTTL)
 	if s, _ := h.sample(ask, "n1/0"); s.Watts != 22 {
 		t.Errorf("after it was parked the device draws %d W; want 22", s.Watts)
