@@ -277,7 +277,9 @@ func (s *step) pace(run Run, order *workload.TrainOrder) {
 // a leader, under an unexpired plan; its lease then counts from now.
 func (s *step) startMining(a workload.Assignment) {
 	w := s.waitFor(a)
-	if a.Barred != "" || s.cut[a.Device] || s.now.Boot < w.until || s.Banned(s.now, a.StopGrace) || a.Lease <= 0 || s.hot[a.Device] || !s.fitsCap(s.now, a.Mine.Watts, a.StopGrace) {
+	// A lease ends up to curfewSlack early, and its miner must not start again for that moment.
+	banned := s.Banned(s.now, a.StopGrace+2*curfewSlack)
+	if a.Barred != "" || s.cut[a.Device] || s.now.Boot < w.until || banned || a.Lease <= 0 || s.hot[a.Device] || !s.fitsCap(s.now, a.Mine.Watts, a.StopGrace) {
 		return
 	}
 	if !s.mayStart(a) {
