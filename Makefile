@@ -17,7 +17,7 @@ $(BIN)/govulncheck: test/tools/vulncheck/go.sum
 	@$(GO) build -C test/tools/vulncheck -o $@ golang.org/x/vuln/cmd/govulncheck
 
 .DEFAULT_GOAL = run
-.PHONY: compile-tests mutate generators run build packages try-packages test-real test test-all race test-gpu test-vm faults soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
+.PHONY: compile-tests mutate generators run build packages try-packages test-real test test-all race test-gpu test-vm faults simulate soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
 
 ## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
@@ -92,12 +92,12 @@ HANGS ?= $(if $(filter 0,$(shell id -u)),5,0)
 ## faults: play the fault campaigns (SEEDS=10000 SCHEDULES=50000 WINDOWS=200 KILLS=20 ROUNDS=85 HANGS=5 CRASHES=50 PREEMPTIONS=1000 ORDERS=1000 ENDS=1000, or FOR=60m)
 faults: deps
 	@$(PRIVATE) failed=0; play() { $(GO) test -v -count=1 -timeout 0 "$$@"; }; \
-	play ./test/faultsim -run 'TestSeeds$$' -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
+	play ./test/faultsim -run 'TestStorms$$' -args $(if $(FOR),-for $(FOR),-seeds $(SEEDS)) & \
 	play ./scheduler/store/raftlog -run 'TestSchedules$$|TestLinearizable$$|TestTurnedBits|TestCutLogs|TestTornWrite' -args -flips 2000 -windows $(WINDOWS) -window 10000 $(if $(FOR),-schedules-for $(FOR),-schedules $(SCHEDULES)) || failed=1; \
 	wait $$! || failed=1; \
 	play ./scheduler/parts/policy -run 'TestOrdersStand$$' -args -order-seeds $(SEEDS) || failed=1; \
 	play ./test/e2e -run 'TestReleasedUsersGoOn$$' -args -every-leg || failed=1; \
-	play ./scheduler/parts/grid -run 'TestProofsAgreeWithAJudge$$' -args -events 1000 || failed=1; \
+	play ./test/faultsim -run 'TestProofsAgreeWithAJudge$$' -args -events 1000 || failed=1; \
 	play ./scheduler/parts/alarms -run 'EveryAlarm' -args -schedules 1000 || failed=1; \
 	play ./agent -run 'TestPreemptionLosesNothingAcknowledged$$' -args -preemptions $(PREEMPTIONS) || failed=1; \
 	play ./agent -run 'TestHallCampaign$$' -args -hall-day || failed=1; \
@@ -106,6 +106,10 @@ faults: deps
 	$(if $(filter 0-x86_64,$(shell id -u)-$(shell uname -m)),TMPDIR=/tmp play ./test/e2e -run 'TestBadWeek$$' -args -week leader-killed || failed=1,echo "faults: the bad week needs root on amd64"); \
 	TMPDIR=/tmp play ./test/e2e -run 'TestGreedyNeighbour$$' -args -neighbour-for $(or $(FOR),5m) || failed=1; \
 	if [ $$failed = 0 ]; then echo "faults: every campaign passed"; else echo "faults: a campaign failed; look for FAIL above"; exit 1; fi
+
+## simulate: let seeds draw whole clusters, and judge them (FOR=10m; SEED=1 is the first)
+simulate:
+	@$(PRIVATE) $(GO) test ./test/faultsim -run 'TestSeeds$$' -v -count=1 -timeout 0 -for $(or $(FOR),10m) -seed $(or $(SEED),1)
 
 ## soak: run a hall of 50 agents with a fault a minute (FOR=8h), and see that nothing grows or breaks
 soak: deps

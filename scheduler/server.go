@@ -313,7 +313,7 @@ func (s *Server) openLog() (err error) {
 
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
-	draws := s.env.Panics.Restarting("power chart", s.draws.Run)
+	draws := s.env.Panics.Restarting("power chart", part.Pass(s.draws.Record).Repeat)
 	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, draws, s.inheritStore)
 	if errors.Is(err, context.Canceled) {
 		return nil

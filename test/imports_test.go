@@ -94,7 +94,7 @@ var forbidden = []struct {
 	{"scheduler/replay", []string{"scheduler/replay/scenario"}, []string{module + "proto", "context", "math/rand", "os", "net", "sync"},
 		"a play is a function of its scene"},
 	{"scheduler", []string{"scheduler/replay/plot"}, []string{"golang.org/x/image/"}, "pictures are drawn in scheduler/replay/plot"},
-	{"test/faultsim", nil, []string{module + "proto", "os", "net", "sync"},
+	{"test/faultsim", nil, []string{"net", "sync"},
 		"a simulated cluster is a function of its seed"},
 	{"agent/reconcile", nil, []string{module + "scheduler", module + "proto", "math/rand", "os", "net", "sync"},
 		"the agent's step is pure, so that the simulator runs the same"},

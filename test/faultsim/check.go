@@ -1,13 +1,10 @@
 package faultsim
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
-	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -17,7 +14,9 @@ type memory struct {
 	jobs       map[workload.JobID]state.Job
 	ends       map[attemptKey]time.Duration // when an attempt's work is done
 	codes      map[attemptKey]int
-	lastChange time.Duration              // when something was last committed
+	lastChange time.Duration // when work last moved
+	changes    int           // how often it has
+	frozenAt   time.Duration
 	steps      map[workload.JobID]int64   // how far any of its attempts has saved
 	marks      map[share]int64            // what a shim has acknowledged last
 	seq        map[workload.NodeID]uint64 // the newest report of each node that was taken
@@ -28,14 +27,9 @@ type attemptKey struct {
 	attempt int
 }
 
-// check holds after every event.
-func (w *world) check() {
-	w.checkBans()
-	w.checkCaps()
-}
-
 // spawned holds ruleAlone at the instant a process comes to life.
 func (w *world) spawned(p *proc) {
+	w.cover["processes"]++
 	for _, n := range w.nodes {
 		for _, id := range sorted(n.procs) {
 			q := n.procs[id]
@@ -59,104 +53,14 @@ func (w *world) spawned(p *proc) {
 	}
 }
 
-// banSlack is what an agent's clock may lag behind: a message and a tick.
-const banSlack = 1500 * time.Millisecond
-
-// banNotice is how long before a ban a node must have been told of it: what mines may
-// take a while to stop.
-const banNotice = 15 * time.Second
-
-// bans are the windows of a run in which nothing may mine.
-var bans = func() []workload.Window {
-	var out []workload.Window
-	set := written[1].Set()
-	site := set.Site("north")
-	for d := range set.OfKind(config.KindCalendar) {
-		if !d.Calendar.Forbidding(config.ActivityMine) {
-			continue
-		}
-		for at := began; at < began+workload.HourMillis; {
-			edge, more := d.Calendar.NextEdge(at, site.Location())
-			if !more {
-				break
-			}
-			if d.Calendar.ActiveAt(at, site.Location()) {
-				out = append(out, workload.Window{From: at, Until: edge, Name: d.Name})
-			}
-			at = edge
-		}
-	}
-	return out
-}()
-
-// checkBans holds ruleLimits: nothing mines in a window that forbids it. A ban that was
-// added binds those who were told.
-func (w *world) checkBans() {
-	for _, ban := range bans {
-		if at := w.wall(); at < ban.From.Add(banSlack) || at >= ban.Until {
-			continue
-		}
-		w.cover["checked in a ban"]++
-		_, first := documents.Get(config.Key{Kind: config.KindCalendar, Name: ban.Name})
-		for _, n := range w.nodes {
-			if !first {
-				if n.knows == 0 || began.Add(n.knows+banNotice) > ban.From {
-					continue
-				}
-				w.cover["checked in a new ban"]++
-			}
-			for id, p := range n.procs { // a yes or no: order does not matter
-				if p.live && p.run.Kind == workload.Mining {
-					w.fail(ruleLimits, "%s mines in %s", id, ban.Name)
-				}
-			}
-		}
-	}
-}
-
-// capSlack is how late a node alone may keep a cap: until it counts as alone, or
-// its shims' leases end, and what stops has used up its grace.
-const capSlack = reconcile.AloneAfter + 10*time.Second + banSlack
-
-// checkCaps holds ruleLimits for power: a node that has heard no leader for long draws no
-// more than its newest plan allows it, whoever of agent and shims is left to see to
-// it. What trains is left to its lease.
-func (w *world) checkCaps() {
-	at := w.wall()
-	for _, n := range w.nodes {
-		if n.disk.plan == nil || w.now-n.heard < capSlack {
-			continue
-		}
-		for _, c := range n.disk.plan.Caps {
-			if at < c.From.Add(capSlack) || at >= c.Until {
-				continue
-			}
-			w.cover["checked under a cap"]++
-			var train, mine int64
-			for _, p := range n.procs { // a sum: order does not matter
-				switch {
-				case p.live && p.run.Mine != nil:
-					mine += p.run.Mine.Watts
-				case p.live:
-					train += p.run.Train.Watts * int64(len(p.run.Devices))
-				}
-			}
-			if mine > 0 && train+mine > c.Watts {
-				w.fail(ruleLimits, "%s alone draws %d W for training and %d W for mining; its part of %s is %d W", n.id, train, mine, c.Name, c.Watts)
-			}
-		}
-	}
-}
-
 // applied holds what every command must leave intact.
 func (w *world) applied(c state.Command, r state.Result) {
-	w.seen.lastChange = w.now
+	if r.Error == "" {
+		w.accepted(c)
+	}
 	w.checkOrders(c, r)
 	if w.o.Endings {
 		w.checkChains(c, r)
-	}
-	if c.Policy != nil && c.Policy.Revision == written[1].Revision && r.Error == "" && w.revised == 0 {
-		w.revised = w.now
 	}
 	if c.Events != nil {
 		w.checkTold(*c.Events)
@@ -166,16 +70,16 @@ func (w *world) applied(c state.Command, r state.Result) {
 	}
 	for id, now := range w.state.Jobs.All() { // each by itself: order does not matter
 		if was, known := w.seen.jobs[id]; known {
-			w.checkJob(was, now)
+			w.checkJob(was, now, c.Steer != nil && c.Steer.Requeue)
 		}
 		w.seen.jobs[id] = now
 	}
-	for id := range w.seen.jobs {
-		if !w.state.Jobs.Has(id) {
+	for id, j := range w.seen.jobs {
+		if !w.state.Jobs.Has(id) && j.Spec.Replica == nil {
 			w.fail(ruleJobs, "job %d is gone", id)
 		}
 	}
-	if w.log.applied%31 == 0 {
+	if w.log.applied%31 == 0 && !w.leaping {
 		if err := w.state.Book.Check(); err != nil {
 			w.fail(ruleBooks, "%v", err)
 		}
@@ -183,7 +87,27 @@ func (w *world) applied(c state.Command, r state.Result) {
 	}
 }
 
-func (w *world) checkJob(was, now state.Job) {
+// accepted tells the judges of a command that the state has taken.
+func (w *world) accepted(c state.Command) {
+	w.countKinds(c)
+	w.onCommand(c)
+	moves := c.Plan != nil && len(c.Plan.Moves)+len(c.Plan.Starts)+len(c.Plan.Stops) > 0
+	if moves || c.Events != nil || c.Node != nil || c.Silent != nil || c.Scaled != nil || c.Request != "" {
+		w.seen.lastChange = w.now
+		w.seen.changes++
+	}
+	if c.Policy != nil {
+		w.policyApplied()
+	}
+	if c.Policy != nil || c.Orders != nil {
+		w.markLogged(c)
+	}
+	if c.Scaled != nil {
+		w.checkUpdate(*c.Scaled)
+	}
+}
+
+func (w *world) checkJob(was, now state.Job, steered bool) {
 	w.checkSaves(was, now)
 	w.checkHeld(was, now)
 	if was.Phase == now.Phase && len(was.Attempts) == len(now.Attempts) {
@@ -195,7 +119,8 @@ func (w *world) checkJob(was, now state.Job) {
 		workload.Queued:  {workload.Active, workload.Held, workload.Cancelled, workload.Failed},
 		workload.Active:  {workload.Queued, workload.Held, workload.Succeeded, workload.Failed, workload.Cancelled},
 	}
-	if was.Phase != now.Phase && !slices.Contains(allowed[was.Phase], now.Phase) {
+	requeued := was.Phase.Final() && steered
+	if was.Phase != now.Phase && !requeued && !slices.Contains(allowed[was.Phase], now.Phase) {
 		w.fail(rulePhases, "job %d goes from %s to %s", now.ID, was.Phase, now.Phase)
 	}
 	if was.Phase == workload.Waiting && now.Phase == workload.Queued {
@@ -239,6 +164,9 @@ func (w *world) checkQueued(j state.Job) {
 
 // checkRest holds once faults are over and the cluster had time to come to rest.
 func (w *world) checkRest() {
+	if w.now-w.seen.lastChange <= quiet {
+		w.fail(ruleQuiet, "work still moves after %s without a fault", settleTimeout)
+	}
 	s := w.state
 	for id, name := range w.client.acked {
 		if j, ok := s.Jobs.Get(id); !ok || j.Spec.Name != name {
@@ -254,18 +182,15 @@ func (w *world) checkRest() {
 		}
 		w.checkProcs(n)
 	}
-	for _, id := range s.DeviceIDs() {
-		if d := s.Devices.At(id); !d.Settled() || d.Leaving != 0 {
-			w.fail(ruleBack, "device %s is %s, ordered to be %s, left by job %d", id, d.Use, d.Assigned, d.Leaving)
+	for _, m := range w.machines() {
+		if d := m.record(); !d.Settled() || d.Leaving != 0 {
+			w.fail(ruleBack, "device %s is %s, ordered to be %s, left by job %d", d.ID, d.Use, d.Assigned, d.Leaving)
 		}
 	}
 	for _, id := range s.JobIDs() {
-		if j := s.Jobs.At(id); j.Phase == workload.Active || j.Phase == workload.Queued && (j.Reason.Code == workload.CodeNew || !w.o.Decide) {
+		if j := s.Jobs.At(id); j.Phase == workload.Active && j.Spec.Replica == nil || j.Phase == workload.Queued && (j.Reason.Code == workload.CodeNew || w.o.Storm) {
 			w.fail(ruleDone, "job %d is %s: %s", id, j.Phase, j.Reason.Sentence("USD"))
 		}
-	}
-	if w.now-w.seen.lastChange <= quiet {
-		w.fail(ruleQuiet, "the log goes on after %s without a fault", w.o.Settle)
 	}
 }
 
@@ -277,66 +202,11 @@ func (w *world) checkProcs(n *node) {
 			holds[d] = id
 		}
 	}
-	for _, d := range n.devices {
+	for _, m := range n.machines {
+		d := m.device
 		use := w.state.Devices.At(d.ID).Use.Kind
 		if id, busy := holds[d.ID]; busy != (use == workload.Mining || use == workload.Training) {
 			w.fail(ruleBack, "the state has %s on %s, which runs %q", use, d.ID, id)
 		}
 	}
-}
-
-func describe(c state.Command, r state.Result) string {
-	var what string
-	switch {
-	case c.Plan != nil:
-		for _, s := range c.Plan.Stops {
-			what += fmt.Sprintf(" stop %d.%d", s.Job, s.Attempt)
-		}
-		for _, m := range c.Plan.Moves {
-			what += fmt.Sprintf(" %s@%d:%s", m.Device, m.Epoch, m.Use)
-		}
-		for _, s := range c.Plan.Starts {
-			what += fmt.Sprintf(" start %d on", s.Job)
-			for _, seat := range s.Devices {
-				what += fmt.Sprintf(" %s@%d", seat.Device, seat.Epoch)
-			}
-		}
-		what = "plan" + what
-	case c.Events != nil:
-		what = "events"
-		for _, e := range c.Events.Events {
-			what += fmt.Sprintf(" %d:%s %s@%d", e.Seq, e.Kind, e.Device, e.Epoch)
-		}
-	case c.Node != nil:
-		what = fmt.Sprintf("node boot %s instance %s running %v", c.Node.Boot, c.Node.Instance, c.Node.Running)
-	case c.Silent != nil:
-		what = fmt.Sprint("silent ", c.Silent.Nodes)
-	case c.Lost != nil:
-		what = fmt.Sprintf("lost %d.%d", c.Lost.Job, c.Lost.Attempt)
-	case c.Fence != nil:
-		what = fmt.Sprintf("fence %s, boot %s", c.Fence.Node, c.Fence.Boot)
-	case c.Submit != nil:
-		what = fmt.Sprintf("submit %s, %d GPUs: job %d", c.Submit.Spec.Name, c.Submit.Spec.Gang.GPUs, r.Job)
-	case c.Cancel != nil:
-		what = fmt.Sprintf("cancel %d", c.Cancel.Job)
-	case c.Steer != nil:
-		what = fmt.Sprintf("steer %d: hold %v release %v requeue %v", c.Steer.Job, c.Steer.Hold, c.Steer.Release, c.Steer.Requeue)
-	case c.Saved != nil:
-		what = "saved"
-		for _, n := range c.Saved.Saves {
-			what += fmt.Sprintf(" %d.%d step %d on %s", n.Job, n.Attempt, n.Step, n.Node)
-		}
-	case c.Orders != nil:
-		what = fmt.Sprintf("order %s, taken back %v", c.Orders.Orders[0].Name, c.Orders.Orders[0].Override == nil)
-	case c.Release != nil:
-		what = fmt.Sprintf("release %s", c.Release.Device)
-	case c.Devices != nil:
-		what = fmt.Sprintf("devices %s %s", c.Devices.Devices[0].ID, c.Devices.Devices[0].Health)
-	default:
-		what = "policy or quotes"
-	}
-	if text := cmp.Or(r.Error, fmt.Sprint(r.Refused)); text != "[]" {
-		what += " refused: " + text
-	}
-	return what
 }

@@ -1,85 +1,112 @@
 package faultsim
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// client submits and cancels jobs, and asks again until it has an answer. Once it
-// changes the policy.
+// client stands for the people of a cluster. Their requests go through the product's API.
 type client struct {
 	w     *world
 	next  int
-	acked map[workload.JobID]string // name under which each acknowledged job was submitted
+	acked map[workload.JobID]string // It has the name under which each acknowledged job was submitted.
 }
 
+// errand is something that people do in a cluster with some feature.
+type errand struct {
+	feature
+	weight int
+	do     func(*client)
+}
+
+var errands = []errand{
+	{withJobs, 10, (*client).submit},
+	{withJobs, 2, (*client).cancel},
+	{withJobs, 3, (*client).steer},
+	{withJobs, 1, (*client).rebid},
+	{withServices, 3, (*client).applyService},
+	{withServices, 3, (*client).changeDemand},
+	{withGuest, 3, (*client).changeDemand},
+	{withOrders, 2, (*client).park},
+	{withOrders, 1, (*client).curtail},
+	{withFreezes, 2, (*client).freeze},
+	{withDrains, 2, (*client).drain},
+	{withBans, 1, func(c *client) { c.w.drawBan() }},
+	{withTargets, 1, func(c *client) { c.w.drawTarget() }},
+	{withPrices, 1, (*client).replaceFeed},
+	{withPaperwork, 1, (*client).changeWallet},
+	{withPaperwork, 8, (*client).doPaperwork},
+	{withUpgrade, 1, (*client).raise},
+}
+
+// begin lets people work until the faults end. They then lift whatever holds the cluster back.
 func (c *client) begin() {
-	c.acked = map[workload.JobID]string{}
-	c.w.after(c.w.between(20*time.Second, 200*time.Second), func() { c.w.store = written[1] })
-	c.w.every(c.w.between(3*time.Second, 15*time.Second), func() bool {
-		if c.w.calm {
-			c.releaseHeld()
-			c.endOrders()
-			return false
+	w := c.w
+	var todo []errand
+	for _, e := range errands {
+		if w.features[e.feature] {
+			todo = append(todo, slices.Repeat([]errand{e}, e.weight)...)
 		}
-		if len(c.acked) > 0 && c.w.chance(10) {
-			c.ask(state.Command{Actor: "ann", Request: c.request(), Cancel: &state.JobCancelled{Job: pick(c.w, sorted(c.acked))}})
-			c.w.cover["cancels"]++
-			return true
+	}
+	for _, s := range w.services {
+		w.after(10*time.Second, func() { c.apply(s) })
+	}
+	w.every(w.between(w.unrest/50, w.unrest/10), func() bool {
+		if !w.calm && len(todo) > 0 {
+			pick(w, todo).do(c)
 		}
-		if len(c.w.state.DeviceIDs()) > 0 && c.w.chance(8) {
-			c.order()
-			return true
-		}
-		if len(c.acked) > 0 && c.w.chance(20) {
-			c.steer()
-			return true
-		}
-		c.submit()
-		return true
+		return !w.calm
+	})
+	w.after(w.unrest, func() {
+		c.releaseHeld()
+		c.endOrders()
+		c.resumeNodes()
 	})
 }
 
-func (c *client) request() string {
-	c.next++
-	return state.NewRequestID(c.w.wall(), fmt.Sprintf("%d-%d", c.w.o.Seed, c.next))
+var asAdmin = identity.WithCaller(context.Background(), identity.Caller{Name: "ann", Roles: []identity.Role{identity.Admin}})
+
+// call sends a request to the leader's API, and reports whether it was answered. A refusal is no fault of Sluice.
+func call[Request, Answer any](w *world, method func(api.Operator, context.Context, Request) (Answer, error), request Request) bool {
+	if w.leader == nil {
+		return false
+	}
+	_, err := method(w.leader.operator, asAdmin, request)
+	switch {
+	case err == nil || errors.Is(err, errUnknown):
+	case workload.KindOf(err) == workload.Internal:
+		w.fail(rulePanics, "%T got %v, want an answer or a refusal", request, err)
+	default:
+		w.tracef("%T is refused: %v", request, err)
+	}
+	return err == nil
 }
 
-func (c *client) submit() {
-	w := c.w
-	spec := workload.Spec{Run: workload.Run{Command: []string{"train"}}, Gang: workload.Gang{GPUs: 1 + w.rng.IntN(4)},
-		Value:      workload.Value{Bid: workload.Rate(1 + w.rng.IntN(300_000))},
-		Checkpoint: workload.Checkpoint{Grace: w.between(time.Second, 8*time.Second)},
-		Limits:     workload.Limits{Lease: w.between(15*time.Second, time.Minute).Truncate(time.Second)}}
-	if spec.Gang.GPUs%2 == 0 && w.chance(40) {
-		spec.Gang.PerNode = 2
-	} else if w.chance(30) {
-		spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 4, Step: 1}
+// send gives a person's command an id, and proposes it.
+func (c *client) send(cmd state.Command) {
+	c.next++
+	cmd.Actor = cmp.Or(cmd.Actor, "ann")
+	cmd.Request = state.NewRequestID(c.w.wall(), fmt.Sprint(c.next))
+	if cmd.Submit != nil && cmd.Submit.Key != "" {
+		cmd.Submit.Key = cmd.Request // The API draws it without the seed.
 	}
-	if w.chance(15) && len(c.acked) > 0 {
-		spec.After = []workload.After{{Job: pick(w, sorted(c.acked)).String(), On: pick(w, []string{"success", "end"})}}
-	}
-	if w.chance(20) {
-		spec.Run.Image = "llm"
-	}
-	request := c.request()
-	spec.Name = fmt.Sprintf("job%d", c.next)
-	w.chain(&spec)
-	if w.state.Fits(spec.Default()) != nil {
-		return
-	}
-	c.ask(state.Command{Actor: "ann", Request: request, Submit: &state.JobSubmitted{Spec: spec}})
-	w.cover["submissions"]++
+	c.ask(cmd)
 }
 
 // ask proposes until it is answered; sometimes twice at once.
 func (c *client) ask(cmd state.Command) {
 	w := c.w
 	to := w.leader
-	if to == nil || w.chance(10) {
+	if to == nil || w.unlucky(10) {
 		to = pick(w, w.servers)
 	}
 	done := func(r state.Result, err error) {
@@ -100,7 +127,7 @@ func (c *client) ask(cmd state.Command) {
 		}
 	}
 	w.propose(to, cmd, done)
-	if w.chance(5) {
+	if w.unlucky(5) {
 		w.propose(to, cmd, done)
 	}
 }

@@ -32,10 +32,13 @@ var errUnknown = workload.Errorf(workload.Unavailable, "leadership was lost")
 // propose gives a command to a server. done is called once.
 func (w *world) propose(s *server, c state.Command, done func(state.Result, error)) {
 	if w.leader != s {
-		w.after(w.between(time.Millisecond, 20*time.Millisecond), func() { done(state.Result{}, errUnknown) })
+		w.after(w.latency(time.Millisecond, 20*time.Millisecond), func() { done(state.Result{}, errUnknown) })
 		return
 	}
-	c.Version = state.SchemaVersion
+	c.Version = c.Needs()
+	if c.Raise == nil && c.Version > w.state.Agreed() {
+		w.fail(ruleVersions, "got %s of version %d, want at most %d", describe(c, state.Result{}), c.Version, w.state.Agreed())
+	}
 	c.At, c.Wall = cmp.Or(c.At, w.wall()), s.real()
 	data, err := state.Encode(c)
 	if err != nil {
@@ -43,9 +46,9 @@ func (w *world) propose(s *server, c state.Command, done func(state.Result, erro
 	}
 	p := &proposal{by: s, term: w.term, data: data, done: done}
 	w.log.waiting = append(w.log.waiting, p)
-	took := w.between(time.Millisecond, 30*time.Millisecond)
-	if !w.calm && w.chance(5) {
-		took = w.between(100*time.Millisecond, 2*time.Second) // a slow disk
+	took := w.latency(time.Millisecond, 30*time.Millisecond)
+	if w.unlucky(5) {
+		took = w.latency(100*time.Millisecond, 2*time.Second) // a slow disk
 	}
 	w.log.last = max(w.log.last, w.now+took)
 	w.after(w.log.last-w.now, func() {
@@ -57,16 +60,23 @@ func (w *world) propose(s *server, c state.Command, done func(state.Result, erro
 	})
 }
 
-// commit applies at once what happens before the run begins.
-func (w *world) commit(c state.Command) {
-	c.Version, c.At, c.Wall = state.SchemaVersion, w.wall(), w.wall()
+// try applies a command at once.
+func (w *world) try(c state.Command) state.Result {
+	c.Version, c.At, c.Wall = c.Needs(), w.wall(), w.wall()
 	data, err := state.Encode(c)
 	if err != nil {
 		panic(err)
 	}
-	if r := w.apply(data); r.Error != "" {
+	return w.apply(data)
+}
+
+// commit is try for a command that the state must accept.
+func (w *world) commit(c state.Command) state.Result {
+	r := w.try(c)
+	if r.Error != "" {
 		w.fail(ruleSetup, "%s", r.Error)
 	}
+	return r
 }
 
 // orphan decides the fate of what an old leader had proposed: a prefix of it has
@@ -83,7 +93,7 @@ func (w *world) orphan() {
 			w.apply(p.data)
 			w.cover["committed but unknown"]++
 		}
-		w.after(w.between(time.Millisecond, 100*time.Millisecond), func() { p.done(state.Result{}, errUnknown) })
+		w.after(w.latency(time.Millisecond, 100*time.Millisecond), func() { p.done(state.Result{}, errUnknown) })
 	}
 }
 
@@ -98,13 +108,19 @@ func (w *world) apply(data []byte) state.Result {
 	w.newest = nil
 	index := w.state.Index + 1
 	r := w.state.Apply(index, c)
-	w.twin.Apply(index, c) // neither edits what a command holds: the other would see it
-	w.tracef("%d %s %s", index, c.Actor, describe(c, r))
+	if !w.leaping {
+		w.twin.Apply(index, c) // neither edits what a command holds: the other would see it
+	}
+	if c.Request != "" && r.Error == "" && !r.Repeat {
+		w.tell("%s: %s", c.Actor, describe(c, r))
+	} else if w.o.Trace != nil {
+		w.tracef("%d %s %s", index, c.Actor, describe(c, r))
+	}
 	w.applied(c, r)
 	if w.leader != nil {
 		w.leader.stir()
 	}
-	if w.log.applied%251 == 0 {
+	if w.log.applied%251 == 0 && !w.leaping {
 		w.compare()
 	}
 	return r

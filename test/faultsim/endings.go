@@ -57,6 +57,7 @@ func (w *world) chain(spec *workload.Spec) {
 	if !w.o.Endings {
 		return
 	}
+	spec.Run.Command, spec.Run.Image, spec.Gang.Elastic = nil, "", nil
 	spec.Run.Script, spec.Run.Env = "#!/bin/sh\n# "+spec.Name, map[string]string{slurm.VarSignal: "B:SIGUSR1@60"}
 	spec.Checkpoint.Signal, spec.Checkpoint.Dir, spec.Checkpoint.Grace = "SIGUSR1", "ckpt/{job}", w.between(time.Second, time.Minute).Truncate(time.Second)
 }
@@ -78,7 +79,7 @@ func (p *proc) signalled(signal string) {
 		spec.After = []workload.After{{Job: t.Job.String(), On: workload.OnSuccess}}
 	}
 	w.cover["successor submitted"]++
-	w.client.ask(state.Command{Actor: "ann", Request: w.client.request(), Submit: &state.JobSubmitted{Spec: spec, From: workload.AttemptID{Job: t.Job, Attempt: t.Attempt}}})
+	w.client.send(state.Command{Submit: &state.JobSubmitted{Spec: spec, From: workload.AttemptID{Job: t.Job, Attempt: t.Attempt}}})
 }
 
 // resume holds ruleOnce and ruleShards as a process begins, and returns the step that it goes on at.
@@ -118,15 +119,13 @@ func (p *proc) mark() {
 }
 
 // wipe lays a node's system anew: all that it ran and knew is gone, and its boot is the same.
-func (n *node) wipe() {
+func wipe(w *world, n *node) string {
 	if n.off || n.full {
-		return
+		return ""
 	}
-	n.w.cover["fault: disk lost"]++
-	n.w.tracef("%s loses its disk", n.id)
 	n.kill()
 	n.procs, n.metas, n.ends, n.disk, n.kept = map[reconcile.RunID]*proc{}, map[reconcile.RunID]reconcile.Run{}, nil, disk{}, n.skew
-	n.w.lasting(time.Second, 20*time.Second, n.begin)
+	return lasts(n.id, w.lasting(time.Second, 20*time.Second, n.begin))
 }
 
 // checkChains holds ruleChains after a command.

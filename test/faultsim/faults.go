@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
@@ -8,113 +9,178 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// plague draws the faults of a run: at least five, at times of their own.
+// fault is a kind of failure. inject returns what it has hit, or nothing if it could not happen now.
+type fault struct {
+	name   string
+	inject func(*world, *node) string
+}
+
+// plague draws the faults of a run, each at a time of its own.
 func (w *world) plague() {
-	w.after(w.o.Faults/4, w.losePrice)
-	w.after(w.o.Faults/3, w.avoidChoices)
-	for range 5 + w.rng.IntN(8) {
-		w.after(w.between(4*time.Second, w.o.Faults), func() {
-			if !w.calm {
-				w.fault()
+	var drawn []fault
+	if w.features[withFaults] {
+		for range valueIf(w.o.Storm, 5, 1) + w.rng.IntN(8) {
+			drawn = append(drawn, valueIf(w.o.Endings && w.chance(15), fault{"disk lost", wipe}, pick(w, machineFaults)))
+		}
+	}
+	if w.features[withWorkFaults] {
+		for range 1 + w.rng.IntN(6) {
+			drawn = append(drawn, pick(w, workFaults))
+		}
+	}
+	for _, f := range drawn {
+		w.after(w.between(4*time.Second, w.unrest-time.Second), func() {
+			if victim := f.inject(w, pick(w, w.nodes)); victim != "" {
+				w.cover["fault: "+f.name]++
+				w.tell("%s: %s", f.name, victim)
 			}
 		})
 	}
 }
 
-// for a while, but not beyond the time of faults.
+// lasting calls end after a while, at the latest when the faults end.
 func (w *world) lasting(lo, hi time.Duration, end func()) time.Duration {
-	d := min(w.between(lo, hi), w.o.Faults-w.now)
+	d := min(w.between(lo, hi), w.unrest-w.now)
 	w.after(d, end)
 	return d
 }
 
-func (w *world) fault() {
-	n := pick(w, w.nodes)
-	if w.o.Endings && w.chance(15) {
-		n.wipe()
-		return
+// outage returns the longest that a machine stays away.
+func (w *world) outage() time.Duration { return max(2*time.Minute, w.unrest/3) }
+
+func lasts[Name ~string](victim Name, d time.Duration) string {
+	return fmt.Sprintf("%s, for %s", victim, d.Round(time.Second))
+}
+
+// machineFaults harm servers, agents, devices and the network.
+var machineFaults = []fault{
+	{"leadership moves", moveLeadership},
+	{"leader dies", killLeader},
+	{"quorum lost", loseQuorum},
+	{"agent restarts", func(w *world, n *node) string { return killAgent(w, n, time.Second) }},
+	{"agent killed", func(w *world, n *node) string { return killAgent(w, n, w.outage()) }},
+	{"agent stopped", stopAgent},
+	{"power lost", cutPower},
+	{"network flaps", func(w *world, n *node) string { return cutNetwork(w, n, time.Minute) }},
+	{"network cut", func(w *world, n *node) string { return cutNetwork(w, n, w.outage()) }},
+	{"stream cut", cutStream},
+	{"stream stalls", stallStream},
+	{"disk full", fillDisk},
+	{"device fails", failDevice},
+	{"real clock set", setClock},
+}
+
+func moveLeadership(w *world, _ *node) string {
+	s := pick(w, w.servers)
+	if s.down {
+		return ""
 	}
-	switch w.rng.IntN(14) {
-	case 0:
-		w.cover["fault: leadership moves"]++
-		w.elect(pick(w, w.servers))
-	case 1:
-		if w.leader == nil {
-			return
-		}
-		w.cover["fault: leader dies"]++
-		dead := w.leader
-		dead.down = true
-		w.lose()
-		w.after(w.between(300*time.Millisecond, 3*time.Second), w.replace)
-		w.lasting(5*time.Second, time.Minute, func() { dead.down = false })
-	case 2:
-		w.cover["fault: quorum lost"]++
-		w.lose()
-		w.lasting(5*time.Second, 90*time.Second, w.replace)
-	case 3, 4:
-		w.cover["fault: agent killed"]++
-		n.kill()
-		w.lasting(100*time.Millisecond, pick(w, []time.Duration{time.Second, 2 * time.Minute}), n.begin)
-	case 5:
-		w.cover["fault: agent stopped"]++
-		n.paused = w.now + w.lasting(time.Second, 2*time.Minute, func() {})
-	case 6:
-		if n.off {
-			return
-		}
-		w.cover["fault: power lost"]++
-		n.crash()
-		w.lasting(10*time.Second, time.Minute, n.powerUp)
-		if w.chance(60) {
-			w.after(w.between(5*time.Second, 40*time.Second), n.fence)
-		}
-	case 7, 8:
-		w.cover["fault: network cut"]++
-		n.cut = true
-		d := w.lasting(time.Second, 2*time.Minute, func() { n.cut = false })
-		if l := n.link; l != nil {
-			l.stalled = w.now + d + w.between(0, 2*time.Second) // what was on its way comes late
-		}
-	case 9:
-		if l := n.link; l != nil {
-			w.cover["fault: stream cut"]++
-			if w.chance(50) {
-				l.closeServer()
-			} else {
-				n.closed(l)
-			}
-		}
-	case 10:
-		if l := n.link; l != nil {
-			w.cover["fault: stream stalls"]++
-			l.stalled = w.now + w.between(time.Second, 20*time.Second)
-		}
-	case 11:
-		w.cover["fault: disk full"]++
-		n.full = true
-		w.lasting(time.Second, 30*time.Second, func() { n.full = false })
-	case 12:
-		w.cover["fault: device fails"]++
-		if w.chance(40) {
-			w.health(n, workload.InQuarantine)
-			w.repair(n)
-			return
-		}
-		w.health(n, workload.Failing)
-		w.lasting(5*time.Second, time.Minute, func() { w.health(n, workload.Healthy) })
-	case 13:
-		if n.off {
-			return // nothing could tell that it was set
-		}
-		w.cover["fault: real clock set"]++
-		if w.chance(70) {
-			n.skew += w.between(-2*time.Hour, 2*time.Hour)
-			return
-		}
-		// A leader that notices more steps down; see scheduler/store/raftlog.
-		pick(w, w.servers).skew += w.between(-20*time.Second, 20*time.Second)
+	w.elect(s)
+	return s.id
+}
+
+func killLeader(w *world, _ *node) string {
+	dead := w.leader
+	if dead == nil {
+		return ""
 	}
+	dead.down = true
+	w.lose()
+	w.after(w.between(300*time.Millisecond, 3*time.Second), w.replace)
+	return lasts(dead.id, w.lasting(5*time.Second, time.Minute, func() { dead.down = false }))
+}
+
+func loseQuorum(w *world, _ *node) string {
+	w.lose()
+	return lasts("all servers", w.lasting(5*time.Second, w.outage(), w.replace))
+}
+
+func killAgent(w *world, n *node, longest time.Duration) string {
+	n.kill()
+	return lasts(n.id, w.lasting(100*time.Millisecond, longest, n.begin))
+}
+
+func stopAgent(w *world, n *node) string {
+	d := w.lasting(time.Second, 2*time.Minute, func() {})
+	n.paused = w.now + d
+	return lasts(n.id, d)
+}
+
+func cutPower(w *world, n *node) string {
+	if n.off {
+		return ""
+	}
+	n.crash()
+	if w.chance(60) {
+		w.after(w.between(5*time.Second, 40*time.Second), n.fence)
+	}
+	return lasts(n.id, w.lasting(10*time.Second, w.outage(), n.powerUp))
+}
+
+func cutNetwork(w *world, n *node, longest time.Duration) string {
+	d := w.lasting(time.Second, longest, func() {})
+	n.isolate(d)
+	return lasts(n.id, d)
+}
+
+// isolate takes the network away for a while. What was on its way comes late.
+func (n *node) isolate(d time.Duration) {
+	n.cut = true
+	n.w.after(d, func() { n.cut = false })
+	if n.link != nil {
+		n.link.stalled = n.w.now + d + n.w.between(0, 2*time.Second)
+	}
+}
+
+func cutStream(w *world, n *node) string {
+	switch {
+	case n.link == nil:
+		return ""
+	case w.chance(50):
+		n.link.closeServer()
+	default:
+		n.closed(n.link)
+	}
+	return string(n.id)
+}
+
+func stallStream(w *world, n *node) string {
+	if n.link == nil {
+		return ""
+	}
+	d := w.between(time.Second, 20*time.Second)
+	n.link.stalled = w.now + d
+	return lasts(n.id, d)
+}
+
+func fillDisk(w *world, n *node) string {
+	n.full = true
+	w.note(processFault)
+	return lasts(n.id, w.lasting(time.Second, 30*time.Second, func() { n.full = false }))
+}
+
+func failDevice(w *world, n *node) string {
+	id := n.machines[0].device.ID
+	if w.chance(40) {
+		w.health(n, workload.InQuarantine)
+		w.repair(n)
+		return string(id) + ", until a person releases it"
+	}
+	w.health(n, workload.Failing)
+	return lasts(id, w.lasting(5*time.Second, w.outage()/2, func() { w.health(n, workload.Healthy) }))
+}
+
+func setClock(w *world, n *node) string {
+	if n.off {
+		return "" // Nothing could tell that it was set.
+	}
+	if w.chance(70) {
+		n.skew += w.between(-2*time.Hour, 2*time.Hour)
+		return string(n.id)
+	}
+	s := pick(w, w.servers)
+	s.skew += w.between(-20*time.Second, 20*time.Second) // A leader that notices more steps down.
+	return s.id
 }
 
 // fence is a person who stands before the machine, sees that it is off and says
@@ -138,20 +204,20 @@ func (n *node) fence() {
 
 // health changes the health of a node's first device, as its driver reports it.
 func (w *world) health(n *node, h workload.Health) {
-	d := n.devices[0]
+	d := n.machines[0].device
 	d.Health, d.Defies = h, workload.Defiance{}
 	if h == workload.Failing { // it does not answer, and draws on
 		w.cover["fault: device defies"]++
 		d.Defies = workload.Defiance{Cause: workload.NoAnswer, Watts: 200}
 	}
-	n.devices = append([]workload.Device{d}, n.devices[1:]...)
+	n.machines[0].device = d
 	if l := n.link; l != nil {
 		l.toServer(func(s *server) {
 			if !s.heardFrom(l) {
 				return
 			}
 			l.reads.take(func() {
-				changed := leader.ChangedDevices(w.view(), []workload.Device{d})
+				changed := leader.ChangedDevices(w.view(), w.view().LoggableDevices([]workload.Device{d}))
 				if len(changed) == 0 {
 					l.reads.release()
 					return
@@ -189,17 +255,15 @@ func (w *world) replace() {
 
 // heal ends all faults.
 func (w *world) heal() {
-	w.calm = true
-	w.tracef("all faults are over")
+	w.calm, w.seen.lastChange = true, w.now
+	w.tell("all faults are over")
 	for _, s := range w.servers {
 		s.down = false
 	}
 	w.replace()
 	for _, n := range w.nodes {
 		n.cut, n.full = false, false
-		if n.off {
-			n.powerUp()
-		}
+		n.powerUp()
 		n.begin()
 		w.health(n, workload.Healthy)
 	}

@@ -5,13 +5,12 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// server is one scheduler. What it decides, tells its nodes and has the log keep is
-// package desk, as in a real one; here is what stands for the loops, locks and streams
-// of package scheduler around it.
+// server is one scheduler. It stands for the loops, locks and streams around the leader's rules and duties.
 type server struct {
 	w        *world
 	id       string
@@ -34,6 +33,11 @@ type term struct {
 	stirred bool // it will look at the state in a moment
 	copying bool // a revision of the policy is being committed
 	pace    pace
+
+	parts
+	lastRound *planner.Round
+	reports   map[workload.NodeID]nodeReport
+	stops     []func() // They end the tasks.
 }
 
 // elect makes s the leader of a new term. The old one loses what it had
@@ -49,16 +53,16 @@ func (w *world) elect(s *server) {
 		w.depose(old)
 	}
 	s.endSessions() // of an earlier term
-	s.stale, s.term = nil, term{}
-	s.nodes.Lead(s.steady())
+	s.stopTasks()
+	s.stale, s.term = nil, term{reports: map[workload.NodeID]nodeReport{}}
+	s.nodes.Lead(s.Steady())
 	s.logLapse()
 	number := w.term
 	leads := func() bool { return w.term == number && w.leader == s }
-	w.every(time.Second, func() bool { return leads() && s.liveness() })
-	w.every(time.Second, func() bool { return leads() && s.recordSaves() })
-	w.every(time.Second, func() bool { return leads() && s.dispatch(true) })
 	w.every(time.Second, func() bool { return leads() && s.followPolicy() })
+	w.every(time.Second, func() bool { return leads() && s.dispatch(true) })
 	w.every(time.Second, func() bool { return leads() && w.observeLeader() })
+	s.startDuties()
 	s.round()
 }
 
@@ -72,11 +76,12 @@ func (s *server) endSessions() {
 // depose ends a leader's sessions at once, or lets it speak for a while from
 // what it knew: a server that was stopped and goes on, or cannot hear the others.
 func (w *world) depose(s *server) {
+	s.stopTasks()
 	end := func() {
 		s.endSessions()
 		s.stale = nil
 	}
-	if s.down || w.chance(50) {
+	if s.down || !w.unlucky(50) {
 		end()
 		return
 	}
@@ -101,12 +106,12 @@ func (w *world) depose(s *server) {
 	})
 }
 
-// steady is the clock that nobody sets, real the other one.
-func (s *server) steady() time.Duration  { return scaled(s.w.now, s.rate) }
-func (s *server) real() workload.Instant { return began.Add(s.steady() + s.skew) }
+// Steady is the clock that nobody sets, real the other one.
+func (s *server) Steady() time.Duration  { return scaled(s.w.now, s.rate) }
+func (s *server) real() workload.Instant { return s.w.began.Add(s.Steady() + s.skew) }
 
-func (s *server) now(v *state.View) leader.Now {
-	return leader.Now{Steady: s.steady(), Real: s.real(), Market: leader.MarketAt(v, s.w.wall()), Speed: 1}
+func (s *server) Read(v *state.View) leader.Now {
+	return leader.Now{Steady: s.Steady(), Real: s.real(), Market: leader.MarketAt(v, s.w.wall()), Speed: 1}
 }
 
 // inTerm returns f for as long as the present term lasts.
@@ -127,7 +132,7 @@ func (s *server) stir() {
 		return
 	}
 	s.stirred = true
-	s.w.after(time.Millisecond, s.inTerm(func() {
+	s.w.after(s.w.latency(time.Millisecond, time.Millisecond), s.inTerm(func() {
 		s.stirred = false
 		s.dispatch(false)
 		s.insert(func() {})
@@ -135,31 +140,12 @@ func (s *server) stir() {
 }
 
 func (s *server) followPolicy() bool {
-	if cmd, newer := leader.Policy(s.w.view(), s.w.store); newer && !s.copying {
+	if s.copying || s.w.store.Revision == s.w.state.Revision {
+		return true
+	}
+	if cmd, newer := leader.Policy(s.w.view(), s.w.store.Snapshot); newer {
 		s.copying = true
 		s.w.propose(s, cmd, func(state.Result, error) { s.copying = false })
-	}
-	return true
-}
-
-func (s *server) liveness() bool {
-	w := s.w
-	silence := func(id workload.NodeID) (time.Duration, bool) {
-		at, heard := s.nodes.LastHeard(id)
-		return s.steady() - at, heard
-	}
-	for _, c := range leader.Conclude(w.view(), silence) {
-		w.cover["node silent"] += len(c.End)
-		if c.Command.Lost != nil {
-			w.cover["attempt lost by lease"]++
-		}
-		w.propose(s, c.Command, func(state.Result, error) {
-			for _, id := range c.End {
-				if l, ok := s.nodes.Session(id); ok {
-					l.closeServer()
-				}
-			}
-		})
 	}
 	return true
 }
@@ -167,7 +153,7 @@ func (s *server) liveness() bool {
 func (s *server) dispatch(clock bool) bool {
 	v := s.w.view()
 	for _, l := range s.nodes.Affected(v, s.w.state.TakeTouched(), clock) {
-		if l.session.Due(v, l.node.id, s.now(v)) {
+		if l.session.Due(v, l.node.id, s.Read(v)) {
 			l.plan(v)
 		}
 	}
@@ -182,7 +168,7 @@ func (s *server) hello(l *link, reg state.NodeRegistered) {
 		l.closeServer() // it is sent to who leads
 		return
 	}
-	old, replaced, err := s.nodes.Join(l.node.id, reg.Instance, l, s.steady())
+	old, replaced, err := s.nodes.Join(l.node.id, reg.Instance, l, s.Steady())
 	if err != nil {
 		w.cover["second agent refused"]++
 		l.closeServer()
@@ -199,7 +185,7 @@ func (s *server) hello(l *link, reg state.NodeRegistered) {
 		}
 		l.reads.release()
 		v := w.view()
-		seq, now := v.Nodes.At(l.node.id).LastSeq, s.now(v)
+		seq, now := v.Nodes.At(l.node.id).LastSeq, s.Read(v)
 		from, until := v.Unseen(l.node.id)
 		l.toAgent(func(n *node) {
 			n.welcomed(seq, now.Market, now.Real)
@@ -211,7 +197,7 @@ func (s *server) hello(l *link, reg state.NodeRegistered) {
 
 // heardFrom notes a sign of life; it reports false on a session that is no
 // longer the node's.
-func (s *server) heardFrom(l *link) bool { return s.nodes.Heard(l.node.id, l, s.steady()) }
+func (s *server) heardFrom(l *link) bool { return s.nodes.Heard(l.node.id, l, s.Steady()) }
 
 // report lets an event of a node be committed.
 func (s *server) report(l *link, e state.WorkloadEvent) {

@@ -28,7 +28,7 @@ type link struct {
 }
 
 func (l *link) arrival(last *time.Duration) time.Duration {
-	at := l.w.now + l.w.between(time.Millisecond, 60*time.Millisecond)
+	at := l.w.now + l.w.latency(time.Millisecond, 60*time.Millisecond)
 	*last = max(*last, at, l.stalled)
 	return *last - l.w.now
 }
@@ -66,7 +66,7 @@ func (l *link) plan(v *state.View) {
 	if !l.atServer {
 		return
 	}
-	now := l.server.now(v)
+	now := l.server.Read(v)
 	l.session.MarkSent(v, l.node.id, now)
 	p := l.server.plans.Plan(v, "sim", l.node.id, now)
 	l.toAgent(func(n *node) { n.planned(&p) })

@@ -3,6 +3,7 @@ package faultsim
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
@@ -19,23 +20,31 @@ import (
 type node struct {
 	w        *world
 	id       workload.NodeID
-	devices  []workload.Device
+	site     *site
+	hall     workload.HallName
+	machines []*machine
+	guest    *service
 	boot     int
 	bootedAt time.Duration // when the boot clock was 0
 	rate     int64         // how much faster its clocks run than the world's, in ppm
 	skew     time.Duration // of its real clock
 	kept     time.Duration // skew as it will be after the next boot: what is set is kept once it has been noted
 	disk     disk
-	heard    time.Duration // when a leader's word last reached its agent
-	knows    time.Duration // since when its agent must know the second revision of the policy; 0: it need not
-	full     bool          // the disk takes no writes
-	off      bool          // without power
-	cut      bool          // no network
-	paused   time.Duration // the agent does nothing before
+	heard    time.Duration            // when a leader's word last reached its agent
+	knows    map[*limit]time.Duration // since when its agent must know each limit
+	full     bool                     // the disk takes no writes
+	off      bool                     // without power
+	cut      bool                     // no network
+	paused   time.Duration            // the agent does nothing before
 	procs    map[reconcile.RunID]*proc
 	metas    map[reconcile.RunID]reconcile.Run // what is stored with each run
 	ends     []reconcile.RunEnd                // not released
 	released uint64                            // newest word about its first device that was heeded
+
+	// A blind agent reaches no pool, although its miners do. An old one sends no probes.
+	blind, noProbes bool
+	// A broken node can start no process.
+	broken bool
 
 	// Of the agent process.
 	instance int // 0: none yet
@@ -60,13 +69,16 @@ func scaled(d time.Duration, ppm int64) time.Duration {
 
 // unscaled is the span of the world in which such a clock measures d, rounded up.
 func unscaled(d time.Duration, ppm int64) time.Duration {
+	if ppm == 0 {
+		return d
+	}
 	return d - time.Duration(int64(d/1000)*ppm/(1000+ppm/1000)) + time.Microsecond
 }
 
 func (n *node) bootClock() time.Duration { return scaled(n.w.now-n.bootedAt, n.rate) }
 
 func (n *node) read() reconcile.Reading {
-	return reconcile.Reading{BootID: workload.BootID(fmt.Sprint(n.boot)), Boot: n.bootClock(), Wall: began.Add(scaled(n.w.now, n.rate) + n.skew)}
+	return reconcile.Reading{BootID: workload.BootID(strconv.Itoa(n.boot)), Boot: n.bootClock(), Wall: n.w.began.Add(scaled(n.w.now, n.rate) + n.skew)}
 }
 
 // awake runs do in the agent's loop: not at all when that process has gone,
@@ -88,7 +100,7 @@ func (n *node) begin() {
 		return
 	}
 	n.instance++
-	n.up, n.plan, n.backOff, n.knows = true, n.disk.plan, reconcile.BackOff{}, 0
+	n.up, n.plan, n.backOff, n.knows = true, n.disk.plan, reconcile.BackOff{}, map[*limit]time.Duration{}
 	boot := n.read().BootID
 	n.control = reconcile.NewController(n.id, boot, n.disk.memory, n.disk.plan)
 	e := reconcile.Restarted{Boot: boot, Ended: slices.Clone(n.ends)}
@@ -108,6 +120,10 @@ func (n *node) begin() {
 		}
 	}
 	instance := n.instance
+	if n.w.leaping {
+		n.connect(instance)
+		return
+	}
 	n.w.every(time.Second, func() bool {
 		n.awake(instance, func() {
 			if n.step(reconcile.Tick{}); n.control.Dirty {
@@ -118,7 +134,6 @@ func (n *node) begin() {
 		return n.up && n.instance == instance
 	})
 	n.w.every(2*time.Second, func() bool {
-		n.awake(instance, n.recordWork)
 		n.awake(instance, n.heartbeat)
 		return n.up && n.instance == instance
 	})
@@ -157,6 +172,9 @@ func (n *node) crash() {
 }
 
 func (n *node) powerUp() {
+	if !n.off {
+		return
+	}
 	n.off = false
 	n.boot++
 	n.bootedAt = n.w.now
@@ -237,7 +255,7 @@ func (n *node) connect(instance int) {
 		return
 	}
 	s := n.w.leader
-	if n.cut || s == nil || s.down || n.w.chance(5) {
+	if n.cut || s == nil || s.down || n.w.unlucky(5) {
 		n.connectLater(instance)
 		return
 	}
@@ -245,8 +263,15 @@ func (n *node) connect(instance int) {
 	l := &link{w: n.w, node: n, server: s, instance: instance, atAgent: true, atServer: true}
 	n.link = l
 	n.control.Open(n.bootClock())
-	reg := state.NodeRegistered{Node: n.id, Site: "north", Boot: workload.BootID(fmt.Sprint(n.boot)), Instance: fmt.Sprint(instance), Address: string(n.id) + ":1",
-		Devices: n.devices, Sim: true, Paces: true}
+	reg := state.NodeRegistered{Node: n.id, Site: n.site.name, Hall: n.hall, Boot: workload.BootID(fmt.Sprint(n.boot)), Instance: fmt.Sprint(instance), Address: string(n.id) + ":1",
+		Sim: n.machines[0].practice, Paces: true}
+	for _, m := range n.machines {
+		reg.Devices = append(reg.Devices, m.device)
+	}
+	reg.Devices = s.View().LoggableDevices(reg.Devices)
+	if n.guest != nil {
+		reg.Drivers = []workload.DriverStatus{{Driver: string(workload.GuestSlurm), State: workload.DriverOK, Devices: len(n.machines)}}
+	}
 	for _, id := range n.control.State.RunIDs() {
 		if run := n.control.State.Runs[id]; run.Phase != reconcile.RunStarting {
 			reg.Running = append(reg.Running, state.Running{Devices: run.Devices, Epoch: run.Epoch(), Pid: run.PID})
@@ -260,6 +285,8 @@ func (n *node) connect(instance int) {
 const silence = 11 * time.Second
 
 func (n *node) heartbeat() {
+	report := n.observe()
+	n.recordWork(report.samples)
 	l := n.link
 	if l == nil {
 		return
@@ -272,17 +299,20 @@ func (n *node) heartbeat() {
 	}
 	n.tellProgress(l)
 	l.toServer(func(s *server) {
-		if !s.heardFrom(l) || s.w.leader != s || !nodeplan.Answers(beat) {
+		if !s.heardFrom(l) || !s.Leads() {
 			return
 		}
-		// Whom a leader answers it has told of a new policy before: it looks at all
-		// sessions each second, and a stream keeps its order.
-		told := s.w.revised != 0 && s.w.now-s.w.revised > time.Second
-		now := s.now(s.w.view())
+		for i := range report.samples {
+			report.samples[i].At = s.real() // The session corrects for the node's clock.
+		}
+		s.reports[n.id] = report
+		if !nodeplan.Answers(beat) {
+			return
+		}
+		told := s.w.announced()
+		now := s.Read(s.w.view())
 		l.toAgent(func(n *node) {
-			if told && n.knows == 0 {
-				n.knows = n.w.now
-			}
+			n.learn(told)
 			n.backOff = reconcile.BackOff{}
 			n.execute(n.control.Acked(beat, now.Market, now.Real, n.read()))
 		})
@@ -312,6 +342,7 @@ func (n *node) planned(p *workload.NodePlan) {
 		return
 	}
 	n.heed(p)
+	n.maintain(p)
 	n.checkCancels(p)
 	n.execute(effects)
 	n.pump()
@@ -333,7 +364,7 @@ func (n *node) pump() {
 		l.toServer(func(s *server) {
 			if s.heardFrom(l) {
 				if progress != nil {
-					e.Told = leader.FinalProgress(n.id, s.hears(progress, age), s.now(s.w.view()))
+					e.Told = leader.FinalProgress(n.id, s.hears(progress, age), s.Read(s.w.view()))
 				}
 				s.report(l, e)
 			}

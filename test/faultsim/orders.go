@@ -2,6 +2,7 @@ package faultsim
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -9,29 +10,35 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// order parks some device by a person's word or freezes all decisions, or takes that back.
-// The policy store, which is away for people here, never gets it: its next revision must
-// not undo the order.
-func (c *client) order() {
+// People's orders go into the log. The policy store never gets them, and its next revision must not undo them.
+
+// toggle gives an order, or takes it back if it stands.
+func (c *client) toggle(name string, o *config.Override) {
+	if _, stands := c.w.ordered[name]; stands {
+		o = nil
+	}
+	c.giveOrder(state.GivenOrder{Name: name, Override: o})
+}
+
+func (c *client) freeze() { c.toggle(freeze, &config.Override{Freeze: true, Reason: "an inspection"}) }
+
+func (c *client) park() {
+	id := pick(c.w, c.w.machines()).device.ID
+	c.toggle(parkOrder(id), &config.Override{Scope: &config.Scope{Device: id}, Use: config.OverridePark, Reason: "a noisy fan"})
+}
+
+func parkOrder(id workload.DeviceID) string { return fmt.Sprintf("park-%s-%d", id.Node(), id.Slot()) }
+
+// curtail caps a site from now on.
+func (c *client) curtail() {
 	w := c.w
-	if w.o.Decide && w.chance(30) { // drawn plans know of no freeze
-		g := state.GivenOrder{Name: freeze}
-		if _, frozen := w.ordered[freeze]; !frozen {
-			g.Override = &config.Override{Freeze: true, Reason: "looked into"}
-		}
-		c.giveOrder(g)
-		return
-	}
-	id := pick(w, w.state.DeviceIDs())
-	g := state.GivenOrder{Name: "device-" + string(id.Node()) + fmt.Sprintf("-%d", id.Slot())}
-	if _, parked := w.ordered[g.Name]; !parked {
-		g.Override = &config.Override{Scope: &config.Scope{Device: id}, Use: config.OverridePark, Reason: "looked at"}
-	}
-	c.giveOrder(g)
+	l := w.drawLimit(capLimit, pick(w, w.sites), "", span{w.now, min(w.drawWindow().until, w.unrest)})
+	order := config.Override{Scope: &config.Scope{Site: l.site.name}, Power: &config.PowerTo{To: l.watts}, Until: w.began.Add(l.until), Reason: "a call"}
+	c.giveOrder(state.GivenOrder{Name: l.name, Override: &order})
 }
 
 func (c *client) giveOrder(g state.GivenOrder) {
-	c.ask(state.Command{Actor: "ann", Request: c.request(), Orders: &state.OrdersGiven{Orders: []state.GivenOrder{g}}})
+	c.send(state.Command{Orders: &state.OrdersGiven{Orders: []state.GivenOrder{g}}})
 }
 
 // endOrders takes back what stands once faults are over. One whose fate was unknown may
@@ -49,7 +56,7 @@ func (c *client) endOrders() {
 // is not, whatever revision of the store the log has taken since.
 func (w *world) checkOrders(c state.Command, r state.Result) {
 	w.checkFreeze(c)
-	if c.Orders != nil && r.Error == "" && !r.Repeat {
+	if c.Orders != nil && r.Error == "" && !r.Repeat && !bySignal(c.Actor) {
 		for _, g := range c.Orders.Orders {
 			delete(w.ordered, g.Name)
 			if g.Override != nil {
@@ -66,6 +73,9 @@ func (w *world) checkOrders(c state.Command, r state.Result) {
 	}
 	standing := 0
 	for d := range w.state.Policy.OfKind(config.KindOverride) {
+		if o, _ := w.state.Order(d.Name); bySignal(o.Actor) {
+			continue
+		}
 		standing++
 		if w.ordered[d.Name] != orderedFor(d.Override) {
 			w.fail(ruleOrders, "Override/%s is in force and was taken back", d.Name)
@@ -75,6 +85,8 @@ func (w *world) checkOrders(c state.Command, r state.Result) {
 		w.fail(ruleOrders, "%d of %d orders are in force", standing, len(w.ordered))
 	}
 }
+
+func bySignal(actor string) bool { return strings.HasPrefix(actor, config.SignalActor) }
 
 // orderedDevices is what people have ordered to rest, by the name of the order. A freeze
 // names no device.
@@ -88,7 +100,7 @@ func orderedFor(o *config.Override) workload.DeviceID {
 }
 
 // freeze is the order by which nothing changes but what is owed.
-const freeze = "halt"
+const freeze = "freeze"
 
 // checkFreeze holds ruleFrozen against plans that were made once a freeze was in force.
 func (w *world) checkFreeze(c state.Command) {
@@ -97,7 +109,7 @@ func (w *world) checkFreeze(c state.Command) {
 	case !is:
 		w.frozen = 0
 	case w.frozen == 0:
-		w.frozen = w.state.Index
+		w.frozen, w.seen.frozenAt = w.state.Index, w.now
 	}
 	if c.Plan == nil || w.frozen == 0 || c.Plan.Basis < w.frozen {
 		return

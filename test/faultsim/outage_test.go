@@ -1,11 +1,12 @@
 package faultsim
 
 import (
+	"math"
 	"slices"
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -14,88 +15,52 @@ import (
 // longer; the one whose lease is 15 minutes ends by it, and is started anew when a
 // server leads again.
 func TestAnHourWithoutServers(t *testing.T) {
-	const outage = time.Hour
-	miners := 0
-	for seed := range uint64(5) {
-		w := newWorld(Options{Seed: seed + 1, Decide: true})
-		w.calm = true
-		never := func() bool { return false }
-		submit := func(name string, lease time.Duration) {
-			spec := workload.Spec{Name: name, Run: workload.Run{Command: []string{"train"}}, Gang: workload.Gang{GPUs: 1}, Value: workload.Value{Bid: 2_000_000}, Limits: workload.Limits{Lease: lease}}
-			w.commit(state.Command{Actor: "ann", Request: w.client.request(), Submit: &state.JobSubmitted{Spec: spec}})
-		}
-		w.run(20*time.Second, never) // the nodes are there
-		submit("short", 15*time.Minute)
-		submit("long", 2*time.Hour)
-		for _, id := range w.state.JobIDs() {
-			for attempt := range 3 {
-				w.seen.ends[attemptKey{id, attempt + 1}] = 24 * time.Hour
+	const short, long workload.JobID = 1, 2
+	s := newScenario(t, 1)
+	s.drifting = true
+	north := s.north("cap: 20kW")
+	s.addNode("n1", north, "", g1.simulated().times(3)...)
+	s.addNode("n2", north, "", g1.simulated().times(2)...)
+	s.start()
+	s.playUntil(20 * time.Second)
+	for _, lease := range []time.Duration{15 * time.Minute, 2 * time.Hour} {
+		spec := trainingJob(1, payingBid)
+		spec.Limits.Lease = lease
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+	}
+	s.playUntil(5 * time.Minute)
+	var before []*proc
+	for _, m := range s.machines() {
+		before = append(before, m.proc)
+	}
+	lost := s.now
+	wantAlive := func(after time.Duration, shortLives bool) {
+		t.Helper()
+		s.playUntil(lost + after)
+		for _, p := range before {
+			job, _ := p.run.Attempt()
+			if got, want := p.stillThere(), shortLives || job != short; got != want {
+				t.Errorf("%s lives %s after the servers left: got %t, want %t", p.run.ID, after, got, want)
 			}
-		}
-		// Behind the call for power and the ban of the first minutes.
-		w.run(5*time.Minute, never)
-		before := map[reconcile.RunID]*proc{}
-		jobs := map[string]*proc{}
-		for _, n := range w.nodes {
-			for id, p := range n.procs {
-				before[id] = p
-				if p.run.Train != nil {
-					jobs[w.state.Jobs.At(p.run.Train.Job).Spec.Name] = p
-				} else {
-					miners++
-				}
-			}
-		}
-		if w.failed != nil || len(jobs) < min(2, len(w.state.DeviceIDs())) {
-			t.Fatalf("seed %d: before the outage %d jobs run on %d devices: %v", w.o.Seed, len(jobs), len(w.state.DeviceIDs()), w.failed)
-		}
-		lost := w.now
-		w.lose()
-		check := func(within time.Duration, ended bool) {
-			w.run(lost+within, never)
-			for id, p := range before {
-				if want := !(ended && p == jobs["short"]); p.stillThere() != want {
-					t.Errorf("seed %d: %s without servers: %s lives: %v", w.o.Seed, within, id, !want)
-				}
-			}
-		}
-		check(14*time.Minute, false) // a lease may end a twentieth early
-		check(16*time.Minute, true)
-		check(outage, true)
-		w.replace()
-		w.run(w.now+10*time.Minute, never)
-		check(w.now-lost, true)
-		if w.failed != nil {
-			t.Fatal(w.failed)
-		}
-		for _, id := range w.state.JobIDs() {
-			j := w.state.Jobs.At(id)
-			want := map[string]int{"short": 2, "long": 1}[j.Spec.Name]
-			if a, ok := j.Current(); !ok || a.Number != want || a.Phase != workload.Running {
-				t.Errorf("seed %d: job %s after the outage: %+v", w.o.Seed, j.Spec.Name, j.Attempts)
-			}
-		}
-		var trained, unknown time.Duration
-		for _, h := range w.state.Book.HoursSince(0) {
-			for _, l := range h.Lines {
-				switch l.Use {
-				case workload.Training:
-					trained += time.Duration(l.Millis) * time.Millisecond
-				case workload.Unknown:
-					unknown += time.Duration(l.Millis) * time.Millisecond
-				}
-			}
-		}
-		// The long job ran throughout, and the short one lost what the outage had beyond its lease.
-		want := 2*(w.now-20*time.Second) - (outage - 15*time.Minute)
-		if (trained-want).Abs() > 4*time.Minute || unknown > 0 {
-			t.Errorf("seed %d: got %s of training and %s unknown, want about %s and none", w.o.Seed, trained, unknown, want)
-		}
-		if slices.ContainsFunc(w.nodes, func(n *node) bool { return len(n.control.Journal) > 0 }) {
-			t.Errorf("seed %d: reports are left", w.o.Seed)
 		}
 	}
-	if miners < 10 {
-		t.Errorf("only %d miners met the outages", miners)
+	s.lose()
+	wantAlive(14*time.Minute, true) // A lease may end a twentieth early.
+	wantAlive(16*time.Minute, false)
+	wantAlive(time.Hour, false)
+	s.replace()
+	wantAlive(70*time.Minute, false)
+	for id, want := range map[workload.JobID]int{short: 2, long: 1} {
+		if a, _ := s.state.Jobs.At(id).Current(); a.Number != want || a.Phase != workload.Running {
+			t.Errorf("job %d: got attempt %d %s, want %d running", id, a.Number, a.Phase, want)
+		}
+	}
+	if got, want := s.booked().earned, s.counted.earned; math.Abs(got/want-1) > 0.02 {
+		t.Errorf("the jobs' pay: got %.4f USD, want %.4f within 2 %%", got, want)
+	}
+	for _, h := range s.state.Book.HoursSince(0) {
+		if slices.ContainsFunc(h.Lines, func(l ledger.Line) bool { return l.Use == workload.Unknown && l.Millis > 0 }) {
+			t.Errorf("got the lines %+v, want no unknown time", h.Lines)
+		}
 	}
 }

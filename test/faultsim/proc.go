@@ -18,6 +18,7 @@ type proc struct {
 	live     bool           // spawned; before, its start is under way
 	deadline time.Duration  // boot clock
 	epoch    workload.Epoch // as its shim knows it
+	watches int // only the newest watch of the lease counts
 	stopping bool
 	halt     func() // a stop that waits for the start to finish
 	deaf     bool   // takes no notice of signals
@@ -28,21 +29,23 @@ type proc struct {
 	saved      *checkpoint.Saved // AtMs by the boot clock
 	toldTo     *link
 	kept       []checkpoint.Kept
-	doomed     bool // its node knows that its job is cancelled
+	began      time.Duration
+	hung       time.Duration // since when it does nothing; 0: it works
+	doomed     bool          // its node knows that its job is cancelled
 }
 
 // fetch brings the image of a job, or does not.
 func (n *node) fetch(e reconcile.Fetch) {
 	instance, answer := n.instance, reconcile.Fetched{Attempt: e.Attempt}
 	if e.Image == "" { // The checkpoint is judged at the start.
-		n.w.after(time.Millisecond, func() { n.awake(instance, func() { n.step(answer); n.pump() }) })
+		n.w.after(n.w.latency(time.Millisecond, time.Millisecond), func() { n.awake(instance, func() { n.step(answer); n.pump() }) })
 		return
 	}
-	if n.w.chance(5) && !n.w.calm {
+	if n.w.mishap(5) {
 		answer.Fault = "no such image"
 	}
 	n.w.cover["images"]++
-	n.w.after(n.w.between(0, 20*time.Second), func() {
+	n.w.after(n.w.latency(0, 20*time.Second), func() {
 		n.awake(instance, func() { n.step(answer); n.pump() })
 	})
 }
@@ -50,29 +53,37 @@ func (n *node) fetch(e reconcile.Fetch) {
 // start is the runner's: a shim is started, then the workload.
 func (n *node) start(run reconcile.Run, saved bool) {
 	instance := n.instance
-	fails := func(note string) {
-		n.w.after(n.w.between(time.Millisecond, 50*time.Millisecond), func() {
-			n.awake(instance, func() { n.step(reconcile.StartFailed{Run: run.ID, Note: note}); n.pump() })
+	fails := func(note, cause string) {
+		n.w.after(n.w.latency(time.Millisecond, 50*time.Millisecond), func() {
+			n.awake(instance, func() { n.step(reconcile.StartFailed{Run: run.ID, Note: note, Cause: cause}); n.pump() })
 		})
 	}
 	if !saved {
-		fails("the agent's state cannot be written")
+		fails("the agent's state cannot be written", "")
 		return
 	}
 	if n.procs[run.ID] != nil {
 		n.w.fail(ruleAlone, "run id %s is used twice on %s", run.ID, n.id)
 		return
 	}
-	if n.w.chance(2) && !n.w.calm {
-		fails("no program")
+	if run.Mine != nil && n.w.programs[run.Mine.Miner].missing {
+		fails("no such file", workload.CauseMissing)
+		return
+	}
+	if n.broken {
+		fails("no sandbox", workload.CauseNode)
+		return
+	}
+	if n.w.mishap(2) {
+		fails("no program", "")
 		return
 	}
 	n.w.serial++
-	p := &proc{n: n, run: run, pid: int64(n.w.serial), deadline: run.Deadline, epoch: run.Epoch(), deaf: n.w.chance(10)}
+	p := &proc{n: n, run: run, pid: int64(n.w.serial), deadline: run.Deadline, epoch: run.Epoch(), deaf: n.w.unlucky(10)}
 	n.procs[run.ID] = p
 	n.metas[run.ID] = run
 	boot := n.boot
-	n.w.after(n.w.between(10*time.Millisecond, 400*time.Millisecond), func() {
+	n.w.after(n.w.latency(10*time.Millisecond, 400*time.Millisecond), func() {
 		if n.procs[run.ID] != p || n.boot != boot || n.off {
 			return // the machine or the agent went first
 		}
@@ -85,9 +96,13 @@ func (p *proc) spawn(instance int) {
 	if p.live {
 		return // an agent that began meanwhile has waited for it
 	}
-	p.live = true
+	p.live, p.began = true, w.now
 	w.tracef("%s spawns %s on %v", n.id, p.run.ID, p.run.Devices)
 	w.spawned(p)
+	for _, id := range p.run.Devices {
+		m := n.machines[id.Slot()]
+		m.proc, m.started, m.shares = p, w.now, 0
+	}
 	n.awake(instance, func() {
 		if _, known := n.control.State.Runs[p.run.ID]; known {
 			n.step(reconcile.Started{Run: p.run.ID, PID: p.pid, StartTicks: uint64(p.pid)})
@@ -96,7 +111,7 @@ func (p *proc) spawn(instance int) {
 	})
 	p.watchLease()
 	p.saving()
-	if life := w.lifeOf(p); life > 0 {
+	if life := w.lifetime(p); life > 0 {
 		w.after(life, func() {
 			if p.stillThere() && !p.stopping {
 				p.end(w.exitOf(p), reconcile.CauseSelf)
@@ -114,9 +129,14 @@ func (p *proc) boot() time.Duration { return p.n.bootClock() }
 
 // watchLease stops the workload when its lease is over.
 func (p *proc) watchLease() {
+	if p.n.w.leaping {
+		return // The skipped heartbeats would have renewed it.
+	}
+	p.watches++
+	watch := p.watches
 	p.n.w.after(unscaled(p.deadline-p.boot(), p.n.rate), func() {
 		switch {
-		case !p.stillThere() || p.stopping:
+		case !p.stillThere() || p.stopping || p.watches != watch:
 		case p.boot() < p.deadline:
 			p.watchLease()
 		default:
@@ -130,8 +150,9 @@ func (p *proc) watchLease() {
 // exact.
 func (p *proc) extend(e reconcile.Extend) {
 	if e.Epoch > p.epoch || e.Epoch == p.epoch && (e.Exact || e.Deadline > p.deadline) {
+		shorter := e.Deadline < p.deadline
 		p.deadline, p.epoch = e.Deadline, e.Epoch
-		if p.live {
+		if p.live && shorter {
 			p.watchLease()
 		}
 	}
@@ -155,7 +176,7 @@ func (p *proc) stop(signal string, grace time.Duration, cause string) {
 	p.signalled(signal)
 	takes := grace
 	if !p.deaf {
-		takes = min(grace, p.n.w.between(0, 2*time.Second))
+		takes = min(grace, p.n.w.latency(0, 2*time.Second))
 	}
 	p.n.w.after(unscaled(takes, p.n.rate), func() {
 		if p.stillThere() {
@@ -178,9 +199,10 @@ func (p *proc) end(code int, cause string) {
 		said.LostMs = p.age().Milliseconds()
 	}
 	end := reconcile.RunEnd{Run: n.metas[id], Exit: reconcile.Exited{Run: id, Code: code, Cause: cause, Progress: said}}
+	end.Exit.Refused = n.machines[p.run.Devices[0].Slot()].refuses
 	n.ends = append(n.ends, end)
 	instance := n.instance
-	n.w.after(n.w.between(0, 50*time.Millisecond), func() {
+	n.w.after(n.w.latency(0, 50*time.Millisecond), func() {
 		n.awake(instance, func() {
 			if !slices.ContainsFunc(n.ends, func(e reconcile.RunEnd) bool { return e.Run.ID == id }) {
 				return // the agent found it when it began

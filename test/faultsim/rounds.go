@@ -1,6 +1,7 @@
 package faultsim
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
@@ -60,12 +61,16 @@ func (p *pace) rest(s *server) {
 }
 
 func (p *pace) set(s *server) {
-	if !p.resting {
+	if !p.resting || s.w.leaping {
 		return
 	}
 	p.alarm++
 	alarm := p.alarm
-	s.w.after(p.ended+leader.PauseAfter(p.ended-p.began, p.changed, p.hurried)-s.w.now, s.inTerm(func() {
+	pause := leader.PauseAfter(p.ended-p.began, p.changed, p.hurried)
+	if !p.changed {
+		pause = max(pause, s.w.slow["idle rounds"])
+	}
+	s.w.after(p.ended+pause-s.w.now, s.inTerm(func() {
 		if p.resting && p.alarm == alarm {
 			s.round()
 		}
@@ -80,27 +85,24 @@ func (s *server) round() {
 		w := s.w
 		s.pace.began, s.pace.changed = w.now, false
 		v := w.view()
-		took := w.between(0, 500*time.Millisecond)
-		if !w.o.Decide {
+		took := w.latency(0, 500*time.Millisecond)
+		if w.o.Storm {
 			p, some := w.draw(v, s.real())
 			w.after(took, s.inTerm(func() {
 				if !some {
 					s.pace.rest(s)
 					return
 				}
-				s.commit(state.Command{Actor: "scheduler", Plan: &p}, func(error) {
-					s.tellTargets()
-					s.pace.rest(s)
-				})
+				s.commit(state.Command{Actor: "scheduler", Plan: &p}, func(error) { s.pace.rest(s) })
 			}))
 			return
 		}
-		r, next, err := leader.Decide(v, s.warm, s.now(v))
+		r, next, err := leader.Decide(v, s.warm, s.Read(v))
 		if err != nil {
 			w.fail(ruleDecision, "%v", err)
 			return
 		}
-		s.warm = next
+		s.warm, s.lastRound = next, cmp.Or(r, s.lastRound)
 		w.after(took, s.inTerm(func() { s.carryOut(r) }))
 	})
 }
@@ -119,7 +121,7 @@ func (s *server) carryOut(r *planner.Round) {
 			s.pace.rest(s)
 		}
 		v := s.w.view()
-		cmd, some := s.rounds.Enact(r, &plan, changes, v, s.now(v))
+		cmd, some := s.rounds.Enact(r, &plan, changes, v, s.Read(v))
 		if !some {
 			if changes {
 				s.w.cover["round overtaken"]++
@@ -156,7 +158,7 @@ func (s *server) place(then func()) {
 		then()
 	}
 	v := s.w.view()
-	cmd, some := s.rounds.StartArrivals(v, s.now(v))
+	cmd, some := s.rounds.StartArrivals(v, s.Read(v))
 	if !some {
 		done(nil)
 		return

@@ -21,13 +21,13 @@ type share struct {
 // next, which begins where the one before had got to.
 func (p *proc) saving() {
 	w, t := p.n.w, p.run.Train
-	if t == nil || t.Job%3 == 0 {
+	if t == nil || t.Job%3 == 0 || t.Spec.Replica != nil || w.leaping {
 		return
 	}
 	if p.tells, p.step = true, w.seen.steps[t.Job]; w.o.Endings {
 		p.step = p.resume()
 	}
-	w.every(w.between(500*time.Millisecond, 4*time.Second), func() bool {
+	w.every(w.between(500*time.Millisecond, valueIf(w.o.Storm, 4*time.Second, time.Minute)), func() bool {
 		if p.stillThere() && !p.stopping {
 			p.save()
 			return true
@@ -62,7 +62,7 @@ func (n *node) tellProgress(l *link) {
 		l.toServer(func(s *server) {
 			if s.heardFrom(l) {
 				run.Progress = s.hears(said, age)
-				s.saves.Take(n.id, run, s.now(s.w.view()))
+				s.saves.Take(n.id, run, s.Read(s.w.view()))
 			}
 		})
 	}
@@ -79,15 +79,6 @@ func (s *server) hears(p *checkpoint.Progress, age time.Duration) *checkpoint.Pr
 		p.Saved.AtMs = int64(s.real()) - max(age.Milliseconds(), 0)
 	}
 	return p
-}
-
-func (s *server) recordSaves() bool {
-	v := s.w.view()
-	if saves := s.saves.Due(v, s.now(v)); len(saves) > 0 {
-		s.w.cover["checkpoints recorded"] += len(saves)
-		s.w.propose(s, state.Command{Actor: "scheduler", Saved: &state.CheckpointsSaved{Saves: saves}}, func(state.Result, error) {})
-	}
-	return true
 }
 
 // checkSaves holds ruleSaves: what the log knows to be saved was saved, and is never

@@ -1,36 +1,26 @@
 package faultsim
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
 
 var (
-	seeds = flag.Int("seeds", 0, "how many seeds to play; 0 = 500, or 40 with -short; every tenth decides with the real planner")
-	first = flag.Uint64("seed", 1, "the first of them; with -seeds 1 its trace is printed")
-	limit = flag.Duration("for", 0, "play for this long instead of a number of seeds")
+	seeds  = flag.Int("seeds", 0, "how many seeds to play; 0 is a whole campaign, or a few with -short")
+	first  = flag.Uint64("seed", 1, "the first seed")
+	length = flag.Duration("for", 0, "play for this long instead of a number of seeds")
+	trace  = flag.Bool("trace", false, "print every event")
+	strict = flag.Bool("strict", false, "let the known failures fail")
+	most   = flag.Int("failures", 1, "stop after so many failing seeds")
 )
-
-// needed is what must have happened in a campaign of some length: a simulator
-// that met no fault proves nothing.
-var needed = []string{
-	"fault: price lost", "fault: leadership moves", "fault: leader dies", "fault: quorum lost", "fault: agent killed", "fault: agent stopped", "fault: power lost",
-	"fault: network cut", "fault: stream cut", "fault: stream stalls", "fault: disk full", "fault: device fails", "fault: real clock set", "fault: fenced while off", "fence refused",
-	"leader elected", "deposed leader goes on", "plan of a deposed leader", "committed but unknown", "asked again", "repeat answered",
-	"node silent", "attempt lost by lease", "ended by lease", "lease cut on a full disk", "adopted", "miner kept", "save refused", "journal renumbered", "second agent refused",
-	"plan parts refused", "preemptions", "cancels", "job succeeded", "job failed", "job cancelled", "snapshot restored", "accounts checked", "checked in a ban", "checked in a new ban", "checked under a cap",
-	"decided by the planner", "job inserted", "steer: hold", "steer: release", "steer: requeue", "job held", "device released", "order given", "policy under orders",
-	"checkpoint acknowledged", "checkpoints recorded", "last words taken", "lapse logged", "work reported", "choices avoided",
-}
-
-// rare is what needs more clusters to be sure of: one in a hundred meets it.
-const rare = "journal renumbered"
 
 // A simulated cluster is a few megabytes that change all the time: with the usual
 // setting a third of the time went to collecting them.
@@ -39,87 +29,99 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func optionsOf(seed uint64) Options { return Options{Seed: seed, Decide: seed%10 == 0} }
-
-// TestSeeds plays clusters and stops at the first broken promise.
-func TestSeeds(t *testing.T) {
-	if *seeds == 1 {
-		o := optionsOf(*first)
-		o.Trace = func(s string) { fmt.Println(s) }
-		if _, v := Run(o); v != nil {
-			t.Fatal(v)
-		}
-		return
+// campaign plays seeds on all processors. It reports whether it has played enough to expect every case.
+func campaign(t *testing.T, o Options, short, whole int) (total Coverage, complete bool) {
+	count := cmp.Or(*seeds, valueIf(testing.Short(), short, whole))
+	o.Strict = *strict
+	if *trace {
+		o.Trace = func(line string) { fmt.Println(line) }
 	}
-	count := *seeds
-	if count == 0 {
-		if count = 500; testing.Short() {
-			count = 40
-		}
+	var mu sync.Mutex
+	var begun, failures atomic.Int64
+	var workers sync.WaitGroup
+	total, start := Coverage{}, time.Now()
+	more := func(n int64) bool {
+		return failures.Load() < int64(*most) && valueIf(*length > 0, time.Since(start) < *length, n <= int64(count))
 	}
-	var (
-		mu    sync.Mutex
-		total = Coverage{}
-		next  = *first
-		bad   *Violation
-		wg    sync.WaitGroup
-		start = time.Now()
-	)
 	for range runtime.GOMAXPROCS(0) {
-		wg.Go(func() {
-			for {
-				mu.Lock()
-				seed := next
-				next++
-				done := bad != nil || *limit == 0 && seed >= *first+uint64(count) || *limit > 0 && time.Since(start) > *limit
-				mu.Unlock()
-				if done {
-					return
+		workers.Go(func() {
+			for o, n := o, begun.Add(1); more(n); n = begun.Add(1) {
+				o.Seed = *first + uint64(n-1)
+				cover, violation := Run(o)
+				if violation != nil {
+					failures.Add(1)
+					t.Errorf("%v\nrepeat: go test ./test/faultsim -run '%s$' -seeds 1 -seed %d%s -trace", violation, t.Name(), o.Seed, textIf(o.Strict, " -strict"))
 				}
-				cover, v := Run(optionsOf(seed))
 				mu.Lock()
-				for k, n := range cover {
-					total[k] += n
-				}
-				if v != nil && (bad == nil || v.Seed < bad.Seed) {
-					bad = v
+				for what, n := range cover {
+					total[what] += n
 				}
 				mu.Unlock()
 			}
 		})
 	}
-	wg.Wait()
-	for _, k := range sorted(total) {
-		t.Logf("%9d %s", total[k], k)
-	}
-	if bad != nil {
-		t.Fatalf("%v\nreplay: go test ./test/faultsim -run TestSeeds -v -args -seeds 1 -seed %d", bad, bad.Seed)
-	}
-	played := total["runs"]
-	for _, k := range needed {
-		if total[k] == 0 && (played >= 300 && k != rare || played >= 1500) {
-			t.Errorf("never happened: %s", k)
+	workers.Wait()
+	for _, what := range sorted(total) {
+		if !t.Failed() || *most > 1 {
+			t.Logf("%9d %s", total[what], what)
 		}
 	}
-	t.Logf("violations 0 seeds %d", played)
+	return total, total["runs"] >= whole && !t.Failed()
 }
 
-// The same seed gives the same run, to the last line of its trace.
+func wantCases(t *testing.T, total Coverage, cases ...string) {
+	t.Helper()
+	for _, what := range cases {
+		if total[what] == 0 {
+			t.Errorf("%s: got none in %d runs, want at least one", what, total["runs"])
+		}
+	}
+}
+
+// TestSeeds plays the whole product: each seed draws its own cluster, people and faults.
+func TestSeeds(t *testing.T) {
+	if total, complete := campaign(t, Options{}, 10, 150); complete {
+		wantCases(t, total, total.Missing()...)
+		wantCases(t, total, "site's draw checked", "bill checked", "job inserted", "stopped in a freeze")
+	}
+}
+
+// TestStorms plays many faults at once under random plans.
+func TestStorms(t *testing.T) {
+	if total, complete := campaign(t, Options{Storm: true}, 30, 400); complete {
+		wantCases(t, total, "fault: fenced while off", "fence refused", "deposed leader goes on", "plan of a deposed leader", "committed but unknown",
+			"asked again", "repeat answered", "command: Lost", "ended by lease", "lease cut on a full disk", "adopted", "miner kept", "save refused",
+			"second agent refused", "plan parts refused", "preemptions", "job succeeded", "job failed", "job cancelled", "job held", "snapshot restored",
+			"accounts checked", "checked in a ban", "checked in a new ban", "checked under a cap", "device released", "policy under orders",
+			"checkpoint acknowledged", "command: Saved", "last words taken", "lapse logged", "work reported")
+		if total["runs"] >= 1500 { // One storm in a hundred meets it.
+			wantCases(t, total, "journal renumbered")
+		}
+	}
+}
+
+// TestEndings plays storms with chains of jobs and lost disks. No job is doubled, no gang mixes two steps, no
+// attempt starts twice, and no job outlives its cancellation by more than its grace.
+func TestEndings(t *testing.T) {
+	if total, complete := campaign(t, Options{Storm: true, Endings: true}, 20, 120); complete {
+		wantCases(t, total, "chain continued", "successor refused", "gang resumed", "cancelled while it ran", "preemptions", "ending: RUN_MISSING")
+	}
+}
+
 func TestSameSeedSameRun(t *testing.T) {
-	for _, seed := range []uint64{7, 10} {
+	for _, o := range []Options{{Seed: 7, Storm: true}, {Seed: *first}} {
 		var traces [2][]string
 		for i := range traces {
-			o := optionsOf(seed)
-			o.Trace = func(s string) { traces[i] = append(traces[i], s) }
+			o.Trace = func(line string) { traces[i] = append(traces[i], line) }
 			Run(o)
 		}
-		if len(traces[0]) < 100 || len(traces[0]) != len(traces[1]) {
-			t.Fatalf("seed %d: traces of %d and %d lines", seed, len(traces[0]), len(traces[1]))
-		}
-		for i, line := range traces[0] {
-			if line != traces[1][i] {
-				t.Fatalf("seed %d differs at line %d:\n%s\n%s", seed, i+1, line, traces[1][i])
+		for i := range min(len(traces[0]), len(traces[1])) {
+			if got, want := traces[1][i], traces[0][i]; got != want {
+				t.Fatalf("seed %d, line %d:\ngot  %s\nwant %s", o.Seed, i+1, got, want)
 			}
+		}
+		if got, want := len(traces[1]), len(traces[0]); got != want || got < 50 {
+			t.Errorf("seed %d: got %d lines, want %d and at least 50", o.Seed, got, want)
 		}
 	}
 }

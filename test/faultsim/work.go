@@ -1,16 +1,17 @@
 package faultsim
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/agent/worklog"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
 // logLapse is a new leader's first proposal, if the cluster was long without a leader.
 func (s *server) logLapse() {
-	now := s.now(s.w.view())
+	now := s.Read(s.w.view())
 	c, needed := s.coverage.Lapse(s.w.view(), now)
 	if !needed {
 		return
@@ -27,29 +28,33 @@ func (s *server) logLapse() {
 func (w *world) observeLeader() bool {
 	for _, s := range w.servers {
 		if !s.down {
-			s.coverage.Observe(w.view(), s.now(w.view()))
+			s.coverage.Observe(w.view(), s.Read(w.view()))
 		}
 	}
 	return true
 }
 
-// recordWork samples the node's devices. They tell their draw, and no hashrate.
-func (n *node) recordWork() {
+// recordWork keeps the samples for a leader that may lack them.
+func (n *node) recordWork(samples []workload.Sample) {
 	now := n.control.Now(n.read())
 	if now.Market == 0 {
 		return
 	}
-	activities := map[workload.DeviceID]worklog.Activity{}
-	for _, p := range n.procs { // Live processes share no device, so the order does not matter.
-		for i, id := range p.run.Devices {
-			if p.live {
-				activities[id] = worklog.Activity{Use: p.run.Kind, Epoch: p.run.Epochs[i]}
-			}
-		}
+	for i, m := range n.machines {
+		n.work.Add(samples[i], m.activity(), now.Market+now.Late/2, 1)
 	}
-	for _, d := range n.devices {
-		n.work.Add(workload.Sample{Device: d.ID, Watts: 100, Hashrate: -1}, activities[d.ID], now.Market+now.Late/2, 1)
+}
+
+func (m *machine) activity() worklog.Activity {
+	if !m.busy() {
+		return worklog.Activity{}
 	}
+	run := m.n.metas[m.proc.run.ID]
+	activity := worklog.Activity{Use: run.Kind, Epoch: run.Epochs[slices.Index(run.Devices, m.device.ID)]}
+	if run.Mine != nil {
+		activity.Endpoints = run.Mine.Endpoints
+	}
+	return activity
 }
 
 // reportWork answers a leader that lacks some of the node's time.
@@ -75,15 +80,4 @@ func (n *node) reportWork(l *link, from, until workload.Instant) {
 			})
 		})
 	}
-}
-
-// avoidChoices has a device avoid a pool that no order names.
-func (w *world) avoidChoices() {
-	ids := w.state.DeviceIDs()
-	if w.leader == nil || len(ids) == 0 {
-		return
-	}
-	change := state.DeviceAvoids{Device: ids[w.rng.IntN(len(ids))], Avoids: []market.Avoid{{Pool: "spare"}}}
-	w.cover["choices avoided"]++
-	w.propose(w.leader, state.Command{Actor: w.leader.id, Avoided: &state.ChoicesAvoided{Devices: []state.DeviceAvoids{change}}}, func(state.Result, error) {})
 }

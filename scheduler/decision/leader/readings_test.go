@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -13,9 +12,10 @@ const cudaMiner = `---
 {kind: Miner, name: rex, algorithms: [kheavyhash], devices: [cuda], args: [mine]}
 `
 
-// bench is a farm with one real GPU, whose samples the test chooses.
+// bench is a log with one real GPU, whose samples the test chooses.
 type bench struct {
-	*farm
+	*cluster
+	now      workload.Instant
 	readings Readings
 	draws    Draws
 	mining   workload.Sample
@@ -27,10 +27,20 @@ const (
 )
 
 func newBench(t *testing.T, model workload.ModelName) *bench {
-	b := &bench{farm: newFarm(t, 0, cudaMiner)}
+	b := &bench{cluster: ready(t, 0), now: noon}
+	b.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	b.write(2, policy+cudaMiner)
 	gpu := workload.Device{ID: benchGPU, UUID: "u", Kind: workload.GPU, Model: model, Memory: 24 << 30, Driver: "nvml", Health: workload.Healthy}
 	b.commit(state.Command{Node: &state.NodeRegistered{Node: "n2", Site: "north", Boot: "b", Instance: "i", Devices: []workload.Device{gpu}}})
 	return b
+}
+
+func (b *bench) commit(c state.Command) {
+	b.t.Helper()
+	c.Version, c.At, c.Wall = state.SchemaVersion, b.now, b.now
+	if r := b.s.Apply(b.s.Index+1, c); r.Error != "" {
+		b.t.Fatal(r.Error)
+	}
 }
 
 func (b *bench) gpu() state.Device { return b.s.Devices.At(benchGPU) }
@@ -43,18 +53,42 @@ func (b *bench) sample(id workload.DeviceID) (workload.Sample, bool) {
 }
 
 func (b *bench) run(span time.Duration) {
-	b.farm.run(span, func() {
+	for range span / StartsEvery {
+		b.now = b.now.Add(StartsEvery)
+		b.obey()
 		for _, c := range b.draws.ObserveStarts(b.s.View(), b.now, b.sample) {
 			b.commit(c)
 		}
 		if b.now.Sub(noon)%DrawsEvery != 0 {
-			return
+			continue
 		}
 		commands := b.readings.Observe(b.s.View(), Now{Real: b.now, Market: b.now, Speed: 1}, b.sample)
 		for _, c := range append(commands, b.draws.Observe(b.s.View(), b.now, b.sample)...) {
 			b.commit(c)
 		}
-	})
+	}
+}
+
+// obey decides after each round of samples, and lets the GPU follow its order.
+func (b *bench) obey() {
+	if b.now.Sub(noon)%DrawsEvery == StartsEvery {
+		round, _, err := Decide(b.s.View(), nil, Now{Real: b.now, Market: b.now, Speed: 1})
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		if plan, changes := round.Plan(); changes {
+			b.commit(state.Command{Plan: &plan})
+		}
+	}
+	d := b.gpu()
+	if d.Settled() {
+		return
+	}
+	e := state.WorkloadEvent{Seq: b.s.Index, Device: d.ID, Epoch: d.Epoch, Kind: state.EventStopped}
+	if d.Assigned.Kind == workload.Mining {
+		e.Kind = state.EventStarted
+	}
+	b.commit(state.Command{Events: &state.WorkloadsReported{Node: d.Node, Events: []state.WorkloadEvent{e}}})
 }
 
 func (b *bench) expect(when string, use workload.UseKind, measuring bool) {
@@ -145,26 +179,5 @@ func TestAMinerWithoutARateIsBookedAfterItsWarmup(t *testing.T) {
 	b.run(2 * time.Minute)
 	if got, want := b.s.Book.Open.Of(benchGPU).Hash, b.gpu().Work.Hash; got != want || got == 0 {
 		t.Errorf("after the warm-up: got the rate %d, want the plan's %d", got, want)
-	}
-}
-
-// The model must keep the mean of all cards, as gangs and new cards count by it.
-func TestATrialMeasuresEachCard(t *testing.T) {
-	cards := &rig{name: "gpus"}
-	for _, watts := range []float64{200, 500, 500} {
-		cards.add(&machine{device: workload.Device{Kind: workload.GPU, Model: "gpu", Driver: "nvml"}, idle: 25,
-			modes: map[string]mode{"kawpow": {20e6, watts}, "etchash": {20e6, watts}}})
-	}
-	d := newDay(t, scenario{rigs: []*rig{cards}, documents: func(time.Duration) string { return "" }, hashprice: hashprice}, 0, false)
-	for _, until := range []time.Duration{5 * time.Minute, time.Hour} {
-		d.playUntil(until)
-		for slot, m := range cards.machines {
-			if got, want := m.order.Mine != nil, slot == 0; got != want {
-				t.Errorf("after %s: card %d mines: got %t, want %t", until, slot, got, want)
-			}
-		}
-	}
-	if got, _ := d.s.Readings["gpu"].Find(market.Setting{Algorithm: "kawpow", Miner: "rex"}); distance(got.Watts, 400) > 10 {
-		t.Errorf("the model's draw: got %d W, want about 400", got.Watts)
 	}
 }

@@ -27,6 +27,7 @@ type Recorder struct {
 	dayHistory
 	source Source
 	log    *slog.Logger
+	loaded bool
 
 	summarizer summarizer
 }
@@ -36,27 +37,20 @@ func NewRecorder(source Source, log *slog.Logger) *Recorder {
 	return &Recorder{source: source, log: log}
 }
 
-// Run samples the draw of every place until ctx ends.
-func (r *Recorder) Run(ctx context.Context) error {
-	for loaded := false; ; {
-		v := r.source.View()
-		now, speed := r.source.Market()
-		if v.Revision != 0 && v.Devices.Len() > 0 { // There are no caps before the first policy.
-			if !loaded {
-				loaded = true
-				if err := r.Load(ctx, now); err != nil && ctx.Err() == nil {
-					r.log.Warn("the draw of the last day was not recalled", "err", err)
-				}
+// Record is the pass that samples the draw of every place. Every server runs it.
+func (r *Recorder) Record(ctx context.Context) time.Duration {
+	v := r.source.View()
+	now, speed := r.source.Market()
+	if v.Revision != 0 && v.Devices.Len() > 0 { // There are no caps before the first policy.
+		if !r.loaded {
+			r.loaded = true
+			if err := r.Load(ctx, now); err != nil && ctx.Err() == nil {
+				r.log.Warn("the draw of the last day was not recalled", "err", err)
 			}
-			r.add(now, r.Summary(v).Draws(now))
 		}
-		wait := min(recordInterval, max(minRecordInterval, time.Duration(SpanMillis/max(speed, 1))*time.Millisecond))
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(wait):
-		}
+		r.add(now, r.Summary(v).Draws(now))
 	}
+	return min(recordInterval, max(minRecordInterval, time.Duration(SpanMillis/max(speed, 1))*time.Millisecond))
 }
 
 // Load restores the last day's power draw of sites and halls from the stored history, after a restart.

@@ -1,7 +1,6 @@
-package grid
+package faultsim
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
 	"math"
@@ -13,7 +12,6 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/connect/openadr"
-	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/audit"
 	"github.com/sluice-project/sluice/scheduler/report/proof"
@@ -35,8 +33,6 @@ const (
 var levelWatts = []int64{unbounded, 8000, 4000, 2000}
 
 func instantAt(second int) workload.Instant { return workload.Instant(midnight+second) * 1000 }
-
-func textAt(second int) string { return instantAt(second).Time().UTC().Format(time.RFC3339) }
 
 // version is an event as the VTN shows it from the time of its modification on. Without levels it is deleted.
 type version struct {
@@ -111,79 +107,44 @@ func (s story) answers(at int) bool {
 	return at%pollEvery == 0 && (at < s.downFrom || at >= s.downUntil)
 }
 
-func (s story) listed(t *testing.T, at int) []openadr.Event {
+func (s story) listed(at int) []openadr.Event {
 	n := s.shown(at)
 	if n < 0 || s.versions[n].levels == nil {
 		return nil
 	}
 	v := s.versions[n]
-	times := fmt.Sprintf(`"createdDateTime": %q, "modificationDateTime": %q,`, textAt(s.versions[0].modified), textAt(v.modified))
-	text := strings.Replace(shed(s.id, instantAt(v.start), times, v.levels...), "PT10M", fmt.Sprintf("PT%dS", v.length), 1)
-	var e openadr.Event
-	if err := json.Unmarshal([]byte(text), &e); err != nil {
-		t.Fatal(err)
-	}
-	return []openadr.Event{e}
+	created, each := instantAt(s.versions[0].modified), time.Duration(v.length)*time.Second
+	return []openadr.Event{shedEvent(s.id, created, instantAt(v.modified), instantAt(v.start), each, v.levels...)}
 }
 
-// provenSite is a leader in virtual time, with the real path from the VTN's events to the record of power.
+// provenSite follows a VTN, and keeps the record of power. Its one machine draws what the test says.
 type provenSite struct {
-	t        *testing.T
-	state    *state.State
-	planner  eventPlanner
+	scenario
 	follower *proof.Follower
-	recorder proof.Recorder
 	record   *power.Record
 	meter    []int64 // It has the draw of each tick.
 }
 
 func newProvenSite(t *testing.T, responseTime int) *provenSite {
-	docs, err := config.Parse("test", fmt.Appendf(nil, `{kind: Site, name: north, zone: UTC, power: {cap: 1MW}}
----
-{kind: Signal, name: vtn, site: north, openadr: {url: "https://vtn.example", program: "44", levels: [8kW, 4kW, 2kW], responseTime: %ds}}`, responseTime))
+	record, err := power.Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &provenSite{t: t, state: state.New(), planner: eventPlanner{name: "vtn", signal: docs[1].Signal}}
-	if p.record, err = power.Open(t.TempDir()); err != nil {
-		t.Fatal(err)
-	}
-	p.record.From(0)
-	p.follower = proof.Follow(p.state)
-	p.apply(0, state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
-	p.apply(0, state.Command{Policy: &state.PolicyChanged{Revision: 1, Documents: config.NewSet(docs...)}})
+	record.From(0)
+	p := &provenSite{scenario: newScenario(t, 1), record: record}
+	p.began, p.leaping, p.only, p.follower = instantAt(0), true, []string{"events", "draw"}, proof.Follow(p.state)
+	p.onCommand = func(c state.Command) { p.record.Applied(p.state.Index, p.follower.Applied(p.state, c)) }
+	p.addNode("n1", p.north("cap: 1MW"), "", a1.simulated())
+	p.write(fmt.Sprintf(`{kind: Signal, name: vtn, site: north, openadr: {url: "https://vtn.example", program: "44", levels: [8kW, 4kW, 2kW], responseTime: %ds}}`, responseTime))
+	p.start()
 	return p
 }
 
-func (p *provenSite) apply(at int, c state.Command) {
-	c.At, c.Wall, c.Version, c.Actor = instantAt(at), instantAt(at), state.SchemaVersion, config.SignalActor+"vtn"
-	if err := p.state.Apply(p.state.Index+1, c).Err(); err != nil {
-		p.t.Fatal(err)
-	}
-	p.record.Applied(p.state.Index, p.follower.Applied(p.state, c))
-}
-
-func (p *provenSite) poll(at int, events []openadr.Event) {
-	plan := p.planner.plan(p.state.Orders, events, instantAt(at), true)
-	put, back := orderChanges(p.state.Policy, p.state.Orders, "vtn", plan.want, func(o state.Order) bool { return plan.stay[o.Name] })
-	for _, orders := range [][]state.GivenOrder{put, back} {
-		if len(orders) > 0 {
-			p.apply(at, state.Command{Orders: &state.OrdersGiven{Orders: orders}})
-		}
-	}
-}
-
-// play runs the site up to the end of a story. The site aims a fifth below each cap that it knows, from 15 s ahead.
+// play runs the site until the log has the end of a story. The site aims a fifth below each cap that it knows, from 15 s ahead.
 func (p *provenSite) play(dice *rand.Rand, s story) {
 	load, aim, waited := 10_000+dice.Int64N(4000), int64(1_000_000), 0
-	listed := map[int][]openadr.Event{}
-	for at := len(p.meter) * tick; at <= s.end; at += tick {
-		if s.answers(at) {
-			if n := s.shown(at); listed[n] == nil {
-				listed[n] = s.listed(p.t, at)
-			}
-			p.poll(at, listed[s.shown(at)])
-		}
+	for at := len(p.meter) * tick; at <= s.end+70; at += tick {
+		p.sites[0].events, p.sites[0].utilityDown = s.listed(at), !s.answers(at) || at > s.end
 		if dice.IntN(200) == 0 {
 			p.follower = proof.Follow(p.state) // The server starts again.
 		}
@@ -198,11 +159,11 @@ func (p *provenSite) play(dice *rand.Rand, s story) {
 		}
 		watts += dice.Int64N(watts / 100)
 		p.meter = append(p.meter, watts)
-		sample := proof.Sample{Place: state.Place{Site: "north"}, Watts: watts}
-		changed := p.recorder.Look(instantAt(at), tick*1000, []proof.Sample{sample}, proof.InForce(p.state.Policy, instantAt(at), nil))
-		if last := at+tick > s.end; changed || last || at%60 == 0 {
-			p.apply(at, state.Command{Metered: &state.PowerMetered{Spans: p.recorder.Take(changed || last)}})
-		}
+		sample := workload.UnknownSample("n1/0", instantAt(at))
+		sample.Watts = watts
+		p.leader.reports["n1"] = nodeReport{samples: []workload.Sample{sample}}
+		p.skip(instantAt(at))
+		p.check()
 	}
 }
 

@@ -1,9 +1,7 @@
 package faultsim
 
 import (
-	"time"
-
-	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -44,6 +42,7 @@ type drawing struct {
 
 func (d *drawing) mine(dev state.Device) {
 	use, work := workload.Use{Kind: workload.Parked}, state.Work{Watts: 20}
+	options := market.Options(d.v.Policy, dev.Model, market.DeviceClassOf(dev.Device))
 	if o := pick(d.w, options); d.w.calm || d.w.chance(80) {
 		use, work = workload.Use{Kind: workload.Mining, Option: o.ID}, state.Work{Watts: o.Mode.Power, Hash: int64(o.Mode.Hashrate), Coin: o.Coin}
 	}
@@ -105,7 +104,7 @@ func (d *drawing) start(j state.Job, group int) bool {
 
 func (d *drawing) seats(spec workload.Spec, width int) []state.Seat {
 	var out []state.Seat
-	bid := config.Rules{Set: documents}.Bid(spec)
+	bid := d.v.Rules().Bid(spec)
 	nodes := d.v.NodeIDs()
 	for _, i := range d.w.rng.Perm(len(nodes)) {
 		per := width - len(out)
@@ -126,29 +125,4 @@ func (d *drawing) seats(spec workload.Spec, width int) []state.Seat {
 		}
 	}
 	return nil
-}
-
-// lifeOf is how long a workload runs by itself; 0 means until it is told.
-func (w *world) lifeOf(p *proc) time.Duration {
-	if p.run.Train == nil {
-		if w.calm || !w.chance(5) {
-			return 0
-		}
-		return w.between(time.Second, time.Minute)
-	}
-	k := attemptKey{p.run.Train.Job, p.run.Train.Attempt}
-	if _, begun := w.seen.ends[k]; !begun {
-		w.seen.ends[k] = w.now + w.between(2*time.Second, 25*time.Second)
-		if w.chance(25) && !w.calm {
-			w.seen.codes[k] = 1
-		}
-	}
-	return max(w.seen.ends[k]-w.now, time.Millisecond) + w.between(0, 300*time.Millisecond)
-}
-
-func (w *world) exitOf(p *proc) int {
-	if p.run.Train == nil {
-		return 1
-	}
-	return w.seen.codes[attemptKey{p.run.Train.Job, p.run.Train.Attempt}]
 }

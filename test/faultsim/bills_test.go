@@ -1,26 +1,27 @@
-package leader
+package faultsim
 
 import (
 	"bytes"
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// billedSite drives the real state and ledger with one load, as a leader would.
+// billedSite has one load of any size, and no nodes.
 type billedSite struct {
-	*testing.T
-	s    *state.State
+	scenario
 	zone string
 }
 
 func newBilledSite(t *testing.T, version int, zone, start, tariff string) *billedSite {
-	b := &billedSite{T: t, s: state.New(), zone: zone}
-	b.apply(state.Command{At: b.at(start), Raise: &state.SchemaRaised{To: version}})
+	b := &billedSite{newScenario(t, 1), zone}
+	b.began, b.version, b.leaping, b.only = b.at(start), version, true, []string{"prices"}
+	b.start()
 	b.setTariff(tariff)
 	return b
 }
@@ -29,65 +30,50 @@ func newBilledSite(t *testing.T, version int, zone, start, tariff string) *bille
 func (b *billedSite) at(text string) workload.Instant {
 	at, err := time.ParseInLocation("2006-01-02 15:04"[:len(text)], text, config.Zone(b.zone))
 	if err != nil {
-		b.Fatal(err)
+		b.t.Fatal(err)
 	}
 	return workload.InstantOf(at)
 }
 
-func (b *billedSite) apply(c state.Command) {
-	b.Helper()
-	if c.Raise == nil && c.Needs() > b.s.Agreed() {
-		b.Fatalf("got a command of version %d, want at most %d", c.Needs(), b.s.Agreed())
-	}
-	if err := b.s.Apply(b.s.Index+1, c).Err(); err != nil {
-		b.Fatal(err)
-	}
-}
-
 func (b *billedSite) setTariff(keys string) {
-	b.Helper()
-	docs, err := config.Parse("p.yaml", []byte("{kind: Site, name: s, zone: "+b.zone+", power: {cap: 1MW}, tariff: t}\n---\nkind: Tariff\nname: t\ncurrency: USD\n"+keys))
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.apply(state.Command{Policy: &state.PolicyChanged{Revision: b.s.Revision + 1, Documents: config.NewSet(docs...)}})
+	b.t.Helper()
+	b.write("{kind: Site, name: s, zone: " + b.zone + ", power: {cap: 1MW}, tariff: t}\n---\nkind: Tariff\nname: t\ncurrency: USD\n" + keys)
 	b.lead()
 }
 
-func (b *billedSite) lead() {
-	if c, some := Quotes(b.s.View(), nil, b.s.At); some {
-		b.apply(c)
-	}
-	if c, some := Bills(b.s.View(), b.s.At, nil); some {
-		b.apply(c)
+// load holds a steady load until a time.
+func (b *billedSite) load(kW int64, until string) {
+	b.state.Book.Set("n/0", ledger.Doing{Site: "s", Use: workload.Use{Kind: workload.Mining}, Watts: 1000 * kW})
+	for end := b.at(until); b.wall() < end; b.lead() {
+		b.moveBooks(min(end, b.wall()+11*workload.HourMillis))
 	}
 }
 
-// draw holds a steady load until a time.
-func (b *billedSite) draw(kW int64, until string) {
-	b.s.Book.Set("n/0", ledger.Doing{Site: "s", Use: workload.Use{Kind: workload.Mining}, Watts: 1000 * kW})
-	for end := b.at(until); b.s.At < end; b.lead() {
-		b.apply(state.Command{At: min(end, b.s.At+11*workload.HourMillis), Quotes: &state.QuotesObserved{}})
-	}
+// moveBooks lets time pass before the leader looks.
+func (b *billedSite) moveBooks(to workload.Instant) {
+	b.now = to.Sub(b.began)
+	b.do(state.Command{Noted: &state.DeedNoted{}})
 }
+
+func (b *billedSite) lead() { b.leapTo(b.wall()) }
 
 // want compares the cost of energy and the charges of some days.
 func (b *billedSite) want(from, until, want string) {
-	b.Helper()
+	b.t.Helper()
 	var hours []ledger.Hour
-	for _, h := range b.s.Book.HoursSince(0) {
+	for _, h := range b.state.Book.HoursSince(0) {
 		if h.At >= b.at(from) && h.At < b.at(until) {
 			hours = append(hours, h)
 		}
 	}
 	total := ledger.Total(hours...)
 	if got := workload.Decimal(int64(total.Energy), 2) + " + " + workload.Decimal(int64(total.Peaks), 2); got != want {
-		b.Errorf("%s to %s: got %s, want %s", from, until, got, want)
+		b.t.Errorf("%s to %s: got %s, want %s", from, until, got, want)
 	}
 }
 
 func (b *billedSite) backdate(from, until string) {
-	b.apply(state.Command{Backdated: &state.TermsBackdated{Spans: []state.Backdate{{Of: config.Key{Kind: config.KindSite, Name: "s"}, From: b.at(from), Until: b.at(until)}}}})
+	b.do(state.Command{Backdated: &state.TermsBackdated{Spans: []state.Backdate{{Of: config.Key{Kind: config.KindSite, Name: "s"}, From: b.at(from), Until: b.at(until)}}}})
 	b.lead()
 }
 
@@ -123,12 +109,12 @@ func TestEachKindOfCharge(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := newBilledSite(t, state.SchemaVersion, "America/New_York", "2026-05-31", freeEnergy+c.tariff)
-			b.draw(80, "2026-05-31 01:00")
-			b.draw(10, "2026-06-10 02:00")
-			b.draw(40, "2026-06-10 03:00")
-			b.draw(10, "2026-06-18 18:00")
-			b.draw(20, "2026-06-18 19:00")
-			b.draw(10, "2026-07-02")
+			b.load(80, "2026-05-31 01:00")
+			b.load(10, "2026-06-10 02:00")
+			b.load(40, "2026-06-10 03:00")
+			b.load(10, "2026-06-18 18:00")
+			b.load(20, "2026-06-18 19:00")
+			b.load(10, "2026-07-02")
 			b.want("2026-06-01", "2026-07-01", c.want)
 		})
 	}
@@ -140,9 +126,9 @@ func TestEqualDaysBearEqualShares(t *testing.T) {
 	// India's months begin within an hour, and Paraguay skipped the first midnight of October 2023.
 	for _, zone := range []string{"UTC", "Asia/Kolkata", "America/Asuncion"} {
 		b := newBilledSite(t, state.SchemaVersion, zone, "2023-09-30", monthlyCharges)
-		b.draw(10, "2023-11-29")
+		b.load(10, "2023-11-29")
 		b.want("2023-11-02", "2023-11-05", "0.00 + 40.00")
-		b.draw(30, "2023-12-02")
+		b.load(30, "2023-12-02")
 		b.want("2023-11-02", "2023-11-05", "0.00 + 60.00")
 		b.want("2023-11-27", "2023-11-30", "0.00 + 60.00")
 		b.want("2023-11-01", "2023-12-01", "0.00 + 600.00")
@@ -151,46 +137,46 @@ func TestEqualDaysBearEqualShares(t *testing.T) {
 
 func TestPartOfAMonthBearsItsShare(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-28", monthlyCharges+"charges: [{price: 0.1 USD/kWh, upTo: 1MWh}]")
-	b.draw(10, "2026-07-01")
+	b.load(10, "2026-07-01")
 	b.want("2026-06-01", "2026-07-01", "10.00 + 40.00")
-	b.draw(10, "2026-07-16 12:00")
+	b.load(10, "2026-07-16 12:00")
 	b.want("2026-07-01", "2026-08-01", "50.00 + 200.00")
 }
 
 func TestDevicesPayTheTierThatTheSiteIsIn(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "Asia/Kolkata", "2026-06-01", "charges: [{price: 0.1 USD/kWh, upTo: 9MWh}, {price: 0.5 USD/kWh, above: 9MWh}]")
-	b.draw(10, "2026-06-30 23:45")
-	if got, _ := b.s.EnergyPrice("s"); got != 100_000 {
+	b.load(10, "2026-06-30 23:45")
+	if got, _ := b.state.EnergyPrice("s"); got != 100_000 {
 		t.Errorf("got a price of %d, want 100000", got)
 	}
-	b.draw(10, "2026-07-01")
-	b.draw(10, "2026-07-02 00:30")
+	b.load(10, "2026-07-01")
+	b.load(10, "2026-07-02 00:30")
 	b.want("2026-05-31", "2026-07-03", "744.50 + 0.00")
 }
 
 func TestATariffPaysForItsOwnDays(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-01", monthlyCharges)
-	b.draw(10, "2026-06-11")
+	b.load(10, "2026-06-11")
 	b.setTariff(freeEnergy + "charges: [{price: 20 USD/kW}]") // The new price goes on measuring the same peak.
-	b.draw(30, "2026-06-21")
+	b.load(30, "2026-06-21")
 	b.setTariff(freeEnergy)
-	b.draw(90, "2026-07-01")
+	b.load(90, "2026-07-01")
 	b.want("2026-06-01", "2026-06-11", "0.00 + 200.00")
 	b.want("2026-06-11", "2026-07-01", "0.00 + 200.00")
 }
 
 func TestAChangedWindowKeepsTheMonthsPeak(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-01", freeEnergy+"charges: [{price: 1 USD/kW}]")
-	b.draw(100, "2026-06-02")
+	b.load(100, "2026-06-02")
 	b.setTariff(freeEnergy + "charges: [{price: 1 USD/kW, except: [12-25]}]")
-	b.draw(10, "2026-07-01")
+	b.load(10, "2026-07-01")
 	b.want("2026-06-01", "2026-07-01", "0.00 + 100.00")
 }
 
 func TestAYearlyPeakIsMadeUpInItsMonth(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-01-01", freeEnergy+"demandCharge: {price: 365 USD/kW, per: year}")
-	b.draw(1, "2026-02-10")
-	b.draw(3, "2026-03-01")
+	b.load(1, "2026-02-10")
+	b.load(3, "2026-03-01")
 	b.want("2026-01-01", "2026-02-01", "0.00 + 31.00")
 	b.want("2026-01-01", "2026-03-01", "0.00 + 177.00")
 	b.setTariff(freeEnergy + "demandCharge: {price: 730 USD/kW, per: year}")
@@ -200,25 +186,26 @@ func TestAYearlyPeakIsMadeUpInItsMonth(t *testing.T) {
 
 func TestACorrectionMeasuresAnotherWindow(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-01", monthlyCharges)
-	b.draw(50, "2026-06-01 00:15")
-	b.draw(10, "2026-06-02 17:00")
-	b.draw(20, "2026-06-02 17:15")
-	b.draw(10, "2026-08-01")
+	b.load(50, "2026-06-01 00:15")
+	b.load(10, "2026-06-02 17:00")
+	b.load(20, "2026-06-02 17:15")
+	b.load(10, "2026-08-01")
 	b.setTariff(freeEnergy + `demandCharge: {price: 1 USD/kW, per: month, hours: "16:00-21:00"}`)
 	b.want("2026-06-01", "2026-07-01", "0.00 + 800.00")
 	b.backdate("2026-06-01", "2026-07-01")
 	b.want("2026-06-01", "2026-07-01", "0.00 + 20.00")
 	b.want("2026-07-01", "2026-08-01", "0.00 + 400.00")
-	if _, some := Bills(b.s.View(), b.s.At, nil); some {
+	if _, some := leader.Bills(b.state.View(), b.state.At, nil); some {
 		t.Error("got further bills, want none once the books are right")
 	}
 }
 
 func TestAMonthClosesOnlyWithItsLastBills(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-29", monthlyCharges)
-	b.draw(10, "2026-06-30")
+	b.load(10, "2026-06-30")
+	b.moveBooks(b.at("2026-07-01"))
 	closeJune := func() error {
-		return b.s.Apply(b.s.Index+1, state.Command{At: b.at("2026-07-01"), Closed: &state.MonthClosed{Month: 202606, Digest: "d", Through: b.s.Index}}).Err()
+		return b.try(state.Command{Closed: &state.MonthClosed{Month: 202606, Digest: "d", Through: b.state.Index}}).Err()
 	}
 	if err := closeJune(); workload.KindOf(err) != workload.Conflict {
 		t.Errorf("before the bills: got %v, want a conflict", err)
@@ -231,28 +218,28 @@ func TestAMonthClosesOnlyWithItsLastBills(t *testing.T) {
 
 func TestBillsThatACorrectionOvertookAreDropped(t *testing.T) {
 	b := newBilledSite(t, state.SchemaVersion, "UTC", "2026-06-01", monthlyCharges)
-	b.draw(10, "2026-06-30")
-	b.apply(state.Command{At: b.at("2026-07-01"), Quotes: &state.QuotesObserved{}})
-	overtaken, _ := Bills(b.s.View(), b.s.At, nil)
+	b.load(10, "2026-06-30")
+	b.moveBooks(b.at("2026-07-01"))
+	overtaken, _ := leader.Bills(b.state.View(), b.state.At, nil)
 	b.setTariff(freeEnergy)
 	b.backdate("2026-06-01", "2026-07-01")
-	b.apply(overtaken)
+	b.do(overtaken)
 	b.want("2026-06-01", "2026-07-01", "0.00 + 0.00")
 }
 
 // The peaks last a quarter of an hour, so the hourly means of the old books do not show them.
 func TestTheRaiseKeepsThePeaksOfEarlierReleases(t *testing.T) {
 	b := newBilledSite(t, state.Version11, "UTC", "2026-05-01", monthlyCharges)
-	b.draw(60, "2026-05-01 00:15")
-	b.draw(10, "2026-06-05")
-	b.draw(40, "2026-06-05 00:15")
-	b.draw(10, "2026-06-20 10:07")
+	b.load(60, "2026-05-01 00:15")
+	b.load(10, "2026-06-05")
+	b.load(40, "2026-06-05 00:15")
+	b.load(10, "2026-06-20 10:07")
 	var snapshot bytes.Buffer
-	if err := b.s.Save(&snapshot); err != nil || bytes.Contains(snapshot.Bytes(), []byte(`"loads"`)) {
+	if err := b.state.Save(&snapshot); err != nil || bytes.Contains(snapshot.Bytes(), []byte(`"loads"`)) {
 		t.Fatalf("got a load profile or %v, want a snapshot that older servers read", err)
 	}
-	b.apply(state.Command{Raise: &state.SchemaRaised{To: state.Version12}})
-	b.draw(10, "2026-07-01")
+	b.do(state.Command{Raise: &state.SchemaRaised{To: state.Version12}})
+	b.load(10, "2026-07-01")
 	b.want("2026-05-01", "2026-06-01", "0.00 + 900.00")
 	b.want("2026-06-01", "2026-07-01", "0.00 + 700.00")
 	b.setTariff(freeEnergy + "demandCharge: {price: 1 USD/kW, per: month}")

@@ -1,4 +1,4 @@
-package leader_test
+package faultsim
 
 import (
 	"fmt"
@@ -7,10 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
-	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/config"
-	"github.com/sluice-project/sluice/scheduler/model/config/configtest"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -59,27 +56,20 @@ func usHoliday(d time.Time) bool {
 	return on(d, "01-17", "02-21", "05-29", "06-19", "07-04", "09-04", "10-09", "11-10", "11-23", "12-25") || d.Year() == 2027
 }
 
-func choose[T any](is bool, yes, no T) T {
-	if is {
-		return yes
-	}
-	return no
-}
-
-func levied(_ time.Time, m int) int64 { return choose[int64](m >= 1080, 80_000, 60_000) }
+func levied(_ time.Time, m int) int64 { return valueIf[int64](m >= 1080, 80_000, 60_000) }
 
 var yearSites = []yearSite{
 	{"berlin", "Europe/Berlin", "tariff: euros", 60, 60, utc(3, 26, 1), utc(10, 29, 1),
-		func(_ time.Time, m int) int64 { return choose[int64](m >= 1320 || m < 360, 44_000, 55_000) }},
+		func(_ time.Time, m int) int64 { return valueIf[int64](m >= 1320 || m < 360, 44_000, 55_000) }},
 	{"chicago", "America/Chicago", "tariff: peak", -360, 60, utc(3, 12, 8), utc(11, 5, 7),
 		func(d time.Time, m int) int64 {
-			return choose[int64](m >= 840 && m < 1080 && working(d) && !usHoliday(d), 120_000, 40_000)
+			return valueIf[int64](m >= 840 && m < 1080 && working(d) && !usHoliday(d), 120_000, 40_000)
 		}},
 	{"sydney", "Australia/Sydney", "tariff: flat", 660, -60, utc(4, 1, 16), utc(9, 30, 16), func(time.Time, int) int64 { return 50_000 }},
 	{"kolkata", "Asia/Kolkata", "tariff: levied\nenergyQuota: {amount: 340kWh, per: day}", 330, 0, 0, 0, levied},
 	{"almaty", "Asia/Almaty", "tariff: levied", 300, 0, 0, 0, levied},
 	{"toronto", "America/Toronto", "tariff: dear", -300, 60, utc(3, 12, 7), utc(11, 5, 6),
-		func(_ time.Time, m int) int64 { return choose[int64](m < 300, 30_000, 90_000) }},
+		func(_ time.Time, m int) int64 { return valueIf[int64](m < 300, 30_000, 90_000) }},
 }
 
 const yearTariffs = `kind: Feed
@@ -120,7 +110,7 @@ type contract struct {
 }
 
 func when(is func(d time.Time) bool, minutes ...int) func(time.Time) []int {
-	return func(d time.Time) []int { return choose(is(d), minutes, nil) }
+	return func(d time.Time) []int { return valueIf(is(d), minutes, nil) }
 }
 
 func days(list ...string) func(time.Time) bool {
@@ -156,7 +146,7 @@ dates: [2028-02-28, 2028-02-29, 2028-03-25, 2028-10-28]`, when(days("02-28", "02
 	{"chicago", "leap-day", "ban", 0, "forbids: [mine]\ndates: [02-29]", when(days("02-29"), 0, 1440)},
 	{"sydney", "evenings", "offer", 0, "offer: {baseline: 19kW, pay: 1 USD/kWh}\nwindows: [{days: mon-fri, hours: \"17:00-20:00\", months: dec-mar}, {days: sat, hours: \"23:00-04:00\"}]",
 		func(d time.Time) []int {
-			return append(choose(working(d) && (d.Month() == time.December || d.Month() <= time.March), []int{1020, 1200}, nil), choose(d.Weekday() == time.Saturday, []int{1380, 1680}, nil)...)
+			return append(valueIf(working(d) && (d.Month() == time.December || d.Month() <= time.March), []int{1020, 1200}, nil), valueIf(d.Weekday() == time.Saturday, []int{1380, 1680}, nil)...)
 		}},
 	{"sydney", "works", "cap", 4000, "reduce: {to: 4kW}\nfrom: 2028-09-29\nuntil: 2028-09-30\nwindow: {hours: \"20:00-05:00\"}", when(days("09-29", "09-30"), 1200, 1740)},
 	{"sydney", "no-pools", "ban", 0, "forbids: [pool]\ndates: [2028-04-01/2028-04-03]\nexcept: [2028-04-03]", when(days("04-01", "04-02"), 0, 1440)},
@@ -191,24 +181,21 @@ func wallDay(wall int) time.Time { return time.Unix(int64(wall/perDay)*perDay*60
 
 // year is the cluster and its judge.
 type year struct {
-	t       *testing.T
-	s       *state.State
-	warm    *solve.Warm
-	quotes  []market.Observation
+	scenario
 	first   int               // wall minute of painted[_][0]
 	painted map[string][]bool // by contract
 
 	outside, untrue int
-	seen            map[string]int // reasons, by code and document
+	named           map[string]int // reasons, by code and document
 	drawn           map[int]int64  // watt-minutes of the site with the quota, by day
 	levy, credit    float64        // USD
 }
 
 func newYear(t *testing.T, from, until int) *year {
-	y := &year{t: t, s: state.New(), first: from - 4*perDay, painted: map[string][]bool{}, seen: map[string]int{}, drawn: map[int]int64{}}
-	texts := []string{configtest.Market, yearTariffs}
+	y := &year{scenario: newScenario(t, 1), first: from - 4*perDay, painted: map[string][]bool{}, named: map[string]int{}, drawn: map[int]int64{}}
+	texts := []string{yearTariffs}
 	for _, s := range yearSites {
-		texts = append(texts, fmt.Sprintf("kind: Site\nname: %s\nzone: %s\npower: {cap: 20kW, halls: [{name: tank}]}\n%s\n", s.name, s.zone, s.more))
+		texts = append(texts, fmt.Sprintf("kind: Site\nname: %s\nzone: %s\npower: {cap: 20kW, ramp: 10MW/min, halls: [{name: tank}]}\n%s\n", s.name, s.zone, s.more))
 	}
 	for _, c := range yearContracts {
 		texts = append(texts, fmt.Sprintf("kind: Calendar\nname: %s\nsite: %s\n%s\n", c.name, c.site, c.yaml))
@@ -221,75 +208,35 @@ func newYear(t *testing.T, from, until int) *year {
 			}
 		}
 	}
-	docs, err := config.Parse("year", []byte(strings.Join(texts, "---\n")))
-	if issues := config.Validate(config.NewSet(docs...)); err != nil || len(issues) > 0 {
-		t.Fatal(err, issues)
-	}
-	y.do(from, state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
-	y.do(from, state.Command{Policy: &state.PolicyChanged{Revision: 1, Documents: config.NewSet(docs...)}})
+	y.began, y.leaping, y.only = workload.Instant(from)*minute, true, []string{"prices"}
+	y.write(strings.Join(texts, "---\n"))
 	for _, s := range yearSites {
-		node := state.NodeRegistered{Node: workload.NodeID(s.name), Site: workload.SiteName(s.name), Hall: "tank"}
-		for i := range machines {
-			node.Devices = append(node.Devices, workload.Device{ID: workload.NewDeviceID(node.Node, i), Kind: workload.ASIC, Model: "a1", Sim: true, Health: workload.Healthy})
-		}
-		y.do(from, state.Command{Node: &node})
+		y.addNode(workload.NodeID(s.name), y.addSite(workload.SiteName(s.name)), "tank", a1.simulated().times(machines)...)
 	}
-	btc, _ := market.ConvertQuote("btc", "0.048", "USD/TH/day", "USD", 0, "")
-	y.quotes = []market.Observation{btc}
+	y.start()
 	return y
 }
 
-func (y *year) do(at int, c state.Command) {
-	c.At, c.Wall = workload.Instant(at)*minute, workload.Instant(at)*minute
-	if r := y.s.Apply(y.s.Index+1, c); r.Error != "" || len(r.Refused) > 0 {
-		y.t.Fatalf("refused: %+v", r)
-	}
-}
-
-// round does what a leader does, lets the nodes obey, and returns the next minute at which the
+// round leaps to a minute, and returns the next minute at which the
 // product expects a change. A change that it does not foresee shows as minutes outside a bound.
 func (y *year) round(at int) int {
 	now := workload.Instant(at) * minute
-	y.quotes[0].At = now
-	if cmd, some := leader.Quotes(y.s.View(), y.quotes, now); some {
-		y.do(at, cmd)
-	}
-	if cmd, some := leader.Bills(y.s.View(), now, nil); some {
-		y.do(at, cmd)
-	}
-	r, warm, err := leader.Decide(y.s.View(), y.warm, leader.Now{Market: now, Real: now})
-	y.warm = warm
-	if err != nil {
-		y.t.Fatal(err)
-	}
-	if plan, some := r.Plan(); some {
-		y.do(at, state.Command{Plan: &plan})
-		for _, m := range plan.Moves {
-			seq := uint64(y.s.Index) * 2
-			e := state.WorkloadEvent{Kind: state.EventFreed, Device: m.Device, Epoch: y.s.Devices.At(m.Device).Epoch, Seq: seq}
-			events := []state.WorkloadEvent{e}
-			e.Kind, e.Seq = state.EventStarted, seq+1
-			if m.Use.Kind == workload.Mining {
-				events = append(events, e)
-			}
-			y.do(at, state.Command{Events: &state.WorkloadsReported{Node: m.Device.Node(), Events: events}})
-		}
-	}
+	y.leapTo(now)
 	next := market.HourOf(now) + workload.HourMillis
 	soon := func(t workload.Instant, more bool) {
 		if more && t > now {
 			next = min(next, t)
 		}
 	}
-	for _, d := range y.s.Devices.All() {
+	for _, d := range y.state.Devices.All() {
 		soon(d.AssignedAt+10*minute, d.Reason.Code == workload.CodeDwell)
 	}
-	for s := range y.s.Policy.OfKind(config.KindSite) {
+	for s := range y.state.Policy.OfKind(config.KindSite) {
 		_, midnight := s.Site.QuotaPeriod(now)
 		soon(midnight, true)
-		soon(tariff.NextPrice(y.s.Policy, s.Site, now))
-		for d := range y.s.Policy.OfKind(config.KindCalendar) {
-			for _, w := range choose(d.Calendar.Site == workload.SiteName(s.Name), d.Calendar, &config.Calendar{}).Spans(now, next+10*minute, s.Site.Location()) {
+		soon(tariff.NextPrice(y.state.Policy, s.Site, now))
+		for d := range y.state.Policy.OfKind(config.KindCalendar) {
+			for _, w := range valueIf(d.Calendar.Site == workload.SiteName(s.Name), d.Calendar, &config.Calendar{}).Spans(now, next+10*minute, s.Site.Location()) {
 				soon(w.From.Add(-d.Calendar.Lead()), true)
 				soon(w.Until, true)
 			}
@@ -302,10 +249,10 @@ func (y *year) round(at int) int {
 func (y *year) judge(s yearSite, from, until int) {
 	var watts, mining int64
 	var devices []state.Device
-	for _, id := range y.s.Nodes.At(workload.NodeID(s.name)).Devices {
-		d := y.s.Devices.At(id)
-		mines := d.Use.Kind == workload.Mining
-		watts, mining, devices = watts+choose[int64](mines, mineWatts, restWatts), mining+choose[int64](mines, mineWatts, 0), append(devices, d)
+	node := y.nodes[slices.IndexFunc(y.nodes, func(n *node) bool { return string(n.id) == s.name })]
+	for _, m := range node.machines {
+		d, mines := m.record(), m.busy()
+		watts, mining, devices = watts+valueIf[int64](mines, mineWatts, restWatts), mining+valueIf[int64](mines, mineWatts, 0), append(devices, d)
 	}
 	for at := from; at < until; at++ {
 		wall, holds, banned := s.wall(at), map[string]contract{}, false
@@ -328,7 +275,7 @@ func (y *year) judge(s yearSite, from, until int) {
 		for _, d := range devices {
 			named := ""
 			for _, f := range d.Reason.Figures {
-				named = choose(slices.Contains([]string{"calendar", "lowered by", "offer", "rule"}, f.Name), f.Text, named)
+				named = valueIf(slices.Contains([]string{"calendar", "lowered by", "offer", "rule"}, f.Name), f.Text, named)
 			}
 			c, mines, right := holds[named], d.Use.Kind == workload.Mining, false
 			switch d.Reason.Code {
@@ -352,7 +299,7 @@ func (y *year) judge(s yearSite, from, until int) {
 			if !right {
 				fail(&y.untrue, "%s is %s: %s", d.ID, d.Use.Kind, d.Reason.Sentence("USD"))
 			} else if at == from {
-				y.seen[named]++
+				y.named[named]++
 			}
 		}
 		switch s.name {
@@ -370,8 +317,9 @@ func (y *year) judge(s yearSite, from, until int) {
 }
 
 func TestAYearOfContracts(t *testing.T) {
+	t.Parallel()
 	spans := [][2]int{{utc(1, 1, 0), utc(13, 1, 0)}}
-	whole := !testing.Short() && !raced
+	whole := !testing.Short()
 	if !whole { // leap day, and the weekends on which clocks change
 		spans = [][2]int{{utc(2, 27, 0), utc(3, 2, 0)}, {utc(3, 24, 0), utc(3, 27, 0)}, {utc(11, 4, 0), utc(11, 8, 0)}}
 	}
@@ -385,10 +333,11 @@ func TestAYearOfContracts(t *testing.T) {
 			at = next
 		}
 		t.Logf("%d days, %d contracts, %d rounds: %d minutes outside a bound, %d device-minutes with a false reason", (span[1]-span[0])/perDay, len(yearContracts), rounds, y.outside, y.untrue)
-		y.do(span[1], state.Command{Noted: &state.DeedNoted{}})
+		y.leapTo(workload.Instant(span[1]) * minute)
+		y.do(state.Command{Noted: &state.DeedNoted{}})
 		y.checkBooks(span[0], span[1])
 		for _, c := range yearContracts {
-			if whole && y.seen[c.name] == 0 {
+			if whole && y.named[c.name] == 0 {
 				t.Errorf("%s never was a device's reason", c.name)
 			}
 		}
@@ -397,7 +346,7 @@ func TestAYearOfContracts(t *testing.T) {
 
 func (y *year) checkBooks(from, until int) {
 	got := map[string]float64{}
-	for _, h := range y.s.Book.Hours {
+	for _, h := range y.state.Book.Hours {
 		for _, l := range h.Lines {
 			got["levy"] += float64(l.Levy) / 1e6
 			if l.Use == ledger.Undrawn || l.Use == ledger.Promised {
@@ -407,7 +356,7 @@ func (y *year) checkBooks(from, until int) {
 	}
 	want := map[string]float64{"levy": y.levy, "chicago": y.credit}
 	played := func(month time.Month, day int) float64 {
-		return choose(from < utc(month, day, 0) && utc(month, day, 0) < until, 1.0, 0)
+		return valueIf(from < utc(month, day, 0) && utc(month, day, 0) < until, 1.0, 0)
 	}
 	want["berlin"] = 110 * (played(2, 28) + played(2, 29) + played(3, 25) + played(10, 28))
 	// Toronto rests at 120 W, below a baseline of 18 kW. The night of 5 November has an hour more.

@@ -1,0 +1,80 @@
+package faultsim
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+)
+
+// workFaults leave servers and agents alone, and harm what they run and read.
+var workFaults = []fault{
+	{"pool dies", func(w *world, _ *node) string {
+		name := pick(w, sorted(w.pools))
+		return w.setFor(&w.pools[name].dead, poolFault, string(name))
+	}},
+	{"pool gives no work", func(w *world, _ *node) string {
+		name := pick(w, sorted(w.pools))
+		return w.setFor(&w.pools[name].mute, poolFault, string(name))
+	}},
+	{"miner is missing", func(w *world, _ *node) string {
+		return w.setFor(&w.programs["rex"].missing, processFault, "rex")
+	}},
+	{"node starts nothing", func(w *world, n *node) string { return w.setFor(&n.broken, processFault, string(n.id)) }},
+	{"meter is silent", func(w *world, n *node) string {
+		if n.site.meter == nil {
+			return ""
+		}
+		return w.setFor(&n.site.meter.silent, feedFault, string(n.site.name))
+	}},
+	{"process hangs", hangProcess},
+	{"price file is lost", loseFeed},
+}
+
+// setFor sets the flag of a fault for a while, and returns its victim.
+func (w *world) setFor(flag *bool, c cause, victim string) string {
+	if *flag {
+		return ""
+	}
+	*flag = true
+	w.note(c)
+	d := w.lasting(30*time.Second, 8*time.Minute, func() {
+		*flag = false
+		w.note(c)
+	})
+	return lasts(victim, d)
+}
+
+// hangProcess freezes a job or a replica, which holds its GPUs and does nothing.
+func hangProcess(w *world, n *node) string {
+	m := pick(w, n.machines)
+	if !m.trains() || m.proc.hung != 0 {
+		return ""
+	}
+	p := m.proc
+	p.hung = w.now
+	w.note(processFault)
+	return lasts(fmt.Sprint("job ", p.run.Train.Job), w.lasting(3*time.Minute, 10*time.Minute, func() { p.hung = 0 }))
+}
+
+// loseFeed hides the price files until the faults end.
+func loseFeed(w *world, _ *node) string {
+	var names []string
+	for d := range w.state.Policy.OfKind(config.KindFeed) {
+		file := d.Feed.Sources[0].File
+		if file == "" || w.chance(30) || os.Rename(file, file+".lost") != nil {
+			continue
+		}
+		names = append(names, d.Name)
+		w.lostFeeds[file] = d.Name
+		w.note(feedFault)
+		w.lasting(w.unrest, w.unrest, func() {
+			must(os.Rename(file+".lost", file))
+			delete(w.lostFeeds, file)
+			w.note(feedFault)
+		})
+	}
+	return strings.Join(names, ", ")
+}

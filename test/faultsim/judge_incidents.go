@@ -1,0 +1,91 @@
+package faultsim
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/report/incident"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// alarmPatience is how long a plain fault may last without an incident, and an incident without its fault.
+const alarmPatience = time.Minute
+
+// checkIncidents compares the incidents that people see with what is really wrong.
+func (w *world) checkIncidents() {
+	open := w.leader.operator.Incidents(asAdmin)
+	for _, i := range open {
+		w.cover["incident: "+string(i.Kind)] = 1
+		if !w.hasCause(i) {
+			w.doubt(ruleFalseAlarm, i.Key, alarmPatience, "says %q, want no incident", i.Text)
+		}
+	}
+	expect := func(r rule, subject, fault string, patience time.Duration, tells func(incident.Incident) bool) {
+		if !slices.ContainsFunc(open, tells) {
+			w.doubt(r, subject, patience, "%s, and got no incident", fault)
+		}
+	}
+	for _, m := range w.machines() {
+		if fault, patience := m.loss(); fault != "" {
+			expect(ruleAlarm, string(m.device.ID), fault, patience, func(i incident.Incident) bool {
+				return i.Node == m.n.id || i.Document.Kind == config.KindPool || i.Document.Kind == config.KindMiner
+			})
+		}
+	}
+	for _, file := range sorted(w.lostFeeds) {
+		if name := w.lostFeeds[file]; w.state.Policy.Feed(name).Sources[0].File == file {
+			expect(ruleAlarm, "feed "+name, "has lost its file", alarmPatience, func(i incident.Incident) bool { return i.Document.Name == name })
+		}
+	}
+	if m := w.sites[0].meter; m != nil && m.silent {
+		expect(ruleAlarm, "the meter", "is silent", alarmPatience, func(i incident.Incident) bool { return i.Document.Kind == config.KindSignal })
+	}
+	for _, s := range w.services {
+		if _, exists := w.recordOf(s); exists && len(w.serving(s)) < s.min && !w.recent(nodeFault, judgeEvery) {
+			expect(ruleOutage, s.name, "is below its minimum", patience, func(i incident.Incident) bool { return strings.Contains(i.What, s.name) })
+		}
+	}
+}
+
+// loss describes a machine's unintended loss of work, and says how long Sluice may take to notice it.
+func (m *machine) loss() (fault string, patience time.Duration) {
+	d := m.record()
+	switch {
+	case d.ID == "" || m.n.drained():
+	case !m.n.inTouch():
+		return "is out of touch", alarmPatience
+	case m.device.Health != workload.Healthy:
+		return "is " + string(m.device.Health), alarmPatience
+	case m.starves():
+		return "gets no work", valueIf(m.kind == workload.ASIC, 8*time.Minute, 3*time.Minute) // An ASIC gets twice its warm-up.
+	case !m.busy() && slices.Contains([]workload.Code{workload.CodePoolDown, workload.CodeMinerMissing, workload.CodeCrashLoop}, d.Reason.Code):
+		return "rests for " + string(d.Reason.Code), 3 * time.Minute
+	}
+	return "", 0
+}
+
+// hasCause reports whether something has happened that can explain an incident.
+func (w *world) hasCause(i incident.Incident) bool {
+	if i.Site == "depot" {
+		return true // See spareNode.
+	}
+	switch i.Kind {
+	case incident.PoolDown:
+		return w.recent(poolFault, retryTime)
+	case incident.CrashLoop, incident.MinerMissing, incident.FailsJobs:
+		return w.recent(processFault, retryTime)
+	case incident.NotHeard, incident.Fenced, incident.OrderUnheard, incident.Stuck, incident.Maintenance:
+		return w.recent(nodeFault, judgeEvery)
+	case incident.Failing, incident.Quarantined, incident.DoesNotObey:
+		return w.recent(deviceFault, judgeEvery)
+	case incident.OverCap:
+		return w.atCap() || w.sites[0].meter != nil || w.recent(nodeFault, judgeEvery) || w.recent(deviceFault, judgeEvery)
+	case incident.FeedLate, incident.FeedUnreadable:
+		return len(w.lostFeeds) > 0 || w.sites[0].meter != nil && w.sites[0].meter.silent
+	case incident.TargetMissed:
+		return w.target != nil || slices.ContainsFunc(w.nodes, func(n *node) bool { return w.under(floorLimit, n) })
+	}
+	return false
+}

@@ -1,0 +1,222 @@
+package faultsim
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	// patience covers the longest dwell, a ramp, and the back-off after failed starts.
+	patience = 5 * time.Minute
+	// rampPatience lets each ASIC of a site have a minute of its own, and gangs go first.
+	rampPatience = 20 * time.Minute
+	// retryTime is how long Sluice may avoid a pool or a miner that has failed.
+	retryTime = 30 * time.Minute
+	// clearly is the factor between income and cost beyond which no start or noise changes the verdict.
+	clearly = 1.3
+)
+
+// checkDevices judges the use of each sound machine.
+func (w *world) checkDevices() {
+	_, frozen := w.ordered[freeze]
+	for _, m := range w.machines() {
+		id, order, why := string(m.device.ID), m.order(), m.record().Reason
+		if d := m.record(); w.wall().Sub(d.AssignedAt) < 4*judgeEvery {
+			w.doubt(ruleSteady, id, 3*time.Minute, "gets one order after another: %s, %s", why.Code, why.Sentence("USD"))
+		}
+		switch {
+		case !m.sound() || m.trains():
+		case order != nil && order.Wallet != w.coins[order.Coin].wallet:
+			w.doubt(ruleWallets, id, time.Minute, "mines for %s, want %s", order.Wallet, w.coins[order.Coin].wallet)
+		case frozen:
+		case m.n.control.State.Waiting(m.device.ID):
+			w.doubt(ruleWorks, id+" on the ramp", rampPatience, "waits for its turn")
+		case order == nil && m.pays() && !w.mayRest(m, why.Code):
+			w.doubt(ruleWorks, id, patience, "rests although it pays: %s, %s", why.Code, why.Sentence("USD"))
+		case order != nil && m.loses(order.Coin) && !w.mayLose(m, why.Code):
+			w.doubt(ruleRests, id, patience, "mines %s at a loss: %s, %s", order.Coin, why.Code, why.Sentence("USD"))
+		}
+	}
+}
+
+// margin returns an hour's income on a coin, and its cost above rest.
+func (m *machine) margin(name workload.CoinName) (income, cost float64) {
+	w, at := m.n.w, m.n.site
+	now := m.steady(w.coins[name].algorithm)
+	return w.gross(name, now.rate), (now.watts - m.idle) * at.pue / 1000 * at.price(w.now)
+}
+
+// pays reports whether some working pool clearly pays for the machine's energy.
+func (m *machine) pays() bool {
+	for _, p := range m.n.w.pools { // The order does not matter for a yes or no.
+		if income, cost := m.margin(p.coin); income > 0 && income > clearly*cost && !p.dead && !p.mute {
+			return true
+		}
+	}
+	return false
+}
+
+func (m *machine) loses(name workload.CoinName) bool {
+	income, cost := m.margin(name)
+	return clearly*income < cost
+}
+
+// mayRest reports whether a reason for resting is true. Passing reasons, such as the dwell, are left to patience.
+func (w *world) mayRest(m *machine, why workload.Code) bool {
+	switch why {
+	case workload.CodeBan:
+		return w.under(banLimit, m.n)
+	case workload.CodeOffer:
+		return w.under(offerLimit, m.n)
+	case workload.CodeCap:
+		return w.lacksPower(m.n, m.worstCase())
+	case workload.CodePeak:
+		return m.n.site.peakPrice > 0
+	case workload.CodeTarget:
+		return w.yieldsToTarget(m)
+	case workload.CodeOverride:
+		return m.parkedByOrder()
+	case workload.CodeDrain:
+		return m.n.drained()
+	case workload.CodePoolDown:
+		return w.recent(poolFault, retryTime)
+	case workload.CodeMinerMissing, workload.CodeCrashLoop, workload.CodeStartFailed:
+		return w.recent(processFault, retryTime)
+	case workload.CodeNoPrice, workload.CodeUnprofit:
+		return len(w.lostFeeds) > 0
+	}
+	return false
+}
+
+// mayLose reports whether a reason for mining at a loss is true.
+func (w *world) mayLose(m *machine, why workload.Code) bool {
+	switch why {
+	case workload.CodeFloor:
+		return w.under(floorLimit, m.n)
+	case workload.CodeTarget:
+		return w.target != nil && w.target.favoursOthers()
+	}
+	return len(w.lostFeeds) > 0 // The last price holds.
+}
+
+
+func (w *world) under(kind limitKind, n *node) bool {
+	return slices.ContainsFunc(w.limits, func(l *limit) bool { return l.kind == kind && l.site == n.site && l.has(w.now) })
+}
+
+// lacksPower reports whether some cap above a node has no room for more watts. A machine that works, or that
+// nobody can see, counts with its highest draw.
+func (w *world) lacksPower(n *node, more float64) bool {
+	return slices.ContainsFunc(w.limits, func(l *limit) bool {
+		if !l.caps() || !n.in(l.site, l.hall) || !l.widened(time.Minute).has(w.now) {
+			return false
+		}
+		if l.metered() {
+			return true // The controller keeps a reserve for the other load; the scenarios judge its size.
+		}
+		watts := more
+		for _, m := range w.machines() {
+			if m.n.in(l.site, l.hall) {
+				watts += valueIf(m.busy() || !m.sound(), m.worstCase(), m.idle)
+			}
+		}
+		return watts*l.site.pue*(1+sensorError) > w.allowed(l)
+	})
+}
+
+// worstCase returns the draw that Sluice must allow for. Until a machine has run, that may be the most of its kind.
+func (m *machine) worstCase() float64 {
+	if m.n.w.state.Policy.Profile(m.name) == nil && len(m.record().Readings) == 0 {
+		return float64(m.kind.MaxWatts())
+	}
+	return m.most()
+}
+
+func (m *machine) parkedByOrder() bool { return m.n.w.ordered[parkOrder(m.device.ID)] != "" }
+
+// takesJobs is false for a model without a profile in an upgraded cluster.
+func (m *machine) takesJobs() bool { return m.name != g3.name || !m.n.w.features[withUpgrade] }
+
+func (n *node) drained() bool { return n.w.state.Nodes.At(n.id).Drain != nil }
+
+// checkJobs judges waiting jobs, gangs and the tenants' shares.
+func (w *world) checkJobs() {
+	_, frozen := w.ordered[freeze]
+	for _, id := range w.state.JobIDs() {
+		j, name := w.state.Jobs.Ref(id), fmt.Sprint("job ", id)
+		a, _ := j.Current()
+		switch {
+		case j.Phase == workload.Active && a.Phase != workload.Running && !w.recent(nodeFault, judgeEvery):
+			w.doubt(ruleGangs, name, patience, "is %s on %v: %s", a.Phase, a.Devices, j.Reason.Sentence("USD"))
+		case j.Phase == workload.Active && j.Spec.Replica == nil:
+			w.seen.lastChange = w.now
+		case j.Phase == workload.Queued && j.Spec.Value.Bid >= payingBid && !frozen:
+			if room := w.roomFor(j.Spec); len(room) > 0 && !w.mayWait(j, room) {
+				w.doubt(ruleStarts, name, patience, "waits although %s has room: %s, %s", room[0].id, j.Reason.Code, j.Reason.Sentence("USD"))
+			}
+		}
+	}
+	for _, tenant := range sorted(w.quotas) {
+		if got := w.gpusOf(tenant); got > w.quotas[tenant] {
+			w.doubt(ruleTenants, "tenant "+string(tenant), notice, "has %d GPUs, want at most %d", got, w.quotas[tenant])
+		}
+	}
+}
+
+// gpusOf counts the GPUs on which a tenant's jobs run, and could be stopped.
+func (w *world) gpusOf(tenant workload.TenantName) (gpus int) {
+	for _, m := range w.machines() {
+		if m.trains() && m.sound() && m.proc.run.Train.Spec.Tenant == tenant {
+			gpus++
+		}
+	}
+	return gpus
+}
+
+// roomFor lists the nodes that could take a whole job without stopping another.
+func (w *world) roomFor(spec workload.Spec) (nodes []*node) {
+	if spec.Gang.PerNode != 0 && spec.Gang.PerNode < spec.Gang.GPUs {
+		return nil
+	}
+	for _, n := range w.nodes {
+		free := 0
+		for _, m := range n.machines {
+			if m.kind == workload.GPU && m.sound() && !m.trains() && !m.parkedByOrder() && m.takesJobs() {
+				free++
+			}
+		}
+		if free >= spec.Gang.GPUs && !n.drained() && (spec.Lending() == nil || n.guest != nil) {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// mayWait reports whether a job's reason for waiting is true, although some nodes have room for it.
+func (w *world) mayWait(j *state.Job, room []*node) bool {
+	gpus := j.Spec.Gang.GPUs
+	switch j.Reason.Code {
+	case workload.CodeCap, workload.CodePrice: // Under a cap, jobs bid for power.
+		return !slices.ContainsFunc(room, func(n *node) bool { return !w.lacksPower(n, float64(gpus)*n.machines[0].train) })
+	case workload.CodeQuota:
+		limit, limited := w.quotas[j.Spec.Tenant]
+		return limited && (w.gpusOf(j.Spec.Tenant)+gpus > limit || w.recent(nodeFault, judgeEvery))
+	case workload.CodeTarget:
+		return w.target != nil && w.target.favoursOthers()
+	case workload.CodePeak:
+		return room[0].site.peakPrice > 0
+	case workload.CodeDataLocal:
+		return len(j.Attempts) > 0
+	case workload.CodeReserved, workload.CodeQueue:
+		return slices.ContainsFunc(w.state.JobIDs(), func(id workload.JobID) bool { return id != j.ID && w.state.Jobs.Ref(id).Phase == workload.Queued }) && !w.calm
+	case workload.CodeStartFailed, workload.CodeExit:
+		return w.recent(processFault, 2*patience)
+	case workload.CodeNoPrice:
+		return len(w.lostFeeds) > 0
+	}
+	return false
+}

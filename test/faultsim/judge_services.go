@@ -1,0 +1,69 @@
+package faultsim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// replacePatience covers a silent node, a start and the loading of a model.
+const replacePatience = 2 * time.Minute
+
+func (w *world) recordOf(s *service) (state.Service, bool) {
+	svc, exists := w.state.Services[workload.ServiceOf("default", s.name)]
+	return svc, exists
+}
+
+// checkServices holds each service's replicas against its demand. A replica that waits is judged as a job.
+func (w *world) checkServices() {
+	for _, s := range w.services {
+		svc, exists := w.recordOf(s)
+		serving := len(w.serving(s))
+		if !exists || serving >= s.needed() {
+			continue
+		}
+		waiting, dead := w.missingReplicas(svc)
+		switch {
+		case waiting > 0:
+		case dead > 0:
+			w.doubt(ruleReplaces, s.name, replacePatience, "has %d dead replicas and %d that serve, want %d that serve or wait", dead, serving, s.needed())
+		case !w.recent(nodeFault, judgeEvery):
+			w.doubt(ruleServes, s.name, patience, "has %d replicas, want %d", serving, s.needed())
+		}
+	}
+}
+
+// missingReplicas counts the replicas that wait for GPUs, and those that hang or have lost their node.
+func (w *world) missingReplicas(svc state.Service) (waiting, dead int) {
+	for _, id := range svc.Replicas {
+		j := w.state.Jobs.At(id)
+		a, _ := j.Current()
+		isDead := func(m *machine) bool {
+			return m.device.ID == a.Devices[0] && (m.n.off || m.trains() && m.proc.hung != 0)
+		}
+		if j.Phase == workload.Queued {
+			waiting++
+		} else if j.Phase == workload.Active && slices.ContainsFunc(w.machines(), isDead) {
+			dead++
+		}
+	}
+	return waiting, dead
+}
+
+// checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that
+// the successor lacks and can take.
+func (w *world) checkUpdate(c state.ServiceScaled) {
+	for _, s := range w.services {
+		svc, _ := w.recordOf(s)
+		before := w.serving(s)
+		after := slices.DeleteFunc(slices.Clone(before), func(p *proc) bool { return p.n.inTouch() && slices.Contains(c.Stop, p.run.Train.Job) })
+		if svc.Spec.ID() != c.Service || len(after) == len(before) || len(after) >= s.min {
+			continue
+		}
+		if w.frozen != 0 && w.now-w.seen.frozenAt > notice {
+			w.fail(ruleUpdate, "the leader stops replica %v of %s in a freeze, which leaves %d; want %d", c.Stop, s.name, len(after), s.min)
+		}
+	}
+}

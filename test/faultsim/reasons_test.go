@@ -1,0 +1,51 @@
+package faultsim
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/reconcile"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestAWaitingJobNamesTheRuleThatHoldsItBack(t *testing.T) {
+	for document, want := range map[string]workload.Code{
+		"{kind: Target, name: t, use: training, measure: devices, of: owned, max: 25%}": workload.CodeTarget,
+		"{kind: Target, name: t, use: mining, measure: devices, of: owned, min: 75%}":   workload.CodeTarget,
+		"{kind: Site, name: north, zone: UTC, tariff: flat, power: {cap: 600W}}":        workload.CodeCap,
+	} {
+		s := newScenario(t, 1)
+		s.addNode("n1", s.north("cap: 1MW"), "", g1.simulated().times(4)...)
+		s.write(document)
+		s.start()
+		for range 2 {
+			s.playFor(15 * time.Minute)
+			s.do(state.Command{Submit: &state.JobSubmitted{Spec: trainingJob(1, payingBid)}})
+		}
+		s.playFor(time.Minute)
+		if got := s.state.Jobs.At(2).Reason; got.Code != want {
+			t.Errorf("under %s: got %s: %s; want %s", document, got.Code, got.Sentence("USD"), want)
+		}
+	}
+}
+
+func TestAnElasticJobGoesOnWithoutTheNodeThatFailedIt(t *testing.T) {
+	s := newScenario(t, 1)
+	north := s.north("cap: 1MW")
+	good, bad := s.addNode("n1", north, "", g1.simulated().times(2)...), s.addNode("n2", north, "", g1.simulated().times(2)...)
+	s.start()
+	s.playFor(time.Minute)
+	spec := trainingJob(2, payingBid)
+	spec.Gang.Elastic = &workload.Elastic{Min: 1, Max: 4, Step: 1}
+	s.do(state.Command{Submit: &state.JobSubmitted{Spec: spec}})
+	s.playFor(time.Minute)
+	if !good.machines[0].trains() || !bad.machines[0].trains() {
+		t.Fatalf("got %+v, want an attempt on both nodes", s.state.Jobs.At(1).Attempts)
+	}
+	bad.machines[0].proc.end(1, reconcile.CauseSelf)
+	s.playFor(2 * time.Minute)
+	if j := s.state.Jobs.At(1); !good.machines[0].trains() || len(j.Attempts) != 2 {
+		t.Errorf("got %d attempts and %q, want a second one on n1", len(j.Attempts), j.Reason.Sentence("USD"))
+	}
+}

@@ -1,0 +1,111 @@
+package faultsim
+
+import (
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+)
+
+// rule is a promise that the cluster must keep.
+type rule string
+
+// These rules hold at every moment.
+const (
+	ruleAlone    rule = "one process a device, one attempt a job"
+	ruleEpochs   rule = "epochs only rise"
+	ruleSaves    rule = "what is saved stays known"
+	ruleJobs     rule = "an acknowledged job is there, once"
+	ruleReplicas rule = "replicas are equal"
+	rulePhases   rule = "jobs take the phases in their order"
+	ruleBooks    rule = "the accounts add up"
+	ruleLimits   rule = "bans and caps are kept"
+	ruleOrders   rule = "a person's order stands"
+	ruleFrozen   rule = "in a freeze things only stop"
+	ruleDecision rule = "a decision passes its check"
+	ruleVersions rule = "older servers can read the log until the raise"
+	rulePanics   rule = "nothing ends a server"
+	ruleUpdate   rule = "an update keeps a service up"
+	ruleSetup    rule = "the run can begin"
+)
+
+// These rules may be broken for a short while; see doubt.
+const (
+	ruleWallets    rule = "miners pay the policy's wallet"
+	ruleTenants    rule = "a tenant keeps to its share"
+	ruleGangs      rule = "no partial gang holds devices"
+	ruleSteady     rule = "no device flaps"
+	ruleWorks      rule = "a device that pays works, or has a true reason"
+	ruleRests      rule = "a device that loses money rests, or has a true reason"
+	ruleStarts     rule = "a job that fits and pays starts, or has a true reason"
+	ruleServes     rule = "a service has its replicas, or a true reason"
+	ruleReplaces   rule = "a dead replica is replaced"
+	ruleAlarm      rule = "a loss of work or income raises an incident"
+	ruleOutage     rule = "a service without its replicas raises an incident"
+	ruleFalseAlarm rule = "an incident has a cause"
+)
+
+// These rules hold once the cluster has come to rest.
+const (
+	ruleBack  rule = "every node is back and runs what the state says"
+	ruleDone  rule = "every job has ended, or is told why not"
+	ruleQuiet rule = "without a fault nothing moves"
+	ruleMoney rule = "the books agree with pool, meter and bill"
+)
+
+// Violation is a broken promise.
+type Violation struct {
+	Seed uint64
+	At   time.Duration
+	Rule rule
+	Text string
+	// Story has the cluster, and what people and faults did last.
+	Story []string
+}
+
+func (v *Violation) Error() string {
+	return fmt.Sprintf("seed %d breaks the rule %q\n%s\n%s %s", v.Seed, v.Rule, strings.Join(v.Story, "\n"), stamp(v.At), v.Text)
+}
+
+func (w *world) fail(r rule, format string, args ...any) {
+	if _, known := knownFailures[r]; known && !w.o.Strict {
+		w.cover[knownKey(r)] = 1
+		return
+	}
+	if w.failed == nil {
+		w.failed = &Violation{Seed: w.o.Seed, At: w.now, Rule: r, Text: fmt.Sprintf(format, args...), Story: slices.Concat(w.about, w.story)}
+	}
+}
+
+// catch must be deferred. It turns a panic into a violation.
+func (w *world) catch() {
+	if value := recover(); value != nil {
+		w.fail(rulePanics, "panic: %v\n%s", value, debug.Stack())
+	}
+}
+
+// storyLength is how many of the last events a violation tells.
+const storyLength = 15
+
+// tell adds to the story. What is told before the start describes the cluster, and always stays.
+func (w *world) tell(format string, args ...any) {
+	w.tracef(format, args...)
+	text := fmt.Sprintf(format, args...)
+	if w.servers == nil {
+		w.about = append(w.about, "       "+text)
+		return
+	}
+	w.story = append(w.story[max(len(w.story)+1-storyLength, 0):], stamp(w.now)+" "+text)
+}
+
+func (w *world) tracef(format string, args ...any) {
+	if w.o.Trace != nil {
+		w.o.Trace(fmt.Sprintf("%s.%03d ", stamp(w.now), w.now.Milliseconds()%1000) + fmt.Sprintf(format, args...))
+	}
+}
+
+// stamp formats the minutes and seconds since the start.
+func stamp(at time.Duration) string {
+	return fmt.Sprintf("%3d:%02d", at/time.Minute, at%time.Minute/time.Second)
+}

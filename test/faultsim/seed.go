@@ -1,0 +1,157 @@
+package faultsim
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// feature is something that a seed's cluster has or lacks. With all of them at once, a ban would hide the rest.
+type feature string
+
+const (
+	withJobs       feature = "jobs"
+	withServices   feature = "services"
+	withGuest      feature = "a guest"
+	withTenants    feature = "tenants"
+	withTargets    feature = "targets"
+	withBans       feature = "bans"
+	withCaps       feature = "caps"
+	withCalls      feature = "grid calls"
+	withContracts  feature = "grid contracts"
+	withRamps      feature = "ramps"
+	withMeter      feature = "a meter"
+	withPrices     feature = "moving prices"
+	withBills      feature = "demand charges"
+	withOrders     feature = "orders"
+	withFreezes    feature = "freezes"
+	withDrains     feature = "drains"
+	withPaperwork  feature = "paperwork"
+	withUpgrade    feature = "an upgrade"
+	withFaults     feature = "faults of machines"
+	withWorkFaults feature = "faults of work"
+	withDrift      feature = "wrong clocks"
+)
+
+// featureChances is in percent.
+var featureChances = map[feature]int{withJobs: 75, withServices: 45, withGuest: 20, withTenants: 30, withTargets: 35, withBans: 30,
+	withCaps: 35, withCalls: 30, withContracts: 15, withRamps: 20, withMeter: 15, withPrices: 45, withBills: 20, withOrders: 35, withFreezes: 30,
+	withDrains: 25, withPaperwork: 25, withUpgrade: 10, withFaults: 55, withWorkFaults: 45, withDrift: 15}
+
+// drawCluster draws the fleet and the policy of a seed.
+func (w *world) drawCluster() {
+	w.drawFeatures()
+	w.drifting, w.lifetime = w.features[withDrift], w.lifeOf
+	if w.features[withUpgrade] {
+		w.version--
+	}
+	w.declare("{kind: Cluster, name: default, currency: USD, minDwell: %s, maxGrace: 10s}", oneOf(w, "5s", "1m", "2m"))
+	w.write("{kind: Tenant, name: default, transferPrice: 0.20 USD/GPU-h}")
+	w.write(realMiners)
+	w.drawFleet()
+	for _, s := range w.sites {
+		w.drawSite(s)
+	}
+	for _, step := range []struct {
+		feature
+		draw func()
+	}{
+		{withBans, w.drawBan}, {withCalls, w.drawCall}, {withContracts, w.drawContract}, {withMeter, w.drawMeter}, {withPrices, w.drawCoinPrices},
+		{withTargets, w.drawTarget}, {withTenants, w.drawTenant}, {withServices, w.drawService}, {withGuest, w.drawGuest}, {withPaperwork, w.writePaperwork},
+	} {
+		if w.features[step.feature] {
+			step.draw()
+		}
+	}
+}
+
+func (w *world) drawFeatures() {
+	if w.o.Storm {
+		w.unrest = 150 * time.Second
+		w.features = map[feature]bool{withJobs: true, withBans: true, withCalls: true, withOrders: true, withFaults: true, withDrift: true}
+		return
+	}
+	w.unrest = oneOf(w, 10*time.Minute, 15*time.Minute, 20*time.Minute)
+	// The run meets the end of an hour, and perhaps that of a month.
+	w.began = workload.InstantOf(time.Date(2026, 1, oneOf(w, 15, 31), oneOf(w, 11, 23), 45, 0, 0, time.UTC))
+	w.features = map[feature]bool{}
+	var names []string
+	for _, f := range sorted(featureChances) {
+		if w.chance(featureChances[f]) {
+			w.features[f] = true
+			names = append(names, string(f))
+		}
+	}
+	w.tell("from %s, with %s", instantText(w.began), strings.Join(names, ", "))
+}
+
+// drawFleet gives the first node GPUs, and perhaps gives the last one a site of its own.
+func (w *world) drawFleet() {
+	at, nodes := w.addSite("north"), 2+w.rng.IntN(3)
+	for i := range nodes {
+		m, count := oneOf(w, g1, g1, g2, g3), oneOf(w, 1, 2, 2, 3, 4)
+		switch {
+		case w.o.Storm:
+			m = g1.simulated()
+		case i > 0 && w.chance(35):
+			m = oneOf(w, a1, a2)
+			m.foundHashing = w.chance(50)
+		}
+		if i == nodes-1 && !w.o.Storm && w.chance(20) {
+			at = w.addSite("south")
+		}
+		n := w.addNode(workload.NodeID(fmt.Sprint("n", i+1)), at, oneOf[workload.HallName](w, "east", "west"), m.times(count)...)
+		w.tell("%s has %d of %s in %s/%s", n.id, count, m.name, at.name, n.hall)
+	}
+	if w.chance(40) {
+		w.addPool("kas-spare", "KAS", 4)
+		w.addPool("btc-spare", "BTC", 4)
+	}
+}
+
+// priceStep is the time between two rows of a drawn price.
+const priceStep = 5 * time.Minute
+
+// drawSeries returns a figure that changes between some values until the faults end.
+func (w *world) drawSeries(what string, values ...float64) series {
+	var steps []float64
+	for range w.unrest / priceStep {
+		steps = append(steps, pick(w, values))
+	}
+	w.tell("%s is %.4g, for %s each", what, steps, priceStep)
+	return func(at time.Duration) float64 { return steps[min(int(at/priceStep), len(steps)-1)] }
+}
+
+func (w *world) drawCoinPrices() {
+	for _, name := range sorted(w.coins) {
+		if c := w.coins[name]; w.chance(50) {
+			usual := c.price(0)
+			c.price = w.drawSeries("the price of "+string(name), usual/4, usual, usual, 2*usual)
+			w.publish(feedOf(name), c.unit, priceStep, c.price)
+		}
+	}
+}
+
+func (w *world) drawTenant() {
+	guarantee, borrow := w.rng.IntN(2), 1+w.rng.IntN(3)
+	w.quotas["lab"] = guarantee + borrow
+	w.declare("{kind: Tenant, name: lab, guarantee: %d GPU, borrow: %d GPU}", guarantee, borrow)
+}
+
+func (w *world) drawService() {
+	least := oneOf(w, 1, 1, 2)
+	w.services = append(w.services, &service{name: "chat", gpus: 1, min: least, max: least + w.rng.IntN(3), demand: 1})
+}
+
+// drawGuest lets a guest borrow the nodes that are as large as the first.
+func (w *world) drawGuest() {
+	guest := &service{name: "slurm", gpus: len(w.nodes[0].machines), max: 2, lends: true, demand: 1}
+	w.services = append(w.services, guest)
+	for _, n := range w.nodes {
+		if len(n.machines) == guest.gpus && n.machines[0].kind == workload.GPU {
+			n.guest = guest
+		}
+	}
+}

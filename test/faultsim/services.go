@@ -1,0 +1,98 @@
+package faultsim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
+)
+
+// service is a model that people ask, or a guest that borrows whole nodes.
+type service struct {
+	name           string
+	gpus, min, max int
+	lends          bool
+	// demand is the load, counted in replicas.
+	demand   int
+	revision int
+}
+
+const (
+	// loadPerReplica is how many requests one replica should carry.
+	loadPerReplica = 10
+	// loadingTime is how long a replica takes to get ready.
+	loadingTime = 20 * time.Second
+)
+
+func (s *service) needed() int { return min(max(s.demand, s.min), s.max) }
+
+func (s *service) document() string {
+	job := fmt.Sprintf("gang: {gpus: %d}, value: {bid: 3 USD/GPU-h}", s.gpus)
+	replicas := fmt.Sprintf("min: %d, max: %d, linger: 1m", s.min, s.max)
+	if s.lends {
+		return fmt.Sprintf("{kind: Service, name: %s, job: {%s}, replicas: {%s}, lend: {to: slurm}}", s.name, job, replicas)
+	}
+	return fmt.Sprintf(`{kind: Service, name: %s, job: {%s, run: {command: [serve, v%d, "{port}"]}}, replicas: {%s, each: %d}, serve: {load: [requests]}}`,
+		s.name, job, s.revision, replicas, loadPerReplica)
+}
+
+// service returns the service of which a process is a replica, or nil.
+func (p *proc) service() *service {
+	if p.run.Train == nil || p.run.Train.Spec.Replica == nil {
+		return nil
+	}
+	all := p.n.w.services
+	return all[slices.IndexFunc(all, func(s *service) bool { return s.name == p.run.Train.Spec.Replica.Service })]
+}
+
+func (p *proc) serves() bool {
+	return p.live && !p.stopping && p.hung == 0 && p.n.w.now-p.began >= loadingTime
+}
+
+// serving lists the replicas that answer requests, the oldest first.
+func (w *world) serving(s *service) (replicas []*proc) {
+	for _, n := range w.nodes {
+		for _, p := range n.procs { // The result is sorted below.
+			if p.service() == s && p.serves() {
+				replicas = append(replicas, p)
+			}
+		}
+	}
+	slices.SortFunc(replicas, func(a, b *proc) int { return cmp.Compare(a.pid, b.pid) })
+	return replicas
+}
+
+// replicaStatus spreads requests evenly. A guest's jobs fill the oldest loans.
+func (p *proc) replicaStatus() workload.ReplicaStatus {
+	if !p.serves() {
+		return workload.ReplicaStatus{Port: 8000, Load: -1, Note: "no answer"}
+	}
+	s := p.service()
+	all, status := p.n.w.serving(s), workload.ReplicaStatus{Port: 8000, Ready: true}
+	switch {
+	case !s.lends:
+		status.Load = int64(s.demand * loadPerReplica / len(all))
+	case slices.Index(all, p) < s.demand:
+		status.Load = int64(s.gpus)
+	}
+	return status
+}
+
+// guestReport lists the guest's jobs, each of which takes a whole node.
+func (n *node) guestReport() workload.GuestReport {
+	if n.guest == nil {
+		return workload.GuestReport{}
+	}
+	report, lent := workload.GuestReport{Guest: workload.GuestSlurm}, n.w.serving(n.guest)
+	for i := range n.guest.demand {
+		switch {
+		case i >= len(lent):
+			report.Waiting = append(report.Waiting, workload.GuestRequest{ID: fmt.Sprint(i), GPUs: n.guest.gpus, Nodes: 1})
+		case lent[i].n == n:
+			report.Running = append(report.Running, fmt.Sprint(i))
+		}
+	}
+	return report
+}

@@ -1,0 +1,57 @@
+package faultsim
+
+import (
+	"testing"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// The model must keep the mean of all cards, as gangs and new cards count by it.
+func TestATrialMeasuresEachCard(t *testing.T) {
+	s, north := newDay(t, 0, wavingPrices, "BTC", "RVN", "ETC")
+	card := func(watts float64) model { return gpuModel("gpu", mode{20e6, watts}, mode{20e6, watts}) }
+	s.addNode("gpus", north, "", card(200), card(500), card(500))
+	s.start()
+	for _, until := range []time.Duration{5 * time.Minute, time.Hour} {
+		s.playUntil(until)
+		for slot, m := range s.machines() {
+			if got, want := m.busy(), slot == 0; got != want {
+				t.Errorf("after %s: card %d mines: got %t, want %t", until, slot, got, want)
+			}
+		}
+	}
+	if got, _ := s.state.Readings["gpu"].Find(market.Setting{Algorithm: "kawpow", Miner: "rex"}); got.Watts < 390 || got.Watts > 410 {
+		t.Errorf("the model's draw: got %d W, want about 400", got.Watts)
+	}
+}
+
+// A g3 draws 220 W in its first trial, and 280 W in its second.
+func TestASecondTrialKeepsTheCap(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write(realMiners)
+	north := s.north("cap: 1250W")
+	s.addNode("n1", north, "", g3.times(5)...)
+	s.start()
+	for range 600 {
+		s.playFor(time.Second)
+		if got := s.drawOf(north, ""); got > 1250 {
+			t.Fatalf("at %s: got %.0f W, want at most 1250", s.now, got)
+		}
+	}
+	if got := s.miners(); got < 4 {
+		t.Errorf("after the trials: got %d miners, want at least 4", got)
+	}
+}
+
+func TestATrialThatWaitsNamesTheDemandCharge(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write(realMiners + "---\n{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.04 USD/kWh}], charges: [{price: 15 USD/kW}]}")
+	gpu := s.addNode("n1", s.north("cap: 1MW"), "", g3).machines[0]
+	s.start()
+	s.playUntil(time.Minute)
+	if got := gpu.record().Reason; got.Code != workload.CodePeak {
+		t.Errorf("got %s: %s; want %s", got.Code, got.Sentence("USD"), workload.CodePeak)
+	}
+}
