@@ -133,7 +133,7 @@ func TestWhetherAGangFitsBesideAvoidedNodes(t *testing.T) {
 		{workload.Gang{GPUs: 2}, []int{0}, []int{1}, true},
 		{workload.Gang{GPUs: 2}, []int{0, 2}, []int{0}, false},
 	} {
-		expect.Equal(t, fmt.Sprint(c), v.fitsGang(c.gang, c.only, c.only != nil, c.off), c.want)
+		expect.Equal(t, fmt.Sprint(c), v.fitsGang(c.gang, max(narrowest(c.gang), 1), c.only, c.only != nil, c.off), c.want)
 	}
 }
 
