@@ -40,6 +40,7 @@ func (p *fileReader) readPayments() ([]ledger.Payment, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.excludePending(rows)
 	rows = p.deductPoolFees(rows)
 	p.excludeChange(rows)
 	p.assignKinds(rows)
