@@ -37,6 +37,7 @@ type DayCost struct {
 	Targets       []*TargetOutcome       `protobuf:"bytes,10,rep,name=targets,proto3" json:"targets,omitempty"`                             // with the change
 	Path          bool                   `protobuf:"varint,11,opt,name=path,proto3" json:"path,omitempty"`                                  // the period is that of a glide path, and the change lasts beyond it
 	SampledDays   int64                  `protobuf:"varint,12,opt,name=sampled_days,json=sampledDays,proto3" json:"sampled_days,omitempty"` // the figures are estimated from so many days; 0 = all were decided
+	Assumes       string                 `protobuf:"bytes,13,opt,name=assumes,proto3" json:"assumes,omitempty"`                             // the jobs and the load of services that the figures rest on, in words
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -153,6 +154,13 @@ func (x *DayCost) GetSampledDays() int64 {
 		return x.SampledDays
 	}
 	return 0
+}
+
+func (x *DayCost) GetAssumes() string {
+	if x != nil {
+		return x.Assumes
+	}
+	return ""
 }
 
 // DisplacedJob is a job that runs less because of a change.
@@ -1800,7 +1808,7 @@ var File_sluice_v1_ahead_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/ahead.proto\x12\tsluice.v1\"\xf4\x02\n" +
+	"\x15sluice/v1/ahead.proto\x12\tsluice.v1\"\x8e\x03\n" +
 	"\aDayCost\x12\x17\n" +
 	"\afrom_ms\x18\x01 \x01(\x03R\x06fromMs\x12\x12\n" +
 	"\x04cost\x18\x02 \x01(\x03R\x04cost\x12\x14\n" +
@@ -1814,7 +1822,8 @@ const file_sluice_v1_ahead_proto_rawDesc = "" +
 	"\atargets\x18\n" +
 	" \x03(\v2\x18.sluice.v1.TargetOutcomeR\atargets\x12\x12\n" +
 	"\x04path\x18\v \x01(\bR\x04path\x12!\n" +
-	"\fsampled_days\x18\f \x01(\x03R\vsampledDays\"T\n" +
+	"\fsampled_days\x18\f \x01(\x03R\vsampledDays\x12\x18\n" +
+	"\aassumes\x18\r \x01(\tR\aassumes\"T\n" +
 	"\fDisplacedJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x15\n" +
 	"\x06gpu_ms\x18\x02 \x01(\x03R\x05gpuMs\x12\x1b\n" +

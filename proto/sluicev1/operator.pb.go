@@ -750,6 +750,7 @@ type SiteStatus struct {
 	Floors                   []*Floor               `protobuf:"bytes,51,rep,name=floors,proto3" json:"floors,omitempty"`
 	GridMicroPerHour         int64                  `protobuf:"varint,52,opt,name=grid_micro_per_hour,json=gridMicroPerHour,proto3" json:"grid_micro_per_hour,omitempty"`                           // pay for promises, calls and undrawn power; part of the revenue
 	EnergyAssumedMicroPerKwh int64                  `protobuf:"varint,41,opt,name=energy_assumed_micro_per_kwh,json=energyAssumedMicroPerKwh,proto3" json:"energy_assumed_micro_per_kwh,omitempty"` // what is decided by while the price is not known; 0 = nothing
+	PeakChargesMicroPerHour  int64                  `protobuf:"varint,130,opt,name=peak_charges_micro_per_hour,json=peakChargesMicroPerHour,proto3" json:"peak_charges_micro_per_hour,omitempty"`   // demand charges and fees, as the books spread them over their period
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
 }
@@ -885,6 +886,13 @@ func (x *SiteStatus) GetGridMicroPerHour() int64 {
 func (x *SiteStatus) GetEnergyAssumedMicroPerKwh() int64 {
 	if x != nil {
 		return x.EnergyAssumedMicroPerKwh
+	}
+	return 0
+}
+
+func (x *SiteStatus) GetPeakChargesMicroPerHour() int64 {
+	if x != nil {
+		return x.PeakChargesMicroPerHour
 	}
 	return 0
 }
@@ -1100,6 +1108,7 @@ type MoneyPerHour struct {
 	Net             int64                  `protobuf:"varint,3,opt,name=net,proto3" json:"net,omitempty"`
 	UnpricedW       int64                  `protobuf:"varint,11,opt,name=unpriced_w,json=unpricedW,proto3" json:"unpriced_w,omitempty"`                   // drawn at a price that is not known: energy is without it
 	UnpricedDevices int64                  `protobuf:"varint,12,opt,name=unpriced_devices,json=unpricedDevices,proto3" json:"unpriced_devices,omitempty"` // mine a coin whose price is not known: revenue is without them
+	PeakCharges     int64                  `protobuf:"varint,13,opt,name=peak_charges,json=peakCharges,proto3" json:"peak_charges,omitempty"`             // demand charges and fees that energy does not include; net is less by them
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1165,6 +1174,13 @@ func (x *MoneyPerHour) GetUnpricedW() int64 {
 func (x *MoneyPerHour) GetUnpricedDevices() int64 {
 	if x != nil {
 		return x.UnpricedDevices
+	}
+	return 0
+}
+
+func (x *MoneyPerHour) GetPeakCharges() int64 {
+	if x != nil {
+		return x.PeakCharges
 	}
 	return 0
 }
@@ -7659,6 +7675,7 @@ type PolicyPlan struct {
 	Unpriced      []string   `protobuf:"bytes,31,rep,name=unpriced,proto3" json:"unpriced,omitempty"`
 	AnywayDevices int64      `protobuf:"varint,32,opt,name=anyway_devices,json=anywayDevices,proto3" json:"anyway_devices,omitempty"` // change their use with the change as without it, and are in no other figure
 	Day           *DayCost   `protobuf:"bytes,40,opt,name=day,proto3" json:"day,omitempty"`                                           // of the next 24 hours; absent for a fleet of more than 2,000 devices
+	Week          *DayCost   `protobuf:"bytes,43,opt,name=week,proto3" json:"week,omitempty"`                                         // of the next 7 days, for a change that lasts; absent where day is
 	Total         *DayCost   `protobuf:"bytes,42,opt,name=total,proto3" json:"total,omitempty"`                                       // of a change that ends, or of a glide path: from now to its end
 	FirstDays     []*DayCost `protobuf:"bytes,41,rep,name=first_days,json=firstDays,proto3" json:"first_days,omitempty"`              // on which calendars, tariffs and orders of the change hold
 	Absent        []string   `protobuf:"bytes,110,rep,name=absent,proto3" json:"absent,omitempty"`                                    // Kind/name of the documents that stay in force although the request lacks them
@@ -7812,6 +7829,13 @@ func (x *PolicyPlan) GetAnywayDevices() int64 {
 func (x *PolicyPlan) GetDay() *DayCost {
 	if x != nil {
 		return x.Day
+	}
+	return nil
+}
+
+func (x *PolicyPlan) GetWeek() *DayCost {
+	if x != nil {
+		return x.Week
 	}
 	return nil
 }
@@ -10942,7 +10966,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05watts\x18\x02 \x01(\x03R\x05watts\x12/\n" +
 	"\x14earns_micro_per_hour\x18\x03 \x01(\x03R\x11earnsMicroPerHour\x12\x17\n" +
 	"\afrom_ms\x18\x04 \x01(\x03R\x06fromMs\x12\x19\n" +
-	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xe6\x04\n" +
+	"\buntil_ms\x18\x05 \x01(\x03R\auntilMs\"\xa5\x05\n" +
 	"\n" +
 	"SiteStatus\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
@@ -10959,7 +10983,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05quota\x182 \x01(\v2\x16.sluice.v1.EnergyQuotaR\x05quota\x12(\n" +
 	"\x06floors\x183 \x03(\v2\x10.sluice.v1.FloorR\x06floors\x12-\n" +
 	"\x13grid_micro_per_hour\x184 \x01(\x03R\x10gridMicroPerHour\x12>\n" +
-	"\x1cenergy_assumed_micro_per_kwh\x18) \x01(\x03R\x18energyAssumedMicroPerKwh\"^\n" +
+	"\x1cenergy_assumed_micro_per_kwh\x18) \x01(\x03R\x18energyAssumedMicroPerKwh\x12=\n" +
+	"\x1bpeak_charges_micro_per_hour\x18\x82\x01 \x01(\x03R\x17peakChargesMicroPerHour\"^\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x14\n" +
@@ -10974,14 +10999,15 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\ttrainable\x18\x06 \x01(\x03R\ttrainable\".\n" +
 	"\bPowerNow\x12\x10\n" +
 	"\x03now\x18\x01 \x01(\x03R\x03now\x12\x10\n" +
-	"\x03cap\x18\x02 \x01(\x03R\x03cap\"\x9c\x01\n" +
+	"\x03cap\x18\x02 \x01(\x03R\x03cap\"\xbf\x01\n" +
 	"\fMoneyPerHour\x12\x18\n" +
 	"\arevenue\x18\x01 \x01(\x03R\arevenue\x12\x16\n" +
 	"\x06energy\x18\x02 \x01(\x03R\x06energy\x12\x10\n" +
 	"\x03net\x18\x03 \x01(\x03R\x03net\x12\x1d\n" +
 	"\n" +
 	"unpriced_w\x18\v \x01(\x03R\tunpricedW\x12)\n" +
-	"\x10unpriced_devices\x18\f \x01(\x03R\x0funpricedDevices\"\xb2\x02\n" +
+	"\x10unpriced_devices\x18\f \x01(\x03R\x0funpricedDevices\x12!\n" +
+	"\fpeak_charges\x18\r \x01(\x03R\vpeakCharges\"\xb2\x02\n" +
 	"\vPlanSummary\x12\x17\n" +
 	"\agap_ppm\x18\x01 \x01(\x03R\x06gapPpm\x12\x14\n" +
 	"\x05stage\x18\x02 \x01(\tR\x05stage\x12\"\n" +
@@ -11627,7 +11653,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04what\x18\x03 \x01(\tR\x04what\x12\x16\n" +
-	"\x06fields\x18\x04 \x03(\tR\x06fields\"\xcb\x06\n" +
+	"\x06fields\x18\x04 \x03(\tR\x06fields\"\xf3\x06\n" +
 	"\n" +
 	"PolicyPlan\x12\x1f\n" +
 	"\vcheck_index\x18\x01 \x01(\x03R\n" +
@@ -11648,7 +11674,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x05dates\x18\x1e \x03(\v2\x15.sluice.v1.TargetDateR\x05dates\x12\x1a\n" +
 	"\bunpriced\x18\x1f \x03(\tR\bunpriced\x12%\n" +
 	"\x0eanyway_devices\x18  \x01(\x03R\ranywayDevices\x12$\n" +
-	"\x03day\x18( \x01(\v2\x12.sluice.v1.DayCostR\x03day\x12(\n" +
+	"\x03day\x18( \x01(\v2\x12.sluice.v1.DayCostR\x03day\x12&\n" +
+	"\x04week\x18+ \x01(\v2\x12.sluice.v1.DayCostR\x04week\x12(\n" +
 	"\x05total\x18* \x01(\v2\x12.sluice.v1.DayCostR\x05total\x121\n" +
 	"\n" +
 	"first_days\x18) \x03(\v2\x12.sluice.v1.DayCostR\tfirstDays\x12\x16\n" +
@@ -12347,188 +12374,189 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	21,  // 88: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
 	31,  // 89: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
 	127, // 90: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	127, // 91: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	127, // 92: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
-	85,  // 93: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
-	87,  // 94: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
-	86,  // 95: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
-	0,   // 96: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	90,  // 97: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	87,  // 98: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	93,  // 99: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	94,  // 100: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	95,  // 101: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	96,  // 102: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	86,  // 103: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	100, // 104: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	101, // 105: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	99,  // 106: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	128, // 107: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	104, // 108: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	105, // 109: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	87,  // 110: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	106, // 111: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	128, // 112: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	113, // 113: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	114, // 114: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	115, // 115: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 116: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	32,  // 117: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	37,  // 118: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	129, // 119: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	42,  // 120: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	44,  // 121: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	46,  // 122: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	47,  // 123: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	48,  // 124: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	49,  // 125: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	50,  // 126: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	51,  // 127: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	61,  // 128: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	130, // 129: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	131, // 130: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	132, // 131: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	133, // 132: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	134, // 133: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	135, // 134: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	136, // 135: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	63,  // 136: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	67,  // 137: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	28,  // 138: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 139: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 140: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	69,  // 141: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	73,  // 142: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	137, // 143: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	138, // 144: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	139, // 145: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	140, // 146: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	141, // 147: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	74,  // 148: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	77,  // 149: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	79,  // 150: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	83,  // 151: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	88,  // 152: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	91,  // 153: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	97,  // 154: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	142, // 155: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	143, // 156: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	144, // 157: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	145, // 158: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	146, // 159: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	147, // 160: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	148, // 161: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	149, // 162: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	150, // 163: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	151, // 164: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	152, // 165: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	102, // 166: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	107, // 167: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 168: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	109, // 169: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	153, // 170: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	154, // 171: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	155, // 172: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	156, // 173: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	157, // 174: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	158, // 175: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	159, // 176: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	160, // 177: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	161, // 178: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	162, // 179: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	163, // 180: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	164, // 181: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	165, // 182: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	166, // 183: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	167, // 184: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	168, // 185: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	169, // 186: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	170, // 187: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	171, // 188: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	172, // 189: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	173, // 190: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	111, // 191: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 192: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	33,  // 193: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	38,  // 194: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	174, // 195: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	43,  // 196: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	45,  // 197: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	54,  // 198: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	54,  // 199: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	54,  // 200: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	54,  // 201: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	54,  // 202: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	54,  // 203: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	62,  // 204: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	175, // 205: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	176, // 206: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	177, // 207: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	178, // 208: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	179, // 209: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	179, // 210: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	180, // 211: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	64,  // 212: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	68,  // 213: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	29,  // 214: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 215: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 216: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	70,  // 217: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	81,  // 218: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	181, // 219: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	182, // 220: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	183, // 221: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	184, // 222: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	185, // 223: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	75,  // 224: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	78,  // 225: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	75,  // 226: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	84,  // 227: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	89,  // 228: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	92,  // 229: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	98,  // 230: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	186, // 231: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	187, // 232: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	188, // 233: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	189, // 234: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	190, // 235: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	191, // 236: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	192, // 237: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	193, // 238: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	194, // 239: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	195, // 240: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	196, // 241: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	103, // 242: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	108, // 243: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 244: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	110, // 245: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	197, // 246: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	198, // 247: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	199, // 248: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	200, // 249: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	199, // 250: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	201, // 251: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	202, // 252: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	203, // 253: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	204, // 254: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	204, // 255: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	205, // 256: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	206, // 257: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	207, // 258: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	208, // 259: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	209, // 260: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	210, // 261: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	211, // 262: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	212, // 263: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	213, // 264: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	214, // 265: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	215, // 266: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	112, // 267: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	192, // [192:268] is the sub-list for method output_type
-	116, // [116:192] is the sub-list for method input_type
-	116, // [116:116] is the sub-list for extension type_name
-	116, // [116:116] is the sub-list for extension extendee
-	0,   // [0:116] is the sub-list for field type_name
+	127, // 91: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
+	127, // 92: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	127, // 93: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	85,  // 94: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
+	87,  // 95: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
+	86,  // 96: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
+	0,   // 97: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
+	90,  // 98: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	87,  // 99: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	93,  // 100: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	94,  // 101: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	95,  // 102: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	96,  // 103: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	86,  // 104: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	100, // 105: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	101, // 106: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	99,  // 107: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	128, // 108: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	104, // 109: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	105, // 110: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	87,  // 111: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	106, // 112: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	128, // 113: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	113, // 114: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	114, // 115: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	115, // 116: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 117: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	32,  // 118: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	37,  // 119: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	129, // 120: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	42,  // 121: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	44,  // 122: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	46,  // 123: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	47,  // 124: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	48,  // 125: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	49,  // 126: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	50,  // 127: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	51,  // 128: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	61,  // 129: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	130, // 130: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	131, // 131: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	132, // 132: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	133, // 133: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	134, // 134: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	135, // 135: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	136, // 136: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	63,  // 137: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	67,  // 138: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	28,  // 139: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 140: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 141: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	69,  // 142: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	73,  // 143: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	137, // 144: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	138, // 145: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	139, // 146: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	140, // 147: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	141, // 148: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	74,  // 149: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	77,  // 150: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	79,  // 151: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	83,  // 152: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	88,  // 153: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	91,  // 154: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	97,  // 155: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	142, // 156: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	143, // 157: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	144, // 158: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	145, // 159: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	146, // 160: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	147, // 161: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	148, // 162: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	149, // 163: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	150, // 164: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	151, // 165: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	152, // 166: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	102, // 167: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	107, // 168: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 169: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	109, // 170: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	153, // 171: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	154, // 172: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	155, // 173: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	156, // 174: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	157, // 175: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	158, // 176: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	159, // 177: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	160, // 178: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	161, // 179: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	162, // 180: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	163, // 181: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	164, // 182: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	165, // 183: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	166, // 184: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	167, // 185: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	168, // 186: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	169, // 187: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	170, // 188: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	171, // 189: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	172, // 190: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	173, // 191: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	111, // 192: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 193: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	33,  // 194: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	38,  // 195: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	174, // 196: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	43,  // 197: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	45,  // 198: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	54,  // 199: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	54,  // 200: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	54,  // 201: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	54,  // 202: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	54,  // 203: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	54,  // 204: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	62,  // 205: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	175, // 206: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	176, // 207: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	177, // 208: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	178, // 209: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	179, // 210: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	179, // 211: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	180, // 212: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	64,  // 213: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	68,  // 214: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	29,  // 215: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 216: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 217: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	70,  // 218: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	81,  // 219: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	181, // 220: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	182, // 221: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	183, // 222: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	184, // 223: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	185, // 224: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	75,  // 225: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	78,  // 226: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	75,  // 227: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	84,  // 228: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	89,  // 229: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	92,  // 230: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	98,  // 231: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	186, // 232: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	187, // 233: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	188, // 234: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	189, // 235: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	190, // 236: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	191, // 237: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	192, // 238: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	193, // 239: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	194, // 240: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	195, // 241: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	196, // 242: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	103, // 243: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	108, // 244: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 245: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	110, // 246: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	197, // 247: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	198, // 248: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	199, // 249: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	200, // 250: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	199, // 251: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	201, // 252: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	202, // 253: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	203, // 254: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	204, // 255: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	204, // 256: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	205, // 257: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	206, // 258: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	207, // 259: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	208, // 260: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	209, // 261: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	210, // 262: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	211, // 263: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	212, // 264: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	213, // 265: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	214, // 266: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	215, // 267: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	112, // 268: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	193, // [193:269] is the sub-list for method output_type
+	117, // [117:193] is the sub-list for method input_type
+	117, // [117:117] is the sub-list for extension type_name
+	117, // [117:117] is the sub-list for extension extendee
+	0,   // [0:117] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }

@@ -103,10 +103,13 @@ func (o *operator) PlanPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 	if costs.Day != nil {
 		m.Day = dayCost(*costs.Day)
 	}
+	if costs.Week != nil {
+		m.Week = dayCost(*costs.Week)
+	}
 	if costs.Total != nil {
 		m.Total = dayCost(*costs.Total)
 	}
-	if period := cmp.Or(m.Total, m.Day); period != nil { // One round misses the jobs that a change stops later.
+	if period := cmp.Or(m.Week, m.Total, m.Day); period != nil { // One round misses the jobs that a change stops later.
 		m.Displaced = nil
 		for _, d := range period.GetDisplaced() {
 			m.Displaced = append(m.Displaced, d.GetJob())
@@ -123,7 +126,7 @@ func (o *operator) PlanPolicy(ctx context.Context, req *sluicev1.PlanPolicyReque
 
 func dayCost(c whatif.Cost) *sluicev1.DayCost {
 	return &sluicev1.DayCost{FromMs: int64(c.From), UntilMs: int64(c.Until), Cost: int64(c.Amount), RestartCost: int64(c.Restart), Known: c.Known, Prices: c.Prices,
-		Displaced: displacedJobs(c.Displaced), Targets: targetOutcomes(c.Targets), Path: c.Path, SampledDays: c.SampledDays}
+		Displaced: displacedJobs(c.Displaced), Targets: targetOutcomes(c.Targets), Path: c.Path, SampledDays: c.SampledDays, Assumes: c.Assumes}
 }
 
 func displacedJobs(jobs []whatif.Displaced) (out []*sluicev1.DisplacedJob) {

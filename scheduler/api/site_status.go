@@ -98,11 +98,3 @@ func floors(v *state.View, s *sluicev1.SiteStatus, halls map[workload.HallName]i
 	}
 	return out
 }
-
-// gridPay is what the accounts enter per hour for promises, calls and undrawn power.
-func gridPay(v *state.View, site workload.SiteName, watts int64) workload.Rate {
-	if v.Book == nil {
-		return 0
-	}
-	return v.Book.Promises[site].Rate + v.Book.Offers[site].Now.Pays(watts)
-}

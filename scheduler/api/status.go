@@ -109,12 +109,15 @@ func (o *operator) addFleet(m *sluicev1.Status, v *state.View) {
 			s.Highest = s.DemandCharges[0]
 		}
 		s.Quota, s.Floors = o.quota(v, name, s.NowW, at), floors(v, s, halls[name], at)
-		s.GridMicroPerHour = int64(gridPay(v, name, booked[name]))
-		addPerHour(m.MoneyPerHour, perHour(workload.Rate(s.GridMicroPerHour), 0))
+		own := planner.SiteMoney(v, name, at, booked[name])
+		s.GridMicroPerHour, s.PeakChargesMicroPerHour = int64(own.Gross), int64(own.Peaks)
+		addPerHour(m.MoneyPerHour, perHour(own.Gross, 0))
+		m.MoneyPerHour.PeakCharges += s.PeakChargesMicroPerHour
 		m.Sites = append(m.Sites, s)
 		capped = capped && s.CapW >= 0
 		caps += s.CapW
 	}
+	m.MoneyPerHour.Net -= m.MoneyPerHour.PeakCharges
 	if capped { // one site without a cap leaves the whole without one
 		m.PowerW.Cap = caps
 	}

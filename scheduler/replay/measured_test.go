@@ -22,7 +22,10 @@ func TestAMeasuredASICWithoutAProfilePaysForItsStart(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	scene.Start = s.View()
+	var err error
+	if scene.Start, err = FleetOf(s.View(), begin); err != nil { // A play of past days starts so.
+		t.Fatal(err)
+	}
 	if got := played(t, scene, Sluice).Hours[0].Risk; got != 10_000 {
 		t.Errorf("got a warm-up of %d micro-USD, want 10000: three minutes at 0.2 USD/h", got)
 	}

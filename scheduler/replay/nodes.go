@@ -28,6 +28,7 @@ func (p *play) expect(e event) {
 
 // adopt takes over the work that is under way when the play begins.
 func (p *play) adopt() {
+	maps.Copy(p.work, p.left)
 	p.obey(slices.DeleteFunc(p.s.DeviceIDs(), func(id workload.DeviceID) bool {
 		d := p.s.Devices.Ref(id)
 		return d.Settled() && d.Leaving == 0
@@ -101,6 +102,9 @@ func (p *play) happen() {
 	for ; len(p.Jobs) > 0 && p.Jobs[0].At <= p.now; p.Jobs = p.Jobs[1:] {
 		p.submit(p.Jobs[0])
 	}
+	for ; len(p.sizes) > 0 && p.sizes[0].At <= p.now; p.sizes = p.sizes[1:] {
+		p.resize(p.sizes[0])
+	}
 }
 
 func (p *play) submit(j Job) {
@@ -139,16 +143,7 @@ func (p *play) end(j state.Job, a state.Attempt) {
 		p.out.Broken.Deadlines++
 	}
 	p.forget()
-	origin := p.originOf(j.ID)
 	delete(p.origins, j.ID)
-	if p.Again && !j.Spec.Reserve && origin < p.Start.NextJob {
-		spec := j.Spec
-		spec.After, spec.Group, spec.NotBefore = nil, nil, 0
-		if spec.Value.Deadline != 0 {
-			spec.Value.Deadline += p.now - j.Submitted
-		}
-		p.submit(Job{Spec: spec, Origin: origin})
-	}
 	p.soon()
 }
 
@@ -171,6 +166,7 @@ func (p *play) runs(id workload.JobID) {
 	if lasts >= 0 {
 		p.expect(event{at: p.now + lasts, job: id, attempt: a.Number})
 	}
+	p.markReady(j, a)
 }
 
 func (p *play) speed(a state.Attempt) workload.PPM {
@@ -184,7 +180,7 @@ func (p *play) carryOut(v *state.View, plan *state.Plan) {
 	for _, st := range plan.Stops {
 		a, _ := v.Jobs.Ref(st.Job).Current()
 		if work, known := p.work[st.Job]; known && a.Started != 0 {
-			p.work[st.Job] = max(work-p.speed(a).Of(int64(p.now-a.Started), workload.Down), 1)
+			p.work[st.Job] = max(work-p.speed(a).Of(int64(p.now-max(a.Started, p.From)), workload.Down), 1)
 		}
 		ids = append(ids, a.Devices...)
 	}

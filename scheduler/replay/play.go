@@ -134,6 +134,9 @@ func (p *play) next() workload.Instant {
 	if len(p.Jobs) > 0 {
 		at = min(at, p.Jobs[0].At)
 	}
+	if len(p.sizes) > 0 {
+		at = min(at, p.sizes[0].At)
+	}
 	if p.serving != nil {
 		at = p.serving.nextLook(p.now, at)
 	}

@@ -123,7 +123,7 @@ func (p *play) targetsStand(r *planner.Round) bool {
 	const slack = string(decide.TargetNotBinding)
 	for _, t := range r.Targets() {
 		logged := p.s.Targets[t.Name].Now
-		if logged == nil || t.Code != slack || logged.Code != slack || logged.Reached != t.ShareNow() || p.now >= logged.Ends {
+		if logged == nil || logged.Peaks != nil || t.Code != slack || logged.Code != slack || logged.Reached != t.ShareNow() || p.now >= logged.Ends {
 			return false
 		}
 	}

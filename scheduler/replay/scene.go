@@ -32,13 +32,15 @@ type Scene struct {
 	// Step is how soon a round follows a job's arrival or end. It divides an hour.
 	Step time.Duration
 	// Alone says that nothing comes before From or after Until: quotas and charges shrink to the scene.
-	Alone bool
-	// Again submits a job of Start anew when it has ended: today's demand goes on.
-	Again  bool
+	Alone  bool
 	Turns  bool // keep the turns
 	Traced bool // The outcome gets a Trace.
 
 	service *Service // PlayService sets it.
+
+	// Week.Repeat sets the sizes of the services, and the milliseconds of work that the jobs of Start have left.
+	sizes []ServiceSize
+	left  map[workload.JobID]int64
 }
 
 // Prices are the true values of feeds, in the accounting currency.
@@ -87,12 +89,37 @@ type Job struct {
 	Work     time.Duration
 	Reserved []workload.DeviceID // of a job with Spec.Reserve
 	// Origin is the id under which a trace lists the job, if it is not 0. Several jobs may share one.
-	// A job that comes again has the id of its first submission.
 	Origin workload.JobID
 }
 
 // Fleet is the view of a cluster that has these nodes and nothing else.
 func Fleet(nodes []state.NodeRegistered, at workload.Instant) (*state.View, error) {
+	s, err := register(nodes, at)
+	if err != nil {
+		return nil, err
+	}
+	return s.View(), nil
+}
+
+// FleetOf is the view of a cluster's nodes and their measurements, without any work.
+func FleetOf(v *state.View, at workload.Instant) (*state.View, error) {
+	s, err := register(NodesOf(v), at)
+	if err != nil {
+		return nil, err
+	}
+	s.Founded = v.Founded // The defaults of tenant limits depend on it.
+	s.Readings, s.Warmups, s.PowerLimits = v.Readings, v.Warmups, v.PowerLimits
+	var own state.ReadingsChanged
+	for _, id := range s.DeviceIDs() {
+		if readings := v.Devices.Ref(id).Readings; readings != nil {
+			own.Lists = append(own.Lists, state.ReadingList{Device: id, Readings: readings})
+		}
+	}
+	err = s.Apply(s.Index+1, state.Command{Readings: &own}).Err()
+	return s.View(), err
+}
+
+func register(nodes []state.NodeRegistered, at workload.Instant) (*state.State, error) {
 	s := state.New()
 	s.Apply(1, state.Command{At: at, Wall: at, Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	for i := range nodes {
@@ -100,7 +127,7 @@ func Fleet(nodes []state.NodeRegistered, at workload.Instant) (*state.View, erro
 			return nil, err
 		}
 	}
-	return s.View(), nil
+	return s, nil
 }
 
 // NodesOf lists the nodes of a cluster with the devices that they have.
@@ -130,17 +157,25 @@ func JobOf(v *state.View, j *state.Job, from workload.Instant) (job Job, ok bool
 	if !j.Phase.Final() {
 		return job, j.Phase == workload.Active || j.Phase == workload.Queued
 	}
-	var ran workload.Instant
-	for _, a := range j.Attempts {
-		if span := cmp.Or(a.Ended, j.Ended) - max(a.Started, from); a.Started != 0 && span > 0 {
-			ran += span
-			job.Work += time.Duration(speedOf(v, v.Devices.At(a.Devices[0]).Model).Of(int64(span), workload.Up)) * time.Millisecond
-		}
-	}
+	ran, work := workOf(v, j, from, j.Ended)
+	job.Work = work
 	if job.Spec.Limits.Time > 0 { // a market clock may run faster than the limit's
-		job.Spec.Limits.Time = max(job.Spec.Limits.Time, ran.Sub(0))
+		job.Spec.Limits.Time = max(job.Spec.Limits.Time, ran)
 	}
 	return job, job.Work > 0
+}
+
+// workOf returns how long a job has run since an instant, and how long the reference GPU would have. An open attempt
+// counts up to until.
+func workOf(v *state.View, j *state.Job, from, until workload.Instant) (ran, work time.Duration) {
+	for _, a := range j.Attempts {
+		if span := cmp.Or(a.Ended, until).Sub(max(a.Started, from)); a.Started != 0 && span > 0 {
+			speed := speedOf(v, v.Devices.At(a.Devices[0]).Model)
+			ran += span
+			work += time.Duration(speed.Of(span.Milliseconds(), workload.Up)) * time.Millisecond
+		}
+	}
+	return ran, work
 }
 
 func speedOf(v *state.View, model workload.ModelName) workload.PPM {

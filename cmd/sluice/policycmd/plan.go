@@ -290,8 +290,12 @@ func showPlan(a *command.App, e Edit, p *sluicev1.PolicyPlan, showApplyHint bool
 	for _, t := range p.GetTargets() {
 		l.Add("target", "%s", DescribeTarget(t))
 	}
-	for _, t := range cmp.Or(p.GetTotal(), p.GetDay()).GetTargets() {
+	period := cmp.Or(p.GetWeek(), p.GetTotal(), p.GetDay())
+	for _, t := range period.GetTargets() {
 		l.Add("share", "%s", describeShare(t))
+	}
+	if period.GetAssumes() != "" {
+		l.Add("assumes", "%s", period.GetAssumes())
 	}
 	for _, n := range p.GetNotes() {
 		l.Add("note", "%s", n)
@@ -336,13 +340,17 @@ func describeCost(p *sluicev1.PolicyPlan, cur string) string {
 	case cost < 0:
 		now = "a gain of " + workload.RateInWords(workload.Rate(-cost), cur) + " in this hour"
 	}
+	var costs []string
 	if total := p.GetTotal(); total != nil {
-		return describeTotalCost(total, cur) + "; " + now
+		costs = append(costs, describeTotalCost(total, cur))
 	}
-	if day == nil {
-		return now
+	if week := p.GetWeek(); week != nil {
+		costs = append(costs, describeDayCost(week, cur, "over the next 7 days"))
 	}
-	return describeDayCost(day, cur, "over the next 24 hours") + "; " + now
+	if costs == nil && day != nil { // An older server prices no week.
+		costs = append(costs, describeDayCost(day, cur, "over the next 24 hours"))
+	}
+	return strings.Join(append(costs, now), "; ")
 }
 
 // describeDayCost formats what a policy change costs on one simulated day. The phrase when names that day.

@@ -145,28 +145,24 @@ func addBudgetLines(l *output.Lines, s *sluicev1.Status) {
 	}
 }
 
-// addResultLines adds what the fleet earns, and how that compares with simpler ways to run it.
+// addResultLines adds what the fleet earns, and how that compares with a hall without Sluice.
 func addResultLines(l *output.Lines, s *sluicev1.Status) {
 	m, cur := s.GetMoneyPerHour(), s.GetCurrency()
 	simulated := ""
 	if s.GetSim() {
 		simulated = "  sim"
 	}
-	l.Add("net", "%s = revenue %s - energy %s%s%s", display.PerHour(m.GetNet(), cur), workload.Decimal(m.GetRevenue(), 4), workload.Decimal(m.GetEnergy(), 4), describeUnpriced(m), simulated)
+	charges := ""
+	if m.GetPeakCharges() != 0 {
+		charges = " - demand charges and fees " + workload.Decimal(m.GetPeakCharges(), 4)
+	}
+	l.Add("net", "%s = revenue %s - energy %s%s%s%s", display.PerHour(m.GetNet(), cur), workload.Decimal(m.GetRevenue(), 4), workload.Decimal(m.GetEnergy(), 4), charges, describeUnpriced(m), simulated)
 	assumed := ""
 	if m.GetUnpricedW() > 0 {
 		assumed = ", at the assumed price of energy"
 	}
 	if s.GainMicroPerHour != nil {
 		l.Add("gain", "%s than without Sluice, where ASICs mine while it pays and GPUs run jobs or idle%s", moreOrLess(s.GetGainMicroPerHour(), cur), assumed)
-	}
-	mining, parked := s.GetAllMining(), s.GetAllParked()
-	switch {
-	case mining == nil || parked == nil:
-	case assumed != "": // The net lacks the energy that these two include, so a difference would mislead.
-		l.Add("instead", "mining only %s, and parking all %s%s", workload.WouldEarnInWords(workload.Rate(mining.GetNet()), cur), workload.WouldEarnInWords(workload.Rate(parked.GetNet()), cur), assumed)
-	default:
-		l.Add("gain", "%s than mining only, %s than parking all", moreOrLess(m.GetNet()-mining.GetNet(), cur), moreOrLess(m.GetNet()-parked.GetNet(), cur))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
@@ -203,14 +204,20 @@ func (m *Metrics) collectFleet(gauge gaugeFunc, sums *metering.Summary, decision
 	currency := v.Policy.Cluster().Currency
 	uses := map[workload.UseKind]int{}
 	watts, estimatedWatts := map[workload.SiteName]int64{}, map[workload.SiteName]int64{}
-	var revenue, energy workload.Rate
+	booked := map[workload.SiteName]int64{}
+	var money workload.Totals[workload.Rate]
 	for i, b := range sums.Booked(m.source, decision.Trainable) {
 		g := sums.Groups[i]
 		uses[g.Use] += len(g.Devices)
 		watts[g.Site] += g.Watts
 		estimatedWatts[g.Site] += g.EstimatedWatts
-		revenue += b.Revenue
-		energy += b.Energy
+		booked[g.Site] += b.Watts
+		money.Gross += b.Revenue
+		money.Energy += b.Energy
+	}
+	for d := range v.Policy.OfKind(config.KindSite) {
+		site := workload.SiteName(d.Name)
+		money.Add(planner.SiteMoney(v, site, v.At, booked[site]))
 	}
 	for _, use := range workload.UseKinds {
 		gauge(devicesDesc, float64(uses[use]), string(use))
@@ -222,9 +229,10 @@ func (m *Metrics) collectFleet(gauge gaugeFunc, sums *metering.Summary, decision
 			gauge(energyDesc, fromMicro(price), string(site), currency)
 		}
 	}
-	gauge(moneyDesc, fromMicro(int64(revenue)), "revenue", currency)
-	gauge(moneyDesc, fromMicro(int64(energy)), "energy", currency)
-	gauge(moneyDesc, fromMicro(int64(revenue-energy)), "net", currency)
+	gauge(moneyDesc, fromMicro(int64(money.Gross)), "revenue", currency)
+	gauge(moneyDesc, fromMicro(int64(money.Energy)), "energy", currency)
+	gauge(moneyDesc, fromMicro(int64(money.Peaks)), "peak_charges", currency)
+	gauge(moneyDesc, fromMicro(int64(money.Net())), "net", currency)
 	phases := map[workload.Phase]int{workload.Waiting: 0, workload.Held: 0, workload.Queued: 0, workload.Active: 0}
 	for _, j := range v.Jobs.All() {
 		if !j.Phase.Final() {

@@ -24,7 +24,7 @@ func Bills(v *state.View, now workload.Instant, past func(*config.Set) tariff.Re
 		}
 		charged := load.Charged || tariff.Periodic(v.Policy.TariffAt(d.Site, now))
 		lags = lags || (charged && now >= load.IntervalEnd(load.Until))
-		_, monthEnd := config.PeriodOf("month", load.BilledHour(), d.Site.Location())
+		monthEnd := tariff.MonthOf(d.Site, load.BilledHour()).Until
 		if load.Stale != nil || (load.Until > load.Billed && (charged || load.Until >= monthEnd)) {
 			q.Bills = append(q.Bills, siteBills(v, site, past))
 		}
@@ -35,12 +35,15 @@ func Bills(v *state.View, now workload.Instant, past func(*config.Set) tariff.Re
 func siteBills(v *state.View, site workload.SiteName, past func(*config.Set) tariff.Reader) state.SiteBills {
 	load := v.LoadOf(site)
 	out := state.SiteBills{Site: site, Revision: load.Revision, Through: load.Until}
+	if oldest := tariff.OldestLoad(v.Policy.Site(site), load.Until); v.Has(state.FeatureTrimmedLoads) && oldest > max(load.From, load.Trimmed) {
+		out.KeepFrom = oldest
+	}
 	var stale bool
 	for month := range tariff.Months(v.Policy.Site(site), workload.Window{From: market.HourOf(load.From), Until: load.Until + 1}) {
 		source := tariff.Source{View: v}
 		stale = stale && source.Contract(site, month.From).HasYearlyPeak()
 		stale = stale || slices.ContainsFunc(load.Stale, func(w workload.Window) bool { return w.Clip(month).Millis() > 0 })
-		if !stale && month.Until <= load.BilledHour() {
+		if month.From < load.Trimmed || (!stale && month.Until <= load.BilledHour()) {
 			continue
 		}
 		if month.Until <= load.Until {

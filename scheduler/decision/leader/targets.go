@@ -32,7 +32,7 @@ func UnpricedTargets(v *state.View, r *planner.Round, market workload.Instant) (
 
 func reportTargets(v *state.View, r *planner.Round, market workload.Instant, price func(*planner.Round) *preview.Trial) (state.Command, bool) {
 	list := r.Targets()
-	if !v.Has(state.FeatureTargetHistory) || !statusOutdated(v, list, market) {
+	if !v.Has(state.FeatureTargetHistory) || !statusOutdated(v, r, list, market) {
 		return state.Command{}, false
 	}
 	trial := price(r)
@@ -43,13 +43,16 @@ func reportTargets(v *state.View, r *planner.Round, market workload.Instant, pri
 		if !v.Has(state.FeatureTargetCounts) {
 			status.Count = nil
 		}
+		if v.Has(state.FeatureTargetPeaks) {
+			status.Peaks, status.Arrears = trial.Peaks(t.Name, v.Targets[t.Name].Peaks())
+		}
 		told.Targets = append(told.Targets, status)
 	}
 	return state.Command{Actor: "scheduler", Targets: &told}, true
 }
 
 // statusOutdated reports whether the logged status of the targets is out of date.
-func statusOutdated(v *state.View, list []planner.Target, market workload.Instant) bool {
+func statusOutdated(v *state.View, round *planner.Round, list []planner.Target, market workload.Instant) bool {
 	known := 0
 	for _, r := range v.Targets { // The loop only counts, so order does not matter.
 		if r.Now != nil {
@@ -64,7 +67,7 @@ func statusOutdated(v *state.View, list []planner.Target, market workload.Instan
 		if r.Now == nil {
 			return true
 		}
-		return market >= r.Now.Ends || market-r.Since >= statusEvery || statusChanged(t, r.Now)
+		return market >= r.Now.Ends || market-r.Since >= statusEvery || statusChanged(t, r.Now) || round.WindowsChanged(r.Now.Peaks)
 	})
 }
 

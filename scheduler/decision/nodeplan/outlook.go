@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Outlook is what the calendars and overrides of each site hold for the time that
+// Outlook is what the calendars, overrides and tariff of each site hold for the time that
 // a node may be alone. It depends on no single node, so that drawing up the plans
 // of a whole fleet asks each calendar once.
 type Outlook struct {
@@ -145,15 +145,17 @@ func (o *Outlook) shares(z zone) []share {
 	}
 	until := o.At + BanHorizon
 	edges := o.view.Policy.CapEdges(z.site, o.At, until)
+	lines := o.peakLines(z)
 	metered := len(o.meters[z]) > 0
-	if len(edges) > 0 || metered { // a cap that never changes is the decision's affair
+	if len(edges)+len(lines) > 0 || metered { // a cap that never changes is the decision's affair
 		fixed, mining, idle := o.draw(z)
 		if metered {
 			mining = max(mining, o.mostMining(z, fixed))
 		}
 		from := o.At
-		for _, edge := range append(edges, until) {
+		for _, edge := range withEdgesOf(lines, append(edges, until)) {
 			limit, by := o.limitAlone(z, from)
+			limit, by = lowestLine(lines, from, limit, by)
 			if limit >= 0 && fixed+mining > limit && mining > 0 && len(out) < maxCaps {
 				part := workload.PPM(workload.MulDiv(max(limit-fixed-idle, 0), int64(workload.One), mining, workload.Down))
 				if n := len(out); n > 0 && out[n-1].Until == from && out[n-1].part == part {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -92,5 +93,25 @@ func TestACallLeavesRoomForOtherLoadsWithoutALeader(t *testing.T) {
 		if got, _ := ahead.limitAlone(zone{site: "north"}, o.s.At+hours*workload.HourMillis); got != want {
 			t.Errorf("in %d h: %d W, want %d", hours, got, want)
 		}
+	}
+}
+
+func TestAnOnPeakWindowIsACapForANodeAlone(t *testing.T) {
+	o := newOrdering(t, `---
+{kind: Tariff, name: timed, currency: USD, charges: [{price: 0.02 USD/kWh}, {price: 18 USD/kW, hours: "14:00-15:00", minimum: 900W}]}
+`)
+	site := *o.s.Policy.Site("north")
+	site.Tariff = "timed"
+	policy := o.s.Policy.With(config.Edit{Put: &config.Document{Kind: config.KindSite, Name: "north", Site: &site}})
+	o.do(state.Command{Policy: &state.PolicyChanged{Revision: 2, Documents: policy}})
+	p := state.Plan{Basis: o.s.Index}
+	for _, d := range o.s.DeviceIDs() {
+		p.Moves = append(p.Moves, state.Move{Device: d, Epoch: o.s.Devices.At(d).Epoch, Use: workload.Use{Kind: workload.Mining, Option: "KAS"}, Work: state.Work{Watts: 300}})
+	}
+	o.do(state.Command{Plan: &p})
+	from := workload.InstantOf(time.Date(2026, 1, 15, 13, 0, 0, 0, time.UTC))
+	want := workload.Cap{Window: workload.Window{From: from, Until: from + workload.HourMillis, Name: "Tariff/timed"}, Watts: 273}
+	if got := o.plan("n1").Caps; len(got) == 0 || got[0] != want {
+		t.Errorf("got %+v, want first %+v", got, want)
 	}
 }

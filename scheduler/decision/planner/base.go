@@ -86,6 +86,8 @@ type terms struct {
 	// sunk leaves out the one-time costs of a change. Otherwise a target would look free once its work has run for
 	// long.
 	sunk bool
+	// peaks replaces the highest draws so far by those without a target; see target_peaks.go.
+	peaks []state.TargetPeak
 	// spared leaves out the devices that a stopped job has yet to leave; see leaving.go.
 	spared bool
 	// started holds the jobs that an earlier solve has placed, and granted their devices. quoted is a job for

@@ -11,9 +11,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A site must be down when an announced cap begins. Every round therefore decides under the caps of the next
-// StopMargin, which is enough for miners and power limits. Jobs also need time to save. So a trial round under the
-// coming cap finds the jobs that must go, and each of them stops its own grace earlier.
+// A site must be down when an announced cap or the window of a demand charge begins. Every round therefore decides
+// under those of the next StopMargin, which is enough for miners and power limits. Jobs also need time to save. So a
+// trial round under the coming cap finds the jobs that must go, and each of them stops its own grace earlier.
 
 const (
 	// StopMargin is the time for a round, for its plan to reach the nodes, and for the draw to fall.
@@ -111,6 +111,7 @@ func (s *sites) capSteps(lead time.Duration) []capStep {
 	var instants []workload.Instant
 	for name, now := range s.byName { // The instants are sorted below.
 		instants = append(instants, s.capBeginnings(name, now.doc, s.Now.Add(lead))...)
+		instants = append(instants, s.terms.contracts[name].windowStarts(s.Now, s.Now.Add(lead))...)
 	}
 	slices.Sort(instants)
 	var out []capStep
@@ -182,7 +183,25 @@ func (c comingCap) whyLowered(j *state.Job, d *state.Device) (workload.Reason, b
 		}
 		return workload.Why(workload.CodeCap, figures...), true
 	}
-	return workload.Reason{}, false
+	if c.trial == nil {
+		return workload.Reason{}, false
+	}
+	line, comes := c.trial.Board.comingLine(d.Site)
+	if !comes {
+		return workload.Reason{}, false
+	}
+	by := config.Key{Kind: config.KindTariff, Name: c.before.Policy.Site(d.Site).Tariff}
+	return workload.Why(workload.CodeCap, workload.FigZone.Of(zoneKey{site: d.Site}.name()), workload.FigMayDraw.Of(line),
+		workload.FigFrom.Of(c.at), workload.FigLoweredBy.Of(by.String())), true
+}
+
+// comingLine returns a site's lowest line, if the window of a demand charge opens among the board's coming caps.
+func (b *Board) comingLine(site workload.SiteName) (watts int64, comes bool) {
+	lines := b.energy.peaks[site].lines
+	if len(lines) == 0 || b.terms.contracts[site].windowStarts(b.Now, b.capsUntil()) == nil {
+		return 0, false
+	}
+	return lines[0].watts, true
 }
 
 // addEvictions adds the running jobs that the step would stop, and that must begin to save now.
@@ -260,6 +279,11 @@ func (b *base) tooSlowFor(at workload.Instant) map[workload.JobID]bool {
 func (r *Round) fitsCapsOf(other *Board) bool {
 	if len(other.excluded.forced) > len(r.Board.excluded.forced) {
 		return false // Those caps stop frozen devices.
+	}
+	for site, p := range r.Board.energy.peaks { // Any match suffices, so order does not matter.
+		if line, comes := other.comingLine(site); comes && r.draw[p.root]+p.aside > line {
+			return false
+		}
 	}
 	draw := make([]int64, len(other.zones.list))
 	for i, id := range r.Board.inventory.devices {

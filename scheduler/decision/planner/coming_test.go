@@ -127,3 +127,17 @@ func TestAFrozenJobSavesBeforeACap(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDrawIsDownWhenAnOnPeakWindowBegins(t *testing.T) {
+	w := newWorld(t, `{kind: Tariff, name: flat, currency: USD, charges: [{price: 0.02 USD/kWh}, {price: 900 USD/kW, hours: "14:00-15:00"}]}`)
+	w.node("n1", "north", "g1", 3)
+	w.s.Book.StartLoad("north", workload.HourMillis/4, nil)
+	slow := w.submit("slow", 1, "0.5", savesWithin(5*time.Minute))
+	w.run()
+	w.runAhead(5*time.Minute + StopMargin + time.Second)
+	w.wantUses(map[string]int{"job 1": 1, "KAS": 2})
+	w.runAhead(5*time.Minute + StopMargin)
+	w.wantJob(slow, workload.Queued, workload.CodeCap)
+	w.runAhead(StopMargin)
+	w.wantUses(map[string]int{"parked": 3})
+}

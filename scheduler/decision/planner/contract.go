@@ -26,8 +26,8 @@ func (b *base) siteContracts() map[workload.SiteName]siteContract {
 		if !tariff.Periodic(t) {
 			continue
 		}
-		contract := source.Contract(name, b.Now)
-		c := siteContract{demands: contract.DemandsAt(b.Now), fees: contract.FeeRate(b.Now)}
+		c := contractAt(source, name, b.Now)
+		c.suppose(name, b.terms.peaks)
 		slices.SortStableFunc(c.demands, func(x, y tariff.Demand) int { return workload.CompareBool(y.Counts(b.Now), x.Counts(b.Now)) })
 		if hasTiers(t, config.QuantityPeak) {
 			_, c.full = drawRange(b.View, b.Policy.Set, name)
@@ -35,6 +35,35 @@ func (b *base) siteContracts() map[workload.SiteName]siteContract {
 		out[name] = c
 	}
 	return out
+}
+
+func contractAt(source tariff.Source, site workload.SiteName, now workload.Instant) siteContract {
+	contract := source.Contract(site, now)
+	return siteContract{demands: contract.DemandsAt(now), fees: contract.FeeRate(now)}
+}
+
+// SiteMoney returns what the books give each hour of a site with a draw, beside the money of its devices: the
+// grid's pay as Gross, and demand charges and fees as Peaks.
+func SiteMoney(v *state.View, site workload.SiteName, now workload.Instant, watts int64) (money workload.Totals[workload.Rate]) {
+	if v.Book != nil {
+		money.Gross = v.Book.Promises[site].Rate + v.Book.Offers[site].Now.Pays(watts)
+	}
+	if v.Policy.Site(site) != nil {
+		money.Peaks = contractAt(tariff.Source{View: v, Policy: v.Effective().Set}, site, now).costAt(now, watts)
+	}
+	return money
+}
+
+// windowStarts lists the instants after now and up to until at which a demand charge begins to count.
+func (c siteContract) windowStarts(now, until workload.Instant) (starts []workload.Instant) {
+	for _, d := range c.weighed() {
+		for _, span := range d.Spans(workload.Window{From: now, Until: until + 1}) {
+			if span.From > now {
+				starts = append(starts, span.From)
+			}
+		}
+	}
+	return starts
 }
 
 func hasTiers(t *config.Tariff, of config.Quantity) bool {
@@ -81,12 +110,15 @@ func (c siteContract) steadyCost(watts int64) workload.Rate {
 
 // costAt returns the same for the peaks so far, after a draw at an instant.
 func (c siteContract) costAt(now workload.Instant, watts int64) workload.Rate {
-	return c.hourlyCost(func(d *tariff.Demand) int64 {
-		if d.Counts(now) {
-			return max(watts, d.Watts())
-		}
-		return d.Watts()
-	})
+	return c.hourlyCost(func(d *tariff.Demand) int64 { return peakAfter(d, now, watts) })
+}
+
+// peakAfter returns a demand's highest draw after a draw at an instant.
+func peakAfter(d *tariff.Demand, now workload.Instant, watts int64) int64 {
+	if d.Counts(now) {
+		return max(watts, d.Watts())
+	}
+	return d.Watts()
 }
 
 func (c siteContract) hourlyCost(peak func(*tariff.Demand) int64) workload.Rate {

@@ -7,8 +7,8 @@ import (
 )
 
 // Money is what the whole fleet would earn and pay per hour under the plan at
-// the prices now, as the ledger would book it: no risk haircut. Devices outside
-// the decision count with what they are ordered to do.
+// the prices now, as the ledger would book it: with grid pay and demand charges, and
+// no risk haircut. Devices outside the decision count with what they are ordered to do.
 func (r *Round) Money() (revenue, energy workload.Rate) {
 	for _, id := range r.Board.View.DeviceIDs() {
 		gross, cost := r.moneyOf(id)
@@ -17,7 +17,7 @@ func (r *Round) Money() (revenue, energy workload.Rate) {
 	for name, p := range r.Board.energy.peaks { // a sum: order does not matter
 		energy += r.Board.terms.contracts[name].costAt(r.Board.Now, r.draw[p.root]+p.aside)
 	}
-	return revenue, energy
+	return revenue + r.reliefPay() + r.Board.sites.gridPay(), energy
 }
 
 // moneyOf is what one device would earn and pay per hour.

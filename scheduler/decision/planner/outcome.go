@@ -22,7 +22,7 @@ type Cost struct {
 // bookedNet returns the net per hour that the books would record under the plan.
 func (r *Round) bookedNet() workload.Rate {
 	revenue, energy := r.Money()
-	return revenue - energy + r.reliefPay() + r.Board.sites.gridPay()
+	return revenue - energy
 }
 
 // reliefPay returns what the open offers pay for the power that the plan leaves undrawn.

@@ -104,13 +104,13 @@ func (eb *energyBuilder) demandCharges(name workload.SiteName) (charges []lookah
 	return charges
 }
 
-// peakLines returns the lines of the demand charges that count now.
+// peakLines returns the lines of the demand charges that count now, or as soon as the coming caps do.
 func (eb *energyBuilder) peakLines(name workload.SiteName) (lines []peakLine) {
 	demands := eb.terms.contracts[name].demands
 	rise := lookahead.Rise{Charges: eb.demandCharges(name), Quota: eb.quotas[name].MicroPerKWh}
 	var levels []int64
 	for i, c := range rise.Charges {
-		if demands[i].Counts(eb.Now) {
+		if len(demands[i].Spans(workload.Window{From: eb.Now, Until: eb.capsUntil() + 1})) > 0 {
 			rise.Metered |= 1 << i
 			levels = append(levels, c.Line)
 		}

@@ -28,8 +28,7 @@ func runTrial(v *state.View, policy *config.Set, now, wall workload.Instant, war
 	s := &Trial{without: map[string]*planner.Round{}}
 	s.With, warm = planner.ComposeSteady(v, policy, now, wall).Decide(warm, decide.Budget{})
 	for _, name := range names {
-		others := policy.With(config.Edit{Delete: &config.Key{Kind: config.KindTarget, Name: name}})
-		s.without[name], _ = planner.ComposeSteady(v, others, now, wall).Decide(warm, decide.Budget{})
+		s.without[name], _ = planner.ComposeWithout(name, v, policy, now, wall).Decide(warm, decide.Budget{})
 	}
 	return s
 }
@@ -46,7 +45,8 @@ func TrialOf(r *planner.Round) *Trial {
 	}
 	var names []string
 	for _, t := range r.Targets() {
-		if t.Code != string(decide.TargetNotBinding) || len(b.Inventory.Devices) <= planner.QuickFleet {
+		movedPeak := slices.ContainsFunc(b.View.Targets[t.Name].Peaks(), state.TargetPeak.Differs)
+		if movedPeak || t.Code != string(decide.TargetNotBinding) || len(b.Inventory.Devices) <= planner.QuickFleet {
 			names = append(names, t.Name)
 		}
 	}
@@ -63,6 +63,14 @@ func (s *Trial) Cost(name string) planner.Cost {
 		return planner.Cost{Known: true}
 	}
 	return planner.CostOf(without, s.With)
+}
+
+// Peaks returns the peaks with a target and without it, and the arrears since the logged ones.
+func (s *Trial) Peaks(name string, logged []state.TargetPeak) ([]state.TargetPeak, workload.Money) {
+	if s == nil {
+		return nil, 0
+	}
+	return planner.TargetPeaks(cmp.Or(s.without[name], s.With), s.With, logged)
 }
 
 // Stake is a set of devices whose use a target changes, and the net that they lose by it.

@@ -129,6 +129,9 @@ func (s *Site) check(bad report) {
 		}
 	}
 	s.checkTransformers(bad)
+	if s.BillingDay < 0 || s.BillingDay > 31 {
+		bad("billingDay", "%d is no day of a month: give 1 to 31", s.BillingDay)
+	}
 	if q := s.EnergyQuota; q != nil && q.Amount == 0 {
 		bad("energyQuota.amount", "is zero: leave the quota out, or park the site with an Override")
 	}

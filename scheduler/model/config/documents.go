@@ -58,6 +58,7 @@ type Site struct {
 	Territory   string       `json:"territory,omitempty" doc:"territory,territory,none,its location, for calendars: a calendar for RU also applies in RU-IRK"`
 	Power       SitePower    `json:"power" doc:"power,,required,its power limits, as a whole and by hall and rack; needs a cap, cooling or halls"`
 	Tariff      string       `json:"tariff,omitempty" doc:"tariff,name,none,the Tariff that prices its energy; without a tariff nothing is mined here"`
+	BillingDay  int          `json:"billing_day,omitempty" since:"13" doc:"billingDay,int,1,the day on which the meter is read and a billing month begins; peaks, tiers and monthly fees count from it"`
 	EnergyQuota *EnergyQuota `json:"energy_quota,omitempty" doc:"energyQuota,,none,how much energy it may use in a period"`
 	LegalEntity string       `json:"legal_entity,omitempty" doc:"legalEntity,text,none,the company that earns and pays the site's money; reports can be grouped by entity"`
 	SharedPaths []string     `json:"shared_paths,omitempty" doc:"sharedPaths,path,none,directories that every node here sees: a job that saves there can resume on any node"`

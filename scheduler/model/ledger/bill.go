@@ -80,7 +80,7 @@ type Billing struct {
 // BilledHour returns the first hour whose bills are not complete.
 func (b Billing) BilledHour() workload.Instant { return hourOf(b.Billed) }
 
-// Statement holds all bills of one site and calendar month. It replaces the month's earlier statements.
+// Statement holds all bills of one site and billing month. It replaces the month's earlier statements.
 type Statement struct {
 	From       workload.Instant `json:"from"`
 	Until      workload.Instant `json:"until"`

@@ -20,6 +20,8 @@ type Load struct {
 	Open  int64            `json:"open,omitempty"`
 	// Carried holds the peaks that earlier releases measured. The steps of that time are hourly means.
 	Carried []CarriedPeak `json:"carried,omitempty"`
+	// Trimmed is the instant before which the steps were dropped. The bills of that time are final.
+	Trimmed workload.Instant `json:"trimmed,omitempty"`
 	Billing
 }
 
@@ -65,6 +67,13 @@ func (l *Load) close(at workload.Instant) {
 		l.Steps = append(l.Steps, LoadStep{l.Until, mean})
 	}
 	l.Until, l.Open = at, 0
+}
+
+// Trim drops the steps that end before an instant.
+func (l *Load) Trim(before workload.Instant) {
+	if before > l.Trimmed {
+		l.Steps, l.Trimmed = slices.Clone(l.Steps[l.stepAt(before):]), before
+	}
 }
 
 // ClosedAt returns a copy whose steps reach to an instant.

@@ -15,6 +15,8 @@ type SiteBills struct {
 	Revision   int64              `json:"revision,omitempty"`
 	Through    workload.Instant   `json:"through"`
 	Statements []ledger.Statement `json:"statements"`
+	// KeepFrom, if set, drops the load profile before that instant.
+	KeepFrom workload.Instant `json:"keep_from,omitempty" since:"13"`
 }
 
 func (s *State) applyBills(c SiteBills) {
@@ -32,6 +34,7 @@ func (s *State) applyBills(c SiteBills) {
 		load.Charged = len(month.Bills) > 0
 	}
 	load.Billed, load.Stale = c.Through, nil
+	load.Trim(c.KeepFrom)
 	s.Book.SetLoad(c.Site, load)
 }
 

@@ -89,5 +89,7 @@ const (
 	FeatureMovableJobs       Feature = Version13 // A job without a checkpoint, or on a drained node, starts elsewhere.
 	FeatureEstimatedProfiles Feature = Version13 // In a new cluster, a GPU without a profile takes jobs by its power limit.
 	FeatureTargetCounts      Feature = Version13 // Targets have amounts, totals and periods, and the log times their misses.
+	FeatureTargetPeaks       Feature = Version13 // A target's status holds the peaks that the sites would have without it.
+	FeatureTrimmedLoads      Feature = Version13 // A load profile drops the years that no bill needs.
 	FeaturePublicStartTimes  Feature = Version13 // A device's reason keeps the time from which a cap holds.
 )

@@ -33,6 +33,30 @@ type TargetStatus struct {
 	Limits   []string `json:"limits,omitempty"` // These limits keep the target from being met.
 
 	Count *TargetCount `json:"count,omitempty" since:"13"`
+	Peaks []TargetPeak `json:"peaks,omitempty" since:"13"`
+	// Arrears is what a new peak adds to the cost of its period's earlier hours. It counts once.
+	Arrears workload.Money `json:"arrears,omitempty" since:"13"`
+}
+
+// TargetPeak is the highest draw under one demand charge, with a target and without it.
+type TargetPeak struct {
+	Site         workload.SiteName `json:"site"`
+	Charge       string            `json:"charge"`           // Charge identifies the demand charge and its period.
+	Counts       bool              `json:"counts,omitempty"` // Counts says that the charge's window is open.
+	Watts        int64             `json:"watts"`
+	WattsWithout int64             `json:"watts_without"`
+	Cost         workload.Money    `json:"cost,omitempty"` // Cost is that of the difference, for the whole period.
+}
+
+// Differs reports whether the target has changed the peak.
+func (p TargetPeak) Differs() bool { return p.Watts != p.WattsWithout }
+
+// Peaks returns the peaks of the newest status.
+func (r TargetRecord) Peaks() []TargetPeak {
+	if r.Now == nil {
+		return nil
+	}
+	return r.Now.Peaks
 }
 
 // Missed returns the distance by which the target misses a bound.
@@ -100,6 +124,7 @@ func (s *State) applyTargets(c TargetsReported) Result {
 		}
 		r.Now, r.Since = &t, s.At
 		r.Today.Min, r.Today.Max = t.Min, t.Max
+		r.Today.Cost += t.Arrears
 		if t.Count != nil {
 			r.Today.Tally = r.Today.Tally.under(t.Count.TargetTerms)
 		}

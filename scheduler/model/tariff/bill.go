@@ -20,11 +20,11 @@ func (c Contract) HasYearlyPeak() bool {
 	})
 }
 
-// Bills returns what a calendar month costs beyond the prices of its kWh, by the load so far.
+// Bills returns what a billing month costs beyond the prices of its kWh, by the load so far.
 func (c Contract) Bills(month workload.Window) (bills ledger.Bills) {
 	for _, t := range c.terms {
 		span := t.Clip(month)
-		bills = bills.Add(ledger.Peaked, span, t.fees(span))
+		bills = bills.Add(ledger.Peaked, span, t.fees(span, c.cycle))
 		span.Until = min(span.Until, c.load.Until)
 		bills = bills.Add(ledger.Tiered, span, c.tiers(t, month))
 	}
@@ -43,10 +43,10 @@ func (c Contract) Bills(month workload.Window) (bills ledger.Bills) {
 
 // FeeRate returns the mean hourly cost of the charges on time and on promised power, in an instant's month.
 func (c Contract) FeeRate(at workload.Instant) workload.Rate {
-	month := periodOf("month", at, c.zone)
+	month := c.periodOf("month", at)
 	for _, t := range c.terms {
 		if at < t.Until {
-			return workload.Rate(workload.MulDiv(t.fees(month), workload.HourMillis, month.Millis(), workload.Up))
+			return workload.Rate(workload.MulDiv(t.fees(month, c.cycle), workload.HourMillis, month.Millis(), workload.Up))
 		}
 	}
 	return 0
@@ -54,7 +54,7 @@ func (c Contract) FeeRate(at workload.Instant) workload.Rate {
 
 // fees returns what the charges on time and on promised power cost in a span. The price of a day, month
 // or year is spread over that period's time in the charge's window.
-func (r Rates) fees(span workload.Window) (sum int64) {
+func (r Rates) fees(span workload.Window, c cycle) (sum int64) {
 	for _, it := range r.items {
 		if q := it.Quantity(); q != config.QuantityTime && q != config.QuantityPromised {
 			continue
@@ -65,8 +65,9 @@ func (r Rates) fees(span workload.Window) (sum int64) {
 			sum = workload.AddClamped(sum, workload.MulDiv(amount, open(span), workload.HourMillis, workload.Up))
 			continue
 		}
-		for period := range periods(per, span, r.zone) {
-			sum = workload.AddClamped(sum, workload.MulDiv(amount, open(span.Clip(period)), open(period), workload.Up))
+		for period := range c.periods(per, span) {
+			due := c.prorate(amount, per, it.Months, period)
+			sum = workload.AddClamped(sum, workload.MulDiv(due, open(span.Clip(period)), open(period), workload.Up))
 		}
 	}
 	return r.taxed(sum)
@@ -153,7 +154,7 @@ func tierOf(quantity int64, it *config.Item, convert func(config.Threshold) int6
 // TierPrice returns what tiers add to the price of a further kWh. It is the mean over all the energy by
 // which full work would exceed rest until the month ends. Both draws are in watts.
 func (c Contract) TierPrice(at workload.Instant, rest, full int64) int64 {
-	month := periodOf("month", at, c.zone)
+	month := c.periodOf("month", at)
 	left := workload.Window{From: max(at, c.load.Until), Until: c.span.Clip(month).Until}
 	full = max(full, rest+1)
 	cost := func(watts int64) (sum int64) {

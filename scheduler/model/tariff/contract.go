@@ -1,9 +1,7 @@
 package tariff
 
 import (
-	"iter"
 	"slices"
-	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
@@ -12,9 +10,9 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Contract holds the tariffs of one site over a calendar year, and the load that they bill.
+// Contract holds the tariffs of one site over a billing year, and the load that they bill.
 type Contract struct {
-	zone  *time.Location
+	cycle
 	span  workload.Window // span is the billed part of the year.
 	terms []term
 	load  ledger.Load
@@ -46,8 +44,8 @@ func (s Source) Contract(name workload.SiteName, at workload.Instant) Contract {
 		history = slices.DeleteFunc(slices.Clone(history), func(t state.Terms) bool { return t.From >= at || c.load.Interval == 0 })
 		history = append(history, state.Terms{From: at, Documents: policy.Prices(key, "")})
 	}
-	c.zone = policy.Site(name).Location()
-	c.span = periodOf("year", at, c.zone)
+	c.cycle = cycleOf(policy.Site(name))
+	c.span = c.periodOf("year", at)
 	c.span.From = max(c.span.From, c.load.From)
 	if book := s.View.Book; book != nil && book.Billable.Until != 0 {
 		c.span = c.span.Clip(book.Billable)
@@ -84,30 +82,4 @@ func (s Source) convert(t *config.Tariff, terms state.Terms, at workload.Instant
 	}
 	converted, _ := market.TariffIn(set, s.View.Quotes, t, at)
 	return converted
-}
-
-// Months yields the site's calendar months that a span touches.
-func Months(site *config.Site, span workload.Window) iter.Seq[workload.Window] {
-	return periods("month", span, site.Location())
-}
-
-// periods yields the whole days, months or years that a span touches.
-func periods(per string, span workload.Window, zone *time.Location) iter.Seq[workload.Window] {
-	return func(yield func(workload.Window) bool) {
-		for at := span.From; at < span.Until; {
-			period := periodOf(per, at, zone)
-			if !yield(period) {
-				return
-			}
-			at = period.Until
-		}
-	}
-}
-
-func periodOf(per string, at workload.Instant, zone *time.Location) workload.Window {
-	from, until := config.PeriodOf(per, at, zone)
-	for later := at; until <= at; later += workload.HourMillis { // Some zones skip a midnight, and the period then ends early.
-		from, until = config.PeriodOf(per, later, zone)
-	}
-	return workload.Window{From: from, Until: until}
 }

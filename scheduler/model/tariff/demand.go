@@ -1,6 +1,7 @@
 package tariff
 
 import (
+	"fmt"
 	"math"
 	"reflect"
 	"slices"
@@ -100,6 +101,19 @@ func (d *Demand) PerKWh(perKW int64, now workload.Instant) int64 {
 // Counts reports whether the days and hours of the charges cover an instant.
 func (d *Demand) Counts(at workload.Instant) bool { return d.Item.Holds(at.Time().In(d.zone)) }
 
+// Spans returns the parts of a span that the days and hours of the charges cover.
+func (d *Demand) Spans(span workload.Window) []workload.Window { return d.Item.Spans(span, d.zone) }
+
+// ID identifies the peak among those of its site, in all periods.
+func (d *Demand) ID() string {
+	return fmt.Sprintf("%s[%d]@%d", d.Item.Key, d.Item.Index, d.period.From)
+}
+
+// Suppose replaces the highest draw so far.
+func (d *Demand) Suppose(watts int64) {
+	d.peak, d.level, d.Measured = milliwatts(watts), milliwatts(watts), true
+}
+
 // DemandsAt returns the peaks whose charges are in force at an instant.
 func (c Contract) DemandsAt(at workload.Instant) []Demand {
 	return c.demands(workload.Window{From: at, Until: at + 1})
@@ -114,8 +128,9 @@ func (c Contract) demands(span workload.Window) []Demand {
 			if it.Quantity() != config.QuantityPeak || it.Price.Micro == 0 {
 				continue
 			}
-			for period := range periods(it.Period(), span, c.zone) {
-				p := part{Window: t.Clip(period), item: it, price: t.taxed(it.Price.Micro), periodMillis: period.Millis()}
+			for period := range c.periods(it.Period(), span) {
+				price := c.prorate(t.taxed(it.Price.Micro), it.Period(), it.Months, period)
+				p := part{Window: t.Clip(period), item: it, price: price, periodMillis: period.Millis()}
 				if p.Millis() > 0 && (it.IsSoleDemandCharge() || it.Spans(period, c.zone) != nil) {
 					all = c.addPart(all, period, p)
 				}
@@ -161,8 +176,8 @@ func (c Contract) floor(it config.Item, month workload.Window) int64 {
 		it.Months = it.Ratchet.Season
 	}
 	for range it.Ratchet.LookbackMonths() {
-		month = periodOf("month", month.From-1, c.zone)
-		if it.Months.Has((month.Until - 1).Time().In(c.zone).Month()) {
+		month = c.periodOf("month", month.From-1)
+		if c.inSeason(it.Months, month) > 0 {
 			peak, _ := c.peak(&it, month, month)
 			floor = max(floor, it.Ratchet.Share.Of(peak, workload.Up))
 		}
@@ -185,7 +200,7 @@ func (c Contract) peak(it *config.Item, period, span workload.Window) (peak, lev
 		return peak, peak
 	}
 	var days []int64
-	for day := range periods("day", span, c.zone) {
+	for day := range c.periods("day", span) {
 		if spans := it.Spans(day.Clip(span), c.zone); spans != nil {
 			days = append(days, highest(spans))
 		}

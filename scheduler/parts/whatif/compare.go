@@ -20,7 +20,9 @@ type Comparison struct {
 	// Published is the end of the published energy prices, or Until if that comes first.
 	Published workload.Instant
 	// Prices is a phrase for people that says whether known or estimated prices were used.
-	Prices   string
+	Prices string
+	// Assumes is a phrase for people that names the jobs and the load of services.
+	Assumes  string
 	Variants []Variant
 }
 
@@ -63,15 +65,17 @@ func (w *Service) Compare(ctx context.Context, v *state.View, changes []change.C
 		return Comparison{}, err
 	}
 	_, tomorrow := config.PeriodOf("day", at.now, zone)
-	out := Comparison{From: from, Until: until, Published: until}
+	s.repeatWeek()
+	recorded := s.scene
+	out := Comparison{From: from, Until: until, Published: until, Assumes: s.assumes}
 	var runs []simulationResult
 	for i, c := range changes {
 		factor := a.CoinFactor
-		s.scene.Jobs = a.Demand.simulatedJobs(s)
+		s.scene = recorded.WithJobs(a.Demand.simulatedJobs(s))
 		if i == 0 {
 			factor = workload.One
 			if a.DemandIsChange {
-				s.scene.Jobs = nil
+				s.scene = recorded
 			}
 		}
 		readable, _, notes := c.ReadableFeeds(v, identity.CallerFrom(ctx))

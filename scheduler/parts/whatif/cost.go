@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
+	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -23,15 +24,13 @@ type changeQuery struct {
 }
 
 // pricePeriod simulates a period with and without the policy change, and returns the difference. Unless isTotal is
-// set, the period is a typical day, on which jobs that end are submitted again.
+// set, the change outlasts the period.
 func (q changeQuery) pricePeriod(ctx context.Context, from, until workload.Instant, isTotal bool) (Cost, error) {
 	s, err := q.newSimulation(from, until, 2)
 	if err != nil {
 		return Cost{}, err
 	}
-	if isTotal {
-		s.scene.Again = until > q.now+dayMillis
-	}
+	s.repeatWeek()
 	without, err := s.run(ctx, q.v.Policy, q.v.Policy, workload.One)
 	if err != nil {
 		return Cost{}, err
@@ -42,7 +41,7 @@ func (q changeQuery) pricePeriod(ctx context.Context, from, until workload.Insta
 	}
 	cost := s.costOf(with, without)
 	if !isTotal {
-		cost.Restart = 0 // The change outlasts the day, so miners do not restart then.
+		cost.Restart = 0 // No miner restarts at its end.
 	}
 	return cost, nil
 }
@@ -51,6 +50,8 @@ func (q changeQuery) pricePeriod(ctx context.Context, from, until workload.Insta
 type ChangeCosts struct {
 	// Day covers the next 24 hours. It is nil in a large fleet.
 	Day *Cost
+	// Week covers the next seven days of a lasting change, unless Total covers more. It is nil in a large fleet.
+	Week *Cost
 	// Total covers the whole duration of a temporary change, or of a target's gradual change (its glide path). It
 	// is nil for any other permanent change.
 	Total     *Cost
@@ -61,8 +62,8 @@ type ChangeCosts struct {
 // maxFirstDays limits ChangeCosts.FirstDays, as each of those days needs its own simulation.
 const maxFirstDays = 4
 
-// PriceChange estimates the cost of a policy change for the next 24 hours, for its whole duration, and for the
-// first day on which each changed document takes effect.
+// PriceChange estimates the cost of a policy change for the next 24 hours, for a week or its whole duration, and
+// for the first day on which each changed document takes effect.
 func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Change) (costs ChangeCosts, err error) {
 	if len(c.Diff) == 0 || v.Devices.Len() == 0 {
 		return costs, nil
@@ -85,6 +86,13 @@ func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Chang
 		if note != "" {
 			costs.Notes = append(costs.Notes, note)
 		}
+	}
+	if total := costs.Total; quick && (total == nil || (total.Path && total.Until < now+replay.WeekMillis)) {
+		week, err := q.pricePeriod(ctx, now, now+replay.WeekMillis, false)
+		if err != nil {
+			return costs, err
+		}
+		costs.Week = &week
 	}
 	_, tomorrow := config.PeriodOf("day", now, zone)
 	for _, changed := range c.Diff {
@@ -157,6 +165,7 @@ func (w *Service) PriceDocuments(ctx context.Context, v *state.View, keys []conf
 	if err != nil || days*int64(len(keys)+1) > maxSimulatedDays {
 		return nil, fmt.Sprintf("the costs of %d documents over %d days take too long to decide: ask for fewer days, or for one site", len(keys), days), nil
 	}
+	s.repeatWeek()
 	with, err := s.run(ctx, v.Policy, v.Policy, workload.One)
 	if err != nil {
 		return nil, "", err

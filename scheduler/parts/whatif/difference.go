@@ -26,6 +26,8 @@ type Cost struct {
 	Published bool
 	// Prices is a phrase for people that says whether Amount comes from known or estimated prices.
 	Prices string
+	// Assumes is a phrase for people that names the jobs and the load of services.
+	Assumes string
 	// Document and Date are set if the period is the first day on which a changed document takes effect.
 	Document config.Key
 	Date     config.Date
@@ -45,7 +47,7 @@ type Displaced struct {
 // costOf compares a result with a baseline over the simulation's period.
 func (s *simulation) costOf(with, baseline simulationResult) Cost {
 	a, b := replay.Total(baseline.hours), replay.Total(with.hours)
-	return Cost{From: s.from, Until: s.until, Amount: a.Net() - b.Net(), Restart: with.trace.Restart - baseline.trace.Restart, WattHours: b.WattHours - a.WattHours,
+	return Cost{From: s.from, Until: s.until, Assumes: s.assumes, Amount: a.Net() - b.Net(), Restart: with.trace.Restart - baseline.trace.Restart, WattHours: b.WattHours - a.WattHours,
 		Displaced: s.displacedJobs(with, baseline, s.period()), Targets: with.trace.TargetOutcomes(s.period()),
 		Known: a.Unpriced+b.Unpriced == 0, Published: min(with.publishedUntil, baseline.publishedUntil) >= s.until, Prices: describePrices(s.until, baseline, with)}
 }
@@ -75,6 +77,7 @@ func mostDisplaced(jobs []Displaced) []Displaced {
 func (c *Cost) addSample(day Cost, millis int64) {
 	scale := func(n int64) int64 { return workload.MulDiv(n, millis, int64(day.Until-day.From), workload.Up) }
 	c.SampledDays++
+	c.Assumes = day.Assumes
 	c.Amount += workload.Money(scale(int64(day.Amount)))
 	c.WattHours += scale(day.WattHours)
 	c.Known, c.Published, c.Prices = c.Known && day.Known, day.Published, day.Prices

@@ -26,7 +26,7 @@ func (w *Service) Forecast(ctx context.Context, v *state.View, hours int64) (For
 	if err != nil {
 		return Forecast{}, err
 	}
-	s.scene.Again, s.scene.Turns = false, true
+	s.scene.Turns = true
 	p, err := s.run(ctx, v.Policy, v.Policy, workload.One)
 	return Forecast{From: at.now, Hours: p.hours, Published: p.publishedUntil, Prices: describePrices(s.until, p)}, err
 }

@@ -73,8 +73,8 @@ func (q jobQuery) checkWindow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.scene.From, s.scene.Wall, s.scene.Again = from+shift, from+shift, false
-	if s.scene.Start, err = replay.Fleet(replay.NodesOf(v), s.scene.From); err != nil {
+	s.scene.From, s.scene.Wall = from+shift, from+shift
+	if s.scene.Start, err = replay.FleetOf(v, s.scene.From); err != nil {
 		return err
 	}
 	add := func(spec workload.Spec, name string, devices []workload.DeviceID) {

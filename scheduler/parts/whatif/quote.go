@@ -166,7 +166,6 @@ func (q jobQuery) simulateWithJobs(ctx context.Context, from, until workload.Ins
 	if err != nil {
 		return nil, simulationResult{}, err
 	}
-	s.scene.Again = false
 	s.scene.Wall += s.scene.From - q.now // Windows keep their distance from the start of the scene.
 	for _, job := range jobs {
 		job.At, job.Origin = s.scene.From, q.v.NextJob

@@ -43,6 +43,7 @@ type simulation struct {
 	from, until workload.Instant // They bound the period of the question.
 	scene       replay.Scene     // Each run adds its policy and prices.
 	books       []ledger.Hour    // For a past period, these are the ledger's hours of it and of the weeks before.
+	assumes     string           // assumes names the demand that repeatWeek has added.
 }
 
 func (s *simulation) period() workload.Window { return workload.Window{From: s.from, Until: s.until} }
@@ -76,7 +77,7 @@ func (p baseState) newSimulation(from, until workload.Instant, runs int) (*simul
 		return nil, err
 	}
 	s := &simulation{baseState: p, from: from, until: until,
-		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: p.wall, Step: roundDelay(v, from, until), Again: true, Traced: true}}
+		scene: replay.Scene{Start: v, From: min(now, from), Until: until, Wall: p.wall, Step: roundDelay(v, from, until), Traced: true}}
 	if from > now+maxLeadIn { // The quotas of that time are unknown.
 		s.scene.From, s.scene.Alone = from, true
 		return s, nil
@@ -102,11 +103,7 @@ func (p baseState) newSimulation(from, until workload.Instant, runs int) (*simul
 	}
 	slices.SortStableFunc(s.scene.Jobs, func(a, b replay.Job) int { return cmp.Compare(a.At, b.At) })
 	var err error
-	s.scene.Again = false
-	s.scene.Start, err = replay.Fleet(replay.NodesOf(v), from)
-	if err == nil {
-		s.scene.Start.Founded = v.Founded // The defaults of tenant limits depend on it.
-	}
+	s.scene.Start, err = replay.FleetOf(v, from)
 	return s, err
 }
 

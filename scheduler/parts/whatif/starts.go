@@ -51,7 +51,7 @@ func (p baseState) dropUnconfirmedStarts(ctx context.Context, expected map[workl
 	if err != nil {
 		return err
 	}
-	s.scene.Again, s.scene.Step, s.scene.Jobs = false, slack, extraJobs
+	s.scene.Step, s.scene.Jobs = slack, extraJobs
 	played, err := s.run(ctx, p.v.Policy, p.v.Policy, workload.One)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
+	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -120,6 +121,9 @@ func (q changeQuery) estimateFromSampleDays(ctx context.Context, t effectPeriod,
 	part := (lastDay - t.begins) / workload.Instant(samples-1)
 	for i := range workload.Instant(samples) {
 		from, millis := t.begins+i*part+(part-dayMillis)/2, part
+		if part >= replay.WeekMillis {
+			from = nearestWeekday(from, t.begins+2*i*dayMillis) // The samples take the weekdays in turn.
+		}
 		if i == workload.Instant(samples-1) {
 			from, millis = lastDay, dayMillis
 		}
@@ -130,6 +134,12 @@ func (q changeQuery) estimateFromSampleDays(ctx context.Context, t effectPeriod,
 		total.addSample(day, int64(millis))
 	}
 	return total, nil
+}
+
+// nearestWeekday moves an instant by at most three days, to the weekday of an earlier one.
+func nearestWeekday(at, earlier workload.Instant) workload.Instant {
+	days := (at - earlier) / dayMillis
+	return at - ((days+3)%7-3)*dayMillis
 }
 
 // quickDeviceHours limits devices times hours in simulations that the user did not request explicitly.

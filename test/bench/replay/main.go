@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	rows   = flag.String("rows", "asics,quota,peak,deadlines,none,bans,speed", "the rows to play; year plays all of the year that speed samples")
+	rows   = flag.String("rows", "asics,quota,peak,deadlines,none,bans,fixedcap,speed", "the rows to play; year plays all of the year that speed samples")
 	seeds  = flag.Int("seeds", 24, "halls for each row")
 	first  = flag.Int("first", 1, "the first seed")
 	months = flag.Int("months", 1, "months for each hall")
@@ -63,6 +63,9 @@ func run() (met bool, err error) {
 		switch begun := processorTime(); {
 		case row == "speed" || row == "year":
 			line, ok, err = data.speed(row == "year")
+		case row == "fixedcap":
+			line, ok, err = data.fixedCap()
+			line += "\t" + (processorTime() - begun).Round(time.Second).String()
 		case slices.Contains(hallRows, row):
 			line, ok, err = data.row(row)
 			line += "\t" + (processorTime() - begun).Round(time.Second).String()
@@ -110,13 +113,8 @@ func (r *recorded) row(name string) (line string, met bool, err error) {
 		without, sluice, foresight, broken = without+h.without, sluice+h.sluice, foresight+h.foresight, broken+h.broken
 	}
 	without /= float64(len(results))
-	// A mean of the halls' own percentages would hang on the halls that net next to nothing.
-	percent := func(differences []float64) string {
-		mean, half := interval(differences)
-		return fmt.Sprintf("%+.2f (%+.2f to %+.2f)", 100*mean/without, 100*(mean-half)/without, 100*(mean+half)/without)
-	}
 	gain, _ := interval(gains)
-	line = fmt.Sprintf("%d\t%.0f\t%+.0f\t%+.0f\t%s\t%s\t%.1f\t%d", len(results), without, gain, slices.Min(gains), percent(gains), percent(beyond), 100*sluice/foresight, broken)
+	line = fmt.Sprintf("%d\t%.0f\t%+.0f\t%+.0f\t%s\t%s\t%.1f\t%d", len(results), without, gain, slices.Min(gains), percentOf(gains, without), percentOf(beyond, without), 100*sluice/foresight, broken)
 	return line, broken == 0 && gain >= 0 && sluice >= 0.95*foresight, nil
 }
 
@@ -150,6 +148,13 @@ func (r *recorded) play(ctx context.Context, row string, seed int) (result, erro
 			in.PowerColumn+" "+in.From+" "+in.Quota+in.DemandCharge, h.without, h.sluice-h.without, h.sluice-h.gpusMining, h.sluice-h.foresight, own.Jobs, own.Broken, other.Jobs, other.Broken)
 	}
 	return h, nil
+}
+
+// percentOf states differences against the mean net, with their interval. A mean of the halls' own percentages would
+// hang on the halls that net next to nothing.
+func percentOf(differences []float64, net float64) string {
+	mean, half := interval(differences)
+	return fmt.Sprintf("%+.2f (%+.2f to %+.2f)", 100*mean/net, 100*(mean-half)/net, 100*(mean+half)/net)
 }
 
 // interval is the mean and the half width of its 95 % interval, by Student's t.

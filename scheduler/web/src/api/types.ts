@@ -9,8 +9,8 @@ export interface DeviceCounts { total: number; mining: number; training: number;
 export const DeviceCounts: DeviceCounts = { total: 0, mining: 0, training: 0, parked: 0, other: 0, trainable: 0 };
 export interface PowerNow { now: number; cap: number }
 export const PowerNow: PowerNow = { now: 0, cap: 0 };
-export interface MoneyPerHour { revenue: number; energy: number; net: number; unpriced_w: number; unpriced_devices: number }
-export const MoneyPerHour: MoneyPerHour = { revenue: 0, energy: 0, net: 0, unpriced_w: 0, unpriced_devices: 0 };
+export interface MoneyPerHour { revenue: number; energy: number; net: number; unpriced_w: number; unpriced_devices: number; peak_charges: number }
+export const MoneyPerHour: MoneyPerHour = { revenue: 0, energy: 0, net: 0, unpriced_w: 0, unpriced_devices: 0, peak_charges: 0 };
 export interface PlanSummary { gap_ppm: number; stage: string; milliseconds: number; id: number; at_ms: number; bound_micro_per_hour: number; objective_micro_per_hour: number; gap_micro_per_hour: number; moves: number }
 export const PlanSummary: PlanSummary = { gap_ppm: 0, stage: '', milliseconds: 0, id: 0, at_ms: 0, bound_micro_per_hour: 0, objective_micro_per_hour: 0, gap_micro_per_hour: 0, moves: 0 };
 export interface JobCounts { queued: number; active: number; done: number }
@@ -31,8 +31,8 @@ export interface EnergyQuota { site: string; zone: string; amount_wh: number; us
 export const EnergyQuota: EnergyQuota = { site: '', zone: '', amount_wh: 0, used_wh: 0, left_wh: 0, until_ms: 0, runs_out_at_ms: 0, micro_per_kwh: 0 };
 export interface Floor { calendar: string; hall: string; least_w: number; now_w: number }
 export const Floor: Floor = { calendar: '', hall: '', least_w: 0, now_w: 0 };
-export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; legal_entity: string; highest: HighestDraw; demand_charges: HighestDraw[]; promises: Promise[]; quota: EnergyQuota; floors: Floor[]; grid_micro_per_hour: number; energy_assumed_micro_per_kwh: number }
-export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, legal_entity: '', highest: HighestDraw, demand_charges: [HighestDraw], promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0 };
+export interface SiteStatus { name: string; zone: string; cap_w: number; now_w: number; energy_micro_per_kwh: number; energy_known: boolean; watts_estimated: boolean; legal_entity: string; highest: HighestDraw; demand_charges: HighestDraw[]; promises: Promise[]; quota: EnergyQuota; floors: Floor[]; grid_micro_per_hour: number; energy_assumed_micro_per_kwh: number; peak_charges_micro_per_hour: number }
+export const SiteStatus: SiteStatus = { name: '', zone: '', cap_w: 0, now_w: 0, energy_micro_per_kwh: 0, energy_known: false, watts_estimated: false, legal_entity: '', highest: HighestDraw, demand_charges: [HighestDraw], promises: [Promise], quota: EnergyQuota, floors: [Floor], grid_micro_per_hour: 0, energy_assumed_micro_per_kwh: 0, peak_charges_micro_per_hour: 0 };
 export interface Budget { tenant: string; amount: number; spent: number; committed: number; until_ms: number }
 export const Budget: Budget = { tenant: '', amount: 0, spent: 0, committed: 0, until_ms: 0 };
 export interface FeedFault { feed: string; text: string; next: string; since_ms: number; age_ms: number }
@@ -199,10 +199,10 @@ export interface DisplacedJob { job: string; gpu_ms: number; pay_micro: number }
 export const DisplacedJob: DisplacedJob = { job: '', gpu_ms: 0, pay_micro: 0 };
 export interface TargetOutcome { name: string; mean_ppm: number; last_ppm: number; min_ppm: number; max_ppm: number; missed_ms: number; counted_ms: number; goal: string; count: string; cause: string; per: string }
 export const TargetOutcome: TargetOutcome = { name: '', mean_ppm: 0, last_ppm: 0, min_ppm: 0, max_ppm: 0, missed_ms: 0, counted_ms: 0, goal: '', count: '', cause: '', per: '' };
-export interface DayCost { from_ms: number; cost: number; known: boolean; prices: string; document: string; date: string; until_ms: number; restart_cost: number; displaced: DisplacedJob[]; targets: TargetOutcome[]; path: boolean; sampled_days: number }
-export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '', until_ms: 0, restart_cost: 0, displaced: [DisplacedJob], targets: [TargetOutcome], path: false, sampled_days: 0 };
-export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; total: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean }
-export const PolicyPlan: PolicyPlan = { check_index: 0, changes: [PolicyChange], moves: [PlannedMove], before: MoneyPerHour, after: MoneyPerHour, cost_micro_per_hour: 0, plan_cost_micro_per_hour: 0, below_resolution: false, displaced: [], targets: [TargetStatus], currency: '', moved_devices: 0, notes: [], dates: [TargetDate], unpriced: [], anyway_devices: 0, day: DayCost, total: DayCost, first_days: [DayCost], absent: [], pruned: false };
+export interface DayCost { from_ms: number; cost: number; known: boolean; prices: string; document: string; date: string; until_ms: number; restart_cost: number; displaced: DisplacedJob[]; targets: TargetOutcome[]; path: boolean; sampled_days: number; assumes: string }
+export const DayCost: DayCost = { from_ms: 0, cost: 0, known: false, prices: '', document: '', date: '', until_ms: 0, restart_cost: 0, displaced: [DisplacedJob], targets: [TargetOutcome], path: false, sampled_days: 0, assumes: '' };
+export interface PolicyPlan { check_index: number; changes: PolicyChange[]; moves: PlannedMove[]; before: MoneyPerHour; after: MoneyPerHour; cost_micro_per_hour: number; plan_cost_micro_per_hour: number; below_resolution: boolean; displaced: string[]; targets: TargetStatus[]; currency: string; moved_devices: number; notes: string[]; dates: TargetDate[]; unpriced: string[]; anyway_devices: number; day: DayCost; week: DayCost; total: DayCost; first_days: DayCost[]; absent: string[]; pruned: boolean }
+export const PolicyPlan: PolicyPlan = { check_index: 0, changes: [PolicyChange], moves: [PlannedMove], before: MoneyPerHour, after: MoneyPerHour, cost_micro_per_hour: 0, plan_cost_micro_per_hour: 0, below_resolution: false, displaced: [], targets: [TargetStatus], currency: '', moved_devices: 0, notes: [], dates: [TargetDate], unpriced: [], anyway_devices: 0, day: DayCost, week: DayCost, total: DayCost, first_days: [DayCost], absent: [], pruned: false };
 export interface GetObligationsRequest { days: number; site: string; without_cost: boolean }
 export const GetObligationsRequest: GetObligationsRequest = { days: 0, site: '', without_cost: false };
 export interface Obligation { site: string; zone: string; document: string; what: string; bound_w: number; from_ms: number; until_ms: number; text: string; reference: string }

@@ -19,7 +19,8 @@ export function Kpis({ status: s, rows, scope, history, earlier, power, children
 }) {
   const devices = sum(rows);
   const grid = s.sites.reduce((a, x) => a + (!scope || x.name === scope ? x.grid_micro_per_hour : 0), 0); // the grid pays a site, not its devices
-  const now = { ...devices, revenue: devices.revenue + grid, net: devices.net + grid };
+  const charges = s.sites.reduce((a, x) => a + (!scope || x.name === scope ? x.peak_charges_micro_per_hour : 0), 0);
+  const now = { ...devices, revenue: devices.revenue + grid, net: devices.net + grid - charges };
   const per = `${s.currency}/h`;
   const largest = Math.max(Math.abs(now.revenue), Math.abs(now.net));
   const d = largest < 1e6 ? 3 : digitsOfRate(largest);
@@ -40,8 +41,8 @@ export function Kpis({ status: s, rows, scope, history, earlier, power, children
         <div className="v">{money(now.net, d)}<span className="u">{per}</span></div>
         {history ? <Spark history={history} /> : null}
         <div className="s">{history?.points.length ? <Booked history={history} currency={s.currency} /> : devicesText(now.devices)}</div>
-        <div className="s mut">Revenue less the cost of power.</div>
-        {was((p) => p.revenue - p.energy)}
+        <div className="s mut">Revenue less the cost of power{charges ? ', with demand charges and fees' : ''}.</div>
+        {was((p) => p.net)}
       </div>
       <GainTile status={s} history={scope ? undefined : history} whole={!scope} digits={d} />
       {children}

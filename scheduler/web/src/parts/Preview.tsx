@@ -29,7 +29,7 @@ export function Preview({ plan, error, at, stale, currency, changed, edit }: {
 }
 
 function Body({ p, per, edit }: { p: PolicyPlan; per: string; edit?: Partial<PolicyVariant> }) {
-  const period = p.total.from_ms ? p.total : p.day;
+  const period = [p.week, p.total].find((d) => d.from_ms) ?? p.day;
   const preempted = period.displaced.length ? displaced(period.displaced, p.currency) : p.displaced.map((id) => `job ${id}`).join(', ');
   return (
     <div className="stackv" style={{ gap: 10 }}>
@@ -39,11 +39,12 @@ function Body({ p, per, edit }: { p: PolicyPlan; per: string; edit?: Partial<Pol
           : p.cost_micro_per_hour === 0 ? null
           : p.below_resolution ? 'Its cost in this hour is too small to measure.'
           : `You ${p.cost_micro_per_hour > 0 ? 'lose' : 'gain'} ${cents(Math.abs(p.cost_micro_per_hour))} ${per}.`}
-        {p.total.from_ms ? <> The change <b>{totalCost(p.total, p.currency)}</b>.</>
-          : p.day.from_ms ? <> The change <b>{dayCost(p.day, p.currency, 'over the next 24 hours')}</b>.</> : null}
+        {p.total.from_ms ? <> The change <b>{totalCost(p.total, p.currency)}</b>.</> : null}
+        {p.week.from_ms ? <> The change <b>{dayCost(p.week, p.currency, 'over the next 7 days')}</b>.</> : null}
         {p.first_days.map((d) => <span key={d.document}> On {d.date}, the first day of {d.document}, it <b>{dayCost(d, p.currency, 'then')}</b>.</span>)}
       </p>
       {period.targets.filter((t) => edit || t.missed_ms).map((t) => <p key={t.name}>Target <b>{t.name}</b> {reached(t)}.</p>)}
+      {period.assumes ? <p className="sec">This assumes {period.assumes}.</p> : null}
       {preempted ? <p>It preempts {preempted}.</p> : null}
       {p.moves.length ? (
         <table><thead><tr><th className="num">Devices</th><th>From</th><th>To</th></tr></thead><tbody>

@@ -75,7 +75,7 @@ const Item = memo(function Item({ b, open, on, tab, onScope, onToggle, site, cur
     return <div {...common} className={'leaf' + (on ? ' on' : '')} aria-label={`${b.name}, ${n} devices`}><span>{b.name}</span>{n <= 16 ? <Cells rows={b.rows} /> : <Strip rows={b.rows} />}</div>;
   }
   const s = sum(b.rows);
-  const net = s.net + (site?.grid_micro_per_hour ?? 0);
+  const net = s.net + (site?.grid_micro_per_hour ?? 0) - (site?.peak_charges_micro_per_hour ?? 0);
   const odd = b.level > 0 ? countOf(b.rows.filter((r) => r.use === 'unknown')) : 0;
   return (
     <div {...common}>

@@ -1,0 +1,49 @@
+package nodeplan
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/tariff"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// peakLines lists the coming windows of a site's demand charges, each with the draw that raises no bill. Only the
+// leader can weigh a new peak, so a node without one keeps these lines as caps.
+func (o *Outlook) peakLines(z zone) (lines []workload.Cap) {
+	policy := o.view.Effective().Set
+	site := policy.Site(z.site)
+	if z != (zone{site: z.site}) || site == nil || !slices.ContainsFunc(policy.Contracts(site), tariff.Periodic) {
+		return nil
+	}
+	name := config.Key{Kind: config.KindTariff, Name: site.Tariff}.String()
+	for _, d := range (tariff.Source{View: o.view, Policy: policy}).Contract(z.site, o.At).DemandsAt(o.At) {
+		if d.Counts(o.At) { // The present orders have weighed this charge.
+			continue
+		}
+		for _, span := range d.Spans(workload.Window{From: o.At, Until: o.At + BanHorizon}) {
+			span.Name = name
+			lines = append(lines, workload.Cap{Window: span, Watts: d.Free()})
+		}
+	}
+	return lines
+}
+
+// withEdgesOf adds the starts and ends of some lines to a list of instants, in order.
+func withEdgesOf(lines []workload.Cap, edges []workload.Instant) []workload.Instant {
+	for _, l := range lines {
+		edges = append(edges, l.From, l.Until)
+	}
+	slices.Sort(edges)
+	return slices.Compact(edges)
+}
+
+// lowestLine lowers a cap to the lines that hold at an instant. A negative cap is none.
+func lowestLine(lines []workload.Cap, at workload.Instant, limit int64, by string) (int64, string) {
+	for _, l := range lines {
+		if l.From <= at && at < l.Until && (limit < 0 || l.Watts < limit) {
+			limit, by = l.Watts, l.Name
+		}
+	}
+	return limit, by
+}

@@ -1,0 +1,153 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	dayMillis = 24 * workload.HourMillis
+	// WeekMillis is the length of a full Week.
+	WeekMillis = 7 * dayMillis
+)
+
+// Week is the demand that a cluster has recorded in its last seven days. A scene repeats it, so that a preview
+// hardly depends on the hour at which it is asked.
+type Week struct {
+	// The window ends now. A shorter record gives its whole days, and a cluster's first day gives nothing.
+	workload.Window
+	// Cut says that the record is short because the cluster has forgotten older jobs.
+	Cut      bool
+	Arrivals []Job
+	Sizes    []ServiceSize
+	// left is the estimated work that each open job has left.
+	left map[workload.JobID]time.Duration
+}
+
+// RecordedWeek reads the week before now from the jobs of a cluster whose record begins at since.
+func RecordedWeek(v *state.View, since, now workload.Instant) Week {
+	w := Week{left: map[workload.JobID]time.Duration{}}
+	if len(v.Finished) >= max(v.Policy.KeepJobs(), 1) {
+		since = max(since, v.Jobs.At(v.Finished[0]).Ended)
+		w.Cut = now-since < WeekMillis
+	}
+	length := min(max(now-since, 0)/dayMillis*dayMillis, WeekMillis)
+	if length == 0 && w.Cut {
+		length = max(now-since, workload.HourMillis)
+	}
+	w.Window = workload.Window{From: now - length, Until: now}
+	if length == 0 {
+		return w
+	}
+	lengths := jobLengthsOf(v)
+	for _, id := range v.JobIDs() {
+		j := v.Jobs.Ref(id)
+		job, wanted := JobOf(v, j, 0)
+		if !wanted || j.Held || j.Spec.Reserve || j.Spec.Replica != nil {
+			continue
+		}
+		if !j.Phase.Final() {
+			_, done := workOf(v, j, 0, now)
+			job.Work = lengths.estimate(j.Spec, done)
+			if job.Work > 0 {
+				w.left[id] = job.Work - done
+			}
+		}
+		if job.At > w.From && job.length() > 0 { // A job without an end runs on, and does not come again.
+			w.Arrivals = append(w.Arrivals, job)
+		}
+	}
+	slices.SortStableFunc(w.Arrivals, func(a, b Job) int { return cmp.Compare(a.At, b.At) })
+	w.Sizes = recordedSizes(v, w.Window)
+	return w
+}
+
+// length returns how long a job runs, or 0 if it has no end.
+func (j Job) length() time.Duration { return cmp.Or(j.Work, j.Spec.Limits.Time) }
+
+// Repeat returns the scene with the week's demand, over and over. If the scene begins later than now, the jobs
+// until then count as having run from their arrival.
+func (w Week) Repeat(s Scene) Scene {
+	s.left = map[workload.JobID]int64{}
+	for id, work := range w.left { // Entries are independent, so order does not matter.
+		s.left[id] = max((work - s.From.Sub(w.Until)).Milliseconds(), 1)
+	}
+	var jobs []Job
+	length := w.Until - w.From
+	for shift := length; length > 0 && w.From+shift < s.Until; shift += length {
+		for _, job := range w.Arrivals {
+			job.At, job.Origin = job.At+shift, s.repeatedOrigin()
+			if job.At >= s.Until || job.At.Add(job.length()) <= s.From {
+				continue
+			}
+			if job.At < s.From {
+				job.Work = job.length() - s.From.Sub(job.At)
+			}
+			if job.Spec.Value.Deadline != 0 {
+				job.Spec.Value.Deadline += shift
+			}
+			jobs = append(jobs, job)
+		}
+		for _, size := range w.Sizes {
+			size.At += shift
+			if size.At >= s.From-length {
+				s.sizes = append(s.sizes, size)
+			}
+		}
+	}
+	return s.WithJobs(jobs)
+}
+
+// WithJobs returns the scene with further jobs.
+func (s Scene) WithJobs(jobs []Job) Scene {
+	s.Jobs = slices.Concat(s.Jobs, jobs)
+	slices.SortStableFunc(s.Jobs, func(a, b Job) int { return cmp.Compare(a.At, b.At) })
+	return s
+}
+
+// repeatedOrigin is the id under which a trace lists all repeated work. The id before it is left to supposed jobs.
+func (s Scene) repeatedOrigin() workload.JobID { return s.Start.NextJob + 1 }
+
+// jobKind groups the jobs of a tenant by their name. The empty name stands for all of them.
+type jobKind struct {
+	tenant workload.TenantName
+	name   string
+}
+
+// jobLengths holds the work of the finished jobs of each kind, ascending.
+type jobLengths map[jobKind][]time.Duration
+
+func kindsOf(spec workload.Spec) []jobKind {
+	return []jobKind{{spec.Tenant, spec.Name}, {tenant: spec.Tenant}}
+}
+
+func jobLengthsOf(v *state.View) jobLengths {
+	lengths := jobLengths{}
+	for _, j := range v.Jobs.Refs() { // The lists are sorted below.
+		if j.Phase.Final() && j.Spec.Replica == nil {
+			_, work := workOf(v, j, 0, j.Ended)
+			for _, kind := range kindsOf(j.Spec) {
+				lengths[kind] = append(lengths[kind], work)
+			}
+		}
+	}
+	for _, list := range lengths { // Entries are independent, so order does not matter.
+		slices.Sort(list)
+	}
+	return lengths
+}
+
+// estimate returns the median work of the like jobs that did more than an open job has done, or 0 if none did.
+func (l jobLengths) estimate(spec workload.Spec, done time.Duration) time.Duration {
+	for _, kind := range kindsOf(spec) {
+		first, _ := slices.BinarySearch(l[kind], done+1)
+		if longer := l[kind][first:]; len(longer) > 0 {
+			return longer[len(longer)/2]
+		}
+	}
+	return 0
+}
