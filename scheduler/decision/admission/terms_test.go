@@ -89,3 +89,11 @@ func TestPreviewOfEnforcedLimits(t *testing.T) {
 	}
 	expect.Equal(t, "enforced already", Preview(newScene(t, bid(3), queued, usedMore).view), nil)
 }
+
+func TestPreviewNamesTheJobsBeyondTheDefaultQueue(t *testing.T) {
+	s := newScene(t, unenforced, tenant("blue"))
+	for id := workload.JobID(1); id <= 25_001; id++ {
+		s.view.Jobs.Put(id, state.Job{ID: id, Spec: s.change.Spec, Phase: workload.Held})
+	}
+	expect.Equal(t, "effects", Preview(s.view), []Effect{{25_001, "stays, but tenant blue can submit no job while more than 25000 wait"}})
+}

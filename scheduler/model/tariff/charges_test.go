@@ -124,3 +124,9 @@ func TestThePriceOfAPastHour(t *testing.T) {
 	expect.Equal(t, "an absurd price", HourPrice(set, "s", newYear, feed(2*MaxPrice, true)), ledger.Step{})
 	expect.Equal(t, "an unknown site", HourPrice(set, "x", newYear, feed(1, true)), ledger.Step{})
 }
+
+func TestADemandChargeEndsWithItsTariff(t *testing.T) {
+	c := winterContract(t, `{price: 1 USD/kW}`, `{price: 1 USD/day}`)
+	expect.Equal(t, "demands on the first day", len(c.DemandsAt(february.From)), 1)
+	expect.Equal(t, "demands on the last day", len(c.DemandsAt(february.Until-hour)), 0)
+}

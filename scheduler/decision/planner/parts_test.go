@@ -1,0 +1,39 @@
+package planner
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
+)
+
+func TestAJobGetsTheSmallestPartThatIsLargeEnough(t *testing.T) {
+	w := newWorld(t, `{kind: DeviceProfile, model: A30, parts: true, idle: 20W, training: {speed: 1, power: 160W}}`)
+	const quarter, half, shared = "A30 MIG 1g.6gb", "A30 MIG 2g.12gb", "A30 1of8"
+	for i, model := range []string{half, quarter, "A30 MIG 4g.24gb", "A30", "g1 1of2"} {
+		w.node(fmt.Sprint("n", i), "north", model, 1)
+	}
+	for _, c := range []struct {
+		gang workload.Gang
+		want workload.ModelName
+	}{
+		{workload.Gang{Part: workload.PartWish{Share: 250_000}}, quarter},
+		{workload.Gang{Part: workload.PartWish{Share: 250_001}, Models: []workload.ModelName{"A30"}}, half},
+		{workload.Gang{Models: []workload.ModelName{half}}, half},
+		{workload.Gang{Models: []workload.ModelName{"g1"}}, ""},
+		{workload.Gang{Part: workload.PartWish{Memory: 25 << 30}}, ""},
+	} {
+		got, found := CapacityOf(w.s, w.s.Effective()).ResolvePart(workload.Spec{Gang: c.gang})
+		expect.Equal(t, fmt.Sprint(c.gang), found, c.want != "")
+		if found {
+			expect.Equal(t, "gang", got.Gang, workload.Gang{Models: []workload.ModelName{c.want}})
+		}
+	}
+	may := func(model string, gpus int, named ...workload.ModelName) bool {
+		return mayHave(w.docs, workload.Spec{Gang: workload.Gang{GPUs: gpus, Models: named}}, state.Device{Device: device("n", 0, model)})
+	}
+	expect.Equal(t, "an instance, unasked and named", [2]bool{may(half, 1), may(half, 2, half)}, [2]bool{false, true})
+	expect.Equal(t, "a share, unasked, named and for a gang", [3]bool{may(shared, 1), may(shared, 1, shared), may(shared, 2, shared)}, [3]bool{false, true, false})
+}
