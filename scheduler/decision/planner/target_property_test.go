@@ -138,5 +138,9 @@ func TestNoTargetParksADeviceWithoutMakingRoom(t *testing.T) {
 		if status.Missed() && (len(status.Limits) == 0 || strings.Contains(fmt.Sprint(status.Limits), LimitDwell)) {
 			fail("a cause, and no dwell left")
 		}
+		w.pass(11 * time.Minute)
+		if w.run(); status.Terms.Per == "" && w.census(d.use) != after {
+			fail("the fleet to stay so")
+		}
 	}
 }

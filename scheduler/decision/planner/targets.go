@@ -127,7 +127,10 @@ func (r *Round) checkBound(t *Target, row int) {
 	case p == nil && short:
 		t.Code, t.Best, t.Limits = string(decide.TargetUnattainable), -1, r.limits(rep)
 		if rep.Short > 0 {
-			t.Code, t.Best = string(rep.Code), b.bestShare(rep, t.Total)
+			t.Best = b.bestShare(rep, t.Total)
+		}
+		if rep.Short > 0 && (b.Problem.Rows[row].Sense == decide.AtMost || b.canGrow(b.countedBy(row), r.Result.Plan)) {
+			t.Code = string(rep.Code)
 		}
 	case rep.Code != decide.TargetNotBinding:
 		t.Code = string(decide.TargetMet)
