@@ -24,6 +24,7 @@ func (tr *Trace) TargetOutcomes(period workload.Window) []TargetOutcome {
 	var out []TargetOutcome
 	for _, name := range slices.Sorted(maps.Keys(tr.Targets)) {
 		t, sum := TargetOutcome{Name: name}, int64(0)
+		var amounts, totals int64
 		var misses []state.TargetMiss
 		for _, share := range tr.Targets[name] {
 			millis := Overlap(share.Window, period)
@@ -33,6 +34,8 @@ func (tr *Trace) TargetOutcomes(period workload.Window) []TargetOutcome {
 			t.Last = share
 			t.Counted += millis
 			sum += int64(share.Actual) * millis
+			amounts += workload.MulDiv(share.Amount, millis, 1000, workload.Down)
+			totals += workload.MulDiv(share.Total, millis, 1000, workload.Down)
 			if share.Missed() {
 				t.Missed += millis
 				misses = state.AddMiss(misses, state.TargetMiss{Limit: share.Limit, Millis: millis})
@@ -41,6 +44,9 @@ func (tr *Trace) TargetOutcomes(period workload.Window) []TargetOutcome {
 		}
 		if t.Counted > 0 {
 			t.Mean = workload.PPM(sum / t.Counted)
+			if t.Last.Terms.Per != "" { // A period's share is one of its sums, such as its energy.
+				t.Mean = workload.PPM(workload.MulDiv(amounts, int64(workload.One), totals, workload.Down))
+			}
 			out = append(out, t)
 		}
 	}

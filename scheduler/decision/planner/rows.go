@@ -45,8 +45,8 @@ type rowName struct {
 	amount int64
 	// seeks is a share of a moving total, for which the round has to find the row's limit; see target_search.go.
 	seeks workload.PPM
-	// outOfReach says that the expected work cannot bring a period's mean within the bound.
-	outOfReach bool
+	// late says that too little time is left to bring a period's mean within the bound.
+	late bool
 }
 
 // Step is an energy price from an instant on.

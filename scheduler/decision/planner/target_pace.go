@@ -82,35 +82,49 @@ func (rb *rowBuilder) remainder(g *goal, sense decide.Sense) int64 {
 	return mean
 }
 
-// pace returns the amount that a bound asks for now, and whether the period can still end within the bound.
-func (rb *rowBuilder) pace(g *goal, sense decide.Sense) (amount int64, reachable bool) {
-	p := g.period
-	need := workload.AddClamped(rb.remainder(g, sense), -g.aside*decide.PPM)
-	paying, possible := p.supply.Range()
-	now := need // Without a forecast, an even pace is all that can be said.
-	if sense == decide.AtLeast {
-		reachable = p.blind || need <= possible
-		switch planned := (workload.One + floorReserve).Of(need, workload.Up); {
-		case p.blind:
-		case !reachable:
-			now = max(need, p.supply.Pace(possible))
-		case planned <= paying:
-			now = 0
-		default:
-			now = p.supply.Pace(min(planned, possible))
-		}
-	} else if reachable = need >= 0; !p.blind {
-		rest := int64(p.until - rb.Now)
-		hour := max(int64(market.HourOf(rb.Now)+workload.HourMillis-rb.Now), quarter)
-		now = workload.MulDiv(need, rest, min(rest, hour), workload.Down) // The present hour gets no more than is left.
-		if need < paying {
-			now = min(now, p.supply.Pace(need))
-		}
+// pace returns the amount that a bound asks for now. late says that no work could make up for the period's past.
+func (rb *rowBuilder) pace(g *goal, sense decide.Sense) (amount int64, late bool) {
+	remainder := rb.remainder(g, sense)
+	now := workload.AddClamped(remainder, -g.aside*decide.PPM)
+	switch p := g.period; {
+	case p.blind: // Without a forecast, an even pace is all that can be said.
+	case sense == decide.AtLeast:
+		now = p.paceFloor(now)
+	default:
+		now = p.paceCeiling(now, rb.Now)
 	}
-	return min(g.aside+workload.MulDiv(max(now, 0), 1, decide.PPM, rounding(sense)), maxMiningMicro), reachable
+	amount = min(g.aside+workload.MulDiv(max(now, 0), 1, decide.PPM, rounding(sense)), maxMiningMicro)
+	if sense == decide.AtMost {
+		return amount, remainder < 0
+	}
+	return amount, !g.moving && remainder > g.total*decide.PPM && g.bounds.Min.Amount(g.total, workload.Up) <= g.total
+}
+
+// paceFloor returns the present part of a mean that the rest of the period needs.
+func (p *period) paceFloor(need int64) int64 {
+	paying, possible := p.supply.Range()
+	planned := (workload.One + floorReserve).Of(need, workload.Up)
+	switch {
+	case need > possible:
+		return max(need, p.supply.Pace(possible))
+	case planned <= paying:
+		return 0
+	}
+	return p.supply.Pace(min(planned, possible))
+}
+
+// paceCeiling returns the present part of a mean that the rest of the period may have.
+func (p *period) paceCeiling(left int64, now workload.Instant) int64 {
+	rest := int64(p.until - now)
+	hour := max(int64(market.HourOf(now)+workload.HourMillis-now), quarter)
+	most := workload.MulDiv(left, rest, min(rest, hour), workload.Down) // The present hour gets no more than is left.
+	if paying, _ := p.supply.Range(); left < paying {
+		return min(most, p.supply.Pace(left))
+	}
+	return most
 }
 
 // lags reports whether the mean so far lies outside a bound. A period without a record has no lead either.
 func (p *period) lags(sense decide.Sense) bool {
-	return p.past.Millis == 0 || bySense(sense, p.past.Amount < p.past.Min, p.past.Amount > p.past.Max)
+	return p.past.Millis == 0 || bySense(sense, p.past.BelowMin(), p.past.AboveMax())
 }

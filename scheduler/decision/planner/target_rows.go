@@ -93,8 +93,8 @@ func rounding(sense decide.Sense) workload.Rounding {
 func (rb *rowBuilder) asking(n rowName, bound config.Bound) rowName {
 	switch g := n.goal; {
 	case g.period != nil:
-		amount, reachable := rb.pace(g, n.sense)
-		n.outOfReach = !reachable
+		amount, late := rb.pace(g, n.sense)
+		n.late = late
 		if g.moving && n.sense == decide.AtMost && bound.Value > 0 {
 			n.seeks = min(max(shareOf(amount, g.total), 1), workload.One)
 		} else {

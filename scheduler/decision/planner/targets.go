@@ -119,10 +119,10 @@ func (r *Round) checkBound(t *Target, row int) {
 		if n.goal.ChosenTotal() == config.TotalASICs {
 			t.Why = "its scope has no ASIC that can work"
 		}
-	case p != nil && p.lags(n.sense) && (short || n.outOfReach):
-		t.Code, t.Best, t.Limits = string(TargetBehind), -1, []string{LimitTime}
-		if short {
-			t.Limits = r.limits(rep)
+	case p != nil && p.lags(n.sense) && (short || n.late):
+		t.Code, t.Best, t.Limits = string(TargetBehind), -1, r.limits(rep)
+		if n.late && (!short || t.Limits[0] == LimitDevices) {
+			t.Limits = []string{LimitTime}
 		}
 	case p == nil && short:
 		t.Code, t.Best, t.Limits = string(decide.TargetUnattainable), -1, r.limits(rep)

@@ -127,3 +127,12 @@ func MeanOf(days []TargetDay, terms TargetTerms) (m TargetMean) {
 func (m TargetMean) Share(mean int64) workload.PPM {
 	return workload.PPM(workload.MulDiv(mean, int64(workload.One), m.Total, workload.Down))
 }
+
+// A mean keeps its bound within 1/meanTolerance of the total, as shares are shown with two decimals of a percent.
+const meanTolerance = 20_000
+
+// BelowMin reports whether the amount lacks some of what the minimums asked for.
+func (m TargetMean) BelowMin() bool { return m.Min-m.Amount > m.Total/meanTolerance }
+
+// AboveMax reports whether the amount exceeds what the maximums allowed.
+func (m TargetMean) AboveMax() bool { return m.Amount-m.Max > m.Total/meanTolerance }

@@ -82,9 +82,8 @@ func (s Summary) result(per string, closed bool, mean state.TargetMean) string {
 	if per != "" && !closed {
 		good, bad = "on track", "behind"
 	}
-	tolerance := mean.Total / 20_000 // Shares are shown with two decimals of a percent.
 	switch {
-	case closed && (mean.Amount+tolerance < mean.Min || mean.Amount-tolerance > mean.Max):
+	case closed && (mean.BelowMin() || mean.AboveMax()):
 		return bad
 	case closed || len(s.Misses) == 0:
 		return good
