@@ -95,7 +95,9 @@ func (rb *rowBuilder) pace(g *goal, sense decide.Sense) (amount int64, late bool
 	}
 	amount = min(g.aside+workload.MulDiv(max(now, 0), 1, decide.PPM, rounding(sense)), maxMiningMicro)
 	if sense == decide.AtMost {
-		return amount, remainder < 0
+		end := g.period.past // The period ends with this excess, even if the use gets nothing more.
+		end.Amount = end.Max - workload.MulDiv(min(remainder, 0), int64(g.period.until-rb.Now), end.Millis, workload.Up)
+		return amount, end.AboveMax()
 	}
 	return amount, !g.moving && remainder > g.total*decide.PPM && g.bounds.Min.Amount(g.total, workload.Up) <= g.total
 }

@@ -37,7 +37,8 @@ const maxBoundWatts = 1_000_000_000_000
 
 // ParseBound reads "20%", "200kW", "16 GPUs", "40 ASICs" or "24 devices".
 func ParseBound(text string) (Bound, error) {
-	lower := strings.ToLower(strings.TrimSpace(text))
+	text = strings.Join(strings.Fields(text), " ") // A spreadsheet puts a no-break space before the unit.
+	lower := strings.ToLower(text)
 	if m := deviceCount.FindStringSubmatch(lower); m != nil {
 		n, err := strconv.ParseInt(m[1], 10, 64)
 		return Bound{n, deviceUnits[m[2]]}, err

@@ -11,9 +11,9 @@ import (
 
 func TestBoundsAreReadAndStored(t *testing.T) {
 	for text, want := range map[string]string{
-		"20 %":   "200000", // Older servers read a share.
-		"0.2 MW": `{"value":200000,"unit":"W"}`,
-		"16gpus": `{"value":16,"unit":"GPU"}`,
+		"20 %":         "200000", // Older servers read a share.
+		"0.2 MW":       `{"value":200000,"unit":"W"}`,
+		"16\u00a0gpus": `{"value":16,"unit":"GPU"}`,
 	} {
 		b, err := config.ParseBound(text)
 		got, _ := json.Marshal(b)

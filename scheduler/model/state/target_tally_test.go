@@ -1,0 +1,25 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+)
+
+func TestNewSortsOfTargetWaitForTheRaise(t *testing.T) {
+	for keys, want := range map[string]int{
+		"min: 20%":    Version4,
+		"min: 0 GPUs": Version13,
+		"glide: [{date: 2027-01-01, min: 4 GPUs}]": Version13,
+		"min: 20%, per: month":                     Version13,
+		"min: 20%, total: devices":                 Version13,
+	} {
+		docs, err := config.Parse("t.yaml", []byte("{kind: Target, name: t, use: training, measure: devices, "+keys+"}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := (Command{Policy: &PolicyChanged{Documents: config.NewSet(docs...)}}).Needs(); got != want {
+			t.Errorf("%s: got version %d, want %d", keys, got, want)
+		}
+	}
+}
