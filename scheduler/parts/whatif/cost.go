@@ -31,6 +31,9 @@ func (q changeQuery) pricePeriod(ctx context.Context, from, until workload.Insta
 		return Cost{}, err
 	}
 	s.repeatWeek()
+	if !isTotal {
+		s.limitRounds()
+	}
 	without, err := s.run(ctx, q.v.Policy, q.v.Policy, workload.One)
 	if err != nil {
 		return Cost{}, err
@@ -87,7 +90,11 @@ func (w *Service) PriceChange(ctx context.Context, v *state.View, c change.Chang
 			costs.Notes = append(costs.Notes, note)
 		}
 	}
-	if total := costs.Total; quick && (total == nil || (total.Path && total.Until < now+replay.WeekMillis)) {
+	needsWeek := costs.Total == nil || (costs.Total.Path && costs.Total.Until < now+replay.WeekMillis)
+	if needsWeek && !quick && checkSize(v, now, now+replay.WeekMillis, 2) == nil {
+		costs.Notes = append(costs.Notes, "a week of so many devices is not priced here: sluice policy plan --days 7")
+	}
+	if needsWeek && quick {
 		week, err := q.pricePeriod(ctx, now, now+replay.WeekMillis, false)
 		if err != nil {
 			return costs, err

@@ -2,6 +2,7 @@ package whatif
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/replay"
@@ -18,6 +19,18 @@ func (s *simulation) repeatWeek() {
 	})
 	week := replay.RecordedWeek(s.v, since, s.now)
 	s.scene, s.assumes = week.Repeat(s.scene), describeWeek(week)
+}
+
+// maxDeviceRounds limits devices times rounds in a preview. It allows a week of quarter-hours for 600 devices.
+const maxDeviceRounds = 600 * 4 * WeekHours
+
+// limitRounds keeps the preview of a large and busy fleet quick, by one round an hour.
+func (s *simulation) limitRounds() {
+	rounds := min(int(s.until.Sub(s.from)/s.scene.Step), 2*len(s.scene.Jobs)) // A job arrives and ends.
+	if rounds*s.v.Devices.Len() > maxDeviceRounds {
+		s.scene.Step = time.Hour
+		s.assumes += "; to save time, jobs start only at full hours"
+	}
 }
 
 // describeWeek says which demand a simulation assumes, and whether its record is too short.
