@@ -165,7 +165,7 @@ func TestExitCodeAndLog(t *testing.T) {
 
 func TestWorkloadBegins(t *testing.T) {
 	r := newRunner(t, t.TempDir(), "")
-	s := spec("w1", time.Hour, "sh", "-c", `env; grep NoNewPrivs /proc/self/status; for f in /proc/self/fd/*; do echo "fd ${f##*/}"; done; [ $(ps -o sid= -p $$) = $$ ] && echo leads its session`)
+	s := spec("w1", time.Hour, "sh", "-c", `env; grep NoNewPrivs /proc/self/status; for f in /proc/self/fd/*; do echo "fd ${f##*/}"; done; [ $(cut -d' ' -f6 /proc/$$/stat) = $$ ] && echo leads its session`)
 	s.Env = []string{"ONLY=this"}
 	t.Setenv("LEAK", "secret")
 	start(t, r, s)
