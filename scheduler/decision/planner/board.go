@@ -119,6 +119,7 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	b.energy, p.Zones = prices.build()
 	p.Mining = b.energy.withHorizons(p.Mining)
 	b.excuseJobs()
+	b.liftOverPeaks()
 	rows := rowBuilder{base: in, zones: b.zones, excluded: b.excluded, inventory: b.inventory, values: b.values, offering: b.offering,
 		energy: b.energy, problem: p}
 	rules := rows.build(b.mining.coins, jobs.tenants)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -75,6 +76,34 @@ func (q *queue) addGuarantees() {
 			}
 		}
 	}
+}
+
+// liftOverPeaks adds a demand charge's surcharge to the offers of covered jobs that wait. putFirst lifts them over
+// the tariff alone.
+func (b *Board) liftOverPeaks() {
+	if len(b.queue.owed) == 0 {
+		return
+	}
+	for i := range b.Problem.Offers {
+		o := &b.Problem.Offers[i]
+		id := b.offering.jobs[o.Job]
+		if !b.queue.owed[id] || b.Problem.Jobs[o.Job].Current != decide.None {
+			continue
+		}
+		p := b.energy.peaks[b.inventory.classes[o.Class].site]
+		watts := o.WattsMeter / o.Width * int64(narrowest(b.View.Jobs.Ref(id).Spec.Gang))
+		o.NetMicroPerHour += workload.MulDiv(p.surcharge(p.side.beyond), watts, 1000, workload.Up)
+	}
+}
+
+// guaranteesKept counts the covered jobs that the round starts or keeps.
+func (r *Round) guaranteesKept() (kept int) {
+	for id := range r.Board.queue.owed { // The order does not matter for a count.
+		if pos, offered := r.Board.offering.jobAt[id]; offered && len(r.Jobs[pos]) > 0 {
+			kept++
+		}
+	}
+	return kept
 }
 
 func priorityOf(p workload.Priority) int {

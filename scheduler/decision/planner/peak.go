@@ -284,8 +284,8 @@ func (r *Round) tryAllSides(name workload.SiteName, solver solver) *Round {
 	return r
 }
 
-// crossForTargets exceeds the lines if that brings a missed target closer. A line only saves money, and targets
-// come before money.
+// crossForTargets exceeds the lines if that keeps a guarantee, or brings a missed target closer. A line only saves
+// money, and both come before money.
 func (r *Round) crossForTargets(solver solver) *Round {
 	sides := map[workload.SiteName]side{}
 	for name, p := range r.Board.energy.peaks { // Order does not matter for a set.
@@ -293,7 +293,8 @@ func (r *Round) crossForTargets(solver solver) *Round {
 			sides[name] = side{beyond: len(p.lines)}
 		}
 	}
-	if len(sides) == 0 || !slices.ContainsFunc(r.Result.Targets, func(t decide.TargetReport) bool { return t.Short > 0 }) {
+	misses := slices.ContainsFunc(r.Result.Targets, func(t decide.TargetReport) bool { return t.Short > 0 })
+	if len(sides) == 0 || !misses && r.guaranteesKept() == len(r.Board.queue.owed) {
 		return r
 	}
 	if o := r.decideWithSides(sides, solver); o.compareShort(r) < 0 {
@@ -302,8 +303,12 @@ func (r *Round) crossForTargets(solver solver) *Round {
 	return r
 }
 
-// compareShort is negative where the round misses its rows by less than another, the first tier first.
+// compareShort is negative where the round keeps more guarantees than another, or else misses its rows by less,
+// the first tier first.
 func (r *Round) compareShort(o *Round) int {
+	if fewer := o.guaranteesKept() - r.guaranteesKept(); fewer != 0 {
+		return fewer
+	}
 	more := map[int]int64{}
 	for _, t := range r.Result.Targets {
 		more[r.Board.Problem.Rows[t.Row].Tier] += t.Short

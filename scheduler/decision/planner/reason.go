@@ -148,6 +148,13 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 	}
 	figures := []workload.Figure{workload.FigBest.Of(b.mining.nameOf(other)), workload.FigWouldNet.Of(otherNet)}
 	why := r.whyLimited(ci, other.Index, true, figures...)
+	if why.Code == workload.CodeHeld { // A price on power may take what the start leaves of the gain.
+		cell := b.Problem.Mining[other.Index]
+		start := workload.Rate(workload.MulDiv(cell.EnterMicro, 60, cell.HorizonMinutes, workload.Up))
+		if priced, ok := r.dearer(ci, more, max(gain-start, 1), figures...); ok {
+			why = priced
+		}
+	}
 	if k.capped && why.Code != workload.CodeCap { // there is room by now, but it shall be known by what stopped it, see parkedByPrice
 		if why = workload.Why(workload.CodeCap, figures...); k.cap != "" {
 			why.Figures = append(why.Figures, workload.FigLoweredBy.Of(k.cap))
