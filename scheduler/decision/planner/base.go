@@ -95,6 +95,8 @@ type terms struct {
 	started map[workload.JobID]bool
 	granted map[workload.DeviceID]bool
 	quoted  *workload.Spec
+	// joined ignores the pools and miners that fail on GPUs; see split.go.
+	joined bool
 
 	rule      Rule
 	forecasts map[workload.SiteName]siteForecast // Nil means not computed yet; see site_forecast.go.

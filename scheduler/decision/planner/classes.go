@@ -70,7 +70,7 @@ type class struct {
 
 // classKey says what a device in a zone is interchangeable with, and how it can mine.
 func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *menu) {
-	m := menus.of(d, d.Pools(s.Policy.Set))
+	m := menus.of(d, s.poolsOf(d))
 	k := classKey{zone: zone, hall: d.Hall, model: d.Model, devices: m.key.class, memory: d.Memory,
 		pools: m.key.pools, awake: refusesSleep(*d), fails: s.failingOption(*d)}
 	if len(d.Avoids) > 0 {
@@ -250,7 +250,7 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 		c.by = noEnergyPrice(d.Site)
 	}
 	if !k.noMine {
-		c.pools = d.Pools(s.Policy.Set)
+		c.pools = s.poolsOf(&d)
 		rating := s.rate(d)
 		if !s.usesOwnFigures(&d) {
 			rating.Own, rating.Shares = nil, nil
