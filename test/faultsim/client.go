@@ -33,7 +33,7 @@ var errands = []errand{
 	{withJobs, 2, (*client).cancel},
 	{withJobs, 3, (*client).steer},
 	{withJobs, 1, (*client).rebid},
-	{withServices, 3, (*client).applyService},
+	{withServices, 5, (*client).applyService},
 	{withServices, 3, (*client).changeDemand},
 	{withGuest, 3, (*client).changeDemand},
 	{withOrders, 2, (*client).park},

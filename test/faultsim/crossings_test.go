@@ -9,6 +9,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
+// Each test here joins two features that work alone.
+
 func TestAWaitingJobNamesTheRuleThatHoldsItBack(t *testing.T) {
 	for document, want := range map[string]workload.Code{
 		"{kind: Target, name: t, use: training, measure: devices, of: owned, max: 25%}": workload.CodeTarget,
@@ -47,5 +49,58 @@ func TestAnElasticJobGoesOnWithoutTheNodeThatFailedIt(t *testing.T) {
 	s.playFor(2 * time.Minute)
 	if j := s.state.Jobs.At(1); !good.machines[0].trains() || len(j.Attempts) != 2 {
 		t.Errorf("got %d attempts and %q, want a second one on n1", len(j.Attempts), j.Reason.Sentence("USD"))
+	}
+}
+
+// The first node alone is below the cap, so its first plan has no share of it.
+func TestNodesKeepACallWithoutALeader(t *testing.T) {
+	s := newScenario(t, 1)
+	north := s.north("cap: 1MW")
+	s.write(`{kind: Calendar, name: call, site: north, reduce: {to: 900W}, window: {hours: "12:30-13:00"}}`)
+	s.addNode("n1", north, "", g1.simulated().times(4)...)
+	s.start()
+	s.playUntil(time.Minute)
+	s.addNode("n2", north, "", g1.simulated().times(4)...)
+	s.playUntil(2 * time.Minute)
+	s.lose()
+	s.playUntil(31 * time.Minute)
+	if got := s.drawOf(north, ""); got > 900 || s.miners() == 0 {
+		t.Errorf("got %.0f W and %d miners, want some miners within 900 W", got, s.miners())
+	}
+}
+
+func TestAGangTakesGPUsOnWhichAPoolFails(t *testing.T) {
+	s := newScenario(t, 1)
+	north := s.north("cap: 1MW")
+	s.addNode("n1", north, "", g1.simulated().times(2)...)
+	offline := s.addNode("n2", north, "", g1.simulated().times(2)...).machines
+	offline[0].offline, offline[1].offline = true, true
+	s.start()
+	s.playFor(5 * time.Minute)
+	if got := offline[0].record().Avoids; len(got) == 0 {
+		t.Fatal("got no avoided pool on n2, want some")
+	}
+	s.do(state.Command{Submit: &state.JobSubmitted{Spec: trainingJob(4, payingBid)}})
+	s.wantFirstAttemptAfter(10 * time.Minute)
+}
+
+func TestAGuaranteeOutranksADemandCharge(t *testing.T) {
+	s := newScenario(t, 1)
+	s.addNode("n1", s.north("cap: 1MW"), "", g1.simulated().times(4)...)
+	s.write(`{kind: Tariff, name: flat, currency: USD, bands: [{price: 0.04 USD/kWh}], charges: [{price: 100 USD/kW}]}
+---
+{kind: Tenant, name: default, guarantee: 1 GPU}`)
+	s.start()
+	s.playFor(time.Minute)
+	s.do(state.Command{Submit: &state.JobSubmitted{Spec: trainingJob(1, 2_000)}})
+	s.wantFirstAttemptAfter(2 * time.Minute)
+}
+
+func (s scenario) wantFirstAttemptAfter(d time.Duration) {
+	s.t.Helper()
+	s.playFor(d)
+	j := s.state.Jobs.At(1)
+	if a, _ := j.Current(); a.Number != 1 || a.Phase != workload.Running {
+		s.t.Errorf("got attempt %d %s and %q, want the first one running", a.Number, a.Phase, j.Reason.Sentence("USD"))
 	}
 }

@@ -3,6 +3,7 @@ package faultsim
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,7 +30,8 @@ var workFaults = []fault{
 		}
 		return w.setFor(&n.site.meter.silent, feedFault, string(n.site.name))
 	}},
-	{"process hangs", hangProcess},
+	{"job hangs", func(w *world, _ *node) string { return w.hang(false) }},
+	{"replica hangs", func(w *world, _ *node) string { return w.hang(true) }},
 	{"price file is lost", loseFeed},
 }
 
@@ -47,13 +49,15 @@ func (w *world) setFor(flag *bool, c cause, victim string) string {
 	return lasts(victim, d)
 }
 
-// hangProcess freezes a job or a replica, which holds its GPUs and does nothing.
-func hangProcess(w *world, n *node) string {
-	m := pick(w, n.machines)
-	if !m.trains() || m.proc.hung != 0 {
+// hang freezes a job or a replica, which holds its GPUs and does nothing.
+func (w *world) hang(replica bool) string {
+	victims := slices.DeleteFunc(w.machines(), func(m *machine) bool {
+		return !m.trains() || m.proc.hung != 0 || (m.proc.service() != nil) != replica
+	})
+	if len(victims) == 0 {
 		return ""
 	}
-	p := m.proc
+	p := pick(w, victims).proc
 	p.hung = w.now
 	w.note(processFault)
 	return lasts(fmt.Sprint("job ", p.run.Train.Job), w.lasting(3*time.Minute, 10*time.Minute, func() { p.hung = 0 }))

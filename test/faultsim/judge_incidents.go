@@ -60,7 +60,7 @@ func (m *machine) loss() (fault string, patience time.Duration) {
 		return "is " + string(m.device.Health), alarmPatience
 	case m.starves():
 		return "gets no work", valueIf(m.kind == workload.ASIC, 8*time.Minute, 3*time.Minute) // An ASIC gets twice its warm-up.
-	case !m.busy() && slices.Contains([]workload.Code{workload.CodePoolDown, workload.CodeMinerMissing, workload.CodeCrashLoop}, d.Reason.Code):
+	case !m.busy() && m.n.w.frozen == 0 && slices.Contains([]workload.Code{workload.CodePoolDown, workload.CodeMinerMissing, workload.CodeCrashLoop}, d.Reason.Code):
 		return "rests for " + string(d.Reason.Code), 3 * time.Minute
 	}
 	return "", 0

@@ -16,6 +16,8 @@ const (
 	rampPatience = 20 * time.Minute
 	// retryTime is how long Sluice may avoid a pool or a miner that has failed.
 	retryTime = 30 * time.Minute
+	// heldShare is the part of the turnover for which Sluice changes no plan, with room for noise.
+	heldShare = 0.006
 	// clearly is the factor between income and cost beyond which no start or noise changes the verdict.
 	clearly = 1.3
 )
@@ -30,11 +32,11 @@ func (w *world) checkDevices() {
 		}
 		switch {
 		case !m.sound() || m.trains():
+		case m.n.control.State.Waiting(m.device.ID):
+			w.doubt(ruleWorks, id+" on the ramp", rampPatience, "waits for its turn")
 		case order != nil && order.Wallet != w.coins[order.Coin].wallet:
 			w.doubt(ruleWallets, id, time.Minute, "mines for %s, want %s", order.Wallet, w.coins[order.Coin].wallet)
 		case frozen:
-		case m.n.control.State.Waiting(m.device.ID):
-			w.doubt(ruleWorks, id+" on the ramp", rampPatience, "waits for its turn")
 		case order == nil && m.pays() && !w.mayRest(m, why.Code):
 			w.doubt(ruleWorks, id, patience, "rests although it pays: %s, %s", why.Code, why.Sentence("USD"))
 		case order != nil && m.loses(order.Coin) && !w.mayLose(m, why.Code):
@@ -95,6 +97,9 @@ func (w *world) mayRest(m *machine, why workload.Code) bool {
 // mayLose reports whether a reason for mining at a loss is true.
 func (w *world) mayLose(m *machine, why workload.Code) bool {
 	switch why {
+	case workload.CodeHeld:
+		income, cost := m.margin(m.order().Coin)
+		return cost-income < heldShare*w.turnover() || len(w.lostFeeds) > 0
 	case workload.CodeFloor:
 		return w.under(floorLimit, m.n)
 	case workload.CodeTarget:
@@ -103,6 +108,14 @@ func (w *world) mayLose(m *machine, why workload.Code) bool {
 	return len(w.lostFeeds) > 0 // The last price holds.
 }
 
+// turnover adds an hour's income and cost of all machines.
+func (w *world) turnover() (sum float64) {
+	for _, m := range w.machines() {
+		hour := m.hourly().abs()
+		sum += hour.mined + hour.earned + hour.cost
+	}
+	return sum
+}
 
 func (w *world) under(kind limitKind, n *node) bool {
 	return slices.ContainsFunc(w.limits, func(l *limit) bool { return l.kind == kind && l.site == n.site && l.has(w.now) })
@@ -212,7 +225,7 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 	case workload.CodeDataLocal:
 		return len(j.Attempts) > 0
 	case workload.CodeReserved, workload.CodeQueue:
-		return slices.ContainsFunc(w.state.JobIDs(), func(id workload.JobID) bool { return id != j.ID && w.state.Jobs.Ref(id).Phase == workload.Queued }) && !w.calm
+		return slices.ContainsFunc(w.state.JobIDs(), func(id workload.JobID) bool { return id != j.ID && w.state.Jobs.Ref(id).Phase == workload.Queued })
 	case workload.CodeStartFailed, workload.CodeExit:
 		return w.recent(processFault, 2*patience)
 	case workload.CodeNoPrice:

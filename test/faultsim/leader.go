@@ -152,6 +152,13 @@ func (s *server) followPolicy() bool {
 
 func (s *server) dispatch(clock bool) bool {
 	v := s.w.view()
+	if clock {
+		for _, id := range s.plans.Outdated(v, s.Read(v)) {
+			if l, open := s.nodes.Session(id); open {
+				l.session.MarkOutdated()
+			}
+		}
+	}
 	for _, l := range s.nodes.Affected(v, s.w.state.TakeTouched(), clock) {
 		if l.session.Due(v, l.node.id, s.Read(v)) {
 			l.plan(v)

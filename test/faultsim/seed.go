@@ -36,8 +36,8 @@ const (
 )
 
 // featureChances is in percent.
-var featureChances = map[feature]int{withJobs: 75, withServices: 45, withGuest: 20, withTenants: 30, withTargets: 35, withBans: 30,
-	withCaps: 35, withCalls: 30, withContracts: 15, withRamps: 20, withMeter: 15, withPrices: 45, withBills: 20, withOrders: 35, withFreezes: 30,
+var featureChances = map[feature]int{withJobs: 75, withServices: 50, withGuest: 20, withTenants: 30, withTargets: 35, withBans: 30,
+	withCaps: 35, withCalls: 30, withContracts: 15, withRamps: 20, withMeter: 15, withPrices: 45, withBills: 20, withOrders: 35, withFreezes: 35,
 	withDrains: 25, withPaperwork: 25, withUpgrade: 10, withFaults: 55, withWorkFaults: 45, withDrift: 15}
 
 // drawCluster draws the fleet and the policy of a seed.

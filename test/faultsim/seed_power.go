@@ -112,6 +112,9 @@ func (w *world) drawCall() {
 // drawContract draws a least draw, or pay for power that stays undrawn.
 func (w *world) drawContract() {
 	l := w.drawLimit(oneOf(w, floorLimit, offerLimit), pick(w, w.sites), "", w.drawWindow())
+	if limit := w.store.Set().Site(l.site.name).Power.Cap; limit > 0 {
+		l.watts = min(l.watts, limit)
+	}
 	terms := fmt.Sprintf("floor: {power: %dW}", l.watts)
 	if l.kind == offerLimit {
 		terms = fmt.Sprintf("offer: {baseline: %dW, pay: 0.5 USD/kWh}", w.shareOfLoad(l.site, "", 1))

@@ -11,11 +11,12 @@ import (
 // Session is the leader's state for one agent connection: the plan that it sent last, and the reports
 // that it has yet to log.
 type Session struct {
-	sent    bool          // The node has registered, and got a first plan.
-	touched uint64        // It is the node's Touched in the last plan.
-	edition state.Edition // It is the policy's edition in the last plan.
-	at      time.Duration // It uses the steady clock.
-	metered bool          // The node's site had a meter at the last plan.
+	sent     bool          // The node has registered, and got a first plan.
+	touched  uint64        // It is the node's Touched in the last plan.
+	edition  state.Edition // It is the policy's edition in the last plan.
+	at       time.Duration // It uses the steady clock.
+	outdated bool          // See Plans.Outdated.
+	metered  bool          // The node's site had a meter at the last plan.
 
 	reports    []state.WorkloadEvent
 	committing bool
@@ -29,7 +30,7 @@ const planRenewal = nodeplan.PlanLife / 8
 // policy has changed, whose bans and caps are part of every plan. The first plan answers the node's
 // registration, and is never due here.
 func (s *Session) Due(v *state.View, id workload.NodeID, now Now) bool {
-	return s.sent && (v.Nodes.At(id).Touched != s.touched || v.Edition() != s.edition || now.Steady-s.at > s.renewal(now))
+	return s.sent && (s.outdated || v.Nodes.At(id).Touched != s.touched || v.Edition() != s.edition || now.Steady-s.at > s.renewal(now))
 }
 
 // meteredRenewal is how old a node's share of a meter's safe bound may get.
@@ -47,8 +48,11 @@ func (s *Session) renewal(now Now) time.Duration {
 // MarkSent records that the node is sent its plan for this view.
 func (s *Session) MarkSent(v *state.View, id workload.NodeID, now Now) {
 	s.sent, s.touched, s.edition, s.at = true, v.Nodes.At(id).Touched, v.Edition(), now.Steady
-	s.metered = nodeplan.Metered(v, id)
+	s.metered, s.outdated = nodeplan.Metered(v, id), false
 }
+
+// MarkOutdated makes the next plan due.
+func (s *Session) MarkOutdated() { s.outdated = true }
 
 // Report queues an event of the node. If it returns true, nobody is committing this session's events,
 // and the caller must do so until Uncommitted returns none.
@@ -76,23 +80,4 @@ func ChangedDevices(v *state.View, devices []workload.Device) []workload.Device 
 		}
 	}
 	return out
-}
-
-// Plans builds node plans. It briefly caches the sites' outlook, so that a fleet that reconnects at
-// once does not evaluate every calendar for each node.
-type Plans struct {
-	outlook  *nodeplan.Outlook
-	cachedAt time.Duration // It uses the steady clock.
-}
-
-// outlookTTL is the maximum age of the cached outlook. A node's share of a cap may lag this far behind
-// the orders to other nodes.
-const outlookTTL = time.Second
-
-// Plan returns the complete plan of a node.
-func (p *Plans) Plan(v *state.View, cluster string, id workload.NodeID, now Now) workload.NodePlan {
-	if p.outlook == nil || p.outlook.Edition != v.Edition() || now.Steady-p.cachedAt > outlookTTL {
-		p.outlook, p.cachedAt = nodeplan.NewOutlook(v, now.Market), now.Steady
-	}
-	return nodeplan.For(v, p.outlook, cluster, id, now.Real)
 }

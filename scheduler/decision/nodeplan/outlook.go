@@ -92,13 +92,6 @@ func (o *Outlook) bansOn(site workload.SiteName, as []workload.Assignment) []wor
 // as long as every node keeps its own: what cannot give way and what idles is
 // taken out of a cap first, the rest is shared in proportion.
 func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap {
-	shares := o.shares(zone{site: node.Site})
-	if node.Hall != "" {
-		shares = slices.Concat(shares, o.shares(zone{site: node.Site, hall: node.Hall}))
-	}
-	if rack, whole := o.rackOf(node); whole {
-		shares = slices.Concat(shares, o.shares(rack))
-	}
 	var train, mine int64
 	for _, a := range as {
 		switch {
@@ -111,7 +104,7 @@ func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap
 		}
 	}
 	var out []workload.Cap
-	for _, s := range shares {
+	for _, s := range o.SharesOf(node) {
 		out = append(out, workload.Cap{Window: s.Window, Watts: train + s.part.Of(mine, workload.Down)})
 	}
 	return out

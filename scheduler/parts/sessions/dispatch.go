@@ -23,6 +23,9 @@ func (s *Service) dispatch(ctx context.Context) error {
 		touched := s.conf.Touched()
 		v := s.group.View()
 		now := s.Clock.Read(v)
+		if clock {
+			s.markOutdated(v, now)
+		}
 		for _, ses := range s.hub.concerned(v, touched, clock) {
 			s.sendPlan(ses, v, now, false)
 		}
@@ -33,6 +36,20 @@ func (s *Service) dispatch(ctx context.Context) error {
 		case <-changed:
 		case <-tick.C:
 			clock = true
+		}
+	}
+}
+
+// markOutdated makes a plan due for each node whose share of a cap has shrunk.
+func (s *Service) markOutdated(v *state.View, now leader.Now) {
+	s.plans.mu.Lock()
+	nodes := s.plans.builder.Outdated(v, now)
+	s.plans.mu.Unlock()
+	for _, id := range nodes {
+		if ses := s.hub.session(id); ses != nil {
+			ses.mu.Lock()
+			ses.rules.MarkOutdated()
+			ses.mu.Unlock()
 		}
 	}
 }

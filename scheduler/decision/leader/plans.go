@@ -1,0 +1,64 @@
+package leader
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/nodeplan"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Plans builds node plans. It briefly caches the sites' outlook, so that a fleet that reconnects at
+// once does not evaluate every calendar for each node.
+type Plans struct {
+	outlook  *nodeplan.Outlook
+	cachedAt time.Duration // It uses the steady clock.
+	// shares holds those in each node's last plan.
+	shares map[workload.NodeID]nodeplan.Shares
+	// checked is the round's plan at the last check of the shares.
+	checked   uint64
+	checkedAt time.Duration
+}
+
+// outlookTTL is the maximum age of the cached outlook.
+const outlookTTL = time.Second
+
+// Plan returns the complete plan of a node.
+func (p *Plans) Plan(v *state.View, cluster string, id workload.NodeID, now Now) workload.NodePlan {
+	if p.outlook == nil || p.outlook.Edition != v.Edition() || now.Steady-p.cachedAt > outlookTTL {
+		p.outlook, p.cachedAt = nodeplan.NewOutlook(v, now.Market), now.Steady
+	}
+	if p.shares == nil {
+		p.shares = map[workload.NodeID]nodeplan.Shares{}
+	}
+	p.shares[id] = p.outlook.SharesOf(v.Nodes.At(id))
+	return nodeplan.For(v, p.outlook, cluster, id, now.Real)
+}
+
+// A check of the shares reads every device, and may send every node a plan. It therefore waits sharesEvery, or
+// sharesEveryDevice for each device if that is longer.
+const (
+	sharesEvery       = time.Second
+	sharesEveryDevice = 300 * time.Microsecond
+)
+
+// Outdated lists the nodes whose plans allow more of a cap than is left to them, as other work has started since.
+// Nodes that lose their leader would together draw more than the cap.
+func (p *Plans) Outdated(v *state.View, now Now) (nodes []workload.NodeID) {
+	wait := max(sharesEvery, time.Duration(v.Devices.Len())*sharesEveryDevice)
+	if v.Plan.ID == p.checked || now.Steady-p.checkedAt < wait {
+		return nil
+	}
+	p.checked, p.checkedAt = v.Plan.ID, now.Steady
+	p.outlook, p.cachedAt = nodeplan.NewOutlook(v, now.Market), now.Steady
+	for id, sent := range p.shares { // The result is sorted below.
+		if node := v.Nodes.Ref(id); node == nil {
+			delete(p.shares, id)
+		} else if p.outlook.SharesOf(*node).Tighter(sent, now.Market) {
+			nodes = append(nodes, id)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes
+}

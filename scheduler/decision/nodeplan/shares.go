@@ -1,0 +1,36 @@
+package nodeplan
+
+import (
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Shares say which part of its mining a node may keep under the caps above it. They depend on what the other nodes
+// do, so they can go out of date while the node's own orders stay.
+type Shares []share
+
+// SharesOf returns the shares of a node's site, hall and rack.
+func (o *Outlook) SharesOf(node state.Node) Shares {
+	shares := o.shares(zone{site: node.Site})
+	if node.Hall != "" {
+		shares = slices.Concat(shares, o.shares(zone{site: node.Site, hall: node.Hall}))
+	}
+	if rack, whole := o.rackOf(node); whole {
+		shares = slices.Concat(shares, o.shares(rack))
+	}
+	return shares
+}
+
+// Tighter reports whether some window begins with a smaller part than earlier shares have for that time.
+func (s Shares) Tighter(than Shares, now workload.Instant) bool {
+	for _, next := range s {
+		at := max(next.From, now)
+		covers := func(old share) bool { return old.From <= at && at < old.Until && old.part <= next.part }
+		if !slices.ContainsFunc(than, covers) {
+			return true
+		}
+	}
+	return false
+}
