@@ -1,4 +1,4 @@
-package whatif
+package faultsim
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -15,14 +16,14 @@ const guest = "kind: Tenant\nname: guest\n"
 
 // busyHall has twelve GPUs. Job 1 has four of them for good, and pays 2 USD/GPU-h. The others have
 // been mining for 20 minutes.
-func busyHall(t *testing.T) *world {
-	w := newWorld(t, guest)
+func busyHall(t *testing.T) hall {
+	w := newHall(t, guest)
 	for range 3 {
-		w.addNode("g1", 4)
+		w.addGPUs(g1)
 	}
 	w.settle()
 	w.submit(state.JobSubmitted{Spec: job(4, 2_000_000, 0)})
-	w.live(w.now.Add(20 * time.Minute))
+	w.live(w.wall().Add(20 * time.Minute))
 	return w
 }
 
@@ -37,7 +38,7 @@ func periods() []time.Duration {
 
 // wantBooks compares an answer with the difference between the books of two halls, of which one gets
 // the change.
-func wantBooks(t *testing.T, said workload.Money, until workload.Instant, change func(*world)) {
+func wantBooks(t *testing.T, said workload.Money, until workload.Instant, change func(hall)) {
 	t.Helper()
 	without, with := busyHall(t), busyHall(t)
 	change(with)
@@ -56,16 +57,16 @@ func TestTheTotalOfAnOrderIsThatOfTheBooks(t *testing.T) {
 		for name, watts := range map[string]int{"miners rest": 1500, "the job stops": 700} {
 			t.Run(fmt.Sprint(length, " ", name), func(t *testing.T) {
 				w := busyHall(t)
-				until := w.now.Add(length)
+				until := w.wall().Add(length)
 				order := fmt.Sprintf("kind: Override\nname: call\nscope: {site: north}\npower: {to: %dW}\nuntil: %s\nreason: a call\n", watts, instantText(until))
-				total := must(w.service.PriceChange(t.Context(), w.View(), w.change(order)))(t).Total
-				if total == nil || total.From != w.now || total.Until != until {
-					t.Fatalf("the total is %+v, want one from %d to %d", total, w.now, until)
+				total := orFatal(w.leader.whatIf.PriceChange(t.Context(), w.view(), w.change(order)))(t).Total
+				if total == nil || total.From != w.wall() || total.Until != until {
+					t.Fatalf("the total is %+v, want one from %d to %d", total, w.wall(), until)
 				}
 				if stops := watts < 1200; (len(total.Displaced) == 1) != stops {
 					t.Errorf("the order displaces %+v, want job 1: %t", total.Displaced, stops)
 				}
-				wantBooks(t, total.Amount, until, func(w *world) {
+				wantBooks(t, total.Amount, until, func(w hall) {
 					w.apply(order)
 					w.settle()
 				})
@@ -82,14 +83,14 @@ func TestAQuoteIsThatOfTheBooks(t *testing.T) {
 				c := state.JobSubmitted{Spec: job(gpus, 3_000_000, length)}
 				c.Spec.Tenant = "guest"
 				if name != "job" {
-					c.Spec.Reserve, c.Spec.NotBefore = true, w.now.Add(2*time.Hour)
-					c.Reserved = must(w.service.Reserve(t.Context(), w.View(), c.Spec))(t)
+					c.Spec.Reserve, c.Spec.NotBefore = true, w.wall().Add(2*time.Hour)
+					c.Reserved = orFatal(w.leader.whatIf.Reserve(t.Context(), w.view(), c.Spec))(t)
 				}
-				offer := must(w.service.QuoteJob(t.Context(), w.View(), c.Spec))(t).Offers[0]
+				offer := orFatal(w.leader.whatIf.QuoteJob(t.Context(), w.view(), c.Spec))(t).Offers[0]
 				if stops := gpus == 12; (len(offer.Displaced) == 1) != stops {
 					t.Errorf("the job displaces %+v, want job 1: %t", offer.Displaced, stops)
 				}
-				wantBooks(t, offer.Amount, max(c.Spec.NotBefore, w.now).Add(length), func(w *world) { w.submit(c) })
+				wantBooks(t, offer.Amount, max(c.Spec.NotBefore, w.wall()).Add(length), func(w hall) { w.submit(c) })
 			})
 		}
 	}
@@ -98,29 +99,29 @@ func TestAQuoteIsThatOfTheBooks(t *testing.T) {
 func TestAReservationPaysForTheJobThatItStops(t *testing.T) {
 	w := busyHall(t)
 	spec := job(12, 60_000, 8*time.Hour)
-	spec.Reserve, spec.NotBefore = true, w.now.Add(2*time.Hour)
-	lost := must(w.service.QuoteJob(t.Context(), w.View(), spec))(t).Offers[0].Displaced
+	spec.Reserve, spec.NotBefore = true, w.wall().Add(2*time.Hour)
+	lost := orFatal(w.leader.whatIf.QuoteJob(t.Context(), w.view(), spec))(t).Offers[0].Displaced
 	if len(lost) != 1 || lost[0].Job != 1 || lost[0].Millis != 32*workload.HourMillis || workload.Decimal(int64(lost[0].Pay), 2) != "64.00" {
 		t.Errorf("the window displaces %+v, want 32 GPU-hours and 64 USD of job 1", lost)
 	}
-	_, err := w.service.Reserve(t.Context(), w.View(), spec)
+	_, err := w.leader.whatIf.Reserve(t.Context(), w.view(), spec)
 	if workload.KindOf(err) != workload.Conflict {
 		t.Fatalf("a bid of 0.06 gets %v, want a conflict", err)
 	}
 	// The test reads the next step as a person would, and follows it.
 	named := regexp.MustCompile(`\d+\.\d+`).FindString(workload.NextOf(err))
-	spec.Value.Bid = workload.Rate(must(workload.ParseMicro(named))(t))
-	if _, err := w.service.Reserve(t.Context(), w.View(), spec); err != nil {
+	spec.Value.Bid = workload.Rate(orFatal(workload.ParseMicro(named))(t))
+	if _, err := w.leader.whatIf.Reserve(t.Context(), w.view(), spec); err != nil {
 		t.Errorf("the bid of %s gets %v, want the reservation", named, err)
 	}
 }
 
 func TestARentCountsTheWholeJobThatItStops(t *testing.T) {
-	w := newWorld(t)
-	w.addNode("g1", 4)
+	w := newHall(t)
+	w.addGPUs(g1)
 	w.settle()
 	w.submit(state.JobSubmitted{Spec: job(4, 2_000_000, 0)})
-	rents := must(w.service.Rents(t.Context(), w.View(), 3))(t)
+	rents := orFatal(w.leader.whatIf.Rents(t.Context(), w.view(), 3))(t)
 	if len(rents) != 1 || rents[0].Instead != "job" || rents[0].Price < 7_800_000 || rents[0].Price > 8_100_000 {
 		t.Errorf("the rents are %+v, want about 8 USD/h instead of the job", rents)
 	}
@@ -129,11 +130,11 @@ func TestARentCountsTheWholeJobThatItStops(t *testing.T) {
 func TestHarderTermsAvoidTheDearHours(t *testing.T) {
 	w := busyHall(t)
 	spec := job(2, 3_000_000, 8*time.Hour)
-	spec.Value.Priority, spec.Value.Deadline = workload.High, w.now.Add(11*time.Hour)
-	offers := must(w.service.QuoteJob(t.Context(), w.View(), spec))(t).Offers
+	spec.Value.Priority, spec.Value.Deadline = workload.High, w.wall().Add(11*time.Hour)
+	offers := orFatal(w.leader.whatIf.QuoteJob(t.Context(), w.view(), spec))(t).Offers
 	// A GPU-hour costs 0.025 USD of mining and 100 W at 0.03 USD/kWh. In the evening it costs 280 W at 0.30.
 	const cheap, dear = 28_000, 84_000
-	want := map[Terms]float64{First: 2 * (6*cheap + 2*dear), Pausing: 2 * 8 * cheap}
+	want := map[whatif.Terms]float64{whatif.First: 2 * (6*cheap + 2*dear), whatif.Pausing: 2 * 8 * cheap}
 	for _, o := range offers {
 		if math.Abs(float64(o.Amount)/want[o.Terms]-1) > 0.02 {
 			t.Errorf("%s costs %d, want %.0f", o.Terms, o.Amount, want[o.Terms])

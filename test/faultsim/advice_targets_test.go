@@ -1,4 +1,4 @@
-package whatif
+package faultsim
 
 import (
 	"fmt"
@@ -6,32 +6,33 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/scheduler/parts/policy/change"
+	"github.com/sluice-project/sluice/scheduler/parts/whatif"
 	"github.com/sluice-project/sluice/workload"
 )
 
 const aiTarget = "kind: Target\nname: ai\nmeasure: devices\nof: owned\nuse: training\n"
 
-func (w *world) compare(a Assumptions, documents ...string) []Variant {
+func (w hall) compare(a whatif.Assumptions, documents ...string) []whatif.Variant {
 	w.t.Helper()
-	changes := []change.Change{{After: w.View().Policy}}
+	changes := []change.Change{{After: w.view().Policy}}
 	for _, text := range documents {
 		changes = append(changes, w.change(text))
 	}
 	a.CoinFactor = workload.One
-	return must(w.service.Compare(w.t.Context(), w.View(), changes, a))(w.t).Variants
+	return orFatal(w.leader.whatIf.Compare(w.t.Context(), w.view(), changes, a))(w.t).Variants
 }
 
 func TestAComparisonSaysWhetherATargetIsReached(t *testing.T) {
 	w := busyHall(t)
 	for _, c := range []struct {
-		demand      Demand
+		demand      whatif.Demand
 		share       workload.PPM
 		missedHours int64
 	}{
-		{Demand{}, 333_333, 24},
-		{Demand{GPUHoursPerDay: 5 * 24, Bid: 1_500_000}, 750_000, 0},
+		{whatif.Demand{}, 333_333, 24},
+		{whatif.Demand{GPUHoursPerDay: 5 * 24, Bid: 1_500_000}, 750_000, 0},
 	} {
-		got := w.compare(Assumptions{Days: 1, Demand: c.demand}, aiTarget+"min: 70%")[1]
+		got := w.compare(whatif.Assumptions{Days: 1, Demand: c.demand}, aiTarget+"min: 70%")[1]
 		if len(got.Targets) != 1 || got.Targets[0].Mean != c.share || got.Targets[0].Missed != c.missedHours*workload.HourMillis {
 			t.Errorf("with %+v the target has %+v, want a share of %d and %d missed hours", c.demand, got.Targets, c.share, c.missedHours)
 		}
@@ -41,9 +42,9 @@ func TestAComparisonSaysWhetherATargetIsReached(t *testing.T) {
 func TestSupposedDemandIsServedAsFarAsGPUsAreFree(t *testing.T) {
 	w := busyHall(t)
 	for asked, want := range map[int64]int64{5: 5, 100: 100, 5000: 8 * 24} {
-		changes := []change.Change{{After: w.View().Policy}, {After: w.View().Policy}}
-		a := Assumptions{Days: 2, CoinFactor: workload.One, Demand: Demand{GPUHoursPerDay: asked, Bid: 1_500_000}, DemandIsChange: true}
-		got := must(w.service.Compare(t.Context(), w.View(), changes, a))(t).Variants
+		changes := []change.Change{{After: w.view().Policy}, {After: w.view().Policy}}
+		a := whatif.Assumptions{Days: 2, CoinFactor: workload.One, Demand: whatif.Demand{GPUHoursPerDay: asked, Bid: 1_500_000}, DemandIsChange: true}
+		got := orFatal(w.leader.whatIf.Compare(t.Context(), w.view(), changes, a))(t).Variants
 		if got[0].Served != 0 || got[1].Served != 2*want*workload.HourMillis {
 			t.Errorf("%d GPU-hours a day get %d ms, and %d in the baseline; want %d hours a day, and none", asked, got[1].Served, got[0].Served, want)
 		}
@@ -51,8 +52,8 @@ func TestSupposedDemandIsServedAsFarAsGPUsAreFree(t *testing.T) {
 }
 
 func TestAPathHasATotalAndAShare(t *testing.T) {
-	w := newWorld(t)
-	w.addNode("g1", 4)
+	w := newHall(t)
+	w.addGPUs(g1)
 	w.settle()
 	// These jobs pay less than mining, so each GPU that the target asks for has a cost.
 	for range 3 {
@@ -60,7 +61,7 @@ func TestAPathHasATotalAndAShare(t *testing.T) {
 	}
 	for lastDay, sampled := range map[string]bool{"2026-01-19": false, "2026-03-15": true} {
 		path := aiTarget + fmt.Sprintf("glide: [{date: 2026-01-16, min: 10%%}, {date: %s, min: 100%%}]", lastDay)
-		total := must(w.service.PriceChange(t.Context(), w.View(), w.change(path)))(t).Total
+		total := orFatal(w.leader.whatIf.PriceChange(t.Context(), w.view(), w.change(path)))(t).Total
 		if total == nil || !total.Path || (total.SampledDays > 0) != sampled || len(total.Targets) != 1 {
 			t.Fatalf("the path to %s has the total %+v, want one with a target, sampled: %t", lastDay, total, sampled)
 		}
@@ -70,7 +71,7 @@ func TestAPathHasATotalAndAShare(t *testing.T) {
 		if sampled && *adviceCount < fullCampaign {
 			continue
 		}
-		days := w.compare(Assumptions{Days: int64(total.Until-total.From) / dayMillis}, path)
+		days := w.compare(whatif.Assumptions{Days: int64(total.Until-total.From) / (24 * workload.HourMillis)}, path)
 		want := days[0].Today.Totals().Net() - days[1].Today.Totals().Net()
 		for i, day := range days[0].Days {
 			want += day.Totals().Net() - days[1].Days[i].Totals().Net()
@@ -78,26 +79,6 @@ func TestAPathHasATotalAndAShare(t *testing.T) {
 		t.Logf("the path to %s: said %d, day by day %d", lastDay, total.Amount, want)
 		if want <= 0 || math.Abs(float64(total.Amount)/float64(want)-1) > 0.05 {
 			t.Errorf("the path to %s costs %d, want %d as day by day", lastDay, total.Amount, want)
-		}
-	}
-}
-
-func TestOnlyAChangeThatEndsHasATotal(t *testing.T) {
-	w := busyHall(t)
-	const ban = "kind: Calendar\nname: ban\nforbids: [mine]\nwindow: {hours: \"13:00-15:00\"}\n"
-	for documents, ends := range map[string]string{
-		ban:                             "",
-		ban + "until: 2026-01-17":       "2026-01-17T15:00:00Z",
-		ban + "dates: [\"2026-01-20\"]": "2026-01-20T15:00:00Z",
-		ban + "until: 2026-01-17\n---\n" + aiTarget + "min: 10%": "",
-		aiTarget + "min: 10%\nuntil: 2026-01-16":                 "2026-01-17T00:00:00Z",
-	} {
-		got := ""
-		if term, ok := effectPeriodOf(w.View().Policy, w.change(documents), w.now); ok {
-			got = instantText(term.ends)
-		}
-		if got != ends {
-			t.Errorf("%s\nends at %q, want %q", documents, got, ends)
 		}
 	}
 }

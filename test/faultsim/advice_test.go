@@ -1,4 +1,4 @@
-package whatif
+package faultsim
 
 import (
 	"flag"
@@ -21,15 +21,15 @@ var (
 	adviceSeed  = flag.Uint64("advice-seed", 1, "the seed of the first cluster")
 )
 
-func pick[T any](random *rand.Rand, from ...T) T { return from[random.IntN(len(from))] }
+func anyOf[T any](random *rand.Rand, from ...T) T { return from[random.IntN(len(from))] }
 
-func (w *world) submitSpec(spec workload.Spec) state.Job {
+func (w hall) submitSpec(spec workload.Spec) state.Job {
 	w.t.Helper()
 	return w.submit(state.JobSubmitted{Spec: spec})
 }
 
 // resubmit cancels a job, and submits it again with a change.
-func (w *world) resubmit(id workload.JobID, change func(*workload.Spec)) state.Job {
+func (w hall) resubmit(id workload.JobID, change func(*workload.Spec)) state.Job {
 	w.t.Helper()
 	spec := w.state.Jobs.At(id).Spec
 	change(&spec)
@@ -37,18 +37,18 @@ func (w *world) resubmit(id workload.JobID, change func(*workload.Spec)) state.J
 	return w.submitSpec(spec)
 }
 
-func (w *world) jobsIn(phase workload.Phase) []workload.JobID {
+func (w hall) jobsIn(phase workload.Phase) []workload.JobID {
 	return slices.DeleteFunc(w.state.JobIDs(), func(id workload.JobID) bool { return w.state.Jobs.At(id).Phase != phase })
 }
 
 // stopped returns those of some jobs that no longer run.
-func (w *world) stopped(jobs []workload.JobID) []workload.JobID {
+func (w hall) stopped(jobs []workload.JobID) []workload.JobID {
 	return slices.DeleteFunc(slices.Clone(jobs), func(id workload.JobID) bool { return len(w.devicesOf(id)) > 0 })
 }
 
 func drawJob(random *rand.Rand) workload.Spec {
-	spec := job(pick(random, 1, 1, 2, 3, 4, 4), pick[workload.Rate](random, 5_000, 20_000, 27_000, 50_000, 300_000, 2_000_000), pick(random, 40*time.Minute, 3*time.Hour))
-	spec.Tenant = pick[workload.TenantName](random, "default", "default", "guest")
+	spec := job(anyOf(random, 1, 1, 2, 3, 4, 4), anyOf[workload.Rate](random, 5_000, 20_000, 27_000, 50_000, 300_000, 2_000_000), anyOf(random, 40*time.Minute, 3*time.Hour))
+	spec.Tenant = anyOf[workload.TenantName](random, "default", "default", "guest")
 	if random.IntN(3) == 0 {
 		spec.Gang.PerNode = spec.Gang.GPUs
 	}
@@ -58,42 +58,39 @@ func drawJob(random *rand.Rand) workload.Spec {
 	return spec
 }
 
-// drawWorld builds the same cluster for the same seed. The generator goes on to draw the question.
-func drawWorld(t *testing.T, seed uint64) (*world, *rand.Rand) {
+// drawHall builds the same cluster for the same seed. The generator goes on to draw the question.
+func drawHall(t *testing.T, seed uint64) (hall, *rand.Rand) {
 	random := rand.New(rand.NewPCG(seed, 0))
-	w := newWorld(t, guest+pick(random, "", "", "borrow: 4 GPU", "guarantee: 2 GPU\nborrow: 4 GPU"))
+	w := newHall(t, guest+anyOf(random, "", "", "borrow: 4 GPU", "guarantee: 2 GPU\nborrow: 4 GPU"))
 	for range 1 + random.IntN(3) {
-		w.addNode(pick[workload.ModelName](random, "g1", "g1", "g2"), 4)
+		w.addGPUs(anyOf(random, g1, g1, g2))
 	}
 	switch random.IntN(6) {
 	case 0, 1:
-		w.apply(fmt.Sprintf("kind: Override\nname: cap\nscope: {site: north}\npower: {to: %dW}\nreason: a cap\n", pick(random, 800, 1100, 2000)))
+		w.apply(fmt.Sprintf("kind: Override\nname: cap\nscope: {site: north}\npower: {to: %dW}\nreason: a cap\n", anyOf(random, 800, 1100, 2000)))
 	case 2:
-		w.apply(aiTarget + pick(random, "min: 40%", "max: 50%"))
+		w.apply(aiTarget + anyOf(random, "min: 40%", "max: 50%"))
 	}
-	w.now = w.now.Add(pick(random, 0, 0, 6*time.Hour))
-	w.settle()
+	w.wait(anyOf(random, 0, 0, 6*time.Hour))
 	for range random.IntN(5) {
 		w.submitSpec(drawJob(random))
-		w.now = w.now.Add(pick(random, time.Second, time.Second, 4*time.Minute))
-		w.settle()
+		w.wait(anyOf(random, time.Second, time.Second, 4*time.Minute))
 	}
-	w.now = w.now.Add(pick(random, time.Second, 12*time.Minute))
-	w.settle()
+	w.wait(anyOf(random, time.Second, 12*time.Minute))
 	return w, random
 }
 
 // An adviser asks one question, does what the answer says, and compares. It returns the kind of the
 // advice, or "" if it got none.
-type adviser func(w *world, random *rand.Rand) string
+type adviser func(w hall, random *rand.Rand) string
 
-func followJobAdvice(w *world, random *rand.Rand) string {
+func followJobAdvice(w hall, random *rand.Rand) string {
 	queued, running := w.jobsIn(workload.Queued), w.jobsIn(workload.Active)
 	if len(queued) == 0 {
 		return ""
 	}
-	id := pick(random, queued...)
-	switch x := w.last.ExplainJob(id); {
+	id := anyOf(random, queued...)
+	switch x := w.leader.lastRound.ExplainJob(id); {
 	case x.FewerGPUs > 0:
 		if j := w.resubmit(id, func(s *workload.Spec) { s.Gang.GPUs = int(x.FewerGPUs) }); j.Phase != workload.Active {
 			w.t.Errorf("with %d GPUs the job waits (%s), want it to start", x.FewerGPUs, j.Reason.Sentence("USD"))
@@ -102,7 +99,7 @@ func followJobAdvice(w *world, random *rand.Rand) string {
 	case !x.Tried:
 		return ""
 	case x.BreakEvenBid < 0:
-		bid := pick[workload.Rate](random, 250_000, 7_000_000, 900_000_000)
+		bid := anyOf[workload.Rate](random, 250_000, 7_000_000, 900_000_000)
 		if j := w.resubmit(id, func(s *workload.Spec) { s.Value.Bid = max(bid, s.Value.Bid) }); j.Phase == workload.Active {
 			w.t.Errorf("a bid of %d starts the job, want it to wait at any bid: %+v", bid, x)
 		}
@@ -120,15 +117,15 @@ func followJobAdvice(w *world, random *rand.Rand) string {
 }
 
 // interrupted returns those of some jobs that were stopped at this instant, even if they run again.
-func (w *world) interrupted(jobs []workload.JobID) []workload.JobID {
+func (w hall) interrupted(jobs []workload.JobID) []workload.JobID {
 	return slices.DeleteFunc(slices.Clone(jobs), func(id workload.JobID) bool {
-		return !slices.ContainsFunc(w.state.Jobs.At(id).Attempts, func(a state.Attempt) bool { return a.Ended == w.now })
+		return !slices.ContainsFunc(w.state.Jobs.At(id).Attempts, func(a state.Attempt) bool { return a.Ended == w.wall() })
 	})
 }
 
-func followDeviceAdvice(w *world, random *rand.Rand) string {
-	device := pick(random, w.state.DeviceIDs()...)
-	for _, alt := range must(w.last.ExplainDevice(device))(w.t).Alternatives {
+func followDeviceAdvice(w hall, random *rand.Rand) string {
+	device := anyOf(random, w.state.DeviceIDs()...)
+	for _, alt := range orFatal(w.leader.lastRound.ExplainDevice(device))(w.t).Alternatives {
 		i := slices.IndexFunc(alt.Reason.Figures, func(f workload.Figure) bool { return f.Name == "would start at" })
 		if i < 0 {
 			continue
@@ -143,9 +140,9 @@ func followDeviceAdvice(w *world, random *rand.Rand) string {
 	return ""
 }
 
-func followJobPreview(w *world, random *rand.Rand) string {
+func followJobPreview(w hall, random *rand.Rand) string {
 	spec, running := drawJob(random), w.jobsIn(workload.Active)
-	trial := must(w.service.TryJob(w.t.Context(), w.View(), spec))(w.t)
+	trial := orFatal(w.leader.whatIf.TryJob(w.t.Context(), w.view(), spec))(w.t)
 	got := w.devicesOf(w.submitSpec(spec).ID)
 	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(trial.Devices))) {
 		w.t.Errorf("the job gets %v, want %v as in its preview", got, trial.Devices)
@@ -156,10 +153,10 @@ func followJobPreview(w *world, random *rand.Rand) string {
 	return "preview of a job"
 }
 
-func followQuotedStart(w *world, random *rand.Rand) string {
+func followQuotedStart(w hall, random *rand.Rand) string {
 	spec := drawJob(random)
-	spec.Value.Priority, spec.Value.Deadline = workload.High, w.now.Add(8*time.Hour)
-	quote, err := w.service.QuoteJob(w.t.Context(), w.View(), spec)
+	spec.Value.Priority, spec.Value.Deadline = workload.High, w.wall().Add(8*time.Hour)
+	quote, err := w.leader.whatIf.QuoteJob(w.t.Context(), w.view(), spec)
 	if err != nil || quote.StartsBy == 0 {
 		return "" // No devices could take the job, or its start is unknown.
 	}
@@ -171,27 +168,27 @@ func followQuotedStart(w *world, random *rand.Rand) string {
 	return "quoted start"
 }
 
-func followExpectedStart(w *world, random *rand.Rand) string {
+func followExpectedStart(w hall, random *rand.Rand) string {
 	queued := w.jobsIn(workload.Queued)
-	expected := must(w.service.Expect(w.t.Context(), w.View(), queued))(w.t)
+	expected := orFatal(w.leader.whatIf.Expect(w.t.Context(), w.view(), queued))(w.t)
 	if len(expected) == 0 {
 		return ""
 	}
-	id := pick(random, slices.Sorted(maps.Keys(expected))...)
+	id := anyOf(random, slices.Sorted(maps.Keys(expected))...)
 	before := len(w.state.Jobs.At(id).Attempts)
 	w.live(expected[id].Start.Add(time.Second))
 	if j := w.state.Jobs.At(id); len(j.Attempts) == before {
-		w.t.Errorf("at %s job %d still waits (%s), want it to have started", instantText(w.now), id, j.Reason.Sentence("USD"))
+		w.t.Errorf("at %s job %d still waits (%s), want it to have started", instantText(w.wall()), id, j.Reason.Sentence("USD"))
 	}
 	return "expected start"
 }
 
-func followOrderPreview(w *world, random *rand.Rand) string {
-	until := w.now.Add(15 * time.Minute)
-	order := fmt.Sprintf("kind: Override\nname: call\nscope: {node: n1}\n%s\nuntil: %s\nreason: a call\n", pick(random, "use: park", "use: mine", "power: {to: 500W}"), instantText(until))
+func followOrderPreview(w hall, random *rand.Rand) string {
+	until := w.wall().Add(15 * time.Minute)
+	order := fmt.Sprintf("kind: Override\nname: call\nscope: {node: n1}\n%s\nuntil: %s\nreason: a call\n", anyOf(random, "use: park", "use: mine", "power: {to: 500W}"), instantText(until))
 	c, running := w.change(order), w.jobsIn(workload.Active)
 	var named []workload.JobID
-	for _, d := range must(w.service.PriceChange(w.t.Context(), w.View(), c))(w.t).Total.Displaced {
+	for _, d := range orFatal(w.leader.whatIf.PriceChange(w.t.Context(), w.view(), c))(w.t).Total.Displaced {
 		named = append(named, d.Job)
 	}
 	w.apply(order)
@@ -218,7 +215,7 @@ func followOrderPreview(w *world, random *rand.Rand) string {
 // followAdvice draws a seed's cluster, and follows the kind of advice whose turn it is.
 func followAdvice(t *testing.T, seed uint64) string {
 	advisers := []adviser{followJobAdvice, followDeviceAdvice, followJobAdvice, followJobPreview, followDeviceAdvice, followJobAdvice, followOrderPreview, followQuotedStart, followExpectedStart}
-	return advisers[seed%uint64(len(advisers))](drawWorld(t, seed))
+	return advisers[seed%uint64(len(advisers))](drawHall(t, seed))
 }
 
 // TestAdviceCoversTheRoundsAfterAStart keeps clusters in which a second round changes the outcome.
