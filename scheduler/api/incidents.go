@@ -62,6 +62,9 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 			}
 		}
 		for _, m := range r.MissedFloors() {
+			if !slices.Contains(planner.Floors(v.Policy, m.Site, now), m.Floor) {
+				continue // In a freeze the last round outlives its floors.
+			}
 			facts.Missed = append(facts.Missed, incident.Target{Kind: config.KindCalendar, Name: m.Calendar, Code: string(workload.CodeFloor), Cost: incident.Unpriced,
 				Text: "is missed: " + scopeText(&config.Scope{Site: m.Site, Hall: m.Hall}) + " draws " + workload.FormatWatts(m.Watts) + " of at least " + workload.FormatWatts(m.Power) + ", as " + m.Why})
 		}

@@ -36,3 +36,18 @@ func TestAGridCallInAFreeze(t *testing.T) {
 	s.order(freeze, nil)
 	wantMiners("after the thaw", 400*time.Second, 6)
 }
+
+func TestAMissedFloorEndsInAFreeze(t *testing.T) {
+	s := newScenario(t, 1)
+	s.addNode("n1", s.north("cap: 1MW"), "", g1.simulated())
+	s.write(`{kind: Calendar, name: heat, site: north, floor: {power: 5kW}, window: {hours: "12:00-12:02"}}`)
+	s.start()
+	s.playUntil(30 * time.Second)
+	s.order(freeze, &config.Override{Freeze: true, Reason: "an inspection"})
+	for _, want := range []int{1, 0} {
+		s.playFor(time.Minute)
+		if got := s.leader.operator.Incidents(asAdmin); len(got) != want {
+			t.Errorf("at %s: got the incidents %+v, want %d", s.now, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package faultsim
 import (
 	"math/rand/v2"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config/configtest"
@@ -100,7 +101,8 @@ func (w *world) play() {
 }
 
 func (w *world) atRest() bool {
-	return w.calm && w.now-w.seen.lastChange > quiet && len(w.doubts) == 0
+	reports := func(n *node) bool { return len(n.control.Journal) > 0 }
+	return w.calm && w.now-w.seen.lastChange > quiet && len(w.doubts) == 0 && !slices.ContainsFunc(w.nodes, reports)
 }
 
 // close ends the leader's tasks and removes the price files.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -53,5 +54,20 @@ func TestATrialThatWaitsNamesTheDemandCharge(t *testing.T) {
 	s.playUntil(time.Minute)
 	if got := gpu.record().Reason; got.Code != workload.CodePeak {
 		t.Errorf("got %s: %s; want %s", got.Code, got.Sentence("USD"), workload.CodePeak)
+	}
+}
+
+// The GPUs have never rested, so nobody knows their draw at rest when the call comes.
+func TestAFirstCallLeavesRoomForRestingDevices(t *testing.T) {
+	s := newScenario(t, 1)
+	s.write(realMiners)
+	north := s.north("cap: 1MW")
+	s.addNode("n1", north, "", g3.times(8)...)
+	s.start()
+	s.playUntil(10 * time.Minute)
+	s.order("call", &config.Override{Scope: &config.Scope{Site: "north"}, Power: &config.PowerTo{To: 880}, Reason: "a call"})
+	s.playFor(notice)
+	if got := s.drawOf(north, ""); got > 880 || s.miners() == 0 {
+		t.Errorf("got %.0f W and %d miners, want some miners within 880 W", got, s.miners())
 	}
 }

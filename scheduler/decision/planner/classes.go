@@ -171,7 +171,7 @@ func findings(sites *sites, zs *zones, as *excluded) []finding {
 				last = new(k)
 			}
 			dwells := sites.dwells(d) && !menus.remeasured(sites.refs[at], menu)
-			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.excessWatts(d) + sites.nodeIdle(sites.refs[at]), dwells: dwells}
+			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.excessWatts(d) + sites.nodeIdle(sites.refs[at]) + menus.unknownRest(sites.refs[at]), dwells: dwells}
 		}
 	})
 	return out

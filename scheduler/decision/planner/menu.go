@@ -92,6 +92,26 @@ func optionsKey(options []market.Option, rating market.Rating) string {
 // rate rates a device under the board's policy.
 func (b *base) rate(d state.Device) state.Rating { return b.View.Rate(b.Policy.Set, &d) }
 
+// ratingOf is rate for a whole fleet.
+func (m *menus) ratingOf(d *state.Device) state.Rating {
+	if m.rater == nil {
+		m.rater = m.View.Rater(m.Policy.Set)
+	}
+	return m.rater.Rate(d)
+}
+
+// unknownRest returns what a cap must leave for a parked device whose draw at rest is yet to be measured.
+func (m *menus) unknownRest(d *state.Device) int64 {
+	if d.Assigned.Kind != workload.Parked || d.Sim {
+		return 0
+	}
+	rating := m.ratingOf(d)
+	if rating.Profile != nil || !rating.Learns() || rating.RestMeasured() || d.Reason.Code == workload.CodeNew {
+		return 0
+	}
+	return rating.AtMeter(d.Kind.RestWatts())
+}
+
 // remeasured reports whether a measurement contradicts the figures by which a device was assigned to mine. Its
 // dwell then ends, as a dwell guards only against price changes.
 func (m *menus) remeasured(d *state.Device, menu *menu) bool {
@@ -110,10 +130,7 @@ func (m *menus) differsFromOrder(d *state.Device, menu *menu) bool {
 	if !offered || !m.View.Has(state.FeatureReadings) {
 		return false
 	}
-	if m.rater == nil {
-		m.rater = m.View.Rater(m.Policy.Set)
-	}
-	rating := m.rater.Rate(d)
+	rating := m.ratingOf(d)
 	o = rating.Measure(o)
 	return o.HashrateMeasured && (o.Hash != d.Work.Hash || rating.AtMeter(o.Watts) != d.Work.Watts)
 }

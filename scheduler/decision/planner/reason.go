@@ -148,12 +148,8 @@ func (r *Round) whyParked(k reasonKey, other decide.Use, otherNet workload.Rate)
 	}
 	figures := []workload.Figure{workload.FigBest.Of(b.mining.nameOf(other)), workload.FigWouldNet.Of(otherNet)}
 	why := r.whyLimited(ci, other.Index, true, figures...)
-	if why.Code == workload.CodeHeld { // A price on power may take what the start leaves of the gain.
-		cell := b.Problem.Mining[other.Index]
-		start := workload.Rate(workload.MulDiv(cell.EnterMicro, 60, cell.HorizonMinutes, workload.Up))
-		if priced, ok := r.dearer(ci, more, max(gain-start, 1), figures...); ok {
-			why = priced
-		}
+	if why.Code == workload.CodeHeld {
+		why = r.whyNotStarted(ci, other.Index, gain, why)
 	}
 	if k.capped && why.Code != workload.CodeCap { // there is room by now, but it shall be known by what stopped it, see parkedByPrice
 		if why = workload.Why(workload.CodeCap, figures...); k.cap != "" {
@@ -184,10 +180,15 @@ func (r *Round) dearer(ci int, more int64, gain workload.Rate, figures ...worklo
 // fullZone is the zone above a class that has no room for one more device at work, or None. A zone
 // that a calendar or an order lowers goes first, and by names that document.
 func (r *Round) fullZone(ci int) (full int, by string) {
+	return r.zoneWithout(ci, r.Board.headroomStep(ci))
+}
+
+// zoneWithout is fullZone for a given number of watts.
+func (r *Round) zoneWithout(ci int, watts int64) (full int, by string) {
 	b := r.Board
 	full = decide.None
 	for z := b.inventory.classes[ci].key.zone; z != decide.None; z = b.Problem.Zones[z].Parent {
-		if limit := b.Problem.Zones[z].CapW; limit < 0 || r.draw[z]+b.headroomStep(ci) <= limit {
+		if limit := b.Problem.Zones[z].CapW; limit < 0 || r.draw[z]+watts <= limit {
 			continue
 		}
 		if by = b.lowers(z, ci); by != "" {
@@ -235,16 +236,7 @@ func tellsOtherwise(recorded, why workload.Reason) bool {
 func (r *Round) whyLimited(ci, cell int, works bool, figures ...workload.Figure) workload.Reason {
 	b := r.Board
 	if z, by := r.fullZone(ci); works && z != decide.None {
-		if limit := b.zones.list[z].capW; limit >= 0 && b.Problem.Zones[z].CapW == b.headroom.capW[z] {
-			figures = append(figures, workload.FigCapOf(b.zones.name(z)).Of(limit))
-		}
-		if b.headroom.spare[z] > 0 {
-			figures = append(figures, workload.FigKeptFreeForMinersThatMayNotObey.Of(b.headroom.spare[z]))
-		}
-		if by != "" {
-			figures = append(figures, workload.FigLoweredBy.Of(by))
-		}
-		return workload.Why(workload.CodeCap, figures...)
+		return b.whyFull(z, by, figures)
 	}
 	if row := r.decidingRow(ci, cell, works); row != decide.None {
 		name := workload.FigRule.Of(b.rowText(row))
@@ -254,6 +246,20 @@ func (r *Round) whyLimited(ci, cell int, works bool, figures ...workload.Figure)
 		return workload.Why(workload.CodeTarget, append(figures, name)...)
 	}
 	return workload.Why(workload.CodeHeld, figures...)
+}
+
+// whyFull is the reason of a device for which a zone has no room.
+func (b *Board) whyFull(z int, by string, figures []workload.Figure) workload.Reason {
+	if limit := b.zones.list[z].capW; limit >= 0 && b.Problem.Zones[z].CapW == b.headroom.capW[z] {
+		figures = append(figures, workload.FigCapOf(b.zones.name(z)).Of(limit))
+	}
+	if b.headroom.spare[z] > 0 {
+		figures = append(figures, workload.FigKeptFreeForMinersThatMayNotObey.Of(b.headroom.spare[z]))
+	}
+	if by != "" {
+		figures = append(figures, workload.FigLoweredBy.Of(by))
+	}
+	return workload.Why(workload.CodeCap, figures...)
 }
 
 // headroomStep is the least that one more working device of a class would add.

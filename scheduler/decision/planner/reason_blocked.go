@@ -85,3 +85,19 @@ func (b *Board) whyNoPower(zone, f int) workload.Reason {
 	}
 	return b.whyCapped(zone, b.offering.offers[f])
 }
+
+// whyNotStarted refines the reason of a resting device that no rule seems to hold back. A cap may have room only for
+// an option that does not pay, and a price on power may take what the start leaves of the gain.
+func (r *Round) whyNotStarted(ci, cell int, gain workload.Rate, held workload.Reason) workload.Reason {
+	b := r.Board
+	m := b.Problem.Mining[cell]
+	more := m.WattsMeter - b.inventory.classes[ci].idle.Watts
+	start := workload.Rate(workload.MulDiv(m.EnterMicro, 60, max(m.HorizonMinutes, 1), workload.Up))
+	if why, priced := r.dearer(ci, more, max(gain-start, 1), held.Figures...); priced {
+		return why
+	}
+	if z, by := r.zoneWithout(ci, more); z != decide.None {
+		return b.whyFull(z, by, held.Figures)
+	}
+	return held
+}
