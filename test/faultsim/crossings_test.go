@@ -69,6 +69,24 @@ func TestNodesKeepACallWithoutALeader(t *testing.T) {
 	}
 }
 
+func TestACallStopsAJobOnADrainingNode(t *testing.T) {
+	s := newScenario(t, 1)
+	north := s.north("cap: 1MW")
+	s.write(`{kind: Calendar, name: call, site: north, reduce: {to: 400W}, window: {hours: "12:05-13:00"}}`)
+	s.addNode("n1", north, "", g1.simulated().times(2)...)
+	s.start()
+	s.playFor(time.Minute)
+	for _, bid := range []workload.Rate{2 * payingBid, payingBid} {
+		s.do(state.Command{Submit: &state.JobSubmitted{Spec: trainingJob(1, bid)}})
+	}
+	s.playFor(time.Minute)
+	s.do(state.Command{Drain: &state.NodesDrained{Nodes: []workload.NodeID{"n1"}, Reason: "fans"}})
+	s.wantFirstAttemptAfter(3 * time.Minute)
+	if got := s.drawOf(north, ""); got > 400 {
+		t.Errorf("as the call begins: got %.0f W, want at most 400", got)
+	}
+}
+
 func TestAGangTakesGPUsOnWhichAPoolFails(t *testing.T) {
 	s := newScenario(t, 1)
 	north := s.north("cap: 1MW")

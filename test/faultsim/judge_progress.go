@@ -214,7 +214,10 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 	gpus := j.Spec.Gang.GPUs
 	switch j.Reason.Code {
 	case workload.CodeCap, workload.CodePrice: // Under a cap, jobs bid for power.
-		return !slices.ContainsFunc(room, func(n *node) bool { return !w.lacksPower(n, float64(gpus)*n.machines[0].train) })
+		capped := func(n *node) bool { return w.lacksPower(n, float64(gpus)*n.machines[0].train) }
+		powered := slices.DeleteFunc(slices.Clone(room), capped)
+		mayBeBound := len(j.Attempts) > 0 // Its checkpoint may lie under the cap.
+		return len(powered) == 0 || mayBeBound && slices.ContainsFunc(w.nodes, capped)
 	case workload.CodeQuota:
 		limit, limited := w.quotas[j.Spec.Tenant]
 		return limited && (w.gpusOf(j.Spec.Tenant)+gpus > limit || w.recent(nodeFault, judgeEvery))

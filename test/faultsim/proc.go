@@ -18,7 +18,7 @@ type proc struct {
 	live     bool           // spawned; before, its start is under way
 	deadline time.Duration  // boot clock
 	epoch    workload.Epoch // as its shim knows it
-	watches int // only the newest watch of the lease counts
+	watches  int            // only the newest watch of the lease counts
 	stopping bool
 	halt     func() // a stop that waits for the start to finish
 	deaf     bool   // takes no notice of signals

@@ -37,7 +37,7 @@ type setup struct {
 	pools    map[workload.PoolName]*pool
 	programs map[string]*program
 	limits   []*limit
-	target  *target
+	target   *target
 	services []*service
 	quotas   map[workload.TenantName]int // It has the most GPUs of each tenant that has a limit.
 	// lifetime returns how long a process runs by itself, or 0 if it runs until it is stopped.

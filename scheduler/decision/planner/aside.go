@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"maps"
+
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -30,12 +32,15 @@ type excluded struct {
 	outside map[workload.TenantName]int64 // devices of jobs that stand aside
 }
 
-// newExcluded looks at devices one by one, then at the caps above frozen ones, then at gangs.
+// newExcluded looks at devices one by one, then at gangs, then at the caps above all that it has set aside.
 func newExcluded(in *base, s *sites, zs *zones) *excluded {
 	as := &excluded{base: in, sites: s, zones: zs, asFound: map[workload.DeviceID]bool{}, menus: &menus{base: in}}
 	as.setAside()
-	as.yieldToCaps()
 	as.setAsideGangs()
+	if as.yieldToCaps() { // Some gangs end after all.
+		maps.DeleteFunc(as.fixed, func(id workload.DeviceID, _ workload.Reason) bool { return as.mates[id] })
+		as.setAsideGangs()
+	}
 	return as
 }
 

@@ -13,7 +13,10 @@ import (
 func TestOnlyAChangeThatEndsHasATotal(t *testing.T) {
 	const aiTarget = "kind: Target\nname: ai\nmeasure: devices\nof: owned\nuse: training\n"
 	now := workload.InstantOf(time.Date(2026, 1, 15, 12, 31, 0, 0, time.UTC))
-	site, _ := config.Parse("site.yaml", []byte("{kind: Site, name: north, zone: UTC}"))
+	site, err := config.Parse("site.yaml", []byte("{kind: Site, name: north, zone: UTC, power: {cap: 1MW}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	s := state.New()
 	s.Apply(1, state.Command{At: now, Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	s.Apply(2, state.Command{At: now, Policy: &state.PolicyChanged{Revision: 1, Documents: config.NewSet(site...)}})

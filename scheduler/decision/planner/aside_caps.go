@@ -1,0 +1,131 @@
+package planner
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// stoppable is work outside the decision that a cap can stop: a miner, or a whole job.
+type stoppable struct {
+	devices []workload.DeviceID
+	job     workload.JobID
+	worth   workload.Rate
+	frees   int64 // frees is in watts.
+}
+
+// yieldToCaps forces the fixed devices to rest if stopping all others cannot keep a cap. Miners go
+// before jobs, and the lowest revenue per watt goes first. It reports whether it stopped any.
+func (as *excluded) yieldToCaps() (stopped bool) {
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(as.fixed)), as.canYield) {
+		return false
+	}
+	must := make([]int64, len(as.zones.list)) // It holds each zone's minimum draw.
+	add := func(zone int, watts int64) {
+		for z := zone; z != decide.None; z = as.zones.parent[z] {
+			must[z] += watts
+		}
+	}
+	for _, id := range as.ids {
+		d := as.View.Devices.At(id)
+		if as.has(id) {
+			add(as.zones.of(d), as.draw(id))
+		} else {
+			add(as.zones.of(d), as.sites.atRest(d).Watts+as.sites.excessWatts(d)+as.nodeIdle(&d))
+		}
+	}
+	var order []stoppable
+	for z := len(as.zones.list) - 1; z >= 0; z-- { // A parent comes before its children in the list.
+		limit := as.zones.list[z].capW
+		if limit < 0 || must[z] <= limit {
+			continue
+		}
+		if order == nil {
+			order = as.stoppables()
+		}
+		for i := 0; i < len(order) && must[z] > limit; i++ {
+			y := order[i]
+			if len(y.devices) == 0 || !slices.ContainsFunc(y.devices, func(id workload.DeviceID) bool { return as.zones.below(as.zones.of(as.View.Devices.At(id)), z) }) {
+				continue
+			}
+			for _, id := range y.devices {
+				d := as.View.Devices.At(id)
+				before := as.draw(id)
+				as.forced[id] = as.whyYields(d, z)
+				delete(as.fixed, id)
+				add(as.zones.of(d), as.draw(id)-before)
+			}
+			order[i].devices, stopped = nil, true
+		}
+	}
+	return stopped
+}
+
+// canYield reports whether an order would stop the work of a fixed device, such as a job on a draining node.
+func (as *excluded) canYield(id workload.DeviceID) bool {
+	if as.frozen[id] || as.asFound[id] {
+		return true
+	}
+	d := as.View.Devices.Ref(id)
+	return d.Assigned.Kind != workload.Parked && d.Settled() && d.Defies.Cause == ""
+}
+
+func (as *excluded) whyYields(d state.Device, z int) workload.Reason {
+	figures := []workload.Figure{workload.FigZone.Of(as.zones.name(z)), workload.FigMayDraw.Of(as.zones.list[z].capW)}
+	if by := as.sites.curtailedBy(d); by != "" {
+		figures = append(figures, workload.FigLoweredBy.Of(by))
+	}
+	return workload.Why(workload.CodeCap, figures...)
+}
+
+// stoppables lists the work of the fixed devices, in the order in which it is stopped.
+func (as *excluded) stoppables() []stoppable {
+	var out []stoppable
+	jobs := map[workload.JobID]int{}
+	for _, id := range as.ids {
+		d := as.View.Devices.At(id)
+		if _, fixed := as.fixed[id]; !fixed || !as.canYield(id) {
+			continue
+		}
+		frees := as.draw(id) - as.nodeIdle(&d) - max(as.disobedientWatts(d), as.rate(d).Rest())
+		switch d.Assigned.Kind {
+		case workload.Mining, workload.Parked:
+			if frees > 0 {
+				out = append(out, stoppable{devices: []workload.DeviceID{id}, worth: as.miningRevenue(d), frees: frees})
+			}
+		case workload.Training:
+			i, known := jobs[d.Assigned.Job]
+			if !known {
+				i = len(out)
+				jobs[d.Assigned.Job] = i
+				out = append(out, stoppable{job: d.Assigned.Job})
+			}
+			out[i].devices = append(out[i].devices, id)
+			out[i].worth += d.Work.Rate
+			out[i].frees += max(frees, 0)
+		}
+	}
+	out = slices.DeleteFunc(out, func(y stoppable) bool { return y.frees <= 0 })
+	slices.SortStableFunc(out, func(x, y stoppable) int {
+		return cmp.Or(cmp.Compare(min(x.job, 1), min(y.job, 1)), cmp.Compare(x.perWatt(), y.perWatt()), cmp.Compare(x.job, y.job))
+	})
+	return out
+}
+
+// miningRevenue returns what a device earns by mining at the present price.
+func (b *base) miningRevenue(d state.Device) workload.Rate {
+	if b.View.Book == nil {
+		return 0
+	}
+	hash, _ := b.rate(d).Hash()
+	return b.View.Book.Yields[d.Work.Coin].Now.Gross(hash)
+}
+
+// perWatt returns the revenue per kilowatt freed.
+func (y stoppable) perWatt() int64 {
+	return workload.MulDiv(int64(y.worth), 1000, y.frees, workload.Down)
+}
