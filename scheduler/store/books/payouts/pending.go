@@ -12,12 +12,12 @@ var (
 	balanceName   = pattern.New(`^(running |new )?balance\b`)
 )
 
-// excludePending excludes the rows that only announce a payment, in a file that names no status. Such a row lacks
-// the transaction or the balance that another row with its reference, coin and amount has. A ledger's row that lacks
+// excludePending excludes the rows that only announce a payment. Such a row lacks the transaction or the balance that
+// another row with its reference, coin and amount has. In a ledger that names no status, a row that lacks
 // both is pending too, as a later export will list it as settled.
 func (p *fileReader) excludePending(rows []*row) {
 	reference, balance := p.columnMatching(referenceName), p.columnMatching(balanceName)
-	isLedger := reference >= 0 && balance >= 0 && len(p.txColumns) > 0
+	isLedger := reference >= 0 && balance >= 0 && len(p.txColumns) > 0 && len(p.statuses) == 0
 	type payment struct{ reference, coin, amount string }
 	identify := func(r *row) (key payment, proofs int) {
 		cells := p.Rows[r.index]
