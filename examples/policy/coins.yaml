@@ -3,7 +3,7 @@ kind: Coin
 name: BTC
 algorithm: sha256d
 hashprice: {feed: btc-hashprice}
-risk: {haircut: 4%, maxShare: 60%, convert: daily}
+risk: {haircut: 4%, convert: daily}
 address: {format: bitcoin}
 ---
 kind: Coin

@@ -61,6 +61,10 @@ func (o *operator) facts(ctx context.Context, v *state.View) incident.Facts {
 				facts.Missed = append(facts.Missed, incident.Target{Name: t.Name, Code: t.Code, Text: targetText(t, f.currency), Cost: costOf(t.Cost), Next: targets.NextStep(t)})
 			}
 		}
+		for _, t := range r.ExceededCoins() {
+			facts.Missed = append(facts.Missed, incident.Target{Kind: config.KindCoin, Name: t.Name, Code: t.Code, Cost: incident.Unpriced,
+				Text: targets.ExceededShare(t), Next: "raise its maxShare, or limit the coin by a target with an amount"})
+		}
 		for _, m := range r.MissedFloors() {
 			if !slices.Contains(planner.Floors(v.Policy, m.Site, now), m.Floor) {
 				continue // In a freeze the last round outlives its floors.

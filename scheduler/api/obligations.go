@@ -90,7 +90,7 @@ func obligationsOf(policy *config.Set, d config.Document, from, until workload.I
 		var open *sluicev1.Obligation
 		var next workload.Instant
 		for at := from; at < until; at = max(next, at+1) { // its bounds change at midnight
-			_, next = config.PeriodOf("day", at, zone)
+			_, next = planner.TargetPeriod("day", at, zone)
 			bounds := d.Target.BoundsAt(at, zone)
 			text := d.Target.Use + " " + targets.Goal(bounds, d.Target.Per) + narrowed(d.Target.Scope)
 			if open != nil && open.Text != text {

@@ -121,7 +121,7 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	b.excuseJobs()
 	b.liftOverPeaks()
 	rows := rowBuilder{base: in, zones: b.zones, excluded: b.excluded, inventory: b.inventory, values: b.values, offering: b.offering,
-		energy: b.energy, problem: p}
+		mining: b.mining, energy: b.energy, problem: p}
 	rules := rows.build(b.mining.coins, jobs.tenants)
 	p.Rows, p.Coins, p.Tenants = rules.rows, len(rules.coins), len(rules.tenants)
 	b.tenants = rules.tenants

@@ -226,7 +226,7 @@ func (ob *offerBuilder) addRunning(j state.Job) {
 	money, _ := ob.paces.training(ci, ob.Policy.Bid(j.Spec), ob.flexOf(j.Spec))
 	width := len(a.Devices)
 	job := decide.Job{KillMicro: ob.killMicro(&j, a, money), Current: len(ob.offers), On: nodeUses(on), Protected: ob.dwell.protected(j, a, ci)}
-	if ob.terms.sunk {
+	if ob.terms.sunk && !ob.servesCostlyFloor(&j, a) {
 		job.KillMicro = 0
 	}
 	pos := ob.addJob(j, job)

@@ -27,6 +27,7 @@ type rowBuilder struct {
 	zones     *zones
 	excluded  *excluded
 	inventory *inventory
+	mining    *mining
 	values    *values
 	offering  *offering
 	energy    *energy
@@ -47,6 +48,8 @@ type rowName struct {
 	seeks workload.PPM
 	// late says that too little time is left to bring a period's mean within the bound.
 	late bool
+	// irreplaceable says that no other work may take the place of a ceiling's use. The row then asks for nothing.
+	irreplaceable bool
 }
 
 // Step is an energy price from an instant on.

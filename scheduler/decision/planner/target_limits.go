@@ -25,7 +25,7 @@ const (
 func (r *Round) limits(rep decide.TargetReport) []string {
 	b := r.Board
 	row, floor := b.countedBy(rep.Row), b.Problem.Rows[rep.Row].Sense == decide.AtLeast
-	if floor && !b.canGrow(row, r.Result.Plan) {
+	if b.rows[rep.Row].irreplaceable || floor && !b.canGrow(row, r.Result.Plan) {
 		return []string{r.lacking(rep.Row)}
 	}
 	if rep.With != decide.None {

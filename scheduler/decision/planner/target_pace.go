@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"time"
+
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -23,12 +25,27 @@ type period struct {
 	blind  bool // blind says that a site has no forecast.
 }
 
+// TargetPeriod returns the day, month or year of an instant.
+func TargetPeriod(per string, at workload.Instant, zone *time.Location) (from, until workload.Instant) {
+	from, until = config.PeriodOf(per, at, zone)
+	return afterSkippedMidnight(from, zone), afterSkippedMidnight(until, zone)
+}
+
+// afterSkippedMidnight corrects the start of a day. Where summer time skips midnight, time.Date may return 23:00 of
+// the day before.
+func afterSkippedMidnight(start workload.Instant, zone *time.Location) workload.Instant {
+	if start.Time().In(zone).Hour() == 23 {
+		return start + workload.HourMillis
+	}
+	return start
+}
+
 // periodOf returns the first day and the end of a target's present period.
 func (b *base) periodOf(t *config.Target) (first config.Date, until workload.Instant) {
 	zone := TargetZone(b.Policy.Set, t)
-	from, until := config.PeriodOf(t.Per, b.Now, zone)
+	from, until := TargetPeriod(t.Per, b.Now, zone)
 	if last, ends := t.Until.Begins(zone); ends {
-		_, end := config.PeriodOf("day", last, zone)
+		_, end := TargetPeriod("day", afterSkippedMidnight(last, zone), zone)
 		until = min(until, end)
 	}
 	if end := b.terms.rule.Until; end > b.Now {
@@ -69,7 +86,7 @@ func (rb *rowBuilder) remainder(g *goal, sense decide.Sense) int64 {
 	mean := workload.MulDiv(bySense(sense, p.past.Min, p.past.Max)-p.past.Amount, p.past.Millis, rest, workload.Down)
 	var midnight workload.Instant
 	for at := rb.Now; at < p.until; at = max(midnight, at+1) {
-		_, midnight = config.PeriodOf("day", at, zone)
+		_, midnight = TargetPeriod("day", at, zone)
 		bounds := g.BoundsAt(at, zone)
 		b := bySense(sense, bounds.Min, bounds.Max)
 		scale := int64(decide.PPM)
@@ -129,4 +146,19 @@ func (p *period) paceCeiling(left int64, now workload.Instant) int64 {
 // lags reports whether the mean so far lies outside a bound. A period without a record has no lead either.
 func (p *period) lags(sense decide.Sense) bool {
 	return p.past.Millis == 0 || bySense(sense, p.past.BelowMin(), p.past.AboveMax())
+}
+
+// servesCostlyFloor reports whether a running job counts for a period's floor that costs money. Such a job runs on
+// after the pace has fallen if a stop would lose its work, and its loss is then still the floor's cost.
+func (b *base) servesCostlyFloor(j *state.Job, a state.Attempt) bool {
+	for d := range b.Policy.OfKind(config.KindTarget) {
+		t, logged := d.Target, b.View.Targets[d.Name].Now
+		if t.Per == "" || logged == nil || logged.Min <= 0 || logged.Cost <= 0 {
+			continue
+		}
+		if isPart(ofTenant+string(j.Spec.Tenant), t.Use) && b.View.Devices.Ref(a.Devices[0]).In(t.Scope) {
+			return true
+		}
+	}
+	return false
 }

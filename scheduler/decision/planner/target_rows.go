@@ -120,6 +120,10 @@ func (rb *rowBuilder) addBound(n rowName, bound config.Bound) {
 		row.Sense, row.Limit = decide.AtLeast, 0
 	case n.seeks > 0 && n.sense == decide.AtMost:
 		row = rb.replacing(g)
+		if n.kind == config.KindCoin {
+			row.Classes = rb.withPayingCoins(row)
+		}
+		n.irreplaceable = len(row.Classes) == 0
 	case ofGPUs && row.Part == decide.PartJobs: // The solver is fastest with this kind.
 		row = decide.Row{Kind: decide.RowAIShare, Tier: row.Tier, Sense: n.sense, Measure: decide.MeasureOwned, SharePPM: bound.Value, Classes: row.Classes}
 	case ofGPUs && row.Part == decide.PartTenant && n.sense == decide.AtMost && g.Scope == nil:

@@ -30,7 +30,7 @@ func (b *Board) solveShares(w *solve.Warm, budget decide.Budget) *Round {
 		result, warm := solve.Solve(&b.Problem, w, budget)
 		rows, changed := slices.Clone(b.Problem.Rows), false
 		for _, rep := range result.Targets {
-			if i := rep.Row; b.rows[i].seeks > 0 {
+			if i := rep.Row; b.rows[i].seeks > 0 && !b.rows[i].irreplaceable {
 				rows[i].Limit = min(searches[i].next(b, i, result.Plan, try <= maxShareRefinements), maxMiningMicro)
 				changed = changed || rows[i].Limit != b.Problem.Rows[i].Limit
 			}

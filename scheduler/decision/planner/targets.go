@@ -182,7 +182,7 @@ func rank(c decide.TargetCode) int {
 func (t *Target) Status(policy *config.Set, at workload.Instant) state.TargetStatus {
 	d, _ := policy.Get(config.Key{Kind: config.KindTarget, Name: t.Name})
 	zone := TargetZone(policy, d.Target)
-	_, midnight := config.PeriodOf("day", at, zone)
+	_, midnight := TargetPeriod("day", at, zone)
 	return state.TargetStatus{Name: t.Name, Day: string(config.DateOf(at, zone)), Ends: midnight, Min: t.Min, Max: t.Max, Reached: t.ShareNow(),
 		Cost: t.Cost.Rate, Unpriced: !t.Cost.Known, Unclear: t.Cost.Unclear, Code: t.Code, Limits: t.Limits,
 		Count: &state.TargetCount{TargetTerms: t.Terms, Amount: t.Amount, Total: t.Total, Missed: t.Missed()}}

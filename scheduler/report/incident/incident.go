@@ -170,7 +170,7 @@ type Draw struct {
 type Target struct {
 	Name, Code, Text string
 	Cost             workload.Rate
-	Kind             config.Kind // of the document, where it is a Calendar with a floor
+	Kind             config.Kind // of the document, where it is a Calendar with a floor or a Coin
 	Next             string      // Next is what to do. It may be empty.
 }
 

@@ -70,8 +70,11 @@ func (l *list) excess(d Draw) workload.Rate {
 func (l *list) findMissedTargets() {
 	for _, t := range l.Missed {
 		doc, id := config.Key{Kind: config.KindTarget, Name: t.Name}, t.Name
-		if t.Kind != "" {
+		switch t.Kind {
+		case config.KindCalendar:
 			doc.Kind, id = t.Kind, "floor."+t.Name
+		case config.KindCoin:
+			doc.Kind, id = t.Kind, "coin."+t.Name
 		}
 		l.add(Incident{Key: key(TargetMissed, id), Kind: TargetMissed, Code: t.Code, Document: doc, What: t.Name, Text: string(doc.Kind) + " " + t.Name + " " + t.Text, Cost: t.Cost,
 			Next: cmp.Or(t.Next, "remove the limit that blocks it, or lower its goal"), Command: getDocument(doc)})

@@ -135,6 +135,11 @@ func Status(t planner.Target) string {
 	return strings.TrimSpace(text + " " + Causes(t.Limits...))
 }
 
+// ExceededShare is the predicate of a sentence about a coin above its maxShare.
+func ExceededShare(t planner.Target) string {
+	return "brings " + workload.ShareInWords(t.Actual) + " of the mining revenue, above its maxShare of " + workload.ShareInWords(t.Max) + ". " + Causes(t.Limits...)
+}
+
 // MinForms returns a target's minimum at an instant as its document would write it, and then in the other units that
 // its present total allows.
 func MinForms(policy *config.Set, t planner.Target, at workload.Instant) []string {
