@@ -101,10 +101,9 @@ func TestAQuotaIsKeptForTheCheapHours(t *testing.T) {
 	wantNet(t, "greedy", played(t, s, Greedy).Net(), 4*19.2-4*0.192, 0.3)
 }
 
-// A kW earns 0.047 in each of the month's 336 cheap hours and 0.007 in each dear one: 18 USD. A tenth
-// more from the coins in the unpublished hours makes that 22.
+// A kW earns 0.047 in each of the month's 336 cheap hours and 0.007 in each dear one: 18 USD.
 func TestAPeakIsTakenWhereTheMonthPaysForIt(t *testing.T) {
-	for price, mines := range map[string]bool{"17": true, "21": true, "24": false} {
+	for price, mines := range map[string]bool{"17": true, "19": false, "21": false} {
 		s := hall(t, "a1", 2, "kind: Tariff\nname: flat\ncurrency: USD\nfeed: power\ndemandCharge: {price: "+price+" USD/kW, per: month}")
 		s.Alone = false // The rest of the month counts.
 		if o := played(t, s, Sluice); (o.Hours[0].Mining > 0) != mines || (o.Hours[20].Mining > 0) != mines {

@@ -7,9 +7,6 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// yieldOptimism is how much more than today mining may earn in hours without a published price.
-const yieldOptimism = workload.One / 10
-
 // Charge is a demand charge. Each kW above the watts of Line costs MicroPerKW.
 type Charge struct{ Line, MicroPerKW int64 }
 
@@ -71,7 +68,7 @@ func (r Rise) surplus(earned []int64) int64 {
 func (o Outcomes) earnings(r Rise, worth int64) []int64 {
 	due := r.Due()
 	earned := make([]int64, int(due)+1)
-	hope := yieldOptimism.Of(worth, workload.Down) + o.forecastError/errorDivisor
+	hope := o.forecastError / errorDivisor
 	for i := range o.spans {
 		s := &o.spans[i]
 		// Under a present ban only jobs want power, and no ban stops them.
