@@ -124,9 +124,9 @@ func (s *inventory) earliestSlots(slots []slot, width, share int) []int {
 	out := make([]int, 0, width)
 	byNode := map[int][]int{}
 	for i, free := range slots {
-		if share <= 1 && len(out) < width {
+		if share == 0 {
 			out = append(out, i)
-		} else if share > 1 {
+		} else {
 			n := s.units[free.dev].node
 			if byNode[n] = append(byNode[n], i); len(byNode[n]) == share {
 				out = append(out, byNode[n]...) // A group is added with its last slot, so the groups ascend.

@@ -19,6 +19,7 @@ func TestAForecastWaitsForAGangsShareOfEachNode(t *testing.T) {
 	}{
 		{[2]time.Duration{1, 4}, [2]time.Duration{2, 3}, 0, 2},
 		{[2]time.Duration{1, 4}, [2]time.Duration{2, 3}, 2, 3},
+		{[2]time.Duration{1, 2}, [2]time.Duration{3, 4}, 1, 3},
 	} {
 		w := newWorld(t)
 		for n, limits := range [][2]time.Duration{c.n1, c.n2} {

@@ -71,8 +71,20 @@ func (r *Round) opposes(row, f int) bool {
 			missing -= stopped
 		}
 	}
+	if rule := b.Problem.Rows[row]; rule.Kind == decide.RowAmount && b.miss(rule, with) > b.miss(rule, r.Result.Plan) {
+		return true // The amount that was searched for a share may ask for more than the share.
+	}
 	after := n.slack(b.reached(n.goal, with))
 	return after < min(0, n.slack(b.reached(n.goal, r.Result.Plan)))
+}
+
+// miss returns by how much a plan misses the row of an amount.
+func (b *Board) miss(row decide.Row, plan decide.Plan) int64 {
+	above := b.amountOf(row, plan, b.claimed) - row.Limit
+	if row.Sense == decide.AtMost {
+		return max(above, 0)
+	}
+	return max(-above, 0)
 }
 
 // whyNoPower gives the reason of a job that a zone cannot power. The offer may be None.
