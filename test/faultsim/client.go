@@ -91,7 +91,7 @@ func call[Request, Answer any](w *world, method func(api.Operator, context.Conte
 	return err == nil
 }
 
-// send gives a person's command an id, and proposes it.
+// send gives a person's command an id, and proposes it, sometimes twice at once.
 func (c *client) send(cmd state.Command) {
 	c.next++
 	cmd.Actor = cmp.Or(cmd.Actor, "ann")
@@ -100,9 +100,12 @@ func (c *client) send(cmd state.Command) {
 		cmd.Submit.Key = cmd.Request // The API draws it without the seed.
 	}
 	c.ask(cmd)
+	if c.w.unlucky(5) {
+		c.ask(cmd)
+	}
 }
 
-// ask proposes until it is answered; sometimes twice at once.
+// ask proposes until it is answered.
 func (c *client) ask(cmd state.Command) {
 	w := c.w
 	to := w.leader
@@ -127,7 +130,4 @@ func (c *client) ask(cmd state.Command) {
 		}
 	}
 	w.propose(to, cmd, done)
-	if w.unlucky(5) {
-		w.propose(to, cmd, done)
-	}
 }

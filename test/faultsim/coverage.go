@@ -41,8 +41,8 @@ func (w *world) countKinds(c state.Command) {
 	}
 }
 
-// Missing lists the kinds of command, document, fault, question and known failure that never occurred.
-func (c Coverage) Missing() []string {
+// allKinds lists the kinds of command, document, fault, question and known failure that a campaign must meet.
+func allKinds() []string {
 	var all []string
 	for _, f := range commandKinds {
 		all = append(all, "command: "+f.Name)
@@ -59,5 +59,10 @@ func (c Coverage) Missing() []string {
 	for _, r := range sorted(knownFailures) {
 		all = append(all, knownKey(r))
 	}
-	return slices.DeleteFunc(all, func(what string) bool { return c[what] > 0 })
+	return all
+}
+
+// missing returns the cases that never occurred.
+func (c Coverage) missing(cases []string) []string {
+	return slices.DeleteFunc(slices.Clone(cases), func(what string) bool { return c[what] > 0 })
 }

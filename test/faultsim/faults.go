@@ -29,12 +29,17 @@ func (w *world) plague() {
 		}
 	}
 	for _, f := range drawn {
-		w.after(w.between(4*time.Second, w.unrest-time.Second), func() {
-			if victim := f.inject(w, pick(w, w.nodes)); victim != "" {
-				w.cover["fault: "+f.name]++
-				w.tell("%s: %s", f.name, victim)
-			}
-		})
+		w.after(w.between(4*time.Second, w.unrest-time.Second), func() { w.inject(f) })
+	}
+	if w.features[withWorkFaults] && w.chance(40) { // Prices then go stale before the faults end.
+		w.after(2*time.Second, func() { w.inject(lostFeed) })
+	}
+}
+
+func (w *world) inject(f fault) {
+	if victim := f.inject(w, pick(w, w.nodes)); victim != "" {
+		w.cover["fault: "+f.name]++
+		w.tell("%s: %s", f.name, victim)
 	}
 }
 

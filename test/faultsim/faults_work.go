@@ -32,8 +32,10 @@ var workFaults = []fault{
 	}},
 	{"job hangs", func(w *world, _ *node) string { return w.hang(false) }},
 	{"replica hangs", func(w *world, _ *node) string { return w.hang(true) }},
-	{"price file is lost", loseFeed},
+	lostFeed,
 }
+
+var lostFeed = fault{"price file is lost", loseFeed}
 
 // setFor sets the flag of a fault for a while, and returns its victim.
 func (w *world) setFor(flag *bool, c cause, victim string) string {

@@ -113,6 +113,7 @@ const booksError = 0.05
 
 // checkBooks compares the books of the whole run, and then those of two quiet minutes, which have no leeway.
 func (w *world) checkBooks() {
+	w.runUntil(w.now + time.Minute) // The books follow the last warm-up within two windows of samples.
 	booked, counted := w.booked(), w.counted
 	w.compareSums("the run", booked, counted.sums, counted.leeway)
 	w.runUntil(w.now + 2*time.Minute)

@@ -44,7 +44,8 @@ func (c *client) matters() [][]state.Command {
 	past := state.Backdate{Of: config.Key{Kind: config.KindSite, Name: "north"}, From: market.HourOf(w.began), Until: market.HourOf(w.wall()) + workload.HourMillis}
 	all := [][]state.Command{
 		{{Token: &state.TokenIssued{ID: id, Hash: "h", Role: "node", Expires: w.wall().Add(time.Hour)}}, {Consume: &state.TokenConsumed{ID: id, Hash: "h", Name: "spare"}}},
-		{{Bearer: &state.BearerIssued{ID: id, Hash: "h", Name: "bob", Roles: []string{"viewer"}}}, {Revoke: &state.TokensRevoked{ID: id}}},
+		{{Bearer: &state.BearerIssued{ID: id, Hash: "h", Name: "bob", Roles: []string{"viewer"}}},
+			{Bearer: &state.BearerIssued{ID: id + "a", Hash: "h", Name: "ann", Roles: []string{"admin"}}}, {Revoke: &state.TokensRevoked{ID: id}}},
 		{{Secret: &state.SecretChanged{Name: "key", Tenant: "former", Sealed: secret}}, {TenantRemoved: &state.TenantRemoved{Tenant: "former"}}},
 		{{Setting: &state.SettingChanged{Name: id, Sealed: secret}}, {Authority: &state.AuthorityChanged{Step: state.AuthorityKept, Keepers: []string{"s1"}}}},
 		{{Server: &state.ServerAnnounced{ID: "s1", GRPC: "s1:1", Raft: "s1:2"}}, {Summed: &state.StateSummed{Server: "s1", Index: v.Index}}},

@@ -1,25 +1,23 @@
 package faultsim
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 )
 
 var (
-	seeds  = flag.Int("seeds", 0, "how many seeds to play; 0 is a whole campaign, or a few with -short")
-	first  = flag.Uint64("seed", 1, "the first seed")
-	length = flag.Duration("for", 0, "play for this long instead of a number of seeds")
-	trace  = flag.Bool("trace", false, "print every event")
-	strict = flag.Bool("strict", false, "let the known failures fail")
-	most   = flag.Int("failures", 1, "stop after so many failing seeds")
+	seeds       = flag.Int("seeds", 0, "how many seeds to play; 0 is a whole campaign, or a few with -short")
+	first       = flag.Uint64("seed", 1, "the first seed")
+	length      = flag.Duration("for", 0, "play for this long instead of a number of seeds")
+	trace       = flag.Bool("trace", false, "print every event")
+	strict      = flag.Bool("strict", false, "let the known failures fail")
+	maxFailures = flag.Int("failures", 1, "stop after so many failing seeds")
 )
 
 // A simulated cluster is a few megabytes that change all the time: with the usual
@@ -29,83 +27,104 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// campaign plays seeds on all processors. It reports whether it has played enough to expect every case.
-func campaign(t *testing.T, o Options, short, whole int) (total Coverage, complete bool) {
-	count := cmp.Or(*seeds, valueIf(testing.Short(), short, whole))
-	o.Strict = *strict
+// campaign plays seeds on all processors.
+type campaign struct {
+	Options
+	// short and whole are numbers of seeds. A whole campaign goes on until it has met all cases, since any change of
+	// the product moves the rare ones to other seeds. It fails if it reaches limit first.
+	short, whole, limit int
+	cases               []string
+
+	mu              sync.Mutex
+	total           Coverage
+	begun, failures int
+	start           time.Time
+}
+
+func (c *campaign) play(t *testing.T) {
+	c.Strict, c.total, c.start = *strict, Coverage{}, time.Now()
 	if *trace {
-		o.Trace = func(line string) { fmt.Println(line) }
+		c.Trace = func(line string) { fmt.Println(line) }
 	}
-	var mu sync.Mutex
-	var begun, failures atomic.Int64
 	var workers sync.WaitGroup
-	total, start := Coverage{}, time.Now()
-	more := func(n int64) bool {
-		return failures.Load() < int64(*most) && valueIf(*length > 0, time.Since(start) < *length, n <= int64(count))
-	}
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for o, n := o, begun.Add(1); more(n); n = begun.Add(1) {
-				o.Seed = *first + uint64(n-1)
+			for o, more := c.next(); more; o, more = c.next() {
 				cover, violation := Run(o)
-				if violation != nil {
-					failures.Add(1)
-					t.Errorf("%v\nrepeat: go test ./test/faultsim -run '%s$' -seeds 1 -seed %d%s -trace", violation, t.Name(), o.Seed, textIf(o.Strict, " -strict"))
-				}
-				mu.Lock()
-				for what, n := range cover {
-					total[what] += n
-				}
-				mu.Unlock()
+				c.add(t, cover, violation)
 			}
 		})
 	}
 	workers.Wait()
-	for _, what := range sorted(total) {
-		if !t.Failed() || *most > 1 {
-			t.Logf("%9d %s", total[what], what)
-		}
+	if c.failures >= *maxFailures {
+		return
 	}
-	return total, total["runs"] >= whole && !t.Failed()
+	for _, what := range sorted(c.total) {
+		t.Logf("%9d %s", c.total[what], what)
+	}
+	if missing := c.total.missing(c.cases); len(missing) > 0 && c.begun >= c.limit {
+		t.Errorf("got none of %q in %d runs, want each at least once", missing, c.begun)
+	}
 }
 
-func wantCases(t *testing.T, total Coverage, cases ...string) {
-	t.Helper()
-	for _, what := range cases {
-		if total[what] == 0 {
-			t.Errorf("%s: got none in %d runs, want at least one", what, total["runs"])
-		}
+// next returns the options of the next seed, if there is one.
+func (c *campaign) next() (o Options, more bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.failures >= *maxFailures:
+	case *seeds > 0:
+		more = c.begun < *seeds
+	case *length == 0 && testing.Short():
+		more = c.begun < c.short
+	default:
+		planned := valueIf(*length > 0, time.Since(c.start) < *length, c.begun < c.whole)
+		more = planned || c.begun < c.limit && len(c.total.missing(c.cases)) > 0
+	}
+	o = c.Options
+	o.Seed = *first + uint64(c.begun)
+	if more {
+		c.begun++
+	}
+	return o, more
+}
+
+func (c *campaign) add(t *testing.T, cover Coverage, v *Violation) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for what, n := range cover {
+		c.total[what] += n
+	}
+	if v != nil {
+		c.failures++
+		t.Errorf("%v\nrepeat: go test ./test/faultsim -run '%s$' -seeds 1 -seed %d%s -trace", v, t.Name(), v.Seed, textIf(c.Strict, " -strict"))
 	}
 }
 
 // TestSeeds plays the whole product: each seed draws its own cluster, people and faults.
 func TestSeeds(t *testing.T) {
-	if total, complete := campaign(t, Options{}, 10, 150); complete {
-		wantCases(t, total, total.Missing()...)
-		wantCases(t, total, "site's draw checked", "bill checked", "job inserted", "stopped in a freeze")
-	}
+	c := campaign{short: 10, whole: 60, limit: 500}
+	c.cases = append(allKinds(), "site's draw checked", "bill checked", "job inserted", "stopped in a freeze")
+	c.play(t)
 }
 
 // TestStorms plays many faults at once under random plans.
 func TestStorms(t *testing.T) {
-	if total, complete := campaign(t, Options{Storm: true}, 30, 400); complete {
-		wantCases(t, total, "fault: fenced while off", "fence refused", "deposed leader goes on", "plan of a deposed leader", "committed but unknown",
-			"asked again", "repeat answered", "command: Lost", "ended by lease", "lease cut on a full disk", "adopted", "miner kept", "save refused",
-			"second agent refused", "plan parts refused", "preemptions", "job succeeded", "job failed", "job cancelled", "job held", "snapshot restored",
-			"accounts checked", "checked in a ban", "checked in a new ban", "checked under a cap", "device released", "policy under orders",
-			"checkpoint acknowledged", "command: Saved", "last words taken", "lapse logged", "work reported")
-		if total["runs"] >= 1500 { // One storm in a hundred meets it.
-			wantCases(t, total, "journal renumbered")
-		}
-	}
+	c := campaign{Options: Options{Storm: true}, short: 30, whole: 300, limit: 1500}
+	c.cases = []string{"fault: fenced while off", "fence refused", "deposed leader goes on", "plan of a deposed leader", "committed but unknown",
+		"asked again", "repeat answered", "command: Lost", "ended by lease", "lease cut on a full disk", "adopted", "miner kept", "save refused",
+		"second agent refused", "plan parts refused", "preemptions", "job succeeded", "job failed", "job cancelled", "job held", "snapshot restored",
+		"accounts checked", "checked in a ban", "checked in a new ban", "checked under a cap", "device released", "policy under orders",
+		"checkpoint acknowledged", "command: Saved", "last words taken", "lapse logged", "work reported", "journal renumbered"}
+	c.play(t)
 }
 
 // TestEndings plays storms with chains of jobs and lost disks. No job is doubled, no gang mixes two steps, no
 // attempt starts twice, and no job outlives its cancellation by more than its grace.
 func TestEndings(t *testing.T) {
-	if total, complete := campaign(t, Options{Storm: true, Endings: true}, 20, 120); complete {
-		wantCases(t, total, "chain continued", "successor refused", "gang resumed", "cancelled while it ran", "preemptions", "ending: RUN_MISSING")
-	}
+	c := campaign{Options: Options{Storm: true, Endings: true}, short: 20, whole: 120, limit: 600}
+	c.cases = []string{"chain continued", "successor refused", "gang resumed", "cancelled while it ran", "preemptions", "ending: RUN_MISSING"}
+	c.play(t)
 }
 
 func TestSameSeedSameRun(t *testing.T) {
