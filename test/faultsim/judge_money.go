@@ -30,6 +30,8 @@ const (
 	billInterval = 5 * time.Minute
 	// bookingLag is how long a change of a machine's work may take to reach the books.
 	bookingLag = 20 * time.Second
+	// firstSample is how long the books may count a starting miner at its planned rate.
+	firstSample = 3 * time.Second
 )
 
 // count adds one step of every machine to the accounts.
@@ -60,6 +62,10 @@ func (m *machine) count() {
 	// The books may keep what they last saw while a node is out of touch or a price is lost, and for a moment after any change.
 	if hourly != m.last {
 		w.counted.leeway = w.counted.leeway.plus(hourly.plus(m.last, -1).abs(), bookingLag.Hours())
+	}
+	if order := m.order(); order != nil && hourly != m.last && m.warming() {
+		planned, _ := m.margin(order.Coin)
+		w.counted.leeway.mined += planned * firstSample.Hours()
 	}
 	m.last = hourly
 	if !m.sound() || len(w.lostFeeds) > 0 {

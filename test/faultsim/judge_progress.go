@@ -32,7 +32,7 @@ func (w *world) checkDevices() {
 		}
 		switch {
 		case !m.sound() || m.trains():
-		case m.n.control.State.Waiting(m.device.ID):
+		case m.waitsForRamp():
 			w.doubt(ruleWorks, id+" on the ramp", rampPatience, "waits for its turn")
 		case order != nil && order.Wallet != w.coins[order.Coin].wallet:
 			w.doubt(ruleWallets, id, time.Minute, "mines for %s, want %s", order.Wallet, w.coins[order.Coin].wallet)
@@ -62,6 +62,15 @@ func (m *machine) pays() bool {
 	return false
 }
 
+// bestGain returns the most that an hour of mining would net above rest.
+func (m *machine) bestGain() (gain float64) {
+	for _, p := range m.n.w.pools { // The order does not matter for a maximum.
+		income, cost := m.margin(p.coin)
+		gain = max(gain, income-cost)
+	}
+	return gain
+}
+
 func (m *machine) loses(name workload.CoinName) bool {
 	income, cost := m.margin(name)
 	return clearly*income < cost
@@ -70,6 +79,8 @@ func (m *machine) loses(name workload.CoinName) bool {
 // mayRest reports whether a reason for resting is true. Passing reasons, such as the dwell, are left to patience.
 func (w *world) mayRest(m *machine, why workload.Code) bool {
 	switch why {
+	case workload.CodeHeld:
+		return m.bestGain() < heldShare*w.turnover()
 	case workload.CodeBan:
 		return w.under(banLimit, m.n)
 	case workload.CodeOffer:
@@ -121,8 +132,8 @@ func (w *world) under(kind limitKind, n *node) bool {
 	return slices.ContainsFunc(w.limits, func(l *limit) bool { return l.kind == kind && l.site == n.site && l.has(w.now) })
 }
 
-// lacksPower reports whether some cap above a node has no room for more watts. A machine that works, or that
-// nobody can see, counts with its highest draw.
+// lacksPower reports whether some cap above a node has no room for more watts. A machine that works, waits
+// for the ramp or is out of sight counts with its highest draw.
 func (w *world) lacksPower(n *node, more float64) bool {
 	return slices.ContainsFunc(w.limits, func(l *limit) bool {
 		if !l.caps() || !n.in(l.site, l.hall) || !l.widened(time.Minute).has(w.now) {
@@ -134,7 +145,7 @@ func (w *world) lacksPower(n *node, more float64) bool {
 		watts := more
 		for _, m := range w.machines() {
 			if m.n.in(l.site, l.hall) {
-				watts += valueIf(m.busy() || !m.sound(), m.worstCase(), m.idle)
+				watts += valueIf(m.busy() || m.waitsForRamp() || !m.sound(), m.worstCase(), m.idle)
 			}
 		}
 		return watts*l.site.pue*(1+sensorError) > w.allowed(l)
@@ -148,6 +159,8 @@ func (m *machine) worstCase() float64 {
 	}
 	return m.most()
 }
+
+func (m *machine) waitsForRamp() bool { return m.sound() && m.n.control.State.Waiting(m.device.ID) }
 
 func (m *machine) parkedByOrder() bool { return m.n.w.ordered[parkOrder(m.device.ID)] != "" }
 

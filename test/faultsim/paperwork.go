@@ -49,7 +49,8 @@ func (c *client) matters() [][]state.Command {
 		{{Secret: &state.SecretChanged{Name: "key", Tenant: "former", Sealed: secret}}, {TenantRemoved: &state.TenantRemoved{Tenant: "former"}}},
 		{{Setting: &state.SettingChanged{Name: id, Sealed: secret}}, {Authority: &state.AuthorityChanged{Step: state.AuthorityKept, Keepers: []string{"s1"}}}},
 		{{Server: &state.ServerAnnounced{ID: "s1", GRPC: "s1:1", Raft: "s1:2"}}, {Summed: &state.StateSummed{Server: "s1", Index: v.Index}}},
-		{{Payments: &state.PaymentsReported{Payments: []ledger.Payment{{At: w.wall(), Coin: "KAS", Nano: 1, Kind: ledger.Paid}}}}},
+		{{Payments: &state.PaymentsReported{Payments: []ledger.Payment{{At: w.wall(), Coin: "KAS", Nano: 1, Kind: ledger.Paid}}}},
+			{Earned: &state.CoinPriced{Coin: "KAS", Hours: []state.EarnedHour{{At: past.From - workload.HourMillis, Price: workload.Hashprice{MicroPerHour: 1}}}}}},
 		{{Closed: &state.MonthClosed{Month: 202512, Digest: "d", Through: v.Index}}},
 		{{Proposed: &state.ChangeProposed{Document: "{kind: Tenant, name: next}", Digest: id, Life: workload.HourMillis}}},
 		spareNode(workload.NodeID("spare-" + id)),
@@ -77,6 +78,7 @@ func spareNode(id workload.NodeID) []state.Command {
 	return []state.Command{
 		{Placed: &state.NodePlaced{Node: id, Site: "depot"}},
 		{Node: &state.NodeRegistered{Node: id, Site: "depot", Boot: "1", Devices: []workload.Device{gpu}}},
+		{Release: &state.DeviceReleased{Device: gpu.ID, Because: "seated again"}},
 		{Node: &state.NodeRegistered{Node: id, Site: "depot", Boot: "2"}},
 		{Forget: &state.DevicesForgotten{Devices: []workload.DeviceID{gpu.ID}, Because: "broken"}},
 		{Remove: &state.NodeRemoved{Node: id}},
