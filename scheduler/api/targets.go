@@ -132,7 +132,11 @@ func targetDates(list []preview.TargetDate, set *config.Set) []*sluicev1.TargetD
 		out[i] = &sluicev1.TargetDate{Target: t.Name, Date: string(d.Date), AtMs: int64(d.At), MinPpm: int64(t.Min), MaxPpm: int64(t.Max), ReachedPpm: int64(t.Actual),
 			MovedDevices: int64(d.Moved), CostMicroPerHour: int64(t.Cost.Rate), CostMicroPerDay: int64(t.Cost.Rate.Over(dayMillis, workload.Up)),
 			CostKnown: t.Cost.Known, CostBelowResolution: t.Cost.Unclear, Code: t.Code, Prices: pricesText(d.Prices)}
-		out[i].Text = "A share of " + targets.Goal(t.Terms.Bounds, t.Terms.Per) + " " + costText(t.Cost, currency, true)
+		subject := "A share of "
+		if cmp.Or(t.Terms.Bounds.Min, t.Terms.Bounds.Max, &config.Bound{}).Unit != config.UnitPPM {
+			subject = "An amount of "
+		}
+		out[i].Text = subject + targets.Goal(t.Terms.Bounds, t.Terms.Per) + " " + costText(t.Cost, currency, true)
 		if t.Cost.Known {
 			out[i].Text += ", at " + out[i].Prices
 		}

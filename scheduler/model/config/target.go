@@ -19,6 +19,14 @@ const (
 	TotalCap     Total = "cap"
 )
 
+// Since returns the version of the log that can hold the target. Older servers require the key of.
+func (t Target) Since() int {
+	if t.Of == "" {
+		return 13
+	}
+	return 0
+}
+
 // Unit returns the unit that all bounds of the target have.
 func (t *Target) Unit() BoundUnit {
 	if len(t.Glide) > 0 {

@@ -8,11 +8,12 @@ import (
 
 func TestNewSortsOfTargetWaitForTheRaise(t *testing.T) {
 	for keys, want := range map[string]int{
-		"min: 20%":    Version4,
-		"min: 0 GPUs": Version13,
-		"glide: [{date: 2027-01-01, min: 4 GPUs}]": Version13,
-		"min: 20%, per: month":                     Version13,
-		"min: 20%, total: devices":                 Version13,
+		"of: owned, min: 20%":                                 Version4,
+		"of: owned, min: 0 GPUs":                              Version13,
+		"of: owned, glide: [{date: 2027-01-01, min: 4 GPUs}]": Version13,
+		"of: owned, min: 20%, per: month":                     Version13,
+		"of: owned, min: 20%, total: devices":                 Version13,
+		"min: 20%":                                            Version13,
 	} {
 		docs, err := config.Parse("t.yaml", []byte("{kind: Target, name: t, use: training, measure: devices, "+keys+"}"))
 		if err != nil {

@@ -18,7 +18,10 @@ func TestOnlyAClosedPeriodIsJudgedByItsMean(t *testing.T) {
 		expect.Equal(t, "results per "+per, []string{days[0].Result, days[1].Result}, want)
 	}
 	days := record(t, "day")
+	expect.Equal(t, "a past month of good days", Months(days[:1], "2027-04-01")[0].Result, "met")
+	good := days[0]
 	days[0].Tally.AmountMillis = 47 * workload.HourMillis
+	expect.Equal(t, "a past month with a bad day", Months([]state.TargetDay{good, days[0]}, "2027-04-01")[0].Result, "missed at times")
 	expect.Equal(t, "a day that lacks one GPU-hour", Days(days, "2027-03-31")[0].Result, "missed")
 }
 

@@ -1,6 +1,7 @@
 package targets
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -73,7 +74,18 @@ func summarize(span, date string, days []state.TargetDay, today config.Date) Sum
 	}
 	closed := terms.Per == span && !strings.HasPrefix(string(today), date)
 	s.Result = s.result(terms.Per, closed, mean)
+	if terms.Per == "day" && span == "month" && MonthOf(string(today)) != date {
+		s.Result = resultOfDays(Days(days, today))
+	}
 	return s
+}
+
+// resultOfDays judges a past month whose days each had to keep the bounds.
+func resultOfDays(days []Summary) string {
+	if slices.ContainsFunc(days, func(d Summary) bool { return d.Result != days[0].Result }) {
+		return "missed at times"
+	}
+	return days[0].Result
 }
 
 // result judges a whole period by its mean, and any other time by its misses.
