@@ -119,6 +119,9 @@ func (w *world) checkJob(was, now state.Job, steered bool) {
 		workload.Queued:  {workload.Active, workload.Held, workload.Cancelled, workload.Failed},
 		workload.Active:  {workload.Queued, workload.Held, workload.Succeeded, workload.Failed, workload.Cancelled},
 	}
+	if len(now.Spec.After) > 0 { // A person may have requeued the job that it follows.
+		allowed[workload.Active] = append(allowed[workload.Active], workload.Waiting)
+	}
 	requeued := was.Phase.Final() && steered
 	if was.Phase != now.Phase && !requeued && !slices.Contains(allowed[was.Phase], now.Phase) {
 		w.fail(rulePhases, "job %d goes from %s to %s", now.ID, was.Phase, now.Phase)

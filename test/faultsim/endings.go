@@ -2,6 +2,7 @@ package faultsim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/agent/reconcile"
@@ -27,6 +28,8 @@ type endings struct {
 	cancelled map[workload.JobID]uint64 // by which entry of the log
 	resumed   map[attemptKey]int64      // the step that the first node was told
 	begun     map[share]bool
+	// forked holds the scripts of which a person has requeued an ended job, and so asked for a second chain.
+	forked []string
 	// markers of checkpoint directories. That of an even job is shared, and has no node.
 	markers map[directory]map[string]training.Markers
 }
@@ -57,7 +60,7 @@ func (w *world) chain(spec *workload.Spec) {
 	if !w.o.Endings {
 		return
 	}
-	spec.Run.Command, spec.Run.Image, spec.Gang.Elastic = nil, "", nil
+	spec.Run.Image, spec.Gang.Elastic = "", nil
 	spec.Run.Script, spec.Run.Env = "#!/bin/sh\n# "+spec.Name, map[string]string{slurm.VarSignal: "B:SIGUSR1@60"}
 	spec.Checkpoint.Signal, spec.Checkpoint.Dir, spec.Checkpoint.Grace = "SIGUSR1", "ckpt/{job}", w.between(time.Second, time.Minute).Truncate(time.Second)
 }
@@ -136,6 +139,10 @@ func (w *world) checkChains(c state.Command, r state.Result) {
 	if c.Submit != nil && c.Submit.From.Job != 0 && r.Error != "" {
 		w.cover["successor refused"]++
 	}
+	if c.Steer != nil && c.Steer.Requeue && r.Error == "" && w.seen.jobs[c.Steer.Job].Phase.Final() {
+		w.ending.forked = append(w.ending.forked, w.state.Jobs.At(c.Steer.Job).Spec.Run.Script)
+		delete(w.ending.cancelled, c.Steer.Job)
+	}
 	going := map[string]workload.JobID{}
 	for _, id := range w.state.JobIDs() {
 		j := w.state.Jobs.At(id)
@@ -151,7 +158,7 @@ func (w *world) checkChains(c state.Command, r state.Result) {
 		if j.Phase.Final() || (j.Phase == workload.Active && a.Successor != 0) {
 			continue
 		}
-		if other, twice := going[j.Spec.Run.Script]; twice {
+		if other, twice := going[j.Spec.Run.Script]; twice && !slices.Contains(w.ending.forked, j.Spec.Run.Script) {
 			w.fail(ruleChains, "jobs %d and %d both go on with %s", other, id, j.Spec.Name)
 		}
 		going[j.Spec.Run.Script] = id
