@@ -454,7 +454,7 @@ func TestDemoSaysWhichPortIsTaken(t *testing.T) {
 	for _, c := range []struct{ flag, addr, other string }{
 		{"--http", strings.TrimPrefix(first.ready.HTTP, "http://"), "--grpc"}, {"--grpc", first.ready.Env["SLUICE_ADDR"], "--http"}} {
 		before := len(h.left())
-		a := first.run("", "dev", c.flag, c.addr, c.other, "127.0.0.1:0", "--ready-file", h.path("second.json"))
+		a := first.run("", "dev", "--nodes", "1", "--no-jobs", c.flag, c.addr, c.other, "127.0.0.1:0", "--ready-file", h.path("second.json"))
 		if a.code == 0 || !strings.Contains(a.err, c.addr) || !strings.Contains(a.err, c.flag) || strings.Count(a.err, "error:") != 1 {
 			t.Errorf("%s taken: exit code %d\n%s", c.flag, a.code, a.err)
 		}
