@@ -112,7 +112,7 @@ func (w *world) apply(data []byte) state.Result {
 		w.twin.Apply(index, c) // neither edits what a command holds: the other would see it
 	}
 	if c.Request != "" && r.Error == "" && !r.Repeat {
-		w.tell("%s: %s", c.Actor, describe(c, r))
+		w.logEvent("%s: %s", c.Actor, describe(c, r))
 	} else if w.o.Trace != nil {
 		w.tracef("%d %s %s", index, c.Actor, describe(c, r))
 	}

@@ -28,7 +28,7 @@ func (c *client) applyService() {
 func (c *client) changeDemand() {
 	s := pick(c.w, c.w.services)
 	s.demand = c.w.rng.IntN(4)
-	c.w.tell("%s has work for %d replicas", s.name, s.demand)
+	c.w.logEvent("%s has work for %d replicas", s.name, s.demand)
 }
 
 // replaceFeed takes a coin's price from a file with one row a day.
@@ -36,7 +36,7 @@ func (c *client) replaceFeed() {
 	w := c.w
 	name := pick(w, sorted(w.coins))
 	price := constant(defaultCoins()[name].price(0) * oneOf(w, 0.25, 1.5))
-	w.tell("a daily file replaces the price of %s with %.4g", name, price(0))
+	w.logEvent("a daily file replaces the price of %s with %.4g", name, price(0))
 	w.publish(feedOf(name), w.coins[name].unit, 24*time.Hour, price)
 	w.onceInForce(func() { w.coins[name].price = price })
 }

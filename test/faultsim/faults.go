@@ -39,7 +39,7 @@ func (w *world) plague() {
 func (w *world) inject(f fault) {
 	if victim := f.inject(w, pick(w, w.nodes)); victim != "" {
 		w.cover["fault: "+f.name]++
-		w.tell("%s: %s", f.name, victim)
+		w.logEvent("%s: %s", f.name, victim)
 	}
 }
 
@@ -261,7 +261,7 @@ func (w *world) replace() {
 // heal ends all faults.
 func (w *world) heal() {
 	w.calm, w.seen.lastChange = true, w.now
-	w.tell("all faults are over")
+	w.logEvent("all faults are over")
 	for _, s := range w.servers {
 		s.down = false
 	}

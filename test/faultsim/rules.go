@@ -88,8 +88,8 @@ func (w *world) catch() {
 // storyLength is how many of the last events a violation tells.
 const storyLength = 15
 
-// tell adds to the story. What is told before the start describes the cluster, and always stays.
-func (w *world) tell(format string, args ...any) {
+// logEvent adds to the story. What is logged before the start describes the cluster, and always stays.
+func (w *world) logEvent(format string, args ...any) {
 	w.tracef(format, args...)
 	text := fmt.Sprintf(format, args...)
 	if w.servers == nil {

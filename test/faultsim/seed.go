@@ -84,7 +84,7 @@ func (w *world) drawFeatures() {
 			names = append(names, string(f))
 		}
 	}
-	w.tell("from %s, with %s", instantText(w.began), strings.Join(names, ", "))
+	w.logEvent("from %s, with %s", instantText(w.began), strings.Join(names, ", "))
 }
 
 // drawFleet gives the first node GPUs, and perhaps gives the last one a site of its own.
@@ -103,7 +103,7 @@ func (w *world) drawFleet() {
 			at = w.addSite("south")
 		}
 		n := w.addNode(workload.NodeID(fmt.Sprint("n", i+1)), at, oneOf[workload.HallName](w, "east", "west"), m.times(count)...)
-		w.tell("%s has %d of %s in %s/%s", n.id, count, m.name, at.name, n.hall)
+		w.logEvent("%s has %d of %s in %s/%s", n.id, count, m.name, at.name, n.hall)
 	}
 	if w.chance(40) {
 		w.addPool("kas-spare", "KAS", 4)
@@ -120,13 +120,14 @@ func (w *world) drawSeries(what string, values ...float64) series {
 	for range w.unrest / priceStep {
 		steps = append(steps, pick(w, values))
 	}
-	w.tell("%s is %.4g, for %s each", what, steps, priceStep)
+	w.logEvent("%s is %.4g, for %s each", what, steps, priceStep)
 	return func(at time.Duration) float64 { return steps[min(int(at/priceStep), len(steps)-1)] }
 }
 
 func (w *world) drawCoinPrices() {
 	for _, name := range sorted(w.coins) {
-		if c := w.coins[name]; w.chance(50) {
+		if w.chance(50) {
+			c := w.coins[name]
 			usual := c.price(0)
 			c.price = w.drawSeries("the price of "+string(name), usual/4, usual, usual, 2*usual)
 			w.publish(feedOf(name), c.unit, priceStep, c.price)

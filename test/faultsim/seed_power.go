@@ -104,7 +104,7 @@ func (w *world) drawCall() {
 		return
 	}
 	w.declare(`{kind: Signal, name: utility, site: %s, openadr: {url: "https://vtn.example", program: "44", levels: [%dW, 0W, 0W]}}`, l.site.name, l.watts)
-	w.tell("the utility calls for %s", w.hoursOf(l.span))
+	w.logEvent("the utility calls for %s", w.hoursOf(l.span))
 	l.founding, l.signal = false, "utility"
 	l.site.events = []openadr.Event{shedEvent("e1", w.began, w.began, w.began.Add(l.from), l.until-l.from, 1)}
 }

@@ -33,7 +33,7 @@ func (w *world) write(text string) {
 // declare stores one document and tells of it.
 func (w *world) declare(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	w.tell("%s", text)
+	w.logEvent("%s", text)
 	w.write(text)
 }
 

@@ -147,17 +147,17 @@ func MinForms(policy *config.Set, t planner.Target, at workload.Instant) []strin
 	if !exists {
 		return nil
 	}
-	least := d.Target.BoundsAt(at, planner.TargetZone(policy, d.Target)).Min
-	if least == nil {
+	minimum := d.Target.BoundsAt(at, planner.TargetZone(policy, d.Target)).Min
+	if minimum == nil {
 		return nil
 	}
-	forms := []string{least.String()}
+	forms := []string{minimum.String()}
 	for _, unit := range []config.BoundUnit{config.UnitPPM, config.UnitWatt, config.UnitGPU, config.UnitASIC, config.UnitDevice} {
-		b := config.Bound{Value: least.Amount(t.Total, workload.Up), Unit: unit}
+		b := config.Bound{Value: minimum.Amount(t.Total, workload.Up), Unit: unit}
 		if unit == config.UnitPPM {
-			b.Value = int64(least.Share(t.Total))
+			b.Value = int64(minimum.Share(t.Total))
 		}
-		if t.Total > 0 && unit != least.Unit && (unit == config.UnitPPM || b.Measure() == t.Terms.Measure) {
+		if t.Total > 0 && unit != minimum.Unit && (unit == config.UnitPPM || b.Measure() == t.Terms.Measure) {
 			forms = append(forms, b.String())
 		}
 	}
