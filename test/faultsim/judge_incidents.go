@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// alarmPatience is how long a plain fault may last without an incident, and an incident without its fault.
-const alarmPatience = time.Minute
+// alarmTimeout is how long a plain fault may last without an incident, and an incident without its fault.
+const alarmTimeout = time.Minute
 
 // checkIncidents compares the incidents that people see with what is really wrong.
 func (w *world) checkIncidents() {
@@ -19,45 +19,45 @@ func (w *world) checkIncidents() {
 	for _, i := range open {
 		w.cover["incident: "+string(i.Kind)] = 1
 		if !w.hasCause(i) {
-			w.doubt(ruleFalseAlarm, i.Key, alarmPatience, "says %q, want no incident", i.Text)
+			w.doubt(ruleFalseAlarm, i.Key, alarmTimeout, "says %q, want no incident", i.Text)
 		}
 	}
-	expect := func(r rule, subject, fault string, patience time.Duration, tells func(incident.Incident) bool) {
+	expect := func(r rule, subject, fault string, timeout time.Duration, tells func(incident.Incident) bool) {
 		if !slices.ContainsFunc(open, tells) {
-			w.doubt(r, subject, patience, "%s, and got no incident", fault)
+			w.doubt(r, subject, timeout, "%s, and got no incident", fault)
 		}
 	}
 	for _, m := range w.machines() {
-		if fault, patience := m.loss(); fault != "" {
-			expect(ruleAlarm, string(m.device.ID), fault, patience, func(i incident.Incident) bool {
+		if fault, timeout := m.loss(); fault != "" {
+			expect(ruleAlarm, string(m.device.ID), fault, timeout, func(i incident.Incident) bool {
 				return i.Node == m.n.id || i.Document.Kind == config.KindPool || i.Document.Kind == config.KindMiner
 			})
 		}
 	}
 	for _, file := range sorted(w.lostFeeds) {
 		if name := w.lostFeeds[file]; w.state.Policy.Feed(name).Sources[0].File == file {
-			expect(ruleAlarm, "feed "+name, "has lost its file", alarmPatience, func(i incident.Incident) bool { return i.Document.Name == name })
+			expect(ruleAlarm, "feed "+name, "has lost its file", alarmTimeout, func(i incident.Incident) bool { return i.Document.Name == name })
 		}
 	}
 	if m := w.sites[0].meter; m != nil && m.silent {
-		expect(ruleAlarm, "the meter", "is silent", alarmPatience, func(i incident.Incident) bool { return i.Document.Kind == config.KindSignal })
+		expect(ruleAlarm, "the meter", "is silent", alarmTimeout, func(i incident.Incident) bool { return i.Document.Kind == config.KindSignal })
 	}
 	for _, s := range w.services {
 		if _, exists := w.recordOf(s); exists && len(w.serving(s)) < s.min && !w.recent(nodeFault, judgeEvery) {
-			expect(ruleOutage, s.name, "is below its minimum", patience, func(i incident.Incident) bool { return strings.Contains(i.What, s.name) })
+			expect(ruleOutage, s.name, "is below its minimum", progressTimeout, func(i incident.Incident) bool { return strings.Contains(i.What, s.name) })
 		}
 	}
 }
 
 // loss describes a machine's unintended loss of work, and says how long Sluice may take to notice it.
-func (m *machine) loss() (fault string, patience time.Duration) {
+func (m *machine) loss() (fault string, timeout time.Duration) {
 	d := m.record()
 	switch {
 	case d.ID == "" || m.n.drained():
 	case !m.n.inTouch():
-		return "is out of touch", alarmPatience
+		return "is out of touch", alarmTimeout
 	case m.device.Health != workload.Healthy:
-		return "is " + string(m.device.Health), alarmPatience
+		return "is " + string(m.device.Health), alarmTimeout
 	case m.starves():
 		return "gets no work", valueIf(m.kind == workload.ASIC, 8*time.Minute, 3*time.Minute) // An ASIC gets twice its warm-up.
 	case !m.busy() && m.n.w.frozen == 0 && slices.Contains([]workload.Code{workload.CodePoolDown, workload.CodeMinerMissing, workload.CodeCrashLoop}, d.Reason.Code):

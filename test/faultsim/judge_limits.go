@@ -146,8 +146,8 @@ func (w *world) allowed(l *limit) float64 {
 }
 
 const (
-	// capPatience covers a meter's stale time, a round and the grace of what stops.
-	capPatience = 45 * time.Second
+	// capTimeout covers a meter's stale time, a round and the grace of what stops.
+	capTimeout = 45 * time.Second
 	// sensorError is how far a device's reading of its draw may be off.
 	sensorError = 0.02
 )
@@ -161,7 +161,7 @@ func (w *world) checkSiteDraws() {
 		w.cover["site's draw checked"]++
 		works := slices.ContainsFunc(w.machines(), func(m *machine) bool { return m.n.in(l.site, l.hall) && m.busy() })
 		if watts := w.drawOf(l.site, l.hall); works && watts > w.allowed(l)*(1+sensorError) {
-			w.doubt(ruleLimits, "the place under "+l.name, capPatience, "draws %.0f W, want at most %.0f W", watts, w.allowed(l))
+			w.doubt(ruleLimits, "the place under "+l.name, capTimeout, "draws %.0f W, want at most %.0f W", watts, w.allowed(l))
 		}
 	}
 }

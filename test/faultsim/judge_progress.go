@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// patience covers the longest dwell, a ramp, and the back-off after failed starts.
-	patience = 5 * time.Minute
-	// rampPatience lets each ASIC of a site have a minute of its own, and gangs go first.
-	rampPatience = 20 * time.Minute
+	// progressTimeout covers the longest dwell, a ramp, and the back-off after failed starts.
+	progressTimeout = 5 * time.Minute
+	// rampTimeout lets each ASIC of a site have a minute of its own, and gangs go first.
+	rampTimeout = 20 * time.Minute
 	// retryTime is how long Sluice may avoid a pool or a miner that has failed.
 	retryTime = 30 * time.Minute
 	// heldShare is the part of the turnover for which Sluice changes no plan, with room for noise.
@@ -33,14 +33,14 @@ func (w *world) checkDevices() {
 		switch {
 		case !m.sound() || m.trains():
 		case m.waitsForRamp():
-			w.doubt(ruleWorks, id+" on the ramp", rampPatience, "waits for its turn")
+			w.doubt(ruleWorks, id+" on the ramp", rampTimeout, "waits for its turn")
 		case order != nil && order.Wallet != w.coins[order.Coin].wallet:
 			w.doubt(ruleWallets, id, time.Minute, "mines for %s, want %s", order.Wallet, w.coins[order.Coin].wallet)
 		case frozen:
 		case order == nil && m.pays() && !w.mayRest(m, why.Code):
-			w.doubt(ruleWorks, id, patience, "rests although it pays: %s, %s", why.Code, why.Sentence("USD"))
+			w.doubt(ruleWorks, id, progressTimeout, "rests although it pays: %s, %s", why.Code, why.Sentence("USD"))
 		case order != nil && m.loses(order.Coin) && !w.mayLose(m, why.Code):
-			w.doubt(ruleRests, id, patience, "mines %s at a loss: %s, %s", order.Coin, why.Code, why.Sentence("USD"))
+			w.doubt(ruleRests, id, progressTimeout, "mines %s at a loss: %s, %s", order.Coin, why.Code, why.Sentence("USD"))
 		}
 	}
 }
@@ -76,7 +76,7 @@ func (m *machine) loses(name workload.CoinName) bool {
 	return clearly*income < cost
 }
 
-// mayRest reports whether a reason for resting is true. Passing reasons, such as the dwell, are left to patience.
+// mayRest reports whether a reason for resting is true. Passing reasons, such as the dwell, are left to the timeout.
 func (w *world) mayRest(m *machine, why workload.Code) bool {
 	switch why {
 	case workload.CodeHeld:
@@ -177,12 +177,12 @@ func (w *world) checkJobs() {
 		a, _ := j.Current()
 		switch {
 		case j.Phase == workload.Active && a.Phase != workload.Running && !w.recent(nodeFault, judgeEvery):
-			w.doubt(ruleGangs, name, patience, "is %s on %v: %s", a.Phase, a.Devices, j.Reason.Sentence("USD"))
+			w.doubt(ruleGangs, name, progressTimeout, "is %s on %v: %s", a.Phase, a.Devices, j.Reason.Sentence("USD"))
 		case j.Phase == workload.Active && j.Spec.Replica == nil:
 			w.seen.lastChange = w.now
 		case j.Phase == workload.Queued && j.Spec.Value.Bid >= payingBid && !frozen:
 			if room := w.roomFor(j.Spec); len(room) > 0 && !w.mayWait(j, room) {
-				w.doubt(ruleStarts, name, patience, "waits although %s has room: %s, %s", room[0].id, j.Reason.Code, j.Reason.Sentence("USD"))
+				w.doubt(ruleStarts, name, progressTimeout, "waits although %s has room: %s, %s", room[0].id, j.Reason.Code, j.Reason.Sentence("USD"))
 			}
 		}
 	}
@@ -243,7 +243,7 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 	case workload.CodeReserved, workload.CodeQueue:
 		return slices.ContainsFunc(w.state.JobIDs(), func(id workload.JobID) bool { return id != j.ID && w.state.Jobs.Ref(id).Phase == workload.Queued })
 	case workload.CodeStartFailed, workload.CodeExit:
-		return w.recent(processFault, 2*patience)
+		return w.recent(processFault, 2*progressTimeout)
 	case workload.CodeNoPrice:
 		return len(w.lostFeeds) > 0
 	}

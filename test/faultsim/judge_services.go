@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// replacePatience covers a silent node, a start and the loading of a model.
-const replacePatience = 2 * time.Minute
+// replaceTimeout covers a silent node, a start and the loading of a model.
+const replaceTimeout = 2 * time.Minute
 
 func (w *world) recordOf(s *service) (state.Service, bool) {
 	svc, exists := w.state.Services[workload.ServiceOf("default", s.name)]
@@ -28,9 +28,9 @@ func (w *world) checkServices() {
 		switch {
 		case waiting > 0:
 		case dead > 0:
-			w.doubt(ruleReplaces, s.name, replacePatience, "has %d dead replicas and %d that serve, want %d that serve or wait", dead, serving, s.needed())
+			w.doubt(ruleReplaces, s.name, replaceTimeout, "has %d dead replicas and %d that serve, want %d that serve or wait", dead, serving, s.needed())
 		case !w.recent(nodeFault, judgeEvery):
-			w.doubt(ruleServes, s.name, patience, "has %d replicas, want %d", serving, s.needed())
+			w.doubt(ruleServes, s.name, progressTimeout, "has %d replicas, want %d", serving, s.needed())
 		}
 	}
 }

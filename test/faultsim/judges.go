@@ -46,8 +46,8 @@ func (w *world) judgeThroughout() {
 	})
 }
 
-// doubt notes that a rule is broken now. The run fails if every look finds that for longer than patience.
-func (w *world) doubt(r rule, subject string, patience time.Duration, format string, args ...any) {
+// doubt notes that a rule is broken now. The run fails if every look finds that for longer than timeout.
+func (w *world) doubt(r rule, subject string, timeout time.Duration, format string, args ...any) {
 	if w.cover[knownKey(r)] > 0 {
 		return
 	}
@@ -58,7 +58,7 @@ func (w *world) doubt(r rule, subject string, patience time.Duration, format str
 	}
 	s.until = w.now
 	w.doubts[key] = s
-	if s.until-s.from > patience {
+	if s.until-s.from > timeout {
 		w.fail(r, "since%s, %s %s", stamp(s.from), subject, fmt.Sprintf(format, args...))
 	}
 }

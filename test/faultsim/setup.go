@@ -118,17 +118,17 @@ func (w *world) start() {
 
 // drift draws how wrong a machine's clocks run, in ppm.
 func (w *world) drift() int64 {
-	const most = 1_000_000 / reconcile.Drift
+	const limit = 1_000_000 / reconcile.Drift
 	if !w.drifting {
 		return 0
 	}
-	return w.rng.Int64N(2*most+1) - most
+	return w.rng.Int64N(2*limit+1) - limit
 }
 
 // skew draws how wrong a machine's real clock is set.
-func (w *world) skew(most time.Duration) time.Duration {
+func (w *world) skew(limit time.Duration) time.Duration {
 	if !w.drifting {
 		return 0
 	}
-	return w.between(-most, most)
+	return w.between(-limit, limit)
 }
