@@ -311,10 +311,10 @@ func (r *Round) compareShort(o *Round) int {
 	}
 	more := map[int]int64{}
 	for _, t := range r.Result.Targets {
-		more[r.Board.Problem.Rows[t.Row].Tier] += t.Short
+		more[r.Board.Problem.Rows[t.Row].Tier] += r.shortBeside(t, o)
 	}
 	for _, t := range o.Result.Targets {
-		more[o.Board.Problem.Rows[t.Row].Tier] -= t.Short
+		more[o.Board.Problem.Rows[t.Row].Tier] -= o.shortBeside(t, r)
 	}
 	for _, tier := range slices.Sorted(maps.Keys(more)) {
 		if more[tier] != 0 {
@@ -324,8 +324,33 @@ func (r *Round) compareShort(o *Round) int {
 	return 0
 }
 
+// shortBeside returns a row's shortfall, in millionths, for a comparison with another round. A share of a moving
+// total counts up to the lower of both limits, or the round with less other work would win by its smaller total.
+func (r *Round) shortBeside(t decide.TargetReport, o *Round) int64 {
+	row := r.Board.rows[t.Row]
+	twin := slices.IndexFunc(o.Board.rows, func(n rowName) bool { return n.kind == row.kind && n.name == row.name && n.sense == row.sense })
+	if row.seeks == 0 || twin < 0 {
+		return t.Short
+	}
+	higher := max(r.Board.Problem.Rows[t.Row].Limit-o.Board.Problem.Rows[twin].Limit, 0)
+	return max(t.Short-workload.MulDiv(higher, decide.PPM, 1, workload.Down), 0)
+}
+
+// shrinksTotal reports whether a round's lines stop work that would pay beside another round's, if no target asked
+// for a share. Such a round must not win because the smaller total makes its shares cheaper.
+func (r *Round) shrinksTotal(o *Round) bool {
+	r, o = cmp.Or(r.withoutShares, r), cmp.Or(o.withoutShares, o)
+	for name, p := range r.Board.energy.peaks { // Order does not matter for a yes or no.
+		if r.draw[p.root] < o.draw[o.Board.energy.peaks[name].root] {
+			return r.worth() < o.worth()
+		}
+	}
+	return false
+}
+
 func (r *Round) better(o *Round) *Round {
-	if cmp.Or(o.compareShort(r), cmp.Compare(r.worth(), o.worth())) < 0 {
+	pays := r.shrinksTotal(o) || r.worth() < o.worth() && !o.shrinksTotal(r)
+	if order := o.compareShort(r); order < 0 || order == 0 && pays {
 		return o
 	}
 	return r

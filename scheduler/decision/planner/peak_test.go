@@ -69,6 +69,17 @@ func TestThePeakSoFarIsFree(t *testing.T) {
 	w.wantUses(map[string]int{"KAS": 2, "job 1": 2})
 }
 
+// The ASICs earn their charge, and the only job cannot reach the floor beside any of them.
+func TestAFloorOutOfReachKeepsNoMinerUnderTheLine(t *testing.T) {
+	w := newBilledWorld(t, peakDoc("2"))
+	w.set("{kind: Target, name: t, use: training, measure: power, min: 50%}")
+	w.node("n1", "north", "g1", 1)
+	w.node("a1", "north", "a1", 4)
+	w.submit("cheap", 1, "0.001")
+	w.outlastDwell()
+	w.wantUses(map[string]int{"BTC": 4, "job 1": 1})
+}
+
 // On small fleets the plan is the best there is, by counting all.
 func TestPeaksAreWeighedExactly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

@@ -22,6 +22,8 @@ type Round struct {
 	// draw is what the plan draws in each zone with all below it, in watts.
 	draw []int64
 	warm *solve.Warm // to ask further questions from
+	// withoutShares is the answer before any share of a moving total was sought. It is nil without a demand charge.
+	withoutShares *Round
 }
 
 // settle maps the counts of an answer to devices.

@@ -15,7 +15,8 @@ func oneOf[T any](rng *rand.Rand, list ...T) T { return list[rng.IntN(len(list))
 
 // drawnHall has GPUs, ASICs and jobs, at a price that none, some or all of them can pay.
 func drawnHall(t *testing.T, rng *rand.Rand) (w *world, capped bool) {
-	w = newWorld(t, "{kind: Tenant, name: red}", "{kind: Tariff, name: flat, currency: USD, bands: [{price: "+oneOf(rng, "0.02", "0.02", "0.09", "0.30")+" USD/kWh}]}")
+	price, charge := oneOf(rng, "0.02", "0.02", "0.09", "0.30"), oneOf(rng, "", "", ", demandCharge: {price: 2 USD/kW, per: month}")
+	w = newBilledWorld(t, "{kind: Tenant, name: red}\n---\n{kind: Tariff, name: flat, currency: USD, bands: [{price: "+price+" USD/kWh}]"+charge+"}")
 	if capped = rng.IntN(3) == 0; capped {
 		w.set(fmt.Sprintf("{kind: Site, name: north, zone: Europe/Berlin, territory: DE, tariff: flat, power: {cap: %dkW, cooling: {pue: 1.0}}}", 3+rng.IntN(9)))
 	}
@@ -103,6 +104,16 @@ func (w *world) outlastDwell() {
 	w.run()
 }
 
+// stoppedJobYieldsToGang reports whether a stronger gang keeps a stopped job from its free GPUs. They rest for the gang then.
+func (w *world) stoppedJobYieldsToGang() bool {
+	for _, j := range w.s.Jobs.All() {
+		if len(j.Attempts) > 0 && j.Reason.Code == workload.CodeReserved {
+			return true
+		}
+	}
+	return false
+}
+
 func TestNoTargetParksADeviceWithoutMakingRoom(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(3000)
@@ -130,7 +141,7 @@ func TestNoTargetParksADeviceWithoutMakingRoom(t *testing.T) {
 			if !capped && after.others < before.others {
 				fail("all other work to go on")
 			}
-		case after.parked > before.parked && !madeRoom:
+		case after.parked > before.parked && !madeRoom && !w.stoppedJobYieldsToGang():
 			fail("no device parked without room made")
 		case !capped && after.asics < before.asics:
 			fail("every ASIC to mine on, as no other work can use it")
@@ -141,6 +152,34 @@ func TestNoTargetParksADeviceWithoutMakingRoom(t *testing.T) {
 		w.pass(11 * time.Minute)
 		if w.run(); status.Terms.Per == "" && w.census(d.use) != after {
 			fail("the fleet to stay so")
+		}
+	}
+}
+
+// A g1 mines at 200 W or more and trains at 300 W, and an a1 mines at 3 kW.
+func TestACeilingHoldsBackNoJobThatItHasRoomFor(t *testing.T) {
+	t.Parallel()
+	first, last := uint64(0), uint64(1000)
+	if testing.Short() {
+		first, last = 270, 290
+	}
+	for seed := first; seed < last; seed++ {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		gpus, asics, percent := 4+rng.IntN(29), rng.IntN(4), 5+rng.IntN(90)
+		bound := oneOf(rng, fmt.Sprintf("use: training, max: %d%%", percent), fmt.Sprintf("use: mining, min: %d%%", 100-percent))
+		w := newWorld(t, "{kind: Target, name: t, measure: power, of: active, "+bound+"}")
+		w.node("n1", "north", "g1", gpus)
+		w.node("a1", "north", "a1", asics)
+		for range gpus {
+			w.submit("job", 1, "2")
+		}
+		w.run()
+		want := gpus
+		for 100*300*want > percent*(300*want+200*(gpus-want)+3000*asics) {
+			want--
+		}
+		if got := w.census("training").ofUse; got < want {
+			t.Errorf("seed %d, %d GPUs, %d ASICs, %s: got %d jobs, want %d", seed, gpus, asics, bound, got, want)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 const (
 	maxShareSolves = 8
 	// After this many solves a search no longer tries smaller amounts, so that it ends on one that keeps the share.
-	maxShareRefinements = 4
+	maxShareRefinements = maxShareSolves - 2
 )
 
 // sharePoint is the amount that a row had in a plan, and the slack of its share.
@@ -26,6 +26,7 @@ type shareSearch struct{ missed, kept *sharePoint }
 // solveShares solves the board. The round's board has the limits that the searches found.
 func (b *Board) solveShares(w *solve.Warm, budget decide.Budget) *Round {
 	searches := make([]shareSearch, len(b.rows))
+	var first *Round
 	for try := 1; ; try++ {
 		result, warm := solve.Solve(&b.Problem, w, budget)
 		rows, changed := slices.Clone(b.Problem.Rows), false
@@ -37,8 +38,11 @@ func (b *Board) solveShares(w *solve.Warm, budget decide.Budget) *Round {
 		}
 		if !changed || try == maxShareSolves {
 			r := b.settle(result)
-			r.warm = warm
+			r.warm, r.withoutShares = warm, first
 			return r
+		}
+		if try == 1 && len(b.energy.peaks) > 0 {
+			first = b.settle(result)
 		}
 		b = b.withRows(rows)
 	}
@@ -71,7 +75,9 @@ func (s *shareSearch) next(b *Board, i int, plan decide.Plan, refine bool) int64
 	case now.amount < row.Limit || !b.canGrow(row, plan):
 		return row.Limit
 	case bracketed && refine:
-		return secant(now, s.kept)
+		amount := secant(now, s.kept)
+		s.kept.slack /= 2 // This is the Illinois rule: without it, further misses would creep towards the bound.
+		return amount
 	case bracketed:
 		return s.kept.amount
 	case before != nil && now.amount > before.amount && now.slack > before.slack:
