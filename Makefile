@@ -17,7 +17,7 @@ $(BIN)/govulncheck: test/tools/vulncheck/go.sum
 	@$(GO) build -C test/tools/vulncheck -o $@ golang.org/x/vuln/cmd/govulncheck
 
 .DEFAULT_GOAL = run
-.PHONY: compile-tests mutate generators run build packages try-packages test-real test test-all race test-gpu test-vm faults simulate soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
+.PHONY: compile-tests mutate generators run build clients packages try-packages test-real test test-all race test-gpu test-vm faults simulate soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
 
 ## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
@@ -25,6 +25,13 @@ run: build
 
 build:
 	@$(PRIVATE) export GO="$(GO)" && test/tools/build sluice && CGO_ENABLED=0 test/tools/build sluice-slurm
+
+## clients: the program for laptops, into dist/ (CLIENTS="darwin/arm64 windows/amd64" for some systems)
+CLIENTS ?= darwin/arm64 darwin/amd64 windows/amd64
+OUT ?= dist
+clients:
+	@$(PRIVATE) for system in $(CLIENTS); do \
+	  CGO_ENABLED=0 GOOS=$${system%/*} GOARCH=$${system#*/} $(GO) build -o "$(OUT)/$${system/\//-}/" ./cmd/sluice || exit; done
 
 ## packages: what a release is published as, into dist/: debs, an image, checksums, lists of parts
 packages:
@@ -35,7 +42,7 @@ try-packages:
 	@$(PRIVATE) deploy/packages/check
 
 # Fewer garbage collections save the compiler, the linker and the tests processor time.
-build compile-tests test test-all mutate: export GOGC ?= 400
+build clients compile-tests test test-all mutate: export GOGC ?= 400
 
 # $(call TESTS,FORM,WHAT IT LEAVES OUT) keeps the events and the skipped tests in .tmp.
 TESTS = $(PRIVATE) set -o pipefail && mkdir -p .tmp && GO="$(GO)" test/tools/test $(1) $(TESTFLAGS) | \

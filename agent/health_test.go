@@ -329,7 +329,7 @@ func TestDriversAreTold(t *testing.T) {
 	wait.Until(t, "the driver's state is told", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		return len(l.drivers) == 2 && l.drivers[0].Driver == IsolationDriver && l.drivers[1].State == string(workload.DriverMismatch) && l.drivers[1].Next == "reboot"
+		return len(l.drivers) == 2 && l.drivers[0].Driver == device.IsolationDriver && l.drivers[1].State == string(workload.DriverMismatch) && l.drivers[1].Next == "reboot"
 	})
 	p.with(func() { p.err, p.extra = nil, true })
 	a.fresh <- struct{}{}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/runner"
 	"github.com/sluice-project/sluice/agent/runner/shim"
 	"github.com/sluice-project/sluice/workload"
@@ -71,14 +72,10 @@ func outOfMemory(e shim.Exit) string {
 	return fmt.Sprintf("the kernel ended it at its limit of %d MiB (run.memory, or its tenant's limits.memory)", e.MemoryLimit>>20)
 }
 
-// IsolationDriver is the name under which a node tells what it can set
-// workloads apart by, beside its drivers.
-const IsolationDriver = "isolation"
-
-// IsolationStatus is that in the words of a driver's status.
+// IsolationStatus reports what a node can set workloads apart by, in the form of a driver's status.
 func IsolationStatus(a shim.Available, accounts bool) workload.DriverStatus {
 	a.OwnUID = a.OwnUID && accounts
-	s := workload.DriverStatus{Driver: IsolationDriver, State: workload.DriverOK, Text: a.String()}
+	s := workload.DriverStatus{Driver: device.IsolationDriver, State: workload.DriverOK, Text: a.String()}
 	s.Isolation = workload.Isolation{OwnAccounts: a.OwnUID, PIDNamespace: a.PIDs, MountNamespace: a.Mounts, TenantNetwork: a.TenantNetwork}
 	if !a.PIDs || !a.Mounts || !a.Seccomp || a.Contain == shim.ContainGroup && !a.PIDs {
 		s.State = workload.DriverPartial

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/agent/checkup"
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/agent/device/health"
 	pb "github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/workload"
@@ -242,7 +243,7 @@ func (a *Agent) checkGPUHealth(ids []workload.DeviceID) error {
 			continue
 		}
 		for _, s := range a.health.drivers {
-			if s.Driver != IsolationDriver && s.Text != "" {
+			if s.Driver != device.IsolationDriver && s.Text != "" {
 				return fmt.Errorf("no driver lists %s; %s: %s", id, s.Driver, s.Text)
 			}
 		}

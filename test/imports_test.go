@@ -210,6 +210,25 @@ func TestSlurmsToolsStartLight(t *testing.T) {
 	}
 }
 
+// The clients for macOS and Windows stay quick to compile, and need no C compiler.
+func TestLaptopsGetNoServer(t *testing.T) {
+	t.Parallel()
+	servers := []string{"go.etcd.io/", "github.com/hashicorp/", "modernc.org/", "github.com/NVIDIA/", "github.com/prometheus/", module + "scheduler/api"}
+	for _, system := range []string{"darwin", "windows"} {
+		list := exec.Command("go", "list", "-deps", module+"cmd/sluice")
+		list.Env = append(list.Environ(), "GOOS="+system, "CGO_ENABLED=0")
+		out, err := list.CombinedOutput()
+		if err != nil {
+			t.Fatalf("go list for %s: %v\n%s", system, err, out)
+		}
+		for dep := range strings.FieldsSeq(string(out)) {
+			if slices.ContainsFunc(servers, func(s string) bool { return prefixed(dep, s) }) {
+				t.Errorf("the client for %s needs %s, want that only in cmd/sluice/platform_linux.go", system, dep)
+			}
+		}
+	}
+}
+
 type listed struct {
 	ImportPath string
 	Imports    []string

@@ -10,21 +10,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/cmd/sluice/jobproc"
-	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
 )
-
-// early verbs run before main builds anything: the flags of what they are given are
-// not ours to parse.
-var early = map[string]func(args []string) int{"nvml-helper": agentcmd.RunNVMLHelper, "shim": slurmcmd.RunStep}
 
 func main() {
 	// A dependency links Go's heap profiler in, which nothing here reads. It would keep a record of every
 	// call stack that it samples, so that a daemon's memory grows for hours.
 	runtime.MemProfileRate = 0
-	if code, ran := jobproc.Run(os.Args); ran {
+	if code, ran := runJobProcess(os.Args); ran {
 		os.Exit(code)
 	}
 	// Most verbs end before there is garbage worth collecting. What lives longer collects as usual,

@@ -11,27 +11,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-project/sluice/cmd/sluice/accesscmd"
-	"github.com/sluice-project/sluice/cmd/sluice/agentcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/cmd/sluice/clustercmd"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
-	"github.com/sluice-project/sluice/cmd/sluice/demo"
-	"github.com/sluice-project/sluice/cmd/sluice/doctorcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/feedcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
 	"github.com/sluice-project/sluice/cmd/sluice/guide"
 	"github.com/sluice-project/sluice/cmd/sluice/jobcmd"
-	"github.com/sluice-project/sluice/cmd/sluice/minercmd"
 	"github.com/sluice-project/sluice/cmd/sluice/nodecmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
 	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
 	"github.com/sluice-project/sluice/cmd/sluice/release"
 	"github.com/sluice-project/sluice/cmd/sluice/reportcmd"
-	"github.com/sluice-project/sluice/cmd/sluice/servercmd"
 	"github.com/sluice-project/sluice/cmd/sluice/servicecmd"
-	"github.com/sluice-project/sluice/cmd/sluice/simcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/sitecmd"
-	"github.com/sluice-project/sluice/cmd/sluice/slurmcmd"
 	"github.com/sluice-project/sluice/cmd/sluice/statuscmd"
 	"github.com/sluice-project/sluice/cmd/sluice/tenantcmd"
 )
@@ -57,23 +49,24 @@ job's own.`
 type verb = func(*command.App) *cobra.Command
 
 // errands lists what `sluice` can do, in the order in which help shows it. A new
-// noun needs its package and one entry here.
+// noun needs its package and one entry here, and in linuxVerbs if it needs Linux.
 var errands = []struct {
 	title string
 	verbs []verb
 }{
-	{"See what the fleet does:", []verb{statuscmd.Command, gpucmd.Command, statuscmd.ExplainCommand, statuscmd.IncidentCommand, doctorcmd.Command}},
-	{"Run AI jobs:", []verb{jobcmd.RunCommand, jobcmd.Command, servicecmd.Command, slurmcmd.Command}},
+	{"See what the fleet does:", []verb{statuscmd.Command, gpucmd.Command, statuscmd.ExplainCommand, statuscmd.IncidentCommand, onLinux("doctor")}},
+	{"Run AI jobs:", []verb{jobcmd.RunCommand, jobcmd.Command, servicecmd.Command, onLinux("slurm")}},
 	{"Steer power and policy:", []verb{sitecmd.Command, nodecmd.Command, policycmd.TargetCommand, policycmd.Command, policycmd.PlanCommand}},
 	{"Follow the money:", []verb{reportcmd.Command, reportcmd.PaymentCommand, reportcmd.WalletCommand, reportcmd.LedgerCommand, reportcmd.AuditCommand}},
-	{"Try things out:", []verb{demo.Command, simcmd.Command, policycmd.ExampleCommand, feedcmd.Command, minercmd.PoolCommand}},
+	{"Try things out:", []verb{onLinux("dev"), onLinux("sim"), policycmd.ExampleCommand, feedcmd.Command, onLinux("pool")}},
 	{"Log in and share access:", []verb{accesscmd.LoginCommand, accesscmd.LogoutCommand, accesscmd.TokenCommand, accesscmd.SecretCommand, tenantcmd.Command}},
-	{"Set up a cluster:", []verb{clustercmd.Command, servercmd.Command, agentcmd.Command, servercmd.NotifyCommand}},
-	{"For developers:", []verb{simcmd.DecideCommand, minercmd.Command, minercmd.PracticeCommand}},
+	{"Set up a cluster:", []verb{onLinux("cluster"), onLinux("server"), onLinux("agent"), onLinux("notify")}},
+	{"For developers:", []verb{onLinux("decide"), onLinux("miner"), onLinux("practice")}},
 }
 
 func run(args []string, in io.Reader, out, errOut io.Writer) int {
-	if len(args) > 1 && slurmcmd.ToolName(args[0]) == "" {
+	tool := slurmTool(args[0])
+	if len(args) > 1 && tool == nil {
 		if f, ok := early[args[1]]; ok {
 			return f(args[2:])
 		}
@@ -83,10 +76,8 @@ func run(args []string, in io.Reader, out, errOut io.Writer) int {
 	a := &command.App{In: in, Now: time.Now, Printer: output.Printer{Out: out, Err: errOut, Env: os.Getenv}}
 	a.InTTY, a.OutTTY, a.ErrTTY = cli.IsTerminal(in), cli.IsTerminal(out), cli.IsTerminal(errOut)
 	// Scripts call these thousands of times, so they do not wait for the other verbs.
-	if name := slurmcmd.ToolName(args[0]); slurmcmd.StandIns[name] != nil {
-		return a.Finish(ctx, slurmcmd.StandIns[name](ctx, a, args[1:]))
-	} else if name != "" {
-		return a.Finish(ctx, slurmcmd.RunTool(ctx, a, name, args[1:]))
+	if tool != nil {
+		return a.Finish(ctx, tool(ctx, a, args[1:]))
 	}
 	return execute(ctx, a, args[1:])
 }

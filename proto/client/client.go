@@ -73,7 +73,8 @@ type Config struct {
 	// Warn receives a sentence for each deprecated behaviour that a call depends on; it may be nil.
 	Warn func(string)
 
-	envErr error // FromEnvironment sets it, and Dial returns it.
+	caPEM  []byte // It stands in for the file CA.
+	envErr error  // FromEnvironment sets it, and Dial returns it.
 }
 
 // Error is why a call failed.
@@ -133,7 +134,7 @@ func Dial(c Config) (*Client, error) {
 	if c.envErr != nil {
 		return nil, c.envErr
 	}
-	trust, err := loadTLSConfig(c.CA)
+	trust, err := loadTLSConfig(c.CA, c.caPEM)
 	if err != nil {
 		return nil, err
 	}
@@ -168,15 +169,16 @@ func Dial(c Config) (*Client, error) {
 	return &Client{sluicev1.NewOperatorClient(s), sluicev1.NewClusterClient(s), s}, nil
 }
 
-// loadTLSConfig returns a configuration that trusts the CA in file, or the system's CAs if file is empty.
-func loadTLSConfig(file string) (*tls.Config, error) {
+// loadTLSConfig returns a configuration that trusts the CA in file, or else that in pem, or else the system's CAs.
+func loadTLSConfig(file string, pem []byte) (_ *tls.Config, err error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13}
-	if file == "" {
+	if file == "" && pem == nil {
 		return config, nil
 	}
-	pem, err := os.ReadFile(file)
-	if err != nil {
-		return nil, workload.Errorf(workload.Invalid, "CA file: %w", err)
+	if file != "" {
+		if pem, err = os.ReadFile(file); err != nil {
+			return nil, workload.Errorf(workload.Invalid, "CA file: %w", err)
+		}
 	}
 	config.RootCAs = x509.NewCertPool()
 	if !config.RootCAs.AppendCertsFromPEM(pem) {

@@ -13,8 +13,11 @@ import (
 	"github.com/sluice-project/sluice/workload/pace"
 )
 
-// pollInterval is the pause between checks of a job that is not running.
-const pollInterval = time.Second
+// The pause between checks of a job that is not running doubles from the first of these to the second.
+const (
+	minPollInterval = 50 * time.Millisecond
+	maxPollInterval = time.Second
+)
 
 // Submit submits a job, YAML or JSON as `sluice job submit` reads it, and returns its id.
 func (c *Client) Submit(ctx context.Context, document string) (id string, err error) {
@@ -47,13 +50,34 @@ func (c *Client) ListJobs(ctx context.Context, req *ListJobsRequest, opts ...grp
 
 // Follow copies a job's log, attempt after attempt, and returns the job once it has ended. The logs of
 // its nodes are merged as LogWriter says. If a server goes away, each resumes after the last byte received.
+// Once a server has answered, only ctx ends the wait for one.
 func (c *Client) Follow(ctx context.Context, id string, log io.Writer) (*Job, error) {
 	return c.FollowFrom(ctx, id, 1, "", &LogWriter{Out: log})
 }
 
 // ReadLog hands the log of one attempt to piece, and moves req.Offset behind each piece.
-// With req.Follow a log that has begun goes on at that byte when a server fails.
+// With req.Follow a log that has begun goes on at that byte when a server fails. Without it,
+// Config.Timeout bounds the wait for each piece.
 func (c *Client) ReadLog(ctx context.Context, req *sluicev1.JobLogsRequest, piece func(*sluicev1.JobLogsResponse) error) error {
+	if req.GetFollow() || c.servers.Timeout == 0 {
+		return c.readLog(ctx, req, piece)
+	}
+	reading, cancel := context.WithCancel(ctx)
+	defer cancel()
+	silence := time.AfterFunc(c.servers.Timeout, cancel)
+	defer silence.Stop()
+	err := c.readLog(reading, req, func(m *sluicev1.JobLogsResponse) error {
+		silence.Stop() // A pager may hold the piece for long.
+		defer silence.Reset(c.servers.Timeout)
+		return piece(m)
+	})
+	if err != nil && reading.Err() != nil && ctx.Err() == nil {
+		return c.servers.convertError(c.servers.timeoutError(ctx, nil))
+	}
+	return err
+}
+
+func (c *Client) readLog(ctx context.Context, req *sluicev1.JobLogsRequest, piece func(*sluicev1.JobLogsResponse) error) error {
 	var away outage
 	for {
 		err := c.Try(ctx, func(s Services) error {
@@ -63,6 +87,7 @@ func (c *Client) ReadLog(ctx context.Context, req *sluicev1.JobLogsRequest, piec
 				if m, err = stream.Recv(); err == nil && !m.GetEnd() { // gRPC reports the end by itself.
 					if err = piece(m); err == nil {
 						req.Offset = m.GetOffset() + int64(len(m.GetData()))
+						req.Tail = 0 // A second request goes on at the offset.
 						away.reset()
 					}
 				}

@@ -3,10 +3,12 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -20,8 +22,15 @@ type LogWriter struct {
 	Out io.Writer
 	// Notice is told of bytes that a node did not keep, and of a log that cannot be read. It may be nil.
 	Notice func(string)
+	// Status gets a followed job before each attempt's log, while it waits, and at its end. The logs of
+	// the attempts before next have been written. It may be nil.
+	Status func(job *Job, next int32)
+	// Tail limits each log to its last lines. Attempts that begin while they are followed come whole.
+	Tail int32
 
-	mu sync.Mutex
+	mu       sync.Mutex
+	answered atomic.Bool // A server has answered, so its absence is no mistake of the address.
+	away     atomic.Bool // Notice has been told of the servers' absence.
 }
 
 func (w *LogWriter) write(data []byte) error {
@@ -38,6 +47,27 @@ func (w *LogWriter) noticef(format string, args ...any) {
 	defer w.mu.Unlock()
 	if w.Notice != nil {
 		w.Notice(fmt.Sprintf(format, args...))
+	}
+}
+
+func (w *LogWriter) status(job *Job, next int32) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.Status != nil {
+		w.Status(job, next)
+	}
+}
+
+// noteServers gives notice when the servers go away, and when they are back. err is a call's result.
+func (w *LogWriter) noteServers(err error) {
+	switch {
+	case err == nil:
+		w.answered.Store(true)
+		if w.away.Swap(false) {
+			w.noticef("[a server answers again]")
+		}
+	case isUnavailable(err) && !errors.Is(err, context.Canceled) && !w.away.Swap(true):
+		w.noticef("[%v; trying again]", err)
 	}
 }
 
@@ -94,7 +124,7 @@ func Nodes(a *sluicev1.Attempt) (nodes []string) {
 func (c *Client) CopyLog(ctx context.Context, id string, a *sluicev1.Attempt, prefix string, w *LogWriter) error {
 	var first error
 	for rank := range max(len(Nodes(a)), 1) {
-		err := c.copyNodeLog(ctx, id, a, rank, false, prefix, w)
+		err := c.copyNodeLog(ctx, &sluicev1.JobLogsRequest{Id: id, Tail: w.Tail}, a, rank, prefix, w)
 		if rank == 0 {
 			first = err
 		}
@@ -106,23 +136,27 @@ func (c *Client) CopyLog(ctx context.Context, id string, a *sluicev1.Attempt, pr
 const lostLogWait = 5 * time.Second
 
 // followAttempt copies the logs of all nodes of an attempt as they grow.
-func (c *Client) followAttempt(ctx context.Context, id string, a *sluicev1.Attempt, prefix string, w *LogWriter) error {
+func (c *Client) followAttempt(ctx context.Context, id string, a *sluicev1.Attempt, tail int32, prefix string, w *LogWriter) error {
 	reading, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() { // A dead node never ends its log.
 		for pace.Sleep(reading, lostLogWait) {
-			job, _ := c.GetJob(reading, &sluicev1.GetJobRequest{Id: id})
+			job, err := c.GetJob(reading, &sluicev1.GetJobRequest{Id: id})
+			w.noteServers(err)
 			if now := attemptFrom(job, a.GetNumber()); now.GetNumber() == a.GetNumber() && now.GetPhase() == string(workload.Lost) {
 				pace.Sleep(reading, lostLogWait)
 				cancel()
 			}
 		}
 	}()
+	follow := func(rank int) error {
+		return c.copyNodeLog(reading, &sluicev1.JobLogsRequest{Id: id, Follow: true, Tail: tail}, a, rank, prefix, w)
+	}
 	var others sync.WaitGroup
 	for rank := range max(len(Nodes(a))-1, 0) {
-		others.Go(func() { c.copyNodeLog(reading, id, a, rank+1, true, prefix, w) })
+		others.Go(func() { follow(rank + 1) })
 	}
-	err := c.copyNodeLog(reading, id, a, 0, true, prefix, w)
+	err := follow(0)
 	gone := workload.KindOf(err) == workload.NotFound || isTemporary(err) || reading.Err() != nil
 	if err != nil && !gone {
 		cancel()
@@ -134,9 +168,9 @@ func (c *Client) followAttempt(ctx context.Context, id string, a *sluicev1.Attem
 }
 
 // copyNodeLog copies one node's log. It gives notice of an error unless the caller reports that itself.
-func (c *Client) copyNodeLog(ctx context.Context, id string, a *sluicev1.Attempt, rank int, follow bool, prefix string, w *LogWriter) error {
-	nodes := Nodes(a)
-	req := &sluicev1.JobLogsRequest{Id: id, Attempt: a.GetNumber(), Follow: follow}
+func (c *Client) copyNodeLog(ctx context.Context, req *sluicev1.JobLogsRequest, a *sluicev1.Attempt, rank int, prefix string, w *LogWriter) error {
+	nodes, follow := Nodes(a), req.GetFollow()
+	req.Attempt = a.GetNumber()
 	lines := lineBuffer{prefix: prefix}
 	if rank > 0 {
 		req.Node = nodes[rank]
@@ -147,7 +181,7 @@ func (c *Client) copyNodeLog(ctx context.Context, id string, a *sluicev1.Attempt
 		if rank > 0 && m.GetNode() != req.Node {
 			return workload.Errorf(workload.Invalid, "this server sends only the first node's log")
 		}
-		if gap := m.GetOffset() - req.GetOffset(); gap > 0 && len(m.GetData()) > 0 {
+		if gap := m.GetOffset() - req.GetOffset(); gap > 0 && len(m.GetData()) > 0 && req.GetTail() == 0 {
 			w.noticef("%s[%d bytes of the log were not kept]", lines.prefix, gap)
 		}
 		if alone {
@@ -156,7 +190,8 @@ func (c *Client) copyNodeLog(ctx context.Context, id string, a *sluicev1.Attempt
 		return w.write(lines.add(m.GetData()))
 	}
 	err := c.ReadLog(ctx, req, piece)
-	for follow && err != nil && isTemporary(err) && !c.hasEnded(ctx, id, a) && pace.Sleep(ctx, max(pause, workload.WaitOf(err))) {
+	for ended := false; follow && isTemporary(err) && !ended && pace.Sleep(ctx, max(pause, workload.WaitOf(err))); {
+		ended = c.hasEnded(ctx, req.GetId(), a) // An attempt that ended while the servers were away gets a last read.
 		err = c.ReadLog(ctx, req, piece)
 	}
 	if rest := lines.flush(); len(rest) > 0 && err == nil {
@@ -190,26 +225,48 @@ func attemptFrom(job *Job, number int32) *sluicev1.Attempt {
 	return nil
 }
 
-// FollowFrom is Follow from a given attempt on. Each line begins with prefix.
-func (c *Client) FollowFrom(ctx context.Context, id string, attempt int32, prefix string, w *LogWriter) (*Job, error) {
+// awaitJob gets a job. Once a server has answered, it waits for absent servers.
+func (c *Client) awaitJob(ctx context.Context, id string, w *LogWriter) (*Job, error) {
 	for {
 		job, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
+		if err != nil && (!w.answered.Load() || !isTemporary(err) || ctx.Err() != nil) {
+			return nil, err
+		}
+		w.noteServers(err)
+		if err == nil {
+			return job, nil
+		}
+		if !pace.Sleep(ctx, max(maxPollInterval, workload.WaitOf(err))) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// FollowFrom is Follow from a given attempt on. Each line begins with prefix.
+func (c *Client) FollowFrom(ctx context.Context, id string, attempt int32, prefix string, w *LogWriter) (*Job, error) {
+	tail, interval := w.Tail, minPollInterval
+	for {
+		job, err := c.awaitJob(ctx, id, w)
 		if err != nil {
 			return nil, err
 		}
 		id = job.GetId() // A newer job may take the name.
+		w.status(job, attempt)
 		switch a := attemptFrom(job, attempt); {
 		case a.GetStartedMs() != 0, a.GetEndedMs() != 0 && a.GetExitCode() != 0:
-			if err := c.followAttempt(ctx, id, a, prefix, w); err != nil {
+			if err := c.followAttempt(ctx, id, a, tail, prefix, w); err != nil {
 				return job, err
 			}
-			attempt = a.GetNumber() + 1
+			attempt, interval = a.GetNumber()+1, minPollInterval
 		case a.GetEndedMs() != 0: // The attempt ended before it started.
 			attempt = a.GetNumber() + 1
 		case job.GetEndedMs() != 0:
 			return job, nil
-		case !pace.Sleep(ctx, pollInterval):
+		case !pace.Sleep(ctx, interval):
 			return job, ctx.Err()
+		default:
+			interval = min(2*interval, maxPollInterval)
 		}
+		tail = 0
 	}
 }

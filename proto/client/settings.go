@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,9 +49,9 @@ type contextFile struct {
 }
 
 type contextValues struct {
-	Addr      string `yaml:"addr"`
-	CACert    string `yaml:"cacert"`
-	TokenFile string `yaml:"tokenFile"`
+	Addr      string `yaml:"addr,omitempty"`
+	CACert    string `yaml:"cacert,omitempty"`
+	TokenFile string `yaml:"tokenFile,omitempty"`
 }
 
 // Resolve merges settings, environment and context file, in this order.
@@ -137,12 +138,18 @@ func validPort(s string) bool {
 
 // configDir is empty for a process without a home.
 func configDir(env func(string) string) string {
-	dir := env("XDG_CONFIG_HOME")
-	if dir == "" && env("HOME") != "" {
-		dir = filepath.Join(env("HOME"), ".config")
+	switch {
+	case env("XDG_CONFIG_HOME") != "":
+		return env("XDG_CONFIG_HOME")
+	case runtime.GOOS == "windows": // Only some of its shells set HOME.
+		return env("APPDATA")
+	case env("HOME") != "":
+		return filepath.Join(env("HOME"), ".config")
 	}
-	return dir
+	return ""
 }
+
+var errNoConfigDir = invalidf("there is no place to keep a login").Hint("set HOME or XDG_CONFIG_HOME")
 
 func (r Settings) contextValues(env func(string) string) (contextValues, error) {
 	dir := configDir(env)
@@ -158,12 +165,9 @@ func (r Settings) contextValues(env func(string) string) (contextValues, error) 
 	case err != nil:
 		return contextValues{}, err
 	}
-	if len(raw) > maxContextFile {
-		return contextValues{}, invalidf("%s is larger than %d KiB", path, maxContextFile>>10)
-	}
-	var file contextFile
-	if err := yaml.UnmarshalWithOptions(raw, &file, yaml.Strict()); err != nil {
-		return contextValues{}, invalidf("%s: %s", path, display.FirstLine(err.Error())).Hint("its keys are current: NAME and contexts: {NAME: {addr, cacert, tokenFile}}")
+	file, err := parseContextFile(path, raw)
+	if err != nil {
+		return contextValues{}, err
 	}
 	name := cmp.Or(wanted, file.Current)
 	if name == "" {
@@ -181,18 +185,33 @@ func (r Settings) contextValues(env func(string) string) (contextValues, error) 
 	return values, nil
 }
 
+func parseContextFile(path string, raw []byte, options ...yaml.DecodeOption) (file contextFile, err error) {
+	if len(raw) > maxContextFile {
+		return file, invalidf("%s is larger than %d KiB", path, maxContextFile>>10)
+	}
+	if err := yaml.UnmarshalWithOptions(raw, &file, append(options, yaml.Strict())...); err != nil {
+		return file, invalidf("%s: %s", path, display.FirstLine(err.Error())).Hint("its keys are current: NAME and contexts: {NAME: {addr, cacert, tokenFile}}")
+	}
+	return file, nil
+}
+
 // LoginFile returns the file that holds the login for these servers. Other servers must never get its token.
 func (r Settings) LoginFile(env func(string) string) (string, error) {
 	dir := configDir(env)
 	if dir == "" {
-		return "", invalidf("there is no place to keep a login").Hint("set HOME or XDG_CONFIG_HOME")
+		return "", errNoConfigDir
 	}
 	values, err := r.contextValues(env)
 	if err != nil {
 		return "", err
 	}
-	sum := sha256.Sum256([]byte(cmp.Or(r.addr(env, values), defaultAddress)))
-	return filepath.Join(dir, "sluice", "login-"+hex.EncodeToString(sum[:6])), nil
+	return serversFile(dir, "login", cmp.Or(r.addr(env, values), defaultAddress)), nil
+}
+
+// serversFile returns the path of a file that belongs to the servers at addr.
+func serversFile(configDir, kind, addr string) string {
+	sum := sha256.Sum256([]byte(addr))
+	return filepath.Join(configDir, "sluice", kind+"-"+hex.EncodeToString(sum[:6]))
 }
 
 // loginToken returns the token of the login at these servers, or "" if there is none.

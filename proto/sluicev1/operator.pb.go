@@ -6013,7 +6013,9 @@ type JobLogsRequest struct {
 	// where they are many.
 	Progress bool `protobuf:"varint,100,opt,name=progress,proto3" json:"progress,omitempty"`
 	// The node whose log is read; empty means the attempt's first. Each node has its own offsets.
-	Node          string `protobuf:"bytes,110,opt,name=node,proto3" json:"node,omitempty"`
+	Node string `protobuf:"bytes,110,opt,name=node,proto3" json:"node,omitempty"`
+	// Begin with this many last lines, at most 100,000; 0 = all. Older servers send all.
+	Tail          int32 `protobuf:"varint,140,opt,name=tail,proto3" json:"tail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6088,6 +6090,13 @@ func (x *JobLogsRequest) GetNode() string {
 		return x.Node
 	}
 	return ""
+}
+
+func (x *JobLogsRequest) GetTail() int32 {
+	if x != nil {
+		return x.Tail
+	}
+	return 0
 }
 
 type JobLogsResponse struct {
@@ -11504,14 +11513,15 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\arefused\x18\x06 \x01(\x05R\arefused\x12\x1f\n" +
 	"\vrefused_why\x18\a \x01(\tR\n" +
 	"refusedWhyB\a\n" +
-	"\x05_loss\"\x9a\x01\n" +
+	"\x05_loss\"\xaf\x01\n" +
 	"\x0eJobLogsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\x05R\aattempt\x12\x1a\n" +
 	"\bprogress\x18d \x01(\bR\bprogress\x12\x12\n" +
-	"\x04node\x18n \x01(\tR\x04node\"c\n" +
+	"\x04node\x18n \x01(\tR\x04node\x12\x13\n" +
+	"\x04tail\x18\x8c\x01 \x01(\x05R\x04tail\"c\n" +
 	"\x0fJobLogsResponse\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x10\n" +

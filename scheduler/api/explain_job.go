@@ -169,15 +169,14 @@ func ways(v *state.View, j state.Job, x planner.JobExplanation, currency string)
 	switch j.Phase {
 	case workload.Queued:
 		if x.Tried && x.BreakEvenBid > v.Bid(j.Spec) {
-			way("set value.bid to %s in its file, and submit it again: sluice job cancel %s && sluice job submit FILE",
-				workload.BidInWords(x.BreakEvenBid, currency), id)
+			way("raise its bid: sluice job update %s --bid %q", id, workload.BidInWords(x.BreakEvenBid, currency))
 		}
 		for _, e := range x.Evicts {
 			way("wait until job %s ends, since that bid would preempt it: sluice job show %s", e, e)
 		}
 		if len(x.Reasons) > 0 {
 			if n := x.FewerGPUs; n > 0 {
-				way("ask for at most %d GPUs, which fit under the cap, and submit it again: sluice job cancel %s && sluice job submit FILE", n, id)
+				way("ask for at most %d GPUs, which fit under the cap: sluice job update %s --gpus %[1]d", n, id)
 			}
 			switch x.Reasons[0].Code {
 			case workload.CodeNoModel, workload.CodeNoFit:

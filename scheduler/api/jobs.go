@@ -165,6 +165,7 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	}
 	v := o.core.View()
 	spec, whole := o.capacity.resolvePart(v, spec)
+	spec, oneNode := keepOnOneNode(spec)
 	spec.Tenant = ownTenant(ctx, v, spec.Tenant)
 	change := admission.Change{Spec: spec, Text: req.GetDocument()}
 	if array != nil { // Each of its jobs is shown as one that was submitted by itself.
@@ -172,11 +173,11 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	}
 	admitted, v, err := o.admit(ctx, change)
 	if err != nil {
-		return nil, placed(file, req.GetDocument(), err)
+		return nil, placed(file, req.GetDocument(), blameCommand(err, spec, len(oneNode) > 0))
 	}
 	spec.After = admitted.After
 	o.warnOfJob(ctx, v, spec)
-	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole)
+	warned := slices.Concat(warnings(v, spec), admitted.Warnings, whole, oneNode)
 	if array != nil && !v.Has(state.FeatureJobArrays) {
 		return nil, workload.Errorf(workload.Invalid, "array: older servers of this cluster know none").Hint("submit one job for each index, or upgrade them: sluice cluster status")
 	}
@@ -391,6 +392,8 @@ func (o *operator) jobLogs(ctx context.Context, req *sluicev1.JobLogsRequest, se
 		return err
 	case req.GetOffset() < 0:
 		return workload.Errorf(workload.Invalid, "offset: must not be negative")
+	case req.GetTail() < 0 || req.GetTail() > maxTailLines:
+		return workload.Errorf(workload.Invalid, "tail: must be between 0 and %d", maxTailLines)
 	case req.GetAttempt() < 0:
 		return workload.Errorf(workload.Invalid, "attempt: must not be negative; 0 is the newest")
 	case len(j.Attempts) == 0 && !req.GetFollow():
@@ -402,6 +405,9 @@ func (o *operator) jobLogs(ctx context.Context, req *sluicev1.JobLogsRequest, se
 		return err
 	}
 	o.while(ctx, identity.Read, j)
+	if req, err = o.resolveTail(ctx, j, req); err != nil {
+		return err
+	}
 	end := req.GetOffset()
 	err = o.core.JobLog(ctx, j.ID, req, func(data []byte, offset int64) error {
 		for len(data) > 0 {

@@ -84,8 +84,12 @@ func updatedSpec(s workload.Spec, req *sluicev1.UpdateJobRequest) (workload.Spec
 		if s.Gang.Elastic != nil {
 			return s, workload.Errorf(workload.Invalid, "gang.elastic: the width of an elastic job cannot be changed").Hint("cancel it and submit it again")
 		}
+		oneNode := staysOnOneNode(s)
 		if g != nil {
 			s.Gang.GPUs = int(min(max(*g, 0), workload.MaxGang+1))
+		}
+		if oneNode {
+			s.Gang.PerNode = s.Gang.GPUs
 		}
 		if req.PerNode != nil {
 			s.Gang.PerNode = int(min(max(req.GetPerNode(), 0), workload.MaxGang+1))

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,21 @@ func TestRunKeepsItsCodeThroughALostServer(t *testing.T) {
 			t.Errorf("%s %s gave code %d and %q, want 7 and the flag's name", flag, value, got.code, got.err)
 		}
 	}
+
+	laptop := me
+	laptop.env = slices.Concat(me.env, []string{"XDG_CONFIG_HOME=" + h.path("laptop"), "SLUICE_ADDR=", "SLUICE_CACERT=", "SLUICE_TOKEN=", "SLUICE_TOKEN_FILE="})
+	login := strings.Fields(me.must("", "token", "person", "ann", "--role", "submitter", "--bind", "--invite"))
+	if got := laptop.must("", login[1:]...); !strings.Contains(got, "as ann: submitter") {
+		t.Errorf("login printed %q, want ann's name and role", got)
+	}
+	sweep := laptop.run("", "run", "--name", "sweep", "--array", "0-1", "--attempts", "1", "--include", "weights.pt", "sh", "-c", "echo a; cat weights.pt; exit $SLURM_ARRAY_TASK_ID")
+	if sweep.code != 1 || strings.Count(sweep.out, ": large") != 2 || !strings.Contains(sweep.err, "1 succeeded, 1 failed") {
+		t.Errorf("the array gave %+v, want the ignored file twice and the code of index 1", sweep)
+	}
+	if got := laptop.must("", "job", "logs", "--tail", "1", "sweep"); strings.Count(got, "\n") != 1 || strings.Count(got, ": large") != 2 {
+		t.Errorf("--tail 1 printed %q, want the last line of each job", got)
+	}
+	laptop.must("", "logout")
 
 	h.write("project/train.sh", "echo second version; exit 7")
 	first := c.leader()

@@ -28,13 +28,14 @@ func (w hall) submitSpec(spec workload.Spec) state.Job {
 	return w.submit(state.JobSubmitted{Spec: spec})
 }
 
-// resubmit cancels a job, and submits it again with a change.
-func (w hall) resubmit(id workload.JobID, change func(*workload.Spec)) state.Job {
+// update changes a job, as `sluice job update` does.
+func (w hall) update(id workload.JobID, change func(*workload.Spec)) state.Job {
 	w.t.Helper()
-	spec := w.state.Jobs.At(id).Spec
-	change(&spec)
-	w.do(state.Command{Cancel: &state.JobCancelled{Job: id}})
-	return w.submitSpec(spec)
+	j := w.state.Jobs.At(id)
+	change(&j.Spec)
+	w.do(state.Command{Changed: &state.JobChanged{Job: id, Over: j.Changes, Spec: j.Spec}})
+	w.settle()
+	return w.state.Jobs.At(id)
 }
 
 func (w hall) jobsIn(phase workload.Phase) []workload.JobID {
@@ -92,7 +93,7 @@ func followJobAdvice(w hall, random *rand.Rand) string {
 	id := anyOf(random, queued...)
 	switch x := w.leader.lastRound.ExplainJob(id); {
 	case x.FewerGPUs > 0:
-		if j := w.resubmit(id, func(s *workload.Spec) { s.Gang.GPUs = int(x.FewerGPUs) }); j.Phase != workload.Active {
+		if j := w.update(id, func(s *workload.Spec) { s.Gang.GPUs = int(x.FewerGPUs) }); j.Phase != workload.Active {
 			w.t.Errorf("with %d GPUs the job waits (%s), want it to start", x.FewerGPUs, j.Reason.Sentence("USD"))
 		}
 		return "fewer GPUs"
@@ -100,12 +101,12 @@ func followJobAdvice(w hall, random *rand.Rand) string {
 		return ""
 	case x.BreakEvenBid < 0:
 		bid := anyOf[workload.Rate](random, 250_000, 7_000_000, 900_000_000)
-		if j := w.resubmit(id, func(s *workload.Spec) { s.Value.Bid = max(bid, s.Value.Bid) }); j.Phase == workload.Active {
+		if j := w.update(id, func(s *workload.Spec) { s.Value.Bid = max(bid, s.Value.Bid) }); j.Phase == workload.Active {
 			w.t.Errorf("a bid of %d starts the job, want it to wait at any bid: %+v", bid, x)
 		}
 		return "no bid helps"
 	default:
-		j := w.resubmit(id, func(s *workload.Spec) { s.Value.Bid = x.BreakEvenBid })
+		j := w.update(id, func(s *workload.Spec) { s.Value.Bid = x.BreakEvenBid })
 		if j.Phase != workload.Active {
 			w.t.Errorf("at the bid of %d the job waits (%s), want it to start", x.BreakEvenBid, j.Reason.Sentence("USD"))
 		}
@@ -131,7 +132,7 @@ func followDeviceAdvice(w hall, random *rand.Rand) string {
 			continue
 		}
 		bid := workload.Rate(alt.Reason.Figures[i].Value)
-		got := w.devicesOf(w.resubmit(alt.Use.Job, func(s *workload.Spec) { s.Value.Bid = bid }).ID)
+		got := w.devicesOf(w.update(alt.Use.Job, func(s *workload.Spec) { s.Value.Bid = bid }).ID)
 		if wins := alt.WouldWinAt != nil; len(got) == 0 || slices.Contains(got, device) != wins {
 			w.t.Errorf("at the bid of %d the job gets %v, want it to start; with %s: %t", bid, got, device, wins)
 		}

@@ -36,8 +36,6 @@ func (c *installedCluster) join(node *host, command string) {
 
 // admitMember lets the laptop's user submit jobs of the default tenant.
 func (c *installedCluster) admitMember() {
-	token := c.server.types("sluice token person member --role submitter --tenant default --life 90d --bind")
-	c.laptop.writeFile("member", "token", token)
-	c.laptop.writeFile("member", "ca.pem", c.server.types("cat /var/lib/sluice/server/ca/ca.pem"))
-	c.laptop.writeFile("member", ".profile", "export SLUICE_ADDR=s1:7070 SLUICE_CACERT=~/ca.pem SLUICE_TOKEN_FILE=~/token")
+	login := c.server.types("sluice token person member --role submitter --tenant default --life 90d --bind --invite")
+	c.laptop.shell("member", regexp.MustCompile(`sluice login \S+`).FindString(login))
 }

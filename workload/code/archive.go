@@ -48,7 +48,7 @@ func packFile(archive *tar.Writer, source string, f File) error {
 		if err != nil {
 			return err
 		}
-		return archive.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: f.Name, Linkname: target, Mode: 0o777})
+		return archive.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: f.Name, Linkname: filepath.ToSlash(target), Mode: 0o777})
 	}
 	content, err := os.Open(source)
 	if err != nil {

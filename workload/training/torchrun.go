@@ -20,6 +20,19 @@ type Torchrun struct {
 // singleNode matches a command line that keeps torchrun to its own node.
 var singleNode = pattern.New(`--standalone|--nnodes[= ]1(:1)?( |$)`)
 
+// launchers matches a command line that starts its own process for each GPU.
+var launchers = pattern.New(`\b(torchrun|torch\.distributed\.(run|launch)|accelerate launch|deepspeed)\b`)
+
+// singleMachine matches the options that keep accelerate and DeepSpeed to their own node.
+var singleMachine = pattern.New(`--num[-_](machines|nodes)[= ]1( |$)`)
+
+// ForOneNode reports whether a command tells its launcher to train on one node. On several nodes, such a
+// command would start several trainings.
+func ForOneNode(argv []string) bool {
+	line := strings.Join(argv, " ")
+	return launchers.MatchString(line) && (singleNode.MatchString(line) || singleMachine.MatchString(line))
+}
+
 // SetDefaults adds the variables from which torchrun takes the defaults of its flags, so that a bare
 // "torchrun train.py" finds its nodes and GPUs. A variable that is already set stays.
 func (t Torchrun) SetDefaults(env map[string]string, argv []string) {

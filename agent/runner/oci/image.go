@@ -1,8 +1,5 @@
-// Package oci turns a job's image into what an OCI runtime (crun) runs:
-// a store of unpacked images, known by digest alone, and the runtime's
-// configuration. An image comes from its registry, or as an OCI layout
-// directory, as skopeo and podman write it; either way every byte of it is
-// checked against its digest.
+//go:build linux
+
 package oci
 
 import (
@@ -34,20 +31,6 @@ type Image struct {
 type ImageConfig struct {
 	Env        []string `json:"Env"`
 	WorkingDir string   `json:"WorkingDir"`
-}
-
-// Digest takes the digest from a reference such as "name@sha256:...". A
-// reference without one is refused: a tag may name another image tomorrow.
-func Digest(ref string) (string, error) {
-	_, digest, ok := strings.Cut(ref, "@sha256:")
-	if !ok || !isDigest(digest) {
-		return "", workload.Errorf(workload.Invalid, "image %q does not name a digest", ref).Hint("write NAME@sha256:... with the 64 digits that the registry or skopeo inspect shows")
-	}
-	return digest, nil
-}
-
-func isDigest(s string) bool {
-	return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == ""
 }
 
 // Store holds unpacked images, one directory each.

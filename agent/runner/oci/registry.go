@@ -129,3 +129,17 @@ func (l Login) refusal(ref string, at registry.Reference, err error) error {
 	}
 	return workload.Errorf(workload.Unavailable, "image %s: %w", ref, err)
 }
+
+// Digest takes the digest from a reference such as "name@sha256:...". A
+// reference without one is refused: a tag may name another image tomorrow.
+func Digest(ref string) (string, error) {
+	_, digest, ok := strings.Cut(ref, "@sha256:")
+	if !ok || !isDigest(digest) {
+		return "", workload.Errorf(workload.Invalid, "image %q does not name a digest", ref).Hint("write NAME@sha256:... with the 64 digits that the registry or skopeo inspect shows")
+	}
+	return digest, nil
+}
+
+func isDigest(s string) bool {
+	return len(s) == 64 && strings.Trim(s, "0123456789abcdef") == ""
+}

@@ -27,14 +27,20 @@ const loginTimeout = 90 * time.Second
 // LoginCommand returns the command `sluice login`.
 func LoginCommand(a *command.App) *cobra.Command {
 	return a.WithClientFlags(&cobra.Command{
-		Use:   "login",
-		Short: "Log in at the company's login provider, from any terminal",
-		Long: "Log in at the company's login provider, from any terminal. Open the printed\n" +
-			"address in a browser on any machine, and type the code. The login applies to these\n" +
-			"servers until it expires or you run `sluice logout`. SLUICE_TOKEN and token files\n" +
-			"take precedence.",
-		Args: command.Arguments(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Use:   "login [INVITATION]",
+		Short: "Connect this machine to a cluster, or log in at the company's login provider",
+		Long: "With an invitation from `sluice token person --invite`, store the cluster's addresses, its\n" +
+			"certificate and your token, and make them the current context. INVITATION - is\n" +
+			"standard input.\n\n" +
+			"Without one, log in at the company's login provider. Open the printed address in a\n" +
+			"browser on any machine, and type the code. The login applies to these servers until\n" +
+			"it expires or you run `sluice logout`.\n\n" +
+			"SLUICE_TOKEN and token files take precedence.",
+		Args: cobra.ArbitraryArgs, // A mail program may have split the invitation.
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return acceptInvitation(cmd.Context(), a, strings.Join(args, ""))
+			}
 			file, err := loginFilePath(a)
 			if err != nil {
 				return err
@@ -90,7 +96,12 @@ func LogoutCommand(a *command.App) *cobra.Command {
 				return err
 			}
 			m, err := c.EndLogin(cmd.Context(), &sluicev1.EndLoginRequest{})
-			if kind := workload.KindOf(err); err != nil && kind != workload.Denied { // An expired login is no error.
+			_, statErr := os.Stat(file)
+			switch kind := workload.KindOf(err); {
+			case err == nil, kind == workload.Denied: // An expired login is no error.
+			case kind == workload.Invalid && statErr == nil:
+				fmt.Fprintln(a.Err, "note: this machine forgets the invitation's token, which stays valid until an admin runs sluice token revoke")
+			default:
 				return err
 			}
 			if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -121,8 +122,7 @@ func readSecret(a *command.App, name, file string) ([]byte, error) {
 		in = f
 	} else if f, ok := in.(*os.File); ok && a.InTTY {
 		fmt.Fprintf(a.Err, "value of %s, which is not shown; end with Enter: ", name)
-		defer command.DisableEcho(f)()
-		line, err := readLine(f)
+		line, err := readHiddenLine(f)
 		fmt.Fprintln(a.Err)
 		return line, err
 	}
@@ -143,19 +143,16 @@ func readSecret(a *command.App, name, file string) ([]byte, error) {
 	return value, nil
 }
 
-// readLine reads a line from a terminal one byte at a time, so that it consumes nothing after the
-// line.
-func readLine(f *os.File) (line []byte, err error) {
-	for b := make([]byte, 1); len(line) <= workload.MaxSecret; {
-		if n, err := f.Read(b); n == 0 || b[0] == '\n' {
-			if len(line) == 0 {
-				return nil, cli.Usagef("the value is empty")
-			}
-			return line, err
-		}
-		line = append(line, b[0])
+// readHiddenLine reads a line from a terminal, which does not show it.
+func readHiddenLine(f *os.File) ([]byte, error) {
+	line, err := term.ReadPassword(int(f.Fd()))
+	switch {
+	case len(line) == 0:
+		return nil, cli.Usagef("the value is empty")
+	case len(line) > workload.MaxSecret:
+		return nil, cli.Usagef("the value is too long")
 	}
-	return nil, cli.Usagef("the value is too long")
+	return line, err
 }
 
 func secretListCommand(a *command.App) *cobra.Command {

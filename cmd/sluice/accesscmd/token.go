@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/place"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/workload"
@@ -19,11 +20,11 @@ func TokenCommand(a *command.App) *cobra.Command {
 	var roles []string
 	var ttl time.Duration
 	var tenant, site, hall string
-	var bind bool
+	var bind, invite bool
 	cmd := &cobra.Command{
 		Use:     "token KIND [NAME]",
 		Short:   "Make a join token (node, server) or a person's token; list and revoke them",
-		Example: "  sluice token node n07 --site bratsk-1 --hall air\n  sluice token person alice --role submitter --tenant research --bind --life 2160h\n  sluice token person prometheus --role metrics",
+		Example: "  sluice token node n07 --site bratsk-1 --hall air\n  sluice token person alice --role submitter --tenant research --bind --life 2160h --invite\n  sluice token person prometheus --role metrics",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req := &sluicev1.IssueTokenRequest{Kind: args[0], Roles: roles, LifeMs: ttl.Milliseconds(), Tenant: tenant, Site: site, Hall: hall}
@@ -39,15 +40,29 @@ func TokenCommand(a *command.App) *cobra.Command {
 			if (bind && req.Kind != "person") || (site+hall != "" && (req.Kind != "node" || req.Name == "" || site == "")) {
 				return cli.Usagef("--bind goes with a person, --site with a node's name, and --hall with --site")
 			}
+			if invite && req.Kind != "person" {
+				return cli.Usagef("--invite goes with a person")
+			}
 			c, err := a.Connect()
 			if err != nil {
 				return err
+			}
+			var invitation client.Invitation
+			if invite {
+				if invitation, err = prepareInvitation(cmd.Context(), a, c); err != nil {
+					return err
+				}
 			}
 			r, err := c.IssueToken(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(a.Out, r.Token)
+			if invite {
+				invitation.Token = r.GetToken()
+				fmt.Fprintln(a.Out, "sluice login", invitation.Text())
+			} else {
+				fmt.Fprintln(a.Out, r.Token)
+			}
 			place.WarnIfUnknown(cmd.Context(), a.Err, c, config.Scope{Site: workload.SiteName(site), Hall: workload.HallName(hall)})
 			if bind {
 				return applyRoleBindings(cmd.Context(), a, c, req)
@@ -61,6 +76,7 @@ func TokenCommand(a *command.App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&roles, "role", nil, "role of a person: admin, operator, finance, submitter, viewer or metrics (reads /metrics alone)")
 	cmd.Flags().StringVar(&tenant, "tenant", "", "the only tenant in which a person's token is good")
 	cmd.Flags().BoolVar(&bind, "bind", false, "also apply a RoleBinding that gives the person this role, in the tenant if one is named")
+	cmd.Flags().BoolVar(&invite, "invite", false, "print the one command that connects the person's machine, instead of the bare token")
 	cmd.Flags().StringVar(&site, "site", "", "the only site at which the node may register")
 	cmd.Flags().StringVar(&hall, "hall", "", "the only hall of that site")
 	command.DurationVar(cmd.Flags(), &ttl, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")

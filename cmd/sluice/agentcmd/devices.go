@@ -161,7 +161,7 @@ func showMachine(a *command.App, m Machine) error {
 		if text != "" {
 			text = ": " + text
 		}
-		if s.Driver == agent.IsolationDriver {
+		if s.Driver == device.IsolationDriver {
 			l.Add(s.Driver, "%s%s%s", s.State, text, next)
 			continue
 		}

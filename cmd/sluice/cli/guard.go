@@ -23,7 +23,7 @@ var chooseCSI = sync.OnceFunc(func() { CSI = fmt.Sprintf("%s%020d;", PlainCSI, r
 // Terminal is the only way by which output reaches a terminal. It replaces all control characters
 // but line ends, tabs and the sequences that begin with CSI, because an escape sequence could
 // rewrite the screen, set the title or type into the shell. A lone carriage return becomes a line
-// end, so that a job's progress bar shows as lines.
+// end. A job's output passes through JobOutput first, which keeps its progress bars and colours.
 type Terminal struct {
 	file *os.File
 
@@ -35,6 +35,7 @@ type Terminal struct {
 // A program calls it before it writes anything.
 func Guard(f *os.File) io.Writer {
 	if IsTerminal(f) {
+		enableSequences(f)
 		return NewTerminal(f)
 	}
 	return f

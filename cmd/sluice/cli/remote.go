@@ -24,12 +24,17 @@ type Remote struct {
 // Dial makes the client of a command line. The warning about an old answer goes to stderr, and so do
 // notices if stderr is a terminal.
 func (r Remote) Dial(env func(string) string, version string, stderr io.Writer, terminal bool) (*client.Client, error) {
-	if r.Timeout <= 0 {
-		return nil, Usagef("--timeout must be more than 0")
-	}
 	config, err := r.Resolve(env)
 	if err != nil {
 		return nil, Misconfigured(err)
+	}
+	return r.DialConfig(config, version, stderr, terminal)
+}
+
+// DialConfig is Dial with given servers and credentials.
+func (r Remote) DialConfig(config client.Config, version string, stderr io.Writer, terminal bool) (*client.Client, error) {
+	if r.Timeout <= 0 {
+		return nil, Usagef("--timeout must be more than 0")
 	}
 	config.CommandLine, config.Timeout, config.Wait, config.UserAgent = true, r.Timeout, r.Timeout, "sluice/"+version
 	if terminal {

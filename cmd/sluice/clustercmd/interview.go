@@ -59,7 +59,7 @@ func (v setupDialogue) resolveAnswer(q setupQuestion) error {
 // resolveHiddenAnswer is like resolveAnswer, but the terminal does not show the answer.
 func (v setupDialogue) resolveHiddenAnswer(q setupQuestion) error {
 	if f, ok := v.a.In.(*os.File); ok {
-		defer command.DisableEcho(f)()
+		defer disableEcho(f)()
 	}
 	check := q.check
 	q.check = func() error {

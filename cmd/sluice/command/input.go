@@ -5,10 +5,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"strings"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/proto/client"
@@ -58,16 +55,4 @@ func UnixLines(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\r\n"
 // ReadUpTo reads a file, or standard input for "-", and refuses more than limit bytes.
 func (a *App) ReadUpTo(file string, limit int64) ([]byte, error) {
 	return cli.Read(cli.Stdin{In: a.In, TTY: a.InTTY, Prompt: a.Err}, file, limit)
-}
-
-// DisableEcho stops a terminal from showing what is typed. The returned function restores it.
-func DisableEcho(f *os.File) (undo func()) {
-	old, err := unix.IoctlGetTermios(int(f.Fd()), unix.TCGETS)
-	if err != nil {
-		return func() {}
-	}
-	quiet := *old
-	quiet.Lflag &^= unix.ECHO
-	_ = unix.IoctlSetTermios(int(f.Fd()), unix.TCSETS, &quiet)
-	return func() { _ = unix.IoctlSetTermios(int(f.Fd()), unix.TCSETS, old) }
 }

@@ -68,6 +68,7 @@ func vocabularies() map[string]vocabulary {
 
 		"--phase":    listed(append(slices.Clone(workload.JobPhases), "running")),
 		"--role":     listed(identity.PeopleRoles()),
+		"--priority": oneOf("low normal high"), "run --include": file,
 		"--color":    oneOf("auto always never"),
 		"gpu --kind": listed([]workload.DeviceKind{workload.GPU, workload.ASIC}), "incident --kind": listed(incident.Kinds),
 		"target set --total": oneOf("gpus asics devices cap"), "target set --per": oneOf("day month year"),

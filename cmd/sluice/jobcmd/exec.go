@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
-	"os/signal"
 	"sync"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -84,15 +82,18 @@ func Exec(ctx context.Context, a *command.App, command *sluicev1.JobCommand, ter
 	}
 	if reply.GetEnd() == nil {
 		if terminal && a.InTTY {
-			defer enterRawMode(a)()
-			defer forwardResizes(a, v)()
+			defer cli.EnterRawMode(a.In)()
+			go v.forwardResizes(ctx, a, command.GetTerminal())
 		}
 		go v.forwardInput(a.In)
 	}
 	if terminal { // The user has asked for a program that drives the screen.
 		return copyOutput(cli.Unguarded(a.Out), cli.Unguarded(a.Err), v, reply)
 	}
-	return copyOutput(a.Out, a.Err, v, reply)
+	out, errOut := cli.NewJobOutput(a.Out), cli.NewJobOutput(a.Err)
+	defer out.EndLine()
+	defer errOut.EndLine()
+	return copyOutput(out, errOut, v, reply)
 }
 
 // openExec starts a command in a job and returns the first reply.
@@ -163,46 +164,19 @@ func (v *execSession) forwardInput(in io.Reader) {
 // terminalSize returns the size of the caller's terminal, or a usual size if there is none.
 func terminalSize(a *command.App) *sluicev1.TerminalSize {
 	for _, f := range []any{a.In, a.Out, a.Err} {
-		if file, ok := f.(interface{ Fd() uintptr }); ok {
-			if s, err := unix.IoctlGetWinsize(int(file.Fd()), unix.TIOCGWINSZ); err == nil && s.Row > 0 && s.Col > 0 {
-				return &sluicev1.TerminalSize{Rows: int32(s.Row), Columns: int32(s.Col)}
-			}
+		if columns, rows := cli.Size(f); columns > 0 && rows > 0 {
+			return &sluicev1.TerminalSize{Rows: int32(rows), Columns: int32(columns)}
 		}
 	}
 	return &sluicev1.TerminalSize{Rows: 24, Columns: 80}
 }
 
-// forwardResizes sends the terminal's new size to the remote command whenever it changes, until stop is called.
-func forwardResizes(a *command.App, v *execSession) (stop func()) {
-	changed := make(chan os.Signal, 1)
-	signal.Notify(changed, unix.SIGWINCH)
-	go func() {
-		for range changed {
-			v.send(&sluicev1.Visit{Body: &sluicev1.Visit_Size{Size: terminalSize(a)}})
+// forwardResizes sends the terminal's new size to the remote command whenever it changes, until ctx ends.
+func (v *execSession) forwardResizes(ctx context.Context, a *command.App, sent *sluicev1.TerminalSize) {
+	cli.WatchSize(ctx, func() {
+		if size := terminalSize(a); !proto.Equal(size, sent) {
+			sent = size
+			v.send(&sluicev1.Visit{Body: &sluicev1.Visit_Size{Size: size}})
 		}
-	}()
-	return func() { signal.Stop(changed); close(changed) }
-}
-
-// enterRawMode puts the terminal into raw mode until the returned function is called.
-func enterRawMode(a *command.App) (restore func()) {
-	file, ok := a.In.(*os.File)
-	if !ok {
-		return func() {}
-	}
-	fd := int(file.Fd())
-	before, err := unix.IoctlGetTermios(fd, unix.TCGETS)
-	if err != nil {
-		return func() {}
-	}
-	raw := *before
-	raw.Iflag &^= unix.IGNBRK | unix.BRKINT | unix.PARMRK | unix.ISTRIP | unix.INLCR | unix.IGNCR | unix.ICRNL | unix.IXON
-	raw.Oflag &^= unix.OPOST
-	raw.Lflag &^= unix.ECHO | unix.ECHONL | unix.ICANON | unix.ISIG | unix.IEXTEN
-	raw.Cflag = raw.Cflag&^(unix.CSIZE|unix.PARENB) | unix.CS8
-	raw.Cc[unix.VMIN], raw.Cc[unix.VTIME] = 1, 0
-	if unix.IoctlSetTermios(fd, unix.TCSETS, &raw) != nil {
-		return func() {}
-	}
-	return func() { unix.IoctlSetTermios(fd, unix.TCSETS, before) }
+	})
 }

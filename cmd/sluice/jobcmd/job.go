@@ -89,7 +89,7 @@ func Command(a *command.App) *cobra.Command {
 		}),
 	}
 	return a.WithClientFlags(command.Noun("job", "Submit, watch and cancel jobs", submitCommand(a), ls, show, logsCommand(a), waitCommand(a), cancelCommand(a),
-		holdCommand(a), releaseCommand(a), requeueCommand(a), execCommand(a), forwardCommand(a), signalCommand(a)))
+		updateCommand(a), holdCommand(a), releaseCommand(a), requeueCommand(a), execCommand(a), forwardCommand(a), signalCommand(a)))
 }
 
 func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {

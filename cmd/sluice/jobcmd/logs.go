@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -28,11 +27,15 @@ func logsCommand(a *command.App) *cobra.Command {
 			"-o json read one node and one attempt.\n\n" + sweepHelp,
 		Args: command.Arguments("JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if req.GetTail() < 0 || (req.GetTail() == 0 && cmd.Flags().Changed("tail")) {
+				return cli.Usagef("sluice job logs: --tail must be 1 or more")
+			}
 			req.Id = args[0]
 			return printLogs(cmd.Context(), a, req)
 		},
 	}
 	cmd.Flags().BoolVarP(&req.Follow, "follow", "f", false, "follow the log until the job ends")
+	cmd.Flags().Int32VarP(&req.Tail, "tail", "n", 0, "start with this many last lines of each log")
 	cmd.Flags().StringVar(&req.Node, "node", "", "only the output of this node")
 	cmd.Flags().Int64Var(&req.Offset, "offset", 0, "start at this byte")
 	cmd.Flags().Int32Var(&req.Attempt, "attempt", 0, "attempt number; 0 = the newest")
@@ -57,7 +60,10 @@ func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest
 		}
 		return CopyLogs(ctx, a, req)
 	}
-	w := &client.LogWriter{Out: a.Out, Notice: func(text string) { fmt.Fprintln(a.Err, cli.Clean(text)) }}
+	out := cli.NewJobOutput(a.Out)
+	defer out.EndLine()
+	w := newLogWriter(a, out)
+	w.Tail = req.GetTail()
 	if len(sweep) > 0 {
 		return printSweepLogs(ctx, a, c, sweep, req, w)
 	}
@@ -66,6 +72,14 @@ func printLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest
 		return err
 	}
 	return printJobLogs(ctx, a, c, j, req, "", w)
+}
+
+// newLogWriter returns a writer of logs whose notices go to standard error, each on a line of its own.
+func newLogWriter(a *command.App, out *cli.JobOutput) *client.LogWriter {
+	return &client.LogWriter{Out: out, Notice: func(text string) {
+		out.EndLine()
+		fmt.Fprintln(a.Err, cli.Clean(text))
+	}}
 }
 
 // printJobLogs prints the logs of all nodes of one job.
@@ -79,8 +93,6 @@ func printJobLogs(ctx context.Context, a *command.App, c *client.Client, j *slui
 		_, err := c.FollowFrom(ctx, j.GetId(), attempt.GetNumber(), prefix, w)
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.Remote.Timeout*time.Duration(max(len(client.Nodes(attempt)), 1)))
-	defer cancel()
 	return c.CopyLog(ctx, j.GetId(), attempt, prefix, w)
 }
 
@@ -142,11 +154,8 @@ func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest)
 	if err != nil {
 		return err
 	}
-	if !req.GetFollow() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, a.Remote.Timeout)
-		defer cancel()
-	}
+	out := cli.NewJobOutput(a.Out)
+	defer out.EndLine()
 	return c.ReadLog(ctx, req, func(chunk *sluicev1.JobLogsResponse) (err error) {
 		if chunk.GetNode() != req.GetNode() {
 			return workload.Errorf(workload.Invalid, "--node: this server reads only a job's first node").Hint("upgrade it: sluice cluster status")
@@ -155,10 +164,11 @@ func CopyLogs(ctx context.Context, a *command.App, req *sluicev1.JobLogsRequest)
 			_, err = a.Out.Write(append(wire.JSON(chunk), '\n'))
 			return err
 		}
-		if left := chunk.GetOffset() - req.GetOffset(); left > 0 && len(chunk.GetData()) > 0 {
+		if left := chunk.GetOffset() - req.GetOffset(); left > 0 && len(chunk.GetData()) > 0 && req.GetTail() == 0 {
+			out.EndLine()
 			fmt.Fprintf(a.Err, "[%d bytes of the log were not kept]\n", left)
 		}
-		_, err = a.Out.Write(chunk.GetData())
+		_, err = out.Write(chunk.GetData())
 		return err
 	})
 }

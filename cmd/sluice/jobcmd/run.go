@@ -10,7 +10,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
+	"runtime"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,10 +32,12 @@ import (
 )
 
 type runOptions struct {
-	gpus, perNode                                        int
-	name, tenant, bid, time, grace, image, checkpointDir string
-	env, secrets                                         []string
-	detach, dryRun, print                                bool
+	gpus, perNode, attempts                                     int
+	name, tenant, bid, time, grace, image, checkpointDir, array string
+	env, secrets, models, mounts, include                       []string
+	detach, dryRun, print                                       bool
+	// choosesNodes is set unless the user has said how the GPUs are spread.
+	choosesNodes bool
 }
 
 // RunCommand returns the command `sluice run`.
@@ -43,18 +48,26 @@ func RunCommand(a *command.App) *cobra.Command {
 		Short: "Run a command from this folder as a job, and follow its log",
 		Long: "Take a snapshot of this folder, run the command in it as a job, and follow its log.\n" +
 			"Every attempt runs that snapshot. It leaves out what .gitignore lists, and holds at\n" +
-			fmt.Sprintf("most %s in %d files. Without --image, the job gets your PATH.\n\n", display.Bytes(code.MaxBytes), code.MaxFiles) +
+			fmt.Sprintf("most %s in %d files. On Linux, a job without --image gets your PATH.\n\n", display.Bytes(code.MaxBytes), code.MaxFiles) +
+			"The job stays on one node if a node has enough GPUs.\n" +
 			"The command exits with the job's exit code. After Ctrl-C the job goes on.",
 		Example: "  sluice run --gpus 8 -- torchrun train.py",
 		Args: func(cmd *cobra.Command, args []string) error {
 			return command.Arguments("COMMAND")(cmd, args[:min(len(args), 1)])
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return runFolderAsJob(cmd.Context(), a, args, o) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.attempts < 1 && cmd.Flags().Changed("attempts") {
+				return cli.Usagef("sluice run: --attempts must be 1 or more")
+			}
+			o.choosesNodes = !cmd.Flags().Changed("per-node")
+			return runFolderAsJob(cmd.Context(), a, args, o)
+		},
 	}
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
 	flags.IntVar(&o.gpus, "gpus", 1, "number of GPUs")
-	flags.IntVar(&o.perNode, "per-node", 0, "exact number of GPUs on each node; 0 = any spread")
+	flags.IntVar(&o.perNode, "per-node", 0, "exact number of GPUs on each node; 0 = any spread; default: one node if they fit")
+	flags.StringSliceVar(&o.models, "model", nil, "acceptable GPU model, as sluice gpu list names it")
 	flags.StringVar(&o.name, "name", "", "the job's name; default: the folder's")
 	flags.StringVar(&o.tenant, "tenant", "", "the tenant that owns the job")
 	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"; default: the tenant's`)
@@ -62,6 +75,10 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.StringVar(&o.grace, "grace", "", "time to save before a stop, such as 2m")
 	flags.StringVar(&o.checkpointDir, "checkpoint-dir", training.DefaultCheckpointDir, "directory for checkpoints; a relative one lies on each node")
 	flags.StringVar(&o.image, "image", "", "container image to run in")
+	flags.StringArrayVar(&o.mounts, "mount", nil, "a node's path in the container: /data, /data:/set or /data:/set:ro")
+	flags.StringArrayVar(&o.include, "include", nil, "file, folder or pattern to add to the snapshot although git ignores it")
+	flags.StringVar(&o.array, "array", "", "run one job for each index, such as 0-9, or 0-99%4 for four at once")
+	flags.IntVar(&o.attempts, "attempts", 0, "number of failures that ends the job; default: 3")
 	flags.StringArrayVarP(&o.env, "env", "e", nil, "variable as NAME=VALUE, or NAME for its value here")
 	flags.StringArrayVar(&o.secrets, "secret", nil, "secret to pass as a variable; see sluice secret set")
 	flags.BoolVarP(&o.detach, "detach", "d", false, "print the job's id and return")
@@ -81,15 +98,22 @@ func runFolderAsJob(ctx context.Context, a *command.App, argv []string, o runOpt
 			return err
 		}
 	}
-	spec, err := o.buildSpec(a.Env, filepath.Base(dir), argv)
+	spec, array, err := o.buildSpec(a.Env, filepath.Base(dir), argv)
 	if err != nil {
 		return err
 	}
-	files, err := listSnapshotFiles(ctx, dir)
+	files, err := listSnapshotFiles(ctx, dir, o.include...)
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(a.Err, "snapshot of %s: %s, %.1f MiB\n", cli.Clean(dir), display.Count(int64(len(files)), "file"), float64(totalFileSize(files))/(1<<20))
+	if runtime.GOOS == "windows" {
+		files = markExecutables(ctx, dir, files)
+		spec.Run.Command = withSlashes(spec.Run.Command, files)
+	}
+	if name := firstWindowsScript(dir, files); name != "" {
+		fmt.Fprintf(a.Err, "warning: %s has Windows line endings, which a shell on Linux cannot read; save it with LF\n", cli.Clean(name))
+	}
 	if o.dryRun {
 		for _, f := range files {
 			fmt.Fprintln(a.Out, cli.Clean(f.Name))
@@ -107,11 +131,17 @@ func runFolderAsJob(ctx context.Context, a *command.App, argv []string, o runOpt
 	if spec.Run.Code, err = c.UploadCode(ctx, archive.Bytes()); err != nil {
 		return err
 	}
+	if o.choosesNodes {
+		if spec.Gang.PerNode, err = chooseGPUsPerNode(ctx, a, c, spec); err != nil {
+			return err
+		}
+	}
+	document := config.RenderJob(spec) + array
 	if o.print {
-		_, err := io.WriteString(a.Out, config.RenderJob(spec))
+		_, err := io.WriteString(a.Out, document)
 		return err
 	}
-	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec), File: runDocumentName}))
+	job, err := c.SubmitJob(ctx, cli.WithCurrentJob(a.Env, &sluicev1.SubmitJobRequest{Document: document, File: runDocumentName}))
 	if err != nil {
 		return attributeErrorToFlag(err)
 	}
@@ -123,15 +153,66 @@ func runFolderAsJob(ctx context.Context, a *command.App, argv []string, o runOpt
 		return nil
 	}
 	fmt.Fprintf(a.Err, "job %s submitted\n", job.GetId())
+	if job.GetJobs() > 1 {
+		return followArray(ctx, a, c, job.GetId())
+	}
 	return followJob(ctx, a, c, job.GetId())
 }
 
-// followJob shows why a job waits, then the logs of all its attempts, and returns its exit code.
-func followJob(ctx context.Context, a *command.App, c *client.Client, id string) error {
-	if err := followPlacement(ctx, a, c, id, false); err != nil {
+// chooseGPUsPerNode keeps a job on one node if the fleet has a node for it. Otherwise it allows any spread,
+// and says so, because each node then runs the command.
+func chooseGPUsPerNode(ctx context.Context, a *command.App, c *client.Client, spec workload.Spec) (int, error) {
+	if spec.Gang.GPUs < 2 {
+		return 0, nil
+	}
+	try := func(perNode int) error {
+		spec.Gang.PerNode = perNode
+		_, err := c.SubmitJob(ctx, &sluicev1.SubmitJobRequest{Document: config.RenderJob(spec), File: runDocumentName, DryRun: true})
 		return err
 	}
-	job, err := c.Follow(ctx, id, a.Out)
+	switch err := try(spec.Gang.GPUs); {
+	case err == nil:
+		return spec.Gang.GPUs, nil
+	case workload.KindOf(err) != workload.Invalid:
+		return 0, attributeErrorToFlag(err)
+	}
+	if err := try(0); err != nil {
+		return 0, attributeErrorToFlag(err)
+	}
+	fmt.Fprintf(a.Err, "no node has %d GPUs for this job, so the command starts once on each of several nodes; --per-node sets their share\n", spec.Gang.GPUs)
+	return 0, nil
+}
+
+// followArray shows the logs of all jobs of an array, and returns the exit code of the first that failed.
+func followArray(ctx context.Context, a *command.App, c *client.Client, id string) error {
+	sweep, err := listSweep(ctx, c, id)
+	if err != nil {
+		return err
+	}
+	out := cli.NewJobOutput(a.Out)
+	w := newLogWriter(a, out)
+	w.Status = newJobReporter(a, out).report
+	err = printSweepLogs(ctx, a, c, sweep, &sluicev1.JobLogsRequest{Follow: true}, w)
+	out.EndLine()
+	if err == nil {
+		sweep, err = awaitJobs(ctx, c, sweep)
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		fmt.Fprintf(a.Err, "array %s goes on; sluice job logs -f %[1]s, sluice job cancel %[1]s\n", id)
+	}
+	if err != nil {
+		return err
+	}
+	return reportOutcome(ctx, a, c, sweep)
+}
+
+// followJob shows the logs of all attempts of a job, and each stop, wait and restart. It returns the job's exit code.
+func followJob(ctx context.Context, a *command.App, c *client.Client, id string) error {
+	out := cli.NewJobOutput(a.Out)
+	w := newLogWriter(a, out)
+	w.Status = newJobReporter(a, out).report
+	job, err := c.FollowFrom(ctx, id, 1, "", w)
+	out.EndLine()
 	if errors.Is(ctx.Err(), context.Canceled) {
 		fmt.Fprintf(a.Err, "job %s goes on; sluice job logs -f %[1]s, sluice job cancel %[1]s\n", id)
 	}
@@ -148,9 +229,10 @@ func followJob(ctx context.Context, a *command.App, c *client.Client, id string)
 
 // buildSpec builds the job's specification from the flags of `sluice run`. It writes them into a job document and
 // parses that, so that the flags accept the same units and get the same validation as a document's keys.
-func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []string) (workload.Spec, error) {
+// array is the document's line for --array, for which a Spec has no field.
+func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []string) (spec workload.Spec, array string, err error) {
 	env := map[string]string{"PYTHONUNBUFFERED": "1"} // Python would otherwise buffer its output and delay the log.
-	if path := getenv("PATH"); o.image == "" && path != "" {
+	if path := getenv("PATH"); o.image == "" && path != "" && runtime.GOOS == "linux" {
 		env["PATH"] = path
 	}
 	for _, variable := range o.env {
@@ -159,26 +241,45 @@ func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []
 			value = getenv(name)
 		}
 		if !given && value == "" {
-			return workload.Spec{}, cli.Usagef("sluice run: --env %s: this variable is not set here", name).Hint("write --env %s=VALUE", name)
+			return workload.Spec{}, "", cli.Usagef("sluice run: --env %s: this variable is not set here", name).Hint("write --env %s=VALUE", name)
 		}
 		env[name] = value
 	}
-	document, err := json.MarshalIndent(dropEmptyValues(map[string]any{
+	keys := dropEmptyValues(map[string]any{
 		"kind":       "Job",
 		"name":       cmp.Or(o.name, jobNameFromFolder(folder)),
 		"tenant":     o.tenant,
-		"gang":       map[string]any{"gpus": o.gpus, "perNode": o.perNode},
-		"run":        dropEmptyValues(map[string]any{"command": argv[:1], "image": o.image}),
+		"gang":       dropEmptyValues(map[string]any{"gpus": o.gpus, "perNode": o.perNode, "models": o.models}),
+		"run":        dropEmptyValues(map[string]any{"command": argv[:1], "image": o.image, "mounts": o.mounts}),
 		"checkpoint": dropEmptyValues(map[string]any{"dir": o.checkpointDir, "grace": o.grace}),
 		"value":      dropEmptyValues(map[string]any{"bid": o.bid}),
-		"limits":     dropEmptyValues(map[string]any{"time": o.time}),
-	}), "", "  ")
-	if err != nil {
-		return workload.Spec{}, err
+		"limits":     dropEmptyValues(map[string]any{"time": o.time, "attempts": o.attempts}),
+	})
+	if o.array != "" {
+		value, err := arrayKeys(o.array)
+		if err != nil {
+			return workload.Spec{}, "", err
+		}
+		keys["array"], array = value, fmt.Sprintf("array: %s\n", value)
 	}
-	spec, err := config.ParseJob(runDocumentName, document)
+	document, err := json.MarshalIndent(keys, "", "  ")
+	if err != nil {
+		return workload.Spec{}, "", err
+	}
+	spec, _, err = config.ParseJobs(runDocumentName, document)
+	spec.Group = nil // The array's line has its limit.
 	spec.Run.Command, spec.Run.Env, spec.Run.Secrets = argv, env, o.secrets
-	return spec, attributeErrorToFlag(err)
+	return spec, array, attributeErrorToFlag(err)
+}
+
+// arrayKeys returns the value of the key array for a flag such as 0-99%4, which is how sbatch writes it.
+func arrayKeys(flag string) (json.RawMessage, error) {
+	indices, limit, limited := strings.Cut(flag, "%")
+	parallel, err := strconv.Atoi(limit)
+	if limited && (err != nil || parallel < 1) {
+		return nil, workload.Errorf(workload.Invalid, "--array: %q is no number of jobs that run at once", limit).Hint("write --array 0-99%%4")
+	}
+	return json.Marshal(dropEmptyValues(map[string]any{"indices": strings.Split(indices, ","), "parallel": parallel}))
 }
 
 // runDocumentName is the file name that errors give the job document which `sluice run` generates.
@@ -196,19 +297,22 @@ func attributeErrorToFlag(err error) error {
 		return err
 	}
 	fault := faults[0]
-	return workload.Errorf(e.Kind, "%s: %s", cmp.Or(flagByDocumentKey[fault.Path], fault.Path), fault.Text).Hint("%s", cmp.Or(workload.NextOf(err), "sluice run --help"))
+	key, _, _ := strings.Cut(fault.Path, "[") // A list's entries share one flag.
+	return workload.Errorf(e.Kind, "%s: %s", cmp.Or(flagByDocumentKey[key], fault.Path), fault.Text).Hint("%s", cmp.Or(workload.NextOf(err), "sluice run --help"))
 }
 
 // flagByDocumentKey maps each key of the generated job document to the flag of `sluice run` that sets it.
 var flagByDocumentKey = map[string]string{
 	"name": "--name", "tenant": "--tenant", "gang.gpus": "--gpus", "gang.perNode": "--per-node", "run.image": "--image",
 	"checkpoint.dir": "--checkpoint-dir", "checkpoint.grace": "--grace", "value.bid": "--bid", "limits.time": "--time",
+	"gang.models": "--model", "run.mounts": "--mount", "limits.attempts": "--attempts", "array": "--array", "array.indices": "--array",
+	"array.parallel": "--array", "value.priority": "--priority", "value.deadline": "--deadline",
 }
 
-// dropEmptyValues deletes the entries whose value is the empty string, as it is for an unset flag, and returns the map.
+// dropEmptyValues deletes the entries whose value is zero, as it is for an unset flag, and returns the map.
 func dropEmptyValues(keys map[string]any) map[string]any {
 	for key, value := range keys {
-		if value == "" {
+		if reflect.ValueOf(value).IsZero() {
 			delete(keys, key)
 		}
 	}

@@ -20,14 +20,22 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// listSnapshotFiles returns the files below dir that git would not ignore, sorted by name. It refuses a
-// folder beyond the limits of a snapshot.
-func listSnapshotFiles(ctx context.Context, dir string) ([]code.File, error) {
+// listSnapshotFiles returns the files below dir that git would not ignore, and those that include names,
+// sorted by name. It refuses a folder beyond the limits of a snapshot.
+func listSnapshotFiles(ctx context.Context, dir string, include ...string) ([]code.File, error) {
 	files, err := listFolder(ctx, dir, "")
 	if err != nil {
 		return nil, err
 	}
+	for _, pattern := range include {
+		more, err := listIncluded(dir, pattern)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, more...)
+	}
 	slices.SortFunc(files, func(a, b code.File) int { return cmp.Compare(a.Name, b.Name) })
+	files = slices.CompactFunc(files, func(a, b code.File) bool { return a.Name == b.Name })
 	if size := totalFileSize(files); size > code.MaxBytes || len(files) > code.MaxFiles {
 		return nil, workload.Errorf(workload.Invalid, "%s holds %s in %s, and a snapshot at most %s in %d; the largest parts are %s",
 			dir, display.Bytes(size), display.Count(int64(len(files)), "file"), display.Bytes(code.MaxBytes), code.MaxFiles, describeLargestEntries(files)).
@@ -36,9 +44,93 @@ func listSnapshotFiles(ctx context.Context, dir string) ([]code.File, error) {
 	return files, nil
 }
 
+// listIncluded lists the files that a value of --include names.
+func listIncluded(dir, pattern string) ([]code.File, error) {
+	local := pattern
+	if relative, err := filepath.Rel(dir, pattern); err == nil {
+		local = relative
+	}
+	if !filepath.IsLocal(local) {
+		return nil, workload.Errorf(workload.Invalid, "--include %s: this lies outside %s", pattern, dir).Hint("copy it into the folder")
+	}
+	local = filepath.ToSlash(filepath.Clean(local))
+	names := []string{local}
+	if _, err := os.Lstat(filepath.Join(dir, local)); err != nil {
+		names, _ = fs.Glob(os.DirFS(dir), local) // A malformed pattern matches nothing.
+	}
+	var files []code.File
+	for _, name := range names {
+		if link := linkAbove(dir, name); link != "" {
+			return nil, workload.Errorf(workload.Invalid, "--include %s: %s is a symbolic link, which stays one in a snapshot", pattern, link).Hint("copy the file into the folder")
+		}
+		below, err := walkFiles(dir, name)
+		if err != nil {
+			return nil, workload.Errorf(workload.Invalid, "--include %s: %w", pattern, err)
+		}
+		files = append(files, below...)
+	}
+	if len(files) == 0 {
+		return nil, workload.Errorf(workload.Invalid, "--include %s: %s has no such file", pattern, dir).Hint("name it from this folder, such as data/train.bin")
+	}
+	return files, nil
+}
+
+// linkAbove returns the parent of name that is a symbolic link, or "".
+func linkAbove(dir, name string) string {
+	for parent := path.Dir(name); parent != "."; parent = path.Dir(parent) {
+		if info, err := os.Lstat(filepath.Join(dir, parent)); err == nil && info.Mode()&fs.ModeSymlink != 0 {
+			return parent
+		}
+	}
+	return ""
+}
+
+// walkFiles lists the files and links at or below dir/name. It follows no link.
+func walkFiles(dir, name string) (files []code.File, err error) {
+	dir, err = filepath.EvalSymlinks(dir)
+	if err != nil {
+		return nil, err
+	}
+	err = filepath.WalkDir(filepath.Join(dir, name), func(file string, entry fs.DirEntry, err error) error {
+		if err != nil || !(entry.Type().IsRegular() || entry.Type()&fs.ModeSymlink != 0) {
+			return err
+		}
+		info, err := entry.Info()
+		if err != nil {
+			return err
+		}
+		relative, err := filepath.Rel(dir, file)
+		files = append(files, code.File{Name: filepath.ToSlash(relative), Info: info})
+		return err
+	})
+	return files, err
+}
+
+// listWithoutGit lists a whole folder, unless git would have left something out.
+func listWithoutGit(dir string) ([]code.File, error) {
+	missing := workload.Errorf(workload.Invalid, "git is missing, which reads .gitignore for the snapshot").Hint("install git")
+	for above, last := dir, ""; above != last; above, last = filepath.Dir(above), above {
+		if _, err := os.Lstat(filepath.Join(above, ".git")); err == nil {
+			return nil, missing
+		}
+	}
+	files, err := walkFiles(dir, ".")
+	if err != nil {
+		return nil, workload.Errorf(workload.Invalid, "%w", err)
+	}
+	needsGit := func(f code.File) bool { return path.Base(f.Name) == ".gitignore" || strings.Contains(f.Name, "/.git/") }
+	if slices.ContainsFunc(files, needsGit) {
+		return nil, missing
+	}
+	return files, nil
+}
+
 // listFolder lists the folder dir/prefix. It descends into nested repositories, for which git
 // names only the folder.
 func listFolder(ctx context.Context, dir, prefix string) ([]code.File, error) {
+	if _, err := exec.LookPath("git"); err != nil {
+		return listWithoutGit(dir)
+	}
 	names, err := listUnignoredFiles(ctx, filepath.Join(dir, prefix))
 	if err != nil {
 		return nil, err
@@ -70,9 +162,6 @@ func listFolder(ctx context.Context, dir, prefix string) ([]code.File, error) {
 // listUnignoredFiles returns the tracked and untracked files of a folder that git does not ignore. If the folder belongs to
 // no repository, or its repository ignores it, git is run with a temporary empty repository.
 func listUnignoredFiles(ctx context.Context, dir string) ([]string, error) {
-	if _, err := exec.LookPath("git"); err != nil {
-		return nil, workload.Errorf(workload.Invalid, "git is missing, which reads .gitignore for the snapshot").Hint("install git")
-	}
 	list := []string{"ls-files", "-z", "--cached", "--others", "--exclude-standard"}
 	out, err := runGit(ctx, dir, list...)
 	if err != nil || out == "" {

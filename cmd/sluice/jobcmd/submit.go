@@ -125,28 +125,15 @@ func followPlacement(ctx context.Context, a *command.App, c *client.Client, id s
 	unplaced := func(why string) error {
 		return &cli.Exit{Code: cli.ExitUnplaced, Err: workload.Errorf(workload.Exhausted, "job %s was accepted but is not placed: %s", id, why).Hint("sluice explain job %s", id)}
 	}
-	lastLine, wasPulling := "", false // While an image is pulled, each progress line overwrites the last.
+	lines := statusLines{app: a}
 	err := c.Repeat(ctx, func() error {
 		j, err := c.GetJob(ctx, &sluicev1.GetJobRequest{Id: id})
 		if err != nil {
 			return err
 		}
-		phase, attempt := workload.Phase(j.GetPhase()), workload.AttemptPhase("")
-		if n := len(j.GetAttempts()); n > 0 && phase == workload.Active {
-			attempt = workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase())
-		}
-		line := describePlacement(j, attempt)
-		pulling := len(j.GetPulls()) > 0
-		if line != lastLine && a.ErrTTY {
-			if wasPulling && pulling {
-				fmt.Fprint(a.Err, cli.CSI+"1A"+cli.CSI+"2K") // This overwrites the previous line.
-			}
-			if pulling { // A wrapped line could not be overwritten.
-				fmt.Fprintln(a.Err, cli.Clean(line))
-			} else {
-				a.Warn("%s", cli.Clean(line))
-			}
-			lastLine, wasPulling = line, pulling
+		phase, attempt := workload.Phase(j.GetPhase()), liveAttemptPhase(j)
+		if a.ErrTTY {
+			lines.print(describePlacement(j, attempt), len(j.GetPulls()) > 0)
 		}
 		switch {
 		case phase.Final(), attempt == workload.Running, failIfUnplaced && phase == workload.Active:

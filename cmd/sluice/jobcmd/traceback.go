@@ -81,10 +81,6 @@ func printFailure(ctx context.Context, c *client.Client, out io.Writer, j *sluic
 	}
 	ctx, cancel := context.WithTimeout(ctx, tracebackSearchTimeout)
 	defer cancel()
-	ref := j.GetId()
-	if j.GetSweep() != "" {
-		ref = arrayJobName(j)
-	}
 	for _, node := range nodesWithFailedFirst(a) {
 		lines := firstTraceback(readLogTail(ctx, c, j.GetId(), a, node))
 		if lines == nil {
@@ -97,7 +93,7 @@ func printFailure(ctx context.Context, c *client.Client, out io.Writer, j *sluic
 		for _, line := range lines {
 			fmt.Fprintf(out, "  %s\n", cli.Clean(fmt.Sprintf("%.500s", line)))
 		}
-		fmt.Fprintf(out, "next: sluice job logs %s --node %s\n", ref, node)
+		fmt.Fprintf(out, "next: sluice job logs %s --node %s\n", jobRef(j), node)
 		return
 	}
 }

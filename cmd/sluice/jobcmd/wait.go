@@ -54,6 +54,11 @@ func waitAndReport(ctx context.Context, a *command.App, id string, limit time.Du
 		}
 		return err
 	}
+	return reportOutcome(ctx, a, c, jobs)
+}
+
+// reportOutcome prints how a job or an array has ended, and returns its exit code as an error.
+func reportOutcome(ctx context.Context, a *command.App, c *client.Client, jobs []*sluicev1.Job) error {
 	// A job array's result is that of its first failed job, or else of the first that did not succeed.
 	ended := jobs[max(slices.IndexFunc(jobs, func(j *sluicev1.Job) bool { return cli.JobExitCode(j) != 0 }), 0)]
 	if i := slices.IndexFunc(jobs, func(j *sluicev1.Job) bool { return j.GetPhase() == string(workload.Failed) }); i >= 0 {
@@ -81,6 +86,11 @@ func awaitAll(ctx context.Context, c *client.Client, id string) ([]*sluicev1.Job
 		j, err := cli.Await(ctx, c, id)
 		return []*sluicev1.Job{j}, err
 	}
+	return awaitJobs(ctx, c, jobs)
+}
+
+// awaitJobs replaces each job by its state at its end.
+func awaitJobs(ctx context.Context, c *client.Client, jobs []*sluicev1.Job) (_ []*sluicev1.Job, err error) {
 	for i, j := range jobs {
 		if cli.JobGone(j) {
 			continue

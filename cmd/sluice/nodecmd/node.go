@@ -8,9 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
-	"github.com/sluice-project/sluice/cmd/sluice/clustercmd"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/gpucmd"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
@@ -52,7 +51,7 @@ func Command(a *command.App) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, args []string) error { return showNode(cmd.Context(), a, args[0]) },
 	}
 	return a.WithClientFlags(command.Noun("node", "List, drain, add and remove nodes", ls, show, nodeDrainCommand(a), nodeWaitCommand(a), nodeResumeCommand(a),
-		clustercmd.NodeJoinCommand(a), nodeMoveCommand(a), nodeFenceCommand(a), nodeRemoveCommand(a)))
+		nodeJoinCommand(a), nodeMoveCommand(a), nodeFenceCommand(a), nodeRemoveCommand(a)))
 }
 
 func nodeList(a *command.App) output.List[*sluicev1.Node] {
@@ -143,7 +142,7 @@ func showNode(ctx context.Context, a *command.App, id string) error {
 	l.Add("devices", "%d: %d training, %d mining, %d parked, %d other", d.GetTotal(), d.GetTraining(), d.GetMining(), d.GetParked(), d.GetOther())
 	l.Add("power", "%s", display.Watts(node.GetWatts()))
 	for _, s := range node.GetDrivers() {
-		if s.GetDriver() == agent.IsolationDriver {
+		if s.GetDriver() == device.IsolationDriver {
 			l.Add("isolation", "%s", cli.Clean(s.GetText()))
 			continue
 		}

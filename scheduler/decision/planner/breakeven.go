@@ -18,18 +18,10 @@ const (
 	bidLimit = 2_000
 )
 
-// resubmit tries the advice to cancel a queued job, and to submit it again with a change.
-func (r *Round) resubmit(id workload.JobID, change func(*workload.Spec)) Submission {
-	b := r.Board
-	spec := b.View.Jobs.At(id).Spec
-	change(&spec)
-	return r.TrySubmit(b.View, spec, id, b.Now, b.Wall)
-}
-
-// tryStart submits a queued job again with a change. It reports true if the next round starts the job,
+// tryStart changes a queued job. It reports true if the next round starts the job,
 // and the rounds after that let it run.
 func (r *Round) tryStart(id workload.JobID, change func(*workload.Spec)) (Outcome, bool) {
-	s := r.resubmit(id, change)
+	s := r.tryUpdate(id, change)
 	if !s.Starts() {
 		return Outcome{}, false
 	}
@@ -37,8 +29,8 @@ func (r *Round) tryStart(id workload.JobID, change func(*workload.Spec)) (Outcom
 	return out, len(out.Devices) > 0
 }
 
-// startingBid finds the lowest bid, from the job's own upward, at which a queued job would start if
-// it were submitted again. It decides anew at each bid, because the prices of a decision move with
+// startingBid finds the lowest bid, from the job's own upward, at which a queued job would start after
+// an update. It decides anew at each bid, because the prices of a decision move with
 // the bid. The bids double, as a budget or a ceiling on revenue may refuse the highest one and
 // accept a lower one.
 func (r *Round) startingBid(id workload.JobID) (bid workload.Rate, start Outcome, found bool) {
@@ -81,9 +73,6 @@ func withStartingBid(why workload.Reason, bid workload.Rate) workload.Reason {
 // advise tries the changes that could start a waiting job, and keeps those that do.
 func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 	b, why := r.Board, x.Reasons[0]
-	if why.Code == workload.CodeDataLocal {
-		return // A trial submits the job anew, and so without its checkpoint.
-	}
 	if b.View.Devices.Len() > bidLimit {
 		if posted, asked := why.Value(workload.FigPricesAsk); asked {
 			x.BreakEvenBid = workload.Rate(posted)
@@ -91,7 +80,8 @@ func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 		return
 	}
 	spec := b.View.Jobs.At(id).Spec
-	if n, _ := why.Value(workload.FigWouldFit); n > 0 && spec.Gang.Elastic == nil {
+	_, _, saved := b.View.Jobs.At(id).Checkpoint() // Fewer GPUs would change a training that has begun.
+	if n, _ := why.Value(workload.FigWouldFit); n > 0 && spec.Gang.Elastic == nil && !saved {
 		if _, starts := r.tryStart(id, func(s *workload.Spec) { s.Gang.GPUs = int(n) }); starts {
 			x.FewerGPUs = n
 		}
@@ -113,7 +103,7 @@ func (r *Round) advise(x *JobExplanation, id workload.JobID) {
 func (r *Round) reasonAt(id workload.JobID, why workload.Reason, bid workload.Rate) workload.Reason {
 	b := r.Board
 	if spec := b.View.Jobs.At(id).Spec; b.dwell.hides(why, spec) && bid > b.Policy.Bid(spec)+shownBid {
-		why, _ = r.resubmit(id, func(*workload.Spec) {}).Wait()
+		why, _ = r.tryUpdate(id, func(*workload.Spec) {}).Wait()
 	}
 	return withStartingBid(why, bid)
 }

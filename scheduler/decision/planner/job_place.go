@@ -42,7 +42,7 @@ func (b *Board) kindOf(class, devices int, reserved ...workload.DeviceID) GPUKin
 // class on which it gains most.
 func (r *Round) PlaceJob(v *state.View, spec workload.Spec, now, wall workload.Instant) (JobPlace, error) {
 	spec = spec.Default()
-	s := r.TrySubmit(v, spec, 0, now, wall)
+	s := r.TrySubmit(v, spec, now, wall)
 	b, p := s.Round.Board, JobPlace{StartsBy: now}
 	class, money, width := decide.None, market.Money{}, narrowest(spec.Gang)
 	if s.Starts() {

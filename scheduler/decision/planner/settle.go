@@ -56,6 +56,9 @@ func (s Submission) Settle() Outcome {
 // insertion returns the plan that starts the job in the openings of the last round, which the leader
 // tries first. The plan has no start if the job must wait for a round.
 func (s Submission) insertion() state.Plan {
+	if s.Job.Changes > 0 { // Only new jobs get openings.
+		return state.Plan{}
+	}
 	b := s.Round.Board
 	openings, fits := s.last.Openings(b.View)
 	if openings == nil || !fits {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// Submission is the round that follows the submission of a job. Previews, quotes and advice about a
+// Submission is the round that follows the submission or the update of a job. Previews, quotes and advice about a
 // job all begin with it.
 type Submission struct {
 	Job   state.Job
@@ -17,16 +17,26 @@ type Submission struct {
 	last  *Round
 }
 
-// TrySubmit decides the round after this one, on a view with one more job. If replaces is not 0, that
-// queued job is cancelled first. The round begins from this one, as it would on the leader.
-func (r *Round) TrySubmit(v *state.View, spec workload.Spec, replaces workload.JobID, now, wall workload.Instant) Submission {
+// TrySubmit decides the round after this one, on a view with one more job. The round begins from this
+// one, as it would on the leader.
+func (r *Round) TrySubmit(v *state.View, spec workload.Spec, now, wall workload.Instant) Submission {
 	job := state.Job{ID: v.NextJob, Spec: spec.Default(), Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: now}
+	return r.decideWith(v, job, now, wall)
+}
+
+// tryUpdate decides the round after `sluice job update` has changed a queued job.
+func (r *Round) tryUpdate(id workload.JobID, change func(*workload.Spec)) Submission {
+	b := r.Board
+	job := b.View.Jobs.At(id)
+	change(&job.Spec)
+	job.Changes, job.Reason = job.Changes+1, workload.Why(workload.CodeNew)
+	return r.decideWith(b.View, job, b.Now, b.Wall)
+}
+
+// decideWith decides the next round on a view in which job is new or replaced.
+func (r *Round) decideWith(v *state.View, job state.Job, now, wall workload.Instant) Submission {
 	with := *v
-	with.Jobs, with.NextJob = v.Jobs.Clone(), job.ID+1
-	if replaces != 0 {
-		job.Waived = v.Jobs.At(replaces).Waived
-		with.Jobs.Delete(replaces)
-	}
+	with.Jobs, with.NextJob = v.Jobs.Clone(), max(v.NextJob, job.ID+1)
 	with.Jobs.Put(job.ID, job)
 	next, _ := compose(&with, v.Policy, now, wall, terms{quoted: &job.Spec}).Decide(r.warm, decide.Budget{})
 	return Submission{Job: job, Round: next, last: r}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-project/sluice/agent"
+	"github.com/sluice-project/sluice/agent/device"
 	"github.com/sluice-project/sluice/proto/sluicev1"
 )
 
@@ -25,7 +25,7 @@ func TestDoctorNamesEachGapBetweenTenants(t *testing.T) {
 		got.checkTenants(&sluicev1.ListPoliciesResponse{BindingsRequired: !c.unbound, Policies: []*sluicev1.Policy{
 			{Kind: "Tenant", Name: "a", Yaml: "kind: Tenant\nname: a\nmounts: [none]\n"},
 			{Kind: "Tenant", Name: "b", Yaml: "kind: Tenant\nname: b\n" + c.second + "\n"},
-		}}, []*sluicev1.Node{{Id: "n1", Drivers: []*sluicev1.NodeDriver{{Driver: agent.IsolationDriver, Text: c.node}}}})
+		}}, []*sluicev1.Node{{Id: "n1", Drivers: []*sluicev1.NodeDriver{{Driver: device.IsolationDriver, Text: c.node}}}})
 		var said []string
 		for _, f := range got.Findings {
 			said = append(said, f.GetVerdict()+": "+f.GetText())

@@ -130,7 +130,7 @@ func (p baseState) trySubmit(ctx context.Context, spec workload.Spec) (JobTrial,
 		return JobTrial{}, err
 	}
 	defer release()
-	s := p.lastRound().TrySubmit(p.v, spec, 0, p.now, p.wall)
+	s := p.lastRound().TrySubmit(p.v, spec, p.now, p.wall)
 	out, trial := s.Settle(), JobTrial{Job: s.Job}
 	if len(out.Devices) > 0 {
 		trial.Devices, trial.Stops = out.Devices, out.Stops

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/sluice-project/sluice/agent/device/netminer/parse"
 	"github.com/sluice-project/sluice/workload"
@@ -144,7 +143,7 @@ func (m Memory) LockAddresses(addrs []netip.Addr) (*os.File, error) {
 	for _, a := range addrs {
 		text = append(a.AppendTo(text), '\n')
 	}
-	if err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+	if err = tryLock(f); err == nil {
 		err = f.Truncate(0)
 	}
 	if err == nil {
@@ -168,7 +167,7 @@ func (m Memory) Unwatched(miners []*Miner) error {
 		return err
 	}
 	defer f.Close()
-	if syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) == nil {
+	if tryReadLock(f) == nil {
 		return nil
 	}
 	text, err := os.ReadFile(file)

@@ -1,0 +1,134 @@
+package jobcmd
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// statusLines prints lines about a job to standard error, and skips a repeated one.
+type statusLines struct {
+	app        *command.App
+	last       string
+	wasPulling bool
+}
+
+// print prints a line. While an image is pulled, each line overwrites the last on a terminal.
+func (s *statusLines) print(line string, pulling bool) {
+	if line == s.last {
+		return
+	}
+	if s.wasPulling && pulling && s.app.ErrTTY {
+		fmt.Fprint(s.app.Err, cli.CSI+"1A"+cli.CSI+"2K") // This overwrites the previous line.
+	}
+	if pulling { // A wrapped line could not be overwritten.
+		fmt.Fprintln(s.app.Err, cli.Clean(line))
+	} else {
+		s.app.Warn("%s", cli.Clean(line))
+	}
+	s.last, s.wasPulling = line, pulling
+}
+
+// liveAttemptPhase returns the phase of an active job's attempt, or "".
+func liveAttemptPhase(j *sluicev1.Job) workload.AttemptPhase {
+	n := len(j.GetAttempts())
+	if n == 0 || workload.Phase(j.GetPhase()) != workload.Active {
+		return ""
+	}
+	return workload.AttemptPhase(j.GetAttempts()[n-1].GetPhase())
+}
+
+// jobReporter says, between the logs of their attempts, when jobs stop, wait and start.
+type jobReporter struct {
+	lines    statusLines
+	log      *cli.JobOutput
+	reported map[string]*reportedState // The key is the job's id.
+}
+
+// reportedState is what the user has been told about one job.
+type reportedState struct {
+	started, ended int32  // These are numbers of attempts.
+	waitsFor       string // This is a reason's code. Its figures change too often to be news.
+}
+
+func newJobReporter(a *command.App, log *cli.JobOutput) *jobReporter {
+	return &jobReporter{lines: statusLines{app: a}, log: log, reported: map[string]*reportedState{}}
+}
+
+// report prints what is new about a job, whose logs before attempt next have been shown.
+func (r *jobReporter) report(j *sluicev1.Job, next int32) {
+	if r.reported[j.GetId()] == nil {
+		r.reported[j.GetId()] = &reportedState{}
+	}
+	state := r.reported[j.GetId()]
+	final := workload.Phase(j.GetPhase()).Final()
+	for i, at := range j.GetAttempts() {
+		switch {
+		case at.GetNumber() >= next && at.GetStartedMs() != 0:
+			if state.started < at.GetNumber() {
+				state.started, state.waitsFor = at.GetNumber(), ""
+				r.print(describeStart(j, at), false)
+			}
+			return
+		case at.GetNumber() >= next && at.GetEndedMs() != 0, at.GetNumber() < next && at.GetEndedMs() == 0:
+			return // The next call sees this attempt after its log and its end.
+		case at.GetEndedMs() != 0 && state.ended < at.GetNumber():
+			state.ended = at.GetNumber()
+			if !final || i < len(j.GetAttempts())-1 { // The caller reports the job's end.
+				r.print(describeStop(j, at), false)
+			}
+		}
+	}
+	if !final {
+		r.reportWait(j, state)
+	}
+}
+
+func (r *jobReporter) reportWait(j *sluicev1.Job, state *reportedState) {
+	code, pulling := j.GetReason().GetCode(), len(j.GetPulls()) > 0
+	overwrites := pulling && r.lines.app.ErrTTY && j.GetSweep() == ""
+	goesAhead := code == "" || code == string(workload.CodeNew) || code == string(workload.CodeJob)
+	if goesAhead || (code == state.waitsFor && !overwrites) {
+		return
+	}
+	state.waitsFor = code
+	r.print(fmt.Sprintf("Job %s waits. %s", jobRef(j), output.DescribeReason(j.GetReason())), overwrites)
+}
+
+func (r *jobReporter) print(line string, overwrites bool) {
+	r.log.EndLine()
+	r.lines.print(line, overwrites)
+}
+
+// jobRef returns the name by which commands find exactly this job.
+func jobRef(j *sluicev1.Job) string {
+	if j.GetSweep() != "" {
+		return arrayJobName(j)
+	}
+	return j.GetId()
+}
+
+func describeStart(j *sluicev1.Job, at *sluicev1.Attempt) string {
+	nodes := strings.Join(client.Nodes(at), ", ")
+	if at.GetNumber() == 1 {
+		return fmt.Sprintf("Job %s is running on %s.", jobRef(j), nodes)
+	}
+	return fmt.Sprintf("Job %s is running again on %s, as attempt %d.", jobRef(j), nodes, at.GetNumber())
+}
+
+func describeStop(j *sluicev1.Job, at *sluicev1.Attempt) string {
+	sentences := []string{fmt.Sprintf("Job %s has stopped in attempt %d.", jobRef(j), at.GetNumber())}
+	if save := at.GetCheckpoint(); save != nil {
+		sentences = append(sentences, fmt.Sprintf("It saved step %d.", save.GetStep()))
+	}
+	if why := output.DescribeReason(at.GetReason()); why != "" {
+		sentences = append(sentences, why)
+	}
+	return strings.Join(sentences, " ")
+}

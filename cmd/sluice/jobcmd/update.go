@@ -1,0 +1,134 @@
+package jobcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/workload"
+)
+
+type updateOptions struct {
+	bid, priority, time, deadline string
+	gpus, perNode                 int64
+}
+
+func updateCommand(a *command.App) *cobra.Command {
+	var o updateOptions
+	cmd := &cobra.Command{
+		Use:   "update JOB...",
+		Short: "Change the bid or the limits of jobs, which keep their checkpoints",
+		Long: "Change the bid or the limits of jobs that have not ended. A job keeps its id, its checkpoint\n" +
+			"and its waiting time. A running job goes on and pays its new bid, but keeps its GPUs.\n\n" + sweepHelp,
+		Example: `  sluice job update 12 --bid "2.40 USD/GPU-h"`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return command.Arguments("JOB")(cmd, args[:min(len(args), 1)])
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req, currency, err := o.request(cmd.Flags().Changed)
+			if err != nil {
+				return err
+			}
+			c, err := a.Connect()
+			if err != nil {
+				return err
+			}
+			if err := checkCurrency(cmd.Context(), c, currency); err != nil {
+				return err
+			}
+			ids, err := expandSweeps(cmd.Context(), c, args, false)
+			if err != nil {
+				return err
+			}
+			for _, req.Id = range ids {
+				j, err := c.UpdateJob(cmd.Context(), req)
+				if err != nil {
+					return err
+				}
+				if err := output.ShowOne(&a.Printer, j, (*sluicev1.Job).GetId, func(j *sluicev1.Job) { printUpdated(a, j) }); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&o.bid, "bid", "", `price of a GPU-hour, such as "2 USD/GPU-h"`)
+	flags.StringVar(&o.priority, "priority", "", "low, normal or high")
+	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h")
+	flags.StringVar(&o.deadline, "deadline", "", "the time by which the job must end, such as 2026-12-01T18:30:00Z")
+	flags.Int64Var(&o.gpus, "gpus", 0, "number of GPUs of a job that is not running")
+	flags.Int64Var(&o.perNode, "per-node", 0, "exact number of GPUs on each node; 0 = any spread")
+	return cmd
+}
+
+// request reads the flags as the keys of a job document, so that both accept the same units.
+func (o updateOptions) request(given func(flag string) bool) (req *sluicev1.UpdateJobRequest, currency string, err error) {
+	document, err := json.MarshalIndent(map[string]any{
+		"kind":   "Job",
+		"name":   "update",
+		"gang":   map[string]any{"gpus": 1},
+		"run":    map[string]any{"command": []string{"true"}},
+		"value":  dropEmptyValues(map[string]any{"bid": o.bid, "priority": o.priority, "deadline": o.deadline}),
+		"limits": dropEmptyValues(map[string]any{"time": o.time}),
+	}, "", "  ")
+	if err != nil {
+		return nil, "", err
+	}
+	spec, err := config.ParseJob(runDocumentName, document)
+	if err != nil {
+		return nil, "", attributeErrorToFlag(err)
+	}
+	req = &sluicev1.UpdateJobRequest{}
+	if o.bid != "" {
+		req.BidMicroPerHour = new(int64(spec.Value.Bid))
+	}
+	if o.priority != "" {
+		req.Priority = new(string(spec.Value.Priority))
+	}
+	if o.time != "" {
+		req.TimeMs = new(spec.Limits.Time.Milliseconds())
+	}
+	if o.deadline != "" {
+		req.DeadlineMs = new(int64(spec.Value.Deadline))
+	}
+	if given("gpus") {
+		req.Gpus = &o.gpus
+	}
+	if given("per-node") {
+		req.PerNode = &o.perNode
+	}
+	if proto.Size(req) == 0 {
+		return nil, "", cli.Usagef("sluice job update: no flag says what to change").Hint(`sluice job update JOB --bid "2 USD/GPU-h"`)
+	}
+	return req, spec.Value.Currency, nil
+}
+
+// checkCurrency refuses a bid in another currency than the cluster's, since the request carries none.
+func checkCurrency(ctx context.Context, c *client.Client, currency string) error {
+	if currency == "" {
+		return nil
+	}
+	list, err := c.ListJobs(ctx, &sluicev1.ListJobsRequest{Limit: 1, Rows: true})
+	if err == nil && list.GetCurrency() != currency {
+		return workload.Errorf(workload.Invalid, "--bid: the bid is in %s, and the cluster counts in %s", currency, list.GetCurrency()).Hint("write it in %s", list.GetCurrency())
+	}
+	return err
+}
+
+func printUpdated(a *command.App, j *sluicev1.Job) {
+	fmt.Fprintf(a.Out, "job %s is updated: it %s and bids %s per GPU-h", j.GetId(), output.DescribePhase(j.GetPhase()), workload.Decimal(j.GetBidMicroPerHour(), 4))
+	if save := j.GetCheckpoint(); save != nil {
+		fmt.Fprintf(a.Out, "; it keeps its checkpoint of step %d", save.GetStep())
+	}
+	fmt.Fprintln(a.Out)
+}

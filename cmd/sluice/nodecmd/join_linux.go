@@ -1,0 +1,5 @@
+package nodecmd
+
+import "github.com/sluice-project/sluice/cmd/sluice/clustercmd"
+
+var nodeJoinCommand = clustercmd.NodeJoinCommand
