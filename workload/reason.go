@@ -90,7 +90,8 @@ const (
 	CodeDemandUnknown Code = "DEMAND_UNKNOWN" // A service's demand cannot be read, so its replicas stay.
 	CodeReplicaLimit  Code = "REPLICA_LIMIT"  // A service's minimum or maximum decides.
 	CodeUpdate        Code = "UPDATE"         // A newer revision replaces a service's replicas.
-	CodeReplaced      Code = "REPLACED"       // A new replica takes the place of one that was cancelled.
+	CodeReplaced      Code = "REPLACED"       // A new replica takes the place of one that cannot serve.
+	CodeUpdateFailed  Code = "UPDATE_FAILED"  // A new revision did not prove itself, so the last good one serves.
 )
 
 // Unit says how a figure is to be shown.

@@ -336,7 +336,11 @@ var words = map[Code]wording{
 		"The service is at its minimum or maximum.",
 	}},
 	CodeUpdate:   {lead: []string{"Revision {revision} replaces the replicas.", "A newer revision replaces the replicas."}},
-	CodeReplaced: {lead: []string{"A new replica replaces a cancelled one."}},
+	CodeReplaced: {lead: []string{"A new replica replaces job {job}, {fault}.", "A new replica replaces a cancelled one."}},
+	CodeUpdateFailed: {lead: []string{
+		"Revision {revision} failed in job {job}, {fault}. The last good revision serves.",
+		"The new revision failed. The last good revision serves.",
+	}},
 }
 
 // details tell the figures that stand with many codes. They follow a code's own sentences.

@@ -27,6 +27,11 @@ type Scaling struct {
 	Each int64 `json:"each,omitempty"`
 	// Linger is how long demand must stay low before a replica goes.
 	Linger time.Duration `json:"linger,omitempty"`
+	// MinReady is how long the first replica of a new revision must stay ready before the others are replaced.
+	// StartTimeout is how long a replica may take to become ready. Both stay 0 for their defaults, which older servers
+	// can read.
+	MinReady     time.Duration `json:"min_ready,omitempty" since:"13"`
+	StartTimeout time.Duration `json:"start_timeout,omitempty" since:"13"`
 }
 
 // Serve says how a node asks a replica's HTTP server for its state.
@@ -73,6 +78,8 @@ type ReplicaStatus struct {
 // These are the defaults and limits of a ServiceSpec.
 const (
 	DefaultLinger       = 10 * time.Minute
+	DefaultMinReady     = time.Minute
+	DefaultStartTimeout = 30 * time.Minute
 	DefaultReadyPath    = "/health"
 	DefaultMetricsPath  = "/metrics"
 	DefaultUnlist       = 3 * time.Second
@@ -113,6 +120,14 @@ func ServiceOf(tenant TenantName, name string) ServiceID {
 
 // ID returns the service's id.
 func (s ServiceSpec) ID() ServiceID { return ServiceOf(s.Job.Default().Tenant, s.Job.Name) }
+
+// Service returns the service of a replica, or "" for any other job.
+func (s Spec) Service() ServiceID {
+	if s.Replica == nil {
+		return ""
+	}
+	return ServiceOf(s.Tenant, s.Replica.Service)
+}
 
 // Default returns the spec with every default filled in.
 func (s ServiceSpec) Default() ServiceSpec {
@@ -216,6 +231,17 @@ func (s ServiceSpec) checkScaling(bad func(path, format string, args ...any)) {
 	}
 	if r.Linger < 0 || r.Linger > MaxLinger {
 		bad("replicas.linger", "must be between 1 s and a day")
+	}
+	for _, key := range []struct {
+		path string
+		span time.Duration
+	}{{"replicas.minReady", r.MinReady}, {"replicas.startTimeout", r.StartTimeout}} {
+		switch {
+		case key.span < 0 || key.span > MaxLinger:
+			bad(key.path, "must be between 1 s and a day")
+		case key.span != 0 && s.Lend != nil:
+			bad(key.path, "is not for lend: a loan runs no program of its own")
+		}
 	}
 }
 

@@ -256,6 +256,21 @@ groups:
           summary: 'A price is stale'
           description: 'Coins without a price are not mined.'
           runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/admin/troubleshooting.md#a-price-is-missing-or-stale
+      - alert: SluiceServiceDown
+        expr: 'max(last_over_time(sluice_incidents{kind="service-down"}[1m])) > 0'
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} services have fewer ready replicas than their minimum'
+          description: '`sluice incident list` names each service and the cause.'
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/jobs/serving.md#when-a-replica-cannot-serve
+      - alert: SluiceServiceUpdateFailed
+        expr: 'max(last_over_time(sluice_incidents{kind="update-failed"}[1m])) > 0'
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} services went back to their last good revision'
+          description: '`sluice incident list` names the job whose log has the cause.'
+          runbook_url: https://github.com/sluice-project/sluice/blob/main/docs/jobs/serving.md#update
       - alert: SluiceTargetMissed
         expr: 'max(last_over_time(sluice_incidents{kind="target-missed"}[1m])) > 0'
         for: 30m

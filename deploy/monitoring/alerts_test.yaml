@@ -253,6 +253,22 @@ tests:
       - expr: 'ALERTS{alertname="SluicePriceTooOld",alertstate="firing"}'
         eval_time: 15m
         exp_samples: [{labels: 'ALERTS{alertname="SluicePriceTooOld",alertstate="firing",severity="warning"}', value: 1}]
+  - name: SluiceServiceDown
+    interval: 1m
+    input_series:
+      - {series: 'sluice_incidents{kind="service-down",severity="warning",instance="s1"}', values: '0x5 1x60'}
+    promql_expr_test:
+      - expr: 'ALERTS{alertname="SluiceServiceDown",alertstate="firing"}'
+        eval_time: 10m
+        exp_samples: [{labels: 'ALERTS{alertname="SluiceServiceDown",alertstate="firing",severity="critical"}', value: 1}]
+  - name: SluiceServiceUpdateFailed
+    interval: 1m
+    input_series:
+      - {series: 'sluice_incidents{kind="update-failed",severity="warning",instance="s1"}', values: '0x5 1x60'}
+    promql_expr_test:
+      - expr: 'ALERTS{alertname="SluiceServiceUpdateFailed",alertstate="firing"}'
+        eval_time: 10m
+        exp_samples: [{labels: 'ALERTS{alertname="SluiceServiceUpdateFailed",alertstate="firing",severity="warning"}', value: 1}]
   - name: SluiceTargetMissed
     interval: 1m
     input_series:

@@ -28,7 +28,7 @@ type GetBooksRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	To    string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	By    []string               `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`       // year, month, day, hour, site, hall, entity, use, coin, model, tenant, person, job, kind, corrects, entry, billing
+	By    []string               `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`       // year, month, day, hour, site, hall, entity, use, coin, model, tenant, person, job, service, kind, corrects, entry, billing
 	Where []string               `protobuf:"bytes,4,rep,name=where,proto3" json:"where,omitempty"` // KEY=VALUE: only such rows count; each key once
 	// known: a correction of a closed month counts for that month, not for the day of its
 	// entry. It takes whole months.

@@ -4327,11 +4327,13 @@ type ListJobsRequest struct {
 	// Indices of an array that wait alike come as one job, see Job.tasks. Not with limit.
 	Fold bool `protobuf:"varint,61,opt,name=fold,proto3" json:"fold,omitempty"`
 	// Neither spec nor spec_yaml, which are most of a long list.
-	Rows          bool `protobuf:"varint,62,opt,name=rows,proto3" json:"rows,omitempty"`
-	Spent         bool `protobuf:"varint,100,opt,name=spent,proto3" json:"spent,omitempty"`   // and what the books have of each, see Job.spent
-	Counts        bool `protobuf:"varint,101,opt,name=counts,proto3" json:"counts,omitempty"` // and how many there are by phase and tenant
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Rows   bool `protobuf:"varint,62,opt,name=rows,proto3" json:"rows,omitempty"`
+	Spent  bool `protobuf:"varint,100,opt,name=spent,proto3" json:"spent,omitempty"`   // and what the books have of each, see Job.spent
+	Counts bool `protobuf:"varint,101,opt,name=counts,proto3" json:"counts,omitempty"` // and how many there are by phase and tenant
+	// Leaves out the replicas of services that have ended, unless ids or search name them.
+	WithoutEndedReplicas bool `protobuf:"varint,102,opt,name=without_ended_replicas,json=withoutEndedReplicas,proto3" json:"without_ended_replicas,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ListJobsRequest) Reset() {
@@ -4472,6 +4474,13 @@ func (x *ListJobsRequest) GetSpent() bool {
 func (x *ListJobsRequest) GetCounts() bool {
 	if x != nil {
 		return x.Counts
+	}
+	return false
+}
+
+func (x *ListJobsRequest) GetWithoutEndedReplicas() bool {
+	if x != nil {
+		return x.WithoutEndedReplicas
 	}
 	return false
 }
@@ -11320,7 +11329,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x03job\x18\x03 \x01(\v2\x0e.sluice.v1.JobR\x03job\x12\x12\n" +
 	"\x04jobs\x18\x04 \x01(\x05R\x04jobs\x12\x1a\n" +
 	"\bwarnings\x18! \x03(\tR\bwarnings\x12\x1b\n" +
-	"\twhole_gpu\x18\" \x01(\bR\bwholeGpu\"\xf7\x02\n" +
+	"\twhole_gpu\x18\" \x01(\bR\bwholeGpu\"\xad\x03\n" +
 	"\x0fListJobsRequest\x12\x10\n" +
 	"\x03all\x18\x01 \x01(\bR\x03all\x12\x1a\n" +
 	"\bexpected\x18P \x01(\bR\bexpected\x12\x10\n" +
@@ -11337,7 +11346,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04fold\x18= \x01(\bR\x04fold\x12\x12\n" +
 	"\x04rows\x18> \x01(\bR\x04rows\x12\x14\n" +
 	"\x05spent\x18d \x01(\bR\x05spent\x12\x16\n" +
-	"\x06counts\x18e \x01(\bR\x06counts\"\xd1\x03\n" +
+	"\x06counts\x18e \x01(\bR\x06counts\x124\n" +
+	"\x16without_ended_replicas\x18f \x01(\bR\x14withoutEndedReplicas\"\xd1\x03\n" +
 	"\x10ListJobsResponse\x12\"\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x0e.sluice.v1.JobR\x04jobs\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1b\n" +

@@ -47,14 +47,17 @@ type Service struct {
 	BidMicroPerHour   int64  `protobuf:"varint,20,opt,name=bid_micro_per_hour,json=bidMicroPerHour,proto3" json:"bid_micro_per_hour,omitempty"`       // per GPU
 	EarnsMicroPerHour int64  `protobuf:"varint,21,opt,name=earns_micro_per_hour,json=earnsMicroPerHour,proto3" json:"earns_micro_per_hour,omitempty"` // what its running replicas pay
 	// These two add up the replicas that the cluster still remembers. Only GetService tells them.
-	EarnedMicro   int64            `protobuf:"varint,22,opt,name=earned_micro,json=earnedMicro,proto3" json:"earned_micro,omitempty"`
-	EnergyMicro   int64            `protobuf:"varint,23,opt,name=energy_micro,json=energyMicro,proto3" json:"energy_micro,omitempty"`
-	Replicas      []*Replica       `protobuf:"bytes,24,rep,name=replicas,proto3" json:"replicas,omitempty"`
-	Changes       []*ServiceChange `protobuf:"bytes,25,rep,name=changes,proto3" json:"changes,omitempty"`    // the newest, oldest first
-	Document      string           `protobuf:"bytes,26,opt,name=document,proto3" json:"document,omitempty"`  // as written; empty where withheld
-	Withheld      bool             `protobuf:"varint,27,opt,name=withheld,proto3" json:"withheld,omitempty"` // the caller may not read its document, notes and totals
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	EarnedMicro int64            `protobuf:"varint,22,opt,name=earned_micro,json=earnedMicro,proto3" json:"earned_micro,omitempty"`
+	EnergyMicro int64            `protobuf:"varint,23,opt,name=energy_micro,json=energyMicro,proto3" json:"energy_micro,omitempty"`
+	Replicas    []*Replica       `protobuf:"bytes,24,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Changes     []*ServiceChange `protobuf:"bytes,25,rep,name=changes,proto3" json:"changes,omitempty"`    // the newest, oldest first
+	Document    string           `protobuf:"bytes,26,opt,name=document,proto3" json:"document,omitempty"`  // as written; empty where withheld
+	Withheld    bool             `protobuf:"varint,27,opt,name=withheld,proto3" json:"withheld,omitempty"` // the caller may not read its document, notes and totals
+	// serving_revision is the last good revision until the newest has proven itself, and then that one.
+	ServingRevision int32  `protobuf:"varint,28,opt,name=serving_revision,json=servingRevision,proto3" json:"serving_revision,omitempty"`
+	UpdateFailed    string `protobuf:"bytes,29,opt,name=update_failed,json=updateFailed,proto3" json:"update_failed,omitempty"` // why the newest revision failed its trial; empty otherwise
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Service) Reset() {
@@ -276,6 +279,20 @@ func (x *Service) GetWithheld() bool {
 	return false
 }
 
+func (x *Service) GetServingRevision() int32 {
+	if x != nil {
+		return x.ServingRevision
+	}
+	return 0
+}
+
+func (x *Service) GetUpdateFailed() string {
+	if x != nil {
+		return x.UpdateFailed
+	}
+	return ""
+}
+
 // Replica is one job of a service.
 type Replica struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -289,7 +306,8 @@ type Replica struct {
 	// reason_code and reason say why it waits or drains.
 	ReasonCode    string `protobuf:"bytes,8,opt,name=reason_code,json=reasonCode,proto3" json:"reason_code,omitempty"`
 	Reason        string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
-	Note          string `protobuf:"bytes,10,opt,name=note,proto3" json:"note,omitempty"` // the node's word on why it is not ready, or why its load is not known
+	Note          string `protobuf:"bytes,10,opt,name=note,proto3" json:"note,omitempty"`    // the node's word on why it is not ready, or why its load is not known
+	Spare         bool   `protobuf:"varint,11,opt,name=spare,proto3" json:"spare,omitempty"` // the demand does not need it now, so it gives way first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -392,6 +410,13 @@ func (x *Replica) GetNote() string {
 		return x.Note
 	}
 	return ""
+}
+
+func (x *Replica) GetSpare() bool {
+	if x != nil {
+		return x.Spare
+	}
+	return false
 }
 
 // ServiceChange is one step of a service's replicas.
@@ -973,7 +998,7 @@ var File_sluice_v1_service_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_service_proto_rawDesc = "" +
 	"\n" +
-	"\x17sluice/v1/service.proto\x12\tsluice.v1\"\x8c\x06\n" +
+	"\x17sluice/v1/service.proto\x12\tsluice.v1\"\xdc\x06\n" +
 	"\aService\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -1004,7 +1029,9 @@ const file_sluice_v1_service_proto_rawDesc = "" +
 	"\breplicas\x18\x18 \x03(\v2\x12.sluice.v1.ReplicaR\breplicas\x122\n" +
 	"\achanges\x18\x19 \x03(\v2\x18.sluice.v1.ServiceChangeR\achanges\x12\x1a\n" +
 	"\bdocument\x18\x1a \x01(\tR\bdocument\x12\x1a\n" +
-	"\bwithheld\x18\x1b \x01(\bR\bwithheld\"\xf8\x01\n" +
+	"\bwithheld\x18\x1b \x01(\bR\bwithheld\x12)\n" +
+	"\x10serving_revision\x18\x1c \x01(\x05R\x0fservingRevision\x12#\n" +
+	"\rupdate_failed\x18\x1d \x01(\tR\fupdateFailed\"\x8e\x02\n" +
 	"\aReplica\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x05R\brevision\x12\x14\n" +
@@ -1017,7 +1044,8 @@ const file_sluice_v1_service_proto_rawDesc = "" +
 	"reasonCode\x12\x16\n" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x12\x12\n" +
 	"\x04note\x18\n" +
-	" \x01(\tR\x04note\"\xce\x01\n" +
+	" \x01(\tR\x04note\x12\x14\n" +
+	"\x05spare\x18\v \x01(\bR\x05spare\"\xce\x01\n" +
 	"\rServiceChange\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12#\n" +
 	"\rwanted_before\x18\x02 \x01(\x05R\fwantedBefore\x12\x16\n" +

@@ -36,7 +36,7 @@ func (o *operator) GetBridge(ctx context.Context, req *sluicev1.GetBridgeRequest
 	var cut workload.Instant
 	if until := kept.Until(); unfinished(v.Policy, days[1], until) {
 		m.UntilMs = int64(until)
-		if _, byJob := where["job"]; !byJob { // Jobs are booked by the day.
+		if !(books.Question{Where: where}).ByJob() { // Jobs are booked by the day.
 			cut = matchingMoment(days, until, v.Policy.Zone())
 		}
 		days[1][1] = lastDay(v.Policy, days[1], until)

@@ -36,7 +36,7 @@ var filterFields = map[protoreflect.Name]func(field, value string) []filter{
 // bookKeys has the values of each key by which the books filter.
 var bookKeys = map[string]vocabulary{
 	"site": siteNames, "hall": hallNames, "entity": entityNames, "use": useNames, "coin": coinNames, "model": modelNames, "tenant": tenantNames,
-	"person": personNames, "job": jobNumbers, "corrects": closedMonths,
+	"person": personNames, "job": jobNumbers, "service": serviceNames, "corrects": closedMonths,
 	"kind": fixedVocabulary("kind", "kinds", "real", "simulated"), "entry": fixedVocabulary("entry", "entries", "booking", "correction"),
 	"billing": fixedVocabulary("billing", "values", "customer", "internal"),
 }

@@ -85,6 +85,8 @@ var (
 			return holdsToken(l, name) || l.auditIsPartial() || slices.Contains(presentObjects(kind)(l), machine)
 		}}
 
+	serviceNames = vocabulary{noun: "service", plural: "services", sources: []source{serviceIDs, booked("service")}}
+
 	// The number of a forgotten job stays known.
 	jobNumbers = vocabulary{noun: "job", plural: "jobs",
 		accepts: func(l *lookup, text string) bool {
@@ -135,6 +137,13 @@ func presentObjects(kind string) source {
 		}
 		return namesOf(l.v, config.Kind(kind))
 	})
+}
+
+func serviceIDs(l *lookup) (ids []string) {
+	for _, svc := range visibleServices(rights(l.ctx, l.v), l.v, nil) {
+		ids = append(ids, string(svc.Spec.ID()))
+	}
+	return ids
 }
 
 // forStaff hides a source from the members of tenants.

@@ -80,9 +80,15 @@ func (c *jobPage) order(a, b picked) int {
 	return cmp.Compare(a.id, b.id)
 }
 
+// omitsReplica reports whether a job is an ended replica that the request leaves out.
+func (c *jobPage) omitsReplica(j *state.Job) bool {
+	named := c.search != "" || len(c.req.GetIds()) > 0
+	return c.req.GetWithoutEndedReplicas() && !named && j.Spec.Replica != nil && j.Phase.Final()
+}
+
 // consider adds a job if it matches. It keeps at most two pages of candidates.
 func (c *jobPage) consider(j *state.Job) {
-	if !c.matchesUserAndName(j) {
+	if !c.matchesUserAndName(j) || c.omitsReplica(j) {
 		return
 	}
 	phase, tenant := c.wantedPhases.passes(string(j.Phase)), c.wantedTenants.passes(string(j.Spec.Tenant))

@@ -80,7 +80,7 @@ func serviceOutcome(old state.Service, spec workload.ServiceSpec, document strin
 	switch {
 	case old.Revision == 0:
 		return "added"
-	case old.Replaces(spec):
+	case old.Replaces(spec) || old.UpdateFailed():
 		return "updated"
 	case old.YAML.String() != document:
 		return "changed"
@@ -225,10 +225,8 @@ func (o *operator) ListEndpoints(ctx context.Context, req *sluicev1.ListEndpoint
 			continue
 		}
 		endpoints := &sluicev1.ServiceEndpoints{Name: svc.Spec.Job.Name, Tenant: string(svc.Spec.Job.Tenant)}
-		for _, j := range v.Replicas(svc) {
-			if address := v.Endpoint(j); address != "" {
-				endpoints.Urls = append(endpoints.Urls, "http://"+address)
-			}
+		for _, address := range v.Endpoints(svc) {
+			endpoints.Urls = append(endpoints.Urls, "http://"+address)
 		}
 		m.Services = append(m.Services, endpoints)
 	}

@@ -29,6 +29,10 @@ func (o *operator) service(r identity.Rights, v *state.View, svc state.Service) 
 	} else {
 		m.Document = svc.YAML.String()
 	}
+	m.ServingRevision = int32(svc.Serving().Number)
+	if svc.UpdateFailed() {
+		m.UpdateFailed = svc.Failed.Sentence(currency)
+	}
 	m.Load, m.ReasonCode, m.Reason = demand.Load, string(why.Code), why.Sentence(currency)
 	if demand.Partial {
 		m.Load = -1
@@ -50,7 +54,7 @@ func (o *operator) service(r identity.Rights, v *state.View, svc state.Service) 
 }
 
 func (o *operator) replica(r identity.Rights, v *state.View, j state.Job) *sluicev1.Replica {
-	m := &sluicev1.Replica{Job: j.ID.String(), Revision: int32(j.Spec.Replica.Revision), Address: v.Endpoint(j), Load: -1, Failures: int32(j.Failures)}
+	m := &sluicev1.Replica{Job: j.ID.String(), Revision: int32(j.Spec.Replica.Revision), Address: v.Endpoint(j), Load: -1, Failures: int32(j.Failures), Spare: j.Standing.Spare}
 	a, tried := j.Current()
 	var why workload.Reason
 	switch {
@@ -89,8 +93,7 @@ func (o *operator) replica(r identity.Rights, v *state.View, j state.Job) *sluic
 func (o *operator) addEarned(ctx context.Context, v *state.View, svc state.Service, m *sluicev1.Service) error {
 	var jobs []*sluicev1.Job
 	for id, j := range v.Jobs.Refs() { // Order does not matter for sums.
-		mark := j.Spec.Replica
-		if mark != nil && workload.ServiceOf(j.Spec.Tenant, mark.Service) == svc.Spec.ID() && j.Submitted >= svc.Created {
+		if j.Spec.Service() == svc.Spec.ID() && j.Submitted >= svc.Created {
 			jobs = append(jobs, &sluicev1.Job{Id: id.String()})
 		}
 	}

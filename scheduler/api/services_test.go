@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/workload"
@@ -21,8 +22,8 @@ func (reports) GuestDemand(workload.ServiceSpec) (int64, error) { return 0, erro
 // scale lets the leader's rules and the nodes work until the services are at rest.
 func (f *fake) scale() {
 	var rules leader.Services
-	for range 4 {
-		for _, c := range rules.Due(f.View(), reports{}, leader.Now{}) {
+	for i := range time.Duration(6) {
+		for _, c := range rules.Due(f.View(), reports{}, leader.Now{Steady: i * workload.DefaultMinReady}) {
 			f.must(c)
 		}
 		f.work()
@@ -67,4 +68,7 @@ func TestAServiceStaysInsideItsTenant(t *testing.T) {
 	if got := n.View().Jobs.At(1).Reason.Code; got != workload.CodeUpdate {
 		t.Errorf("the first replica ended with %s, want %s", got, workload.CodeUpdate)
 	}
+	want("bob", "GET", "/api/v1/jobs?all=true&limit=9", "", 200, `"total":2`)
+	want("bob", "GET", "/api/v1/jobs?all=true&limit=9&without_ended_replicas=true", "", 200, `"total":1`)
+	want("bob", "GET", "/api/v1/jobs?all=true&limit=9&without_ended_replicas=true&search=chat", "", 200, `"total":2`)
 }

@@ -53,8 +53,8 @@ type serving struct {
 	load    int64
 	loads   map[workload.JobID]int64
 
-	// The rule acts a burst or a linger after a change. These ascending instants ask it then.
-	bursts, lingers []workload.Instant
+	// The rule acts some fixed times after a change. These ascending instants ask it then.
+	bursts, spares, lingers []workload.Instant
 
 	out  ServiceOutcome
 	sums leader.ServiceSums
@@ -80,7 +80,7 @@ func (p *play) startService() {
 
 // nextLook returns the next instant at which the rule may decide otherwise.
 func (s *serving) nextLook(now, latest workload.Instant) workload.Instant {
-	for _, looks := range []*[]workload.Instant{&s.bursts, &s.lingers} {
+	for _, looks := range []*[]workload.Instant{&s.bursts, &s.spares, &s.lingers} {
 		for len(*looks) > 0 && (*looks)[0] <= now {
 			*looks = (*looks)[1:]
 		}
@@ -139,7 +139,7 @@ func (p *play) scale() {
 	}
 	v := p.s.View()
 	s.spread(v)
-	commands := s.rule.Due(v, s, leader.Now{Steady: time.Duration(p.now-p.From) * time.Millisecond})
+	commands := s.rule.Due(v, s, leader.Now{Market: p.now, Real: p.s.Wall, Steady: time.Duration(p.now-p.From) * time.Millisecond})
 	for _, c := range commands {
 		p.do(c)
 		if c.Scaled != nil {
@@ -148,6 +148,9 @@ func (p *play) scale() {
 	}
 	if len(commands) > 0 || s.load != before {
 		s.bursts, s.lingers = append(s.bursts, p.now.Add(scaling.Burst)), append(s.lingers, p.now.Add(s.Spec.Replicas.Linger))
+	}
+	if s.load < before {
+		s.spares = append(s.spares, p.now.Add(scaling.SpareAfter))
 	}
 	if len(commands) > 0 {
 		v = p.s.View()

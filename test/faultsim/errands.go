@@ -6,15 +6,18 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/api"
+	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
 
-func (c *client) apply(s *service) {
-	call(c.w, api.Operator.ApplyService, &sluicev1.ApplyServiceRequest{Document: s.document()})
+func (c *client) apply(s *service) { c.applyProgram(s, "serve") }
+
+func (c *client) applyProgram(s *service, program string) {
+	call(c.w, api.Operator.ApplyService, &sluicev1.ApplyServiceRequest{Document: s.document(program)})
 }
 
-// applyService updates a service, and now and then deletes it.
+// applyService updates a service, and now and then breaks or deletes it.
 func (c *client) applyService() {
 	s := pick(c.w, c.w.services)
 	if c.w.chance(10) {
@@ -22,6 +25,11 @@ func (c *client) applyService() {
 		return
 	}
 	s.revision++
+	if svc, _ := c.w.recordOf(s); leader.SumsOf(c.w.state, svc).Ready > 0 && c.w.state.Has(state.FeatureHealingServices) && c.w.chance(40) {
+		c.w.note(updateFault)
+		c.applyProgram(s, brokenProgram)
+		return
+	}
 	c.apply(s)
 }
 

@@ -44,7 +44,9 @@ func (w *world) checkIncidents() {
 	}
 	for _, s := range w.services {
 		if _, exists := w.recordOf(s); exists && len(w.serving(s)) < s.min && !w.recent(nodeFault, judgeEvery) {
-			expect(ruleOutage, s.name, "is below its minimum", progressTimeout, func(i incident.Incident) bool { return strings.Contains(i.What, s.name) })
+			expect(ruleOutage, s.name, "is below its minimum", progressTimeout, func(i incident.Incident) bool {
+				return i.Kind == incident.ServiceDown && strings.Contains(i.What, s.name)
+			})
 		}
 	}
 }
@@ -84,6 +86,10 @@ func (w *world) hasCause(i incident.Incident) bool {
 		return w.atCap() || w.sites[0].meter != nil || w.recent(nodeFault, judgeEvery) || w.recent(deviceFault, judgeEvery)
 	case incident.FeedLate, incident.FeedUnreadable:
 		return len(w.lostFeeds) > 0 || w.sites[0].meter != nil && w.sites[0].meter.silent
+	case incident.ServiceDown:
+		return slices.ContainsFunc(w.services, func(s *service) bool { return len(w.serving(s)) < s.min }) || w.recent(nodeFault, judgeEvery)
+	case incident.UpdateFailed: // A canary may also hang, fail to start, or lose its GPUs to a cap or a job.
+		return w.recent(updateFault, w.now) || w.recent(processFault, w.now) || w.seen.madeRoom
 	case incident.TargetMissed:
 		return w.target != nil || slices.ContainsFunc(w.nodes, func(n *node) bool { return w.under(floorLimit, n) })
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// replaceTimeout covers a silent node, a start and the loading of a model.
-const replaceTimeout = 2 * time.Minute
+// replaceTimeout covers the start of a successor, and the loading of its model.
+const replaceTimeout = 45*time.Second + loadingTime
 
 func (w *world) recordOf(s *service) (state.Service, bool) {
 	svc, exists := w.state.Services[workload.ServiceOf("default", s.name)]
@@ -27,9 +27,9 @@ func (w *world) checkServices() {
 		waiting, dead := w.missingReplicas(svc)
 		switch {
 		case waiting > 0:
-		case dead > 0:
+		case dead > 0 && !s.lends: // A guest decides what becomes of its work.
 			w.doubt(ruleReplaces, s.name, replaceTimeout, "has %d dead replicas and %d that serve, want %d that serve or wait", dead, serving, s.needed())
-		case !w.recent(nodeFault, judgeEvery):
+		case dead == 0 && !w.recent(nodeFault, judgeEvery):
 			w.doubt(ruleServes, s.name, progressTimeout, "has %d replicas, want %d", serving, s.needed())
 		}
 	}
@@ -43,7 +43,7 @@ func (w *world) missingReplicas(svc state.Service) (waiting, dead int) {
 		isDead := func(m *machine) bool {
 			return m.device.ID == a.Devices[0] && (m.n.off || m.trains() && m.proc.hung != 0)
 		}
-		if j.Phase == workload.Queued {
+		if j.Phase == workload.Queued || j.Phase == workload.Active && a.Phase == workload.Reserved {
 			waiting++
 		} else if j.Phase == workload.Active && slices.ContainsFunc(w.machines(), isDead) {
 			dead++
@@ -55,6 +55,10 @@ func (w *world) missingReplicas(svc state.Service) (waiting, dead int) {
 // checkUpdate judges a command that stops replicas. A service may fall below its minimum only to free GPUs that
 // the successor lacks and can take.
 func (w *world) checkUpdate(c state.ServiceScaled) {
+	w.seen.madeRoom = w.seen.madeRoom || c.MakesRoom
+	if svc := w.state.Services[c.Service]; c.Result == state.TrialPassed && c.Over == svc.Index && svc.Spec.Job.Run.Command[0] == brokenProgram {
+		w.fail(ruleUpdate, "revision %d of %s passes its trial, although it is broken", svc.Revision, c.Service)
+	}
 	for _, s := range w.services {
 		svc, _ := w.recordOf(s)
 		before := w.serving(s)
@@ -62,8 +66,10 @@ func (w *world) checkUpdate(c state.ServiceScaled) {
 		if svc.Spec.ID() != c.Service || len(after) == len(before) || len(after) >= s.min {
 			continue
 		}
-		if w.frozen != 0 && w.now-w.seen.frozenAt > notice {
-			w.fail(ruleUpdate, "the leader stops replica %v of %s in a freeze, which leaves %d; want %d", c.Stop, s.name, len(after), s.min)
+		// The leader learns of a fault a moment after it has struck.
+		unaware := w.recent(nodeFault, alarmTimeout) || w.recent(processFault, alarmTimeout) || w.recent(updateFault, progressTimeout)
+		if w.frozen != 0 && w.now-w.seen.frozenAt > notice && c.MakesRoom || !c.MakesRoom && !unaware {
+			w.fail(ruleUpdate, "the leader stops replica %v of %s, which leaves %d; want %d", c.Stop, s.name, len(after), s.min)
 		}
 	}
 }

@@ -70,6 +70,7 @@ const (
 	poolFault    cause = "a pool fails"
 	processFault cause = "a process fails"
 	feedFault    cause = "a feed or a meter fails"
+	updateFault  cause = "an update is broken"
 	nodeFault    cause = "a node is out of touch"
 	deviceFault  cause = "a device fails"
 )

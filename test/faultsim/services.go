@@ -28,14 +28,20 @@ const (
 
 func (s *service) needed() int { return min(max(s.demand, s.min), s.max) }
 
-func (s *service) document() string {
+// brokenProgram gets ready, and answers nothing from brokenAfter on.
+const (
+	brokenProgram = "broken"
+	brokenAfter   = loadingTime + 10*time.Second
+)
+
+func (s *service) document(program string) string {
 	job := fmt.Sprintf("gang: {gpus: %d}, value: {bid: 3 USD/GPU-h}", s.gpus)
 	replicas := fmt.Sprintf("min: %d, max: %d, linger: 1m", s.min, s.max)
 	if s.lends {
 		return fmt.Sprintf("{kind: Service, name: %s, job: {%s}, replicas: {%s}, lend: {to: slurm}}", s.name, job, replicas)
 	}
-	return fmt.Sprintf(`{kind: Service, name: %s, job: {%s, run: {command: [serve, v%d, "{port}"]}}, replicas: {%s, each: %d}, serve: {load: [requests]}}`,
-		s.name, job, s.revision, replicas, loadPerReplica)
+	return fmt.Sprintf(`{kind: Service, name: %s, job: {%s, run: {command: [%s, v%d, "{port}"]}}, replicas: {%s, each: %d}, serve: {load: [requests]}}`,
+		s.name, job, program, s.revision, replicas, loadPerReplica)
 }
 
 // service returns the service of which a process is a replica, or nil.
@@ -48,8 +54,11 @@ func (p *proc) service() *service {
 }
 
 func (p *proc) serves() bool {
-	return p.live && !p.stopping && p.hung == 0 && p.n.w.now-p.began >= loadingTime
+	age := p.n.w.now - p.began
+	return p.live && !p.stopping && p.hung == 0 && age >= loadingTime && !(p.broken() && age >= brokenAfter)
 }
+
+func (p *proc) broken() bool { return p.run.Train.Spec.Run.Command[0] == brokenProgram }
 
 // serving lists the replicas that answer requests, the oldest first.
 func (w *world) serving(s *service) (replicas []*proc) {

@@ -3,6 +3,7 @@
 package real
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -24,6 +25,8 @@ type cluster struct {
 	token     string
 	gpus      int // Each node has so many.
 	agents    map[string]*process
+	// hosts has the nodes that need an address of their own, so that their replicas' ports cannot collide.
+	hosts map[string]string
 }
 
 // startCluster starts the nodes n1, n2 and so on under testdata/policy.yaml, which has nothing
@@ -62,7 +65,7 @@ func (c *cluster) startAgent(node string) {
 		join = c.run("sluice", "token", "node", node)
 	}
 	c.agents[node] = c.start(node, "env", "-u", "SLUICE_TOKEN", "SLUICE_JOIN_TOKEN="+join, "sluice", "agent", "--node", node,
-		"--site", "hall", "--hall", "air", "--address", "127.0.0.1", "--data-dir", c.path(node), "--own-accounts=false",
+		"--site", "hall", "--hall", "air", "--address", cmp.Or(c.hosts[node], "127.0.0.1"), "--data-dir", c.path(node), "--own-accounts=false",
 		"--servers", c.grpc, "--sim", fmt.Sprint(c.gpus, "xV100"))
 }
 

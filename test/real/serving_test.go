@@ -9,7 +9,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -19,7 +23,7 @@ import (
 	"github.com/sluice-project/sluice/test/sandbox"
 )
 
-var servingStops = flag.Int("serving-stops", 4, "the least number of replicas that TestServingLosesNoStream stops")
+var servingStops = flag.Int("serving-stops", 6, "the least number of replicas that TestServingLosesNoStream stops")
 
 const (
 	// unlist is the service's wait for the proxy, which polls twelve times as often.
@@ -40,17 +44,33 @@ job:
     cpus: 0.1
   checkpoint: {grace: 10m}
   value: {bid: 2 USD/GPU-h}
-replicas: {min: 2, max: 3, each: 3, linger: 1s}
+replicas: {min: 2, max: 3, each: 3, linger: 1s, minReady: 2s}
 serve: {load: ["llamacpp:requests_processing", "llamacpp:requests_deferred"], unlist: %s}
 `
 
-// traefikSettings takes the proxy's address, the file of routes, Sluice's URL and a token.
+// traefikSettings takes the proxy's host, the file of routes and a token. It follows the manual, without TLS.
 const traefikSettings = `global: {checkNewVersion: false, sendAnonymousUsage: false}
-entryPoints: {web: {address: %q}}
+entryPoints: {web: {address: "%[1]s:8000"}, sluice: {address: "%[1]s:8001"}}
 providers:
   providersThrottleDuration: 50ms
-  file: {filename: %q}
-  http: {endpoint: %s/api/v1/endpoints/traefik, pollInterval: 250ms, headers: {Authorization: Bearer %s}}
+  file: {filename: %[2]q}
+  http: {endpoint: "http://%[1]s:8001/api/v1/endpoints/traefik", pollInterval: 250ms, headers: {Authorization: Bearer %[3]s}}
+`
+
+// traefikRoutes takes the URLs of two servers.
+const traefikRoutes = `http:
+  routers:
+    chat: {entryPoints: [web], rule: 'PathPrefix("/")', service: default_chat@http}
+    sluice: {entryPoints: [sluice], rule: 'Path("/api/v1/endpoints/traefik")', service: sluice}
+  services:
+    sluice:
+      loadBalancer:
+        servers: [{url: %q}, {url: %q}]
+        healthCheck: {path: /readyz, interval: 1s, timeout: 900ms}
+        passHostHeader: false
+        serversTransport: servers
+  serversTransports:
+    servers: {forwardingTimeouts: {dialTimeout: 1s, responseHeaderTimeout: 1s}}
 `
 
 // modelService is llama-server behind Traefik, and the clients that stream from it.
@@ -66,12 +86,20 @@ type modelService struct {
 }
 
 func startModelService(t *testing.T) *modelService {
-	c := startCluster(newHome(t, "serving"), 1, 3)
-	address := sandbox.OwnHost() + ":8000"
-	s := &modelService{cluster: c, proxy: "http://" + address, model: c.path("work", "model.gguf"), tokens: 100}
+	c := startCluster(newHome(t, "serving"), 1, 1)
+	c.hosts = map[string]string{"n2": sandbox.OwnHost(), "n3": sandbox.OwnHost()}
+	c.startAgent("n2")
+	c.startAgent("n3")
+	host := sandbox.OwnHost()
+	s := &modelService{cluster: c, proxy: "http://" + host + ":8000", model: c.path("work", "model.gguf"), tokens: 100}
 	check(t, os.WriteFile(s.model, randomModel(), 0o644))
-	routes := c.write("routes.yaml", "http: {routers: {chat: {rule: \"PathPrefix(`/`)\", service: default_chat@http}}}\n")
-	c.start("traefik", "traefik", "--configFile", c.write("traefik.yaml", fmt.Sprintf(traefikSettings, address, routes, c.url, c.token)))
+	server, err := url.Parse(c.url)
+	check(t, err)
+	// A relay stands in for a second server, which is lost before any replica stops.
+	relay := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(server) }})
+	defer relay.Close()
+	routes := c.write("routes.yaml", fmt.Sprintf(traefikRoutes, relay.URL, c.url))
+	c.start("traefik", "traefik", "--configFile", c.write("traefik.yaml", fmt.Sprintf(traefikSettings, host, routes, c.token)))
 	s.update()
 	c.until("the proxy answers", func() (bool, string) {
 		err := s.stream(1)
@@ -190,10 +218,25 @@ func (s *modelService) surge() (stops int) {
 	return 1
 }
 
+// drain empties each node in turn.
+func (s *modelService) drain() (stops int) {
+	for _, node := range []string{"n1", "n2", "n3"} {
+		s.run("sluice", "node", "drain", node, "--reason", "a new driver", "--yes")
+		s.until(node+" has no replica", func() (bool, string) {
+			var chat sluicev1.Service
+			s.get("services/chat", &chat)
+			return !slices.ContainsFunc(chat.Replicas, func(r *sluicev1.Replica) bool { return r.Node == node }), chat.String()
+		})
+		s.settle(2)
+		s.run("sluice", "node", "resume", node)
+	}
+	return 2 // A node may have had no replica.
+}
+
 func TestServingLosesNoStream(t *testing.T) {
 	s := startModelService(t)
 	stopLong, stopShort := s.clients(3, s.longRequest), s.clients(1, s.shortRequest)
-	events := []func() int{s.update, s.preempt, s.surge}
+	events := []func() int{s.update, s.preempt, s.surge, s.drain}
 	stops := 0
 	for i := 0; stops < *servingStops; i++ {
 		stops += events[i%len(events)]()

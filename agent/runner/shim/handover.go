@@ -45,6 +45,9 @@ func (k *keeper) stopLocked(cause string, sig int, grace time.Duration) {
 		return
 	}
 	grace = max(grace, 0)
+	if k.server != nil && k.server.hangs() {
+		grace = min(grace, hungGrace)
+	}
 	k.suspend(false)
 	term := unix.Signal(sig) == unix.SIGTERM
 	if !k.ended {

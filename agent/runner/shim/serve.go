@@ -31,6 +31,10 @@ const (
 	// unreadyAfter is the number of failed checks in a row that take a replica off the list.
 	unreadyAfter = 3
 
+	// hungGrace is the longest grace of a replica that answers no check. It has no request left to finish, and its
+	// successor may wait for its GPUs.
+	hungGrace = 5 * time.Second
+
 	checkDraining = 100 * time.Millisecond
 	// quietFor is how long the load must stay at 0 before the signal. A server stops counting a request
 	// shortly before it has sent the last of the answer.
@@ -48,6 +52,7 @@ type server struct {
 	failures int
 	listed   bool // It has been ready, so a proxy may know it.
 	closed   bool // A stop has begun.
+	mute     bool // The newest check got no answer at all.
 }
 
 // newServer returns nil for a workload that does not serve.
@@ -100,7 +105,7 @@ func (s *server) check() bool {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.status.Load, s.status.Note = load, ""
+	s.status.Load, s.status.Note, s.mute = load, "", errors.Is(err, errNoAnswer)
 	if problem != nil {
 		s.status.Note = problem.Error()
 	}
@@ -117,7 +122,17 @@ func (s *server) check() bool {
 	return s.status.Ready
 }
 
-var errNotListening = errors.New("nothing listens")
+var (
+	errNotListening = errors.New("nothing listens")
+	errNoAnswer     = errors.New("gives no answer")
+)
+
+// hangs reports whether a replica that has served no longer answers its checks.
+func (s *server) hangs() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.listed && s.mute && s.failures >= unreadyAfter
+}
 
 // get requests a path, and passes an answer with status 200 to read. Its errors hold no text of the server's.
 func (s *server) get(path string, read func(*http.Response) error) error {
@@ -127,7 +142,7 @@ func (s *server) get(path string, read func(*http.Response) error) error {
 		return fmt.Errorf("%w on %s", errNotListening, address)
 	}
 	if err != nil {
-		return fmt.Errorf("%s gives no answer on %s", path, address)
+		return fmt.Errorf("%s %w on %s", path, errNoAnswer, address)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {

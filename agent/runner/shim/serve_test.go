@@ -98,3 +98,27 @@ func TestAServerIsListedAndDrained(t *testing.T) {
 		t.Error("got the deadline without requests, want drained")
 	}
 }
+
+func TestOnlyAServerWithoutAnswersHangs(t *testing.T) {
+	t.Parallel()
+	var health atomic.Int64
+	model := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if health.Load() == 0 {
+			panic(http.ErrAbortHandler)
+		}
+		w.WriteHeader(int(health.Load()))
+	}))
+	defer model.Close()
+	serve := workload.Serve{Ready: "/health", Metrics: "/metrics"}
+	s := newServer(Spec{Serve: &Serve{Serve: serve, Host: "127.0.0.1", Port: model.Listener.Addr().(*net.TCPAddr).Port}})
+	for i, step := range []struct {
+		health int64
+		want   bool
+	}{{0, false}, {0, false}, {0, false}, {200, false}, {0, false}, {0, false}, {0, true}, {503, false}} {
+		health.Store(step.health)
+		s.check()
+		if got := s.hangs(); got != step.want {
+			t.Fatalf("check %d with status %d: got hangs %v, want %v", i, step.health, got, step.want)
+		}
+	}
+}

@@ -116,8 +116,9 @@ func standardReportCommand(a *command.App, r reportDefinition) *cobra.Command {
 		Short: r.short,
 		Long: r.short + ", from the books of all hours that are over.\n\n" +
 			"--by takes year, month, day, hour, site, hall, entity, use, coin, model, tenant, person,\n" +
-			"job, kind (real or simulated), billing (internal or customer), entry (booking or correction)\n" +
-			"and corrects (the closed month that a row is of). Days are those of each site.",
+			"job, service, kind (real or simulated), billing (internal or customer), entry (booking or\n" +
+			"correction) and corrects (the closed month that a row is of). Days are those of each site.\n" +
+			"A report by job or service leaves out all other work.",
 		Args: command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if r.allowsQuarterHours && slices.Contains(req.By, "quarter") {

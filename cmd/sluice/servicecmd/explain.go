@@ -31,9 +31,7 @@ func ExplainCommand(a *command.App) *cobra.Command {
 func printExplanation(a *command.App, s *sluicev1.Service) {
 	l := printHeading(a, s)
 	l.Add("why", "%s", output.WithCode(s.GetReason(), s.GetReasonCode()))
-	if n := s.GetOutdated(); n > 0 {
-		l.Add("update", "revision %d has still to replace %s", s.GetRevision(), display.Count(int64(n), "replica"))
-	}
+	addUpdate(l, s)
 	for _, r := range s.GetReplicas() {
 		if r.GetState() != "ready" {
 			l.Add("job "+cli.Clean(r.GetJob()), "%s; %s", describeReplica(s, r), diagnosticCommand(r))

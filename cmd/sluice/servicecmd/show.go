@@ -55,6 +55,7 @@ func printService(a *command.App, s *sluicev1.Service) {
 		l.Add("so far", "%s %s earned, %s %[2]s of energy", display.Cents(s.GetEarnedMicro()), currency, display.Cents(s.GetEnergyMicro()))
 	}
 	l.Add("revision", "%d by %s", s.GetRevision(), cli.Clean(s.GetActor()))
+	addUpdate(l, s)
 	for _, r := range s.GetReplicas() {
 		l.Add("job "+cli.Clean(r.GetJob()), "%s", describeReplica(s, r))
 	}
@@ -67,6 +68,18 @@ func printHeading(a *command.App, s *sluicev1.Service) *output.Lines {
 	return &output.Lines{Printer: &a.Printer, Indent: "  "}
 }
 
+// addUpdate says how far an update has come, if there is one.
+func addUpdate(l *output.Lines, s *sluicev1.Service) {
+	switch serving := s.GetServingRevision(); {
+	case s.GetUpdateFailed() != "":
+		l.Add("update", "%s", cli.Clean(s.GetUpdateFailed()))
+	case serving != 0 && serving != s.GetRevision(): // An older server sends 0.
+		l.Add("update", "revision %d serves until revision %d has proven itself", serving, s.GetRevision())
+	case s.GetOutdated() > 0:
+		l.Add("update", "revision %d has still to replace %s", s.GetRevision(), display.Count(int64(s.GetOutdated()), "replica"))
+	}
+}
+
 func describeReplica(s *sluicev1.Service, r *sluicev1.Replica) string {
 	parts := []string{r.GetState()}
 	if r.GetNode() != "" {
@@ -75,6 +88,9 @@ func describeReplica(s *sluicev1.Service, r *sluicev1.Replica) string {
 	parts = append(parts, r.GetAddress())
 	if r.GetLoad() >= 0 {
 		parts = append(parts, "load "+describeLoad(r.GetLoad()))
+	}
+	if r.GetSpare() {
+		parts = append(parts, "spare")
 	}
 	if r.GetRevision() != s.GetRevision() {
 		parts = append(parts, fmt.Sprintf("revision %d", r.GetRevision()))

@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"time"
+	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/scaling"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
-
-// blockedAfter is how long a new replica of an update waits for GPUs before an outdated one makes room.
-const blockedAfter = 20 * time.Second
 
 // ServiceReports are what the leader has heard of replicas and guests. No method may block.
 type ServiceReports interface {
@@ -54,27 +51,30 @@ func (d ServiceDemand) Reason(svc state.Service) workload.Reason {
 // Services scales all services during one term. The zero value is ready for use.
 type Services struct {
 	scalers map[workload.ServiceID]*scaling.Scaler
-	waiting map[workload.JobID]time.Duration // It says since when each replica waits, by the steady clock.
+	stages  stageClock
 }
 
 // Due returns the commands that record changed readiness, and start and stop replicas.
 func (s *Services) Due(v *state.View, reports ServiceReports, now Now) []state.Command {
 	if s.scalers == nil {
-		s.scalers, s.waiting = map[workload.ServiceID]*scaling.Scaler{}, map[workload.JobID]time.Duration{}
+		s.scalers, s.stages = map[workload.ServiceID]*scaling.Scaler{}, stageClock{}
 	}
 	maps.DeleteFunc(s.scalers, func(id workload.ServiceID, _ *scaling.Scaler) bool { return v.Services[id].Revision == 0 })
-	maps.DeleteFunc(s.waiting, func(id workload.JobID, _ time.Duration) bool { return v.Jobs.At(id).Phase != workload.Queued })
+	s.stages.prune(v)
 
 	var commands []state.Command
 	var readiness state.ReadinessChanged
 	for _, id := range v.ServiceIDs() {
 		svc := v.Services[id]
 		readiness.Replicas = append(readiness.Replicas, changedReadiness(v, svc, reports)...)
-		if scaled, due := s.scale(v, svc, reports, now); due {
+		replicas := s.stages.describe(v, svc, reports, now)
+		if scaled, due := s.scale(v, svc, replicas, reports, now); due {
 			commands = append(commands, state.Command{Actor: "scheduler", Scaled: &scaled})
 		}
+		needed := s.scalers[id].Needed(svc.Spec, workload.Instant(now.Steady.Milliseconds()))
+		readiness.Standings = append(readiness.Standings, changedStandings(v, needed, replicas, now)...)
 	}
-	if len(readiness.Replicas) > 0 {
+	if len(readiness.Replicas)+len(readiness.Standings) > 0 {
 		commands = append(commands, state.Command{Actor: "scheduler", Readiness: &readiness})
 	}
 	return commands
@@ -129,68 +129,65 @@ func DemandOf(v *state.View, svc state.Service, reports ServiceReports) ServiceD
 	return d
 }
 
-func (s *Services) scale(v *state.View, svc state.Service, reports ServiceReports, now Now) (state.ServiceScaled, bool) {
+func (s *Services) scale(v *state.View, svc state.Service, replicas []scaling.Replica, reports ServiceReports, now Now) (state.ServiceScaled, bool) {
 	id := svc.Spec.ID()
 	if s.scalers[id] == nil {
 		s.scalers[id] = new(scaling.Scaler)
 	}
 	demand := DemandOf(v, svc, reports)
 	wanted, why := s.scalers[id].Observe(svc.Spec, svc.Wanted, demand.Demand, workload.Instant(now.Steady.Milliseconds()))
-
-	var replicas []scaling.Replica
-	updating := false
-	for _, j := range v.Replicas(svc) {
-		if !j.Phase.Final() {
-			r := s.describe(v, svc, j, reports, now)
-			replicas, updating = append(replicas, r), updating || r.Outdated
-		}
+	if result, cause := s.stages.checkCanary(v, svc, replicas, now); result != "" && wanted == svc.Wanted {
+		return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Result: result, Reason: cause}, true
 	}
-	moves := scaling.Step(wanted, replicas, svc.MadeRoom || draining(v, svc))
+
+	moves := scaling.Step(scaling.Service{Wanted: wanted, Replicas: replicas, Trial: svc.OnTrial(), MadeRoom: svc.MadeRoom, Stopping: stopping(v, svc)})
 	switch {
 	case wanted != svc.Wanted:
-	case moves.Start == 0 && len(moves.Stop) == 0:
+	case moves.Start == 0 && len(moves.Stop) == 0 && !moves.Canary:
 		return state.ServiceScaled{}, false
-	case updating:
-		why = workload.Why(workload.CodeUpdate, workload.FigRevision.Of(int64(svc.Revision)))
-	case moves.Start > 0:
-		why = workload.Why(workload.CodeReplaced)
+	default:
+		why = whyMoves(svc, replicas, moves, why)
 	}
-	return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Start: moves.Start, Stop: moves.Stop, MakesRoom: moves.MakesRoom, Reason: why}, true
+	return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Start: moves.Start, Canary: moves.Canary, Stop: moves.Stop,
+		MakesRoom: moves.MakesRoom, Reason: why}, true
 }
 
-// describe converts a replica for the scaling rule.
-func (s *Services) describe(v *state.View, svc state.Service, j state.Job, reports ServiceReports, now Now) scaling.Replica {
-	status, heard := replicaStatus(j, reports)
-	r := scaling.Replica{ID: j.ID, Load: status.Load, Outdated: j.Spec.Replica.Revision != svc.Revision, Stage: scaling.Waiting}
-	a, _ := j.Current()
-	if a.Phase == workload.Running && (!heard || status.Load < 0) {
-		r.Load = workload.MaxLoad
+// whyMoves gives the reason of moves that leave the wanted number as it is.
+func whyMoves(svc state.Service, replicas []scaling.Replica, moves scaling.Moves, demand workload.Reason) workload.Reason {
+	if svc.UpdateFailed() && slices.ContainsFunc(replicas, func(r scaling.Replica) bool { return r.Canary }) {
+		return svc.Failed
 	}
-	r.Busy = j.Spec.Lending() != nil && a.Readiness.Startup > 0 && r.Load > 0
+	for _, r := range replicas {
+		if fault := faultOf(r); fault != "" && !moves.Canary && !moves.MakesRoom {
+			return workload.Why(workload.CodeReplaced, workload.FigJob.Of(int64(r.ID)), workload.FigFault.Of(fault))
+		}
+	}
 	switch {
-	case v.Ready(j):
-		r.Stage = scaling.Ready
-	case j.Phase == workload.Active && a.Phase != workload.Stopping:
-		r.Stage = scaling.Starting
-	case a.Phase == workload.Exited:
-		r.Stage = scaling.Failing
-	case j.Phase == workload.Queued:
-		if _, known := s.waiting[j.ID]; !known {
-			s.waiting[j.ID] = now.Steady
-		}
-		if now.Steady-s.waiting[j.ID] >= blockedAfter {
-			r.Stage = scaling.Blocked
-		}
+	case moves.Canary || moves.MakesRoom || slices.ContainsFunc(replicas, func(r scaling.Replica) bool { return r.Outdated }):
+		return workload.Why(workload.CodeUpdate, workload.FigRevision.Of(int64(svc.Revision)))
+	case moves.Start > 0:
+		return workload.Why(workload.CodeReplaced)
 	}
-	return r
+	return demand
 }
 
-// draining reports whether a replica is about to free its GPUs.
-func draining(v *state.View, svc state.Service) bool {
-	for _, id := range svc.Replicas {
-		if a, _ := v.Jobs.At(id).Current(); a.Phase == workload.Stopping {
-			return true
-		}
+// faultOf says why a replica needs a successor of its own revision, or returns "".
+func faultOf(r scaling.Replica) string {
+	switch {
+	case r.Stage == scaling.Hung:
+		return "which is not ready"
+	case r.Stage == scaling.Silent:
+		return "whose node is silent"
+	case r.Leaving:
+		return "which must leave its node"
 	}
-	return false
+	return ""
+}
+
+// stopping reports whether a replica is about to free its GPUs. On a silent node that may take days.
+func stopping(v *state.View, svc state.Service) bool {
+	return slices.ContainsFunc(svc.Replicas, func(id workload.JobID) bool {
+		a, _ := v.Jobs.At(id).Current()
+		return a.Phase == workload.Stopping && !v.Nodes.At(a.Devices[0].Node()).Silent
+	})
 }

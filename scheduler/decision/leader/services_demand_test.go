@@ -49,21 +49,51 @@ func TestOnlyReadyReplicasCarryDemand(t *testing.T) {
 	expect.Equal(t, "no replica", DemandOf(v, state.Service{}, all).Unknown, "no replica is ready")
 	expect.Equal(t, "sums", SumsOf(v, svc), ServiceSums{Ready: 2, Earns: 30})
 	expect.Equal(t, "readiness", changedReadiness(v, svc, replicaLoads{1: 0, 3: 0, 5: 0}), []state.ReplicaReadiness{{AttemptID: workload.AttemptID{Job: 3}, Ready: true}})
-	expect.Equal(t, "draining", draining(v, svc), true)
+	expect.Equal(t, "stopping", stopping(v, svc), true)
 }
 
 func TestTheStagesOfReplicas(t *testing.T) {
 	v, svc := fiveReplicas(t)
-	s := Services{waiting: map[workload.JobID]time.Duration{}}
-	for _, want := range []scaling.Replica{
+	edit := func(id workload.JobID, change func(*state.Job)) {
+		j := v.Jobs.At(id)
+		change(&j)
+		v.Jobs.Put(id, j)
+	}
+	edit(3, func(j *state.Job) { j.Spec.Replica.Serve = &workload.Serve{} })
+	edit(4, func(j *state.Job) { j.NotBefore, j.Reason = 1, workload.Why(workload.CodeNoFit) })
+	clock := stageClock{}
+	describe := func(now Now) []scaling.Replica { return clock.describe(v, svc, replicaLoads{1: 0, 2: -1}, now) }
+	for i, want := range []scaling.Replica{
 		{ID: 1, Stage: scaling.Ready}, {ID: 2, Stage: scaling.Ready, Load: workload.MaxLoad}, {ID: 3, Stage: scaling.Starting, Load: workload.MaxLoad},
 		{ID: 4, Stage: scaling.Failing}, {ID: 5, Stage: scaling.Waiting},
 	} {
-		expect.Equal(t, "replica", s.describe(v, svc, v.Jobs.At(want.ID), replicaLoads{1: 0, 2: -1}, Now{}), want)
+		expect.Equal(t, "replica", describe(Now{})[i], want)
 	}
-	queued := state.Job{ID: 6, Phase: workload.Queued, Spec: workload.Spec{Replica: &workload.Replica{}}}
-	expect.Equal(t, "queued", s.describe(v, svc, queued, nil, Now{Steady: time.Hour}).Stage, scaling.Waiting)
-	expect.Equal(t, "queued for long", s.describe(v, svc, queued, nil, Now{Steady: time.Hour + blockedAfter}).Stage, scaling.Blocked)
+	stageAt := func(id int, at time.Duration) scaling.Stage { return describe(Now{Real: 1, Steady: at})[id-1].Stage }
+	expect.Equal(t, "queued", stageAt(4, 0), scaling.Waiting)
+	expect.Equal(t, "queued while another stops", stageAt(4, time.Minute), scaling.Waiting)
+	svc.Replicas = svc.Replicas[:4]
+	expect.Equal(t, "queued since that stop", stageAt(4, 2*time.Minute), scaling.Waiting)
+	expect.Equal(t, "queued for long", stageAt(4, 2*time.Minute+blockedAfter), scaling.Blocked)
+	edit(4, func(j *state.Job) { j.Reason = workload.Why(workload.CodeNoModel) })
+	expect.Equal(t, "queued for another reason", stageAt(4, 3*time.Minute), scaling.Waiting)
+	expect.Equal(t, "loading", stageAt(3, workload.DefaultStartTimeout-1), scaling.Starting)
+	expect.Equal(t, "loading for too long", stageAt(3, workload.DefaultStartTimeout), scaling.Hung)
+}
+
+func TestStandingsAreLoggedOnce(t *testing.T) {
+	v, _ := fiveReplicas(t)
+	replicas := []scaling.Replica{{ID: 1, Stage: scaling.Ready}, {ID: 2, Stage: scaling.Ready, Busy: true}, {ID: 3, Stage: scaling.Hung}}
+	changed := changedStandings(v, 1, replicas, Now{Market: 7})
+	expect.Equal(t, "standings", changed, []state.ReplicaStanding{
+		{Job: 1, Standing: state.Standing{Spare: true}}, {Job: 2, Standing: state.Standing{BusySince: 7}}, {Job: 3, Standing: state.Standing{Spare: true}},
+	})
+	for _, c := range changed {
+		j := v.Jobs.At(c.Job)
+		j.Standing = c.Standing
+		v.Jobs.Put(c.Job, j)
+	}
+	expect.Equal(t, "later changes", len(changedStandings(v, 1, replicas, Now{Market: 9})), 0)
 }
 
 func TestWhyAServiceHasItsSize(t *testing.T) {

@@ -63,21 +63,15 @@ func (r Rise) surplus(earned []int64) int64 {
 }
 
 // earnings returns the micro-units that the kW earns with a use of that worth, by the set of charges that are due
-// in its hours. Guessed hours get the benefit of the doubt: holding back a kW that barely misses its charge saves
-// next to nothing, and loses much if prices fall.
+// in its hours.
 func (o Outcomes) earnings(r Rise, worth int64) []int64 {
 	due := r.Due()
 	earned := make([]int64, int(due)+1)
-	hope := o.forecastError / errorDivisor
 	for i := range o.spans {
 		s := &o.spans[i]
 		// Under a present ban only jobs want power, and no ban stops them.
 		if (!s.Banned || o.spans[0].Banned) && (s.Cap < 0 || s.Cap > r.Line) {
-			margin := s.margin(worth) - r.Quota
-			if s.Guessed {
-				margin += hope
-			}
-			earned[s.Metered&due] += max(margin, 0) * s.Seconds
+			earned[s.Metered&due] += max(s.margin(worth)-r.Quota, 0) * s.Seconds
 		}
 	}
 	for i := range earned {

@@ -95,6 +95,10 @@ type terms struct {
 	started map[workload.JobID]bool
 	granted map[workload.DeviceID]bool
 	quoted  *workload.Spec
+	// ageless leaves out what waiting adds to the claims of jobs. replicas holds the needed replicas that run on those
+	// terms, and therefore on any. See replica.go.
+	ageless  bool
+	replicas map[workload.JobID]bool
 	// joined ignores the pools and miners that fail on GPUs; see split.go.
 	joined bool
 

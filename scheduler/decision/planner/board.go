@@ -145,7 +145,7 @@ func (b *base) problemPolicy() decide.Policy {
 	if b.terms.later {
 		p.MaxMoves = 0
 	}
-	if b.terms.sunk || b.terms.rule.Myopic || b.terms.yielding != nil {
+	if b.terms.sunk || b.terms.rule.Myopic || b.terms.yielding != nil || b.terms.ageless || b.terms.replicas != nil {
 		p.HoldGapPPM = 0
 	}
 	return p

@@ -68,11 +68,15 @@ func (b *base) claimOf(j *state.Job) claim {
 	if begin := j.Spec.NotBefore; begin != 0 && b.gate.Shared() { // A job that asks to start later does not wait meanwhile.
 		c.waited = min(c.waited, max(b.Wall-begin-ranFor(*j, b.Wall), 0))
 	}
+	if j.Standing.Spare {
+		c.factor /= spareDivisor
+	}
 	if j.Spec.Replica != nil { // A replica never ends, so it would keep what it won by waiting for ever.
 		return c
 	}
-	step := workload.Instant(agingStep.Milliseconds())
-	c.age = min(workload.PPM(workload.MulDiv(int64(c.waited/step*step), int64(workload.One), agingSpan.Milliseconds(), workload.Down)), agingMost)
+	if step := workload.Instant(agingStep.Milliseconds()); !b.terms.ageless {
+		c.age = min(workload.PPM(workload.MulDiv(int64(c.waited/step*step), int64(workload.One), agingSpan.Milliseconds(), workload.Down)), agingMost)
+	}
 	if j.Spec.Value.Deadline == 0 {
 		return c
 	}

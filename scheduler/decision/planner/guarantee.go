@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -30,7 +31,7 @@ func (q *queue) addGuarantees() {
 			owings[workload.TenantName(d.Name)] = nil
 		}
 	}
-	if len(owings)+len(q.reserved) == 0 {
+	if len(owings)+len(q.reserved)+len(q.terms.replicas) == 0 {
 		return
 	}
 	q.owed = map[workload.JobID]bool{}
@@ -41,7 +42,7 @@ func (q *queue) addGuarantees() {
 	}
 	for _, id := range q.active {
 		j, a, runs := q.attempt(id)
-		if list, has := owings[j.Spec.Tenant]; has && runs {
+		if list, has := owings[j.Spec.Tenant]; has && runs && !j.Standing.Spare {
 			owings[j.Spec.Tenant] = append(list, owing{id: id, width: len(a.Devices), priority: priorityOf(j.Spec.Value.Priority), runs: true})
 		}
 	}
@@ -50,6 +51,9 @@ func (q *queue) addGuarantees() {
 			continue
 		}
 		for _, m := range k.members {
+			if q.View.Jobs.Ref(m.id).Standing.Spare {
+				continue
+			}
 			owings[k.key.tenant] = append(owings[k.key.tenant], owing{id: m.id, width: narrowest(k.spec.Gang), priority: priorityOf(k.key.priority)})
 		}
 	}
@@ -76,6 +80,7 @@ func (q *queue) addGuarantees() {
 			}
 		}
 	}
+	maps.Copy(q.owed, q.terms.replicas) // They use up no guarantee; see keepReplicas.
 }
 
 // liftOverPeaks adds a demand charge's surcharge to the offers of covered jobs that wait. putFirst lifts them over

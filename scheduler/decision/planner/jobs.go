@@ -43,9 +43,11 @@ type offerBuilder struct {
 
 	*offering
 	numbers   jobNumbers
-	allowed   []candidate     // allowed is scratch space; see candidates.
-	vacancies map[int]vacancy // by class; see avoid.go
-	outsideOf [][]int         // nodes that the first n reservations leave
+	allowed   []candidate                        // allowed is scratch space; see candidates.
+	vacancies map[int]vacancy                    // by class; see avoid.go
+	siblings  map[workload.ServiceID]map[int]int // siblings counts each service's replicas by node; see spread.go.
+	promised  map[int]int                        // promised counts, by node, the free devices that spread has given to replicas.
+	outsideOf [][]int                            // nodes that the first n reservations leave
 }
 
 type offer struct {
@@ -99,9 +101,6 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 		return
 	}
 	pos := ob.addJob(j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || ob.dwell.roomy[ob.queue.kinAt[j.ID]]})
-	for _, c := range allowed {
-		ob.addOffer(pos, ob.queue.claims[j.ID], c.class, c.width, j.Spec.Gang.PerNode, c.money)
-	}
 	switch {
 	case request.bound:
 		ob.setLocal(pos, ob.inventory.positions(request.nodes))
@@ -113,6 +112,9 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 	}
 	ob.keepAway(pos, avoidance{nodes: ob.reservations.closedTo(&j)})
 	ob.keepAway(pos, away)
+	for _, c := range ob.spread(pos, &j, allowed) {
+		ob.addOffer(pos, ob.queue.claims[j.ID], c.class, c.width, j.Spec.Gang.PerNode, c.money)
+	}
 }
 
 // candidates passes each suitable class and width through the start rules. The next call reuses the list.
@@ -252,7 +254,7 @@ func (dw *dwell) protected(j state.Job, a state.Attempt, class int) bool {
 	if dw.terms.tooSlow[j.ID] {
 		return true
 	}
-	young := dw.Now-a.Started < workload.Instant(dw.Cluster.MinDwell.Milliseconds())
+	young := dw.Now-a.Started < workload.Instant(dw.Cluster.MinDwell.Milliseconds()) && !j.Standing.Spare
 	return !dw.queue.preemptible(&j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.inventory.classes[class].site].lost)
 }
 

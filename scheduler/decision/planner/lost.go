@@ -17,7 +17,7 @@ const restartSeconds = 60
 func (b *base) killMicro(j *state.Job, a state.Attempt, money market.Money) int64 {
 	lost := saving(j, a) + restartSeconds*1000 + int64(unsaved(j, a, b.Now))
 	if j.Spec.Replica != nil {
-		lost = replicaStop(j, a)
+		lost = b.replicaStop(j, a)
 	}
 	return min(int64(money.Gross.Over(lost, workload.Up)), maxBidMicro) * int64(len(a.Devices))
 }

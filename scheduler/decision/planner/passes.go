@@ -10,7 +10,7 @@ import (
 // checked solve and all stages before its own.
 var passes = [][]pass{
 	{(*Round).avoidLeavingDevices, (*Round).keepDwell},
-	{(*Round).joinSplitClasses, (*Round).keepGuarantees, (*Round).weighOffers, (*Round).weighPeaks, (*Round).choosePaces, (*Round).decideByCard},
+	{(*Round).joinSplitClasses, (*Round).keepGuarantees, (*Round).weighOffers, (*Round).weighPeaks, (*Round).choosePaces, (*Round).keepReplicas, (*Round).decideByCard},
 	{(*Round).prepareForCaps},
 }
 

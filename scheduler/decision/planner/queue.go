@@ -300,7 +300,7 @@ func (q *queue) standingReason(id workload.JobID) (workload.Reason, bool) {
 	if s.TenantsAhead > 0 {
 		figures = append(figures, workload.FigTenantsAhead.Of(int64(s.TenantsAhead)))
 	}
-	if q.owed[id] {
+	if q.owed[id] && !q.terms.replicas[id] {
 		figures = append(figures, workload.FigGuaranteeOf.Of(string(j.Spec.Tenant)))
 	}
 	return workload.Why(workload.CodeQueue, figures...), true
@@ -312,7 +312,8 @@ func (q *queue) unanswered() []*kin {
 	for i := range q.kins {
 		k := &q.kins[i]
 		fresh := func(m member) bool {
-			return m.level != plain || !answered(q.View.Jobs.At(m.id).Reason.Code)
+			j := q.View.Jobs.Ref(m.id)
+			return m.level != plain || !answered(j.Reason.Code) || q.terms.ageless && needed(j)
 		}
 		if slices.ContainsFunc(k.members[:k.asked], fresh) {
 			out = append(out, k)

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -19,13 +20,64 @@ const (
 	replicaRun = 15 * time.Minute
 )
 
-// replicaStop returns the milliseconds that stopping a replica loses.
-func replicaStop(j *state.Job, a state.Attempt) int64 {
+// spareDivisor makes a spare replica count like a job of low priority.
+const spareDivisor = 2
+
+// needed reports whether a job is a replica that its service's demand needs.
+func needed(j *state.Job) bool { return j.Spec.Replica != nil && !j.Standing.Spare }
+
+// replicaStop returns the milliseconds that stopping a replica loses. A guest loses all its running work.
+func (b *base) replicaStop(j *state.Job, a state.Attempt) int64 {
+	if j.Standing.Spare {
+		return 0
+	}
 	startup := int64(a.Readiness.Startup)
 	if startup == 0 {
 		startup = restartSeconds * 1000
 	}
-	return saving(j, a) + startup
+	lost := saving(j, a) + startup
+	if since := j.Standing.BusySince; since != 0 {
+		lost += int64(max(b.Now-since, 0))
+	}
+	return lost
+}
+
+// keepReplicas lets waiting rank jobs among jobs only. If a needed replica gets no devices, a second solve leaves the
+// waits out. The replicas that run there are kept like guaranteed jobs, and a third solve shares out the rest.
+func (r *Round) keepReplicas(solver solver) *Round {
+	missing := r.missingReplicas()
+	if len(missing) == 0 {
+		return r
+	}
+	t := r.Board.terms
+	t.ageless, t.replicas = true, nil
+	byMoney := solver.again(r, t)
+	if byMoney.countStarts(missing) == 0 {
+		return r
+	}
+	t.ageless, t.replicas = false, map[workload.JobID]bool{}
+	for pos, id := range byMoney.Board.offering.jobs {
+		if len(byMoney.Jobs[pos]) > 0 && needed(r.Board.View.Jobs.Ref(id)) {
+			t.replicas[id] = true
+		}
+	}
+	return solver.again(r, t)
+}
+
+// missingReplicas lists the needed replicas that the round stops or leaves waiting, although they could have devices.
+func (r *Round) missingReplicas() (missing []workload.JobID) {
+	b := r.Board
+	if len(b.View.Services) == 0 {
+		return nil
+	}
+	for _, id := range slices.Concat(b.active, b.queue.asked) {
+		pos, offered := b.offering.jobAt[id]
+		outbid := offered && len(r.Jobs[pos]) == 0 || b.offering.waits[id].Code == workload.CodeReserved || b.exchanges.yields(id)
+		if outbid && needed(b.View.Jobs.Ref(id)) {
+			missing = append(missing, id)
+		}
+	}
+	return missing
 }
 
 // replicaCost returns what a budget sets aside for one device of a replica.

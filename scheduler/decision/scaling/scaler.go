@@ -12,6 +12,8 @@ const (
 	// Burst is how long the load of a serving service must stay high before replicas are added. A
 	// shorter burst is over before a model has loaded.
 	Burst = 5 * time.Second
+	// SpareAfter is how long the load of a serving service must stay low before a replica counts as spare.
+	SpareAfter = 30 * time.Second
 	// tolerance is the share by which the load must be able to grow before a serving replica goes.
 	// Without it, a load near a multiple of Each would add and remove the same replica all day.
 	tolerance = workload.One / 10
@@ -56,6 +58,19 @@ func (s *Scaler) Observe(spec workload.ServiceSpec, wanted int, d Demand, now wo
 		return limited, workload.Why(workload.CodeReplicaLimit, workload.FigMax.Of(int64(r.Max)))
 	}
 	return limited, workload.Why(workload.CodeDemand, workload.FigLoad.Of(d.Load), workload.FigEach.Of(r.Each))
+}
+
+// Needed returns how many of the wanted replicas the latest load needs. The others only linger.
+func (s *Scaler) Needed(spec workload.ServiceSpec, now workload.Instant) int {
+	since := now
+	if spec.Serve != nil {
+		since = now.Add(-SpareAfter) + 1
+	}
+	needed := len(s.needed)
+	for needed > spec.Replicas.Min && s.needed[needed-1] < since {
+		needed--
+	}
+	return needed
 }
 
 // replicasFor returns how many replicas carry a load. A service of fixed size has no Each.

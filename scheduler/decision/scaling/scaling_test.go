@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -70,27 +71,58 @@ func TestANoisyWaveChangesLittle(t *testing.T) {
 	}
 }
 
-func TestStep(t *testing.T) {
-	old := func(id workload.JobID, stage Stage) Replica { return Replica{ID: id, Stage: stage, Outdated: true} }
-	for name, c := range map[string]struct {
-		wanted   int
-		replicas []Replica
-		madeRoom bool
-		want     Moves
-	}{
-		"the emptiest goes":              {2, []Replica{{ID: 1, Stage: Ready, Load: 1}, {ID: 2, Stage: Ready}, {ID: 3, Stage: Ready, Load: 4}}, false, Moves{Stop: []workload.JobID{2}}},
-		"one without GPUs goes first":    {1, []Replica{{ID: 1, Stage: Ready}, {ID: 2, Stage: Waiting}}, false, Moves{Stop: []workload.JobID{2}}},
-		"a guest's work stays":           {0, []Replica{{ID: 1, Stage: Ready, Load: 1, Busy: true}}, false, Moves{}},
-		"an update adds one":             {2, []Replica{old(1, Ready), old(2, Ready)}, false, Moves{Start: 1}},
-		"a failing update keeps the old": {2, []Replica{old(1, Ready), old(2, Ready), {ID: 3, Stage: Failing}}, false, Moves{}},
-		"a ready one replaces one":       {2, []Replica{old(1, Ready), old(2, Ready), {ID: 3, Stage: Ready}}, false, Moves{Start: 1, Stop: []workload.JobID{2}}},
-		"a full fleet makes room":        {2, []Replica{old(1, Ready), old(2, Ready), {ID: 3, Stage: Blocked}}, false, Moves{Stop: []workload.JobID{2}, MakesRoom: true}},
-		"it makes room only once":        {2, []Replica{old(1, Ready), {ID: 3, Stage: Blocked}}, true, Moves{}},
-	} {
-		got := Step(c.wanted, c.replicas, c.madeRoom)
-		if got.Start != c.want.Start || got.MakesRoom != c.want.MakesRoom || !slices.Equal(got.Stop, c.want.Stop) {
-			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
+func TestOnlyLastingLowLoadMakesReplicasSpare(t *testing.T) {
+	var s Scaler
+	spec := serving(2, 8)
+	for _, look := range []struct{ second, load, want int }{{0, 40, 4}, {29, 25, 4}, {30, 25, 3}, {31, 0, 3}, {59, 0, 3}, {60, 0, 2}} {
+		now := workload.Instant(look.second) * 1000
+		s.Observe(spec, 4, Demand{Load: int64(look.load)}, now)
+		if got := s.Needed(spec, now); got != look.want {
+			t.Errorf("at second %d: got %d needed, want %d", look.second, got, look.want)
 		}
+	}
+}
+
+func TestStep(t *testing.T) {
+	type ids = []workload.JobID
+	at := func(id workload.JobID, stage Stage) Replica { return Replica{ID: id, Stage: stage} }
+	old := func(id workload.JobID, stage Stage) Replica { return Replica{ID: id, Stage: stage, Outdated: true} }
+	leaving := func(id workload.JobID) Replica { return Replica{ID: id, Stage: Ready, Leaving: true} }
+	canary := func(id workload.JobID, stage Stage) Replica { return Replica{ID: id, Stage: stage, Canary: true} }
+	has := func(wanted int, replicas ...Replica) Service { return Service{Wanted: wanted, Replicas: replicas} }
+	trial := func(s Service) Service { s.Trial = true; return s }
+	madeRoom := func(s Service) Service { s.MadeRoom = true; return s }
+	for name, c := range map[string]struct {
+		service Service
+		want    Moves
+	}{
+		"the emptiest goes":              {has(2, Replica{ID: 1, Stage: Ready, Load: 1}, at(2, Ready), Replica{ID: 3, Stage: Ready, Load: 4}), Moves{Stop: ids{2}}},
+		"one without GPUs goes first":    {has(1, at(1, Ready), at(2, Waiting)), Moves{Stop: ids{2}}},
+		"a guest's work stays":           {has(0, Replica{ID: 1, Stage: Ready, Load: 1, Busy: true}), Moves{}},
+		"an update adds one":             {has(2, old(1, Ready), old(2, Ready)), Moves{Start: 1}},
+		"a failing update keeps the old": {has(2, old(1, Ready), old(2, Ready), at(3, Failing)), Moves{}},
+		"a ready one replaces one":       {has(2, old(1, Ready), old(2, Ready), at(3, Ready)), Moves{Start: 1, Stop: ids{2}}},
+		"a full fleet makes room":        {has(2, old(1, Ready), old(2, Ready), at(3, Blocked)), Moves{Stop: ids{2}, MakesRoom: true}},
+		"it makes room only once":        {madeRoom(has(2, old(1, Ready), at(3, Blocked))), Moves{}},
+		"frozen GPUs are no room":        {has(1, Replica{ID: 1, Stage: Ready, Outdated: true, Frozen: true}, at(2, Blocked)), Moves{}},
+
+		"lost ones get successors at once": {has(2, at(1, Silent), at(2, Hung)), Moves{Start: 2}},
+		"a lost one awaits its successor":  {has(1, at(1, Silent), at(2, Starting)), Moves{}},
+		"and then goes":                    {has(1, at(1, Silent), at(2, Ready)), Moves{Stop: ids{1}}},
+		"a hung one makes room":            {has(2, at(1, Hung), at(2, Ready), at(3, Blocked)), Moves{Stop: ids{1}}},
+		"a silent one has none to make":    {has(1, at(1, Silent), at(2, Blocked)), Moves{}},
+		"a drain starts all successors":    {has(2, leaving(1), leaving(2)), Moves{Start: 2}},
+		"a drain waits for room elsewhere": {has(1, leaving(1), at(2, Blocked)), Moves{}},
+
+		"a trial starts a canary":         {trial(has(1, at(1, Ready))), Moves{Canary: true}},
+		"a ready canary replaces nothing": {trial(has(1, at(1, Ready), canary(2, Ready))), Moves{}},
+		"the service grows beside it":     {trial(has(3, at(1, Ready), canary(2, Failing))), Moves{Start: 2}},
+		"a canary gets room":              {trial(has(3, at(1, Ready), at(2, Ready), at(3, Blocked), canary(4, Blocked))), Moves{Stop: ids{3, 2}, MakesRoom: true}},
+		"which nothing else takes":        {madeRoom(trial(has(3, at(1, Ready), canary(4, Blocked)))), Moves{}},
+		"a silent canary is replaced":     {trial(has(1, at(1, Ready), canary(2, Silent))), Moves{Canary: true, Stop: ids{2}}},
+		"a failed canary gives it back":   {has(2, at(1, Ready), canary(4, Failing)), Moves{Start: 1, Stop: ids{4}}},
+	} {
+		expect.Equal(t, name, Step(c.service), c.want)
 	}
 }
 
@@ -113,7 +145,7 @@ func TestUpdatesKeepServing(t *testing.T) {
 		}
 		next, madeRoom := workload.JobID(wanted+1), false
 		for range 60 {
-			m := Step(wanted, replicas, madeRoom)
+			m := Step(Service{Wanted: wanted, Replicas: replicas, MadeRoom: madeRoom})
 			madeRoom = madeRoom || m.MakesRoom
 			replicas = slices.DeleteFunc(replicas, func(r Replica) bool { return slices.Contains(m.Stop, r.ID) })
 			for range m.Start {

@@ -11,7 +11,9 @@ import (
 type Stage int
 
 const (
-	Blocked  Stage = iota // It has waited long for GPUs.
+	Hung     Stage = iota // It holds GPUs, and has been unready for too long.
+	Silent                // Its node is silent.
+	Blocked               // It has waited long, and the planner has no room for it.
 	Waiting               // It waits for GPUs.
 	Failing               // It has exited, and waits for its next attempt.
 	Starting              // It holds GPUs, and is not ready.
@@ -23,51 +25,106 @@ type Replica struct {
 	ID    workload.JobID
 	Stage Stage
 	Load  int64
-	// Outdated says that it belongs to an earlier revision.
+	// Outdated says that another revision replaces it. Such replicas go one at a time.
 	Outdated bool
+	// Leaving says that it must leave its node, as in a drain.
+	Leaving bool
+	// Canary says that its revision has yet to prove itself. It then runs beside the wanted replicas.
+	Canary bool
 	// Busy says that a stop would end a guest's work, so the replica stays until it is empty.
 	Busy bool
+	// Frozen says that nothing could start on its GPUs.
+	Frozen bool
+}
+
+// Service is what the rule needs to know of a service.
+type Service struct {
+	Wanted   int
+	Replicas []Replica
+	// Trial says that the newest revision needs a canary.
+	Trial bool
+	// MadeRoom says that a replica has stopped for an update, and that no successor has taken its place yet. A broken
+	// update then costs no more.
+	MadeRoom bool
+	// Stopping says that some replica is about to free its GPUs.
+	Stopping bool
 }
 
 // Moves bring the replicas one step closer to the wanted number and the newest revision.
 type Moves struct {
-	Start int
-	Stop  []workload.JobID
-	// MakesRoom says that an outdated replica stops before its successor is ready.
+	Start  int
+	Canary bool // Canary starts one replica of the revision on trial.
+	Stop   []workload.JobID
+	// MakesRoom says that a replica that serves stops before its successor is ready.
 	MakesRoom bool
 }
 
-// Step returns the next moves. An update adds one replica, and stops an outdated one once the new
-// one is ready. If the new one finds no GPUs, an outdated one makes room. madeRoom says that this
-// has happened, and that no new replica has become ready since: a broken update then costs no more.
-func Step(wanted int, replicas []Replica, madeRoom bool) Moves {
-	var current, outdated []Replica
-	for _, r := range slices.SortedFunc(slices.Values(replicas), firstToStop) {
-		if r.Outdated {
-			outdated = append(outdated, r)
-		} else {
+// Step returns the next moves. One rule replaces a replica that is lost, leaving or outdated: its successor starts
+// first, and it stops once enough others are ready. If the successor finds no GPUs, a hung replica makes room, or else
+// an outdated one.
+func Step(s Service) Moves {
+	var canaries, lost, old, current []Replica
+	for _, r := range slices.SortedFunc(slices.Values(s.Replicas), firstToStop) {
+		switch {
+		case r.Canary:
+			canaries = append(canaries, r)
+		case r.Stage <= Silent:
+			lost = append(lost, r)
+		case r.Outdated || r.Leaving:
+			old = append(old, r)
+		default:
 			current = append(current, r)
 		}
 	}
 	var m Moves
+	wanted := s.Wanted
+	canaries = m.keepCanary(s, canaries)
+	if s.Trial && s.MadeRoom {
+		wanted = max(wanted-1, 0)
+		if placed(canaries) == 0 { // Another replica would take the GPUs that were freed.
+			wanted = min(wanted, placed(current)+placed(old))
+		}
+	}
 	current = m.keep(current, wanted)
 	ready := count(current, Ready)
-	outdated = m.keep(outdated, max(wanted-ready, 0))
+	old = m.keep(old, wanted-ready)
+	lost = m.keep(lost, wanted-ready-count(old, Ready))
 
-	unproven := count(current, Starting) + count(current, Failing)
-	if count(current, Blocked) > 0 && unproven == 0 && !madeRoom {
-		// An outdated replica that waits would take the GPUs that are freed, so it goes too.
-		placed := count(outdated, Starting) + count(outdated, Ready)
-		outdated = m.keep(outdated, max(placed-1, 0))
-		m.MakesRoom = len(outdated) < placed
+	blocked, unproven := count(current, Blocked)+count(canaries, Blocked), count(current, Starting)+count(current, Failing)
+	switch {
+	case blocked == 0 || s.Stopping || len(m.Stop) > 0:
+	case m.stopHung(lost, blocked):
+	case s.MadeRoom || unproven > 0:
+	case count(canaries, Blocked) > 0:
+		m.makeRoom(current)
+	default:
+		m.makeRoom(old)
+	}
+	if m.MakesRoom {
+		return m
 	}
 
-	total := wanted
+	// Outdated replicas still count, so that an update adds one replica at a time.
+	total, outdated := wanted, len(slices.DeleteFunc(old, func(r Replica) bool { return r.Leaving }))
 	if ready == len(current) {
-		total++ // Only an update uses this place.
+		total++
 	}
-	m.Start = max(min(wanted-len(current), total-len(current)-len(outdated)), 0)
+	m.Start = max(min(wanted-len(current), total-len(current)-outdated), 0)
 	return m
+}
+
+// keepCanary leaves one canary during a trial, and none otherwise.
+func (m *Moves) keepCanary(s Service, canaries []Replica) (kept []Replica) {
+	needed := s.Trial && s.Wanted > 0
+	for _, r := range slices.Backward(canaries) {
+		if needed && kept == nil && !r.Outdated && r.Stage != Silent {
+			kept = append(kept, r)
+		} else {
+			m.Stop = append(m.Stop, r.ID)
+		}
+	}
+	m.Canary = needed && kept == nil
+	return kept
 }
 
 // keep stops the first replicas of a list until n are left, and returns the others.
@@ -85,6 +142,43 @@ func (m *Moves) keep(replicas []Replica, n int) []Replica {
 	return kept
 }
 
+// stopHung stops up to n hung replicas whose GPUs a successor could take, and reports whether it found any.
+func (m *Moves) stopHung(lost []Replica, n int) (stopped bool) {
+	for _, r := range lost {
+		if n > 0 && r.Stage == Hung && r.freesGPUs() {
+			m.Stop = append(m.Stop, r.ID)
+			n, stopped = n-1, true
+		}
+	}
+	return stopped
+}
+
+// makeRoom stops the first replica whose GPUs a successor could take. Those that wait would take the GPUs first, so
+// they go too.
+func (m *Moves) makeRoom(replicas []Replica) {
+	victim := slices.IndexFunc(replicas, func(r Replica) bool { return r.Stage >= Starting && r.freesGPUs() })
+	if victim < 0 {
+		return
+	}
+	m.MakesRoom = true
+	for i, r := range replicas {
+		if r.Stage < Starting || i == victim {
+			m.Stop = append(m.Stop, r.ID)
+		}
+	}
+}
+
+func (r Replica) freesGPUs() bool { return !r.Busy && !r.Frozen && !r.Leaving }
+
+// Spare lists the replicas that the demand does not need now. It ignores their load, which changes all the time.
+func Spare(needed int, replicas []Replica) (spare []workload.JobID) {
+	counted := slices.DeleteFunc(slices.Clone(replicas), func(r Replica) bool { return r.Stage <= Silent || r.Outdated || r.Leaving || r.Canary })
+	slices.SortFunc(counted, func(a, b Replica) int { return cmp.Or(cmp.Compare(a.Stage, b.Stage), cmp.Compare(b.ID, a.ID)) })
+	var m Moves
+	m.keep(counted, needed)
+	return m.Stop
+}
+
 // firstToStop orders replicas by what their stop costs. Among equals the newest goes.
 func firstToStop(a, b Replica) int {
 	return cmp.Or(cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.Load, b.Load), cmp.Compare(b.ID, a.ID))
@@ -98,3 +192,6 @@ func count(replicas []Replica, stage Stage) (n int) {
 	}
 	return n
 }
+
+// placed counts the replicas that hold GPUs and can come to serve.
+func placed(replicas []Replica) int { return count(replicas, Starting) + count(replicas, Ready) }

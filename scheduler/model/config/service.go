@@ -33,6 +33,9 @@ type serviceReplicas struct {
 	Max    *int          `doc:"max,int,min; at least 1,the most replicas; 0 pauses the service"`
 	Each   int           `doc:"each,int,a fixed number of replicas,the running and waiting requests that one replica should carry"`
 	Linger time.Duration `doc:"linger,span,=10m,how long demand must stay low before a replica stops"`
+
+	MinReady     time.Duration `doc:"minReady,span,=1m,how long the first replica of a new revision must stay ready before the others are replaced"`
+	StartTimeout time.Duration `doc:"startTimeout,span,=30m,how long a replica may take to become ready"`
 }
 
 type serviceServe struct {
@@ -151,7 +154,7 @@ func (d serviceDoc) scaling() workload.Scaling {
 	if d.Replicas != nil {
 		written = *d.Replicas
 	}
-	s := workload.Scaling{Min: 1, Each: int64(written.Each), Linger: written.Linger}
+	s := workload.Scaling{Min: 1, Each: int64(written.Each), Linger: written.Linger, MinReady: written.MinReady, StartTimeout: written.StartTimeout}
 	paused := written.Max != nil && *written.Max == 0
 	if written.Min != nil {
 		s.Min = *written.Min

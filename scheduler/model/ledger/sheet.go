@@ -28,6 +28,8 @@ type Key struct {
 	Hour workload.Instant
 	Day  int
 	Job  workload.JobID
+	// Service is set if the job is a replica.
+	Service workload.ServiceID
 	Dimensions
 }
 

@@ -65,7 +65,7 @@ func (c *clerk) Entered(hour workload.Instant, id workload.DeviceID, do *ledger.
 		k := s.correctionKey(hour, do.Site)
 		k.Use, k.Coin, k.Tenant, k.Sim, k.Job, k.Hall, k.Model = do.Use.Kind, do.Coin, do.Tenant, do.Sim, do.Use.Job, p.hall, p.model
 		if k.Job != 0 {
-			k.Person = s.Jobs.At(k.Job).Actor
+			s.nameOwners(&k)
 		}
 		p.last, p.row = now, s.memo.sheet.Row(k)
 	}
@@ -80,6 +80,13 @@ func (c *clerk) Entered(hour workload.Instant, id workload.DeviceID, do *ledger.
 		}
 	}
 	p.row.Add(sum)
+}
+
+// nameOwners adds the person and the service of a row's job.
+func (s *State) nameOwners(k *ledger.Key) {
+	if j := s.Jobs.Ref(k.Job); j != nil {
+		k.Person, k.Service = j.Actor, j.Spec.Service()
+	}
 }
 
 // rowCache caches the sheet row of the devices of one model in one hall. When an hour ends, all devices
@@ -155,6 +162,7 @@ func (s *State) bookLostWork(j *Job, a *Attempt, lost Lost) {
 	k := s.sheetKey(s.At-s.At%workload.HourMillis, d.Site)
 	k.Hall, k.Model, k.Sim = d.Hall, d.Model, d.Sim
 	k.Use, k.Tenant, k.Person, k.Job = workload.Training, j.Spec.Tenant, j.Actor, j.ID
+	k.Service = j.Spec.Service()
 	s.memo.sheet.Add(k, ledger.Sum{Lost: lost.DeviceMillis, LostMoney: lost.Money})
 }
 

@@ -150,8 +150,10 @@ type documentUse struct {
 func (s *State) documentsOf(tenant workload.TenantName) []*documentUse {
 	byIndex := map[uint64]*documentUse{}
 	for _, svc := range s.Services { // The result is sorted below.
-		if svc.Document.Bytes > 0 && svc.Spec.Job.Tenant == tenant {
-			byIndex[svc.Document.Index] = &documentUse{bytes: svc.Document.Bytes, live: true}
+		for _, d := range []Document{svc.Document, svc.Serving().Document} {
+			if d.Bytes > 0 && svc.Spec.Job.Tenant == tenant {
+				byIndex[d.Index] = &documentUse{bytes: d.Bytes, live: true}
+			}
 		}
 	}
 	needed := s.neededJobs()

@@ -91,5 +91,6 @@ const (
 	FeatureTargetCounts      Feature = Version13 // Targets have amounts, totals and periods, and the log times their misses.
 	FeatureTargetPeaks       Feature = Version13 // A target's status holds the peaks that the sites would have without it.
 	FeatureTrimmedLoads      Feature = Version13 // A load profile drops the years that no bill needs.
+	FeatureHealingServices   Feature = Version13 // A service keeps its last good revision, and the log holds each replica's standing.
 	FeaturePublicStartTimes  Feature = Version13 // A device's reason keeps the time from which a cap holds.
 )

@@ -19,6 +19,22 @@ type Readiness struct {
 // ReadinessChanged carries the replicas that have become ready, or have ceased to be.
 type ReadinessChanged struct {
 	Replicas []ReplicaReadiness `json:"replicas"`
+	// Standings are those that have changed.
+	Standings []ReplicaStanding `json:"standings,omitempty" since:"13"`
+}
+
+// Standing says what the stop of a replica would cost its service. The zero value is a replica that is needed.
+type Standing struct {
+	// Spare says that the demand does not need the replica now.
+	Spare bool `json:"spare,omitempty"`
+	// BusySince is when a guest began the work that a stop would end, by the market clock.
+	BusySince workload.Instant `json:"busy_since,omitempty"`
+}
+
+// ReplicaStanding is the standing of one replica.
+type ReplicaStanding struct {
+	Job workload.JobID `json:"job"`
+	Standing
 }
 
 // ReplicaReadiness is one of them.
@@ -42,7 +58,31 @@ func (s *State) Replicas(svc Service) []Job {
 // Ready reports whether a replica takes work. An order to stop ends that at once.
 func (s *State) Ready(j Job) bool {
 	a, _ := j.Current()
-	return a.Phase == workload.Running && a.Readiness.Ready && a.Suspended == 0 && !s.Nodes.At(a.Devices[0].Node()).Silent
+	return a.lastReady() && !s.Nodes.At(a.Devices[0].Node()).Silent
+}
+
+// lastReady reports whether the attempt took work when its node was last heard.
+func (a Attempt) lastReady() bool {
+	return a.Phase == workload.Running && a.Readiness.Ready && a.Suspended == 0
+}
+
+// Endpoints lists the hosts and ports to which a proxy may send a service's requests. If no replica is ready, it lists
+// those on silent nodes: a replica outlives its agent, and may still answer.
+func (s *State) Endpoints(svc Service) []string {
+	var ready, unheard []string
+	for _, j := range s.Replicas(svc) {
+		switch a, _ := j.Current(); {
+		case j.Spec.Serving() == nil || !a.lastReady():
+		case s.Ready(j):
+			ready = append(ready, s.addressOf(a))
+		default:
+			unheard = append(unheard, s.addressOf(a))
+		}
+	}
+	if len(ready) == 0 {
+		return unheard
+	}
+	return ready
 }
 
 // Endpoint returns the host and port of a serving replica that is ready, or "".
@@ -51,6 +91,10 @@ func (s *State) Endpoint(j Job) string {
 		return ""
 	}
 	a, _ := j.Current()
+	return s.addressOf(a)
+}
+
+func (s *State) addressOf(a Attempt) string {
 	host := s.Nodes.At(a.Devices[0].Node()).Address
 	if strings.Contains(host, ":") { // The core may not import net for JoinHostPort.
 		host = "[" + host + "]"
@@ -69,17 +113,23 @@ func (s *State) applyReadiness(c ReadinessChanged) Result {
 		a.Readiness.Ready, a.Readiness.Port = r.Ready, r.Port
 		if r.Ready && a.Readiness.Startup == 0 {
 			a.Readiness.Startup = max(s.Wall-a.Began, 1)
-			s.proveRevision(j.Spec)
+			s.continueUpdate(j.Spec)
 		}
 		s.attempt(j.ID, a)
+	}
+	for _, r := range c.Standings {
+		if j, known := s.Jobs.Get(r.Job); known && j.Spec.Replica != nil && !j.Phase.Final() {
+			j.Standing = r.Standing
+			s.putJob(j)
+		}
 	}
 	return Result{}
 }
 
-// proveRevision lets an update go on, now that one of its replicas has become ready.
-func (s *State) proveRevision(spec workload.Spec) {
-	svc := s.Services[workload.ServiceOf(spec.Tenant, spec.Replica.Service)]
-	if svc.MadeRoom && svc.Revision == spec.Replica.Revision {
+// continueUpdate lets an update make room again, now that one of its replicas has become ready.
+func (s *State) continueUpdate(spec workload.Spec) {
+	svc := s.Services[spec.Service()]
+	if svc.MadeRoom && svc.Stable == nil && svc.Revision == spec.Replica.Revision {
 		svc.MadeRoom = false
 		s.putService(svc)
 	}

@@ -27,6 +27,10 @@ type Service struct {
 	Replicas []workload.JobID `json:"replicas,omitempty"`
 	// MadeRoom says that an outdated replica has stopped for a successor that is not ready yet.
 	MadeRoom bool `json:"made_room,omitempty"`
+	// Stable is the last good revision while a newer one has not proven itself. New replicas then come from it.
+	Stable *Revision `json:"stable,omitempty"`
+	// Failed says why the newest revision gets no further trial.
+	Failed workload.Reason `json:"failed,omitzero"`
 	// Changes are the newest ServiceChangesKept, oldest first.
 	Changes []ServiceChange `json:"changes,omitempty"`
 }
@@ -82,6 +86,9 @@ type ServiceScaled struct {
 	Stop      []workload.JobID   `json:"stop,omitempty"`
 	MakesRoom bool               `json:"makes_room,omitempty"`
 	Reason    workload.Reason    `json:"reason"`
+	// Canary starts one replica of the revision on trial, and Result ends that trial.
+	Canary bool        `json:"canary,omitempty" since:"13"`
+	Result TrialResult `json:"result,omitempty" since:"13"`
 }
 
 // ServiceIDs lists the services in ascending order.
@@ -128,7 +135,9 @@ func (s *State) applyService(c ServiceApplied, actor string) Result {
 	if !known {
 		svc.Created = s.At
 	}
+	svc.Failed = workload.Reason{} // The same document gets another trial.
 	if svc.Replaces(spec) {
+		svc.Stable = s.stableBefore(svc, spec)
 		svc.Revision, svc.Actor, svc.MadeRoom = svc.Revision+1, actor, false
 	}
 	svc.Spec, svc.YAML, svc.Applied = spec, TextOf(c.YAML), s.Index
@@ -228,21 +237,33 @@ func (s *State) applyServiceScaled(c ServiceScaled) Result {
 	case c.Wanted < svc.Spec.Replicas.Min || c.Wanted > svc.Spec.Replicas.Max || c.Start < 0 || c.Start > c.Wanted:
 		return refuse(workload.Errorf(workload.Invalid, "service %s cannot want %d replicas and start %d", c.Service, c.Wanted, c.Start))
 	}
+	svc.endTrial(c.Result, c.Reason)
 	change := ServiceChange{At: s.At, From: svc.Wanted, To: c.Wanted, Started: c.Start, Reason: c.Reason}
 	change.Stopped = s.cancelReplicas(svc, c.Stop, c.Reason)
 	var ids []workload.JobID
 	for _, j := range s.Replicas(svc) {
 		ids = append(ids, j.ID)
 	}
-	spec := internSpec(svc.Spec.ReplicaSpec(svc.Revision))
-	for range c.Start {
-		ids = append(ids, s.NextJob)
-		s.queue(Job{ID: s.NextJob, Spec: spec, Document: svc.Document, Actor: svc.Actor, Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: s.At})
+	ids = append(ids, s.queueReplicas(svc, svc.Serving(), c.Start)...)
+	if c.Canary && svc.OnTrial() {
+		ids = append(ids, s.queueReplicas(svc, svc.newest(), 1)...)
+		change.Started++
 	}
 	svc.Wanted, svc.Replicas, svc.MadeRoom = c.Wanted, ids, svc.MadeRoom || c.MakesRoom
 	svc.Changes = append(slices.Clone(svc.Changes[max(len(svc.Changes)-ServiceChangesKept+1, 0):]), change)
 	s.putService(svc)
 	return Result{}
+}
+
+// queueReplicas queues n replicas of a revision, at the service's present value.
+func (s *State) queueReplicas(svc Service, r Revision, n int) (ids []workload.JobID) {
+	spec := internSpec(r.Spec.ReplicaSpec(r.Number))
+	spec.Value = svc.Spec.Job.Value
+	for range n {
+		ids = append(ids, s.NextJob)
+		s.queue(Job{ID: s.NextJob, Spec: spec, Document: r.Document, Actor: r.Actor, Phase: workload.Queued, Reason: workload.Why(workload.CodeNew), Submitted: s.At})
+	}
+	return ids
 }
 
 // cancelReplicas cancels those of the jobs that are live replicas of the service, and counts them.

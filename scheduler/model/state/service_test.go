@@ -44,7 +44,8 @@ func (m *machine) serviceCommand(c *Command) {
 	case k < 4:
 		c.ServiceDeleted = &ServiceDeleted{Service: chat, Over: svc.Applied}
 	case k < 8:
-		c.Scaled = &ServiceScaled{Service: chat, Over: svc.Index, Wanted: m.n(0, 4), Start: m.n(0, 2), Stop: []workload.JobID{m.job()}}
+		c.Scaled = &ServiceScaled{Service: chat, Over: svc.Index, Wanted: m.n(0, 4), Start: m.n(0, 2), Stop: []workload.JobID{m.job()},
+			Canary: m.chance(30), Result: oneOf(m, []TrialResult{"", "", TrialPassed, TrialFailed}), Reason: workload.Why(workload.CodeUpdate)}
 	default:
 		c.Readiness = &ReadinessChanged{Replicas: []ReplicaReadiness{{workload.AttemptID{Job: m.job(), Attempt: m.n(0, 2)}, m.chance(80), 19001}}}
 	}
@@ -147,5 +148,67 @@ func TestServiceCommandsAreRefused(t *testing.T) {
 		if r := c.try(Command{Service: &ServiceApplied{Spec: spec}}); (r.Kind == workload.Exhausted) != (i == ServicesOfTenant-1) {
 			t.Fatalf("service %d of the tenant: got %+v", i+2, r)
 		}
+	}
+}
+
+func TestTheLastGoodRevisionServesUntilTheNextHasPassed(t *testing.T) {
+	c := newest(t, "n1")
+	c.readyReplica()
+	scale := func(change ServiceScaled) (programs string) {
+		first := c.s.NextJob
+		change.Service, change.Over, change.Wanted = chat, c.s.Services[chat].Index, 3
+		c.do(Command{Scaled: &change})
+		for id := first; id < c.s.NextJob; id++ {
+			programs += c.s.Jobs.At(id).Spec.Run.Command[0]
+		}
+		return programs
+	}
+	both, failed := ServiceScaled{Start: 1, Canary: true}, ServiceScaled{Result: TrialFailed, Reason: workload.Why(workload.CodeUpdateFailed)}
+	for i, step := range []struct {
+		apply  string
+		change ServiceScaled
+		want   string
+	}{
+		{"v2", both, "v1v2"},
+		{"v3", both, "v1v3"},
+		{"", failed, ""},
+		{"", both, "v1"},
+		{"v3", both, "v1v3"}, // The same document gets another trial.
+		{"v1", both, "v1"},   // The way back needs none.
+		{"v4", ServiceScaled{Result: TrialPassed}, ""},
+		{"", both, "v4"},
+	} {
+		if step.apply != "" {
+			c.applyChat(chatSpec(step.apply))
+		}
+		if got := scale(step.change); got != step.want {
+			t.Fatalf("step %d: got replicas of %q, want %q", i, got, step.want)
+		}
+	}
+}
+
+func TestARevisionThatNeverServedIsNotKept(t *testing.T) {
+	c := newest(t, "n1")
+	c.applyChat(chatSpec("v1"))
+	c.do(Command{Scaled: &ServiceScaled{Service: chat, Over: c.s.Services[chat].Index, Wanted: 1, Start: 1}})
+	c.applyChat(chatSpec("v2"))
+	if got := c.s.Services[chat].Serving().Number; got != 2 {
+		t.Errorf("got revision %d, want 2", got)
+	}
+}
+
+func TestTheLastReplicaStaysListedWhileItsNodeIsSilent(t *testing.T) {
+	c := newest(t, "n1", "n2")
+	c.readyReplica()
+	c.silence("n1")
+	if got := fmt.Sprint(c.s.Endpoints(c.s.Services[chat])); got != "[:19001]" {
+		t.Errorf("alone: got %s, want [:19001]", got)
+	}
+	id := c.s.NextJob
+	c.do(Command{Scaled: &ServiceScaled{Service: chat, Over: c.s.Services[chat].Index, Wanted: 1, Start: 1}})
+	c.run(id, "n2/0")
+	c.do(Command{Readiness: &ReadinessChanged{Replicas: []ReplicaReadiness{{workload.AttemptID{Job: id, Attempt: 1}, true, 19002}}}})
+	if got := fmt.Sprint(c.s.Endpoints(c.s.Services[chat])); got != "[:19002]" {
+		t.Errorf("beside its successor: got %s, want [:19002]", got)
 	}
 }

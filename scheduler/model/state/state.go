@@ -258,6 +258,8 @@ type Job struct {
 	Key string `json:"key,omitempty"`
 	// Reserved are the GPUs that had room for its window when it was submitted; nil once it has ended.
 	Reserved []workload.DeviceID `json:"reserved,omitempty"`
+	// Standing is set for a replica.
+	Standing Standing `json:"standing,omitzero"`
 	// Group is the first job of its group; 0: it has none.
 	Group workload.JobID `json:"group,omitempty"`
 	// Changes counts how often a person changed its spec, Since is when it was first

@@ -138,7 +138,8 @@ func (s *State) bookLate(entries []ledger.Recovered, corrects bool) {
 			continue
 		}
 		k.Use, k.Coin, k.Tenant, k.Sim, k.Hall, k.Model = do.Use.Kind, do.Coin, do.Tenant, do.Sim, d.Hall, d.Model
-		k.Job, k.Person = do.Use.Job, s.Jobs.At(do.Use.Job).Actor
+		k.Job = do.Use.Job
+		s.nameOwners(&k)
 		sum := ledger.Sum{Millis: e.Millis, Booked: e.Booked}
 		if do.Hash > 0 {
 			sum.Coins = market.Mined(s.Policy, do.Coin, s.Quotes, ledger.WorkOf(do.Hash, e.Millis))

@@ -63,6 +63,8 @@ const (
 	StoreUnreached Kind = "store-unreached" // one server cannot read the policy store
 	NodeClock      Kind = "node-clock"
 	NotifyFailing  Kind = "notify-failing"
+	ServiceDown    Kind = "service-down"  // A service has fewer ready replicas than its minimum.
+	UpdateFailed   Kind = "update-failed" // A service has gone back to its last good revision.
 	CheckFailing   Kind = "check-failing" // A check of doctor finds a fault that has no kind of its own.
 )
 
@@ -70,7 +72,7 @@ const (
 var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, PolicyStore, PolicyInvalid, CrashLoop, PoolDown, MinerMissing, UnknownModel,
 	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
-	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow}
+	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed}
 
 // Critical reports whether a limit or a person's order is violated, or nothing is being decided.
 func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }
@@ -193,6 +195,7 @@ func List(f Facts) []Incident {
 	l.findMaintenanceFaults()
 	l.findUnheardOrders()
 	l.findOverspending()
+	l.findServiceFaults()
 	l.found = WithLogState(l.found, f.View)
 	slices.SortFunc(l.found, func(a, b Incident) int {
 		return cmp.Or(rank(a.Kind)-rank(b.Kind), cmp.Compare(weight(b.Cost), weight(a.Cost)), cmp.Compare(a.Key, b.Key))

@@ -20,6 +20,9 @@ func (b *Books) enter(tx *sql.Tx, part int, sheet *ledger.Sheet) error {
 		if err != nil {
 			return err
 		}
+		if err := enterReplica(tx, k); err != nil {
+			return err
+		}
 		if _, err := add.Exec(k.Hour, k.Day, uint64(k.Job), who, s.Millis, s.WattMillis, s.Revenue, s.Energy,
 			s.UnpricedWattMillis, s.UnpricedMining, s.UnpricedWork.Mega(), s.Lost, s.LostMoney, s.Coins, s.UnpricedCoins, s.EstimatedWattMillis); err != nil {
 			return err

@@ -3,6 +3,7 @@ package books
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,7 +18,7 @@ import (
 type Key string
 
 // keys lists all keys in the order in which users see them.
-var keys = []Key{"year", "month", "day", "hour", "site", "hall", "entity", "use", "coin", "model", "tenant", "person", "job", "kind", "corrects", "entry", "billing"}
+var keys = []Key{"year", "month", "day", "hour", "site", "hall", "entity", "use", "coin", "model", "tenant", "person", "job", "service", "kind", "corrects", "entry", "billing"}
 
 // FilterKeys lists the keys by which rows can be filtered.
 func FilterKeys() []Key { return slices.DeleteFunc(slices.Clone(keys), Key.isTime) }
@@ -70,16 +71,19 @@ func (q Question) has(k Key) bool {
 	return asked || slices.Contains(q.By, k)
 }
 
+// ByJob reports whether the question needs the rows of single jobs.
+func (q Question) ByJob() bool { return q.has("job") || q.has("service") }
+
 // grain returns the smallest table that has all keys of the query.
 func (q Question) grain() (grain, error) {
 	switch {
-	case q.has("hour") && q.has("job"):
+	case q.has("hour") && q.ByJob():
 		return grain{}, workload.Errorf(workload.Invalid, "jobs are booked by the day, not by the hour").Hint("ask by job and day, or by hour and person")
-	case q.Until != 0 && (q.has("job") || q.Known):
+	case q.Until != 0 && (q.ByJob() || q.Known):
 		return grain{}, workload.Errorf(workload.Invalid, "jobs and closed months are booked by the day, so they cannot be cut at an hour").Hint("ask for whole days")
 	case q.has("hour"):
 		return byHour, nil
-	case q.has("job"):
+	case q.ByJob():
 		return byJob, nil
 	}
 	return byDay, nil
@@ -143,7 +147,7 @@ func (b *Books) Query(ctx context.Context, q Question) ([]Row, error) {
 	if q.Since != (Since{}) {
 		read = q.readSince
 	}
-	if err = sums.loadOwners(ctx, tx, past); err == nil {
+	if err = errors.Join(sums.loadOwners(ctx, tx, past), sums.loadServices(ctx, tx)); err == nil {
 		err = read(ctx, tx, grain, sums.add)
 	}
 	if workload.KindOf(err) == workload.Invalid {

@@ -25,7 +25,7 @@ func (q Question) readSince(ctx context.Context, tx *sql.Tx, g grain, each func(
 		}
 	}
 	switch {
-	case q.has("job"):
+	case q.ByJob():
 		return q.read(ctx, tx, g, from(int64(since.Job)))
 	case q.has("hour"):
 		return q.read(ctx, tx, g, from(int64(since.Hour)))

@@ -26,6 +26,7 @@ type owner struct {
 type group struct {
 	day, at int64 // day is a day, month or year, and at is an hour or job. Each is 0 if unused.
 	who     int32
+	service string
 }
 
 // sum accumulates one row of the result.
@@ -43,9 +44,11 @@ type aggregator struct {
 	cut    int64      // Dividing a date by cut gives the requested day, month or year. It is 0 if unused.
 	at     bool       // at is true if hour or job is a key.
 	job    int64      // job selects one job, unless it is 0.
-	groups map[group]int
-	sums   []sum
-	last   int // last is the index in sums that the previous row went to.
+	// services names the service of each replica that counts. It is nil unless the question is about services.
+	services map[int64]string
+	groups   map[group]int
+	sums     []sum
+	last     int // last is the index in sums that the previous row went to.
 }
 
 func (q Question) newAggregator() (*aggregator, error) {
@@ -136,6 +139,10 @@ func (a *aggregator) add(e *entry) error {
 	if !ours || who.group < 0 || (a.job != 0 && e.at != a.job) || a.Since.corrects(who.fix) {
 		return nil
 	}
+	service, replica := a.services[e.at]
+	if a.services != nil && !replica {
+		return nil
+	}
 	day := e.day
 	if a.Known {
 		if who.fix != 0 {
@@ -145,7 +152,7 @@ func (a *aggregator) add(e *entry) error {
 			return nil
 		}
 	}
-	g := group{who: who.group}
+	g := group{who: who.group, service: service}
 	if a.cut != 0 {
 		g.day = day / a.cut
 	}
@@ -199,12 +206,20 @@ func (a *aggregator) result() []Row {
 			if number, is := a.number(s, k); is {
 				r.Keys[n] = k.formatValue(strconv.FormatInt(number, 10))
 			} else {
-				r.Keys[n] = k.formatValue(a.names[s.who][n])
+				r.Keys[n] = k.formatValue(a.text(s, n))
 			}
 		}
 		out = append(out, r)
 	}
 	return out
+}
+
+// text returns the value of the nth key, which is not numeric.
+func (a *aggregator) text(s *sum, n int) string {
+	if a.By[n] == "service" {
+		return s.service
+	}
+	return a.names[s.who][n]
 }
 
 // number returns the value of a numeric key, or false for any other key.
@@ -228,8 +243,8 @@ func (a *aggregator) compare(x, y *sum) int {
 		if of, is := a.number(x, k); is {
 			than, _ := a.number(y, k)
 			order = cmp.Compare(of, than)
-		} else if x.who != y.who {
-			order = strings.Compare(a.names[x.who][n], a.names[y.who][n])
+		} else {
+			order = strings.Compare(a.text(x, n), a.text(y, n))
 		}
 		if order != 0 {
 			return order

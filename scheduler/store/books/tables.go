@@ -56,6 +56,7 @@ PRAGMA user_version = 2;
 // have one a day. The table told holds the payments of each import, and payments holds those of
 // releases without imports. The table price_digits holds prices too fine for millionths. Its row
 // counts only while prices has the same millionths, because an older release may have changed them.
+// The table replicas names the service of each job that is a replica.
 const addedTables = `
 CREATE TABLE IF NOT EXISTS packs(grain TEXT NOT NULL, span INTEGER NOT NULL, rows BLOB NOT NULL, PRIMARY KEY(grain, span));
 CREATE TABLE IF NOT EXISTS fees(payment TEXT PRIMARY KEY, nano INTEGER NOT NULL) WITHOUT ROWID;
@@ -67,12 +68,13 @@ CREATE TABLE IF NOT EXISTS imports(id TEXT PRIMARY KEY, entry INTEGER NOT NULL, 
 CREATE TABLE IF NOT EXISTS told(id TEXT NOT NULL, import TEXT NOT NULL, at INTEGER NOT NULL, coin TEXT NOT NULL, nano INTEGER NOT NULL, kind TEXT NOT NULL, pool TEXT NOT NULL, wallet TEXT NOT NULL,
 	entity TEXT NOT NULL, worker TEXT NOT NULL, tx TEXT NOT NULL, address TEXT NOT NULL, file TEXT NOT NULL, fee INTEGER NOT NULL, PRIMARY KEY(id, import)) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS price_digits(coin TEXT NOT NULL, hour INTEGER NOT NULL, micro INTEGER NOT NULL, exact TEXT NOT NULL, PRIMARY KEY(coin, hour)) WITHOUT ROWID;
+CREATE TABLE IF NOT EXISTS replicas(job INTEGER PRIMARY KEY, service TEXT NOT NULL);
 CREATE INDEX IF NOT EXISTS told_at ON told(at);
 CREATE INDEX IF NOT EXISTS told_sent ON told(kind, tx);
 `
 
 // resetTables lists the tables that a reset empties.
-var resetTables = []string{"marks", "whose", "running", "hours", "days", "jobs", "unpriced", "later", "payments", "prices", "price_digits", "packs", "fees", "handed", "imports", "told"}
+var resetTables = []string{"marks", "whose", "running", "hours", "days", "jobs", "unpriced", "later", "payments", "prices", "price_digits", "packs", "fees", "handed", "imports", "told", "replicas"}
 
 // due selects the rows of completed hours. It includes corrections of closed months, which people wait for.
 const due = " FROM running WHERE (hour < ?1 OR (SELECT fix FROM whose WHERE id = who) > 1)"

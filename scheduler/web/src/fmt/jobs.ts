@@ -21,7 +21,7 @@ export const pageSize = 50;
 /** queryOf is the question to the server: it filters, counts and cuts the pages. */
 export function queryOf(s: JobSearch, me: string): JobQuery {
   return {
-    all: true, newest: true, counts: true, limit: pageSize, after: s.after, search: s.q, users: s.mine && me ? [me] : s.person ? [s.person] : undefined, tenants: s.tenant ? [s.tenant] : undefined,
+    all: true, without_ended_replicas: true, newest: true, counts: true, limit: pageSize, after: s.after, search: s.q, users: s.mine && me ? [me] : s.person ? [s.person] : undefined, tenants: s.tenant ? [s.tenant] : undefined,
     phases: phases.find((p) => p.name === s.phase)?.of,
   };
 }

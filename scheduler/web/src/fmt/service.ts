@@ -4,9 +4,10 @@ import { count } from './number';
 export const serviceId = (s: Pick<Service, 'tenant' | 'name'>) => `${s.tenant}/${s.name}`;
 
 /** serviceState compares the ready replicas with the wanted ones. */
-export function serviceState(s: Pick<Service, 'wanted' | 'ready' | 'outdated' | 'max'>): string {
+export function serviceState(s: Pick<Service, 'wanted' | 'ready' | 'outdated' | 'max'> & Partial<Pick<Service, 'update_failed'>>): string {
   if (s.wanted === 0 && s.ready === 0) return s.max === 0 ? 'PAUSED' : 'IDLE';
   if (s.ready < s.wanted) return s.ready === 0 ? 'UNREADY' : 'PARTIAL';
+  if (s.update_failed) return 'ROLLED BACK';
   return s.outdated ? 'UPDATING' : 'READY';
 }
 
@@ -19,4 +20,11 @@ export function loadText(load: number, kind: string): string {
 export function changeText(c: Pick<ServiceChange, 'wanted_before' | 'wanted' | 'started' | 'stopped'>): string {
   const wanted = c.wanted === c.wanted_before ? `${c.wanted} wanted` : `${c.wanted_before} → ${c.wanted} wanted`;
   return [wanted, c.started ? `${c.started} started` : '', c.stopped ? `${c.stopped} stopped` : ''].filter(Boolean).join(', ');
+}
+
+/** revisionText names a replica's revision while the service has more than one. */
+export function revisionText(revision: number, s: Pick<Service, 'revision' | 'serving_revision'>): string {
+  if (revision > s.serving_revision) return `revision ${revision} on trial`;
+  if (revision < s.serving_revision) return `outdated revision ${revision}`;
+  return revision === s.revision ? '' : `last good revision ${revision}`;
 }

@@ -2,7 +2,7 @@ import { Link, useSearch } from '@tanstack/react-router';
 import { useService, useServices, useStatus } from '../api/queries';
 import type { Replica, Service } from '../api/types';
 import { amount, count, digitsOfBooks, perGpuHour, rate } from '../fmt/number';
-import { changeText, loadText, serviceId, serviceState } from '../fmt/service';
+import { changeText, loadText, revisionText, serviceId, serviceState } from '../fmt/service';
 import { when } from '../fmt/time';
 import { zoneOf } from '../fmt/zone';
 import { Card, Code, Command, Fail, Pending, State } from '../parts/bits';
@@ -72,6 +72,7 @@ function Details({ of, now, zone }: { of: Service; now: number; zone: string }) 
   return (
     <>
       <Card title={`Replicas of ${s.name}`} sub={`${s.min} to ${s.max}, at ${perGpuHour(s.bid_micro_per_hour, s.currency)}`} asks="services" command={`sluice service show ${id}`}>
+        {s.update_failed ? <p className="note" role="status">{s.update_failed}</p> : null}
         {s.withheld ? null : <p className="note">The replicas that the cluster remembers have earned <b>{booked(s.earned_micro)}</b>. Their energy cost {booked(s.energy_micro)}.</p>}
         {s.replicas.length ? (
           <div className="scroll">
@@ -105,7 +106,7 @@ function Details({ of, now, zone }: { of: Service; now: number; zone: string }) 
 }
 
 function ReplicaRow({ replica: r, of }: { replica: Replica; of: Service }) {
-  const facts = [r.address, r.reason, r.note, r.failures ? `exits in a row: ${r.failures}` : '', r.revision === of.revision ? '' : `outdated revision ${r.revision}`];
+  const facts = [r.address, r.reason, r.note, r.failures ? `exits in a row: ${r.failures}` : '', r.spare ? 'spare' : '', revisionText(r.revision, of)];
   return (
     <tr>
       <td><State>{r.state}</State></td>

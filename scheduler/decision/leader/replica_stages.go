@@ -1,0 +1,160 @@
+package leader
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/decision/scaling"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+const (
+	// hungAfter is how long a replica that has served may be unready before a successor starts. Its node has seen three
+	// checks fail before that.
+	hungAfter = 5 * time.Second
+	// blockedAfter is how long a replica waits for GPUs before another makes room. The GPUs of a hung one are free
+	// to take, so its successor waits for blockedByHungAfter only.
+	blockedAfter       = 20 * time.Second
+	blockedByHungAfter = 2 * time.Second
+	// roomTimeout is how long a canary may wait for the GPUs that were freed for it.
+	roomTimeout = 2 * time.Minute
+	// maxCanaryExits ends a trial. The first exit may be the node's fault.
+	maxCanaryExits = 2
+)
+
+// stageClock says since when each replica has been in its stage, by the steady clock. A new leader starts from zero.
+type stageClock map[workload.JobID]stageEntry
+
+type stageEntry struct {
+	stage   scaling.Stage
+	attempt int
+	since   time.Duration
+}
+
+func (c stageClock) prune(v *state.View) {
+	maps.DeleteFunc(c, func(id workload.JobID, _ stageEntry) bool { return !v.Jobs.Has(id) || v.Jobs.Ref(id).Phase.Final() })
+}
+
+// observe notes a replica's stage, and returns for how long it has lasted.
+func (c stageClock) observe(id workload.JobID, stage scaling.Stage, attempt int, now Now) time.Duration {
+	if e, known := c[id]; !known || e.stage != stage || e.attempt != attempt {
+		c[id] = stageEntry{stage, attempt, now.Steady}
+	}
+	return now.Steady - c[id].since
+}
+
+// describe converts a service's live replicas for the scaling rule.
+func (c stageClock) describe(v *state.View, svc state.Service, reports ServiceReports, now Now) (replicas []scaling.Replica) {
+	for _, j := range v.Replicas(svc) {
+		if !j.Phase.Final() {
+			r := describeReplica(v, svc, j, reports, now)
+			r.Stage = c.stageOf(v, svc, j, now)
+			replicas = append(replicas, r)
+		}
+	}
+	timeout, freeing := blockedAfter, stopping(v, svc)
+	if slices.ContainsFunc(replicas, func(r scaling.Replica) bool { return r.Stage == scaling.Hung }) {
+		timeout = blockedByHungAfter
+	}
+	for i, r := range replicas {
+		switch {
+		case r.Stage != scaling.Waiting:
+		case freeing: // The wait begins again once those GPUs are free.
+			delete(c, r.ID)
+		case now.Steady-c[r.ID].since >= timeout && lacksRoom(v.Jobs.Ref(r.ID).Reason):
+			replicas[i].Stage = scaling.Blocked
+		}
+	}
+	return replicas
+}
+
+// describeReplica returns all but a replica's stage.
+func describeReplica(v *state.View, svc state.Service, j state.Job, reports ServiceReports, now Now) scaling.Replica {
+	status, heard := replicaStatus(j, reports)
+	revision := j.Spec.Replica.Revision
+	r := scaling.Replica{ID: j.ID, Load: status.Load, Canary: revision > svc.Serving().Number}
+	r.Outdated = revision != svc.Revision && (r.Canary || svc.Stable == nil) // No other update goes on beside a trial.
+	a, _ := j.Current()
+	if a.Phase == workload.Running && (!heard || status.Load < 0) {
+		r.Load = workload.MaxLoad
+	}
+	r.Busy = j.Spec.Lending() != nil && a.Phase == workload.Running && a.Readiness.Startup > 0 && r.Load > 0
+	if j.Phase == workload.Active && a.Phase != workload.Stopping {
+		// A guest's work cannot move, so a successor would only idle beside a busy loan.
+		r.Leaving = v.Nodes.At(a.Devices[0].Node()).Drained() && !r.Busy
+		r.Frozen = deviceFrozen(v, v.Devices.At(a.Devices[0]), now)
+	}
+	return r
+}
+
+// stageOf returns a replica's stage, short of Blocked. A loan is never lost: its guest may work on unheard.
+func (c stageClock) stageOf(v *state.View, svc state.Service, j state.Job, now Now) scaling.Stage {
+	a, _ := j.Current()
+	stage, serves := scaling.Waiting, j.Spec.Serving() != nil
+	switch holds := j.Phase == workload.Active && a.Phase != workload.Stopping; {
+	case v.Ready(j):
+		stage = scaling.Ready
+	case j.Phase == workload.Active && serves && v.Nodes.At(a.Devices[0].Node()).Silent:
+		stage = scaling.Silent
+	case holds:
+		stage = scaling.Starting
+	case a.Phase == workload.Exited && now.Real < j.NotBefore:
+		stage = scaling.Failing
+	}
+	lasts, timeout := c.observe(j.ID, stage, a.Number, now), hungAfter
+	if a.Readiness.Startup == 0 {
+		timeout = cmp.Or(svc.Spec.Replicas.StartTimeout, workload.DefaultStartTimeout)
+	}
+	if stage == scaling.Starting && serves && a.Phase == workload.Running && a.Suspended == 0 && lasts >= timeout {
+		return scaling.Hung
+	}
+	return stage
+}
+
+// lacksRoom reports whether the stop of another replica could end a job's wait.
+func lacksRoom(why workload.Reason) bool {
+	switch why.Code {
+	case workload.CodeNoFit, workload.CodePrice, workload.CodeIntegrality, workload.CodeHeld, workload.CodeReserved, workload.CodeQueue,
+		workload.CodeQuota, workload.CodeCap, workload.CodePeak, workload.CodeTarget, workload.CodeBudget:
+		return true
+	}
+	return false
+}
+
+func deviceFrozen(v *state.View, d state.Device, now Now) bool {
+	for doc := range v.Policy.OfKind(config.KindOverride) {
+		if o := doc.Override; o.Freeze && o.ActiveAt(now.Market) && d.In(o.Scope) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkCanary returns the result of a service's trial and its reason, or "" while the trial goes on.
+func (c stageClock) checkCanary(v *state.View, svc state.Service, replicas []scaling.Replica, now Now) (state.TrialResult, workload.Reason) {
+	i := slices.IndexFunc(replicas, func(r scaling.Replica) bool { return r.Canary && !r.Outdated })
+	if i < 0 || !svc.OnTrial() {
+		return "", workload.Reason{}
+	}
+	r, revision := replicas[i], workload.FigRevision.Of(int64(svc.Revision))
+	lasts, exits := now.Steady-c[r.ID].since, v.Jobs.Ref(r.ID).Failures
+	var fault string
+	switch {
+	case r.Stage == scaling.Ready && lasts >= cmp.Or(svc.Spec.Replicas.MinReady, workload.DefaultMinReady):
+		return state.TrialPassed, workload.Why(workload.CodeUpdate, revision)
+	case exits >= maxCanaryExits:
+		fault = fmt.Sprintf("which exited %d times", exits)
+	case r.Stage == scaling.Hung:
+		fault = faultOf(r)
+	case r.Stage == scaling.Blocked && svc.MadeRoom && lasts >= roomTimeout:
+		fault = "which got no GPUs"
+	default:
+		return "", workload.Reason{}
+	}
+	return state.TrialFailed, workload.Why(workload.CodeUpdateFailed, revision, workload.FigJob.Of(int64(r.ID)), workload.FigFault.Of(fault))
+}
