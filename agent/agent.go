@@ -531,6 +531,8 @@ type meta struct {
 	Run   reconcile.Run `json:"run"`
 	Port  int           `json:"port,omitempty"` // of the miner's API
 	Token string        `json:"token,omitempty"`
+	// FilesLost says why a job has started without its earlier files.
+	FilesLost string `json:"files_lost,omitempty"`
 }
 
 func decodeMeta(data json.RawMessage) (meta, error) {

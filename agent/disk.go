@@ -175,7 +175,8 @@ func (a *Agent) blameDisk(s *diskSuspicion, run reconcile.Run, end runner.Ended)
 	if note == "" {
 		return end, false
 	}
-	if left := excess.Bytes - a.runner.RemoveFiles(end.ID); left > 0 {
+	left := excess.Bytes - a.runner.RemoveFiles(end.ID)
+	if left -= a.runner.RemoveFolder(end.ID, left); left > 0 {
 		a.trimEpoch(run, left)
 	}
 	_ = a.checkDisk() // A full disk may have closed the node meanwhile.

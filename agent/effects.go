@@ -175,15 +175,25 @@ func (w *worker) start() {
 		return
 	}
 	w.ok = true
+	started := startedEvent(w.meta, live.State, a.runner.Lacks(spec))
 	a.call(w.ctx, func() {
 		// It may have ended before this is read; then all of it has been told.
 		if _, known := a.controller.State.Runs[run.ID]; known {
 			if a.workers[run.ID] == w { // else its end has freed the devices already
 				w.use(run)
 			}
-			a.queueEvent(reconcile.Started{Run: run.ID, PID: int64(live.State.Work.PID), StartTicks: live.State.Work.StartTicks, Note: a.runner.Lacks(spec)}, nil)
+			a.queueEvent(started, nil)
 		}
 	})
+}
+
+// startedEvent reports a run's start. A loss of files matters more than any other note.
+func startedEvent(m meta, s shim.State, note string) reconcile.Started {
+	e := reconcile.Started{Run: m.Run.ID, PID: int64(s.Work.PID), StartTicks: s.Work.StartTicks, Note: note}
+	if m.FilesLost != "" {
+		e.Cause, e.Note = workload.CauseFilesLost, m.FilesLost
+	}
+	return e
 }
 
 // use tells the driver what its devices do now.
@@ -358,11 +368,26 @@ func (w *worker) compileTraining(spec *runner.Spec) error {
 		if workload.KindOf(err) == workload.NotFound {
 			return checkpointMissing{err}
 		}
-		a.retire(order, training.Superseded(local.Saved, from.Dir, order.Spec.Checkpoint.Keep))
+		superseded := training.Superseded(local.Saved, from.Dir, order.Spec.Checkpoint.Keep)
+		a.retire(order, superseded)
+		for _, epoch := range local.Earlier { // A best model may lie in any of them.
+			removed := order.Spec.Checkpoint.Keep > 0 && slices.Contains(superseded, epoch)
+			if !removed && epoch != from.Dir && epoch != training.EpochDir(local.Epoch) {
+				spec.Keep = append(spec.Keep, filepath.Join(saves.Dir, epoch))
+			}
+		}
 		order.Spec.Checkpoint.Dir, spec.Doors = saves.Dir, saves.Doors(append(local.Earlier, training.EpochDir(local.Epoch)))
 	}
 	if digest := order.Spec.Run.Code; digest != "" {
-		spec.Code, order.Spec.Run.Workdir = a.codeFolder().Path(digest), a.runner.CodeDir(spec.ID)
+		spec.Code = a.codeFolder().Path(digest)
+	}
+	spec.Cache = order.Folder || order.Spec.Run.Setup != ""
+	if order.Folder {
+		if err := w.beginFolder(spec, order); err != nil {
+			return err
+		}
+	} else if spec.Code != "" {
+		order.Spec.Run.Workdir = a.runner.CodeDir(spec.ID)
 	}
 	p, err := training.Build(order, local)
 	if err != nil {
@@ -422,7 +447,7 @@ func (a *Agent) ended(end runner.Ended) {
 	if run.Phase == reconcile.RunStarting || run.PID == 0 {
 		var s shim.State
 		if shim.ReadJSON(end.Dir, shim.StateFile, &s) == nil {
-			a.queueEvent(reconcile.Started{Run: m.Run.ID, PID: int64(s.Work.PID), StartTicks: s.Work.StartTicks}, nil)
+			a.queueEvent(startedEvent(m, s, ""), nil)
 		}
 	}
 	a.queueEvent(a.exitOf(m.Run.ID, end), func() { a.release(end) })

@@ -100,6 +100,8 @@ func (v *execSession) serve() {
 		v.end(v.agent.signal(v.ctx, first.GetSignal()))
 	case first.GetCheckpoint() != nil:
 		v.end(v.sendCheckpoint(first.GetCheckpoint()))
+	case first.GetFiles() != nil:
+		v.end(v.serveFiles(first.GetFiles()))
 	case first.GetTend() != nil:
 		v.end(v.agent.runDeviceAction(v.ctx, first.GetTend()))
 	default:

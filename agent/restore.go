@@ -47,20 +47,28 @@ type checkpointMissing struct{ error }
 
 func (m checkpointMissing) Unwrap() error { return m.error }
 
-// prepare brings what an attempt needs to this node: first its checkpoint, then its code and image.
+// prepare brings what an attempt needs to this node: first its checkpoint, then its folder, code and image.
 func (a *Agent) prepare(e reconcile.Fetch) {
-	if e.Resumes == nil {
+	if e.Resumes == nil && e.Follows == nil {
 		a.fetchCode(e)
 		return
 	}
 	a.wg.Go(func() {
-		err := a.restoreWithRetries(e)
+		var err, folderErr error
+		if e.Resumes != nil {
+			err = a.restoreWithRetries(e)
+		}
+		if err == nil && e.Follows != nil {
+			folderErr = a.fetchFolder(*e.Follows)
+		}
 		a.call(a.ctx, func() {
 			switch {
 			case errors.As(err, new(checkpointMissing)):
 				a.apply(reconcile.Fetched{Attempt: e.Attempt, Fault: faultOf(err), Cause: workload.CauseCheckpointMissing})
 			case err != nil:
 				a.apply(reconcile.Fetched{Attempt: e.Attempt, Fault: faultOf(err), Cause: workload.CauseCheckpointCopy})
+			case folderErr != nil:
+				a.apply(reconcile.Fetched{Attempt: e.Attempt, Fault: faultOf(folderErr)})
 			default:
 				a.fetchCode(e)
 			}
@@ -147,11 +155,11 @@ func (r restoration) plan(from workload.Resume, own training.Markers) ([]trainin
 	var offers []training.Offer
 	var unanswered error
 	for _, node := range training.Holders(from, r.order.Devices) {
-		if node == r.agent.config.Node {
+		if node == r.agent.config.Node && r.order.Spec.Checkpoint.From == "" { // An earlier job's checkpoint lies in another directory.
 			continue
 		}
 		offer := training.Offer{Node: node}
-		err := r.read(&pb.CheckpointRead{Holder: string(node)}, func(in io.Reader) error {
+		err := r.agent.readFromNode(r.order, &pb.CheckpointRead{Holder: string(node)}, func(in io.Reader) error {
 			data, err := io.ReadAll(io.LimitReader(in, maxMarkersBytes))
 			if err != nil {
 				return err
@@ -232,7 +240,7 @@ func (r restoration) receive(root *os.Root, c training.Copy, paths, have []strin
 		return err
 	}
 	defer incoming.Discard()
-	if err := r.read(req, incoming.Unpack); err != nil {
+	if err := r.agent.readFromNode(r.order, req, incoming.Unpack); err != nil {
 		return err
 	}
 	if name, differs := incoming.Differs(have); differs && c.Rank == r.rank {
@@ -242,10 +250,9 @@ func (r restoration) receive(root *os.Root, c training.Copy, paths, have []strin
 	return incoming.Commit(have)
 }
 
-// read passes a holder's answer to use. It fails unless the answer is complete and has the holder's digest.
-func (r restoration) read(req *pb.CheckpointRead, use func(io.Reader) error) error {
-	a := r.agent
-	at := workload.AttemptID{Job: r.order.Job, Attempt: r.order.Attempt}
+// readFromNode passes a holder's answer to use. It fails unless the answer is complete and has the holder's digest.
+func (a *Agent) readFromNode(order workload.TrainOrder, req *pb.CheckpointRead, use func(io.Reader) error) error {
+	at := workload.AttemptID{Job: order.Job, Attempt: order.Attempt}
 	conn, err := a.connectionFor(at)
 	if err != nil {
 		return err
@@ -257,7 +264,7 @@ func (r restoration) read(req *pb.CheckpointRead, use func(io.Reader) error) err
 	if err != nil {
 		return workload.Errorf(workload.Unavailable, "%v", wire.FromStatus(err))
 	}
-	in := &checkpointReader{stream: stream, sum: sha256.New(), cancel: cancel, wanted: func() error { _, err := a.connectionFor(at); return err }}
+	in := &checkpointReader{stream: stream, folder: req.GetFolder(), sum: sha256.New(), cancel: cancel, wanted: func() error { _, err := a.connectionFor(at); return err }}
 	if err := use(in); err != nil {
 		return err
 	}
@@ -293,6 +300,7 @@ func (a *Agent) connectionFor(at workload.AttemptID) (*grpc.ClientConn, error) {
 type checkpointReader struct {
 	stream  grpc.ServerStreamingClient[pb.VisitReply]
 	cancel  context.CancelFunc
+	folder  bool         // A holder's refusal of a folder is final.
 	wanted  func() error // It returns an error once the copy is of no more use.
 	checked time.Time
 	sum     hash.Hash
@@ -333,7 +341,11 @@ func (r *checkpointReader) next() error {
 		r.sum.Write(r.rest)
 		return nil
 	case end.GetError() != "":
-		return workload.Errorf(workload.Unavailable, "%s", end.GetError())
+		kind := workload.Unavailable
+		if r.folder {
+			kind = workload.KindOf(wire.FilesError(end))
+		}
+		return workload.Errorf(kind, "%s", end.GetError())
 	case !bytes.Equal(end.GetSha256(), r.sum.Sum(nil)):
 		return workload.Errorf(workload.Unavailable, "the copy's digest differs from the original's")
 	}

@@ -35,7 +35,7 @@ const entryBytes = 48
 // Bytes estimates the memory that the bulk takes.
 func (b Bulk) Bytes() int {
 	r := b.Run
-	n := len(r.Script) + len(r.Workdir) + len(r.Image) + len(b.CheckpointDir) + listBytes(b.Models)
+	n := len(r.Script) + len(r.Setup) + len(r.Workdir) + len(r.Image) + len(b.CheckpointDir) + listBytes(b.Models)
 	n += listBytes(r.Command) + listBytes(r.Mounts) + listBytes(r.Secrets) + listBytes(r.SecretFiles)
 	for name, value := range r.Env { // The loop sums, so order does not matter.
 		n += entryBytes + len(name) + len(value)

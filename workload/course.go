@@ -28,10 +28,28 @@ type Course struct {
 	Paused    time.Duration `json:"paused,omitempty"`
 	// Legacy lists the behaviours of earlier releases that the node keeps for this job.
 	Legacy []legacy.Behaviour `json:"legacy,omitempty"`
+	// Folder says that the job keeps its working directory and home over its attempts. FolderFrom lists
+	// the nodes that have them, by node rank; it is empty until the job has run.
+	Folder     bool     `json:"folder,omitempty"`
+	FolderFrom []NodeID `json:"folder_from,omitempty"`
+	// NoRanks leaves out the variables by which a script on one node would take itself for a launcher's worker.
+	NoRanks bool `json:"no_ranks,omitempty"`
 }
 
 // Keeps reports whether the node keeps a behaviour of an earlier release for this job.
 func (c Course) Keeps(b legacy.Behaviour) bool { return slices.Contains(c.Legacy, b) }
+
+// FolderHolder returns the node that has the folder of a node rank, or "" if the job has none yet. A
+// rank that is new to the job begins with the folder of the first.
+func (c Course) FolderHolder(rank int) NodeID {
+	if rank >= 0 && rank < len(c.FolderFrom) && c.FolderFrom[rank] != "" {
+		return c.FolderFrom[rank]
+	}
+	if len(c.FolderFrom) == 0 {
+		return ""
+	}
+	return c.FolderFrom[0]
+}
 
 // Resume names one step of one earlier attempt.
 type Resume struct {
@@ -66,6 +84,9 @@ const (
 	CauseCheckpointMissing = "checkpoint missing" // No node has it.
 	CauseCheckpointCopy    = "checkpoint copy"    // It could not be brought from another node.
 )
+
+// CauseFilesLost is the cause that a node reports with a start that lacks the job's earlier files.
+const CauseFilesLost = "files lost"
 
 // CauseForgotten is the cause that a node reports for an attempt of which it has no record.
 const CauseForgotten = "run missing"

@@ -73,6 +73,8 @@ type Run struct {
 	User    string            `json:"user,omitempty"`
 	// Code is the digest of the snapshot whose copy is the working directory.
 	Code string `json:"code,omitempty" since:"12"`
+	// Setup is a shell command that runs before Command, at each start.
+	Setup string `json:"setup,omitempty" since:"13"`
 	// CPUs, in thousandths of a processor, and Memory, in bytes, bound what the
 	// job's processes use of each of its nodes. They reserve nothing.
 	CPUs   HostShare `json:"cpus,omitzero"`
@@ -147,6 +149,8 @@ type Checkpoint struct {
 	Dir    string        `json:"dir,omitempty"`    // "{job}" stands for the job id; relative: below the node's data directory
 	// Keep is the number of earlier attempts whose checkpoints stay. With 0, Course.Retention decides.
 	Keep int `json:"keep,omitempty" since:"12"`
+	// From names an earlier job, whose newest checkpoint this job begins with.
+	From string `json:"from,omitempty" since:"13"`
 }
 
 // Value is what the job is worth and by when.
@@ -313,6 +317,7 @@ func (s Spec) Validate() []Problem {
 	}
 	s.Run.checkSecrets(bad)
 	s.Run.checkCode(bad)
+	s.Run.checkSetup(bad)
 	for _, name := range slices.Sorted(maps.Keys(s.Run.Env)) {
 		if name == "" || strings.ContainsAny(name, "=\x00") || strings.ContainsRune(s.Run.Env[name], 0) {
 			bad("run.env."+name, "is not a variable: its name must not be empty or contain =, and neither may contain NUL")
@@ -373,6 +378,9 @@ func (s Spec) Validate() []Problem {
 		if d.d < 0 {
 			bad(d.path, "must not be negative")
 		}
+	}
+	if s.Checkpoint.From != "" && s.Checkpoint.Dir == "" && s.Run.Script == "" {
+		bad("checkpoint.from", "needs checkpoint.dir, into which the checkpoint is copied: write dir: \"checkpoints/{job}\"")
 	}
 	if s.Checkpoint.Keep < 0 {
 		bad("checkpoint.keep", "must not be negative")

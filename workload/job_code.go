@@ -17,3 +17,22 @@ func (r Run) checkCode(bad func(path, format string, args ...any)) {
 		bad("run.workdir", "cannot stand beside run.code, whose copy is the working directory: leave one of them out")
 	}
 }
+
+// MaxSetup bounds Run.Setup in bytes.
+const MaxSetup = 16 << 10
+
+func (r Run) checkSetup(bad func(path, format string, args ...any)) {
+	switch {
+	case r.Setup == "":
+	case len(r.Setup) > MaxSetup:
+		bad("run.setup", "has %d bytes, and may have %d: put it into a file of the job, and run that", len(r.Setup), MaxSetup)
+	case strings.ContainsRune(r.Setup, 0):
+		bad("run.setup", "contains a NUL byte")
+	case r.Script != "":
+		bad("run.setup", "cannot stand beside run.script: begin the script with it")
+	}
+}
+
+// JobDir is where a job sees its working directory, its home and its tenant's cache. It lies in a directory
+// that every node has, and in which an agent without root's rights can make a mount point.
+const JobDir = "/var/tmp/sluice-job"

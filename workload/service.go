@@ -201,6 +201,7 @@ func (s ServiceSpec) checkTemplate(bad func(path, format string, args ...any)) {
 		{"run.script", job.Run.Script != ""},
 		{"checkpoint.every", job.Checkpoint.Every != 0},
 		{"checkpoint.dir", job.Checkpoint.Dir != ""},
+		{"checkpoint.from", job.Checkpoint.From != ""},
 		{"value.deadline", job.Value.Deadline != 0},
 		{"limits.time", job.Limits.Time != 0},
 		{"limits.attempts", job.Limits.Attempts != DefaultAttempts},

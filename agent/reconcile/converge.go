@@ -254,7 +254,7 @@ func (s *step) takeOver(run Run, a workload.Assignment) {
 	s.Runs[run.ID] = run
 	s.do(Adopt{Run: run})
 	s.do(Extend{Run: run.ID, Deadline: run.Deadline, Epoch: a.Epoch, Exact: run.Deadline < before})
-	s.begun(run, workload.KeptRunning)
+	s.begun(run, "", workload.KeptRunning)
 }
 
 // steered reports whether an order differs in what may change while a job runs.

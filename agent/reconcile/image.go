@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/training"
 )
 
 // image is how far this node is with the image and the checkpoint of an attempt.
@@ -17,7 +18,7 @@ type image struct {
 // ready reports whether the image, code and checkpoint of the job that a device is meant for are here,
 // and asks for them once. No device is freed before, so no rank of the gang starts.
 func (s *step) ready(a workload.Assignment) bool {
-	if a.Train == nil || (a.Train.Spec.Run.Image == "" && a.Train.Spec.Run.Code == "" && a.Train.Checkpoint() == nil) {
+	if a.Train == nil || (a.Train.Spec.Run.Image == "" && a.Train.Spec.Run.Code == "" && a.Train.Checkpoint() == nil && !folderMoves(a)) {
 		return true
 	}
 	at := attemptOf(a)
@@ -28,9 +29,21 @@ func (s *step) ready(a workload.Assignment) bool {
 		if a.Train.Checkpoint() != nil {
 			fetch.Resumes, fetch.Epoch = a.Train, a.Epoch
 		}
+		if folderMoves(a) {
+			fetch.Follows = a.Train
+		}
 		s.do(fetch)
 	}
 	return i.there
+}
+
+// folderMoves reports whether another node has the folder that a device's node needs.
+func folderMoves(a workload.Assignment) bool {
+	if len(a.Train.FolderFrom) == 0 {
+		return false
+	}
+	node := a.Device.Node()
+	return a.Train.FolderHolder(slices.Index(training.Nodes(a.Train.Devices), node)) != node
 }
 
 func attemptOf(a workload.Assignment) workload.AttemptID {

@@ -35,6 +35,7 @@ type (
 		PID        int64
 		StartTicks uint64
 		Note       string // what people should know of it, such as a limit that does not hold
+		Cause      string // workload.CauseFilesLost, or empty
 	}
 	// StartFailed says that a run has no process and will have none.
 	StartFailed struct {
@@ -129,6 +130,8 @@ type (
 		// Resumes is the attempt's order if it resumes from a checkpoint, and Epoch its epoch.
 		Resumes *workload.TrainOrder
 		Epoch   workload.Epoch
+		// Follows is the attempt's order if another node has the job's folder.
+		Follows *workload.TrainOrder
 	}
 	// Start starts a run. Its answer is Started or StartFailed.
 	Start struct{ Run Run }

@@ -120,7 +120,7 @@ func (s *step) restarted(e Restarted) {
 			s.raise(d, run.Epochs[i])
 		}
 		if !s.Begun[run.ID] {
-			s.begun(run, "")
+			s.begun(run, "", "")
 		}
 	}
 	for _, end := range e.Ended {
@@ -160,13 +160,13 @@ func (s *step) started(e Started) {
 		run.Phase = RunRunning
 	}
 	s.Runs[e.Run] = run
-	s.begun(run, e.Note)
+	s.begun(run, e.Cause, e.Note)
 }
 
 // begun reports a start.
-func (s *step) begun(run Run, note string) {
+func (s *step) begun(run Run, cause, note string) {
 	s.Begun[run.ID] = true
-	s.emitRun(run, Report{Kind: DidStart, Note: note})
+	s.emitRun(run, Report{Kind: DidStart, Cause: cause, Note: note})
 }
 
 func (s *step) startFailed(e StartFailed) {

@@ -117,7 +117,7 @@ func (e *expansion) add(name string, info fs.FileInfo) error {
 		e.stored += stat.Blocks * 512
 	}
 	if info.Size() > maxExpansion*e.stored+freeExpansion-e.packed {
-		return fmt.Errorf("with %q, holes or hard links make the checkpoint more than %d times what it takes on disk: write plain files, or use a shared directory", name, maxExpansion)
+		return fmt.Errorf("with %q, holes or hard links make the files more than %d times what they take on disk: write plain files, or use a shared directory", name, maxExpansion)
 	}
 	e.packed += info.Size()
 	return nil

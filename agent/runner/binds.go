@@ -24,8 +24,9 @@ func binds(spec Spec, reach shim.Reach, work, root string) (all, asked []workloa
 			all = append(all, workload.Mount{Host: path, Path: path})
 		}
 	}
+	all = append(all, spec.view.parts()...)
 	asked = spec.Mounts
-	if dir := spec.Dir; dir != "" && !shim.Below(dir, work) && !exists(filepath.Join(root, dir)) && canAccess(reach, dir) {
+	if dir := spec.Dir; dir != "" && !shim.Below(dir, work) && dir != spec.view.work.Path && !exists(filepath.Join(root, dir)) && canAccess(reach, dir) {
 		asked = append([]workload.Mount{{Host: dir, Path: dir}}, asked...)
 	}
 	all = append(all, asked...)

@@ -8,12 +8,12 @@ import (
 	"github.com/sluice-project/sluice/workload/code"
 )
 
-// CodeDir is where a run gets its own copy of the job's code.
+// CodeDir is where a run gets its own copy of the code, if its job keeps no folder.
 func (r *Runner) CodeDir(id string) string { return filepath.Join(r.WorkDir(id), "code") }
 
 // unpackCode gives a run its copy. No workload can reach the work directory yet.
 func (r *Runner) unpackCode(spec Spec, account shim.Reach) error {
-	if spec.Code == "" {
+	if spec.Code == "" || spec.Folder != "" {
 		return nil
 	}
 	archive, err := os.Open(spec.Code)
@@ -21,9 +21,6 @@ func (r *Runner) unpackCode(spec Spec, account shim.Reach) error {
 		return err
 	}
 	defer archive.Close()
-	uid, gid := -1, -1
-	if account.Switch {
-		uid, gid = int(account.UID), int(account.GID)
-	}
+	uid, gid := owner(account)
 	return code.Unpack(archive, r.CodeDir(spec.ID), uid, gid)
 }

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -36,6 +37,12 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	home, user := account.home, account.name
 	file.Switch, file.UID, file.GID, file.Reach = account.Switch, account.UID, account.GID, account.Reach
 	file.Reach.Doors = slices.Concat(spec.Doors, []string{r.WorkDir(spec.ID), r.config.Shim[0]})
+	for _, part := range spec.view.parts() {
+		file.Reach.Doors = append(file.Reach.Doors, part.Host)
+	}
+	if file.Folder = spec.Folder; spec.Cache {
+		file.Cache = filepath.Dir(spec.view.cache.Host)
+	}
 	if spec.Tenant != "" {
 		file.Reach.Closed = r.config.Hide
 	} else if filepath.IsAbs(spec.Argv[0]) { // an operator's document names it
@@ -49,6 +56,11 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	if profiles[spec.Profile].confined || slices.ContainsFunc(r.config.Hide, func(dir string) bool { return shim.Below(home, dir) }) {
 		home = r.WorkDir(spec.ID) // the account's own is closed to it
 	}
+	var cacheEnv []string
+	if home == r.WorkDir(spec.ID) || spec.Image != "" { // A home on the node has a lasting cache already.
+		home = cmp.Or(spec.view.home.Path, r.WorkDir(spec.ID))
+		cacheEnv = spec.view.cacheEnv(home)
+	}
 	if home == "" {
 		home = "/"
 	}
@@ -58,7 +70,10 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	if user != "" {
 		file.Env = append(file.Env, "USER="+user, "LOGNAME="+user)
 	}
-	file.Env = append(file.Env, spec.Env...)
+	if spec.Folder != "" {
+		file.Env = append(file.Env, "SLUICE_FOLDER="+spec.view.work.Path)
+	}
+	file.Env = slices.Concat(file.Env, cacheEnv, spec.Env)
 	return file, nil
 }
 
@@ -70,7 +85,7 @@ type runsAs struct {
 
 func (r *Runner) accountOf(spec Spec) (runsAs, error) {
 	if spec.User == "" && spec.UID != 0 && r.Available().OwnUID {
-		// There is no entry for such an account; programs that ask for its name look at USER first.
+		// The node has no entry for such an account; see nameAccount.
 		return runsAs{shim.Reach{Switch: true, UID: spec.UID, GID: spec.UID}, "sluice-" + strconv.FormatUint(uint64(spec.UID), 10), r.WorkDir(spec.ID)}, nil
 	}
 	if spec.User == "" {

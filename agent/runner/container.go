@@ -55,6 +55,7 @@ func (r *Runner) contain(dir, work string, spec Spec, file *shim.Spec) error {
 type container struct {
 	oci.Container
 	asked []workload.Mount // those of its binds that the job names
+	names []workload.Mount // those that hold its user database
 }
 
 func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file shim.Spec) (c container, err error) {
@@ -68,15 +69,25 @@ func (r *Runner) container(dir, work string, image oci.Image, spec Spec, file sh
 	}
 	c.Container = oci.Container{Image: image, Root: filepath.Join(dir, "root"), Hostname: hostname(), Args: file.Argv, Cwd: spec.Dir, UID: file.UID, GID: file.GID,
 		Tmp: filepath.Join(dir, "tmp"), NoNetwork: p.net}
-	// No image knows the account: programs look for its name here first.
-	c.Env = []string{"HOME=" + work}
+	if image.Config.WorkingDir == "" {
+		c.Cwd = cmp.Or(c.Cwd, spec.view.work.Path)
+	}
+	home := cmp.Or(spec.view.home.Path, work)
+	c.Env = []string{"HOME=" + home}
+	if valueOf(image.Config.Env, "XDG_CACHE_HOME") == "" { // An image may have filled a cache of its own.
+		c.Env = append(c.Env, spec.view.cacheEnv(home)...)
+	}
 	for _, kv := range file.Env {
-		if name, _, _ := strings.Cut(kv, "="); name == "USER" || name == "LOGNAME" {
+		if name, _, _ := strings.Cut(kv, "="); name == "USER" || name == "LOGNAME" || name == "SLUICE_FOLDER" {
 			c.Env = append(c.Env, kv)
 		}
 	}
+	if c.names, err = nameAccount(dir, image.Root, file, home); err != nil {
+		return c, err
+	}
 	c.Env = append(c.Env, cuda.Number(spec.Env)...) // it has no others
 	c.Binds, c.asked = binds(spec, file.Reach, work, image.Root)
+	c.Binds = slices.Concat(c.names, c.Binds) // A job's own mount of /etc covers them.
 	if c.Edits, err = oci.DeviceEdits(image, r.config.Dev, spec.Access, spec.UUIDs); err != nil {
 		return c, err
 	}
@@ -107,6 +118,9 @@ func enclose(program, dir string, c container, config oci.Spec, spec Spec, file 
 		return err
 	}
 	file.Reach.Doors = append(slices.Clone(file.Reach.Doors), c.Tmp)
+	for _, m := range c.names {
+		file.Reach.Doors = append(file.Reach.Doors, m.Host)
+	}
 	if err := shim.WriteJSON(bundle, "config.json", config, false); err != nil {
 		return err
 	}

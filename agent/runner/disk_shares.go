@@ -39,6 +39,7 @@ type holding struct {
 	bytes       int64
 	saved       int64 // These of the bytes are checkpoints.
 	jobs        []jobUsage
+	caches      map[string]int64 // It holds the bytes of each cache in use, by directory.
 }
 
 // jobUsage is what ending a job can free.
@@ -113,8 +114,9 @@ func (r *Runner) measure(d disk, jobs []DiskJob) map[string]holding {
 		all, files := d.usage(r.Dir(job.ID))
 		use := jobUsage{id: job.ID, bytes: files}
 		h.bytes += all
-		var spec shim.Spec
-		if shim.ReadJSON(r.Dir(job.ID), shim.SpecFile, &spec) == nil && r.config.Data != "" && shim.Below(spec.Checkpoints, r.config.Data) {
+		spec := r.specOf(job.ID)
+		use.bytes += h.addFolders(d, spec)
+		if r.config.Data != "" && shim.Below(spec.Checkpoints, r.config.Data) {
 			epoch, _ := d.usage(spec.Checkpoints)
 			use.bytes, use.saves = use.bytes+epoch, true
 			// Without accounts of their own, tenants have no folders, and only running jobs count.
@@ -126,6 +128,22 @@ func (r *Runner) measure(d disk, jobs []DiskJob) map[string]holding {
 		held[string(job.Tenant)] = h
 	}
 	return held
+}
+
+// addFolders counts a run's folder and cache, and returns their size. Jobs that share a cache count it once.
+func (h *holding) addFolders(d disk, spec shim.Spec) (bytes int64) {
+	if spec.Folder != "" {
+		bytes, _ = d.usage(spec.Folder)
+		h.bytes += bytes
+	}
+	if _, counted := h.caches[spec.Cache]; spec.Cache != "" && !counted {
+		if h.caches == nil {
+			h.caches = map[string]int64{}
+		}
+		h.caches[spec.Cache], _ = d.usage(spec.Cache)
+		h.bytes += h.caches[spec.Cache]
+	}
+	return bytes + h.caches[spec.Cache]
 }
 
 // remember keeps a measurement for DiskAtRisk.

@@ -98,13 +98,17 @@ func (r *Runner) isolate(spec Spec, file shim.Spec, work string) (*shim.Isolatio
 		}
 		i.Keep = slices.Concat(paths, spec.Keep, []string{work, spec.Checkpoints})
 		i.Mask = spec.Access.Foreign
+		i.Binds = spec.view.mounts()
+		if len(i.Binds) == 0 { // The job sees them where they lie.
+			i.Keep = append(i.Keep, spec.view.work.Host, spec.view.home.Host, spec.view.cache.Host)
+		}
 		if spec.isScript() {
 			i.Front = slurmClients()
 		}
 	}
 	if p.confined && a.Landlock > 0 {
 		i.Read = slices.Concat(readable, spec.Access.Readable, paths, spec.Keep)
-		i.Write = slices.Concat(writable, []string{work, spec.Checkpoints, threadNames(file)})
+		i.Write = slices.Concat(writable, []string{work, spec.Checkpoints, threadNames(file), spec.view.home.Path, spec.view.cache.Path})
 		if !everybodys(spec.Dir) {
 			i.Write = append(i.Write, spec.Dir)
 		}

@@ -59,12 +59,32 @@ func (r *Runner) Detach(tenant workload.TenantName, below workload.JobID) (bool,
 			}
 		}
 	}
+	if err := r.discardFolders(tenant, below); err != nil {
+		return false, err
+	}
 	if r.config.Images != "" {
 		if err := (oci.Store{Dir: r.config.Images, For: oci.Login{Tenant: tenant}}).RevokeAll(); err != nil {
 			return false, err
 		}
 	}
 	return true, atomicfile.Write(marker, []byte(below.String()), atomicfile.Options{Mode: 0o600, Temp: marker + ".tmp", Sync: true})
+}
+
+// discardFolders discards a removed tenant's caches, and the folders of its jobs.
+func (r *Runner) discardFolders(tenant workload.TenantName, below workload.JobID) error {
+	dir := filepath.Join(r.config.Data, foldersDir)
+	for _, name := range foldersIn(dir) {
+		var account uint32
+		var job workload.JobID // It stays 0 for a cache.
+		rest, owned := strings.CutPrefix(name, string(tenant)+".")
+		if fmt.Sscanf(rest, "%d.job-%d", &account, &job); !owned || job >= below {
+			continue
+		}
+		if err := discard(filepath.Join(dir, name)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Purge deletes the homes, logs and checkpoints of removed tenants. It waits for those of their runs
@@ -93,6 +113,7 @@ func (r *Runner) Purge(ctx context.Context, removed Removed) error {
 		case <-time.After(purgeRetry):
 		}
 	}
+	r.emptyTrash()
 	dir := filepath.Join(r.config.Data, removedDir)
 	for _, name := range foldersIn(dir) {
 		errs = append(errs, removeTree(filepath.Join(dir, name)))

@@ -26,9 +26,19 @@ type endedRun struct {
 	Bytes  int64  `json:"bytes"`
 	Files  int64  `json:"files,omitempty"` // These of the bytes are not its log.
 
-	id string
-	at time.Time
+	id   string // For a folder or a cache, this is its path.
+	at   time.Time
+	kind endedKind
 }
+
+// endedKind tells the directories of runs from those that outlast runs.
+type endedKind int
+
+const (
+	runDir endedKind = iota
+	jobFolder
+	tenantCache
+)
 
 // markEnded writes a run's doneFile.
 func markEnded(dir string) {
@@ -85,8 +95,12 @@ func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
 	var held map[string]holding
 	if tight {
 		held = r.measure(d, jobs)
+		if r.emptyCaches(now, held) {
+			d = statDisk(r.config.Root)
+			held = r.measure(d, jobs)
+		}
 	}
-	plan := planRemovals(r.endedRuns(tight), held, now.Add(-r.config.KeepEnded), d.reserve()-d.free)
+	plan := planRemovals(append(r.endedRuns(tight), r.idleFolders(now, jobs)...), held, now.Add(-r.config.KeepEnded), d.reserve()-d.free)
 	for _, run := range plan.files {
 		r.RemoveFiles(run.id)
 		run.rewrite(r.Dir(run.id))
@@ -94,6 +108,10 @@ func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
 	for _, id := range plan.runs {
 		os.RemoveAll(r.Dir(id))
 	}
+	for _, dir := range plan.folders {
+		r.folders.ifIdle(dir, now, func() { discard(dir) })
+	}
+	r.emptyTrash()
 	if !tight {
 		return nil
 	}
@@ -104,13 +122,15 @@ func (r *Runner) Prune(now time.Time, jobs ...DiskJob) map[string]Excess {
 
 // removals are what Prune removes of ended runs.
 type removals struct {
-	runs   []string   // These go whole.
-	files  []endedRun // These keep their logs, and have their new sizes.
-	freed  int64
-	totals map[string]int64 // It holds what each tenant has left in all.
+	runs    []string   // These go whole.
+	files   []endedRun // These keep their logs, and have their new sizes.
+	folders []string   // These are folders of jobs, and caches.
+	freed   int64
+	totals  map[string]int64 // It holds what each tenant has left in all.
 
 	kept     map[string][]endedRun // They are listed by tenant, the oldest first.
 	stripped map[string]int        // This many of a tenant's oldest kept runs have no files worth removing.
+	idle     map[string][]endedRun // These folders and caches are left, by tenant. Caches come first, then the oldest folders.
 }
 
 // planRemovals chooses among the ended runs: those that ended before a time, and more while they are too
@@ -118,12 +138,17 @@ type removals struct {
 // lack, so nobody's sweep pushes out the logs of another.
 func planRemovals(runs []endedRun, held map[string]holding, before time.Time, lack int64) removals {
 	slices.SortFunc(runs, func(a, b endedRun) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.id, b.id)) })
-	p := removals{totals: map[string]int64{}, kept: map[string][]endedRun{}, stripped: map[string]int{}}
+	p := removals{totals: map[string]int64{}, kept: map[string][]endedRun{}, stripped: map[string]int{}, idle: map[string][]endedRun{}}
 	for tenant, h := range held { // The loop fills a map, so order does not matter.
 		p.totals[tenant] = h.bytes
 	}
+	logs := 0
 	for _, run := range runs {
-		if run.at.Before(before) {
+		if run.kind != runDir {
+			p.addIdle(run, before)
+			continue
+		}
+		if logs++; run.at.Before(before) {
 			p.runs, p.freed = append(p.runs, run.id), p.freed+run.Bytes
 			continue
 		}
@@ -131,7 +156,7 @@ func planRemovals(runs []endedRun, held map[string]holding, before time.Time, la
 		p.totals[run.Tenant] += run.Bytes
 	}
 	tenants := slices.Sorted(maps.Keys(p.totals))
-	for len(runs)-len(p.runs) > workload.MaxEndedRuns {
+	for logs-len(p.runs) > workload.MaxEndedRuns {
 		if !p.removeOldest(slices.MaxFunc(tenants, func(a, b string) int { return cmp.Compare(len(p.kept[a]), len(p.kept[b])) })) {
 			break
 		}
@@ -152,8 +177,37 @@ func planRemovals(runs []endedRun, held map[string]holding, before time.Time, la
 	return p
 }
 
-// shrink removes a tenant's oldest files, or else its oldest log. It returns false if nothing is left to remove.
+// addIdle enters a folder or cache that no run uses.
+func (p *removals) addIdle(folder endedRun, before time.Time) {
+	switch {
+	case folder.at.Before(before):
+		p.folders, p.freed = append(p.folders, folder.id), p.freed+folder.Bytes
+		return
+	case folder.kind == tenantCache:
+		p.idle[folder.Tenant] = slices.Insert(p.idle[folder.Tenant], 0, folder)
+	default:
+		p.idle[folder.Tenant] = append(p.idle[folder.Tenant], folder)
+	}
+	p.totals[folder.Tenant] += folder.Bytes
+}
+
+// removeIdle removes the first of a tenant's idle folders, if it is of a kind.
+func (p *removals) removeIdle(tenant string, kind endedKind) bool {
+	idle := p.idle[tenant]
+	if len(idle) == 0 || idle[0].kind != kind {
+		return false
+	}
+	p.folders, p.idle[tenant] = append(p.folders, idle[0].id), idle[1:]
+	p.free(tenant, idle[0].Bytes)
+	return true
+}
+
+// shrink removes the first that a tenant has of these: a cache, the oldest files of a run, the oldest folder
+// of a job, the oldest log. It returns false if nothing is left to remove.
 func (p *removals) shrink(tenant string) bool {
+	if p.removeIdle(tenant, tenantCache) {
+		return true
+	}
 	for p.stripped[tenant] < len(p.kept[tenant]) {
 		run := &p.kept[tenant][p.stripped[tenant]]
 		p.stripped[tenant]++
@@ -164,7 +218,7 @@ func (p *removals) shrink(tenant string) bool {
 			return true
 		}
 	}
-	return p.removeOldest(tenant)
+	return p.removeIdle(tenant, jobFolder) || p.removeOldest(tenant)
 }
 
 func (p *removals) removeOldest(tenant string) bool {

@@ -52,6 +52,32 @@ func TestWhichEndedRunsGo(t *testing.T) {
 	}
 }
 
+func TestCachesGoBeforeTheFoldersOfJobs(t *testing.T) {
+	t.Parallel()
+	began := time.Unix(1_800_000_000, 0)
+	idle := []endedRun{
+		{id: "old", Tenant: "a", Bytes: 4, at: began, kind: jobFolder},
+		{id: "new", Tenant: "a", Bytes: 4, at: began.Add(time.Hour), kind: jobFolder},
+		{id: "cache", Tenant: "a", Bytes: 4, at: began.Add(2 * time.Hour), kind: tenantCache},
+		{id: "other", Tenant: "b", Bytes: 4, at: began.Add(time.Hour), kind: jobFolder},
+	}
+	for _, tt := range []struct {
+		limit  int64
+		before time.Time
+		want   []string
+	}{
+		{limit: 12},
+		{limit: 8, want: []string{"cache"}},
+		{limit: 4, want: []string{"cache", "old"}},
+		{limit: 12, before: began.Add(time.Second), want: []string{"old"}},
+	} {
+		got := planRemovals(slices.Clone(idle), map[string]holding{"a": {limit: tt.limit}}, tt.before, 0).folders
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("limit %d, before %v: got %q, want %q", tt.limit, tt.before, got, tt.want)
+		}
+	}
+}
+
 func TestWhichJobsEndForTheDisk(t *testing.T) {
 	t.Parallel()
 	jobs := func() []jobUsage {

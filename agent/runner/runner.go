@@ -114,8 +114,14 @@ type Spec struct {
 	Serve *shim.Serve
 	// Code is the path of an archive that is unpacked into CodeDir before the start.
 	Code string
+	// Folder is the job's lasting folder, which has the code already; see Folder.Begin. Cache gives the
+	// workload its tenant's cache.
+	Folder string
+	Cache  bool
 	// Secrets go to the workload alone, and into no file on a disk.
 	Secrets *shim.Secrets
+
+	view folderView // start fills it in.
 }
 
 // Run is one live workload.
@@ -146,6 +152,7 @@ type Runner struct {
 	startSlots chan struct{} // one for each start
 
 	shares  diskShares
+	folders folderHolds
 	pilot   pilot
 	mu      sync.Mutex
 	watched map[string]*shim.Client // by run id; nil where the shim has gone
@@ -213,7 +220,13 @@ func (r *Runner) Start(ctx context.Context, spec Spec) (Run, error) {
 	return run, nil
 }
 
-func (r *Runner) start(ctx context.Context, spec Spec) (Run, error) {
+func (r *Runner) start(ctx context.Context, spec Spec) (_ Run, err error) {
+	if spec.view, err = r.viewFolders(spec); err != nil {
+		return Run{}, err
+	}
+	if spec.Dir == "" && (spec.Image == "" || spec.Code != "") { // An image may name its own.
+		spec.Dir = spec.view.work.Path
+	}
 	file, err := r.compile(spec)
 	if err != nil {
 		return Run{}, err
@@ -258,10 +271,16 @@ func (r *Runner) launch(ctx context.Context, dir string, spec Spec, file shim.Sp
 	if err != nil {
 		return Run{}, err
 	}
+	spec.view.linkCache(file.Reach)
 	if spec.Image != "" {
 		err = r.contain(dir, work, spec, &file)
 	} else {
 		file.Isolate, err = r.isolate(spec, file, work)
+	}
+	if err == nil && spec.Image == "" && spec.User == "" && file.Isolate != nil && file.Isolate.Mounts { // The node knows a named user.
+		var names []workload.Mount
+		names, err = nameAccount(dir, "/", file, valueOf(file.Env, "HOME"))
+		file.Isolate.Binds = append(file.Isolate.Binds, names...)
 	}
 	if err != nil {
 		return Run{}, err

@@ -35,6 +35,8 @@ type Visit struct {
 	//	*Visit_Kill
 	//	*Visit_Tend
 	//	*Visit_Checkpoint
+	//	*Visit_Files
+	//	*Visit_InputSha256
 	Body          isVisit_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -149,6 +151,24 @@ func (x *Visit) GetCheckpoint() *CheckpointRead {
 	return nil
 }
 
+func (x *Visit) GetFiles() *JobFiles {
+	if x != nil {
+		if x, ok := x.Body.(*Visit_Files); ok {
+			return x.Files
+		}
+	}
+	return nil
+}
+
+func (x *Visit) GetInputSha256() []byte {
+	if x != nil {
+		if x, ok := x.Body.(*Visit_InputSha256); ok {
+			return x.InputSha256
+		}
+	}
+	return nil
+}
+
 type isVisit_Body interface {
 	isVisit_Body()
 }
@@ -185,6 +205,14 @@ type Visit_Checkpoint struct {
 	Checkpoint *CheckpointRead `protobuf:"bytes,20,opt,name=checkpoint,proto3,oneof"`
 }
 
+type Visit_Files struct {
+	Files *JobFiles `protobuf:"bytes,130,opt,name=files,proto3,oneof"`
+}
+
+type Visit_InputSha256 struct {
+	InputSha256 []byte `protobuf:"bytes,131,opt,name=input_sha256,json=inputSha256,proto3,oneof"` // ends the archive that goes into a job
+}
+
 func (*Visit_Command) isVisit_Body() {}
 
 func (*Visit_Signal) isVisit_Body() {}
@@ -201,16 +229,21 @@ func (*Visit_Tend) isVisit_Body() {}
 
 func (*Visit_Checkpoint) isVisit_Body() {}
 
+func (*Visit_Files) isVisit_Body() {}
+
+func (*Visit_InputSha256) isVisit_Body() {}
+
 // CheckpointRead asks a node for the checkpoint that an attempt resumes from. Without paths, the
 // output is the JSON of the node's markers. With paths, it is a tar archive of their files.
 type CheckpointRead struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Job     uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt int32                  `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Reader  string                 `protobuf:"bytes,3,opt,name=reader,proto3" json:"reader,omitempty"` // the node that asks
-	Holder  string                 `protobuf:"bytes,4,opt,name=holder,proto3" json:"holder,omitempty"` // the node that is asked
-	Paths   []string               `protobuf:"bytes,5,rep,name=paths,proto3" json:"paths,omitempty"`   // below the epoch's directory
-	Skip    []string               `protobuf:"bytes,6,rep,name=skip,proto3" json:"skip,omitempty"`     // files that the reader has
+	Reader  string                 `protobuf:"bytes,3,opt,name=reader,proto3" json:"reader,omitempty"`    // the node that asks
+	Holder  string                 `protobuf:"bytes,4,opt,name=holder,proto3" json:"holder,omitempty"`    // the node that is asked
+	Paths   []string               `protobuf:"bytes,5,rep,name=paths,proto3" json:"paths,omitempty"`      // below the epoch's directory
+	Skip    []string               `protobuf:"bytes,6,rep,name=skip,proto3" json:"skip,omitempty"`        // files that the reader has
+	Folder  bool                   `protobuf:"varint,130,opt,name=folder,proto3" json:"folder,omitempty"` // asks for the job's folder instead; the server chooses the holder
 	// The server fills in the rest from the job.
 	Epoch         uint64 `protobuf:"varint,7,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Dir           string `protobuf:"bytes,8,opt,name=dir,proto3" json:"dir,omitempty"`
@@ -293,6 +326,13 @@ func (x *CheckpointRead) GetSkip() []string {
 	return nil
 }
 
+func (x *CheckpointRead) GetFolder() bool {
+	if x != nil {
+		return x.Folder
+	}
+	return false
+}
+
 func (x *CheckpointRead) GetEpoch() uint64 {
 	if x != nil {
 		return x.Epoch
@@ -328,6 +368,262 @@ func (x *CheckpointRead) GetRoot() bool {
 	return false
 }
 
+// JobFiles names a file or folder of a job. Files travel as a tar archive, whose first entry is that file
+// or folder. An entry "." stands for a folder's content without the folder.
+type JobFiles struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`     // of the job
+	Path  string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // relative to the job's folder; "~" is its home
+	Node  string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"` // empty = the job's first
+	// The server fills in the rest from the job.
+	Action        string `protobuf:"bytes,4,opt,name=action,proto3" json:"action,omitempty"` // read | read-checkpoint | write | move
+	Attempt       int32  `protobuf:"varint,5,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Tenant        string `protobuf:"bytes,6,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Account       string `protobuf:"bytes,7,opt,name=account,proto3" json:"account,omitempty"`
+	Root          bool   `protobuf:"varint,8,opt,name=root,proto3" json:"root,omitempty"`
+	CheckpointDir string `protobuf:"bytes,9,opt,name=checkpoint_dir,json=checkpointDir,proto3" json:"checkpoint_dir,omitempty"`
+	Epoch         uint64 `protobuf:"varint,10,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobFiles) Reset() {
+	*x = JobFiles{}
+	mi := &file_sluice_v1_exec_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobFiles) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobFiles) ProtoMessage() {}
+
+func (x *JobFiles) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_exec_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobFiles.ProtoReflect.Descriptor instead.
+func (*JobFiles) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *JobFiles) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *JobFiles) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *JobFiles) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *JobFiles) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *JobFiles) GetAttempt() int32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *JobFiles) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *JobFiles) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *JobFiles) GetRoot() bool {
+	if x != nil {
+		return x.Root
+	}
+	return false
+}
+
+func (x *JobFiles) GetCheckpointDir() string {
+	if x != nil {
+		return x.CheckpointDir
+	}
+	return ""
+}
+
+func (x *JobFiles) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+type ReadJobFilesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`              // relative to the job's folder; "~" is its home; empty = all of the folder
+	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`              // empty = the first node of its newest attempt
+	Checkpoint    bool                   `protobuf:"varint,4,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"` // path is relative to the newest checkpoint's directory; empty = that checkpoint
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadJobFilesRequest) Reset() {
+	*x = ReadJobFilesRequest{}
+	mi := &file_sluice_v1_exec_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadJobFilesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadJobFilesRequest) ProtoMessage() {}
+
+func (x *ReadJobFilesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_exec_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadJobFilesRequest.ProtoReflect.Descriptor instead.
+func (*ReadJobFilesRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ReadJobFilesRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ReadJobFilesRequest) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *ReadJobFilesRequest) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ReadJobFilesRequest) GetCheckpoint() bool {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return false
+}
+
+// ReadJobFilesResponse is a piece of a tar archive. The archive is whole only after a message with sha256.
+type ReadJobFilesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	TotalBytes    int64                  `protobuf:"varint,2,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"` // of all files; only in the first message
+	Sha256        []byte                 `protobuf:"bytes,3,opt,name=sha256,proto3" json:"sha256,omitempty"`                            // of the archive; only in the last message
+	Changed       []string               `protobuf:"bytes,4,rep,name=changed,proto3" json:"changed,omitempty"`                          // some of the files that the job wrote while they were read
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadJobFilesResponse) Reset() {
+	*x = ReadJobFilesResponse{}
+	mi := &file_sluice_v1_exec_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadJobFilesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadJobFilesResponse) ProtoMessage() {}
+
+func (x *ReadJobFilesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_exec_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadJobFilesResponse.ProtoReflect.Descriptor instead.
+func (*ReadJobFilesResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ReadJobFilesResponse) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *ReadJobFilesResponse) GetTotalBytes() int64 {
+	if x != nil {
+		return x.TotalBytes
+	}
+	return 0
+}
+
+func (x *ReadJobFilesResponse) GetSha256() []byte {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
+func (x *ReadJobFilesResponse) GetChanged() []string {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
 // DeviceTend is something done to devices by hand, past all plans.
 type DeviceTend struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -339,7 +635,7 @@ type DeviceTend struct {
 
 func (x *DeviceTend) Reset() {
 	*x = DeviceTend{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[2]
+	mi := &file_sluice_v1_exec_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -351,7 +647,7 @@ func (x *DeviceTend) String() string {
 func (*DeviceTend) ProtoMessage() {}
 
 func (x *DeviceTend) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[2]
+	mi := &file_sluice_v1_exec_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -364,7 +660,7 @@ func (x *DeviceTend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceTend.ProtoReflect.Descriptor instead.
 func (*DeviceTend) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{2}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *DeviceTend) GetDevices() []string {
@@ -392,7 +688,7 @@ type TendedDevice struct {
 
 func (x *TendedDevice) Reset() {
 	*x = TendedDevice{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[3]
+	mi := &file_sluice_v1_exec_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +700,7 @@ func (x *TendedDevice) String() string {
 func (*TendedDevice) ProtoMessage() {}
 
 func (x *TendedDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[3]
+	mi := &file_sluice_v1_exec_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +713,7 @@ func (x *TendedDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TendedDevice.ProtoReflect.Descriptor instead.
 func (*TendedDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{3}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TendedDevice) GetId() string {
@@ -447,7 +743,7 @@ type TendDevicesRequest struct {
 
 func (x *TendDevicesRequest) Reset() {
 	*x = TendDevicesRequest{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[4]
+	mi := &file_sluice_v1_exec_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -459,7 +755,7 @@ func (x *TendDevicesRequest) String() string {
 func (*TendDevicesRequest) ProtoMessage() {}
 
 func (x *TendDevicesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[4]
+	mi := &file_sluice_v1_exec_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -472,7 +768,7 @@ func (x *TendDevicesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TendDevicesRequest.ProtoReflect.Descriptor instead.
 func (*TendDevicesRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{4}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TendDevicesRequest) GetDevices() []string {
@@ -505,7 +801,7 @@ type TendDevicesResponse struct {
 
 func (x *TendDevicesResponse) Reset() {
 	*x = TendDevicesResponse{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[5]
+	mi := &file_sluice_v1_exec_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -517,7 +813,7 @@ func (x *TendDevicesResponse) String() string {
 func (*TendDevicesResponse) ProtoMessage() {}
 
 func (x *TendDevicesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[5]
+	mi := &file_sluice_v1_exec_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -530,7 +826,7 @@ func (x *TendDevicesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TendDevicesResponse.ProtoReflect.Descriptor instead.
 func (*TendDevicesResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TendDevicesResponse) GetDevices() []*TendedDevice {
@@ -550,6 +846,7 @@ type VisitReply struct {
 	//	*VisitReply_Output
 	//	*VisitReply_ErrorOutput
 	//	*VisitReply_End
+	//	*VisitReply_TotalBytes
 	Body          isVisitReply_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -557,7 +854,7 @@ type VisitReply struct {
 
 func (x *VisitReply) Reset() {
 	*x = VisitReply{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[6]
+	mi := &file_sluice_v1_exec_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +866,7 @@ func (x *VisitReply) String() string {
 func (*VisitReply) ProtoMessage() {}
 
 func (x *VisitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[6]
+	mi := &file_sluice_v1_exec_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +879,7 @@ func (x *VisitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VisitReply.ProtoReflect.Descriptor instead.
 func (*VisitReply) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *VisitReply) GetBody() isVisitReply_Body {
@@ -637,6 +934,15 @@ func (x *VisitReply) GetEnd() *VisitEnd {
 	return nil
 }
 
+func (x *VisitReply) GetTotalBytes() int64 {
+	if x != nil {
+		if x, ok := x.Body.(*VisitReply_TotalBytes); ok {
+			return x.TotalBytes
+		}
+	}
+	return 0
+}
+
 type isVisitReply_Body interface {
 	isVisitReply_Body()
 }
@@ -661,6 +967,10 @@ type VisitReply_End struct {
 	End *VisitEnd `protobuf:"bytes,5,opt,name=end,proto3,oneof"`
 }
 
+type VisitReply_TotalBytes struct {
+	TotalBytes int64 `protobuf:"varint,130,opt,name=total_bytes,json=totalBytes,proto3,oneof"` // of the files that follow
+}
+
 func (*VisitReply_Ticket) isVisitReply_Body() {}
 
 func (*VisitReply_Node) isVisitReply_Body() {}
@@ -670,6 +980,8 @@ func (*VisitReply_Output) isVisitReply_Body() {}
 func (*VisitReply_ErrorOutput) isVisitReply_Body() {}
 
 func (*VisitReply_End) isVisitReply_Body() {}
+
+func (*VisitReply_TotalBytes) isVisitReply_Body() {}
 
 // JobCommand runs in the place of a job: as its account, in its namespaces and limits, with
 // its GPUs and environment. It ends with its stream, and with the job.
@@ -688,7 +1000,7 @@ type JobCommand struct {
 
 func (x *JobCommand) Reset() {
 	*x = JobCommand{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[7]
+	mi := &file_sluice_v1_exec_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -700,7 +1012,7 @@ func (x *JobCommand) String() string {
 func (*JobCommand) ProtoMessage() {}
 
 func (x *JobCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[7]
+	mi := &file_sluice_v1_exec_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -713,7 +1025,7 @@ func (x *JobCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCommand.ProtoReflect.Descriptor instead.
 func (*JobCommand) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JobCommand) GetId() string {
@@ -775,7 +1087,7 @@ type TerminalSize struct {
 
 func (x *TerminalSize) Reset() {
 	*x = TerminalSize{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[8]
+	mi := &file_sluice_v1_exec_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -787,7 +1099,7 @@ func (x *TerminalSize) String() string {
 func (*TerminalSize) ProtoMessage() {}
 
 func (x *TerminalSize) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[8]
+	mi := &file_sluice_v1_exec_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -800,7 +1112,7 @@ func (x *TerminalSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TerminalSize.ProtoReflect.Descriptor instead.
 func (*TerminalSize) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TerminalSize) GetRows() int32 {
@@ -832,7 +1144,7 @@ type JobSignal struct {
 
 func (x *JobSignal) Reset() {
 	*x = JobSignal{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[9]
+	mi := &file_sluice_v1_exec_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -844,7 +1156,7 @@ func (x *JobSignal) String() string {
 func (*JobSignal) ProtoMessage() {}
 
 func (x *JobSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[9]
+	mi := &file_sluice_v1_exec_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -857,7 +1169,7 @@ func (x *JobSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSignal.ProtoReflect.Descriptor instead.
 func (*JobSignal) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *JobSignal) GetRequestId() string {
@@ -910,14 +1222,15 @@ type VisitEnd struct {
 	Reached       int32                  `protobuf:"varint,3,opt,name=reached,proto3" json:"reached,omitempty"`                   // tasks and scripts
 	NotFound      bool                   `protobuf:"varint,4,opt,name=not_found,json=notFound,proto3" json:"not_found,omitempty"` // the error: there is no such step
 	Tended        []*TendedDevice        `protobuf:"bytes,5,rep,name=tended,proto3" json:"tended,omitempty"`
-	Sha256        []byte                 `protobuf:"bytes,20,opt,name=sha256,proto3" json:"sha256,omitempty"` // of the output of a CheckpointRead
+	Sha256        []byte                 `protobuf:"bytes,20,opt,name=sha256,proto3" json:"sha256,omitempty"`    // of the output of a CheckpointRead or of JobFiles
+	Changed       []string               `protobuf:"bytes,130,rep,name=changed,proto3" json:"changed,omitempty"` // as in ReadJobFilesResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VisitEnd) Reset() {
 	*x = VisitEnd{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[10]
+	mi := &file_sluice_v1_exec_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +1242,7 @@ func (x *VisitEnd) String() string {
 func (*VisitEnd) ProtoMessage() {}
 
 func (x *VisitEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[10]
+	mi := &file_sluice_v1_exec_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +1255,7 @@ func (x *VisitEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VisitEnd.ProtoReflect.Descriptor instead.
 func (*VisitEnd) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *VisitEnd) GetCode() int32 {
@@ -987,6 +1300,13 @@ func (x *VisitEnd) GetSha256() []byte {
 	return nil
 }
 
+func (x *VisitEnd) GetChanged() []string {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
 type SignalJobRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Id     string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1002,7 +1322,7 @@ type SignalJobRequest struct {
 
 func (x *SignalJobRequest) Reset() {
 	*x = SignalJobRequest{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[11]
+	mi := &file_sluice_v1_exec_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1014,7 +1334,7 @@ func (x *SignalJobRequest) String() string {
 func (*SignalJobRequest) ProtoMessage() {}
 
 func (x *SignalJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[11]
+	mi := &file_sluice_v1_exec_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1027,7 +1347,7 @@ func (x *SignalJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJobRequest.ProtoReflect.Descriptor instead.
 func (*SignalJobRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SignalJobRequest) GetId() string {
@@ -1077,7 +1397,7 @@ type SignalJobResponse struct {
 
 func (x *SignalJobResponse) Reset() {
 	*x = SignalJobResponse{}
-	mi := &file_sluice_v1_exec_proto_msgTypes[12]
+	mi := &file_sluice_v1_exec_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1089,7 +1409,7 @@ func (x *SignalJobResponse) String() string {
 func (*SignalJobResponse) ProtoMessage() {}
 
 func (x *SignalJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_exec_proto_msgTypes[12]
+	mi := &file_sluice_v1_exec_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1102,7 +1422,7 @@ func (x *SignalJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJobResponse.ProtoReflect.Descriptor instead.
 func (*SignalJobResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_exec_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SignalJobResponse) GetId() string {
@@ -1137,7 +1457,7 @@ var File_sluice_v1_exec_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/exec.proto\x12\tsluice.v1\"\xdc\x02\n" +
+	"\x14sluice/v1/exec.proto\x12\tsluice.v1\"\xb0\x03\n" +
 	"\x05Visit\x121\n" +
 	"\acommand\x18\x01 \x01(\v2\x15.sluice.v1.JobCommandH\x00R\acommand\x12.\n" +
 	"\x06signal\x18\x02 \x01(\v2\x14.sluice.v1.JobSignalH\x00R\x06signal\x12\x16\n" +
@@ -1149,21 +1469,49 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\x04tend\x18\a \x01(\v2\x15.sluice.v1.DeviceTendH\x00R\x04tend\x12;\n" +
 	"\n" +
 	"checkpoint\x18\x14 \x01(\v2\x19.sluice.v1.CheckpointReadH\x00R\n" +
-	"checkpointB\x06\n" +
-	"\x04body\"\x84\x02\n" +
+	"checkpoint\x12,\n" +
+	"\x05files\x18\x82\x01 \x01(\v2\x13.sluice.v1.JobFilesH\x00R\x05files\x12$\n" +
+	"\finput_sha256\x18\x83\x01 \x01(\fH\x00R\vinputSha256B\x06\n" +
+	"\x04body\"\x9d\x02\n" +
 	"\x0eCheckpointRead\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x16\n" +
 	"\x06reader\x18\x03 \x01(\tR\x06reader\x12\x16\n" +
 	"\x06holder\x18\x04 \x01(\tR\x06holder\x12\x14\n" +
 	"\x05paths\x18\x05 \x03(\tR\x05paths\x12\x12\n" +
-	"\x04skip\x18\x06 \x03(\tR\x04skip\x12\x14\n" +
+	"\x04skip\x18\x06 \x03(\tR\x04skip\x12\x17\n" +
+	"\x06folder\x18\x82\x01 \x01(\bR\x06folder\x12\x14\n" +
 	"\x05epoch\x18\a \x01(\x04R\x05epoch\x12\x10\n" +
 	"\x03dir\x18\b \x01(\tR\x03dir\x12\x16\n" +
 	"\x06tenant\x18\t \x01(\tR\x06tenant\x12\x18\n" +
 	"\aaccount\x18\n" +
 	" \x01(\tR\aaccount\x12\x12\n" +
-	"\x04root\x18\v \x01(\bR\x04root\">\n" +
+	"\x04root\x18\v \x01(\bR\x04root\"\xf7\x01\n" +
+	"\bJobFiles\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12\x16\n" +
+	"\x06action\x18\x04 \x01(\tR\x06action\x12\x18\n" +
+	"\aattempt\x18\x05 \x01(\x05R\aattempt\x12\x16\n" +
+	"\x06tenant\x18\x06 \x01(\tR\x06tenant\x12\x18\n" +
+	"\aaccount\x18\a \x01(\tR\aaccount\x12\x12\n" +
+	"\x04root\x18\b \x01(\bR\x04root\x12%\n" +
+	"\x0echeckpoint_dir\x18\t \x01(\tR\rcheckpointDir\x12\x14\n" +
+	"\x05epoch\x18\n" +
+	" \x01(\x04R\x05epoch\"m\n" +
+	"\x13ReadJobFilesRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x04 \x01(\bR\n" +
+	"checkpoint\"}\n" +
+	"\x14ReadJobFilesResponse\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12\x1f\n" +
+	"\vtotal_bytes\x18\x02 \x01(\x03R\n" +
+	"totalBytes\x12\x16\n" +
+	"\x06sha256\x18\x03 \x01(\fR\x06sha256\x12\x18\n" +
+	"\achanged\x18\x04 \x03(\tR\achanged\">\n" +
 	"\n" +
 	"DeviceTend\x12\x18\n" +
 	"\adevices\x18\x01 \x03(\tR\adevices\x12\x16\n" +
@@ -1176,14 +1524,16 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\abecause\x18\x03 \x01(\tR\abecause\"H\n" +
 	"\x13TendDevicesResponse\x121\n" +
-	"\adevices\x18\x01 \x03(\v2\x17.sluice.v1.TendedDeviceR\adevices\"\xac\x01\n" +
+	"\adevices\x18\x01 \x03(\v2\x17.sluice.v1.TendedDeviceR\adevices\"\xd0\x01\n" +
 	"\n" +
 	"VisitReply\x12\x18\n" +
 	"\x06ticket\x18\x01 \x01(\tH\x00R\x06ticket\x12\x14\n" +
 	"\x04node\x18\x02 \x01(\tH\x00R\x04node\x12\x18\n" +
 	"\x06output\x18\x03 \x01(\fH\x00R\x06output\x12#\n" +
 	"\ferror_output\x18\x04 \x01(\fH\x00R\verrorOutput\x12'\n" +
-	"\x03end\x18\x05 \x01(\v2\x13.sluice.v1.VisitEndH\x00R\x03endB\x06\n" +
+	"\x03end\x18\x05 \x01(\v2\x13.sluice.v1.VisitEndH\x00R\x03end\x12\"\n" +
+	"\vtotal_bytes\x18\x82\x01 \x01(\x03H\x00R\n" +
+	"totalBytesB\x06\n" +
 	"\x04body\"\xb7\x01\n" +
 	"\n" +
 	"JobCommand\x12\x0e\n" +
@@ -1205,14 +1555,15 @@ const file_sluice_v1_exec_proto_rawDesc = "" +
 	"\x06signal\x18\x04 \x01(\x05R\x06signal\x12\x14\n" +
 	"\x05scope\x18\x05 \x01(\tR\x05scope\x12\x17\n" +
 	"\x04step\x18\x06 \x01(\x05H\x00R\x04step\x88\x01\x01B\a\n" +
-	"\x05_step\"\xb4\x01\n" +
+	"\x05_step\"\xcf\x01\n" +
 	"\bVisitEnd\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x18\n" +
 	"\areached\x18\x03 \x01(\x05R\areached\x12\x1b\n" +
 	"\tnot_found\x18\x04 \x01(\bR\bnotFound\x12/\n" +
 	"\x06tended\x18\x05 \x03(\v2\x17.sluice.v1.TendedDeviceR\x06tended\x12\x16\n" +
-	"\x06sha256\x18\x14 \x01(\fR\x06sha256\"\x91\x01\n" +
+	"\x06sha256\x18\x14 \x01(\fR\x06sha256\x12\x19\n" +
+	"\achanged\x18\x82\x01 \x03(\tR\achanged\"\x91\x01\n" +
 	"\x10SignalJobRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\tR\x06signal\x12\x14\n" +
@@ -1239,37 +1590,41 @@ func file_sluice_v1_exec_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_exec_proto_rawDescData
 }
 
-var file_sluice_v1_exec_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_sluice_v1_exec_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_sluice_v1_exec_proto_goTypes = []any{
-	(*Visit)(nil),               // 0: sluice.v1.Visit
-	(*CheckpointRead)(nil),      // 1: sluice.v1.CheckpointRead
-	(*DeviceTend)(nil),          // 2: sluice.v1.DeviceTend
-	(*TendedDevice)(nil),        // 3: sluice.v1.TendedDevice
-	(*TendDevicesRequest)(nil),  // 4: sluice.v1.TendDevicesRequest
-	(*TendDevicesResponse)(nil), // 5: sluice.v1.TendDevicesResponse
-	(*VisitReply)(nil),          // 6: sluice.v1.VisitReply
-	(*JobCommand)(nil),          // 7: sluice.v1.JobCommand
-	(*TerminalSize)(nil),        // 8: sluice.v1.TerminalSize
-	(*JobSignal)(nil),           // 9: sluice.v1.JobSignal
-	(*VisitEnd)(nil),            // 10: sluice.v1.VisitEnd
-	(*SignalJobRequest)(nil),    // 11: sluice.v1.SignalJobRequest
-	(*SignalJobResponse)(nil),   // 12: sluice.v1.SignalJobResponse
+	(*Visit)(nil),                // 0: sluice.v1.Visit
+	(*CheckpointRead)(nil),       // 1: sluice.v1.CheckpointRead
+	(*JobFiles)(nil),             // 2: sluice.v1.JobFiles
+	(*ReadJobFilesRequest)(nil),  // 3: sluice.v1.ReadJobFilesRequest
+	(*ReadJobFilesResponse)(nil), // 4: sluice.v1.ReadJobFilesResponse
+	(*DeviceTend)(nil),           // 5: sluice.v1.DeviceTend
+	(*TendedDevice)(nil),         // 6: sluice.v1.TendedDevice
+	(*TendDevicesRequest)(nil),   // 7: sluice.v1.TendDevicesRequest
+	(*TendDevicesResponse)(nil),  // 8: sluice.v1.TendDevicesResponse
+	(*VisitReply)(nil),           // 9: sluice.v1.VisitReply
+	(*JobCommand)(nil),           // 10: sluice.v1.JobCommand
+	(*TerminalSize)(nil),         // 11: sluice.v1.TerminalSize
+	(*JobSignal)(nil),            // 12: sluice.v1.JobSignal
+	(*VisitEnd)(nil),             // 13: sluice.v1.VisitEnd
+	(*SignalJobRequest)(nil),     // 14: sluice.v1.SignalJobRequest
+	(*SignalJobResponse)(nil),    // 15: sluice.v1.SignalJobResponse
 }
 var file_sluice_v1_exec_proto_depIdxs = []int32{
-	7,  // 0: sluice.v1.Visit.command:type_name -> sluice.v1.JobCommand
-	9,  // 1: sluice.v1.Visit.signal:type_name -> sluice.v1.JobSignal
-	8,  // 2: sluice.v1.Visit.size:type_name -> sluice.v1.TerminalSize
-	2,  // 3: sluice.v1.Visit.tend:type_name -> sluice.v1.DeviceTend
+	10, // 0: sluice.v1.Visit.command:type_name -> sluice.v1.JobCommand
+	12, // 1: sluice.v1.Visit.signal:type_name -> sluice.v1.JobSignal
+	11, // 2: sluice.v1.Visit.size:type_name -> sluice.v1.TerminalSize
+	5,  // 3: sluice.v1.Visit.tend:type_name -> sluice.v1.DeviceTend
 	1,  // 4: sluice.v1.Visit.checkpoint:type_name -> sluice.v1.CheckpointRead
-	3,  // 5: sluice.v1.TendDevicesResponse.devices:type_name -> sluice.v1.TendedDevice
-	10, // 6: sluice.v1.VisitReply.end:type_name -> sluice.v1.VisitEnd
-	8,  // 7: sluice.v1.JobCommand.terminal:type_name -> sluice.v1.TerminalSize
-	3,  // 8: sluice.v1.VisitEnd.tended:type_name -> sluice.v1.TendedDevice
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	2,  // 5: sluice.v1.Visit.files:type_name -> sluice.v1.JobFiles
+	6,  // 6: sluice.v1.TendDevicesResponse.devices:type_name -> sluice.v1.TendedDevice
+	13, // 7: sluice.v1.VisitReply.end:type_name -> sluice.v1.VisitEnd
+	11, // 8: sluice.v1.JobCommand.terminal:type_name -> sluice.v1.TerminalSize
+	6,  // 9: sluice.v1.VisitEnd.tended:type_name -> sluice.v1.TendedDevice
+	10, // [10:10] is the sub-list for method output_type
+	10, // [10:10] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_exec_proto_init() }
@@ -1286,23 +1641,26 @@ func file_sluice_v1_exec_proto_init() {
 		(*Visit_Kill)(nil),
 		(*Visit_Tend)(nil),
 		(*Visit_Checkpoint)(nil),
+		(*Visit_Files)(nil),
+		(*Visit_InputSha256)(nil),
 	}
-	file_sluice_v1_exec_proto_msgTypes[6].OneofWrappers = []any{
+	file_sluice_v1_exec_proto_msgTypes[9].OneofWrappers = []any{
 		(*VisitReply_Ticket)(nil),
 		(*VisitReply_Node)(nil),
 		(*VisitReply_Output)(nil),
 		(*VisitReply_ErrorOutput)(nil),
 		(*VisitReply_End)(nil),
+		(*VisitReply_TotalBytes)(nil),
 	}
-	file_sluice_v1_exec_proto_msgTypes[9].OneofWrappers = []any{}
-	file_sluice_v1_exec_proto_msgTypes[11].OneofWrappers = []any{}
+	file_sluice_v1_exec_proto_msgTypes[12].OneofWrappers = []any{}
+	file_sluice_v1_exec_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_exec_proto_rawDesc), len(file_sluice_v1_exec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

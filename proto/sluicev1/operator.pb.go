@@ -5724,6 +5724,7 @@ type Attempt struct {
 	Lost          *LostWork              `protobuf:"bytes,21,opt,name=lost,proto3" json:"lost,omitempty"`                                   // null while it runs, and where the job told nothing
 	Usage         *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                 // null where nobody told
 	SuspendedMs   int64                  `protobuf:"varint,33,opt,name=suspended_ms,json=suspendedMs,proto3" json:"suspended_ms,omitempty"` // how long it was suspended in all, real clock
+	FilesLost     string                 `protobuf:"bytes,130,opt,name=files_lost,json=filesLost,proto3" json:"files_lost,omitempty"`       // why it began without the files of the attempt before; empty if it has them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5840,6 +5841,13 @@ func (x *Attempt) GetSuspendedMs() int64 {
 		return x.SuspendedMs
 	}
 	return 0
+}
+
+func (x *Attempt) GetFilesLost() string {
+	if x != nil {
+		return x.FilesLost
+	}
+	return ""
 }
 
 // Spent is what the books have of a job, up to now.
@@ -11489,7 +11497,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\bLostWork\x12\x1b\n" +
 	"\tdevice_ms\x18\x01 \x01(\x03R\bdeviceMs\x12\x14\n" +
 	"\x05micro\x18\x02 \x01(\x03R\x05micro\x12\x1a\n" +
-	"\battempts\x18\x03 \x01(\x05R\battempts\"\x9d\x03\n" +
+	"\battempts\x18\x03 \x01(\x05R\battempts\"\xbd\x03\n" +
 	"\aAttempt\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\tR\x05phase\x12\x18\n" +
@@ -11506,7 +11514,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"checkpoint\x12'\n" +
 	"\x04lost\x18\x15 \x01(\v2\x13.sluice.v1.LostWorkR\x04lost\x12&\n" +
 	"\x05usage\x18( \x01(\v2\x10.sluice.v1.UsageR\x05usage\x12!\n" +
-	"\fsuspended_ms\x18! \x01(\x03R\vsuspendedMs\"\xb1\x01\n" +
+	"\fsuspended_ms\x18! \x01(\x03R\vsuspendedMs\x12\x1e\n" +
+	"\n" +
+	"files_lost\x18\x82\x01 \x01(\tR\tfilesLost\"\xb1\x01\n" +
 	"\x05Spent\x12\x1b\n" +
 	"\tdevice_ms\x18\x01 \x01(\x03R\bdeviceMs\x12\x0e\n" +
 	"\x02wh\x18\x02 \x01(\x03R\x02wh\x12!\n" +
@@ -11979,7 +11989,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\xf4)\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\x85+\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -11997,7 +12007,9 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\tUpdateJob\x12\x1b.sluice.v1.UpdateJobRequest\x1a\x0e.sluice.v1.Job\x12B\n" +
 	"\aJobLogs\x12\x19.sluice.v1.JobLogsRequest\x1a\x1a.sluice.v1.JobLogsResponse0\x01\x12F\n" +
 	"\tSignalJob\x12\x1b.sluice.v1.SignalJobRequest\x1a\x1c.sluice.v1.SignalJobResponse\x126\n" +
-	"\aExecJob\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12O\n" +
+	"\aExecJob\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12Q\n" +
+	"\fReadJobFiles\x12\x1e.sluice.v1.ReadJobFilesRequest\x1a\x1f.sluice.v1.ReadJobFilesResponse0\x01\x12<\n" +
+	"\rWriteJobFiles\x12\x10.sluice.v1.Visit\x1a\x15.sluice.v1.VisitReply(\x010\x01\x12O\n" +
 	"\fApplyService\x12\x1e.sluice.v1.ApplyServiceRequest\x1a\x1f.sluice.v1.ApplyServiceResponse\x12O\n" +
 	"\fListServices\x12\x1e.sluice.v1.ListServicesRequest\x1a\x1f.sluice.v1.ListServicesResponse\x12>\n" +
 	"\n" +
@@ -12217,90 +12229,92 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*TendDevicesRequest)(nil),      // 129: sluice.v1.TendDevicesRequest
 	(*SignalJobRequest)(nil),        // 130: sluice.v1.SignalJobRequest
 	(*Visit)(nil),                   // 131: sluice.v1.Visit
-	(*ApplyServiceRequest)(nil),     // 132: sluice.v1.ApplyServiceRequest
-	(*ListServicesRequest)(nil),     // 133: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),       // 134: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),    // 135: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),    // 136: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),   // 137: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 138: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 139: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 140: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 141: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 142: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 143: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 144: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 145: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 146: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 147: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 148: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 149: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 150: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 151: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 152: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 153: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 154: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 155: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 156: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 157: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 158: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),     // 159: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),    // 160: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 161: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 162: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 163: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 164: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 165: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 166: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 167: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 168: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 169: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 170: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 171: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 172: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),       // 173: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),     // 174: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 175: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 176: sluice.v1.VisitReply
-	(*ApplyServiceResponse)(nil),    // 177: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 178: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 179: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 180: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 181: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 182: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 183: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 184: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 185: sluice.v1.RentPrices
-	(*Books)(nil),                   // 186: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 187: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 188: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 189: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 190: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 191: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 192: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 193: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 194: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 195: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 196: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 197: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 198: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 199: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 200: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 201: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),           // 202: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),   // 203: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 204: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 205: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 206: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 207: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 208: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 209: sluice.v1.Proof
-	(*Quarters)(nil),                // 210: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 211: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 212: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 213: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 214: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),      // 215: sluice.v1.ListLegacyResponse
+	(*ReadJobFilesRequest)(nil),     // 132: sluice.v1.ReadJobFilesRequest
+	(*ApplyServiceRequest)(nil),     // 133: sluice.v1.ApplyServiceRequest
+	(*ListServicesRequest)(nil),     // 134: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 135: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 136: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 137: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 138: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 139: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 140: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 141: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 142: sluice.v1.PriceRentRequest
+	(*GetBooksRequest)(nil),         // 143: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 144: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 145: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 146: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 147: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 148: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 149: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 150: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 151: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 152: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 153: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 154: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 155: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 156: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 157: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 158: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 159: sluice.v1.RotateSecretsRequest
+	(*RemoveTenantRequest)(nil),     // 160: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),    // 161: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 162: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 163: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 164: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 165: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 166: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 167: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 168: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 169: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 170: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 171: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 172: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 173: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),       // 174: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),     // 175: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 176: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 177: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),    // 178: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),    // 179: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 180: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 181: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 182: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 183: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 184: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 185: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 186: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 187: sluice.v1.RentPrices
+	(*Books)(nil),                   // 188: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 189: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 190: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 191: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 192: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 193: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 194: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 195: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 196: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 197: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 198: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 199: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 200: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 201: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 202: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 203: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),           // 204: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),   // 205: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 206: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 207: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 208: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 209: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 210: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 211: sluice.v1.Proof
+	(*Quarters)(nil),                // 212: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 213: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 214: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 215: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 216: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),      // 217: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12435,145 +12449,149 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	61,  // 129: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
 	130, // 130: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
 	131, // 131: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	132, // 132: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	133, // 133: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	134, // 134: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	135, // 135: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	136, // 136: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	63,  // 137: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	67,  // 138: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	28,  // 139: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 140: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 141: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	69,  // 142: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	73,  // 143: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	137, // 144: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	138, // 145: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	139, // 146: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	140, // 147: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	141, // 148: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	74,  // 149: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	77,  // 150: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	79,  // 151: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	83,  // 152: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	88,  // 153: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	91,  // 154: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	97,  // 155: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	142, // 156: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	143, // 157: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	144, // 158: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	145, // 159: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	146, // 160: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	147, // 161: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	148, // 162: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	149, // 163: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	150, // 164: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	151, // 165: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	152, // 166: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	102, // 167: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	107, // 168: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 169: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	109, // 170: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	153, // 171: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	154, // 172: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	155, // 173: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	156, // 174: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	157, // 175: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	158, // 176: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	159, // 177: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	160, // 178: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	161, // 179: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	162, // 180: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	163, // 181: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	164, // 182: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	165, // 183: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	166, // 184: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	167, // 185: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	168, // 186: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	169, // 187: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	170, // 188: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	171, // 189: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	172, // 190: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	173, // 191: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	111, // 192: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 193: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	33,  // 194: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	38,  // 195: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	174, // 196: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	43,  // 197: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	45,  // 198: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	54,  // 199: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	54,  // 200: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	54,  // 201: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	54,  // 202: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	54,  // 203: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	54,  // 204: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	62,  // 205: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	175, // 206: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	176, // 207: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	177, // 208: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	178, // 209: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	179, // 210: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	179, // 211: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	180, // 212: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	64,  // 213: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	68,  // 214: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	29,  // 215: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 216: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 217: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	70,  // 218: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	81,  // 219: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	181, // 220: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	182, // 221: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	183, // 222: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	184, // 223: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	185, // 224: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	75,  // 225: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	78,  // 226: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	75,  // 227: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	84,  // 228: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	89,  // 229: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	92,  // 230: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	98,  // 231: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	186, // 232: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	187, // 233: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	188, // 234: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	189, // 235: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	190, // 236: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	191, // 237: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	192, // 238: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	193, // 239: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	194, // 240: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	195, // 241: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	196, // 242: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	103, // 243: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	108, // 244: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 245: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	110, // 246: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	197, // 247: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	198, // 248: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	199, // 249: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	200, // 250: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	199, // 251: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	201, // 252: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	202, // 253: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	203, // 254: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	204, // 255: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	204, // 256: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	205, // 257: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	206, // 258: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	207, // 259: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	208, // 260: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	209, // 261: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	210, // 262: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	211, // 263: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	212, // 264: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	213, // 265: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	214, // 266: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	215, // 267: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	112, // 268: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	193, // [193:269] is the sub-list for method output_type
-	117, // [117:193] is the sub-list for method input_type
+	132, // 132: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	131, // 133: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	133, // 134: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	134, // 135: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	135, // 136: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	136, // 137: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	137, // 138: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	63,  // 139: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	67,  // 140: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	28,  // 141: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 142: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 143: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	69,  // 144: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	73,  // 145: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	138, // 146: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	139, // 147: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	140, // 148: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	141, // 149: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	142, // 150: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	74,  // 151: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	77,  // 152: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	79,  // 153: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	83,  // 154: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	88,  // 155: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	91,  // 156: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	97,  // 157: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	143, // 158: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	144, // 159: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	145, // 160: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	146, // 161: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	147, // 162: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	148, // 163: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	149, // 164: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	150, // 165: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	151, // 166: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	152, // 167: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	153, // 168: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	102, // 169: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	107, // 170: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 171: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	109, // 172: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	154, // 173: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	155, // 174: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	156, // 175: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	157, // 176: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	158, // 177: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	159, // 178: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	160, // 179: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	161, // 180: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	162, // 181: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	163, // 182: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	164, // 183: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	165, // 184: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	166, // 185: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	167, // 186: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	168, // 187: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	169, // 188: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	170, // 189: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	171, // 190: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	172, // 191: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	173, // 192: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	174, // 193: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	111, // 194: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 195: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	33,  // 196: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	38,  // 197: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	175, // 198: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	43,  // 199: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	45,  // 200: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	54,  // 201: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	54,  // 202: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	54,  // 203: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	54,  // 204: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	54,  // 205: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	54,  // 206: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	62,  // 207: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	176, // 208: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	177, // 209: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	178, // 210: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	177, // 211: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	179, // 212: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	180, // 213: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	181, // 214: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	181, // 215: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	182, // 216: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	64,  // 217: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	68,  // 218: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	29,  // 219: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 220: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 221: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	70,  // 222: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	81,  // 223: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	183, // 224: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	184, // 225: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	185, // 226: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	186, // 227: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	187, // 228: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	75,  // 229: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	78,  // 230: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	75,  // 231: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	84,  // 232: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	89,  // 233: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	92,  // 234: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	98,  // 235: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	188, // 236: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	189, // 237: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	190, // 238: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	191, // 239: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	192, // 240: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	193, // 241: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	194, // 242: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	195, // 243: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	196, // 244: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	197, // 245: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	198, // 246: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	103, // 247: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	108, // 248: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 249: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	110, // 250: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	199, // 251: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	200, // 252: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	201, // 253: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	202, // 254: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	201, // 255: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	203, // 256: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	204, // 257: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	205, // 258: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	206, // 259: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	206, // 260: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	207, // 261: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	208, // 262: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	209, // 263: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	210, // 264: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	211, // 265: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	212, // 266: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	213, // 267: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	214, // 268: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	215, // 269: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	216, // 270: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	217, // 271: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	112, // 272: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	195, // [195:273] is the sub-list for method output_type
+	117, // [117:195] is the sub-list for method input_type
 	117, // [117:117] is the sub-list for extension type_name
 	117, // [117:117] is the sub-list for extension extendee
 	0,   // [0:117] is the sub-list for field type_name

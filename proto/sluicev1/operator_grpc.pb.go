@@ -34,6 +34,8 @@ const (
 	Operator_JobLogs_FullMethodName          = "/sluice.v1.Operator/JobLogs"
 	Operator_SignalJob_FullMethodName        = "/sluice.v1.Operator/SignalJob"
 	Operator_ExecJob_FullMethodName          = "/sluice.v1.Operator/ExecJob"
+	Operator_ReadJobFiles_FullMethodName     = "/sluice.v1.Operator/ReadJobFiles"
+	Operator_WriteJobFiles_FullMethodName    = "/sluice.v1.Operator/WriteJobFiles"
 	Operator_ApplyService_FullMethodName     = "/sluice.v1.Operator/ApplyService"
 	Operator_ListServices_FullMethodName     = "/sluice.v1.Operator/ListServices"
 	Operator_GetService_FullMethodName       = "/sluice.v1.Operator/GetService"
@@ -130,6 +132,10 @@ type OperatorClient interface {
 	SignalJob(ctx context.Context, in *SignalJobRequest, opts ...grpc.CallOption) (*SignalJobResponse, error)
 	// ExecJob runs a command in the place of a running job. It has no REST form.
 	ExecJob(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error)
+	// ReadJobFiles sends a file or folder of a running or ended job, as a tar archive.
+	ReadJobFiles(ctx context.Context, in *ReadJobFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadJobFilesResponse], error)
+	// WriteJobFiles copies a file or folder into a running job. It has no REST form.
+	WriteJobFiles(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error)
 	// ApplyService adds or changes a service: identical jobs without end, whose number follows demand.
 	ApplyService(ctx context.Context, in *ApplyServiceRequest, opts ...grpc.CallOption) (*ApplyServiceResponse, error)
 	// ListServices lists the services, with their replicas, load and earnings.
@@ -407,6 +413,38 @@ func (c *operatorClient) ExecJob(ctx context.Context, opts ...grpc.CallOption) (
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Operator_ExecJobClient = grpc.BidiStreamingClient[Visit, VisitReply]
+
+func (c *operatorClient) ReadJobFiles(ctx context.Context, in *ReadJobFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadJobFilesResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[2], Operator_ReadJobFiles_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ReadJobFilesRequest, ReadJobFilesResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Operator_ReadJobFilesClient = grpc.ServerStreamingClient[ReadJobFilesResponse]
+
+func (c *operatorClient) WriteJobFiles(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[Visit, VisitReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[3], Operator_WriteJobFiles_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[Visit, VisitReply]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Operator_WriteJobFilesClient = grpc.BidiStreamingClient[Visit, VisitReply]
 
 func (c *operatorClient) ApplyService(ctx context.Context, in *ApplyServiceRequest, opts ...grpc.CallOption) (*ApplyServiceResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -1010,7 +1048,7 @@ func (c *operatorClient) ListLegacy(ctx context.Context, in *ListLegacyRequest, 
 
 func (c *operatorClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[2], Operator_Watch_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Operator_ServiceDesc.Streams[4], Operator_Watch_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -1060,6 +1098,10 @@ type OperatorServer interface {
 	SignalJob(context.Context, *SignalJobRequest) (*SignalJobResponse, error)
 	// ExecJob runs a command in the place of a running job. It has no REST form.
 	ExecJob(grpc.BidiStreamingServer[Visit, VisitReply]) error
+	// ReadJobFiles sends a file or folder of a running or ended job, as a tar archive.
+	ReadJobFiles(*ReadJobFilesRequest, grpc.ServerStreamingServer[ReadJobFilesResponse]) error
+	// WriteJobFiles copies a file or folder into a running job. It has no REST form.
+	WriteJobFiles(grpc.BidiStreamingServer[Visit, VisitReply]) error
 	// ApplyService adds or changes a service: identical jobs without end, whose number follows demand.
 	ApplyService(context.Context, *ApplyServiceRequest) (*ApplyServiceResponse, error)
 	// ListServices lists the services, with their replicas, load and earnings.
@@ -1220,6 +1262,12 @@ func (UnimplementedOperatorServer) SignalJob(context.Context, *SignalJobRequest)
 }
 func (UnimplementedOperatorServer) ExecJob(grpc.BidiStreamingServer[Visit, VisitReply]) error {
 	return status.Error(codes.Unimplemented, "method ExecJob not implemented")
+}
+func (UnimplementedOperatorServer) ReadJobFiles(*ReadJobFilesRequest, grpc.ServerStreamingServer[ReadJobFilesResponse]) error {
+	return status.Error(codes.Unimplemented, "method ReadJobFiles not implemented")
+}
+func (UnimplementedOperatorServer) WriteJobFiles(grpc.BidiStreamingServer[Visit, VisitReply]) error {
+	return status.Error(codes.Unimplemented, "method WriteJobFiles not implemented")
 }
 func (UnimplementedOperatorServer) ApplyService(context.Context, *ApplyServiceRequest) (*ApplyServiceResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ApplyService not implemented")
@@ -1676,6 +1724,24 @@ func _Operator_ExecJob_Handler(srv interface{}, stream grpc.ServerStream) error 
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Operator_ExecJobServer = grpc.BidiStreamingServer[Visit, VisitReply]
+
+func _Operator_ReadJobFiles_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(ReadJobFilesRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(OperatorServer).ReadJobFiles(m, &grpc.GenericServerStream[ReadJobFilesRequest, ReadJobFilesResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Operator_ReadJobFilesServer = grpc.ServerStreamingServer[ReadJobFilesResponse]
+
+func _Operator_WriteJobFiles_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(OperatorServer).WriteJobFiles(&grpc.GenericServerStream[Visit, VisitReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Operator_WriteJobFilesServer = grpc.BidiStreamingServer[Visit, VisitReply]
 
 func _Operator_ApplyService_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ApplyServiceRequest)
@@ -3077,6 +3143,17 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "ExecJob",
 			Handler:       _Operator_ExecJob_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+		{
+			StreamName:    "ReadJobFiles",
+			Handler:       _Operator_ReadJobFiles_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "WriteJobFiles",
+			Handler:       _Operator_WriteJobFiles_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
 		},

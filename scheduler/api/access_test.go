@@ -29,8 +29,8 @@ const (
 // routes says it of every route. One that is not here fails the test.
 var routes = map[string]string{
 	"CancelJob": steers, "HoldJob": steers, "ReleaseJob": steers, "RequeueJob": steers, "UpdateJob": steers, "SignalJob": steers,
-	"JobLogs": reads,
-	"GetJob":  shows, "ListJobs": shows, "ExplainJob": shows,
+	"JobLogs": reads, "ReadJobFiles": reads,
+	"GetJob": shows, "ListJobs": shows, "ExplainJob": shows,
 	"SubmitJob": apart, // whose answer is the caller's own job
 	"GetStatus": apart, "ListNodes": apart, "ListGpus": apart, "TendDevices": apart, "ExplainGpu": apart, "ListPolicies": apart, "PlanPolicy": apart, "ApplyPolicy": apart,
 	"GetTimeline": apart, "GetFleet": apart, "GetFleetPast": apart, "GetMoney": apart, "GetBooks": apart, "ListMonths": apart, "CloseMonth": apart, "ImportPayments": apart, "ListPayments": apart, "ListImports": apart, "UndoImport": apart, "Reprice": apart, "GetBridge": apart, "GetTenantCosts": apart, "ExportBooks": apart, "GetPower": apart, "VerifyLedger": apart, "IssueToken": apart, "ListTokens": apart, "RevokeToken": apart,

@@ -102,6 +102,7 @@ func job(v *state.View, j state.Job) *sluicev1.Job {
 	}
 	for i, a := range j.Attempts {
 		at := m.Attempts[i]
+		at.FilesLost = a.FilesLost
 		if s, ok := a.Acknowledged(); ok {
 			at.Checkpoint = checkpointOf(s, a.Number, nil)
 		}
@@ -167,6 +168,9 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 	spec, whole := o.capacity.resolvePart(v, spec)
 	spec, oneNode := keepOnOneNode(spec)
 	spec.Tenant = ownTenant(ctx, v, spec.Tenant)
+	if err := o.resolveSeed(ctx, &spec); err != nil {
+		return nil, placed(file, req.GetDocument(), err)
+	}
 	change := admission.Change{Spec: spec, Text: req.GetDocument()}
 	if array != nil { // Each of its jobs is shown as one that was submitted by itself.
 		change.Tasks, change.Text = len(array.Indices), ""

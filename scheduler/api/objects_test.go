@@ -48,6 +48,7 @@ const (
 // goes what the request needs beside the job.
 var onJobs = map[string]string{
 	"CancelJob": "", "HoldJob": "", "ReleaseJob": "", "RequeueJob": "", "JobLogs": "", "UpdateJob": `"name":"x"`, "SignalJob": `"signal":"USR1"`, "ExecJob": "",
+	"ReadJobFiles": "", "WriteJobFiles": "",
 }
 
 // deeds has every other method of the service.
@@ -153,6 +154,9 @@ func deedsOf(method string) []deed {
 		request := fmt.Sprintf(`{"id":"%d",%s}`, i+1, more)
 		if method == "ExecJob" {
 			request = fmt.Sprintf(`{"command":{"id":"%d","argv":["x"]}}`, i+1)
+		}
+		if method == "WriteJobFiles" {
+			request = fmt.Sprintf(`{"files":{"id":"%d"}}`, i+1)
 		}
 		out = append(out, deed{object: fmt.Sprintf("job %d", i+1), request: strings.Replace(request, ",}", "}", 1), may: may})
 	}

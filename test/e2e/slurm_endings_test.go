@@ -176,20 +176,14 @@ until [ $(grep -c 'stub ray' ray.out) = 2 ]; do sleep 0.1; done
 		}
 	})
 	s.h.step(t, "a port of a job is opened here", func(t *testing.T) {
-		inJob, err := net.Listen("tcp", "127.0.0.1:0") // the job shares this machine's network
+		self, err := os.Executable()
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer inJob.Close()
-		go func() {
-			if conn, err := inJob.Accept(); err == nil {
-				io.Copy(conn, conn)
-				conn.Close()
-			}
-		}()
-		id := s.sbatch("-G1", "-o", "/dev/null", "--wrap", "sleep 500")
+		id := s.sbatch("-G1", "-o", "/dev/null", "--wrap", echoVariable+"=port "+self+"; sleep 500")
 		s.running(id, 20*time.Second)
-		p := s.h.start("forward", s.cli().env, "job", "forward", id, fmt.Sprint("0:", inJob.Addr().(*net.TCPAddr).Port))
+		s.writes("port", "\n")
+		p := s.h.start("forward", s.cli().env, "job", "forward", id, "0:"+strings.TrimSpace(s.read("port")))
 		poll(t, 20*time.Second, "it listens", func() (bool, string) { return strings.Contains(p.log(), " leads to "), p.log() })
 		through := func(text string) string {
 			conn, err := net.Dial("tcp", strings.Fields(p.log())[0])
@@ -204,7 +198,6 @@ until [ $(grep -c 'stub ray' ray.out) = 2 ]; do sleep 0.1; done
 		if text := strings.Repeat("notebook\x00\n", 50_000); through(text) != text {
 			t.Errorf("what came back differs: %s", p.log())
 		}
-		inJob.Close()
 		through("")
 		poll(t, 20*time.Second, "a closed port is told", func() (bool, string) { return strings.Contains(p.log(), "nothing in the job listens"), p.log() })
 		s.does("scancel", id)

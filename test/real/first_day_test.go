@@ -8,14 +8,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/sluice-project/sluice/agent/runner/oci/ocitest"
 )
 
 // A tenant's member does the first errands from a laptop, while the cluster mines.
 func TestFirstDay(t *testing.T) {
 	torch := filepath.Dir(environment(t, "torch"))
-	if !onOwnMachine(t, "busybox-static", "crun", "iproute2") {
+	if !onOwnMachine(t, "busybox-static", "crun", "iproute2", "openssh-client", "openssh-server") {
 		return
 	}
 	c := bootCluster(newHome(t), torch)
@@ -25,7 +23,7 @@ func TestFirstDay(t *testing.T) {
 	c.followPage("start/first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time",
 		" GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled")
 	c.followPage("start/running-a-folder.md", "attempt 1 has 1 GPU and these files: train.sh\n")
-	c.runInImage()
+	c.trainAndFetch()
 	c.callService()
 	c.drainUnderJobs()
 
@@ -72,19 +70,6 @@ func (c *installedCluster) followPage(page string, wants ...string) {
 		script.Write(block[1])
 	}
 	c.onLaptop(script.String(), wants...)
-}
-
-// runInImage runs a folder in a container, whose image the nodes import without a registry.
-func (c *installedCluster) runInImage() {
-	c.server.run("cp", "-r", ocitest.Machine(c.server.t), "/srv/image")
-	var digest string
-	for _, node := range c.nodes {
-		digest = node.types("sluice agent image import /srv/image")
-	}
-	c.onLaptop(`mkdir contained
-cd contained
-echo 'echo weights >model; [ -e /usr/bin/apt ] || echo "the container has" *' >train.sh
-sluice run --image registry.example/llm@`+digest+` -- sh train.sh`, "the container has model train.sh")
 }
 
 // callService fetches a file from the endpoint that Sluice lists for a replica.

@@ -2,7 +2,9 @@ package training
 
 import (
 	"maps"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/checkpoint"
@@ -20,6 +22,8 @@ type Point struct {
 	Saved bool
 	Step  int64
 	Path  string
+	// Common is the directory of the node's paths, if it has reported several without numbering them.
+	Common string
 }
 
 // Required returns the checkpoint that a node has to resume from, or nil if it may choose. A job on one
@@ -170,8 +174,22 @@ func (m Markers) point(dir string, step int64, rank int) Point {
 		k, ok := m[r].At(step)
 		if _, saved := m[r]; saved && ok && (k.Path != "" || k.Parts == 0) {
 			p.Path = k.Path
+			if k.Parts == 0 && len(k.More) > 0 {
+				p.Common = commonDir(k.Paths())
+			}
 			break
 		}
 	}
 	return p
+}
+
+// commonDir returns the nearest directory above all of some relative paths.
+func commonDir(paths []string) string {
+	dir := path.Dir(path.Clean(paths[0]))
+	for _, p := range paths {
+		for dir != "." && dir != "/" && !strings.HasPrefix(path.Clean(p), dir+"/") {
+			dir = path.Dir(dir)
+		}
+	}
+	return dir
 }

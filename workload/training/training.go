@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -128,6 +129,9 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 		delete(env, "LOCAL_RANK")
 		delete(env, "LOCAL_WORLD_SIZE")
 	}
+	if order.NoRanks && len(nodes) == 1 {
+		dropRanks(env, spec.Run.Env)
+	}
 	torchrun := Torchrun{Nodes: len(nodes), NodeRank: rank, GPUs: len(uuids), MasterAddr: order.Master, MasterPort: env["MASTER_PORT"]}
 	if spec.Run.Script != "" {
 		torchrun.Nodes = 1 // The script runs on one node, and its keeper tells each step the rest.
@@ -158,7 +162,9 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 		if from.Saved {
 			env["SLUICE_RESUME_STEP"] = strconv.FormatInt(from.Step, 10)
 		}
-		if from.Path != "" {
+		if from.Common != "" && len(uuids) > 1 { // All processes share the variable, and none may load another's file.
+			env["SLUICE_RESUME_PATH"] = path.Join(p.ResumeDir, from.Common)
+		} else if from.Path != "" {
 			env["SLUICE_RESUME_PATH"] = p.ResumeDir + "/" + from.Path
 		}
 	}
@@ -175,11 +181,22 @@ func Build(order workload.TrainOrder, local Local) (Process, error) {
 	for _, arg := range spec.Run.Command {
 		p.Argv = append(p.Argv, expand(arg, job))
 	}
+	p.Argv = withSetup(expand(spec.Run.Setup, job), p.Argv)
 	for k, v := range env {
 		p.Env = append(p.Env, k+"="+v)
 	}
 	slices.Sort(p.Env)
 	return p, nil
+}
+
+// dropRanks removes the variables of a launcher's worker, except those that the job has set.
+func dropRanks(env, asked map[string]string) {
+	for _, name := range []string{"RANK", "WORLD_SIZE", "LOCAL_RANK", "LOCAL_WORLD_SIZE"} {
+		delete(env, name)
+		if value, set := asked[name]; set {
+			env[name] = value
+		}
+	}
 }
 
 // DefaultCheckpointDir serves a batch script that names no directory. It lies on each node's own disk.

@@ -60,7 +60,11 @@ func execCommand(dir string) error {
 		return execInContainer(dir, spec, c)
 	}
 	// Without an exec the other threads keep their rights: the job must not trace this one.
+	var families []int
 	if forwards {
+		if families, err = familiesFor(port); err != nil {
+			return err
+		}
 		if err := unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0); err != nil {
 			return fmt.Errorf("not dumpable: %w", err)
 		}
@@ -73,7 +77,7 @@ func execCommand(dir string) error {
 		return err
 	}
 	if forwards {
-		return forward(port)
+		return forward(port, families)
 	}
 	where := c.Dir
 	if where == "" {

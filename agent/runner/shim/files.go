@@ -82,6 +82,9 @@ type Spec struct {
 	Sweep time.Duration `json:"sweep,omitempty"`
 	// Tenant owns the run. It is empty for a miner.
 	Tenant string `json:"tenant,omitempty"`
+	// Folder and Cache are the agent's directories with the job's lasting files and its tenant's cache.
+	Folder string `json:"folder,omitempty"`
+	Cache  string `json:"cache,omitempty"`
 	// Meta is the agent's own note about the run, opaque here.
 	Meta json.RawMessage `json:"meta,omitempty"`
 }

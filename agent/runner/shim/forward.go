@@ -3,6 +3,7 @@
 package shim
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -12,12 +13,10 @@ import (
 
 // forward copies between the standard files and a port until the job closes the connection. It
 // returns only where it cannot connect.
-func forward(port int) error {
-	fd, err := connect(unix.AF_INET, &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}})
+func forward(port int, families []int) error {
+	fd, err := connectLocalhost(port, families)
 	if err != nil {
-		if fd, _ = connect(unix.AF_INET6, &unix.SockaddrInet6{Port: port, Addr: [16]byte{15: 1}}); fd < 0 {
-			return fmt.Errorf("nothing in the job listens on port %d of localhost: %w", port, err)
-		}
+		return fmt.Errorf("nothing in the job listens on port %d of localhost: %w", port, err)
 	}
 	unix.Close(guardAnswerFD) // An exec would close it too.
 	conn := os.NewFile(uintptr(fd), "port")
@@ -41,4 +40,20 @@ func connect(family int, to unix.Sockaddr) (int, error) {
 		return -1, err
 	}
 	return fd, nil
+}
+
+// connectLocalhost tries the families in turn, and returns the first one's error if all fail.
+func connectLocalhost(port int, families []int) (fd int, first error) {
+	addresses := map[int]unix.Sockaddr{
+		unix.AF_INET:  &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}},
+		unix.AF_INET6: &unix.SockaddrInet6{Port: port, Addr: [16]byte{15: 1}},
+	}
+	for _, family := range families {
+		fd, err := connect(family, addresses[family])
+		if err == nil {
+			return fd, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return -1, first
 }

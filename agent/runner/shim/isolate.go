@@ -27,6 +27,8 @@ type Isolation struct {
 	Private []string `json:"private,omitempty"`
 	Keep    []string `json:"keep,omitempty"`
 	Mask    []string `json:"mask,omitempty"` // device nodes that cannot be opened
+	// Binds are paths of the agent's choice that the workload sees at other paths.
+	Binds []workload.Mount `json:"binds,omitempty"`
 	// Front are programs in whose place this one is seen.
 	Front []string `json:"front,omitempty"`
 	Root  *Overlay `json:"root,omitempty"` // of the container that an OCI runtime starts

@@ -28,6 +28,11 @@ func arrangeMounts(i *Isolation, reach Reach, scratch string, uid, gid int) erro
 	// may lie below what is hidden.
 	kept := keep(i, reach)
 	defer kept.close()
+	binds, err := openBinds(i.Binds)
+	defer binds.close()
+	if err != nil {
+		return err
+	}
 	covers, err := prepare(i, scratch, uid, gid)
 	defer covers.close()
 	if err != nil {
@@ -52,6 +57,9 @@ func arrangeMounts(i *Isolation, reach Reach, scratch string, uid, gid int) erro
 				}
 			}
 		}
+	}
+	if err := showBinds(binds); err != nil {
+		return err
 	}
 	if i.Root != nil {
 		if err := i.Root.mount(); err != nil {

@@ -58,7 +58,7 @@ func vocabularies() map[string]vocabulary {
 		"secret NAME": fetched(secretNames), "secret delete NAME": hinted(secretNames), "token KIND": oneOf("person node server list revoke"),
 		"NAME|ID": hinted(tokenNames), "policy ID": fetched(proposalIDs), "target set NAME": fetched(documentNames(config.KindTarget)),
 		"FILE": file, "FILE.ics": file, "LAYOUT": file, "ADDRESS|RANGE|FILE": file, "FILE|NAME": {fetch: documentNames(config.KindFeed), files: true},
-		"COMMAND": file, "ARGUMENT": file, "cluster snapshot list PLACE": file,
+		"COMMAND": file, "ARGUMENT": file, "SOURCE": file, "DESTINATION": file, "cluster snapshot list PLACE": file,
 
 		"--site": fetched(placeNames("site")), "report reprice --site": hinted(placeNames("site")), "--hall": fetched(placeNames("hall")),
 		"--rack": fetched(placeNames("rack")), "--model": fetched(placeNames("model")), "--node": nodes,

@@ -89,7 +89,7 @@ func Command(a *command.App) *cobra.Command {
 		}),
 	}
 	return a.WithClientFlags(command.Noun("job", "Submit, watch and cancel jobs", submitCommand(a), ls, show, logsCommand(a), waitCommand(a), cancelCommand(a),
-		updateCommand(a), holdCommand(a), releaseCommand(a), requeueCommand(a), execCommand(a), forwardCommand(a), signalCommand(a)))
+		updateCommand(a), holdCommand(a), releaseCommand(a), requeueCommand(a), execCommand(a), copyCommand(a), forwardCommand(a), signalCommand(a)))
 }
 
 func jobList(a *command.App, currency *string) output.List[*sluicev1.Job] {
@@ -189,6 +189,9 @@ func showJob(a *command.App, j *sluicev1.Job, sweep []*sluicev1.Job) {
 			text += "  lost " + describeLostWork(lost)
 		}
 		l.Add("attempt", "%s", text)
+		if why := at.GetFilesLost(); why != "" {
+			l.Add("files", "attempt %d lost the job's files: %s", at.GetNumber(), why)
+		}
 	}
 	l.Print()
 	if j.GetSpecYaml() != "" {

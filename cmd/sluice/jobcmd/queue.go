@@ -90,6 +90,9 @@ func requeueJob(ctx context.Context, a *command.App, c *client.Client, id string
 func addCheckpointLines(a *command.App, l *output.Lines, j *sluicev1.Job) {
 	if c := j.GetCheckpoint(); c != nil {
 		text := fmt.Sprintf("step %d of attempt %d, acknowledged %s", c.GetStep(), c.GetAttempt(), a.Time(c.GetAtMs()))
+		if c.GetAttempt() == 0 {
+			text = fmt.Sprintf("step %d of the job in checkpoint.from", c.GetStep())
+		}
 		if c.GetBytes() > 0 {
 			text += ", " + workload.FormatBytes(c.GetBytes())
 		}

@@ -53,8 +53,8 @@ type jobReporter struct {
 
 // reportedState is what the user has been told about one job.
 type reportedState struct {
-	started, ended int32  // These are numbers of attempts.
-	waitsFor       string // This is a reason's code. Its figures change too often to be news.
+	started, ended, lostFiles int32  // These are numbers of attempts.
+	waitsFor                  string // This is a reason's code. Its figures change too often to be news.
 }
 
 func newJobReporter(a *command.App, log *cli.JobOutput) *jobReporter {
@@ -75,11 +75,13 @@ func (r *jobReporter) report(j *sluicev1.Job, next int32) {
 				state.started, state.waitsFor = at.GetNumber(), ""
 				r.print(describeStart(j, at), false)
 			}
+			r.reportLostFiles(j, at, state)
 			return
 		case at.GetNumber() >= next && at.GetEndedMs() != 0, at.GetNumber() < next && at.GetEndedMs() == 0:
 			return // The next call sees this attempt after its log and its end.
 		case at.GetEndedMs() != 0 && state.ended < at.GetNumber():
 			state.ended = at.GetNumber()
+			r.reportLostFiles(j, at, state)
 			if !final || i < len(j.GetAttempts())-1 { // The caller reports the job's end.
 				r.print(describeStop(j, at), false)
 			}
@@ -87,6 +89,13 @@ func (r *jobReporter) report(j *sluicev1.Job, next int32) {
 	}
 	if !final {
 		r.reportWait(j, state)
+	}
+}
+
+func (r *jobReporter) reportLostFiles(j *sluicev1.Job, at *sluicev1.Attempt, state *reportedState) {
+	if why := at.GetFilesLost(); why != "" && state.lostFiles < at.GetNumber() {
+		state.lostFiles = at.GetNumber()
+		r.print(fmt.Sprintf("Job %s has lost its files: %s.", jobRef(j), why), false)
 	}
 }
 

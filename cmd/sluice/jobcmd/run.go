@@ -36,6 +36,7 @@ type runOptions struct {
 	name, tenant, bid, time, grace, image, checkpointDir, array string
 	env, secrets, models, mounts, include                       []string
 	detach, dryRun, print                                       bool
+	setup, from                                                 string
 	// choosesNodes is set unless the user has said how the GPUs are spread.
 	choosesNodes bool
 }
@@ -47,7 +48,7 @@ func RunCommand(a *command.App) *cobra.Command {
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a command from this folder as a job, and follow its log",
 		Long: "Take a snapshot of this folder, run the command in it as a job, and follow its log.\n" +
-			"Every attempt runs that snapshot. It leaves out what .gitignore lists, and holds at\n" +
+			"The job keeps its copy over stops. A snapshot leaves out what .gitignore lists, and holds at\n" +
 			fmt.Sprintf("most %s in %d files. On Linux, a job without --image gets your PATH.\n\n", display.Bytes(code.MaxBytes), code.MaxFiles) +
 			"The job stays on one node if a node has enough GPUs.\n" +
 			"The command exits with the job's exit code. After Ctrl-C the job goes on.",
@@ -74,6 +75,8 @@ func RunCommand(a *command.App) *cobra.Command {
 	flags.StringVar(&o.time, "time", "", "limit on the total run time, such as 8h")
 	flags.StringVar(&o.grace, "grace", "", "time to save before a stop, such as 2m")
 	flags.StringVar(&o.checkpointDir, "checkpoint-dir", training.DefaultCheckpointDir, "directory for checkpoints; a relative one lies on each node")
+	flags.StringVar(&o.from, "from", "", "an earlier job, whose newest checkpoint this job begins with")
+	flags.StringVar(&o.setup, "setup", "", `shell command to run first at each start, such as "pip install -r requirements.txt"`)
 	flags.StringVar(&o.image, "image", "", "container image to run in")
 	flags.StringArrayVar(&o.mounts, "mount", nil, "a node's path in the container: /data, /data:/set or /data:/set:ro")
 	flags.StringArrayVar(&o.include, "include", nil, "file, folder or pattern to add to the snapshot although git ignores it")
@@ -203,6 +206,7 @@ func followArray(ctx context.Context, a *command.App, c *client.Client, id strin
 	if err != nil {
 		return err
 	}
+	fmt.Fprintf(a.Err, "copy a job's files: sluice job cp %s: job-%[1]s\n", jobRef(sweep[0]))
 	return reportOutcome(ctx, a, c, sweep)
 }
 
@@ -220,6 +224,9 @@ func followJob(ctx context.Context, a *command.App, c *client.Client, id string)
 		return err
 	}
 	fmt.Fprintf(a.Err, "job %s %s, exit code %d; sluice job show %[1]s\n", id, job.GetPhase(), job.GetExitCode())
+	if job.GetStartedMs() != 0 {
+		fmt.Fprintf(a.Err, "copy its files: sluice job cp %s: job-%[1]s\n", id)
+	}
 	if exit := cli.JobExitCode(job); exit != 0 {
 		fmt.Fprintln(a.Err, cli.Clean(output.DescribeReason(job.GetReason())))
 		return &cli.Exit{Code: exit}
@@ -251,7 +258,7 @@ func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []
 		"tenant":     o.tenant,
 		"gang":       dropEmptyValues(map[string]any{"gpus": o.gpus, "perNode": o.perNode, "models": o.models}),
 		"run":        dropEmptyValues(map[string]any{"command": argv[:1], "image": o.image, "mounts": o.mounts}),
-		"checkpoint": dropEmptyValues(map[string]any{"dir": o.checkpointDir, "grace": o.grace}),
+		"checkpoint": dropEmptyValues(map[string]any{"dir": o.checkpointDir, "grace": o.grace, "from": o.from}),
 		"value":      dropEmptyValues(map[string]any{"bid": o.bid}),
 		"limits":     dropEmptyValues(map[string]any{"time": o.time, "attempts": o.attempts}),
 	})
@@ -269,6 +276,7 @@ func (o runOptions) buildSpec(getenv func(string) string, folder string, argv []
 	spec, _, err = config.ParseJobs(runDocumentName, document)
 	spec.Group = nil // The array's line has its limit.
 	spec.Run.Command, spec.Run.Env, spec.Run.Secrets = argv, env, o.secrets
+	spec.Run.Setup = o.setup
 	return spec, array, attributeErrorToFlag(err)
 }
 
@@ -307,6 +315,7 @@ var flagByDocumentKey = map[string]string{
 	"checkpoint.dir": "--checkpoint-dir", "checkpoint.grace": "--grace", "value.bid": "--bid", "limits.time": "--time",
 	"gang.models": "--model", "run.mounts": "--mount", "limits.attempts": "--attempts", "array": "--array", "array.indices": "--array",
 	"array.parallel": "--array", "value.priority": "--priority", "value.deadline": "--deadline",
+	"run.setup": "--setup", "checkpoint.from": "--from",
 }
 
 // dropEmptyValues deletes the entries whose value is zero, as it is for an unset flag, and returns the map.

@@ -74,6 +74,13 @@ func (g *Progress) Advance(total int64) {
 	g.done, g.total = min(g.done+1, total), total
 }
 
+// Set says how much of a total is done, and adds a bar to the line.
+func (g *Progress) Set(done, total int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.done, g.total = min(done, total), total
+}
+
 // Stop erases the line.
 func (g *Progress) Stop() { g.stop() }
 

@@ -33,6 +33,7 @@ var callSummaries = map[string]string{
 	"GetJob":           "One job, with its attempts.",
 	"CancelJob":        "Cancels a job. A running job gets SIGTERM and its grace period.",
 	"JobLogs":          "A job's output, as one JSON object a line. The last line has `end`; if the stream ends without it, resume from an offset.",
+	"ReadJobFiles":     "A file or folder of a job as a tar archive, in one JSON object a line. The last line has the archive's `sha256`.",
 	"ReleaseJob":       "Lets a held job start.",
 	"VerifyLedger":     "Recomputes the accounts from the history and compares them.",
 	"GetMoney":         "The fleet's income and costs in each hour.",

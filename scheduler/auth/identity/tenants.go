@@ -12,7 +12,7 @@ import (
 // tenantMethods are the only methods open to a caller who is confined to tenants. A new method is
 // closed to them until it is listed here, and package api cuts its answer down.
 var tenantMethods = []string{
-	"SubmitJob", "ListJobs", "GetJob", "CancelJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "SignalJob", "ExecJob", "JobLogs", "ExplainJob",
+	"SubmitJob", "ListJobs", "GetJob", "CancelJob", "HoldJob", "ReleaseJob", "RequeueJob", "UpdateJob", "SignalJob", "ExecJob", "JobLogs", "ReadJobFiles", "WriteJobFiles", "ExplainJob",
 	"ApplyService", "ListServices", "GetService", "DeleteService", "ListEndpoints",
 	"SetSecret", "ListSecrets", "DeleteSecret", "UploadCode",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",

@@ -35,6 +35,8 @@ func endingAttempts(v *state.View, node state.Node) []workload.AttemptID {
 func course(v *state.View, j state.Job, a state.Attempt, rank int) workload.Course {
 	c := workload.Course{Resume: j.Resume(), Saved: j.Saved(), Freed: a.Freed[rank], Started: a.Up[rank], Suspended: a.Suspended != 0, Paused: time.Duration(a.Paused) * time.Millisecond}
 	c.Legacy = legacyOnNodes(v, j.Spec)
+	c.Folder, c.FolderFrom = j.Folder, j.FolderNodes
+	c.NoRanks = j.Spec.Run.Code != "" && j.Spec.Gang.Elastic == nil && v.BeganWith(state.FeatureJobFiles)
 	c.Retention = v.Policy.Cluster().KeepCheckpoints
 	if c.Retention == 0 && v.BeganWith(state.FeatureRetention) { // An upgrade must not begin to delete what its users expect to stay.
 		c.Retention = workload.CheckpointRetention

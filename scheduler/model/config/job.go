@@ -63,8 +63,9 @@ type jobRun struct {
 	Image     string             `doc:"image,word,the node itself,the container image; submit resolves a tag to its digest"`
 	Mounts    []string           `doc:"mounts,word,none,the node's paths in the container: /data, /data:/set or /data:/set:ro"`
 	Isolation workload.Profile   `doc:"isolation,enum:open|sealed|strict|training,the tenant's,an isolation profile, stricter than the tenant's"`
-	Workdir   string             `doc:"workdir,path,a new directory,the working directory"`
-	Code      string             `doc:"code,word,none,the digest of a snapshot from sluice run; each attempt works in a new copy of it"`
+	Workdir   string             `doc:"workdir,path,the job's own folder,the working directory"`
+	Code      string             `doc:"code,word,none,the digest of a snapshot from sluice run, with which the job's folder begins"`
+	Setup     string             `doc:"setup,command,none,a shell command that runs before the command at each start, such as pip install -r requirements.txt"`
 	Env       map[string]string  `doc:"env,command,none,environment variables"`
 	User      string             `doc:"user,word,the tenant's own account,a user that the Tenant lists"`
 	CPUs      workload.HostShare `doc:"cpus,processors,no limit,the processor limit on each node"`
@@ -81,6 +82,7 @@ type jobCheckpoint struct {
 	Every  time.Duration `doc:"every,span,not known,the interval of periodic saves, for estimating a stop's loss"`
 	Dir    string        `doc:"dir,nodePath,none,the directory for checkpoints; {job} is the id; a relative path lies in each node's own data directory"`
 	Keep   int           `doc:"keep,int,all for 7 days,the number of earlier attempts whose checkpoints stay"`
+	From   string        `doc:"from,word,none,the name or id of an earlier job, whose newest checkpoint this job begins with"`
 }
 
 type jobValue struct {
@@ -250,9 +252,9 @@ func (d jobDoc) spec() workload.Spec {
 		s.Gang.Elastic = &workload.Elastic{Min: e.Min, Max: e.Max, Step: max(e.Step, 1)}
 	}
 	s.Run = workload.Run{Command: d.Run.Command, Image: d.Run.Image, Mounts: d.Run.Mounts, Isolation: d.Run.Isolation, Workdir: d.Run.Workdir, Env: d.Run.Env, User: d.Run.User, CPUs: d.Run.CPUs, Memory: d.Run.Memory, Script: d.Run.Script,
-		Code: d.Run.Code, Secrets: d.Run.Secrets, SecretFiles: d.Run.SecretFiles}
+		Code: d.Run.Code, Setup: d.Run.Setup, Secrets: d.Run.Secrets, SecretFiles: d.Run.SecretFiles}
 	if c := d.Checkpoint; c != nil {
-		s.Checkpoint = workload.Checkpoint{Signal: c.Signal, Grace: c.Grace, Every: c.Every, Dir: c.Dir, Keep: c.Keep}
+		s.Checkpoint = workload.Checkpoint{Signal: c.Signal, Grace: c.Grace, Every: c.Every, Dir: c.Dir, Keep: c.Keep, From: c.From}
 	}
 	if v := d.Value; v != nil {
 		s.Value = workload.Value{Bid: workload.Rate(v.Bid.Micro), Currency: v.Bid.Currency, Deadline: v.Deadline, Priority: workload.Priority(v.Priority), Flex: v.Flex}

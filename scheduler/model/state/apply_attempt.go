@@ -304,6 +304,7 @@ func (s *State) finish(id workload.JobID, phase workload.AttemptPhase, why workl
 	s.release(id, a, workload.Why(workload.CodeFreed, workload.FigJobName.Of(id.String())))
 	j := s.Jobs.At(id)
 	j.CheckpointNodes = s.checkpointNodesAfter(j, a)
+	j.FolderNodes = j.folderNodesAfter(a)
 	concluded := false
 	if !j.Phase.Final() {
 		s.concludeJob(&j, a)

@@ -40,12 +40,17 @@ func (s *State) applySubmit(c JobSubmitted, actor string) Result {
 		after = afterEndOf(after, elder.ID)
 	}
 	spec.After = after
+	seed, origin, err := s.SeedOf(spec)
+	if err != nil {
+		return refuse(err)
+	}
 	added := SubmissionBytes(spec, c.YAML, len(c.Indices))
 	if err := s.CheckDocuments(spec.Tenant, added, c.MaxDocuments); err != nil {
 		return refuse(err)
 	}
 	job := Job{ID: s.NextJob, Document: s.newDocument(spec, c.YAML, c.MaxDocuments), YAML: TextOf(c.YAML), Key: c.Key, Actor: actor, Phase: workload.Queued,
 		Reason: workload.Why(workload.CodeNew), Submitted: s.At, NotBefore: spec.NotBefore, Reserved: reserved, Waived: c.Waived}
+	job.Folder, job.Seed, job.Origin = s.keepsFolder(spec), seed, origin
 	job.setSpec(spec)
 	if len(c.Indices) == 0 {
 		s.queue(job)

@@ -321,6 +321,7 @@ func (s *State) applyTrainingEvent(e WorkloadEvent) {
 	switch e.Kind {
 	case EventStarted:
 		s.startedOn(e.Job, e.Attempt, node, e.Pid)
+		s.noteLostFiles(e)
 	case EventStopped, EventExited:
 		if a.Phase != workload.Reserved { // nothing of it can have run
 			s.endedOn(e.Job, e.Attempt, node, ending{code: e.Code, saved: e.Saved, lost: e.Kind == EventStopped || e.Cause == causeReboot, cause: e.Cause, note: e.Note, told: e.Told, used: e.Used, savedNothing: e.SavedNothing})

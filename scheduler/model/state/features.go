@@ -93,4 +93,5 @@ const (
 	FeatureTrimmedLoads      Feature = Version13 // A load profile drops the years that no bill needs.
 	FeatureHealingServices   Feature = Version13 // A service keeps its last good revision, and the log holds each replica's standing.
 	FeaturePublicStartTimes  Feature = Version13 // A device's reason keeps the time from which a cap holds.
+	FeatureJobFiles          Feature = Version13 // A job keeps its folder, has a set-up command, and may begin with another's checkpoint.
 )

@@ -234,6 +234,11 @@ type Job struct {
 	ExitCode  int              `json:"exit_code,omitempty"`
 	// CheckpointNodes are the nodes that may hold its checkpoints.
 	CheckpointNodes []workload.NodeID `json:"checkpoint_nodes,omitempty"`
+	// Folder says that the job keeps its files over its attempts. FolderNodes have them, by node rank.
+	Folder      bool              `json:"folder,omitempty"`
+	FolderNodes []workload.NodeID `json:"folder_nodes,omitempty"`
+	// Seed says where the checkpoint of checkpoint.from lies. Origin describes it, as attempt 0.
+	Seed *Seed `json:"seed,omitempty"`
 	// Origin is the newest attempt with a complete checkpoint among those that Attempts has dropped.
 	Origin *Attempt `json:"origin,omitempty"`
 	// Gone lists the newest epochs whose checkpoints were given up as missing.
@@ -302,6 +307,8 @@ type Attempt struct {
 	Lost *Lost `json:"lost,omitempty"`
 	// Used is what its parts that have ended used together; nil = nobody counted.
 	Used *workload.Usage `json:"used,omitempty"`
+	// FilesLost says why the attempt began without the job's earlier files.
+	FilesLost string `json:"files_lost,omitempty"`
 	// Outcome says how its nodes have ended.
 	Outcome StopOutcome `json:"outcome,omitzero"`
 	// Readiness is set for the attempt of a replica.

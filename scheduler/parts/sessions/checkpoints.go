@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-project/sluice/workload/training"
 )
 
-// ReadCheckpoint relays a checkpoint between two nodes, which accept no calls themselves. The server
+// ReadCheckpoint relays a checkpoint or a job's folder between two nodes, which accept no calls themselves. The server
 // keeps nothing of it.
 func (a Agents) ReadCheckpoint(req *sluicev1.CheckpointRead, stream sluicev1.AgentService_ReadCheckpointServer) error {
 	return wire.ToStatus(a.s.relayCheckpoint(req, stream))
@@ -23,28 +23,38 @@ func (s *Service) relayCheckpoint(req *sluicev1.CheckpointRead, stream sluicev1.
 	if err := identity.MaySpeakFor(identity.CallerFrom(ctx), identity.Agent, req.GetReader()); err != nil {
 		return err
 	}
-	read, err := checkpointRead(s.group.View(), req)
+	node, visit, err := s.holderVisit(req)
 	if err != nil {
 		return err
 	}
-	holder, hangUp, err := s.Visit(ctx, workload.NodeID(read.Holder))
+	holder, hangUp, err := s.Visit(ctx, workload.NodeID(node))
 	if err != nil {
 		return err
 	}
 	defer hangUp()
 	defer context.AfterFunc(ctx, hangUp)()
-	if err := holder.Send(&sluicev1.Visit{Body: &sluicev1.Visit_Checkpoint{Checkpoint: read}}); err != nil {
+	if err := holder.Send(visit); err != nil {
 		return err
 	}
 	for {
 		reply, err := holder.Recv()
 		if err != nil {
-			return workload.Errorf(workload.Unavailable, "node %s broke off", read.Holder)
+			return workload.Errorf(workload.Unavailable, "node %s broke off", node)
 		}
 		if err := stream.Send(reply); err != nil || reply.GetEnd() != nil {
 			return err
 		}
 	}
+}
+
+// holderVisit returns the node that has what another node asks for, and the request to it.
+func (s *Service) holderVisit(req *sluicev1.CheckpointRead) (string, *sluicev1.Visit, error) {
+	if req.GetFolder() {
+		files, err := folderRead(s.group.View(), req, s.hub.silence)
+		return files.GetNode(), &sluicev1.Visit{Body: &sluicev1.Visit_Files{Files: files}}, err
+	}
+	read, err := checkpointRead(s.group.View(), req)
+	return read.GetHolder(), &sluicev1.Visit{Body: &sluicev1.Visit_Checkpoint{Checkpoint: read}}, err
 }
 
 // checkpointRead completes a node's request from the job. A node may read only the checkpoint that its
@@ -61,8 +71,9 @@ func checkpointRead(v *state.View, req *sluicev1.CheckpointRead) (*sluicev1.Chec
 	if !v.Nodes.Has(holder) {
 		return nil, workload.Errorf(workload.NotFound, "node %s has left the cluster", holder)
 	}
-	read := &sluicev1.CheckpointRead{Job: req.GetJob(), Attempt: req.GetAttempt(), Reader: req.GetReader(), Holder: req.GetHolder(), Paths: req.GetPaths(), Skip: req.GetSkip(),
-		Epoch: uint64(from.Epoch), Dir: training.CheckpointDir(workload.TrainOrder{Job: j.ID, Spec: j.Spec}), Tenant: string(j.Spec.Default().Tenant)}
+	place := j.CheckpointPlace(from.Epoch)
+	read := &sluicev1.CheckpointRead{Job: uint64(place.Job), Attempt: req.GetAttempt(), Reader: req.GetReader(), Holder: req.GetHolder(), Paths: req.GetPaths(), Skip: req.GetSkip(),
+		Epoch: uint64(from.Epoch), Dir: place.Dir, Tenant: string(j.Spec.Default().Tenant)}
 	if u, ok := v.Policy.Tenant(j.Spec.Tenant).User(j.Spec.Run.User); ok {
 		read.Account, read.Root = u.Account, u.Root
 	}

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -30,6 +31,33 @@ func TestANodeReadsOnlyTheCheckpointOfItsOwnAttempt(t *testing.T) {
 	} {
 		if _, err := checkpointRead(s, req); workload.KindOf(err) != workload.Denied {
 			t.Errorf("%v: got %v, want it denied", req, err)
+		}
+	}
+}
+
+func TestANodeReadsOnlyTheFolderOfItsOwnRank(t *testing.T) {
+	s := state.New()
+	s.Nodes.Put("n1", state.Node{ID: "n1"})
+	s.Nodes.Put("n2", state.Node{ID: "n2", Silent: true})
+	s.Jobs.Put(7, state.Job{ID: 7, Folder: true, FolderNodes: []workload.NodeID{"n1", "n2"},
+		Attempts: []state.Attempt{{Number: 2, Phase: workload.Reserved, Devices: []workload.DeviceID{"n3/0", "n4/0", "n5/0"}}}})
+	for _, tt := range []struct {
+		reader  string
+		attempt int32
+		silent  time.Duration
+		want    string
+	}{
+		{"n3", 2, 0, "n1"}, {"n4", 2, time.Second, "n2"}, {"n5", 2, 0, "n1"},
+		{"n4", 2, time.Hour, workload.NotFound.String()}, {"n1", 2, 0, workload.Denied.String()}, {"n3", 1, 0, workload.Denied.String()},
+	} {
+		files, err := folderRead(s, &sluicev1.CheckpointRead{Job: 7, Attempt: tt.attempt, Reader: tt.reader, Holder: "n9"},
+			func(workload.NodeID) (time.Duration, bool) { return tt.silent, true })
+		got := files.GetNode()
+		if err != nil {
+			got = workload.KindOf(err).String()
+		}
+		if got != tt.want {
+			t.Errorf("%+v: got %s", tt, got)
 		}
 	}
 }

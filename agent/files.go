@@ -1,0 +1,131 @@
+package agent
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/sluice-project/sluice/agent/runner"
+	pb "github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/filetree"
+	"github.com/sluice-project/sluice/workload/training"
+)
+
+// serveFiles copies files out of a job or into it.
+func (v *execSession) serveFiles(req *pb.JobFiles) *pb.VisitEnd {
+	end := &pb.VisitEnd{}
+	err := v.copyFiles(req, end)
+	if pathErr, is := errors.AsType[*fs.PathError](err); is && workload.KindOf(err) == workload.Internal {
+		kind := workload.Conflict
+		if errors.Is(err, fs.ErrNotExist) {
+			kind = workload.NotFound
+		}
+		err = workload.Errorf(kind, "%s: %v", pathErr.Path, pathErr.Err) // A person needs no name of a system call.
+	}
+	if err != nil {
+		return &pb.VisitEnd{Error: faultOf(err), NotFound: workload.KindOf(err) == workload.NotFound}
+	}
+	return end
+}
+
+func (v *execSession) copyFiles(req *pb.JobFiles, end *pb.VisitEnd) error {
+	a := v.agent
+	job, err := workload.ParseJobID(req.GetId())
+	if err != nil {
+		return err
+	}
+	folder, err := a.folderOf(job, workload.TenantName(req.GetTenant()), req.GetAccount(), req.GetRoot())
+	if err != nil {
+		return err
+	}
+	var run string
+	if dir, kept := a.runDir(uint64(job), req.GetAttempt()); kept {
+		if err := a.refuseVisit(dir); err != nil {
+			return err
+		}
+		run = filepath.Base(dir)
+	}
+	send := func(root *os.Root, name string) error {
+		return v.sendFiles(root, name, filetree.NameOf(req.GetPath()), end)
+	}
+	switch req.GetAction() {
+	case wire.MoveFolder:
+		end.Sha256, err = filetree.Send(folder.Pack, v.sendOutput)
+		return err
+	case wire.ReadFiles:
+		return a.runner.InFiles(folder, run, req.GetPath(), send)
+	case wire.ReadCheckpoint:
+		return a.inCheckpoint(job, req, send)
+	case wire.WriteFiles:
+		if _, err := a.liveRun(uint64(job), req.GetAttempt()); err != nil {
+			return err
+		}
+		room := a.runner.Room(workload.DiskLimit{}) // The tenant's limit holds as for the job's own writes.
+		return a.runner.InFiles(folder, run, req.GetPath(), func(root *os.Root, name string) error { return v.receiveFiles(root, name, room) })
+	}
+	return workload.Errorf(workload.Invalid, "this agent cannot %q a job's files", req.GetAction())
+}
+
+// inCheckpoint calls use in the directory of one attempt's checkpoints.
+func (a *Agent) inCheckpoint(job workload.JobID, req *pb.JobFiles, use func(*os.Root, string) error) error {
+	saves, err := a.openSaves(checkpointDir{Job: job, Tenant: workload.TenantName(req.GetTenant()), Dir: req.GetCheckpointDir(), Account: req.GetAccount(), Root: req.GetRoot()})
+	if err != nil {
+		return err
+	}
+	defer saves.Close()
+	found := false
+	err = inEpoch(saves, training.EpochDir(workload.Epoch(req.GetEpoch())), func(root *os.Root, _ training.Markers) error {
+		found = true
+		return use(root, cmp.Or(req.GetPath(), "."))
+	})
+	if err == nil && !found {
+		return workload.Errorf(workload.NotFound, "the checkpoint is no longer there")
+	}
+	return err
+}
+
+func (v *execSession) sendOutput(piece []byte) error {
+	_, err := outputWriter{v}.Write(piece)
+	return err
+}
+
+// sendFiles sends the size of a file or folder, and then its archive.
+func (v *execSession) sendFiles(root *os.Root, name, as string, end *pb.VisitEnd) error {
+	own := func(name string) bool { return strings.HasPrefix(path.Base(name), runner.OwnPrefix) }
+	packer := filetree.Packer{Root: root, Path: name, Name: as, Skip: own}
+	total, err := packer.Size()
+	if err != nil {
+		return err
+	}
+	if err := v.send(&pb.VisitReply{Body: &pb.VisitReply_TotalBytes{TotalBytes: total}}); err != nil {
+		return err
+	}
+	end.Sha256, err = filetree.Send(packer.Pack, v.sendOutput)
+	for _, name := range packer.Changed {
+		end.Changed = append(end.Changed, strings.ToValidUTF8(name, "?"))
+	}
+	return err
+}
+
+// receiveFiles says that the node is ready, and unpacks the caller's archive.
+func (v *execSession) receiveFiles(root *os.Root, name string, room int64) error {
+	if err := v.send(&pb.VisitReply{Body: &pb.VisitReply_Node{Node: string(v.agent.config.Node)}}); err != nil {
+		return err
+	}
+	unpacker := filetree.Unpacker{Root: root, Path: name, MaxBytes: room}
+	return unpacker.Unpack(v.archive())
+}
+
+func (v *execSession) archive() io.Reader {
+	return filetree.Receive(func() (piece, digest []byte, err error) {
+		m, err := v.stream.Recv()
+		return m.GetInput(), m.GetInputSha256(), err
+	})
+}

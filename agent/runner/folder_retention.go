@@ -1,0 +1,174 @@
+package runner
+
+import (
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/agent/runner/shim"
+)
+
+// A folder or cache that no run uses counts as an ended run does, and has the same doneFile.
+
+const (
+	// trashPrefix begins the names of folders that wait for their removal. No tenant's name begins so.
+	trashPrefix = ".trash-"
+	// startWindow protects a folder between its opening and its run's start, which Prune may not know yet.
+	startWindow = time.Minute
+	// emptiedFile dates the last time that a cache in use was emptied, which happens at most once in emptyEvery.
+	emptiedFile = "emptied"
+	emptyEvery  = time.Hour
+)
+
+// folderHolds keeps Prune from the folders that the agent is reading or writing.
+type folderHolds struct {
+	creating sync.Mutex // It lets one start at a time make a cache.
+
+	mu   sync.Mutex
+	held map[string]int
+}
+
+func (h *folderHolds) hold(dirs ...string) (release func()) {
+	h.count(dirs, 1)
+	return func() { h.count(dirs, -1) }
+}
+
+func (h *folderHolds) count(dirs []string, by int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.held == nil {
+		h.held = map[string]int{}
+	}
+	for _, dir := range dirs {
+		if h.held[dir] += by; h.held[dir] == 0 {
+			delete(h.held, dir)
+		}
+	}
+}
+
+// ifIdle calls f unless a folder is held or was just opened. Nobody can hold it meanwhile.
+func (h *folderHolds) ifIdle(dir string, now time.Time, f func()) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	info, err := os.Stat(filepath.Join(dir, shim.SpecFile))
+	if h.held[dir] == 0 && (err != nil || now.Sub(info.ModTime()) >= startWindow) {
+		f()
+	}
+}
+
+// markUsed notes that a run is about to use a folder.
+func markUsed(dir string) error {
+	os.Remove(filepath.Join(dir, doneFile)) // A folder in use has none.
+	return os.Chtimes(filepath.Join(dir, shim.SpecFile), time.Time{}, time.Now())
+}
+
+// discard takes a folder out of use at once. Prune removes its files.
+func discard(dir string) error {
+	err := os.Rename(dir, filepath.Join(filepath.Dir(dir), trashPrefix+rand.Text()))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func (r *Runner) emptyTrash() {
+	dir := filepath.Join(r.config.Data, foldersDir)
+	for _, name := range foldersIn(dir) {
+		if !strings.HasPrefix(name, trashPrefix) {
+			continue
+		}
+		if err := removeTree(filepath.Join(dir, name)); err != nil {
+			r.config.Log.Warn("a job's folder not removed", "folder", name, "error", err)
+		}
+	}
+}
+
+// specOf returns what a run was started with, or the zero value.
+func (r *Runner) specOf(id string) (spec shim.Spec) {
+	shim.ReadJSON(r.Dir(id), shim.SpecFile, &spec)
+	return spec
+}
+
+// idleFolders lists the folders and caches that no run uses. It measures each once, when it becomes idle.
+func (r *Runner) idleFolders(now time.Time, jobs []DiskJob) (idle []endedRun) {
+	used := map[string]bool{}
+	for _, job := range jobs {
+		spec := r.specOf(job.ID)
+		used[spec.Folder], used[spec.Cache] = true, true
+	}
+	for _, name := range foldersIn(filepath.Join(r.config.Data, foldersDir)) {
+		dir, free := filepath.Join(r.config.Data, foldersDir, name), false
+		r.folders.ifIdle(dir, now, func() { free = true })
+		if !free || used[dir] || strings.HasPrefix(name, trashPrefix) {
+			continue
+		}
+		var folder endedRun
+		if shim.ReadJSON(dir, doneFile, &folder) != nil {
+			folder = measureEnded(dir)
+			r.folders.ifIdle(dir, now, func() { shim.WriteJSON(dir, doneFile, folder, false) })
+		}
+		folder.id, folder.at, folder.kind = dir, now, jobFolder
+		if info, err := os.Stat(filepath.Join(dir, doneFile)); err == nil { // A full disk has no room for it.
+			folder.at = info.ModTime()
+		}
+		if strings.HasSuffix(name, "."+cachePart) {
+			folder.kind = tenantCache
+		}
+		idle = append(idle, folder)
+	}
+	return idle
+}
+
+// emptyCaches empties the caches in use of the tenants that are over their limits, and reports whether there
+// were any. Earlier jobs may have filled them. A job that fills one again has to end.
+func (r *Runner) emptyCaches(now time.Time, held map[string]holding) (emptied bool) {
+	for _, h := range held { // Each tenant is treated alike, so order does not matter.
+		for dir, size := range h.caches {
+			if h.limit == 0 || h.bytes <= h.limit || size < h.bytes-h.limit {
+				continue
+			}
+			if info, err := os.Stat(filepath.Join(dir, emptiedFile)); err != nil || now.Sub(info.ModTime()) >= emptyEvery {
+				emptyPart(dir, cachePart)
+				os.WriteFile(filepath.Join(dir, emptiedFile), nil, 0o600)
+				emptied = true
+			}
+		}
+	}
+	return emptied
+}
+
+// emptyPart removes the content of a part, which may be mounted in running jobs.
+func emptyPart(dir, part string) {
+	root, err := os.OpenRoot(filepath.Join(dir, part))
+	if err != nil {
+		return
+	}
+	defer root.Close()
+	entries, _ := fs.ReadDir(root.FS(), ".") // What stays is measured again.
+	for _, e := range entries {
+		root.RemoveAll(e.Name())
+	}
+}
+
+// RemoveFolder frees bytes for an ended run that has filled the disk: first by its cache, and then by its
+// job's folder. It returns the bytes that it has freed.
+func (r *Runner) RemoveFolder(id string, bytes int64) (freed int64) {
+	spec, d := r.specOf(id), statDisk(r.config.Root)
+	if spec.Cache != "" && freed < bytes {
+		freed, _ = d.usage(filepath.Join(spec.Cache, cachePart))
+		emptyPart(spec.Cache, cachePart)
+	}
+	if spec.Folder != "" && freed < bytes {
+		size, _ := d.usage(spec.Folder)
+		if discard(spec.Folder) == nil {
+			freed += size
+		}
+		r.emptyTrash()
+	}
+	return freed
+}

@@ -1,0 +1,150 @@
+"""Fetches a job's files, as `sluice job cp` does. Client.fetch is the usual way to call it."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import json
+import os
+import posixpath
+import shutil
+import tarfile
+import tempfile
+import time
+import warnings
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import IO
+
+from sluice.client import Client, Error, _job_path, _server_error
+
+
+def fetch(
+    client: Client,
+    job: str,
+    path: str = "",
+    destination: str | os.PathLike[str] = ".",
+    *,
+    node: str | None = None,
+    checkpoint: bool = False,
+) -> Path:
+    """Copies a file or folder of a running or ended job, and returns where it lies."""
+    target = Path(destination)
+    into = target.is_dir() or os.fspath(destination).endswith(("/", os.sep))
+    folder = target if into else target.parent
+    folder.mkdir(parents=True, exist_ok=True)
+    query = {"path": path, "node": node or "", "checkpoint": checkpoint}
+    with tempfile.TemporaryDirectory(prefix=".sluice-incoming-", dir=folder) as staging:
+        copy = Path(staging, "copy")
+        with open(Path(staging, "archive"), "w+b") as archive:
+            _download(client, job, query, archive)
+            name = _extract(archive, copy)
+        if (path or not checkpoint) and name != _name_of(path):
+            raise Error("internal", f"the node sent {name!r} instead of {path!r}")
+        if into:
+            target = target.resolve() / name
+        for source, to in list(_moves(copy, target)):  # The list finds every conflict before a file changes.
+            source.replace(to)
+    return target
+
+
+def _name_of(path: str) -> str:
+    name = posixpath.basename(path.rstrip("/"))
+    return "." if name in ("", "..") else name
+
+
+def _download(client: Client, job: str, query: Mapping[str, object], archive: IO[bytes]) -> None:
+    began = time.monotonic()
+    while True:
+        try:
+            with client._open(_job_path(job) + "/files", query) as response:
+                _receive(response, archive)
+            return
+        except Error as error:
+            client._pause_or_raise(error, began)
+
+
+def _receive(lines: Iterable[bytes], archive: IO[bytes]) -> None:
+    """Writes the archive from its start, and raises an Error unless it has the sender's digest."""
+    archive.seek(0)
+    archive.truncate()
+    digest = hashlib.sha256()
+    for line in lines:
+        message = json.loads(line)
+        if "error" in message:
+            raise _server_error(message["error"])
+        piece = base64.b64decode(message["result"]["data"])
+        digest.update(piece)
+        try:
+            archive.write(piece)
+        except OSError as failure:  # The client would take it for the network's, and try again.
+            raise Error("conflict", f"the copy cannot be written: {failure}") from failure
+        if sent := base64.b64decode(message["result"]["sha256"]):
+            if sent != digest.digest():
+                raise Error("unavailable", "the copy's digest differs from the original's")
+            for name in message["result"]["changed"]:
+                warnings.warn(f"{name} changed during the copy", stacklevel=1)
+            archive.seek(0)
+            return
+    raise Error("unavailable", "the copy broke off")
+
+
+def _extract(archive: IO[bytes], copy: Path) -> str:
+    """Writes the archive's file or folder as `copy`, and returns its name."""
+    top = ""
+    links: dict[Path, str] = {}
+    with tarfile.open(fileobj=archive, mode="r:") as tar:
+        for member in tar:
+            top = top or member.name
+            place = copy.joinpath(*_parts_below(top, member.name))
+            if member.isdir():
+                place.mkdir()
+            elif member.issym() and place != copy:
+                links[place] = member.linkname  # Links come last, so that nothing is written through one.
+            elif member.isreg() and (content := tar.extractfile(member)):
+                with open(place, "xb") as file:
+                    shutil.copyfileobj(content, file)
+                place.chmod(member.mode & 0o755)
+                os.utime(place, (member.mtime, member.mtime))
+            else:
+                raise Error("internal", f"{member.name!r} is neither a file, a folder nor a link")
+    _add_links(copy, links)
+    return top
+
+
+def _parts_below(top: str, name: str) -> list[str]:
+    parts = name.split("/")
+    if top == "." and name != ".":
+        parts.insert(0, ".")
+    special = "\\:" if os.name == "nt" else ""
+    outside = any(part in ("", "..") or any(char in part for char in special) for part in parts)
+    if outside or parts[0] != top:
+        raise Error("internal", f"{name!r} is no name for a file in the destination")
+    return parts[1:]
+
+
+def _add_links(copy: Path, links: Mapping[Path, str]) -> None:
+    """Makes the links that lead to something in the copy, and warns of the others."""
+    if not all(link.parent.is_dir() for link in links):
+        raise Error("internal", "a link lies in no folder of the archive")
+    for link, target in links.items():
+        with contextlib.suppress(OSError):  # Windows lets few users create links.
+            link.symlink_to(target)
+    for link in links:
+        if link.exists() and link.resolve().is_relative_to(copy.resolve()):
+            continue
+        link.unlink(missing_ok=True)
+        warnings.warn(f"left out {link.relative_to(copy)}, a link that leaves the copy", stacklevel=1)
+
+
+def _moves(source: Path, target: Path) -> Iterable[tuple[Path, Path]]:
+    """Yields the renames that merge a copy into its destination. It follows no link there."""
+    folders = [path.is_dir() and not path.is_symlink() for path in (source, target)]
+    if not os.path.lexists(target) or not any(folders):
+        yield source, target
+    elif all(folders):
+        for child in source.iterdir():
+            yield from _moves(child, target / child.name)
+    else:
+        raise Error("conflict", f"{target} and the copy are not both folders", "choose another destination")

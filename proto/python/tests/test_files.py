@@ -1,0 +1,51 @@
+"""A copy meets damaged and foreign archives. test/real fetches from a real cluster."""
+
+import base64
+import hashlib
+import io
+import json
+import tarfile
+from pathlib import Path
+
+import pytest
+
+import sluice
+from sluice import files
+
+
+def archive(*entries: str) -> io.BytesIO:
+    """Writes entries such as "folder/", "file=text" and "link>target"."""
+    data = io.BytesIO()
+    with tarfile.open(fileobj=data, mode="w") as tar:
+        for entry in entries:
+            name, _, text = entry.partition("=")
+            name, _, target = name.partition(">")
+            member = tarfile.TarInfo(name)
+            member.size, member.linkname = len(text), target
+            member.type = tarfile.SYMTYPE if target else tarfile.REGTYPE if text else tarfile.DIRTYPE
+            tar.addfile(member, io.BytesIO(text.encode()))
+    data.seek(0)
+    return data
+
+
+@pytest.mark.parametrize(
+    "entries",
+    [["../x=1"], ["/x=1"], ["out/", "x=1"], ["out/", "out/../x=1"], ["out>.."], ["./", "a>..", "a/b>x"]],
+)
+def test_no_name_leaves_the_copy(tmp_path: Path, entries: list[str]) -> None:
+    with pytest.raises(sluice.Error):
+        files._extract(archive(*entries), tmp_path / "copy")
+    assert [path.name for path in tmp_path.iterdir()] in ([], ["copy"])
+
+
+def test_only_links_within_the_copy_stay(tmp_path: Path) -> None:
+    with pytest.warns(UserWarning, match="left out up"):
+        files._extract(archive("out/", "out/a=1", "out/last>a", "out/up>.."), tmp_path / "copy")
+    assert sorted(path.name for path in (tmp_path / "copy").iterdir()) == ["a", "last"]
+
+
+@pytest.mark.parametrize("digest", [b"", hashlib.sha256(b"other").digest()])
+def test_a_copy_needs_the_senders_digest(digest: bytes) -> None:
+    result = {"data": base64.b64encode(b"model").decode(), "sha256": base64.b64encode(digest).decode()}
+    with pytest.raises(sluice.Error):
+        files._receive([json.dumps({"result": result}).encode()], io.BytesIO())

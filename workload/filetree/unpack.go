@@ -1,0 +1,269 @@
+package filetree
+
+import (
+	"archive/tar"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// StagingPrefix begins the name of the folder in which a copy waits until all of it has arrived.
+const StagingPrefix = ".sluice-incoming-"
+
+// staged is the name of the archive's file or folder within that folder.
+const staged = "copy"
+
+// ErrNoRoom says that an archive is larger than Unpacker.MaxBytes.
+var ErrNoRoom = errors.New("the files need more room than is left")
+
+// entryBytes is the room that each entry counts for besides its content.
+const entryBytes = 4 << 10
+
+// Unpacker writes an archive below a root. Nothing there changes unless the whole archive is good.
+type Unpacker struct {
+	Root *os.Root
+	// Path is the destination, with slashes. As for cp, a folder that exists gets the copy inside it.
+	Path string
+	// Name is the name that the archive's file or folder must have there. If it is empty, the sender chooses.
+	Name string
+	// MaxBytes bounds the files; 0 means no limit.
+	MaxBytes int64
+	// LocalLinks leaves out the links that lead to nothing in the copy, and lists them in Skipped.
+	LocalLinks bool
+	Skipped    []string
+	// Progress gets the bytes of the files so far. It may be nil.
+	Progress func(bytes int64)
+	// Files and Bytes count what has arrived, and Target is where it lies below Root.
+	Files  int
+	Bytes  int64
+	Target string
+
+	room    int64
+	folders []*tar.Header
+	links   []*tar.Header
+}
+
+// Unpack reads r to its end, so r can refuse a damaged archive with its last read.
+func (u *Unpacker) Unpack(r io.Reader) error {
+	parent, target := path.Clean(u.Path), ""
+	if info, err := u.Root.Stat(parent); err != nil || !info.IsDir() {
+		if !strings.HasSuffix(u.Path, "/") {
+			parent, target = path.Dir(parent), parent
+		}
+		if err := u.Root.MkdirAll(parent, 0o755); err != nil {
+			return err
+		}
+	}
+	staging := path.Join(parent, StagingPrefix+rand.Text())
+	if err := u.Root.Mkdir(staging, 0o700); err != nil {
+		return err
+	}
+	defer u.Root.RemoveAll(staging)
+	name, err := u.extract(r, staging)
+	if err != nil {
+		return err
+	}
+	if u.Target = target; target == "" {
+		u.Target = path.Join(parent, name)
+	}
+	from := path.Join(staging, staged)
+	if err := u.merge(from, u.Target, func(_, _ string) error { return nil }); err != nil { // A dry run finds conflicts first.
+		return err
+	}
+	created := map[string]bool{}
+	err = u.merge(from, u.Target, func(from, to string) error {
+		created[to] = true
+		return u.Root.Rename(from, to)
+	})
+	if err != nil {
+		return err
+	}
+	u.restoreFolders(created)
+	return nil
+}
+
+// extract fills the staging folder, and returns the name of the archive's file or folder.
+func (u *Unpacker) extract(r io.Reader, staging string) (top string, err error) {
+	root, err := u.Root.OpenRoot(staging)
+	if err != nil {
+		return "", err
+	}
+	defer root.Close()
+	archive, buffer := tar.NewReader(r), make([]byte, Chunk)
+	for {
+		h, err := archive.Next()
+		if err == io.EOF {
+			break
+		}
+		if err != nil {
+			return "", err
+		}
+		if top == "" {
+			top = h.Name
+		}
+		if h.Name, err = u.below(top, h); err != nil {
+			return "", err
+		}
+		if err := u.add(root, h, archive, buffer); err != nil {
+			return "", err
+		}
+	}
+	if _, err := io.Copy(io.Discard, r); err != nil {
+		return "", err
+	}
+	if top == "" {
+		return "", errors.New("the archive is empty")
+	}
+	return top, u.addLinks(root)
+}
+
+// below returns an entry's path below the archive's first entry.
+func (u *Unpacker) below(top string, h *tar.Header) (string, error) {
+	name, inside := strings.CutPrefix(h.Name, top+"/")
+	if h.Name == top {
+		name, inside = ".", h.Typeflag != tar.TypeSymlink
+	}
+	valid := (inside || (top == "." && name != ".")) && isLocal(name) && isLocal(top) && !strings.Contains(top, "/")
+	if !valid || (u.Name != "" && top != u.Name) {
+		return "", fmt.Errorf("%q is no name for a file in the destination", h.Name)
+	}
+	return name, nil
+}
+
+// isLocal reports whether a path is clean, stays in its folder, and means the same on this system.
+func isLocal(name string) bool {
+	return name == path.Clean(name) && filepath.IsLocal(name) && filepath.ToSlash(name) == name
+}
+
+func (u *Unpacker) add(root *os.Root, h *tar.Header, content io.Reader, buffer []byte) error {
+	if u.MaxBytes > 0 && h.Size > u.MaxBytes-u.room-entryBytes {
+		return ErrNoRoom
+	}
+	u.room += entryBytes + max(h.Size, 0)
+	name := path.Join(staged, h.Name)
+	switch h.Typeflag {
+	case tar.TypeDir:
+		u.folders = append(u.folders, h)
+		return root.Mkdir(name, h.FileInfo().Mode().Perm()|0o700)
+	case tar.TypeSymlink: // Links come last, so that no entry is written through one.
+		u.links = append(u.links, h)
+		return nil
+	case tar.TypeReg:
+		f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, h.FileInfo().Mode().Perm())
+		if err != nil {
+			return err
+		}
+		_, err = io.CopyBuffer(counter{f, u}, content, buffer)
+		u.Files++
+		return errors.Join(err, f.Close(), root.Chtimes(name, h.ModTime, h.ModTime))
+	}
+	return fmt.Errorf("%q is neither a file, a folder nor a link", h.Name)
+}
+
+// counter counts what is written to a file.
+type counter struct {
+	file *os.File
+	u    *Unpacker
+}
+
+func (c counter) Write(p []byte) (int, error) {
+	n, err := c.file.Write(p)
+	c.u.Bytes += int64(n)
+	if c.u.Progress != nil {
+		c.u.Progress(c.u.Bytes)
+	}
+	return n, err
+}
+
+func (u *Unpacker) addLinks(staging *os.Root) error {
+	if len(u.links) == 0 {
+		return nil
+	}
+	root, err := staging.OpenRoot(staged)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	folders := map[string]bool{}
+	for _, h := range u.folders {
+		folders[h.Name] = true
+	}
+	var made []string
+	for _, h := range u.links {
+		if !folders[path.Dir(h.Name)] {
+			return fmt.Errorf("%q lies in no folder of the archive", h.Name)
+		}
+		switch err := root.Symlink(h.Linkname, h.Name); {
+		case err == nil:
+			made = append(made, h.Name)
+		case u.LocalLinks: // Windows lets few users create links.
+			u.Skipped = append(u.Skipped, h.Name)
+		default:
+			return err
+		}
+	}
+	for _, name := range made {
+		if _, err := root.Stat(name); err != nil && u.LocalLinks {
+			u.Skipped = append(u.Skipped, name)
+			if err := root.Remove(name); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// merge calls move for each file, and for each folder that the destination lacks. It follows no link there.
+func (u *Unpacker) merge(from, to string, move func(from, to string) error) error {
+	source, err := u.Root.Lstat(from)
+	if err != nil {
+		return err
+	}
+	existing, err := u.Root.Lstat(to)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return move(from, to)
+	case err != nil:
+		return err
+	case source.IsDir() && !existing.IsDir():
+		return fmt.Errorf("%s is no folder, and a folder would replace it", to)
+	case existing.IsDir() && !source.IsDir():
+		return fmt.Errorf("%s is a folder, and a file would replace it", to)
+	case !source.IsDir():
+		return move(from, to)
+	}
+	dir, err := u.Root.Open(from)
+	if err != nil {
+		return err
+	}
+	names, err := dir.Readdirnames(-1)
+	dir.Close()
+	for _, name := range names {
+		if err == nil {
+			err = u.merge(path.Join(from, name), path.Join(to, name), move)
+		}
+	}
+	return err
+}
+
+// restoreFolders gives the new folders their times, which adding their content has changed.
+func (u *Unpacker) restoreFolders(created map[string]bool) {
+	var fresh []*tar.Header
+	for _, h := range u.folders { // Each folder comes before those in it.
+		name := path.Join(u.Target, h.Name)
+		if created[name] || created[path.Dir(name)] {
+			created[name] = true
+			fresh = append(fresh, h)
+		}
+	}
+	for _, h := range slices.Backward(fresh) {
+		u.Root.Chtimes(path.Join(u.Target, h.Name), h.ModTime, h.ModTime) // The files are whole even without it.
+	}
+}
