@@ -27,8 +27,10 @@ func trainingCluster(t *testing.T) *cluster {
 func (c *cluster) useRecipe(name string) {
 	c.write("pace.py", read(c.t, "testdata/pace.py"))
 	c.write("train.py", "import pace\n"+c.run("sluice", "example", name))
-	check(c.t, os.WriteFile(c.path("pace"), nil, 0o644))
+	c.slowDown()
 }
+
+func (c *cluster) slowDown() { check(c.t, os.WriteFile(c.path("pace"), nil, 0o644)) }
 
 func (c *cluster) hurry() { check(c.t, os.RemoveAll(c.path("pace"))) }
 
@@ -53,6 +55,16 @@ func (c *cluster) submitTraining(checkpointDir, command string) string {
 	})
 	check(c.t, err)
 	return c.submit(string(document))
+}
+
+// runTraining runs the working directory as a job, and returns its id.
+func (c *cluster) runTraining(more ...string) string {
+	c.t.Helper()
+	args := []string{"run", "--grace", "3m", "--detach"}
+	for _, kv := range c.jobEnv() {
+		args = append(args, "--env", kv)
+	}
+	return c.run("sluice", append(args, more...)...)
 }
 
 // awaitSteps waits until an attempt after the given one has trained more than some steps.
@@ -150,11 +162,7 @@ func TestHuggingFaceErrand(t *testing.T) {
 		t.Errorf("the recipe adds %d lines, want 2", got)
 	}
 	want := c.undisturbedWeights()
-	args := []string{"run", "--gpus", "2", "--grace", "3m", "--detach"}
-	for _, kv := range c.jobEnv() {
-		args = append(args, "--env", kv)
-	}
-	id := c.run("sluice", append(args, "--", "torchrun", "train.py")...)
+	id := c.runTraining("--gpus", "2", "--", "torchrun", "train.py")
 	c.play(id, []stop{outbid, outbid, outbid}, 1)
 	c.finish(id, want)
 }

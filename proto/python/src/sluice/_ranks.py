@@ -8,6 +8,7 @@ import random
 import shutil
 import sys
 import time
+import uuid
 from pathlib import Path
 from typing import Any, SupportsFloat
 
@@ -91,8 +92,7 @@ class Coordinator:
         if leaving:
             # A launcher ends all its ranks when the first one exits.
             _all_max([0])
-            if rank() == 0:
-                print(f"sluice: saved step {step} for a stop", file=sys.stderr, flush=True)
+            say(f"saved step {step} for a stop")
             sys.exit(EXIT_SAVED)
 
     def rotate(self, name: str) -> None:
@@ -109,6 +109,25 @@ class Coordinator:
             shutil.rmtree(oldest, ignore_errors=True)
         else:
             oldest.unlink(missing_ok=True)
+
+
+def copy_once(source: Path, target: Path, skip: tuple[str, ...] = ()) -> None:
+    """Copies a file or a directory whole, unless the target exists or the source does not."""
+    if target.exists() or not source.exists():
+        return
+    target.parent.mkdir(parents=True, exist_ok=True)
+    partial = target.with_name(f".partial-{uuid.uuid4().hex}")
+    if source.is_dir():
+        shutil.copytree(source, partial, ignore=shutil.ignore_patterns(*skip))
+    else:
+        shutil.copyfile(source, partial)
+    partial.rename(target)
+
+
+def say(text: str) -> None:
+    """Writes one line into the job's log, whatever the number of ranks."""
+    if rank() == 0:
+        print(f"sluice: {text}", file=sys.stderr, flush=True)
 
 
 def rank() -> int:

@@ -61,6 +61,8 @@ class Checkpointer:
                 value.load_state_dict(state[name])
 
         ranks = torch.load(path / "ranks.pt", map_location="cpu", weights_only=False)
+        if len(ranks) != _ranks.world_size():
+            _ranks.say(f"the checkpoint is of {len(ranks)} ranks, and the job now has {_ranks.world_size()}")
         own = ranks[_ranks.rank() % len(ranks)]
         for name, value in self._own.items():
             value.load_state_dict(own["objects"][name])
