@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"runtime"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -74,6 +75,8 @@ func Exec(ctx context.Context, a *command.App, command *sluicev1.JobCommand, ter
 		command.Terminal = terminalSize(a)
 		if name := a.Env("TERM"); name != "" {
 			command.Env = append(command.Env, "TERM="+name)
+		} else if runtime.GOOS == "windows" { // Its console obeys xterm's sequences, but sets no variable.
+			command.Env = append(command.Env, "TERM=xterm-256color")
 		}
 	}
 	v, reply, err := openExec(ctx, c, command)

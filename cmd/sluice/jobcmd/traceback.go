@@ -20,6 +20,8 @@ const (
 	tracebackSearchTimeout = 5 * time.Second
 	// tracebackSearchBytes is how much of a log's end is searched. A program may have survived earlier errors.
 	tracebackSearchBytes = 128 << 10
+	// tracebackSearchLines keeps a long log from crossing a slow link.
+	tracebackSearchLines = 10_000
 	maxTracebackLines    = 20
 	tracebackHeader      = "Traceback (most recent call last):"
 )
@@ -112,7 +114,7 @@ func nodesWithFailedFirst(a *sluicev1.Attempt) []string {
 // readLogTail returns the end of a node's log, as far as it can be read.
 func readLogTail(ctx context.Context, c *client.Client, id string, a *sluicev1.Attempt, node string) string {
 	var tail []byte
-	c.ReadLog(ctx, &sluicev1.JobLogsRequest{Id: id, Attempt: a.GetNumber(), Node: node}, func(m *sluicev1.JobLogsResponse) error {
+	c.ReadLog(ctx, &sluicev1.JobLogsRequest{Id: id, Attempt: a.GetNumber(), Node: node, Tail: tracebackSearchLines}, func(m *sluicev1.JobLogsResponse) error {
 		if m.GetNode() == node { // An older server sends the first node's log instead.
 			tail = append(tail[max(len(tail)-tracebackSearchBytes, 0):], m.GetData()...)
 		}
