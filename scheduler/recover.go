@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/codestore"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/raftlog"
@@ -46,7 +47,7 @@ func (d Disk) Save(w io.Writer) (_ raftlog.Found, err error) {
 		return raftlog.Found{}, err
 	}
 	defer func() { err = errors.Join(err, giveToOwner(d.Dir)) }() // opening a log may make files
-	return record.Salvage(w, backup.Header{Cluster: ca.Cluster, ClusterID: id, Version: d.Version}, d.Dir, func(m raftlog.Machine) (raftlog.Found, error) {
+	return record.Salvage(w, backup.Header{Cluster: ca.Cluster, ClusterID: id, Version: d.Version}, d.Dir, codestore.Stopped(d.Dir).ForBackup, func(m raftlog.Machine) (raftlog.Found, error) {
 		return raftlog.ReplayDir(cluster.Dir(d.Dir), m)
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/authority"
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
+	"github.com/sluice-project/sluice/scheduler/parts/codestore"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/policy"
 	"github.com/sluice-project/sluice/scheduler/store/backup"
@@ -46,6 +47,7 @@ type Restored struct {
 	Documents   int              // policy documents that were written; 0 where etcd had some, or was left alone
 	History     bool             // the backup had the history: accounts and changes from before are there
 	Revoked     []string         // what was revoked after the backup and stays so, as node/NAME and token/NAME
+	LackCode    []workload.JobID // open jobs whose snapshot of code the backup lacks
 	Kept        string           // directory that holds the former log; empty: there was none
 }
 
@@ -87,9 +89,15 @@ func (o Restore) Restore(ctx context.Context, f *backup.File) (r Restored, err e
 			Hint("stop them first; or let this server join them again: docs/admin/recovery.md#a-server-comes-back")
 	}
 	noted := state.DeedNoted{What: "restored", Why: fmt.Sprintf("%s; the backup's SHA-256 is %s", lastKept(f.Index, f), f.SHA256)}
-	if r, err = o.stage(ctx, f, noted); err != nil {
-		return r, errors.Join(err, os.RemoveAll(filepath.Join(o.Dir, "etcd")))
+	code := codestore.Stopped(o.Dir)
+	lackCode, err := code.Restore(f)
+	if err == nil {
+		r, err = o.stage(ctx, f, noted)
 	}
+	if err != nil {
+		return r, errors.Join(err, code.Clear(), os.RemoveAll(filepath.Join(o.Dir, "etcd")))
+	}
+	r.LackCode = lackCode
 	_, err = installStagedLog(o.Dir)
 	if err == nil && former != "" {
 		err = os.WriteFile(filepath.Join(o.Dir, formerIDFile), []byte(former), 0o600)

@@ -201,8 +201,9 @@ func (s *Server) make() error {
 	observe := func(stage string, took time.Duration) { s.metrics.ObserveDecision(stage, took) }
 	count := func(before uint64, events []state.WorkloadEvent) { s.metrics.CountWorkloads(before, events) }
 
-	s.record = record.New(s.env, copies, s.cluster, s.machine, s.keys)
 	s.code = codestore.New(s.env, s.cluster)
+	copies.Code = s.code.ForBackup
+	s.record = record.New(s.env, copies, s.cluster, s.machine, s.keys)
 	s.policy = policy.New(s.env, s.cluster, s.store)
 	s.prices = prices.New(s.env, s.cluster, s.machine, s.keys, conf.Replay)
 	s.rounds = rounds.New(s.env, s.cluster, observe)
@@ -334,7 +335,7 @@ func (s *Server) Close() error {
 // core gives the API each part that it reads.
 func (s *Server) core() api.Core {
 	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
-		WhatIf: s.whatIf, Draws: s.draws, Services: s.sessions, Panics: s.env.Panics}
+		WhatIf: s.whatIf, Draws: s.draws, Services: s.sessions, Panics: s.env.Panics, Code: s.code}
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.

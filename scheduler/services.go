@@ -68,6 +68,7 @@ func (s *Server) listen() error {
 	handler, err := rest.NewHandler(rest.Options{
 		Operator:      s.operator,
 		Cluster:       s.admin,
+		Code:          s.code,
 		Guard:         guard,
 		Interceptors:  interceptors,
 		Server:        common,

@@ -22,8 +22,11 @@ const (
 )
 
 type CodeChunk struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	// In the first chunk of an upload: the tenant whose jobs may run the archive. The default is the
+	// caller's tenant, if there is only one. The caller may always run it.
+	Tenant        string `protobuf:"bytes,140,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -63,6 +66,13 @@ func (x *CodeChunk) GetData() []byte {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *CodeChunk) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
 }
 
 type UploadCodeResponse struct {
@@ -110,9 +120,12 @@ func (x *UploadCodeResponse) GetDigest() string {
 }
 
 type DownloadCodeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Digest        string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
-	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"` // the job for which a node asks
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Digest string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
+	Job    uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"` // the job for which a node asks
+	// A server that names a submitter gets the archive only if that person may run it in the tenant.
+	Submitter     string `protobuf:"bytes,140,opt,name=submitter,proto3" json:"submitter,omitempty"`
+	Tenant        string `protobuf:"bytes,141,opt,name=tenant,proto3" json:"tenant,omitempty"` // of submitter
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -161,10 +174,25 @@ func (x *DownloadCodeRequest) GetJob() uint64 {
 	return 0
 }
 
+func (x *DownloadCodeRequest) GetSubmitter() string {
+	if x != nil {
+		return x.Submitter
+	}
+	return ""
+}
+
+func (x *DownloadCodeRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
 type CopyCodeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Digest        string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
-	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"` // the person whose quota the archive uses
+	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`     // the person whose quota the archive uses
+	Tenant        string                 `protobuf:"bytes,140,opt,name=tenant,proto3" json:"tenant,omitempty"` // whose jobs may run it; may be empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -213,6 +241,13 @@ func (x *CopyCodeRequest) GetOwner() string {
 	return ""
 }
 
+func (x *CopyCodeRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
 type CopyCodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -253,17 +288,21 @@ var File_sluice_v1_code_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_code_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/code.proto\x12\tsluice.v1\"\x1f\n" +
+	"\x14sluice/v1/code.proto\x12\tsluice.v1\"8\n" +
 	"\tCodeChunk\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data\",\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12\x17\n" +
+	"\x06tenant\x18\x8c\x01 \x01(\tR\x06tenant\",\n" +
 	"\x12UploadCodeResponse\x12\x16\n" +
-	"\x06digest\x18\x01 \x01(\tR\x06digest\"?\n" +
+	"\x06digest\x18\x01 \x01(\tR\x06digest\"w\n" +
 	"\x13DownloadCodeRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x10\n" +
-	"\x03job\x18\x02 \x01(\x04R\x03job\"?\n" +
+	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x1d\n" +
+	"\tsubmitter\x18\x8c\x01 \x01(\tR\tsubmitter\x12\x17\n" +
+	"\x06tenant\x18\x8d\x01 \x01(\tR\x06tenant\"X\n" +
 	"\x0fCopyCodeRequest\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x14\n" +
-	"\x05owner\x18\x02 \x01(\tR\x05owner\"\x12\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x17\n" +
+	"\x06tenant\x18\x8c\x01 \x01(\tR\x06tenant\"\x12\n" +
 	"\x10CopyCodeResponse2\xd8\x01\n" +
 	"\x04Code\x12C\n" +
 	"\n" +

@@ -24,6 +24,24 @@ func CodeChunks(stream interface {
 	}
 }
 
+// UploadCode sends an archive to a server, and returns its digest.
+func UploadCode(ctx context.Context, conn grpc.ClientConnInterface, tenant string, archive io.Reader) (string, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stream, err := sluicev1.NewCodeClient(conn).UploadCode(ctx)
+	if err != nil {
+		return "", err
+	}
+	if err = stream.Send(&sluicev1.CodeChunk{Tenant: tenant}); err == nil {
+		err = code.Send(archive, func(chunk []byte) error { return stream.Send(&sluicev1.CodeChunk{Data: chunk}) })
+	}
+	if err != nil && !errors.Is(err, io.EOF) { // After io.EOF the answer holds the server's reason.
+		return "", err
+	}
+	answer, err := stream.CloseAndRecv()
+	return answer.GetDigest(), err
+}
+
 // DownloadCode stores a server's archive in a folder, and verifies its digest.
 func DownloadCode(ctx context.Context, conn grpc.ClientConnInterface, req *sluicev1.DownloadCodeRequest, folder code.Folder) error {
 	ctx, cancel := context.WithCancel(ctx)

@@ -38,6 +38,14 @@ func (o *operator) admit(ctx context.Context, c admission.Change) (admission.Dec
 	return d, v, err
 }
 
+// checkCode refuses a new job or service that names somebody else's code.
+func (o *operator) checkCode(ctx context.Context, v *state.View, spec workload.Spec) error {
+	if spec.Run.Code == "" {
+		return nil
+	}
+	return o.core.Code.CheckCode(ctx, v, spec.Run.Code, identity.CallerFrom(ctx).Actor(), spec.Default().Tenant)
+}
+
 func (o *operator) admitOn(ctx context.Context, v *state.View, c admission.Change) (admission.Decision, error) {
 	return admission.Admit(v, applicant{rights(ctx, v), ctx, v}, fleetFigures{o, v}, c)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/metering"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
@@ -42,6 +43,13 @@ type Core struct {
 	Draws  *metering.Recorder
 	// Services has the load of replicas and the demand of guests. Only the leader knows them.
 	Services leader.ServiceReports
+	Code     Code
+}
+
+// Code keeps the snapshots that jobs name in run.code.
+type Code interface {
+	// CheckCode refuses a snapshot that belongs to neither the submitter nor the tenant.
+	CheckCode(ctx context.Context, v *state.View, digest, submitter string, tenant workload.TenantName) error
 }
 
 // Log is the replicated state.

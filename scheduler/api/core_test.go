@@ -504,7 +504,11 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), reports{}}
+	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), reports{}, f}
+}
+
+func (f *fake) CheckCode(context.Context, *state.View, string, string, workload.TenantName) error {
+	return nil
 }
 
 func newMetrics(core Core, conf metrics.Config) *metrics.Metrics {

@@ -176,6 +176,9 @@ func (o *operator) SubmitJob(ctx context.Context, req *sluicev1.SubmitJobRequest
 		change.Tasks, change.Text = len(array.Indices), ""
 	}
 	admitted, v, err := o.admit(ctx, change)
+	if err == nil {
+		err = o.checkCode(ctx, v, spec)
+	}
 	if err != nil {
 		return nil, placed(file, req.GetDocument(), blameCommand(err, spec, len(oneNode) > 0))
 	}

@@ -17,7 +17,7 @@ var paths = map[string]string{
 	"GET /api/login": "nobody", "GET /login": "nobody", "GET /login/callback": "nobody", "POST /logout": "nobody",
 	"GET /api/v1/cluster/snapshot": "admin", "/api/": "routes", "GET /api/openapi.json": "nobody", "GET /api/swagger.json": "nobody", "POST /session": "token",
 	"GET /api/v1/events": "reader", "GET /api/v1/endpoints/traefik": "reader", "GET /allocation": "reader", "GET /allocation/compute": "reader",
-	"GET /metrics": "token", "GET /metrics/devices": "token",
+	"POST /api/v1/code": "submitter", "GET /metrics": "token", "GET /metrics/devices": "token",
 }
 
 // Every path of its own by every role, and by who shows nothing.
@@ -41,6 +41,7 @@ func TestWhoMayTakeWhichPath(t *testing.T) {
 			code, body, _ := s.do(method, address, role, "")
 			refused := code == 401 || code == 403
 			may := who == "nobody" || (role != "" && (who == "token" || (who == "reader" && role != identity.Metrics) || (who == "admin" && role == identity.Admin)))
+			may = may || (who == "submitter" && slices.Contains([]identity.Role{identity.Submitter, identity.Operator, identity.Admin}, role))
 			if path == "/login" || path == "/login/callback" { // there is no provider here
 				refused = false
 			}

@@ -55,6 +55,9 @@ func (o *operator) ApplyService(ctx context.Context, req *sluicev1.ApplyServiceR
 	job.Tenant = ownTenant(ctx, v, job.Tenant)
 	spec.Job = job
 	admitted, err := o.admitService(ctx, v, spec)
+	if err == nil {
+		err = o.checkCode(ctx, v, job)
+	}
 	if err != nil {
 		return nil, placedInService(file, req.GetDocument(), err)
 	}

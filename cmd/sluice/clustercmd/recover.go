@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 func clusterRecoverCommand(a *command.App) *cobra.Command {
@@ -89,6 +90,9 @@ func finishRestore(a *command.App, restore scheduler.Restore, result scheduler.R
 		printSummary(m)
 		if !m.GetHistory() {
 			fmt.Fprintln(a.Out, "the history did not come with it: sluice ledger verify cannot prove the accounts")
+		}
+		if n := len(result.LackCode); n > 0 {
+			fmt.Fprintf(a.Out, "the backup lacks the code of %s, such as job %s: their owners must run them again\n", display.Count(int64(n), "open job"), result.LackCode[0])
 		}
 		if len(m.GetRevoked()) > 0 {
 			fmt.Fprintf(a.Out, "revoked since, and still so: %s\n", cli.Clean(strings.Join(m.GetRevoked(), ", ")))

@@ -35,7 +35,7 @@ func snapshotSaveCommand(a *command.App) *cobra.Command {
 		Use:   "save FILE",
 		Short: "Save a backup of everything that the leader has acknowledged",
 		Long: "Save everything that the leader has acknowledged. The file contains no readable\n" +
-			"secret, but it lists every job and its submitter. Also keep a copy of the\n" +
+			"secret, but it has every job and the code of open jobs. Also keep a copy of the\n" +
 			"authority, which is a server's ca directory. Without it, every node must enrol\n" +
 			"again after a restore.\n\n" +
 			"The file includes the history, so a restored cluster can show and prove its\n" +

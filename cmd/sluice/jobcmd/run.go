@@ -131,7 +131,7 @@ func runFolderAsJob(ctx context.Context, a *command.App, argv []string, o runOpt
 	if err != nil {
 		return err
 	}
-	if spec.Run.Code, err = c.UploadCode(ctx, archive.Bytes()); err != nil {
+	if spec.Run.Code, err = c.UploadCodeFor(ctx, o.tenant, archive.Bytes()); err != nil {
 		return err
 	}
 	if o.choosesNodes {

@@ -45,9 +45,10 @@ type Core interface {
 
 // Options configures a Handler.
 type Options struct {
-	// Operator and Cluster answer the REST calls. Cluster may be nil.
+	// These services answer the REST calls. Cluster and Code may be nil.
 	Operator sluicev1.OperatorServer
 	Cluster  sluicev1.ClusterServer
+	Code     sluicev1.CodeServer
 	// Guard authenticates callers and checks their rights.
 	Guard *identity.Guard
 	// Interceptors run after the guard on every unary call. They must be those of the gRPC listener.
@@ -99,7 +100,7 @@ func NewHandler(o Options) (*Handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := newLoopback(o.Operator, o.Cluster, o.Guard, o.Interceptors, o.Server)
+	l, err := newLoopback(o.Operator, o.Cluster, o.Code, o.Guard, o.Interceptors, o.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -141,6 +142,7 @@ func NewHandler(o Options) (*Handler, error) {
 	route("GET /api/swagger.json", h.limitByAddress(withCompression(compress, h.withValidation(docs.serve(&docs.v2)))))
 	route("GET /api/v1/events", h.requireToken(h.withValidation(h.serveEvents)))
 	route("GET /api/v1/cluster/snapshot", h.requireToken(h.withValidation(h.serveSnapshot)))
+	route("POST "+codePath, h.requireToken(h.withValidation(h.serveCode)))
 	route("GET "+traefikPath, h.requireToken(h.withValidation(h.serveTraefik)))
 	route("GET /allocation", h.requireToken(h.withValidation(h.serveAllocation)))
 	route("GET /allocation/compute", h.requireToken(h.withValidation(h.serveAllocation)))
@@ -191,7 +193,9 @@ func withHardening(next http.Handler) http.Handler {
 			return
 		}
 		if r.Body != nil && r.Body != http.NoBody {
-			r.Body = http.MaxBytesReader(w, r.Body, gateway.MaxBody)
+			if !strings.HasSuffix(r.URL.Path, codePath) {
+				r.Body = http.MaxBytesReader(w, r.Body, gateway.MaxBody)
+			}
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(bodyTimeout)) // Some writers do not support deadlines.
 		}
 		next.ServeHTTP(w, r)

@@ -43,7 +43,11 @@ func convertOperation(op object) {
 	for _, p := range list {
 		p := p.(object)
 		if p["in"] == "body" {
-			op["requestBody"] = object{"description": p["description"], "required": p["required"] == true, "content": object{"application/json": object{"schema": convertSchema(nestedObject(p, "schema"))}}}
+			contentType := "application/json"
+			if nestedObject(p, "schema")["format"] == "binary" {
+				contentType = "application/octet-stream"
+			}
+			op["requestBody"] = object{"description": p["description"], "required": p["required"] == true, "content": object{contentType: object{"schema": convertSchema(nestedObject(p, "schema"))}}}
 			continue
 		}
 		if (p["name"] == formatParameter || p["name"] == tableParameter) && p["enum"] != nil {

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,6 +31,8 @@ type Cluster interface {
 }
 
 const (
+	// archivesDir lies in the data directory.
+	archivesDir = "code"
 	// quota bounds the bytes of one person's archives, so that nobody fills a server's disk.
 	quota = workload.MaxCodeGiB << 30
 	// maxArchives bounds their number.
@@ -65,11 +68,12 @@ func (s *Store) repairLoop(ctx context.Context) error {
 		for _, folder := range s.folders() {
 			folder.Prune()
 		}
+		s.pruneGrants()
 	}
 	return ctx.Err()
 }
 
-// neededBy maps the archives of all open jobs to one of their submitters.
+// neededBy maps the archives of all open jobs and services to one of their submitters.
 func neededBy(v *state.View) map[string]string {
 	owners := map[string]string{}
 	for _, j := range v.Jobs.Refs() {
@@ -77,16 +81,29 @@ func neededBy(v *state.View) map[string]string {
 			owners[j.Spec.Run.Code] = j.Actor
 		}
 	}
+	for _, svc := range v.Services { // Any of the submitters will do, so order does not matter.
+		maps.Copy(owners, codeOfService(svc))
+	}
+	return owners
+}
+
+// codeOfService maps the archives from which a service may start replicas to their submitters.
+func codeOfService(svc state.Service) map[string]string {
+	owners := map[string]string{svc.Spec.Job.Run.Code: svc.Actor}
+	if stable := svc.Stable; stable != nil {
+		owners[stable.Spec.Job.Run.Code] = stable.Actor
+	}
+	delete(owners, "")
 	return owners
 }
 
 func (s *Store) folderOf(owner string) code.Folder {
 	name := sha256.Sum256([]byte(owner))
-	return code.Folder(filepath.Join(s.env.Dir, "code", hex.EncodeToString(name[:16])))
+	return code.Folder(filepath.Join(s.env.Dir, archivesDir, hex.EncodeToString(name[:16])))
 }
 
 func (s *Store) folders() []code.Folder {
-	dir := filepath.Join(s.env.Dir, "code")
+	dir := filepath.Join(s.env.Dir, archivesDir)
 	entries, _ := os.ReadDir(dir) // The directory appears with the first archive.
 	var all []code.Folder
 	for _, entry := range entries {
@@ -102,27 +119,35 @@ func (s *Store) find(digest string) (string, error) {
 			return folder.Path(digest), nil
 		}
 	}
-	return "", workload.Errorf(workload.NotFound, "no server has the code %s", digest).Hint("take a new snapshot with sluice run")
+	return "", missing(digest)
 }
 
-// ensure is like find, but fetches a missing archive from another server. The error is NotFound
-// only if every server has denied having it.
+func missing(digest string) error {
+	return workload.Errorf(workload.NotFound, "no server has the code %s", digest).Hint("take a new snapshot with sluice run")
+}
+
+// ensure is like find, but fetches a missing archive from another server.
 func (s *Store) ensure(ctx context.Context, digest, owner string) (string, error) {
-	file, missing := s.find(digest)
-	if missing == nil {
+	if file, err := s.find(digest); err == nil {
 		return file, nil
 	}
-	folder := s.folderOf(owner)
+	return s.fetchFromOthers(ctx, digest, owner)
+}
+
+// fetchFromOthers copies an archive into its owner's folder. The error is NotFound only if every
+// server has denied having it.
+func (s *Store) fetchFromOthers(ctx context.Context, digest, owner string) (string, error) {
+	folder, failure := s.folderOf(owner), missing(digest)
 	for _, address := range s.cluster.Others() {
 		err := s.fetch(ctx, address, digest, folder)
 		if err == nil {
 			return folder.Path(digest), nil
 		}
 		if workload.KindOf(err) != workload.NotFound {
-			missing = workload.Errorf(workload.Unavailable, "the code %s cannot be fetched from %s: %v", digest, address, err)
+			failure = workload.Errorf(workload.Unavailable, "the code %s cannot be fetched from %s: %v", digest, address, err)
 		}
 	}
-	return "", missing
+	return "", failure
 }
 
 // makeRoom removes an owner's oldest unused archives until another of the largest size fits.

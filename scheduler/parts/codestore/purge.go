@@ -25,7 +25,7 @@ func (s *Store) purgeLoop(ctx context.Context) error {
 			if done[tenant] == r.Wall {
 				continue
 			}
-			if err := s.purge(v, r); err != nil {
+			if err := errors.Join(s.purge(v, r), s.revokeGrants(tenant, r.Wall)); err != nil {
 				s.env.Logger.Warn("the code of a removed tenant stays until its retention is over", "tenant", tenant, "err", err)
 			}
 			done[tenant] = r.Wall

@@ -1,6 +1,7 @@
 package codestore
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -40,18 +41,35 @@ func (s *Store) UploadCode(stream sluicev1.Code_UploadCodeServer) error {
 	if err := s.makeRoom(owner); err != nil {
 		return wire.ToStatus(err)
 	}
-	digest, err := s.folderOf(owner).Save(wire.CodeChunks(stream), "")
+	chunks := &namedChunks{stream: stream}
+	digest, err := s.folderOf(owner).Save(wire.CodeChunks(chunks), "")
 	if err != nil {
 		return wire.ToStatus(err)
 	}
-	if err := s.replicate(ctx, digest, owner); err != nil {
+	tenant := tenantOfUpload(ctx, s.cluster.View(), chunks.tenant)
+	if err := s.grant(digest, tenant); err != nil {
+		return wire.ToStatus(err)
+	}
+	if err := s.replicate(ctx, &sluicev1.CopyCodeRequest{Digest: digest, Owner: owner, Tenant: string(tenant)}); err != nil {
 		return wire.ToStatus(err)
 	}
 	return stream.SendAndClose(&sluicev1.UploadCodeResponse{Digest: digest})
 }
 
+// namedChunks notes the tenant that an upload's chunks name.
+type namedChunks struct {
+	stream sluicev1.Code_UploadCodeServer
+	tenant workload.TenantName
+}
+
+func (c *namedChunks) Recv() (*sluicev1.CodeChunk, error) {
+	chunk, err := c.stream.Recv()
+	c.tenant = cmp.Or(c.tenant, workload.TenantName(chunk.GetTenant()))
+	return chunk, err
+}
+
 // replicate has every reachable server copy an archive.
-func (s *Store) replicate(ctx context.Context, digest, owner string) error {
+func (s *Store) replicate(ctx context.Context, req *sluicev1.CopyCodeRequest) error {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	group := s.cluster.Group(ctx)
@@ -67,7 +85,7 @@ func (s *Store) replicate(ctx context.Context, digest, owner string) error {
 			continue
 		}
 		all.Go(func() {
-			if _, err := sluicev1.NewCodeClient(conn).CopyCode(ctx, &sluicev1.CopyCodeRequest{Digest: digest, Owner: owner}); err != nil {
+			if _, err := sluicev1.NewCodeClient(conn).CopyCode(ctx, req); err != nil {
 				s.env.Logger.Warn("a server did not copy new code", "server", server.ID, "err", err)
 				return
 			}
@@ -89,7 +107,13 @@ func (s *Store) CopyCode(ctx context.Context, req *sluicev1.CopyCodeRequest) (*s
 	if err := s.makeRoom(req.GetOwner()); err != nil {
 		return nil, wire.ToStatus(err)
 	}
-	if _, err := s.ensure(ctx, req.GetDigest(), req.GetOwner()); err != nil {
+	// The owner gets a copy even if another person has the same archive, because it shows who may run it.
+	if !s.folderOf(req.GetOwner()).Touch(req.GetDigest()) {
+		if _, err := s.fetchFromOthers(ctx, req.GetDigest(), req.GetOwner()); err != nil {
+			return nil, wire.ToStatus(err)
+		}
+	}
+	if err := s.grant(req.GetDigest(), workload.TenantName(req.GetTenant())); err != nil {
 		return nil, wire.ToStatus(err)
 	}
 	return &sluicev1.CopyCodeResponse{}, nil
@@ -119,6 +143,9 @@ func (s *Store) fileFor(ctx context.Context, req *sluicev1.DownloadCodeRequest) 
 	}
 	caller := identity.CallerFrom(ctx)
 	if caller.Has(identity.Server) {
+		if req.GetSubmitter() != "" && !s.allows(req.GetDigest(), req.GetSubmitter(), workload.TenantName(req.GetTenant())) {
+			return "", missing(req.GetDigest())
+		}
 		return s.find(req.GetDigest())
 	}
 	job := s.cluster.View().Jobs.At(workload.JobID(req.GetJob()))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/scheduler/store/backup"
 	"github.com/sluice-project/sluice/scheduler/store/backup/place"
@@ -165,7 +166,18 @@ func writeFile(file string, write func(io.Writer) error) error {
 	return errors.Join(err, f.Close())
 }
 
-// WriteBackup writes the current state, and also the history if whole is set and the history is
+// CodeFiles returns the paths of the snapshots of code that a state needs, by their digests.
+type CodeFiles func(*state.View) map[string]string
+
+// after adds the code to a backup's body. A nil CodeFiles adds none.
+func (files CodeFiles) after(body *snapshotWriter) io.WriterTo {
+	if files == nil {
+		return body
+	}
+	return backup.WithCode(body, files(body.state.Clone().View()))
+}
+
+// WriteBackup writes the current state with its code, and also the history if whole is set and the history is
 // complete. It returns the last index that the backup covers.
 func (s *Service) WriteBackup(w io.Writer, whole bool) (uint64, error) {
 	body, index, err := s.machine.capture()
@@ -178,7 +190,7 @@ func (s *Service) WriteBackup(w io.Writer, whole bool) (uint64, error) {
 		h.Archived = s.machine.history.ArchivedTo(body.head.Index)
 		lines = s.machine.history.LinesTo(body.head.Index, h.Archived...)
 	}
-	return index, backup.WriteWith(w, h, body, lines)
+	return index, backup.WriteWith(w, h, s.conf.Code.after(body), lines)
 }
 
 // backups describes this server's backups. It returns nil in a demo.

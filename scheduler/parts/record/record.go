@@ -37,6 +37,7 @@ type Signer interface {
 type Config struct {
 	Backup   part.Setting[BackupPlan] // The zero plan turns scheduled backups off.
 	Postgres *postgres.Copier         // Nil turns the database copy of the books off.
+	Code     CodeFiles
 }
 
 // Service completes, writes and backs up the record of a Machine.

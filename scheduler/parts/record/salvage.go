@@ -24,15 +24,15 @@ func (s *Service) WriteAll(w io.Writer, whole bool, replay Replay) (uint64, erro
 	if whole {
 		past = s.machine.history
 	}
-	h, _, err := salvage(w, backup.Header{Cluster: s.Cluster, ClusterID: s.ClusterID, Version: s.Version}, s.Dir, replay, func() *history.Log { return past })
+	h, _, err := salvage(w, backup.Header{Cluster: s.Cluster, ClusterID: s.ClusterID, Version: s.Version}, s.Dir, s.conf.Code, replay, func() *history.Log { return past })
 	return h.Index, err
 }
 
 // Salvage writes a backup of all that the data directory of a stopped server holds. h names cluster
 // and program. A history that is damaged is left out: the state does not need it.
-func Salvage(w io.Writer, h backup.Header, dir string, replay Replay) (_ raftlog.Found, err error) {
+func Salvage(w io.Writer, h backup.Header, dir string, code CodeFiles, replay Replay) (_ raftlog.Found, err error) {
 	var past *history.Log
-	_, found, err := salvage(w, h, dir, replay, func() *history.Log { // It runs only after replay has seen that no server runs.
+	_, found, err := salvage(w, h, dir, code, replay, func() *history.Log { // It runs only after replay has seen that no server runs.
 		past, _ = history.Open(filepath.Join(dir, "history"))
 		return past
 	})
@@ -44,7 +44,7 @@ func Salvage(w io.Writer, h backup.Header, dir string, replay Replay) (_ raftlog
 
 // salvage replays the log into a scratch machine below dir, so that entries which may never be
 // committed stay out of the server's history and books.
-func salvage(w io.Writer, h backup.Header, dir string, replay Replay, past func() *history.Log) (_ backup.Header, found raftlog.Found, err error) {
+func salvage(w io.Writer, h backup.Header, dir string, code CodeFiles, replay Replay, past func() *history.Log) (_ backup.Header, found raftlog.Found, err error) {
 	scratch, err := os.MkdirTemp(dir, ".salvage-")
 	if err != nil {
 		return h, found, workload.Errorf(workload.Invalid, "data directory: %w", err)
@@ -74,7 +74,7 @@ func salvage(w io.Writer, h backup.Header, dir string, replay Replay, past func(
 			lines = concatLines(before.LinesTo(folded.head.Index, h.Archived...), m.history.LinesBehind(folded.head))
 		}
 	}
-	return h, found, backup.WriteWith(w, h, body, lines)
+	return h, found, backup.WriteWith(w, h, code.after(body), lines)
 }
 
 // fromSnapshot notes where the history stood in the snapshot.

@@ -5,13 +5,14 @@
 //
 // The file is lines of text: the format's name, a header, where the history
 // stands, the state, and the SHA-256 of the four before it. The middle two are
-// what a server's own snapshots hold. The history itself may stand behind the
-// state, see history.go: who does not know of it passes over it.
+// what a server's own snapshots hold. The code of open jobs (code.go) and the
+// history (history.go) may follow the state. A reader that knows neither passes over them.
 package backup
 
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -133,6 +134,7 @@ type File struct {
 
 	name string
 	part part // with the history
+	code part
 }
 
 // Open reads a backup. Errors: NotFound, and Invalid for a file that is none, is
@@ -180,7 +182,10 @@ func read(f io.ReaderAt, size int64) (*File, error) {
 		return nil, err
 	}
 	out := &File{SHA256: hex.EncodeToString(sum.Sum(nil)), Size: size}
-	if out.part, err = findHistory(f, size-trailerSize); err != nil {
+	if out.part, err = findPart(f, historyPart, size-trailerSize); err != nil {
+		return nil, err
+	}
+	if out.code, err = findPart(f, codePart, cmp.Or(out.part.at, size-trailerSize)); err != nil {
 		return nil, err
 	}
 	if out.SHA256 != string(said) {

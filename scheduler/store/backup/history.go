@@ -13,14 +13,15 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/history"
 )
 
-// The compressed history comes last in a backup, followed by its length, because a streaming writer
-// knows the length only at the end.
+// The code and then the compressed history come last in a backup. Each part is followed by its name and
+// length, because a streaming writer knows the length only at the end.
 const (
-	footer     = "history %020d\n"
-	footerSize = int64(len("history ") + 20 + 1)
+	footer      = "%s %020d\n"
+	codePart    = "code"
+	historyPart = "history"
 )
 
-// part is the position of the history in a file. The zero value means that there is none.
+// part is the position of the code or the history in a file. The zero value means that there is none.
 type part struct{ at, size int64 }
 
 func writeHistory(w io.Writer, lines iter.Seq2[[]byte, error]) error {
@@ -40,12 +41,13 @@ func writeHistory(w io.Writer, lines iter.Seq2[[]byte, error]) error {
 	if err := z.Close(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, footer, count.n)
+	_, err = fmt.Fprintf(w, footer, historyPart, count.n)
 	return err
 }
 
-// findHistory looks for a history that ends where the file's last line begins.
-func findHistory(f io.ReaderAt, end int64) (part, error) {
+// findPart looks for a part whose footer ends at end.
+func findPart(f io.ReaderAt, name string, end int64) (part, error) {
+	footerSize := int64(len(fmt.Sprintf(footer, name, 0)))
 	if end < footerSize {
 		return part{}, nil
 	}
@@ -53,13 +55,13 @@ func findHistory(f io.ReaderAt, end int64) (part, error) {
 	if _, err := f.ReadAt(last, end-footerSize); err != nil {
 		return part{}, err
 	}
-	digits, ok := bytes.CutPrefix(bytes.TrimSuffix(last, []byte("\n")), []byte("history "))
+	digits, ok := bytes.CutPrefix(bytes.TrimSuffix(last, []byte("\n")), []byte(name+" "))
 	if !ok {
-		return part{}, nil // These bytes are the end of the state.
+		return part{}, nil // These bytes are the end of an earlier part.
 	}
 	size, err := strconv.ParseInt(string(digits), 10, 64)
 	if err != nil || size <= 0 || size > end-footerSize {
-		return part{}, errors.New("it does not say how long its history is")
+		return part{}, fmt.Errorf("it does not say how long its %s is", name)
 	}
 	return part{at: end - footerSize - size, size: size}, nil
 }
