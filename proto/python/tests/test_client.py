@@ -3,10 +3,13 @@
 import base64
 import json
 import pickle
+import ssl
+import subprocess
 import threading
 from collections.abc import Iterator
 from decimal import Decimal
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
@@ -142,3 +145,22 @@ def test_a_service_tells_replicas_load_and_earnings(server: Server, load: int, w
     assert (server.paths, server.queries) == (["/api/v1/services/chat"], [{"tenant": ["red"]}])
     assert (chat.wanted, chat.ready, chat.load, chat.earns_per_hour) == (2, 1, want, Decimal("2.1"))
     assert (chat.urls, chat.changes) == (["http://n1:19000"], [{"wanted": 2}])
+
+
+def test_a_certificate_needs_its_authority(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    key, certificate = tmp_path / "key.pem", tmp_path / "ca.pem"
+    request = "req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run(["openssl", *request.split(), "-keyout", key, "-out", certificate], check=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificate, key)
+    monkeypatch.delenv("SLUICE_CACERT", raising=False)
+    with Server() as server:
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+        server.answers = [job("queued")]
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        url = f"https://127.0.0.1:{server.server_port}"
+        with pytest.raises(sluice.Error, match="SLUICE_CACERT"):
+            sluice.Client(url, retry_for=5).status("7")
+        monkeypatch.setenv("SLUICE_CACERT", str(certificate))
+        assert sluice.Client(url).status("7").phase == "queued"
+        server.shutdown()

@@ -1,6 +1,8 @@
 """Drives a cluster with the installed package."""
 
+import tempfile
 import unittest
+from pathlib import Path
 
 import sluice
 import sluice.checkpoint
@@ -34,6 +36,33 @@ class Client(unittest.TestCase):
         self.assertRaises(TimeoutError, client.wait, long, timeout=0)
         client.cancel(long)
         self.assertEqual(client.wait(long).phase, "cancelled")
+
+    def test_run_a_folder(self) -> None:
+        client, folder = sluice.Client(), Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, text in {
+            ".gitignore": "*.bin",
+            "go": "#!/bin/sh\necho * $A",
+            "a.bin": "",
+            "b.bin": "",
+        }.items():
+            (folder / name).write_text(text)
+        (folder / "go").chmod(0o755)
+        first = client.run(["./go"], folder, include=["a.bin"], keys={"run": {"env": {"A": "ok"}}})
+        self.assertEqual(b"".join(client.logs(first, follow=True)), b"a.bin go ok\n")
+        client.wait(first)
+        self.assertEqual(client.fetch(first, "go", folder / "back").read_text(), (folder / "go").read_text())
+        with self.assertWarnsRegex(UserWarning, "no node has 2 GPUs"):
+            wide = client.run(["./go"], folder, gpus=2)
+        self.assertEqual(len(client.wait(wide).nodes), 2)
+
+    def test_array(self) -> None:
+        client, array = sluice.Client(), {"array": {"indices": "0-2"}, "limits": {"attempts": 1}}
+        worst = client.wait(client.submit(job("exit $SLURM_ARRAY_TASK_ID") | array))
+        self.assertEqual((worst.phase, worst.exit_code), ("failed", 1))
+        first = client.submit(job("sleep 100000") | array)
+        client.cancel(first)
+        client.wait(first)
+        self.assertEqual([client.status(f"{first}_{i}").phase for i in range(3)], ["cancelled"] * 3)
 
     def test_refusals(self) -> None:
         for kind, call in {

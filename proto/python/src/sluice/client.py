@@ -7,21 +7,25 @@ import http.client
 import json
 import math
 import os
+import ssl
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
 import uuid
 import warnings
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
+from sluice import _snapshot
+
 _POLL_SECONDS = 0.5
 _READ_SECONDS = 60
+_UPLOAD_SECONDS = 600
 _TEMPORARY_KINDS = ("unavailable", "not_leader", "exhausted")
 _PROXY_KINDS = {429: "exhausted", 502: "unavailable", 503: "unavailable", 504: "unavailable"}
 
@@ -94,10 +98,18 @@ class Client:
     """Calls one cluster, and repeats a call for `retry_for` seconds while the servers are away or busy.
 
     `url` is the dashboard's address, by default $SLUICE_URL. The default token is $SLUICE_TOKEN, or
-    the content of the file $SLUICE_TOKEN_FILE.
+    the content of the file $SLUICE_TOKEN_FILE. Besides the system's authorities, the client trusts
+    those in the file `cacert`, by default $SLUICE_CACERT.
     """
 
-    def __init__(self, url: str | None = None, token: str | None = None, *, retry_for: float = 120) -> None:
+    def __init__(
+        self,
+        url: str | None = None,
+        token: str | None = None,
+        *,
+        retry_for: float = 120,
+        cacert: str | os.PathLike[str] | None = None,
+    ) -> None:
         self.url = (url or os.environ.get("SLUICE_URL") or "http://127.0.0.1:7080").rstrip("/")
         if not self.url.startswith(("http://", "https://")):
             raise ValueError(f"the address {self.url!r} must begin with http:// or https://")
@@ -106,6 +118,43 @@ class Client:
             token = Path(os.environ["SLUICE_TOKEN_FILE"]).read_text()
         self._token = (token or "").strip()
         self._retry_for = retry_for
+        cacert = cacert or os.environ.get("SLUICE_CACERT")
+        self._tls = _trusting(cacert) if cacert and self.url.startswith("https://") else None
+
+    def run(
+        self,
+        command: Sequence[str],
+        folder: str | os.PathLike[str] = ".",
+        *,
+        gpus: int = 1,
+        include: Iterable[str] = (),
+        keys: Mapping[str, Any] | None = None,
+        request_id: str | None = None,
+    ) -> str:
+        """Runs a command in a snapshot of a folder, as `sluice run --detach` does, and returns the job's id.
+
+        `include` names ignored files to add. `keys` adds to the job's document, as in
+        {"value": {"bid": "2 USD/GPU-h"}}. The job stays on one node if a node has enough GPUs.
+        """
+        try:
+            document = _snapshot.document(command, Path(folder), gpus, keys or {})
+            archive = _snapshot.pack(Path(folder), include)
+        except (ValueError, OSError) as fault:
+            raise Error("invalid", str(fault)) from fault
+        stored = self._call("code", {"tenant": document.get("tenant", "")}, archive)
+        document["run"]["code"] = stored["digest"]
+        gang = document["gang"]
+        if gang["gpus"] != 1 and "perNode" not in gang and "elastic" not in gang:
+            one_node = {**document, "gang": {**gang, "perNode": gang["gpus"]}}
+            try:
+                return self.submit(one_node, request_id=request_id)
+            except Error as error:
+                if error.kind != "invalid":
+                    raise
+            job = self.submit(document, request_id=request_id)
+            warnings.warn(f"no node has {gang['gpus']} GPUs, so job {job} runs on several", stacklevel=2)
+            return job
+        return self.submit(document, request_id=request_id)
 
     def submit(self, document: str | Path | Mapping[str, Any], *, request_id: str | None = None) -> str:
         """Submits a Job, given as YAML text, a Path or a dict, and returns its id.
@@ -124,21 +173,49 @@ class Client:
 
     def status(self, job: str) -> JobStatus:
         """Returns a job as it is now."""
-        fields = self.get(_job_path(job))
-        return JobStatus(fields["id"], fields["phase"], fields["exit_code"], fields)
+        return _job_status(self.get(_job_path(job)))
 
     def wait(self, job: str, timeout: float = math.inf) -> JobStatus:
-        """Returns a job once it has ended, or raises TimeoutError after `timeout` seconds."""
+        """Returns a job once it has ended, or raises TimeoutError after `timeout` seconds.
+
+        For an array it waits for all jobs, and returns the first that did not succeed, if any.
+        """
         deadline = time.monotonic() + timeout
-        while not (status := self.status(job)).ended:
-            if time.monotonic() >= deadline:
-                raise TimeoutError(f"job {job} is still {status.phase} after {timeout} s")
-            time.sleep(_POLL_SECONDS)
-        return status
+        first = self.status(job)
+        statuses = self._array(job, first) or [first]
+        for i, status in enumerate(statuses):
+            while not status.ended:
+                if time.monotonic() >= deadline:
+                    raise TimeoutError(f"job {status.id} is still {status.phase} after {timeout} s")
+                time.sleep(_POLL_SECONDS)
+                status = statuses[i] = self.status(status.id)
+        worst = min(statuses, key=lambda status: ("failed", "cancelled", "succeeded").index(status.phase))
+        return worst if len(statuses) == 1 else self.status(worst.id)
 
     def cancel(self, job: str) -> None:
-        """Cancels a job. wait() tells when it has ended."""
-        self._call(_job_path(job) + "/cancel", {"request_id": uuid.uuid4().hex}, b"")
+        """Cancels a job, or all jobs of an array. wait() tells when they have ended."""
+        open_jobs = [status for status in self._array(job, self.status(job)) if not status.ended]
+        # The last go first, so that no waiting job starts in the place of a cancelled one.
+        for name in [status.id for status in reversed(open_jobs)] or [job]:
+            try:
+                self._call(_job_path(name) + "/cancel", {"request_id": uuid.uuid4().hex}, b"")
+            except Error as error:
+                if not open_jobs or error.kind != "conflict" or not self.status(name).ended:
+                    raise
+
+    def _array(self, job: str, status: JobStatus) -> list[JobStatus]:
+        """Lists an array's jobs if `job` is its first id or its name. "12_3" means one index."""
+        first = status.fields.get("sweep")
+        if not first or str(job) not in (first, status.fields["name"]) or job == os.environ.get("SLUICE_JOB"):
+            return []
+        rows: list[dict[str, Any]] = []
+        after: dict[str, str] = {}
+        while True:
+            page = self.get("jobs", ids=first, all=True, rows=True, paged=True, **after)
+            rows += page["jobs"]
+            if not page["next"]:
+                return [_job_status(row) for row in rows]
+            after = {"after": page["next"]}
 
     def logs(self, job: str, *, follow: bool = False, node: str | None = None) -> Iterator[bytes]:
         """Yields a job's output, attempt after attempt. With `follow` it goes on until the job ends.
@@ -159,6 +236,20 @@ class Client:
                 return
             else:
                 time.sleep(_POLL_SECONDS)
+
+    def fetch(
+        self,
+        job: str,
+        path: str = "",
+        destination: str | os.PathLike[str] = ".",
+        *,
+        node: str | None = None,
+        checkpoint: bool = False,
+    ) -> Path:
+        """Copies a file or folder of a running or ended job, as `sluice job cp` does. Returns its place."""
+        from sluice import files  # That module imports this one.
+
+        return files.fetch(self, job, path, destination, node=node, checkpoint=checkpoint)
 
     def service(self, name: str) -> ServiceStatus:
         """Returns a service as it is now. Write TENANT/NAME if several tenants have that name."""
@@ -236,8 +327,9 @@ class Client:
         request = urllib.request.Request(url, data=body)
         # A redirect must not carry the token to another host.
         request.add_unredirected_header("Authorization", "Bearer " + self._token)
+        seconds = _UPLOAD_SECONDS if path == "code" else _READ_SECONDS  # Python bounds a whole body by it.
         try:
-            with urllib.request.urlopen(request, timeout=_READ_SECONDS) as response:
+            with urllib.request.urlopen(request, timeout=seconds, context=self._tls) as response:
                 if response.headers.get("Sluice-State-Age"):
                     # The text has no age, so that a loop warns once.
                     warnings.warn(f"{self.url} follows no leader, so its answers are old", stacklevel=1)
@@ -246,8 +338,25 @@ class Client:
             with refusal:
                 raise _http_error(refusal) from None
         except (OSError, http.client.HTTPException, json.JSONDecodeError) as failure:
+            cause = getattr(failure, "reason", None)
+            if isinstance(cause, ssl.SSLCertVerificationError):
+                text = f"the certificate of {self.url} is not trusted: {cause.verify_message}"
+                raise Error("denied", text, "SLUICE_CACERT names the file with its authority") from failure
             text = f"{self.url} gives no whole answer: {failure}"
             raise Error("unavailable", text, "check SLUICE_URL, the dashboard's address") from failure
+
+
+def _trusting(cacert: str | os.PathLike[str]) -> ssl.SSLContext:
+    context = ssl.create_default_context()
+    try:
+        context.load_verify_locations(cacert)
+    except OSError as fault:
+        raise ValueError(f"the CA file {os.fspath(cacert)} cannot be read: {fault}") from fault
+    return context
+
+
+def _job_status(fields: dict[str, Any]) -> JobStatus:
+    return JobStatus(fields["id"], fields["phase"], fields["exit_code"], fields)
 
 
 def _nodes(attempt: Mapping[str, Any]) -> list[str]:
