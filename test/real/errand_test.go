@@ -38,7 +38,7 @@ func (c *installedCluster) trainAndFetch() {
 		c.laptop.start("run-"+name, "nsenter", c.laptop.login("member", python+"cd errand; sluice run --name "+name+" --grace 10m "+flags+
 			` --setup 'python -m pip install --no-index --disable-pip-version-check -r requirements.txt' -- python train.py >../`+name+".log 2>&1")...)
 	}
-	c.onLaptop(python + "python errand/train.py\nmv out undisturbed")
+	c.onLaptop(python + "PYTHONPATH=. python errand/train.py\nmv out undisturbed")
 	for name := range jobs {
 		c.laptop.await("member", "cat "+name+".log", "halfway on n1")
 		c.connectOpenSSH(name)
