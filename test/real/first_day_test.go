@@ -112,7 +112,7 @@ exec sleep 900`)
 	c.server.types("sluice node resume n2", "sluice node drain n1 --within 0s --reason repair --yes")
 	c.laptop.await("member", "sluice job logs "+empty, "n2 has nothing")
 	c.laptop.await("member", "sluice job logs "+reported, "n2 has weights")
-	c.laptop.await("member", "sluice explain job "+unreported, "(?s)checkpoint is on n1.*can have 0.*not tried which bid")
+	c.laptop.await("member", "sluice explain job "+unreported, "(?s)checkpoint is on n1.*can have 0.*No bid would start it")
 	c.onLaptop("sluice job cancel " + strings.Join([]string{empty, reported, unreported}, " "))
 	c.server.types("sluice node resume n1")
 }

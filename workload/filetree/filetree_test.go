@@ -149,6 +149,13 @@ func TestBadArchiveChangesNothing(t *testing.T) {
 	}
 }
 
+func TestEndlessLinksAreRefused(t *testing.T) {
+	u, link := Unpacker{}, &tar.Header{Typeflag: tar.TypeSymlink, Linkname: strings.Repeat("x", maxMemory/2)}
+	if first, second := u.add(nil, link, nil, nil), u.add(nil, link, nil, nil); first != nil || second == nil {
+		t.Errorf("got %v and %v, want the second link refused", first, second)
+	}
+}
+
 func TestDamagedCopyChangesNothing(t *testing.T) {
 	var sent []byte
 	digest, _ := Send(func(w io.Writer) error { _, err := w.Write(archiveOf("out/", "out/a=good")); return err },

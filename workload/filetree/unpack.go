@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // StagingPrefix begins the name of the folder in which a copy waits until all of it has arrived.
@@ -46,8 +47,28 @@ type Unpacker struct {
 	Target string
 
 	room    int64
-	folders []*tar.Header
-	links   []*tar.Header
+	memory  int // This counts the bytes of folders and links.
+	folders []entry
+	links   []entry
+}
+
+// entry is what the unpacker remembers of a folder or link until the archive's end.
+type entry struct {
+	Name, Linkname string
+	ModTime        time.Time
+}
+
+// maxMemory bounds those entries. It suffices for about 400,000 with usual names.
+const maxMemory = 64 << 20
+
+func (u *Unpacker) remember(list *[]entry, h *tar.Header) error {
+	const overhead = 100
+	if u.memory += overhead + len(h.Name) + len(h.Linkname); u.memory > maxMemory {
+		return errors.New("the copy has too many folders and links; pack them into one file first")
+	}
+	// A header's strings may be parts of a much longer one.
+	*list = append(*list, entry{strings.Clone(h.Name), strings.Clone(h.Linkname), h.ModTime})
+	return nil
 }
 
 // Unpack reads r to its end, so r can refuse a damaged archive with its last read.
@@ -150,11 +171,12 @@ func (u *Unpacker) add(root *os.Root, h *tar.Header, content io.Reader, buffer [
 	name := path.Join(staged, h.Name)
 	switch h.Typeflag {
 	case tar.TypeDir:
-		u.folders = append(u.folders, h)
+		if err := u.remember(&u.folders, h); err != nil {
+			return err
+		}
 		return root.Mkdir(name, h.FileInfo().Mode().Perm()|0o700)
 	case tar.TypeSymlink: // Links come last, so that no entry is written through one.
-		u.links = append(u.links, h)
-		return nil
+		return u.remember(&u.links, h)
 	case tar.TypeReg:
 		f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, h.FileInfo().Mode().Perm())
 		if err != nil {
@@ -255,7 +277,7 @@ func (u *Unpacker) merge(from, to string, move func(from, to string) error) erro
 
 // restoreFolders gives the new folders their times, which adding their content has changed.
 func (u *Unpacker) restoreFolders(created map[string]bool) {
-	var fresh []*tar.Header
+	var fresh []entry
 	for _, h := range u.folders { // Each folder comes before those in it.
 		name := path.Join(u.Target, h.Name)
 		if created[name] || created[path.Dir(name)] {

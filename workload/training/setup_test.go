@@ -2,7 +2,10 @@ package training
 
 import (
 	"os/exec"
+	"slices"
 	"testing"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 func TestSetupRunsFirstAndMayFail(t *testing.T) {
@@ -24,6 +27,18 @@ func TestCommonDir(t *testing.T) {
 	for want, paths := range map[string][]string{".": {"step-1/a", "step-10/a"}, "step": {"step/0/a", "./step/1/a"}} {
 		if got := commonDir(paths); got != want {
 			t.Errorf("%q: got %q, want %q", paths, got, want)
+		}
+	}
+}
+
+func TestAScriptOnOneNodeIsNoWorker(t *testing.T) {
+	local := Local{Node: "n1", Devices: []workload.Device{{ID: "n1/0", UUID: "GPU-a"}}}
+	for want, devices := range map[bool][]workload.DeviceID{false: {"n1/0"}, true: {"n1/0", "n2/0"}} {
+		order := workload.TrainOrder{Devices: devices, Course: workload.Course{NoRanks: true}}
+		order.Spec.Run.Command = []string{"python", "train.py"}
+		p, err := Build(order, local)
+		if got := slices.Contains(p.Env, "RANK=0"); got != want || err != nil {
+			t.Errorf("%v: got RANK %t, %v; want %t", devices, got, err, want)
 		}
 	}
 }
