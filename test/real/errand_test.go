@@ -80,7 +80,7 @@ cmp best.pt undisturbed/best.pt`, " has best.pt", "/dev/pts/")
 // A copy of 2 GiB from a job is at least half as quick as scp from its node, and costs the server under 64 MiB.
 func TestCopySpeed(t *testing.T) {
 	onlyWithAll(t)
-	if !onOwnMachine(t, "iproute2", "openssh-client", "openssh-server") {
+	if !onOwnMachine(t, "busybox-static", "crun", "iproute2", "openssh-client", "openssh-server") {
 		return
 	}
 	c := bootCluster(newHome(t), t.TempDir())
