@@ -32,6 +32,7 @@ func (a *Agent) apply(event reconcile.Event) {
 }
 
 func (a *Agent) execute(effects []reconcile.Effect) {
+	a.steerGuest()
 	saved := true
 	for _, e := range effects {
 		switch e := e.(type) {

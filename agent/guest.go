@@ -28,6 +28,8 @@ type lending struct {
 	// sent is the newest report, and sentOn the session that has it.
 	sent   workload.GuestReport
 	sentOn *session
+	// withdrawn says that the reconciler keeps all work off the GPUs.
+	withdrawn bool
 }
 
 // GuestCache returns the folder below an agent's data directory in which the guest's tools keep their files.
@@ -63,6 +65,18 @@ func (a *Agent) watchGuest(ctx context.Context) {
 	a.wg.Go(func() { lender.Run(ctx) })
 }
 
+// steerGuest tells the lender what Sluice wants of the GPUs. It must follow every step of the reconciler.
+func (a *Agent) steerGuest() {
+	if a.lending.lender == nil {
+		return
+	}
+	isGPU := func(id workload.DeviceID) bool {
+		d, known := a.devices.Device(id)
+		return !known || d.Kind == workload.GPU // A driver that is silent may have lost sight of a GPU.
+	}
+	a.lending.lender.SetUse(guest.Use(a.controller.State.GPUUse(a.controller.Now(a.reading()), isGPU)))
+}
+
 func (a *Agent) gpus() []workload.Device {
 	return slices.DeleteFunc(a.devices.Devices(), func(d workload.Device) bool { return d.Kind != workload.GPU })
 }
@@ -94,24 +108,30 @@ func (a *Agent) lendingRun() (reconcile.RunID, bool) {
 	return "", false
 }
 
-// awaitGuest fails unless the guest has left the run's GPUs within the time that a start waits for them.
-func (w *worker) awaitGuest() error {
+// awaitGuest fails unless the guest has left the run's GPUs within the time that a start waits for them. A loan
+// waits only for the end of the last loan. adopts says that it takes the GPUs with the guest's work on them.
+func (w *worker) awaitGuest() (adopts bool, err error) {
 	a := w.agent
 	d, _ := a.devices.Device(w.meta.Run.Devices[0])
 	if a.lending.lender == nil || d.Kind != workload.GPU {
-		return nil
+		return false, nil
 	}
 	for limit := a.config.Boottime() + a.config.VacateLimit; ; {
-		holder := a.lending.lender.Held()
+		var holder string
+		if lends(w.meta.Run) {
+			holder, adopts = a.lending.lender.MayLend()
+		} else {
+			holder = a.lending.lender.Claim()
+		}
 		if holder == "" {
-			return nil
+			return adopts, nil
 		}
 		if a.config.Boottime() >= limit {
-			return nodeFault{workload.Errorf(workload.Unavailable, "the GPUs are held by %s", holder)}
+			return false, nodeFault{workload.Errorf(workload.Unavailable, "the GPUs are held by %s", holder)}
 		}
 		select {
 		case <-w.ctx.Done():
-			return w.ctx.Err()
+			return false, w.ctx.Err()
 		case <-time.After(vacateFirst):
 		}
 	}
@@ -147,10 +167,10 @@ func wholeGPUs(gpus []workload.Device) bool {
 	return !slices.ContainsFunc(gpus, func(d workload.Device) bool { return isShare(d.UUID) || d.HasInstances() })
 }
 
-// abandonLoan takes the node back after a start that has failed.
+// abandonLoan ends a loan whose start has failed. If the agent is ending, the replica may live, and the loan stays.
 func (w *worker) abandonLoan() {
-	if lends(w.meta.Run) && w.agent.lending.lender != nil {
-		w.agent.lending.lender.End(w.ctx, guest.Interrupted)
+	if lends(w.meta.Run) && w.agent.lending.lender != nil && w.ctx.Err() == nil {
+		w.agent.lending.lender.Abandon()
 	}
 }
 
@@ -199,6 +219,14 @@ func (a *Agent) refuseVisit(dir string) error {
 func (a *Agent) reportGuest() {
 	l := &a.lending
 	l.status = l.lender.Status()
+	if l.withdrawn != l.status.GivenBack {
+		l.withdrawn = l.status.GivenBack
+		a.withdrawGPUs()
+	}
+	a.steerGuest()
+	if len(a.health.foreign) > 0 && !l.status.Report.Occupied { // No loan can adopt a stranger's process.
+		l.status.Lendable = false
+	}
 	l.driver = guestDriver(l.driver, l.status, a.gpus())
 	if a.session == nil || !a.controller.Up() {
 		return
@@ -208,6 +236,17 @@ func (a *Agent) reportGuest() {
 		l.sent, l.sentOn = l.status.Report, a.session
 		a.send(&pb.AgentMessage{Body: &pb.AgentMessage_Report{Report: &pb.Report{Guest: wire.GuestToProto(l.sent)}}})
 	}
+}
+
+// withdrawGPUs tells the reconciler whether a person has given the GPUs to the guest.
+func (a *Agent) withdrawGPUs() {
+	var e reconcile.GivenBack
+	if a.lending.withdrawn {
+		for _, d := range a.gpus() {
+			e.Devices = append(e.Devices, d.ID)
+		}
+	}
+	a.apply(e)
 }
 
 // guestDriver describes the guest as a driver, whose devices are the GPUs that the node can lend now.

@@ -180,14 +180,16 @@ func (g *fakeGuest) Inspect(context.Context) (node guest.Node, err error) {
 	return node, err
 }
 
-func (g *fakeGuest) Queue(context.Context, int) (q guest.Queue, err error) {
+func (g *fakeGuest) Queue(context.Context, int) (q []workload.GuestRequest, err error) {
 	err = g.call(func() {
 		for _, p := range g.waiting {
-			q.Fits = append(q.Fits, workload.GuestRequest{ID: p.id, GPUs: 1, Nodes: 1})
+			q = append(q, workload.GuestRequest{ID: p.id, GPUs: 1, Nodes: 1})
 		}
 	})
 	return q, err
 }
+
+func (g *fakeGuest) Recover(context.Context, []string) error { return nil }
 
 func (g *fakeGuest) Evict(_ context.Context, work []guest.Work, urgent bool) error {
 	return g.call(func() {
@@ -251,13 +253,14 @@ func lendToFake(args []string) int {
 	defer stop()
 	flags := flag.NewFlagSet("lend", flag.ExitOnError)
 	socket, grace := flags.String("guest-config", "", ""), flags.Duration("grace", 0, "")
-	for _, unused := range []string{"guest", "guest-node", "data-dir"} {
+	dir := flags.String("data-dir", "", "")
+	for _, unused := range []string{"guest", "guest-node"} {
 		flags.String(unused, "", "")
 	}
 	flags.Parse(args)
 	client, err := rpc.Dial("unix", *socket)
 	if err == nil {
-		err = guest.Lend(ctx, remoteGuest{client: client}, *grace, func(step string) { fmt.Println(step) })
+		err = guest.Lend(ctx, remoteGuest{client: client}, *dir, *grace, func(step string) { fmt.Println(step) })
 	}
 	if err != nil {
 		fmt.Println(err)

@@ -122,9 +122,9 @@ func nextWork() []workload.Assignment { return jobOf(nextJob, nextEpoch, "exec s
 func (n *lentNode) lend(grace time.Duration, pods ...*fakePod) {
 	n.start()
 	wait.Until(n.t, "the node can be lent", func() bool { return n.lendable() == 2 })
-	n.g.with(func() { n.g.waiting = pods })
 	n.order(loanOf(grace, 0, 1)...)
 	n.l.await("started", "n1/0", loanEpoch)
+	n.g.with(func() { n.g.waiting = pods })
 	wait.Until(n.t, "the pods run", func() bool { return len(n.g.Processes(n.t.Context(), nil)) == len(pods) })
 }
 
@@ -211,23 +211,58 @@ func TestGuestThatObeysIsNotFenced(t *testing.T) {
 	}
 }
 
-// An agent that gets its guest closes the node, but ends none of the work that it finds there.
+// An agent that gets its guest leaves a busy node open, and closes it for its own work once it is empty.
 func TestGuestKeepsTheWorkThatItHadBefore(t *testing.T) {
 	t.Parallel()
 	n := newLentNode(t, buildNVML(t))
 	pod := &fakePod{id: "old", late: true}
 	n.g.with(func() { n.g.pods = []*fakePod{pod} })
 	n.watchOverlap()
-	n.plan = nextWork()
 	n.start()
 	wait.Until(t, "the pod is named", func() bool { return strings.Contains(n.foreign(), "old") })
+	n.order(nextWork()...)
+	n.g.with(func() { n.g.waiting = []*fakePod{{id: "new"}} })
+	wait.Until(t, "a second pod runs", func() bool { return len(n.g.Processes(t.Context(), nil)) == 2 })
 	n.g.with(func() {
-		if n.g.open || pod.leaving || n.g.fences > 0 {
-			t.Errorf("got open %v, evicted %v and %d fences, want only a closed node", n.g.open, pod.leaving, n.g.fences)
+		if !n.g.open || pod.leaving || n.g.fences > 0 {
+			t.Errorf("got open %v, evicted %v and %d fences, want an open node and no more", n.g.open, pod.leaving, n.g.fences)
 		}
-		pod.leaving = true
+		for _, p := range n.g.pods {
+			p.leaving = true
+		}
 	})
 	n.l.await("started", "n1/0", nextEpoch)
+	n.g.with(func() {
+		if n.g.open {
+			t.Error("got an open node beside Sluice's work, want it closed")
+		}
+	})
+}
+
+// A loan adopts the work on the node, and a person who gives the node back ends the loan but not that work.
+func TestGuestKeepsItsWorkThroughAdoptionAndGiveBack(t *testing.T) {
+	t.Parallel()
+	n := newLentNode(t, buildNVML(t))
+	pod := &fakePod{id: "old"}
+	n.g.with(func() { n.g.pods = []*fakePod{pod} })
+	n.start()
+	wait.Until(t, "the busy node can be lent", func() bool { return n.foreign() != "" && n.lendable() == 2 })
+	before := n.g.Processes(t.Context(), nil)
+	n.order(loanOf(time.Minute, 0, 1)...)
+	n.l.await("started", "n1/0", loanEpoch)
+	wait.Until(t, "the pod is the loan's", func() bool { return n.foreign() == "" })
+
+	if err := guest.GiveBack(n.config.DataDir); err != nil {
+		t.Fatal(err)
+	}
+	n.l.await("stopped", "n1/0", loanEpoch)
+	wait.Until(t, "the node is the guest's", func() bool {
+		_, has, _ := guest.HasNode(t.Context(), n.g, n.config.DataDir)
+		return has && n.lendable() == 0
+	})
+	if after := n.g.Processes(t.Context(), nil); len(before) != 1 || !slices.Equal(after, before) {
+		t.Errorf("got the guest's processes %v, want %v as before", after, before)
+	}
 }
 
 // Only the node's own flag allows a loan, and only of all its GPUs.

@@ -28,7 +28,7 @@ func (w *worker) vacant() error {
 	if err := w.checkStart(); err != nil {
 		return err
 	}
-	if err := w.awaitGuest(); err != nil {
+	if adopts, err := w.awaitGuest(); err != nil || adopts {
 		return err
 	}
 	for _, id := range w.meta.Run.Devices {

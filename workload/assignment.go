@@ -141,6 +141,10 @@ type NodePlan struct {
 	// Caps are this node's parts of the power caps above it, for as far ahead. A
 	// node that hears no leader keeps them by itself: what mines gives way.
 	Caps []Cap `json:"caps,omitempty"`
+	// Curfews are when this node's replicas give way to those caps.
+	Curfews []Curfew `json:"curfews,omitempty"`
+	// Guest is nil for a node without a guest, and from a leader of an earlier release.
+	Guest *GuestOrder `json:"guest,omitempty"`
 	// Probes are the avoided pools and programs that the node checks for their return.
 	Probes []Probe `json:"probes,omitempty"`
 	// Ramp is this node's part of the site's limit on how fast mining starts; zero: no limit.

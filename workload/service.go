@@ -73,6 +73,8 @@ type ReplicaStatus struct {
 	Load int64 `json:"load"`
 	// Note says why the replica is not ready, or why its load is unknown.
 	Note string `json:"note,omitempty"`
+	// WorkStarted is when a guest's running work began, as a mean over its GPUs, by the real clock. It is 0 if unknown.
+	WorkStarted Instant `json:"work_started,omitempty"`
 }
 
 // These are the defaults and limits of a ServiceSpec.

@@ -1,10 +1,12 @@
 package guest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -30,6 +32,10 @@ func (l *Lender) reclaim(ctx context.Context, how Ending) {
 	if !now.Lent {
 		return
 	}
+	if isGivenBack(l.host.Dir) {
+		_ = l.record(func(n *loan) { n.Lent, n.Open = false, true }) // If the mark stays, the next poll tries again.
+		return
+	}
 	if how == Interrupted && !now.Fenced {
 		say := withoutRepeats(func(text string) { l.host.Log.Info("hand-back", "guest", l.config.Kind, "step", text) })
 		if handBack(ctx, l.config.Guest, now.Grace, say) == nil {
@@ -44,7 +50,7 @@ func (l *Lender) reclaim(ctx context.Context, how Ending) {
 		return // The next agent finds the loan.
 	}
 	if err == nil {
-		err = l.record(func(n *loan) { n.Lent = false })
+		err = l.record(func(n *loan) { n.Lent, n.Open = false, false })
 	}
 	if err != nil {
 		l.host.Log.Error("the node is not back from its guest", "guest", l.config.Kind, "error", err)
@@ -61,7 +67,8 @@ func (l *Lender) fence(ctx context.Context) error {
 		return ctx.Err()
 	}
 	l.host.Log.Warn("the guest is fenced", "guest", l.config.Kind, "command", l.config.Stop)
-	recorded := l.record(func(n *loan) { n.Fenced, n.Boot = true, l.host.Boot })
+	killed := l.requeueable()
+	recorded := l.record(func(n *loan) { n.Fenced, n.Boot, n.Killed = true, l.host.Boot, cmp.Or(n.Killed, killed) })
 	// The first kill sheds the load at once, as a daemon that hangs may take long to stop.
 	l.awaitExit(ctx, 0, true)
 	if _, err := run(ctx, daemonTimeout, []string{"/bin/sh", "-c", l.config.Stop}, nil, ""); err != nil {
@@ -71,6 +78,19 @@ func (l *Lender) fence(ctx context.Context) error {
 		return workload.Errorf(workload.Unavailable, "process %d of the guest cannot be killed", left[0].PID).Hint("reboot the node")
 	}
 	return recorded
+}
+
+// requeueable lists the work that the guest can run again, as last seen.
+func (l *Lender) requeueable() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var ids []string
+	for _, w := range l.reading.node.staying() {
+		if w.Requeue {
+			ids = append(ids, w.ID)
+		}
+	}
+	return strings.Join(ids, " ")
 }
 
 // awaitExit waits until the guest's work and the GPUs have no process, and returns those that are left.
@@ -100,9 +120,28 @@ func (l *Lender) unfence(ctx context.Context, node Node) error {
 	if staying := node.staying(); len(staying) > 0 {
 		return l.config.Guest.Evict(ctx, staying, true) // The next reading shows the effect.
 	}
+	return l.startDaemon(ctx)
+}
+
+// startDaemon ends a fence. The caller holds acting.
+func (l *Lender) startDaemon(ctx context.Context) error {
 	if _, err := run(ctx, daemonTimeout, []string{"/bin/sh", "-c", l.config.Start}, nil, ""); err != nil {
 		return fmt.Errorf("%q has failed: %w", l.config.Start, err)
 	}
 	l.host.Log.Info("the fence is lifted", "guest", l.config.Kind)
-	return l.record(func(n *loan) { n.Fenced, n.Boot = false, "" })
+	return l.record(func(n *loan) { n.Fenced, n.Boot, n.Recovers = false, "", true })
+}
+
+// recoverGuest undoes what the guest has concluded from a fence, once its daemon has reported the end of the killed
+// work. It tries once. The caller holds acting.
+func (l *Lender) recoverGuest(ctx context.Context, node Node) error {
+	now := l.current()
+	killed := strings.Fields(now.Killed)
+	if !now.Recovers || now.Fenced || slices.ContainsFunc(node.Work, func(w Work) bool { return w.Leaving && slices.Contains(killed, w.ID) }) {
+		return nil
+	}
+	if err := l.config.Guest.Recover(ctx, killed); err != nil {
+		l.host.Log.Warn("the guest has not recovered from the fence", "guest", l.config.Kind, "error", err)
+	}
+	return l.record(func(n *loan) { n.Recovers, n.Killed = false, "" })
 }

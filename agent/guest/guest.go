@@ -15,9 +15,9 @@ import (
 type Guest interface {
 	// Inspect reads the node's state and the work that the guest has placed on it.
 	Inspect(ctx context.Context) (Node, error)
-	// Queue reads the waiting work that asks for GPUs and fits a node that has so many.
-	Queue(ctx context.Context, gpus int) (Queue, error)
-	// Open lets the guest place work on the node. It never undoes an administrator's drain.
+	// Queue reads the waiting work that fits the node, which has so many GPUs.
+	Queue(ctx context.Context, gpus int) ([]workload.GuestRequest, error)
+	// Open removes Sluice's own mark from the node. A drain by an administrator or a health check stays.
 	Open(ctx context.Context) error
 	// Close keeps new work away, and leaves running work alone.
 	Close(ctx context.Context) error
@@ -26,11 +26,15 @@ type Guest interface {
 	// Processes lists the processes of the guest's work, also those that have not opened a GPU yet.
 	// It needs none of the guest's servers. The processes on the GPUs may lead it to further work.
 	Processes(ctx context.Context, onGPUs []int) []int
+	// Recover undoes what the guest has concluded from a fence. killed are the ids of the work that can run again.
+	Recover(ctx context.Context, killed []string) error
 }
 
 // Node is a node's state in the guest.
 type Node struct {
 	Open bool
+	// Outdated says that the node has the mark of an earlier release. Open removes it, and Close replaces it.
+	Outdated bool
 	// Unavailable says why the guest would place nothing here even if Sluice opened the node.
 	Unavailable string
 	Work        []Work
@@ -38,9 +42,10 @@ type Node struct {
 
 // Work is a pod or a job on the node.
 type Work struct {
-	ID   string // It is the same as in the queue.
-	Name string
-	GPUs int
+	ID      string // It is the same as in the queue.
+	Name    string
+	GPUs    int
+	Started time.Time // It is zero if the guest does not say.
 	// Leaving work has been told to end, and the guest will not start it here again.
 	Leaving bool
 	// Requeue is set if the guest can run the work again elsewhere.
@@ -50,13 +55,6 @@ type Work struct {
 // staying returns the work that nobody has told to end.
 func (n Node) staying() []Work {
 	return slices.DeleteFunc(slices.Clone(n.Work), func(w Work) bool { return w.Leaving })
-}
-
-// Queue is the guest's waiting work.
-type Queue struct {
-	Fits []workload.GuestRequest
-	// Elsewhere is set if some work asks for a node of this size, but not for this node.
-	Elsewhere bool
 }
 
 // Config names a node's guest.
@@ -70,7 +68,7 @@ type Config struct {
 	// Poll is how often the guest is read.
 	Poll time.Duration
 	// Guest replaces the real guest in tests.
-	Guest Guest
+	Guest Guest `json:"-"`
 }
 
 // DefaultPoll is the default of Config.Poll.

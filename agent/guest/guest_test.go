@@ -30,14 +30,11 @@ func scripted(answers map[string]string, calls *[]string) tool {
 	}
 }
 
-func verdict(q Queue) string {
-	switch {
-	case len(q.Fits) > 0:
-		return fmt.Sprintf("%dx%d", q.Fits[0].Nodes, q.Fits[0].GPUs)
-	case q.Elsewhere:
-		return "elsewhere"
+func verdict(fits []workload.GuestRequest) string {
+	if len(fits) == 0 {
+		return "no"
 	}
-	return "no"
+	return fmt.Sprintf("%dx%d", fits[0].Nodes, fits[0].GPUs)
 }
 
 const kubeNodeJSON = `{"metadata":{"name":"n1","labels":{"model":"h100","rank":"5"}},
@@ -52,21 +49,23 @@ func TestWhichPodsFit(t *testing.T) {
 		return tolerant + `"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + terms + `]}}},` + one
 	}
 	for name, c := range map[string]struct{ spec, want string }{
-		"one GPU":            {tolerant + one, "1x1"},
-		"no GPU":             {tolerant + `"containers":` + asks(`"cpu":"1"`), "no"},
-		"too many GPUs":      {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"5"`), "no"},
-		"too much memory":    {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"1","memory":"69G"`), "no"},
-		"just enough":        {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"4","memory":"68G","cpu":"7.5"`), "1x4"},
-		"a missing resource": {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"1","rdma/hca":"1"`), "no"},
-		"an init container":  {tolerant + `"initContainers":` + asks(`"nvidia.com/gpu":"3"`) + "," + one, "1x3"},
-		"a sidecar":          {tolerant + `"initContainers":[{"restartPolicy":"Always","resources":{"requests":{"nvidia.com/gpu":"1"}}}],` + one, "1x2"},
-		"a gate":             {tolerant + `"schedulingGates":[{"name":"quota"}],` + one, "no"},
-		"no toleration":      {one, "elsewhere"},
-		"another value":      {`"tolerations":[{"key":"nvidia.com/gpu","value":"no"}],` + one, "elsewhere"},
-		"its model":          {tolerant + `"nodeSelector":{"model":"h100"},` + one, "1x1"},
-		"another model":      {tolerant + `"nodeSelector":{"model":"a100"},` + one, "elsewhere"},
-		"either term":        {affinity(`{"matchExpressions":[{"key":"zone","operator":"Exists"}]},{"matchExpressions":[{"key":"rank","operator":"Gt","values":["4"]}]}`), "1x1"},
-		"another name":       {affinity(`{"matchFields":[{"key":"metadata.name","operator":"NotIn","values":["n1"]}]}`), "elsewhere"},
+		"one GPU":                   {tolerant + one, "1x1"},
+		"no GPU":                    {tolerant + `"containers":` + asks(`"cpu":"1"`), "no"},
+		"no GPU, and no other node": {tolerant + `"containers":` + asks(`"cpu":"1"`) + `},"status":{"conditions":[{"type":"PodScheduled","status":"False"}]`, "1x0"},
+		"a claim of a device":       {tolerant + `"resourceClaims":[{}]`, "1x1"},
+		"too many GPUs":             {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"5"`), "no"},
+		"too much memory":           {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"1","memory":"69G"`), "no"},
+		"just enough":               {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"4","memory":"68G","cpu":"7.5"`), "1x4"},
+		"a missing resource":        {tolerant + `"containers":` + asks(`"nvidia.com/gpu":"1","rdma/hca":"1"`), "no"},
+		"an init container":         {tolerant + `"initContainers":` + asks(`"nvidia.com/gpu":"3"`) + "," + one, "1x3"},
+		"a sidecar":                 {tolerant + `"initContainers":[{"restartPolicy":"Always","resources":{"requests":{"nvidia.com/gpu":"1"}}}],` + one, "1x2"},
+		"a gate":                    {tolerant + `"schedulingGates":[{"name":"quota"}],` + one, "no"},
+		"no toleration":             {one, "no"},
+		"another value":             {`"tolerations":[{"key":"nvidia.com/gpu","value":"no"}],` + one, "no"},
+		"its model":                 {tolerant + `"nodeSelector":{"model":"h100"},` + one, "1x1"},
+		"another model":             {tolerant + `"nodeSelector":{"model":"a100"},` + one, "no"},
+		"either term":               {affinity(`{"matchExpressions":[{"key":"zone","operator":"Exists"}]},{"matchExpressions":[{"key":"rank","operator":"Gt","values":["4"]}]}`), "1x1"},
+		"another name":              {affinity(`{"matchFields":[{"key":"metadata.name","operator":"NotIn","values":["n1"]}]}`), "no"},
 	} {
 		k := &kubernetes{name: "n1", kubectl: scripted(map[string]string{"/nodes/": kubeNodeJSON, "/pods?": `{"items":[{"spec":{` + c.spec + `}}]}`}, nil)}
 		if q, err := k.Queue(t.Context(), 4); err != nil || verdict(q) != c.want {
@@ -132,7 +131,7 @@ func slurmNodeText(state, reason string) string {
 
 // jobLine is a line of squeue for a pending job, with some columns replaced.
 func jobLine(changes map[int]string) string {
-	f := strings.Split("7_1|PENDING|Resources|gpu|1|1|1|0|1|1|N/A|N/A|N/A|N/A|||N/A|(null)|(null)", "|")
+	f := strings.Split("7_1|PENDING|Resources|gpu|1|1|1|0|1|1|N/A|N/A|N/A|N/A|||N/A|(null)|N/A|(null)", "|")
 	for i, value := range changes {
 		f[i] = value
 	}
@@ -141,14 +140,14 @@ func jobLine(changes map[int]string) string {
 
 func TestWhichJobsFit(t *testing.T) {
 	const reason, partition, nodes, tasks, cpus, memory, perNode, perJob, perTask, required, excluded = 2, 3, 4, 5, 6, 7, 10, 11, 12, 14, 15
-	const eligible, dependency, features = 16, 17, 18
+	const eligible, dependency, features = 16, 17, 19
 	type columns = map[int]string
 	for name, c := range map[string]struct {
 		job  columns
 		want string
 	}{
-		"no GPU":            {columns{}, "no"},
-		"another resource":  {columns{perNode: "gres:gpumem:2"}, "no"},
+		"no GPU":            {columns{}, "1x0"},
+		"another resource":  {columns{perNode: "gres:gpumem:2"}, "1x0"},
 		"one GPU":           {columns{perNode: "gres:gpu"}, "1x1"},
 		"two nodes":         {columns{perNode: "gres/gpu:2", nodes: "2-4"}, "2x2"},
 		"eight in all":      {columns{perJob: "gres/gpu=8"}, "2x4"},
@@ -157,38 +156,48 @@ func TestWhichJobsFit(t *testing.T) {
 		"too many CPUs":     {columns{perNode: "gpu:1", cpus: "17"}, "no"},
 		"too much memory":   {columns{perNode: "gpu:1", memory: "100G"}, "no"},
 		"its model":         {columns{perNode: "gres:gpu:h100:2"}, "1x2"},
-		"another model":     {columns{perNode: "gres:gpu:a100"}, "elsewhere"},
+		"another model":     {columns{perNode: "gres:gpu:a100"}, "no"},
 		"held":              {columns{perNode: "gpu:1", reason: "JobHeldUser"}, "no"},
 		"begins later":      {columns{perNode: "gpu:1", eligible: "99999999999"}, "no"},
 		"follows another":   {columns{perNode: "gpu:1", dependency: "afterok:3(unfulfilled)"}, "no"},
 		"over its limit":    {columns{perNode: "gpu:1", reason: "QOSMaxGRESPerUser"}, "no"},
 		"drained nodes":     {columns{perNode: "gpu:1", reason: "ReqNodeNotAvail, UnavailableNodes:gpu07"}, "1x1"},
 		"two partitions":    {columns{perNode: "gpu:1", partition: "cpu,long"}, "1x1"},
-		"another partition": {columns{perNode: "gpu:1", partition: "cpu"}, "elsewhere"},
+		"another partition": {columns{perNode: "gpu:1", partition: "cpu"}, "no"},
 		"named":             {columns{perNode: "gpu:1", required: "login,gpu[01,05-09]"}, "1x1"},
-		"others named":      {columns{perNode: "gpu:1", required: "gpu[1-9],gpu"}, "elsewhere"},
-		"excluded":          {columns{perNode: "gpu:1", excluded: "gpu07"}, "elsewhere"},
+		"others named":      {columns{perNode: "gpu:1", required: "gpu[1-9],gpu"}, "no"},
+		"excluded":          {columns{perNode: "gpu:1", excluded: "gpu07"}, "no"},
 		"either feature":    {columns{perNode: "gpu:1", features: "eth|ib"}, "1x1"},
-		"both features":     {columns{perNode: "gpu:1", features: "eth&ib"}, "elsewhere"},
+		"both features":     {columns{perNode: "gpu:1", features: "eth&ib"}, "no"},
 	} {
-		s := &slurm{name: "gpu07", scontrol: scripted(map[string]string{"show": slurmNodeText("IDLE+DRAIN", DrainReason)}, nil), squeue: scripted(map[string]string{"PENDING": jobLine(c.job)}, nil)}
+		s := &slurm{name: "gpu07", scontrol: scripted(map[string]string{"show node": slurmNodeText("IDLE", ""), "show reservation": ""}, nil), squeue: scripted(map[string]string{"PENDING": jobLine(c.job)}, nil)}
 		if q, err := s.Queue(t.Context(), 4); err != nil || verdict(q) != c.want {
 			t.Errorf("%s: got %s, %v, want %s", name, verdict(q), err, c.want)
 		}
 	}
 }
 
+func reservationLine(name, state string) string {
+	return "ReservationName=" + name + " StartTime=1 Nodes=gpu07 Flags=MAINT,IGNORE_JOBS,SPEC_NODES Users=root State=" + state + "\n"
+}
+
+// Sluice changes only its own reservation, and the drain of an earlier release.
 func TestAnAdministratorsDrainStays(t *testing.T) {
-	const drain = "update NodeName=gpu07 State=DRAIN Reason="
-	for _, c := range []struct{ state, reason, opens, closes string }{
-		{"IDLE", "", "", drain + DrainReason},
-		{"IDLE+DRAIN", DrainReason, "update NodeName=gpu07 State=RESUME", ""},
-		{"IDLE+DRAIN", "fan State=IDLE [broken]", "", ""},
-		{"DOWN", "new disk", "", drain + "new disk"},
-		{"DOWN+NOT_RESPONDING", "Not responding", "", drain + DrainReason},
+	const reserve = "create reservation ReservationName=sluice-gpu07 Nodes=gpu07 StartTime=now Duration=infinite Users=root Flags=MAINT,IGNORE_JOBS"
+	const unreserve, resume = "delete ReservationName=sluice-gpu07", "update NodeName=gpu07 State=RESUME"
+	own := reservationLine("sluice-gpu07", "ACTIVE")
+	for _, c := range []struct{ state, reason, reservations, opens, closes string }{
+		{"IDLE", "", "No reservations in the system\n", "", reserve},
+		{"IDLE+MAINTENANCE", "", own, unreserve, ""},
+		{"IDLE+DRAIN", "Epilog error", own, unreserve, ""},
+		{"IDLE", "", reservationLine("sluice-gpu07", "INACTIVE"), unreserve, unreserve + ";" + reserve},
+		{"IDLE+MAINTENANCE", "", reservationLine("repair", "ACTIVE"), "", reserve},
+		{"IDLE+DRAIN", DrainReason, "", resume, reserve + ";" + resume},
+		{"IDLE+DRAIN", "fan State=IDLE [broken]", "", "", reserve},
+		{"DOWN", "new disk", "", "", reserve},
 	} {
 		var opens, closes []string
-		answers := map[string]string{"show": slurmNodeText(c.state, c.reason)}
+		answers := map[string]string{"show node": slurmNodeText(c.state, c.reason), "show reservation": c.reservations}
 		_ = (&slurm{name: "gpu07", scontrol: scripted(answers, &opens)}).Open(t.Context()) // Only the calls matter.
 		_ = (&slurm{name: "gpu07", scontrol: scripted(answers, &closes)}).Close(t.Context())
 		if got, want := [2]string{strings.Join(opens, ";"), strings.Join(closes, ";")}, [2]string{c.opens, c.closes}; got != want {
@@ -224,16 +233,16 @@ func TestAFailedFenceHoldsTheNode(t *testing.T) {
 		t.Errorf("an agent without a guest: got %v, want a Conflict", err)
 	}
 	l = lender("true")
-	if l.Held() == "" {
+	if l.Claim() == "" {
 		t.Error("the next agent: got a free node, want it held")
 	}
 	l.End(t.Context(), Interrupted)
 	var got loan
-	if err := shim.ReadJSON(host.Dir, loanFile, &got); err != nil || got.Lent || !got.Fenced || l.Held() != "" {
+	if err := shim.ReadJSON(host.Dir, loanFile, &got); err != nil || got.Lent || !got.Fenced || l.Claim() != "" {
 		t.Errorf("after a fence that works: got %+v, %v, want a fenced guest and a free node", got, err)
 	}
 	host.Boot = "next"
-	if lender("true").Held() == "" {
+	if lender("true").Claim() == "" {
 		t.Error("after a reboot, which starts the daemon: got a free node, want it held")
 	}
 }
@@ -241,6 +250,7 @@ func TestAFailedFenceHoldsTheNode(t *testing.T) {
 // No answer of a guest may crash the agent, or ask for more than the node has.
 func FuzzAnswers(f *testing.F) {
 	f.Add(slurmNodeText("IDLE", "x"), jobLine(map[int]string{10: "gpu:h100:2", 14: "gpu[1-9]"}))
+	f.Add(slurmNodeText("IDLE", ""), jobLine(map[int]string{0: "7_[1,3-9:2%3]"}))
 	f.Add(kubeNodeJSON, `{"items":[{"spec":{"containers":[{"resources":{"requests":{"nvidia.com/gpu":"1e9"}}}]}}]}`)
 	f.Fuzz(func(t *testing.T, node, work string) {
 		guests := []Guest{&slurm{name: "gpu07", scontrol: scripted(map[string]string{"": node}, nil), squeue: scripted(map[string]string{"": work}, nil)}}
@@ -250,9 +260,9 @@ func FuzzAnswers(f *testing.F) {
 		for _, g := range guests {
 			_, _ = g.Inspect(t.Context()) // It may fail, but not panic.
 			q, _ := g.Queue(t.Context(), 4)
-			for _, r := range q.Fits {
-				if r.GPUs < 1 || r.GPUs > 4 || r.Nodes < 1 {
-					t.Errorf("got the request %+v, want 1 to 4 GPUs on at least one node", r)
+			for _, r := range q {
+				if r.GPUs < 0 || r.GPUs > 4 || r.Nodes < 1 {
+					t.Errorf("got the request %+v, want 0 to 4 GPUs on at least one node", r)
 				}
 			}
 		}

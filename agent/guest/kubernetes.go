@@ -35,6 +35,8 @@ type kubernetes struct {
 	mu   sync.Mutex
 	node *kubeNode            // It is the node as last read.
 	seen map[string]time.Time // It says when each GPU pod was last seen here, by UID.
+
+	storage storage // Only Queue uses it.
 }
 
 func newKubernetes(c Config, cache string) (*kubernetes, error) {
@@ -94,39 +96,40 @@ func (k *kubernetes) Inspect(ctx context.Context) (Node, error) {
 		}
 		m := p.Metadata
 		k.seen[m.UID] = time.Now()
-		out.Work = append(out.Work, Work{ID: m.UID, Name: m.Namespace + "/" + m.Name, GPUs: max(gpus, 1), Leaving: m.DeletionTimestamp != ""})
+		out.Work = append(out.Work, Work{ID: m.UID, Name: m.Namespace + "/" + m.Name, GPUs: max(gpus, 1), Started: p.Status.StartTime, Leaving: m.DeletionTimestamp != ""})
 	}
 	return out, nil
 }
 
 // Queue implements Guest. Version 0 lets the API server answer from its cache.
-func (k *kubernetes) Queue(ctx context.Context, gpus int) (Queue, error) {
+func (k *kubernetes) Queue(ctx context.Context, gpus int) ([]workload.GuestRequest, error) {
 	pods, err := k.pods(ctx, "", url.Values{"resourceVersion": {"0"}})
 	if err != nil {
-		return Queue{}, err
+		return nil, err
 	}
 	k.mu.Lock()
 	node := k.node
 	k.mu.Unlock()
 	if node == nil {
 		if node, err = k.readNode(ctx); err != nil {
-			return Queue{}, err
+			return nil, err
 		}
 	}
-	var q Queue
+	var fits []workload.GuestRequest
 	for _, p := range pods {
 		wants := p.gpus()
-		switch {
-		case wants == 0 || wants > gpus || p.Metadata.DeletionTimestamp != "" || len(p.Spec.SchedulingGates) > 0:
-		case !node.holds(p):
-		case node.admits(p):
-			q.Fits = append(q.Fits, workload.GuestRequest{ID: p.Metadata.UID, GPUs: wants, Nodes: 1})
-		default:
-			q.Elsewhere = true
+		if len(p.Spec.ResourceClaims) > 0 {
+			wants = max(wants, 1)
+		}
+		if wants <= gpus && p.waitsForNode(wants) && node.holds(p) && node.admits(p) && k.reachesVolumes(ctx, node, p) {
+			fits = append(fits, workload.GuestRequest{ID: p.Metadata.UID, GPUs: wants, Nodes: 1})
 		}
 	}
-	return q, nil
+	return fits, nil
 }
+
+// Recover implements Guest. The kubelet's return is all that Kubernetes needs.
+func (k *kubernetes) Recover(context.Context, []string) error { return nil }
 
 // Open implements Guest. An administrator's cordon is another field, and stays.
 func (k *kubernetes) Open(ctx context.Context) error { return k.setClosed(ctx, false) }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // The scheduler of Kubernetes blames the taint for every waiting pod, even for one that fits no node.
@@ -26,7 +27,7 @@ type kubeNode struct {
 	}
 	Status struct {
 		Allocatable map[string]string
-		Conditions  []struct{ Type, Status string }
+		Conditions  []condition
 	}
 }
 
@@ -45,13 +46,22 @@ type pod struct {
 
 		NodeSelector map[string]string
 		Tolerations  []toleration
+		Volumes      []struct{ PersistentVolumeClaim struct{ ClaimName string } }
 		Affinity     struct {
 			NodeAffinity struct {
-				Required *struct{ NodeSelectorTerms []selectorTerm } `json:"requiredDuringSchedulingIgnoredDuringExecution"`
+				Required *nodeSelector `json:"requiredDuringSchedulingIgnoredDuringExecution"`
 			}
 		}
 	}
+	Status struct {
+		StartTime  time.Time
+		Conditions []condition
+	}
 }
+
+type condition struct{ Type, Status string }
+
+type nodeSelector struct{ NodeSelectorTerms []selectorTerm }
 
 type container struct {
 	RestartPolicy string
@@ -76,7 +86,7 @@ func (n *kubeNode) unavailable() string {
 	if n.Spec.Unschedulable {
 		return "the node is cordoned"
 	}
-	if !slices.Contains(n.Status.Conditions, struct{ Type, Status string }{"Ready", "True"}) {
+	if !slices.Contains(n.Status.Conditions, condition{"Ready", "True"}) {
 		return "the node is not ready"
 	}
 	for name, amount := range n.Status.Allocatable { // Any match ends the search, so order does not matter.
@@ -112,6 +122,13 @@ func (p pod) gpus() int {
 	return sum
 }
 
+// waitsForNode reports whether an open node could start a pod. One without GPUs counts only after the scheduler has
+// found no other node for it.
+func (p pod) waitsForNode(gpus int) bool {
+	tried := slices.Contains(p.Status.Conditions, condition{"PodScheduled", "False"})
+	return p.Metadata.DeletionTimestamp == "" && len(p.Spec.SchedulingGates) == 0 && (gpus > 0 || tried)
+}
+
 // holds reports whether the empty node is large enough for a pod.
 func (n *kubeNode) holds(p pod) bool {
 	for name, amount := range p.requests() { // All must hold, so order does not matter.
@@ -134,8 +151,11 @@ func (n *kubeNode) admits(p pod) bool {
 			return false
 		}
 	}
-	required := p.Spec.Affinity.NodeAffinity.Required
-	return required == nil || slices.ContainsFunc(required.NodeSelectorTerms, n.matches)
+	return n.selectedBy(p.Spec.Affinity.NodeAffinity.Required)
+}
+
+func (n *kubeNode) selectedBy(s *nodeSelector) bool {
+	return s == nil || slices.ContainsFunc(s.NodeSelectorTerms, n.matches)
 }
 
 func (t taint) toleratedBy(o toleration) bool {

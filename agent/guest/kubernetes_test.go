@@ -87,3 +87,29 @@ func TestTolerations(t *testing.T) {
 		expect.Equal(t, fmt.Sprint(o), taint{Key: "k", Value: "v", Effect: "NoSchedule"}.toleratedBy(o), want)
 	}
 }
+
+func TestAPodFitsOnlyWhereItsVolumesAre(t *testing.T) {
+	const pods = `{"items":[{"metadata":{"namespace":"x"},"spec":{"tolerations":[{"operator":"Exists"}],"resourceClaims":[{}],
+"volumes":[{"emptyDir":{}},{"persistentVolumeClaim":{"claimName":"data"}}]}}]}`
+	claim := func(spec string) string {
+		return `{"items":[{"metadata":{"namespace":"x","name":"data"},"spec":{` + spec + `}}]}`
+	}
+	on := func(model string) string {
+		return `{"items":[{"metadata":{"name":"v"},"status":{"phase":"Available"},"spec":{"storageClassName":"local","nodeAffinity":{"required":` +
+			`{"nodeSelectorTerms":[{"matchExpressions":[{"key":"model","operator":"In","values":["` + model + `"]}]}]}}}}]}`
+	}
+	for name, c := range map[string]struct{ claims, volumes, want string }{
+		"bound here":        {claim(`"volumeName":"v"`), on("h100"), "1x1"},
+		"bound elsewhere":   {claim(`"volumeName":"v"`), on("a100"), "no"},
+		"free here":         {claim(`"storageClassName":"local"`), on("h100"), "1x1"},
+		"free elsewhere":    {claim(`"storageClassName":"local"`), on("a100"), "no"},
+		"to be provisioned": {claim(`"storageClassName":"net"`), on("a100"), "1x1"},
+		"no such claim":     {`{}`, on("h100"), "no"},
+		"unreadable":        {"Forbidden", on("a100"), "1x1"},
+	} {
+		answers := map[string]string{"/nodes/": kubeNodeJSON, "/pods?": pods, "/persistentvolumeclaims?": c.claims, "/persistentvolumes?": c.volumes}
+		fits, err := (&kubernetes{name: "n1", kubectl: scripted(answers, nil)}).Queue(t.Context(), 4)
+		expect.NoError(t, err)
+		expect.Equal(t, name, verdict(fits), c.want)
+	}
+}

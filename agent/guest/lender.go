@@ -26,7 +26,13 @@ type loan struct {
 	// Fenced is set from before the guest's daemon is stopped until it has been started again.
 	Fenced bool            `json:"fenced,omitempty"`
 	Boot   workload.BootID `json:"boot,omitempty"` // The daemon was stopped in this boot.
-	// Occupied names work that the guest runs here without a loan. Sluice waits for its end.
+	// Killed has the ids of the work that the fence has killed and the guest can run again, with blanks between them.
+	Killed string `json:"killed,omitempty"`
+	// Recovers is set from the end of a fence until the guest has been told of it.
+	Recovers bool `json:"recovers,omitempty"`
+	// Open is set from before the node is opened without a loan until it has been seen closed and empty.
+	Open bool `json:"open,omitempty"`
+	// Occupied names work that the guest runs here without a loan. Sluice waits for its end, or for a loan that adopts it.
 	Occupied string `json:"occupied,omitempty"`
 }
 
@@ -42,8 +48,19 @@ type Host struct {
 	Changed func()
 }
 
-// Lender keeps a node closed unless a replica lends it, and lets no other work start before the guest
-// is gone.
+// Use is what Sluice wants of the node's GPUs, apart from a loan.
+type Use struct {
+	// Running says that a miner or a job runs on them, and Planned that one is to start.
+	Running, Planned bool
+	// Barred says that only a loan may open the node, as under a power cap.
+	Barred bool
+	// Undecided says that no leader has allowed the opening of a closed node.
+	Undecided bool
+	// EvictWithin is set while a power cap has no room for the guest's work. It is the grace of work without a loan.
+	EvictWithin time.Duration
+}
+
+// Lender closes a node while Sluice uses its GPUs, and lets no work of Sluice's start before the guest is gone.
 type Lender struct {
 	config Config
 	host   Host
@@ -57,20 +74,29 @@ type Lender struct {
 	loans    int  // It counts the changes of replica, and so dates a reading.
 	reading  reading
 	fenceErr error
+	use      Use
+	claimed  bool      // Sluice's work has been let onto the GPUs.
+	opening  bool      // The lender has decided to open the node, and has not recorded that yet.
+	usedAt   time.Time // Sluice or a loan last needed the node then.
+	// givenBack says that a person has given the node to the guest, as of the last poll.
+	givenBack bool
+	wake      chan struct{} // It ends the wait for the next poll.
 }
 
-// NewLender reads the loan. On its first start, a node counts as occupied until the guest says otherwise.
+// NewLender reads the loan. On its first start, a node counts as open until the guest says otherwise.
 func NewLender(config Config, host Host) (*Lender, error) {
-	l := &Lender{config: config, host: host, reading: reading{err: errNotRead}}
+	l := &Lender{config: config, host: host, reading: reading{err: errNotRead}, givenBack: isGivenBack(host.Dir), wake: make(chan struct{}, 1)}
 	err := shim.ReadJSON(host.Dir, loanFile, &l.loan)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		l.loan.Occupied = "the node has yet to be closed"
+		l.loan.Open = true
 	case err != nil:
 		return nil, workload.Errorf(workload.Internal, "%s in %s is unreadable: %w", loanFile, host.Dir, err).Hint("remove it; the agent then waits until the guest's work has ended")
 	case l.loan.Fenced && l.loan.Boot != host.Boot:
 		l.loan.Lent = true // The reboot has started the daemon again.
 	}
+	// An agent starts on a full disk too. Only GiveBack reads the file, and says so if it is missing.
+	_ = shim.WriteJSON(host.Dir, configFile, savedConfig{config, os.Getenv("PATH")}, true)
 	return l, nil
 }
 
@@ -86,7 +112,8 @@ func CheckReturned(dir string) error {
 	if l.Lent || l.Fenced {
 		return workload.Errorf(workload.Conflict, "the node is still lent, and the agent names no guest").Hint("start it with --guest until the node is back")
 	}
-	return os.Remove(filepath.Join(dir, loanFile))
+	_ = os.Remove(filepath.Join(dir, configFile)) // An earlier release has written none.
+	return errors.Join(UndoGiveBack(dir), os.Remove(filepath.Join(dir, loanFile)))
 }
 
 // Config returns the lender's configuration.
@@ -117,12 +144,12 @@ func (l *Lender) record(change func(*loan)) error {
 func (l *Lender) setReplica(runs bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.replica = runs
+	l.replica, l.usedAt = runs, time.Now()
 	l.loans++
 }
 
-// Begin records a loan. The caller then starts the replica, and calls End when the replica is gone or
-// could not start.
+// Begin records a loan, which adopts the guest's running work. The caller then starts the replica. It calls End
+// when the replica is gone, or Abandon if it could not start.
 func (l *Lender) Begin(grace time.Duration) error {
 	l.acting.Lock()
 	defer l.acting.Unlock()
@@ -134,6 +161,19 @@ func (l *Lender) Begin(grace time.Duration) error {
 	}
 	l.setReplica(true)
 	return nil
+}
+
+// Abandon ends a loan whose replica could not start. The guest's work goes on as work without a loan.
+func (l *Lender) Abandon() {
+	l.acting.Lock()
+	defer l.acting.Unlock()
+	l.mu.Lock()
+	begun := l.replica
+	l.mu.Unlock()
+	if begun {
+		_ = l.record(func(n *loan) { n.Lent, n.Open = false, true }) // If the mark stays, the next poll takes the node back.
+		l.setReplica(false)
+	}
 }
 
 // Adopt takes over the replica of an earlier agent. It must be called before Run.
@@ -159,19 +199,62 @@ func (l *Lender) End(ctx context.Context, how Ending) {
 	l.setReplica(false)
 }
 
-// Held says why no other work may start on the node's GPUs. It is empty if work may.
-func (l *Lender) Held() string {
+// SetUse tells the lender what Sluice wants now.
+func (l *Lender) SetUse(use Use) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.held()
+	if use != l.use {
+		l.wakeUp()
+	}
+	if l.use.Running || l.use.Planned {
+		l.usedAt = time.Now()
+	}
+	l.use, l.claimed = use, use.Running || (l.claimed && use.Planned)
 }
 
+func (l *Lender) wakeUp() {
+	select {
+	case l.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Claim takes the GPUs for a miner or a job, or says who holds them. After a success the node stays closed until
+// SetUse reports the end of that work.
+func (l *Lender) Claim() (holder string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if holder = l.held(); holder != "" {
+		return holder
+	}
+	if l.loan.Open || l.opening {
+		return fmt.Sprintf("%s (the node has yet to be closed)", l.config.Kind)
+	}
+	l.claimed = true
+	return ""
+}
+
+// MayLend says who holds the GPUs against a new loan, or returns "". adopts says that the guest may be on them already.
+func (l *Lender) MayLend() (holder string, adopts bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.loan.Lent || l.givenBack {
+		return l.held(), false
+	}
+	return "", l.loan.Open || l.opening || l.loan.Occupied != ""
+}
+
+// held says why Sluice cannot use the GPUs even if it closes the node. The caller holds mu.
 func (l *Lender) held() string {
 	switch {
+	case l.givenBack:
+		return fmt.Sprintf("%s (%s)", l.config.Kind, givenBackText)
 	case l.loan.Lent:
 		return fmt.Sprintf("%s (the node is not back yet)", l.config.Kind)
 	case l.loan.Occupied != "":
 		return fmt.Sprintf("%s (%s)", l.config.Kind, l.loan.Occupied)
+	case l.loan.Open && l.reading.err != nil:
+		return fmt.Sprintf("%s (the node has yet to be closed)", l.config.Kind)
 	}
 	return ""
 }

@@ -20,8 +20,9 @@ const (
 )
 
 // Lend is the work of a replica. It opens the node, waits for the end of the context, and hands the node
-// back within the grace. A nil result confirms that the guest has left. Each step is told to say.
-func Lend(ctx context.Context, g Guest, grace time.Duration, say func(string)) error {
+// back within the grace. A nil result confirms that the guest has left, or that a person has given it the
+// node. dir is the agent's data directory. Each step is told to say.
+func Lend(ctx context.Context, g Guest, dir string, grace time.Duration, say func(string)) error {
 	say = withoutRepeats(say)
 	// A stop does not interrupt the call. Otherwise the guest could carry it out after the node was closed.
 	for ctx.Err() == nil {
@@ -34,6 +35,10 @@ func Lend(ctx context.Context, g Guest, grace time.Duration, say func(string)) e
 		pace.Sleep(ctx, time.Second)
 	}
 	<-ctx.Done()
+	if isGivenBack(dir) {
+		say("the node is given back, so the guest's work goes on")
+		return nil
+	}
 	return handBack(context.WithoutCancel(ctx), g, grace, say)
 }
 
@@ -84,7 +89,7 @@ func handBack(ctx context.Context, g Guest, grace time.Duration, say func(string
 // closeNode returns the state of the node after it is closed.
 func closeNode(ctx context.Context, g Guest) (Node, error) {
 	node, err := g.Inspect(ctx)
-	if err != nil || !node.Open {
+	if err != nil || !(node.Open || node.Outdated) {
 		return node, err
 	}
 	if err := g.Close(ctx); err != nil {

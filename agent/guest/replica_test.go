@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/test/expect"
+	"github.com/sluice-project/sluice/workload"
 )
 
 var errSilent = errors.New("silent")
@@ -17,7 +18,7 @@ var errSilent = errors.New("silent")
 // fakeGuest keeps a node in memory, and notes when its work is evicted.
 type fakeGuest struct {
 	node      Node
-	queue     Queue
+	queue     []workload.GuestRequest
 	err       error
 	obeys     bool // Work leaves at an urgent eviction.
 	reopens   bool
@@ -25,6 +26,7 @@ type fakeGuest struct {
 	began     time.Time
 	evictions []string
 	looks     int
+	recovered []string
 }
 
 func (g *fakeGuest) Inspect(context.Context) (Node, error) {
@@ -32,7 +34,9 @@ func (g *fakeGuest) Inspect(context.Context) (Node, error) {
 	return g.node, g.err
 }
 
-func (g *fakeGuest) Queue(context.Context, int) (Queue, error) { return g.queue, g.err }
+func (g *fakeGuest) Queue(context.Context, int) ([]workload.GuestRequest, error) {
+	return g.queue, g.err
+}
 
 func (g *fakeGuest) Processes(context.Context, []int) []int { return g.pids }
 
@@ -58,6 +62,11 @@ func (g *fakeGuest) Evict(ctx context.Context, _ []Work, urgent bool) error {
 	return nil
 }
 
+func (g *fakeGuest) Recover(_ context.Context, killed []string) error {
+	g.recovered = killed
+	return nil
+}
+
 func busyNode() Node { return Node{Open: true, Work: []Work{{ID: "1", Name: "a", GPUs: 1}}} }
 
 func TestAHandBackTurnsUrgentAndEndsWithinItsGrace(t *testing.T) {
@@ -78,7 +87,7 @@ func TestAHandBackTurnsUrgentAndEndsWithinItsGrace(t *testing.T) {
 			var said []string
 			stopped, stop := context.WithCancel(t.Context())
 			stop()
-			err := Lend(stopped, g, 6100*time.Millisecond, func(text string) { said = append(said, text) })
+			err := Lend(stopped, g, t.TempDir(), 6100*time.Millisecond, func(text string) { said = append(said, text) })
 			expect.Equal(t, name, fmt.Sprint(err, " after ", time.Since(g.began)), c.result)
 			expect.Equal(t, name+": evictions", strings.Join(g.evictions, ", "), c.evictions)
 			expect.Equal(t, name+": log", strings.Join(said, "; "), c.said)
@@ -92,7 +101,7 @@ func TestAReplicaOpensTheNodeOnceTheGuestAnswers(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		var said []string
-		expect.NoError(t, Lend(ctx, g, time.Minute, func(text string) {
+		expect.NoError(t, Lend(ctx, g, t.TempDir(), time.Minute, func(text string) {
 			said = append(said, fmt.Sprint(time.Since(began), " ", text))
 			g.err = nil
 		}))

@@ -9,10 +9,17 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
-// DrainReason marks a drain as Sluice's own. Sluice resumes no other.
+// DrainReason marks the drain with which earlier releases closed a node. Sluice resumes no other.
 const DrainReason = "sluice: not lent"
+
+// reservationPrefix begins the name of the reservation that closes a node. A drain would hide those of
+// health checks, because Slurm keeps the first reason.
+const reservationPrefix = "sluice-"
 
 // slurm speaks to slurmctld through Slurm's clients.
 type slurm struct {
@@ -24,7 +31,7 @@ type slurm struct {
 }
 
 func newSlurm(c Config) (*slurm, error) {
-	env := []string{"SLURM_TIME_FORMAT=%s"}
+	env := []string{"SLURM_TIME_FORMAT=%s", "SLURM_BITSTR_LEN=0"} // The second keeps an array's tasks from being cut off.
 	if c.File != "" {
 		env = append(env, "SLURM_CONF="+c.File)
 	}
@@ -45,6 +52,10 @@ type slurmNode struct {
 	states, partitions, features []string
 	gres, reason                 string
 	cpus, memoryMB               int
+	// reserved says that Sluice's reservation exists, and closed that it holds the node now.
+	reserved, closed bool
+	// maintenance names somebody else's reservation that holds the node for maintenance.
+	maintenance string
 }
 
 var (
@@ -52,11 +63,16 @@ var (
 	nodeReason = regexp.MustCompile(`(?m)^\s*Reason=(.*?)(?: \[[^\[]*\])?$`)
 )
 
-func parseNode(text string) (*slurmNode, error) {
+func parseFields(text string) map[string]string {
 	fields := map[string]string{}
 	for _, m := range slices.Backward(nodeField.FindAllStringSubmatch(text, -1)) { // Free text comes last, and must not win.
 		fields[m[1]] = m[2]
 	}
+	return fields
+}
+
+func parseNode(text string) (*slurmNode, error) {
+	fields := parseFields(text)
 	if fields["State"] == "" {
 		return nil, errors.New("scontrol shows no state of the node")
 	}
@@ -84,18 +100,31 @@ func (n *slurmNode) is(states ...string) bool {
 	return slices.ContainsFunc(n.states, func(s string) bool { return slices.Contains(states, s) })
 }
 
-// closed reports whether the node stays without new jobs. A node that is only down may return by itself.
-func (n *slurmNode) closed() bool { return n.is("DRAIN", "FAIL") }
+// outdated reports whether an earlier release has drained the node. Slurm may append to the reason.
+func (n *slurmNode) outdated() bool { return n.is("DRAIN") && strings.HasPrefix(n.reason, DrainReason) }
 
-// ours reports whether Sluice has drained the node. Slurm may append to the reason.
-func (n *slurmNode) ours() bool { return strings.HasPrefix(n.reason, DrainReason) }
+// noteReservations reads what `scontrol --oneliner show reservation` prints.
+func (n *slurmNode) noteReservations(text, name string) {
+	for line := range strings.Lines(text) {
+		r := parseFields(line)
+		holds := r["State"] == "ACTIVE" && listsHost(r["Nodes"], name)
+		switch {
+		case r["ReservationName"] == reservationPrefix+name:
+			n.reserved, n.closed = true, holds
+		case holds && slices.Contains(strings.Split(r["Flags"], ","), "MAINT"):
+			n.maintenance = r["ReservationName"]
+		}
+	}
+}
 
 func (n *slurmNode) unavailable() string {
 	switch {
-	case (n.closed() || n.is("DOWN")) && !n.ours():
+	case n.is("DRAIN", "FAIL", "DOWN") && !n.outdated():
 		return fmt.Sprintf("the node is %s: %s", strings.ToLower(strings.Join(n.states, "+")), n.reason)
-	case n.is("NOT_RESPONDING", "INVALID_REG", "MAINTENANCE", "FUTURE"):
+	case n.is("NOT_RESPONDING", "INVALID_REG", "FUTURE"):
 		return "the node is " + strings.ToLower(strings.Join(n.states, "+"))
+	case n.maintenance != "":
+		return "the node is reserved for maintenance: " + n.maintenance
 	case !strings.Contains(n.gres, "gpu"):
 		return "the node has no Gres=gpu"
 	}
@@ -111,6 +140,10 @@ func (s *slurm) readNode(ctx context.Context) (*slurmNode, error) {
 	if err != nil {
 		return nil, err
 	}
+	if out, err = s.scontrol(ctx, "", "--oneliner", "show", "reservation"); err != nil {
+		return nil, err
+	}
+	node.noteReservations(string(out), s.name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.node = node
@@ -118,7 +151,7 @@ func (s *slurm) readNode(ctx context.Context) (*slurmNode, error) {
 }
 
 func (s *slurm) jobs(ctx context.Context, filter ...string) ([]slurmJob, error) {
-	out, err := s.squeue(ctx, "", append([]string{"--all", "--noheader", "--array", "--Format=" + jobFormat}, filter...)...)
+	out, err := s.squeue(ctx, "", append([]string{"--all", "--noheader", "--Format=" + jobFormat}, filter...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -132,74 +165,105 @@ func (s *slurm) Inspect(ctx context.Context) (Node, error) {
 	if err != nil {
 		return Node{}, err
 	}
-	jobs, err := s.jobs(ctx, "--nodelist="+s.name, "--states=RUNNING,SUSPENDED,COMPLETING,CONFIGURING,STOPPED")
+	jobs, err := s.jobs(ctx, "--array", "--nodelist="+s.name, "--states=RUNNING,SUSPENDED,COMPLETING,CONFIGURING,STOPPED")
 	if err != nil {
 		return Node{}, err
 	}
-	out := Node{Open: !node.closed(), Unavailable: node.unavailable()}
+	out := Node{Open: !node.closed && !node.outdated(), Outdated: node.outdated(), Unavailable: node.unavailable()}
 	for _, j := range jobs {
-		out.Work = append(out.Work, Work{ID: j.id, Name: "job " + j.id, GPUs: j.gpusPerNode(), Leaving: j.state == "COMPLETING", Requeue: j.requeue})
+		w := Work{ID: j.id, Name: "job " + j.id, GPUs: j.gpusPerNode(), Leaving: j.state == "COMPLETING", Requeue: j.requeue}
+		if j.started > 0 {
+			w.Started = time.Unix(j.started, 0)
+		}
+		out.Work = append(out.Work, w)
 	}
 	return out, nil
 }
 
 // Queue implements Guest.
-func (s *slurm) Queue(ctx context.Context, gpus int) (Queue, error) {
+func (s *slurm) Queue(ctx context.Context, gpus int) ([]workload.GuestRequest, error) {
 	jobs, err := s.jobs(ctx, "--states=PENDING")
 	if err != nil {
-		return Queue{}, err
+		return nil, err
 	}
 	s.mu.Lock()
 	node := s.node
 	s.mu.Unlock()
 	if node == nil {
 		if node, err = s.readNode(ctx); err != nil {
-			return Queue{}, err
+			return nil, err
 		}
 	}
-	var q Queue
+	var fits []workload.GuestRequest
 	for _, j := range jobs {
 		request := j.request(gpus)
-		switch {
-		case request.GPUs == 0 || request.GPUs > gpus || !j.waitsForNodes() || !node.holds(j):
-		case node.admits(j, s.name):
-			q.Fits = append(q.Fits, request)
-		default:
-			q.Elsewhere = true
+		if request.GPUs > gpus || !j.waitsForNodes() || !node.holds(j) || !node.admits(j, s.name) {
+			continue
+		}
+		for _, request.ID = range startableTasks(j.id) {
+			fits = append(fits, request)
 		}
 	}
-	return q, nil
+	return fits, nil
 }
 
 // Open implements Guest.
 func (s *slurm) Open(ctx context.Context) error {
 	node, err := s.readNode(ctx)
-	if err != nil || !node.closed() {
-		return err
+	if err == nil && node.reserved {
+		err = s.unreserve(ctx)
 	}
-	if !node.ours() {
-		return errors.New(node.unavailable())
+	if err == nil && node.outdated() {
+		err = s.resume(ctx)
 	}
-	_, err = s.scontrol(ctx, "", "update", "NodeName="+s.name, "State=RESUME")
 	return err
 }
 
-// Close implements Guest. It keeps the reason of an administrator who has set the node down.
+// Close implements Guest. With MAINT the reservation may overlap others, and keeps their jobs away too.
 func (s *slurm) Close(ctx context.Context) error {
 	node, err := s.readNode(ctx)
-	if err != nil || node.closed() {
-		return err
+	if err == nil && node.reserved && !node.closed { // It has run out, or somebody has changed it.
+		err = s.unreserve(ctx)
 	}
-	reason := DrainReason
-	if node.is("DOWN") && node.reason != "" && !slices.Contains(outageReasons, node.reason) {
-		reason = node.reason
+	if err == nil && !node.closed {
+		_, err = s.scontrol(ctx, "", "create", "reservation", "ReservationName="+reservationPrefix+s.name, "Nodes="+s.name,
+			"StartTime=now", "Duration=infinite", "Users=root", "Flags=MAINT,IGNORE_JOBS")
 	}
-	_, err = s.scontrol(ctx, "", "update", "NodeName="+s.name, "State=DRAIN", "Reason="+reason)
+	if err == nil && node.outdated() {
+		err = s.resume(ctx)
+	}
 	return err
 }
 
-// outageReasons are the reasons with which Slurm itself sets a node down after a fence or a reboot.
-var outageReasons = []string{"Not responding", "Node unexpectedly rebooted"}
+func (s *slurm) unreserve(ctx context.Context) error {
+	_, err := s.scontrol(ctx, "", "delete", "ReservationName="+reservationPrefix+s.name)
+	return err
+}
+
+func (s *slurm) resume(ctx context.Context) error {
+	_, err := s.scontrol(ctx, "", "update", "NodeName="+s.name, "State=RESUME")
+	return err
+}
+
+// Recover implements Guest. Slurm takes a job that the fence has killed for failed, and sets a node down whose
+// daemon was stopped for long.
+func (s *slurm) Recover(ctx context.Context, killed []string) error {
+	node, err := s.readNode(ctx)
+	if err == nil && node.is("DOWN") && !node.is("DRAIN", "FAIL") && node.reason == "Not responding" {
+		err = s.resume(ctx)
+	}
+	if err != nil || len(killed) == 0 {
+		return err
+	}
+	failed, err := s.jobs(ctx, "--array", "--states=FAILED")
+	for _, j := range failed {
+		if slices.Contains(killed, j.id) {
+			_, refusal := s.scontrol(ctx, "", "requeue", j.id)
+			err = errors.Join(err, refusal)
+		}
+	}
+	return err
+}
 
 // Evict implements Guest. Slurm sends SIGTERM, and SIGKILL after its KillWait. It has no quicker way, so
 // an urgent call only cancels the jobs that Slurm refuses to requeue.

@@ -1,6 +1,7 @@
 package guest
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -14,9 +15,9 @@ import (
 // jobFormat names squeue's columns. A tab ends each, and no width cuts it. The features come last,
 // because they are a user's text.
 const jobFormat = "JobArrayID:\t,State:\t,Reason:\t,Partition:\t,NumNodes:\t,NumTasks:\t,MinCpus:\t,MinMemory:\t,BatchFlag:\t,Requeue:\t," +
-	"tres-per-node:\t,tres-per-job:\t,tres-per-task:\t,tres-per-socket:\t,ReqNodes:\t,ExcNodes:\t,EligibleTime:\t,Dependency:\t,Feature:\t"
+	"tres-per-node:\t,tres-per-job:\t,tres-per-task:\t,tres-per-socket:\t,ReqNodes:\t,ExcNodes:\t,EligibleTime:\t,Dependency:\t,StartTime:\t,Feature:\t"
 
-const jobColumns = 19
+const jobColumns = 20
 
 // slurmJob is one line of squeue.
 type slurmJob struct {
@@ -28,6 +29,7 @@ type slurmJob struct {
 	required, excluded, features string
 	dependency                   string
 	eligible                     int64 // The job may start from this Unix time on.
+	started                      int64
 }
 
 // gres is a request for GPUs. Its model may be empty.
@@ -36,7 +38,25 @@ type gres struct {
 	count int
 }
 
-var jobID = regexp.MustCompile(`^[0-9][0-9_+]*$`)
+// jobID matches 7, 7_1, 7+1 and the waiting tasks of an array, as in 7_[1,5-49:2%4].
+var jobID = regexp.MustCompile(`^([0-9][0-9_+]*)(?:\[([0-9,:.-]*)(?:%([0-9]+))?\]?)?$`)
+
+// startableTasks returns the ids of an array's first tasks, as many as may run at once. Any other job has its own id.
+func startableTasks(id string) (ids []string) {
+	m := jobID.FindStringSubmatch(id)
+	if m[2] == "" {
+		return []string{id}
+	}
+	limit := min(cmp.Or(number(m[3]), workload.MaxGuestRequests), workload.MaxGuestRequests)
+	for span := range strings.SplitSeq(m[2], ",") {
+		span, step, _ := strings.Cut(span, ":")
+		from, to, _ := strings.Cut(span, "-")
+		for task := number(from); task <= max(number(from), number(to)) && len(ids) < limit; task += max(number(step), 1) {
+			ids = append(ids, m[1]+strconv.Itoa(task))
+		}
+	}
+	return ids
+}
 
 func parseJobs(text string) ([]slurmJob, error) {
 	var jobs []slurmJob
@@ -55,9 +75,10 @@ func parseJobs(text string) ([]slurmJob, error) {
 			nodes: max(number(f[4]), 1), tasks: max(number(f[5]), 1), cpus: number(f[6]), memoryMB: megabytes(f[7]),
 			requeue: number(f[8]) > 0 && number(f[9]) > 0,
 			perNode: parseGres(f[10]), perJob: parseGres(f[11]), perTask: parseGres(f[12]),
-			required: f[14], excluded: f[15], dependency: f[17], features: f[18],
+			required: f[14], excluded: f[15], dependency: f[17], features: f[19],
 		}
 		j.eligible, _ = strconv.ParseInt(f[16], 10, 64) // A job without that time has zero.
+		j.started, _ = strconv.ParseInt(f[18], 10, 64)
 		if j.perNode.count == 0 {
 			j.perNode = parseGres(f[13]) // A node has at least one socket.
 		}
@@ -112,7 +133,7 @@ func (j slurmJob) request(gpus int) workload.GuestRequest {
 const clockSlack = 5
 
 // waitsForNodes reports whether another node could start the job. Holds and limits have other reasons.
-// A new job first blames the drained nodes, even if it has a dependency or a begin time.
+// A new job first blames the closed nodes, even if it has a dependency or a begin time.
 func (j slurmJob) waitsForNodes() bool {
 	if j.dependency != "" || j.eligible > time.Now().Unix()+clockSlack {
 		return false

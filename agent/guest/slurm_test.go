@@ -3,24 +3,28 @@ package guest
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/sluice-project/sluice/test/expect"
 )
 
 func inspectSlurm(t *testing.T, node, jobs string) (Node, error) {
-	s := &slurm{scontrol: scripted(map[string]string{"": node}, nil), squeue: scripted(map[string]string{"": jobs}, nil)}
+	s := &slurm{name: "gpu07", scontrol: scripted(map[string]string{"": node}, nil), squeue: scripted(map[string]string{"": jobs}, nil)}
 	return s.Inspect(t.Context())
 }
 
 func TestWhenASlurmNodeIsAvailable(t *testing.T) {
 	for text, want := range map[string]Node{
 		slurmNodeText("IDLE", ""):                {Open: true},
-		slurmNodeText("IDLE+DRAIN", DrainReason): {},
-		slurmNodeText("IDLE+DRAIN", "fan"):       {Unavailable: "the node is idle+drain: fan"},
-		slurmNodeText("DOWN", "disk"):            {Open: true, Unavailable: "the node is down: disk"},
-		slurmNodeText("IDLE*", ""):               {Open: true, Unavailable: "the node is idle+not_responding"},
-		"State=IDLE Gres=(null)":                 {Open: true, Unavailable: "the node has no Gres=gpu"},
+		slurmNodeText("IDLE+DRAIN", DrainReason): {Outdated: true},
+		slurmNodeText("IDLE+MAINTENANCE", "") + reservationLine("sluice-gpu07", "ACTIVE"): {},
+		slurmNodeText("IDLE+MAINTENANCE", "") + reservationLine("repair", "ACTIVE"):       {Open: true, Unavailable: "the node is reserved for maintenance: repair"},
+		slurmNodeText("IDLE+DRAIN", "fan"):                                                {Open: true, Unavailable: "the node is idle+drain: fan"},
+		slurmNodeText("DOWN", "disk"):                                                     {Open: true, Unavailable: "the node is down: disk"},
+		slurmNodeText("IDLE*", ""):                                                        {Open: true, Unavailable: "the node is idle+not_responding"},
+		"State=IDLE Gres=(null)":                                                          {Open: true, Unavailable: "the node has no Gres=gpu"},
 	} {
 		got, err := inspectSlurm(t, text, "")
 		expect.NoError(t, err)
@@ -30,11 +34,11 @@ func TestWhenASlurmNodeIsAvailable(t *testing.T) {
 
 func TestSlurmsJobsAreTheNodesWork(t *testing.T) {
 	const state, batch, requeue, perNode, perSocket = 1, 8, 9, 10, 13
-	jobs := jobLine(map[int]string{perNode: "gpu:2"}) + jobLine(map[int]string{state: "COMPLETING", batch: "0"}) + jobLine(map[int]string{requeue: "0", perSocket: "gpu:3"})
+	jobs := jobLine(map[int]string{perNode: "gpu:2", 18: "1700000000"}) + jobLine(map[int]string{state: "COMPLETING", batch: "0"}) + jobLine(map[int]string{requeue: "0", perSocket: "gpu:3"})
 	got, err := inspectSlurm(t, "State=MIXED", jobs)
 	expect.NoError(t, err)
 	expect.Equal(t, "work", got.Work, []Work{
-		{ID: "7_1", Name: "job 7_1", GPUs: 2, Requeue: true},
+		{ID: "7_1", Name: "job 7_1", GPUs: 2, Started: time.Unix(1700000000, 0), Requeue: true},
 		{ID: "7_1", Name: "job 7_1", Leaving: true},
 		{ID: "7_1", Name: "job 7_1", GPUs: 3},
 	})
@@ -77,5 +81,26 @@ func TestSlurmNamesItsProcesses(t *testing.T) {
 func TestHostLists(t *testing.T) {
 	for list, want := range map[string]bool{"gpu[07-09]": true, "gpu[01-07]": true, "gpu[01-06]": false, "gpu[08-09]": false, "gpu[07]b": false, "x[gpu07]": false} {
 		expect.Equal(t, list, listsHost(list, "gpu07"), want)
+	}
+}
+
+func TestAnArrayAsksForAsManyTasksAsMayRun(t *testing.T) {
+	for id, want := range map[string]string{"7": "7", "7_3": "7_3", "7_[1-50%2]": "7_1 7_2", "7_[0,3-8:2]": "7_0 7_3 7_5 7_7"} {
+		expect.Equal(t, id, strings.Join(startableTasks(id), " "), want)
+	}
+	expect.Equal(t, "a huge array", len(startableTasks("7_[1-99999999999]")), 256)
+}
+
+func TestSlurmRecoversOnlyFromTheFence(t *testing.T) {
+	failed := jobLine(map[int]string{0: "7"}) + jobLine(map[int]string{0: "8"})
+	for node, want := range map[string]string{
+		slurmNodeText("DOWN*", "Not responding"):       "update NodeName=gpu07 State=RESUME;requeue 7",
+		slurmNodeText("DOWN*+DRAIN", "Not responding"): "requeue 7",
+		slurmNodeText("DOWN", "new disk"):              "requeue 7",
+	} {
+		var calls []string
+		s := &slurm{name: "gpu07", scontrol: scripted(map[string]string{"show": node}, &calls), squeue: scripted(map[string]string{"FAILED": failed}, nil)}
+		expect.NoError(t, s.Recover(t.Context(), []string{"7", "9"}))
+		expect.Equal(t, node, strings.Join(calls, ";"), want)
 	}
 }

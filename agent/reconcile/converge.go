@@ -219,6 +219,11 @@ func (s *step) serve(a workload.Assignment, granted []workload.Assignment) {
 		if run.Kind == workload.Training && run.Phase == RunRunning && run.Devices[0] == a.Device && s.fits(run, a) && steered(run.Train, a.Train) {
 			s.pace(run, a.Train)
 		}
+		if run.Train != nil && run.Train.Spec.Replica != nil && a.Lease > run.Lease && s.fits(run, a) { // The cluster was upgraded.
+			run = s.Runs[run.ID]
+			run.Lease = a.Lease
+			s.Runs[run.ID] = run
+		}
 		return
 	}
 	switch {
@@ -279,7 +284,7 @@ func (s *step) startMining(a workload.Assignment) {
 	w := s.waitFor(a)
 	// A lease ends up to curfewSlack early, and its miner must not start again for that moment.
 	banned := s.Banned(s.now, a.StopGrace+2*curfewSlack)
-	if a.Barred != "" || s.cut[a.Device] || s.now.Boot < w.until || banned || a.Lease <= 0 || s.hot[a.Device] || !s.fitsCap(s.now, a.Mine.Watts, a.StopGrace) {
+	if a.Barred != "" || s.barred(a.Device) || s.now.Boot < w.until || banned || a.Lease <= 0 || s.hot[a.Device] || !s.fitsCap(s.now, a.Mine.Watts, a.StopGrace) {
 		return
 	}
 	if !s.mayStart(a) {
@@ -319,7 +324,7 @@ func (s *step) startTraining(a workload.Assignment, granted []workload.Assignmen
 	run := Run{Devices: devices, Kind: workload.Training, Train: a.Train, Lease: a.Lease, StopGrace: a.StopGrace, Deadline: s.Heard + a.Lease}
 	for i, d := range devices {
 		g := slices.IndexFunc(granted, func(b workload.Assignment) bool { return b.Device == d })
-		if g < 0 || slices.Index(devices, d) != i || s.cut[d] {
+		if g < 0 || slices.Index(devices, d) != i || s.barred(d) {
 			return
 		}
 		b := granted[g]
@@ -330,6 +335,10 @@ func (s *step) startTraining(a workload.Assignment, granted []workload.Assignmen
 			return
 		}
 		run.Epochs = append(run.Epochs, b.Epoch)
+	}
+	run.Deadline = min(run.Deadline, s.replicaCurfew(run, s.now))
+	if run.Deadline <= s.now.Boot {
+		return
 	}
 	forgotten := a.Train.Started || a.Train.Freed && s.Epochs[a.Device] < a.Epoch
 	for i, d := range devices {

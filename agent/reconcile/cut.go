@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/sluice-project/sluice/workload"
 )
@@ -21,13 +22,20 @@ func (s *step) cutOff(e CutOff) {
 	s.cut = cut
 }
 
-// stopCut stops what runs on a device that was cut off.
+// barred reports whether a device must do nothing, whatever the plan says.
+func (s State) barred(d workload.DeviceID) bool { return s.cut[d] || slices.Contains(s.givenBack, d) }
+
+// stopCut stops what runs on a device that was cut off or given back.
 func (s *step) stopCut() {
 	for _, id := range s.RunIDs() {
 		run := s.Runs[id]
 		for _, d := range run.Devices {
 			if s.cut[d] {
 				s.stop(run, fmt.Sprintf("%s is cut off: too hot", d))
+				break
+			}
+			if slices.Contains(s.givenBack, d) {
+				s.stop(run, "a person has given the node back to its guest")
 				break
 			}
 		}

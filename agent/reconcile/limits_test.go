@@ -107,3 +107,41 @@ func TestD9CutRankTellsWhy(t *testing.T) {
 	}
 	t.Errorf("no report in %+v", effects)
 }
+
+// A replica's lease outlasts the leader, up to a cap that has no room for it.
+func TestAReplicaEndsBeforeItsCurfew(t *testing.T) {
+	for name, c := range map[string]struct {
+		curfew workload.Curfew
+		want   time.Duration
+	}{
+		"another's": {workload.Curfew{Job: 8, Window: workload.Window{Until: 9_000_000}}, workload.ReplicaLease},
+		"over":      {workload.Curfew{Job: 7, Window: workload.Window{Until: 5_000_000}}, workload.ReplicaLease},
+		"now":       {workload.Curfew{Job: 7, Window: workload.Window{Until: 9_000_000}}, CurfewPatience},
+		"ahead":     {workload.Curfew{Job: 7, Window: workload.Window{From: 5_120_000, Until: 9_000_000}}, 109 * time.Second},
+	} {
+		st := begin(t)
+		st.now.Speed = 1
+		p := plan(5, train(7, 1, 5, 1)...)
+		p.Assignments[0].Lease, p.Assignments[0].StopGrace, p.Curfews = workload.ReplicaLease, 10*time.Second, []workload.Curfew{c.curfew}
+		st.s, _ = Step(st.s, st.plan(p), st.now)
+		if got := st.s.Runs["j7-a1-s1"].Deadline - st.now.Boot; got.Round(time.Second) != c.want {
+			t.Errorf("%s: got a lease of %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAGivenBackDeviceDoesNothing(t *testing.T) {
+	st := begin(t)
+	isGPU := func(workload.DeviceID) bool { return true }
+	st.then("persist\nstart m0-e5-s1 [n1/0] epochs [5] until 1h19m50s", st.plan(plan(5, mine(0, 5))))
+	st.then("1 started n1/0 epoch 5\npersist", Started{Run: "m0-e5-s1"})
+	st.then("stop m0-e5-s1 SIGTERM 5s: a person has given the node back to its guest", GivenBack{Devices: []workload.DeviceID{"n1/0"}})
+	if use := st.s.GPUUse(st.now, isGPU); !use.Running {
+		t.Errorf("while the miner stops: got %+v, want Running", use)
+	}
+	st.then("2 stopped n1/0 epoch 5 by order code 0\npersist", Exited{Run: "m0-e5-s1", Cause: "order"})
+	if use := st.s.GPUUse(st.now, isGPU); use.Running || use.Planned {
+		t.Errorf("after its end: got %+v, want no use", use)
+	}
+	st.then("persist\nstart m0-e5-s2 [n1/0] epochs [5] until 1h19m50s", GivenBack{})
+}

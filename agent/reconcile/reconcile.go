@@ -14,7 +14,8 @@
 //     epoch, as its checkpoint directory does.
 //  5. Mining stops when the plan expires or a ban window opens, with or
 //     without a leader, and by its lease without an agent; training is left to
-//     the lease its shim enforces. A node that hears no leader keeps its part of
+//     the lease its shim enforces. A replica's lease ends before a cap that has no
+//     room for it. A node that hears no leader keeps its part of
 //     the power caps: as many miners stop as do not fit. A device at its highest
 //     temperature does not mine until it has cooled down.
 //  6. A device is not freed for a job, and a job does not start, before the job's
@@ -133,12 +134,13 @@ type State struct {
 	Runs  map[RunID]Run
 	Heard time.Duration // when the newest acknowledged message was sent
 
-	refused map[workload.DeviceID]workload.Epoch // refused already said
-	hot     map[workload.DeviceID]bool           // too hot to mine
-	defied  map[workload.DeviceID]int64          // what is drawn against orders, see Measured; never edited
-	waits   map[workload.DeviceID]wait
-	cut     map[workload.DeviceID]bool   // must do nothing; see CutOff
-	images  map[workload.AttemptID]image // asked for
+	refused   map[workload.DeviceID]workload.Epoch // refused already said
+	hot       map[workload.DeviceID]bool           // too hot to mine
+	defied    map[workload.DeviceID]int64          // what is drawn against orders, see Measured; never edited
+	waits     map[workload.DeviceID]wait
+	cut       map[workload.DeviceID]bool   // must do nothing; see CutOff
+	givenBack []workload.DeviceID          // These must do nothing either.
+	images    map[workload.AttemptID]image // asked for
 
 	machines map[workload.DeviceID]Machine // see Measured; never edited
 	turns    rampUsage

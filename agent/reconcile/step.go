@@ -63,6 +63,8 @@ func (s *step) take(event Event) bool {
 		s.measured(e)
 	case CutOff:
 		s.cutOff(e)
+	case GivenBack:
+		s.givenBack = e.Devices
 	case Ailing:
 		s.ail(e)
 	case Tick:
@@ -283,9 +285,12 @@ func (s *step) lease(run Run, deadline time.Duration, exact bool) {
 	s.do(Extend{Run: run.ID, Deadline: deadline, Epoch: run.Epoch(), Exact: exact})
 }
 
-// leaseLimit is what no lease of a run may exceed. Training has none: bans are
-// about mining, and its leases are short. over is what gaveWay returned.
+// leaseLimit is what no lease of a run may exceed. A job has none: bans are about mining, and its
+// leases are short. A replica has its curfews. over is what gaveWay returned.
 func (s *step) leaseLimit(run Run, over []map[RunID]bool) time.Duration {
+	if run.Train != nil {
+		return s.replicaCurfew(run, s.now)
+	}
 	if run.Kind != workload.Mining {
 		return math.MaxInt64
 	}

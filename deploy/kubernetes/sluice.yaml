@@ -20,6 +20,8 @@ rules:
   # It reads the waiting pods and those of its node. It deletes a pod that outstays the grace.
   - {apiGroups: [""], resources: [pods], verbs: [list, delete]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
+  # It reads on which nodes a waiting pod's volumes lie.
+  - {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

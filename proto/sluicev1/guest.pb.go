@@ -25,10 +25,12 @@ const (
 type GuestReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Guest         string                 `protobuf:"bytes,1,opt,name=guest,proto3" json:"guest,omitempty"`
-	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`     // why the guest cannot be read
-	Waiting       []*GuestRequest        `protobuf:"bytes,3,rep,name=waiting,proto3" json:"waiting,omitempty"` // the work that fits the node
-	Running       []string               `protobuf:"bytes,4,rep,name=running,proto3" json:"running,omitempty"` // the ids of the work on a lent node
-	Free          int32                  `protobuf:"varint,5,opt,name=free,proto3" json:"free,omitempty"`      // the GPUs that waiting work can still get on a lent node
+	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`          // why the guest cannot be read
+	Waiting       []*GuestRequest        `protobuf:"bytes,3,rep,name=waiting,proto3" json:"waiting,omitempty"`      // the work that fits the node
+	Running       []string               `protobuf:"bytes,4,rep,name=running,proto3" json:"running,omitempty"`      // the ids of the work on the node
+	Free          int32                  `protobuf:"varint,5,opt,name=free,proto3" json:"free,omitempty"`           // the GPUs that waiting work can still get there
+	Open          bool                   `protobuf:"varint,150,opt,name=open,proto3" json:"open,omitempty"`         // the node is open without a loan
+	Occupied      bool                   `protobuf:"varint,151,opt,name=occupied,proto3" json:"occupied,omitempty"` // the work on the node has no loan
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -98,11 +100,25 @@ func (x *GuestReport) GetFree() int32 {
 	return 0
 }
 
-// GuestRequest is a pod or a job that waits for GPUs.
+func (x *GuestReport) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
+func (x *GuestReport) GetOccupied() bool {
+	if x != nil {
+		return x.Occupied
+	}
+	return false
+}
+
+// GuestRequest is a pod or a job that waits for a node.
 type GuestRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Gpus          int32                  `protobuf:"varint,2,opt,name=gpus,proto3" json:"gpus,omitempty"` // on each of its nodes
+	Gpus          int32                  `protobuf:"varint,2,opt,name=gpus,proto3" json:"gpus,omitempty"` // on each of its nodes; may be 0
 	Nodes         int32                  `protobuf:"varint,3,opt,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -163,13 +179,15 @@ var File_sluice_v1_guest_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_guest_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/guest.proto\x12\tsluice.v1\"\x9a\x01\n" +
+	"\x15sluice/v1/guest.proto\x12\tsluice.v1\"\xcc\x01\n" +
 	"\vGuestReport\x12\x14\n" +
 	"\x05guest\x18\x01 \x01(\tR\x05guest\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x121\n" +
 	"\awaiting\x18\x03 \x03(\v2\x17.sluice.v1.GuestRequestR\awaiting\x12\x18\n" +
 	"\arunning\x18\x04 \x03(\tR\arunning\x12\x12\n" +
-	"\x04free\x18\x05 \x01(\x05R\x04free\"H\n" +
+	"\x04free\x18\x05 \x01(\x05R\x04free\x12\x13\n" +
+	"\x04open\x18\x96\x01 \x01(\bR\x04open\x12\x1b\n" +
+	"\boccupied\x18\x97\x01 \x01(\bR\boccupied\"H\n" +
 	"\fGuestRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04gpus\x18\x02 \x01(\x05R\x04gpus\x12\x14\n" +

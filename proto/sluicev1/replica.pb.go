@@ -28,8 +28,9 @@ type ReplicaReport struct {
 	Attempt       int32                  `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Port          int32                  `protobuf:"varint,3,opt,name=port,proto3" json:"port,omitempty"` // of a serving replica
 	Ready         bool                   `protobuf:"varint,4,opt,name=ready,proto3" json:"ready,omitempty"`
-	Load          int64                  `protobuf:"zigzag64,5,opt,name=load,proto3" json:"load,omitempty"` // requests, or the GPUs that the guest uses; negative = not known
-	Note          string                 `protobuf:"bytes,6,opt,name=note,proto3" json:"note,omitempty"`    // why it is not ready, or why its load is not known
+	Load          int64                  `protobuf:"zigzag64,5,opt,name=load,proto3" json:"load,omitempty"`                                          // requests, or the GPUs that the guest uses; negative = not known
+	Note          string                 `protobuf:"bytes,6,opt,name=note,proto3" json:"note,omitempty"`                                             // why it is not ready, or why its load is not known
+	WorkStartedMs int64                  `protobuf:"varint,150,opt,name=work_started_ms,json=workStartedMs,proto3" json:"work_started_ms,omitempty"` // when the guest's running work began, as a mean over its GPUs; 0 = not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -106,18 +107,26 @@ func (x *ReplicaReport) GetNote() string {
 	return ""
 }
 
+func (x *ReplicaReport) GetWorkStartedMs() int64 {
+	if x != nil {
+		return x.WorkStartedMs
+	}
+	return 0
+}
+
 var File_sluice_v1_replica_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_replica_proto_rawDesc = "" +
 	"\n" +
-	"\x17sluice/v1/replica.proto\x12\tsluice.v1\"\x8d\x01\n" +
+	"\x17sluice/v1/replica.proto\x12\tsluice.v1\"\xb6\x01\n" +
 	"\rReplicaReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12\x12\n" +
 	"\x04port\x18\x03 \x01(\x05R\x04port\x12\x14\n" +
 	"\x05ready\x18\x04 \x01(\bR\x05ready\x12\x12\n" +
 	"\x04load\x18\x05 \x01(\x12R\x04load\x12\x12\n" +
-	"\x04note\x18\x06 \x01(\tR\x04noteB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
+	"\x04note\x18\x06 \x01(\tR\x04note\x12'\n" +
+	"\x0fwork_started_ms\x18\x96\x01 \x01(\x03R\rworkStartedMsB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
 	file_sluice_v1_replica_proto_rawDescOnce sync.Once

@@ -52,7 +52,7 @@ func (o *operator) silence(v *state.View, j state.Job) (s silence, is bool) {
 	if len(s.nodes) == 0 {
 		return s, false
 	}
-	lease := j.Spec.Limits.Lease
+	lease := v.Lease(j.Spec)
 	s.wait = lease + j.StopGrace(a, v.Policy.Cluster().MaxGrace) + nodeplan.Margin(lease)
 	if s.since != 0 {
 		s.until = s.since.Add(s.wait)

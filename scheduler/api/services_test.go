@@ -17,7 +17,9 @@ func (reports) Replica(id workload.AttemptID) (workload.ReplicaStatus, bool) {
 	return workload.ReplicaStatus{Port: 19000 + int(id.Job), Ready: true, Load: 3}, true
 }
 
-func (reports) GuestDemand(workload.ServiceSpec) (int64, error) { return 0, errors.New("silent") }
+func (reports) GuestDemand(workload.ServiceSpec) (leader.GuestNeeds, error) {
+	return leader.GuestNeeds{}, errors.New("silent")
+}
 
 // scale lets the leader's rules and the nodes work until the services are at rest.
 func (f *fake) scale() {

@@ -67,7 +67,9 @@ func (s *serving) Replica(id workload.AttemptID) (workload.ReplicaStatus, bool) 
 }
 
 // GuestDemand returns the present load.
-func (s *serving) GuestDemand(workload.ServiceSpec) (int64, error) { return s.load, nil }
+func (s *serving) GuestDemand(workload.ServiceSpec) (leader.GuestNeeds, error) {
+	return leader.GuestNeeds{GPUs: s.load}, nil
+}
 
 // startService applies the scene's service, if it has one.
 func (p *play) startService() {

@@ -37,6 +37,11 @@ func (c *client) changeDemand() {
 	s := pick(c.w, c.w.services)
 	s.demand = c.w.rng.IntN(4)
 	c.w.logEvent("%s has work for %d replicas", s.name, s.demand)
+	if s.lends && len(s.members) > 0 && c.w.state.Has(state.FeatureOpenGuests) {
+		if s.partition = valueIf(c.w.chance(50), pick(c.w, s.members), nil); s.partition != nil {
+			c.w.logEvent("only %s suits that work", s.partition.id)
+		}
+	}
 }
 
 // replaceFeed takes a coin's price from a file with one row a day.

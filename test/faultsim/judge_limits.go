@@ -175,5 +175,25 @@ func (w *world) atCap() bool {
 
 // excusedFrom reports whether a node cannot keep a cap: it has not heard of it, or it is alone with a job.
 func (n *node) excusedFrom(l *limit) bool {
-	return !n.off && (!n.boundBy(l) || !n.inTouch() && slices.ContainsFunc(n.machines, (*machine).trains))
+	return !n.off && (!n.boundBy(l) || !n.inTouch() && slices.ContainsFunc(n.machines, (*machine).ignoresCaps))
+}
+
+// ignoresCaps reports whether a machine's work is left to its lease. A replica keeps caps from the upgrade on.
+func (m *machine) ignoresCaps() bool {
+	return m.trains() && (m.proc.service() == nil || m.n.w.features[withUpgrade])
+}
+
+// checkLeaseEnd judges a process whose lease is over. Only a cap may end a replica so.
+func (p *proc) checkLeaseEnd() {
+	w := p.n.w
+	if p.service() == nil || w.features[withUpgrade] {
+		return
+	}
+	w.cover["a replica gave way to a cap"]++
+	near := func(l *limit) bool {
+		return l.caps() && p.n.in(l.site, l.hall) && l.from-w.now < p.run.StopGrace+time.Minute && w.now < l.until+time.Minute
+	}
+	if p.n.site.meter == nil && !slices.ContainsFunc(w.limits, near) {
+		w.fail(ruleOutlasts, "%s on %s ends by its lease, and no cap is near", p.run.ID, p.n.id)
+	}
 }

@@ -215,7 +215,7 @@ func (w *world) roomFor(spec workload.Spec) (nodes []*node) {
 				free++
 			}
 		}
-		if free >= spec.Gang.GPUs && !n.drained() && (spec.Lending() == nil || n.guest != nil) {
+		if free >= spec.Gang.GPUs && !n.drained() && (spec.Lending() == nil || n.guest != nil && n.guest.suits(n)) {
 			nodes = append(nodes, n)
 		}
 	}

@@ -141,6 +141,7 @@ func (p *proc) watchLease() {
 			p.watchLease()
 		default:
 			p.n.w.cover["ended by lease"]++
+			p.checkLeaseEnd()
 			p.stop("", p.run.StopGrace, reconcile.CauseLease)
 		}
 	})

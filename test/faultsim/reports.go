@@ -117,7 +117,7 @@ func (s *server) Replica(id workload.AttemptID) (workload.ReplicaStatus, bool) {
 	return status, heard
 }
 
-func (s *server) GuestDemand(spec workload.ServiceSpec) (int64, error) {
+func (s *server) GuestDemand(spec workload.ServiceSpec) (leader.GuestNeeds, error) {
 	return leader.GuestDemand(s.View(), spec, func(id workload.NodeID) (workload.GuestReport, bool) {
 		guest := s.sessionReport(id).guest
 		return guest, guest.Guest != ""

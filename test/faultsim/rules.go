@@ -27,6 +27,7 @@ const (
 	ruleVersions rule = "older servers can read the log until the raise"
 	rulePanics   rule = "nothing ends a server"
 	ruleUpdate   rule = "an update keeps a service up"
+	ruleOutlasts rule = "a replica outlasts its leader, within its caps"
 	ruleSetup    rule = "the run can begin"
 )
 

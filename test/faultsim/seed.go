@@ -152,7 +152,7 @@ func (w *world) drawGuest() {
 	w.services = append(w.services, guest)
 	for _, n := range w.nodes {
 		if len(n.machines) == guest.gpus && n.machines[0].kind == workload.GPU {
-			n.guest = guest
+			n.guest, guest.members = guest, append(guest.members, n)
 		}
 	}
 }

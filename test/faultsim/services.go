@@ -17,6 +17,9 @@ type service struct {
 	// demand is the load, counted in replicas.
 	demand   int
 	revision int
+	// partition is the only node that suits a guest's jobs. If it is nil, all do.
+	partition *node
+	members   []*node // These nodes belong to the guest.
 }
 
 const (
@@ -26,7 +29,15 @@ const (
 	loadingTime = 20 * time.Second
 )
 
-func (s *service) needed() int { return min(max(s.demand, s.min), s.max) }
+func (s *service) needed() int {
+	most := s.max
+	if s.lends {
+		most = min(most, valueIf(s.partition != nil, 1, len(s.members)))
+	}
+	return min(max(s.demand, s.min), most)
+}
+
+func (s *service) suits(n *node) bool { return s.partition == nil || s.partition == n }
 
 // brokenProgram gets ready, and answers nothing from brokenAfter on.
 const (
@@ -35,7 +46,7 @@ const (
 )
 
 func (s *service) document(program string) string {
-	job := fmt.Sprintf("gang: {gpus: %d}, value: {bid: 3 USD/GPU-h}", s.gpus)
+	job := fmt.Sprintf("gang: {gpus: %d}, value: {bid: 3 USD/GPU-h}, limits: {lease: 1m}", s.gpus)
 	replicas := fmt.Sprintf("min: %d, max: %d, linger: 1m", s.min, s.max)
 	if s.lends {
 		return fmt.Sprintf("{kind: Service, name: %s, job: {%s}, replicas: {%s}, lend: {to: slurm}}", s.name, job, replicas)
@@ -64,7 +75,7 @@ func (p *proc) broken() bool { return p.run.Train.Spec.Run.Command[0] == brokenP
 func (w *world) serving(s *service) (replicas []*proc) {
 	for _, n := range w.nodes {
 		for _, p := range n.procs { // The result is sorted below.
-			if p.service() == s && p.serves() {
+			if p.service() == s && p.serves() && s.suits(n) {
 				replicas = append(replicas, p)
 			}
 		}
@@ -83,7 +94,7 @@ func (p *proc) replicaStatus() workload.ReplicaStatus {
 	switch {
 	case !s.lends:
 		status.Load = int64(s.demand * loadPerReplica / len(all))
-	case slices.Index(all, p) < s.demand:
+	case s.suits(p.n) && slices.Index(all, p) < s.demand:
 		status.Load = int64(s.gpus)
 	}
 	return status
@@ -97,6 +108,7 @@ func (n *node) guestReport() workload.GuestReport {
 	report, lent := workload.GuestReport{Guest: workload.GuestSlurm}, n.w.serving(n.guest)
 	for i := range n.guest.demand {
 		switch {
+		case !n.guest.suits(n):
 		case i >= len(lent):
 			report.Waiting = append(report.Waiting, workload.GuestRequest{ID: fmt.Sprint(i), GPUs: n.guest.gpus, Nodes: 1})
 		case lent[i].n == n:

@@ -24,6 +24,7 @@ type cluster struct {
 	grpc, url string
 	token     string
 	gpus      int // Each node has so many.
+	server    *process
 	agents    map[string]*process
 	// hosts has the nodes that need an address of their own, so that their replicas' ports cannot collide.
 	hosts map[string]string
@@ -35,7 +36,7 @@ func startCluster(h *home, nodes, gpus int) *cluster {
 	h.t.Helper()
 	host := sandbox.OwnHost()
 	c := &cluster{home: h, grpc: host + ":7070", url: "http://" + host + ":7080", gpus: gpus, agents: map[string]*process{}}
-	h.start("server", "sluice", "server", "--bootstrap", "--id", "s1", "--data-dir", h.path("s1"),
+	c.server = h.start("server", "sluice", "server", "--bootstrap", "--id", "s1", "--data-dir", h.path("s1"),
 		"--grpc", c.grpc, "--http", host+":7080", "--raft", host+":7071")
 	h.until("the server makes an admin", func() (bool, string) {
 		token, err := os.ReadFile(h.path("s1", "admin-token"))

@@ -19,13 +19,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/agent/guest"
 )
 
 const kubeImage = "local/busybox:1"
 
+// containerdConf takes the node's name. A kubelet would end the pods of another that shared its runtime.
 const containerdConf = `version = 2
-root = "/run/containerd-root"
+root = "/run/%[1]s/root"
+state = "/run/%[1]s/state"
 disabled_plugins = ["io.containerd.internal.v1.opt"]
+[grpc]
+address = "/run/%[1]s/containerd.sock"
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "` + kubeImage + `"
 restrict_oom_score_adj = true
@@ -35,6 +41,7 @@ disable_apparmor = true
 snapshotter = "native"
 `
 
+// kubeletConf takes the node's name and port.
 const kubeletConf = `apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 cgroupsPerQOS: false
@@ -46,6 +53,11 @@ localStorageCapacityIsolation: false
 evictionHard: {memory.available: 1Mi}
 imageGCHighThresholdPercent: 100
 nodeStatusUpdateFrequency: 2s
+containerRuntimeEndpoint: unix:///run/%[1]s/containerd.sock
+podLogsDir: /run/%[1]s/logs
+port: %[2]d
+healthzPort: 0
+readOnlyPort: 0
 `
 
 // gpuPod ends its work on SIGTERM. Its first process is not on the GPU, and would start the work again.
@@ -54,13 +66,34 @@ kind: Pod
 metadata: {name: %s}
 spec:
   hostNetwork: true
+  %s
   containers:
     - name: work
       image: ` + kubeImage + `
       imagePullPolicy: Never
-      command: [/bin/sh, -c, "trap exit TERM; while :; do ` + gpuWork + ` & wait; done"]
+      command: [/bin/sh, -c, "trap exit TERM; while :; do %s & wait; done"]
       resources: {limits: {nvidia.com/gpu: %d}}
 `
+
+// localVolume lies on n2. The test binds it by hand, because no controller runs.
+const localVolume = `apiVersion: v1
+kind: PersistentVolume
+metadata: {name: data}
+spec:
+  capacity: {storage: 1Gi}
+  accessModes: [ReadWriteOnce]
+  hostPath: {path: /run/n2/data, type: DirectoryOrCreate}
+  claimRef: {namespace: default, name: data}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: pool, operator: In, values: [n2]}]}]}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data, annotations: {pv.kubernetes.io/bind-completed: "yes"}}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: data}
+`
+
+// podPlaces ties a pod to n1 by a selector, and to n2 by its volume.
+var podPlaces = map[string]string{"n1": "nodeSelector: {pool: n1}", "n2": "volumes: [{name: data, persistentVolumeClaim: {claimName: data}}]"}
 
 func tarOf(t *testing.T, files map[string][]byte) []byte {
 	var out bytes.Buffer
@@ -91,7 +124,7 @@ func kubeconfig(h *home, name, token string) string {
 "users": [{"name": "u", "user": {"token": %q}}], "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}]}`, token))
 }
 
-// startKubernetes starts a control plane without controllers, and containerd.
+// startKubernetes starts a control plane without controllers, and each node's containerd.
 func startKubernetes(t *testing.T, h *home) (apiServer *process, admin string) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	check(t, err)
@@ -109,11 +142,16 @@ func startKubernetes(t *testing.T, h *home) (apiServer *process, admin string) {
 
 	check(t, os.MkdirAll("/etc/cni/net.d", 0o755))
 	check(t, os.WriteFile("/etc/cni/net.d/lo.conflist", []byte(`{"cniVersion":"0.3.1","name":"lo","plugins":[{"type":"loopback"}]}`), 0o644))
-	h.start("containerd", "env", "PATH=/usr/sbin:/usr/bin", "containerd", "--config", h.write("containerd.toml", containerdConf))
+	for _, node := range guestNodes {
+		h.start("containerd-"+node, "env", "PATH=/usr/sbin:/usr/bin", "containerd", "--config", h.write(node+".toml", fmt.Sprintf(containerdConf, node)))
+	}
 	t.Cleanup(func() { // Only runc removes the cgroups of its containers.
 		const runc = "/usr/sbin/runc --root /run/containerd/runc/k8s.io"
-		_, stop := daemonCommands(h, "")
-		h.try("sh", "-c", fmt.Sprintf("%s; for id in $(%s list -q); do %[2]s delete --force $id; done", stop, runc))
+		for _, node := range guestNodes {
+			_, stop := daemonCommands(h, node, "")
+			h.try("sh", "-c", stop)
+		}
+		h.try("sh", "-c", fmt.Sprintf("for id in $(%s list -q); do %[1]s delete --force $id; done", runc))
 	})
 	image := h.write("image.tar", busyboxImage(t))
 	succeeds := func(what, program string, args ...string) {
@@ -122,7 +160,9 @@ func startKubernetes(t *testing.T, h *home) (apiServer *process, admin string) {
 			return err == nil, stderr
 		})
 	}
-	succeeds("containerd has the image", "ctr", "--namespace=k8s.io", "images", "import", "--snapshotter=native", image)
+	for _, node := range guestNodes {
+		succeeds("containerd has the image", "ctr", "--address=/run/"+node+"/containerd.sock", "--namespace=k8s.io", "images", "import", "--snapshotter=native", image)
+	}
 	succeeds("the API server is ready", "kubectl", "get", "--raw", "/readyz")
 	h.start("scheduler", "kube-scheduler", "--kubeconfig="+admin, "--leader-elect=false", "--secure-port=0")
 	return apiServer, admin
@@ -136,22 +176,35 @@ func TestLendToKubernetes(t *testing.T) {
 	}
 	h := newHome(t, "kube")
 	apiServer, admin := startKubernetes(t, h)
-	submit := func(name string, gpus int) {
-		h.run("kubectl", "create", "--validate=false", "-f", h.write(name+".yaml", fmt.Sprintf(gpuPod, name, gpus)))
+	submit := func(name, node string, gpus int) {
+		h.run("kubectl", "create", "--validate=false", "-f", h.write(name+".yaml", fmt.Sprintf(gpuPod, name, podPlaces[node], workProgram(node, gpus), gpus)))
 	}
 	g := realGuest{
 		kind: "kubernetes", server: apiServer, submit: submit,
-		daemon:   fmt.Sprintf("%s/kubelet --kubeconfig=%s --config=%s --node-ip=%s --root-dir=/run/kubelet", kube, admin, h.write("kubelet.yaml", kubeletConf), machineAddress),
-		withdraw: func(name string) { h.run("kubectl", "delete", "pod", name, "--ignore-not-found", "--wait=false") },
-		unfit:    func() { submit("oversized", 3) },
+		daemon: func(node string) string {
+			config := h.write("kubelet-"+node+".yaml", fmt.Sprintf(kubeletConf, node, 10250+slices.Index(guestNodes, node)))
+			return fmt.Sprintf("%s/kubelet --kubeconfig=%s --config=%s --node-ip=%s --node-labels=pool=%s --root-dir=/run/%[5]s/kubelet --cert-dir=/run/%[5]s/pki",
+				kube, admin, config, machineAddress, node)
+		},
+		withdraw:        func(name string) { h.run("kubectl", "delete", "pod", name, "--ignore-not-found", "--wait=false") },
+		unfit:           func() { submit("oversized", "n1", 3) },
+		closeAsReleased: func(node string) { h.run("kubectl", "taint", "node", node, guest.Taint+":NoSchedule") },
+		drain:           func(node string) { h.run("kubectl", "cordon", node) },
+		drained: func(node string) bool {
+			return h.run("kubectl", "get", "node", node, "-o", "jsonpath={.spec.unschedulable}") == "true"
+		},
 	}
-	start, _ := daemonCommands(h, g.daemon)
-	h.run("sh", "-c", start)
-	h.until("the node is ready, and has two GPUs", func() (bool, string) {
-		h.try("kubectl", "patch", "node", "n1", "--subresource=status", "--patch", `{"status":{"capacity":{"nvidia.com/gpu":"2"}}}`)
-		out, stderr, _ := h.try("kubectl", "get", "node", "n1", "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].status} {.status.allocatable.nvidia\.com/gpu}`)
-		return out == "True 2", out + stderr
-	})
+	startDaemons(h, g)
+	h.run("kubectl", "create", "--validate=false", "-f", h.write("volume.yaml", localVolume))
+	h.run("kubectl", "patch", "pvc", "data", "--subresource=status", "--patch", `{"status":{"phase":"Bound"}}`)
+	h.run("kubectl", "patch", "pv", "data", "--patch", fmt.Sprintf(`{"spec":{"claimRef":{"uid":%q}}}`, h.run("kubectl", "get", "pvc", "data", "-o", "jsonpath={.metadata.uid}")))
+	for _, node := range guestNodes {
+		h.until(node+" is ready, and has two GPUs", func() (bool, string) {
+			h.try("kubectl", "patch", "node", node, "--subresource=status", "--patch", `{"status":{"capacity":{"nvidia.com/gpu":"2"}}}`)
+			out, stderr, _ := h.try("kubectl", "get", "node", node, "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].status} {.status.allocatable.nvidia\.com/gpu}`)
+			return out == "True 2", out + stderr
+		})
+	}
 
 	// The agent has only the shipped rights.
 	rights, err := filepath.Abs("../../deploy/kubernetes/sluice.yaml")

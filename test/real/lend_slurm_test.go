@@ -7,25 +7,31 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/sluice-project/sluice/agent/guest"
 )
 
 const slurmConf = `ClusterName=guest
 SlurmctldHost=n1
 SlurmUser=root
 StateSaveLocation=/run/slurm/state
-SlurmdSpoolDir=/run/slurm/spool
+SlurmdSpoolDir=/run/slurm/%n
+SlurmdPidFile=/run/slurm/%n.pid
 SlurmdParameters=config_overrides
 ProctrackType=proctrack/linuxproc
 TaskPlugin=task/none
 MpiDefault=none
 MailProg=/bin/true
 SelectType=select/cons_tres
-SchedulerParameters=batch_sched_delay=0
+SelectTypeParameters=CR_CPU
+SchedulerParameters=batch_sched_delay=0,sched_interval=2
 ReturnToService=2
 KillWait=2
 GresTypes=gpu
-NodeName=n1 CPUs=4 RealMemory=1000 Gres=gpu:2
-PartitionName=gpu Nodes=n1 Default=YES
+NodeName=n1 Port=16001 CPUs=4 RealMemory=1000 Gres=gpu:2
+NodeName=n2 Port=16002 CPUs=8 RealMemory=2000 Gres=gpu:2
+PartitionName=n1 Nodes=n1 Default=YES
+PartitionName=n2 Nodes=n2
 `
 
 func TestLendToSlurm(t *testing.T) {
@@ -34,7 +40,7 @@ func TestLendToSlurm(t *testing.T) {
 		return
 	}
 	h := newHome(t)
-	for _, dir := range []string{"/run/munge", "/run/slurm/state", "/run/slurm/spool", "/var/lib/munge", "/var/log/munge"} {
+	for _, dir := range []string{"/run/munge", "/run/slurm/state", "/var/lib/munge", "/var/log/munge"} {
 		check(t, os.MkdirAll(dir, 0o755))
 	}
 	// Installing the packages would make these links.
@@ -49,24 +55,38 @@ func TestLendToSlurm(t *testing.T) {
 		return err == nil, stderr
 	})
 	// Sluice's own Slurm tools come first in PATH, so the test names Debian's in full. The agent must find them too.
-	sbatch := func(args ...string) {
-		h.run("/usr/bin/sbatch", append(args, "--output=/dev/null", "--wrap", "exec "+gpuWork)...)
+	sbatch := func(program string, args ...string) {
+		h.run("/usr/bin/sbatch", append(args, "--output=/dev/null", "--wrap", "exec "+program)...)
+	}
+	drain := func(node, reason string) {
+		h.run("/usr/bin/scontrol", "update", "NodeName="+node, "State=DRAIN", "Reason="+reason)
 	}
 	g := realGuest{
-		kind: "slurm", config: conf, daemon: "/usr/sbin/slurmd -D -f " + conf,
-		server:   h.start("slurmctld", "/usr/sbin/slurmctld", "-D", "-i", "-f", conf),
-		submit:   func(name string, gpus int) { sbatch("--job-name="+name, fmt.Sprint("--gpus=", gpus)) },
+		kind: "slurm", config: conf,
+		daemon: func(node string) string { return "/usr/sbin/slurmd -D -f " + conf + " -N " + node },
+		server: h.start("slurmctld", "/usr/sbin/slurmctld", "-D", "-i", "-f", conf),
+		submit: func(name, node string, gpus int) {
+			sbatch(workProgram(node, gpus), "--job-name="+name, "--partition="+node, fmt.Sprint("--gres=gpu:", gpus))
+		},
 		withdraw: func(name string) { h.run("/usr/bin/scancel", "--name="+name) },
 		unfit: func() {
-			sbatch("--gres=gpu:1", "--hold")
-			sbatch("--gres=gpu:1", "--begin=now+1day")
+			sbatch(gpuWork("n1"), "--gres=gpu:1", "--hold", "--array=1-50%2")
+			sbatch(gpuWork("n1"), "--gres=gpu:1", "--begin=now+1day")
+		},
+		closeAsReleased: func(node string) { drain(node, guest.DrainReason) },
+		drain:           func(node string) { drain(node, "fan") },
+		drained: func(node string) bool {
+			return strings.Contains(h.run("/usr/bin/scontrol", "show", "node", node), "Reason=fan")
+		},
+		requeued: func(name string) (bool, string) {
+			state, stderr, _ := h.try("/usr/bin/squeue", "--noheader", "--states=all", "--name="+name, "--format=%T")
+			return state == "PENDING", state + stderr
 		},
 	}
-	start, _ := daemonCommands(h, g.daemon)
-	h.run("sh", "-c", start)
-	h.until("the node is idle", func() (bool, string) {
-		out, stderr, _ := h.try("/usr/bin/scontrol", "show", "node", "n1")
-		return strings.Contains(out, "State=IDLE "), out + stderr
+	startDaemons(h, g)
+	h.until("the nodes are idle", func() (bool, string) {
+		out, stderr, _ := h.try("/usr/bin/scontrol", "show", "node")
+		return strings.Count(out, "State=IDLE ") == len(guestNodes), out + stderr
 	})
 	lendErrand(h, g)
 }

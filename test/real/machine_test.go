@@ -122,7 +122,7 @@ func setUpMachine(t *testing.T, root string) {
 		check(t, os.MkdirAll(layer+"/work", 0o755))
 		check(t, syscall.Mount("overlay", dir, "overlay", 0, fmt.Sprintf("lowerdir=%s,upperdir=%s/upper,workdir=%s/work", lower, layer, layer)))
 	}
-	check(t, os.WriteFile("/etc/hosts", []byte("127.0.0.1 localhost\n"+machineAddress+" n1\n"), 0o644))
+	check(t, os.WriteFile("/etc/hosts", []byte("127.0.0.1 localhost\n"+machineAddress+" n1 n2\n"), 0o644))
 	check(t, os.RemoveAll("/etc/resolv.conf"))
 	check(t, os.WriteFile("/etc/resolv.conf", nil, 0o644))
 	for _, name := range kubeletSysctls {

@@ -129,7 +129,7 @@ func Command(a *command.App) *cobra.Command {
 	addGuestFlags(f, &conf.Guest)
 	addGuestDaemonFlags(f, &conf.Guest)
 	logs.Add(f)
-	cmd.AddCommand(agentDevicesCommand(a), agentCheckCommand(a), agentImageCommand(a), agentClearCommand(a), agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a), agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a), agentLendCommand(a))
+	cmd.AddCommand(agentDevicesCommand(a), agentCheckCommand(a), agentImageCommand(a), agentClearCommand(a), agentGiveBackCommand(a), agentProbeCommand(a), agentCurtailCommand(a), agentReleaseCommand(a), agentLocateCommand(a), agentRebootCommand(a), agentEmulateCommand(a), agentSteerCommand(a), agentPilotCommand(a), agentLendCommand(a))
 	return cmd
 }
 

@@ -71,7 +71,7 @@ func agentLendCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			err = guest.Lend(ctx, config.Guest, grace, func(step string) { fmt.Fprintln(a.Out, time.Now().UTC().Format(time.RFC3339), step) })
+			err = guest.Lend(ctx, config.Guest, dir, grace, func(step string) { fmt.Fprintln(a.Out, time.Now().UTC().Format(time.RFC3339), step) })
 			if err != nil {
 				return workload.Errorf(workload.Unavailable, "%s has not handed the node back, so the agent fences it: %w", config.Kind, err)
 			}

@@ -16,9 +16,12 @@ type Plans struct {
 	cachedAt time.Duration // It uses the steady clock.
 	// shares holds those in each node's last plan.
 	shares map[workload.NodeID]nodeplan.Shares
+	// rooms holds those in each node's last plan.
+	rooms map[workload.NodeID]nodeplan.Room
 	// checked is the round's plan at the last check of the shares.
-	checked   uint64
-	checkedAt time.Duration
+	checked     uint64
+	checkedAt   time.Duration
+	hadServices bool
 }
 
 // outlookTTL is the maximum age of the cached outlook.
@@ -30,9 +33,10 @@ func (p *Plans) Plan(v *state.View, cluster string, id workload.NodeID, now Now)
 		p.outlook, p.cachedAt = nodeplan.NewOutlook(v, now.Market), now.Steady
 	}
 	if p.shares == nil {
-		p.shares = map[workload.NodeID]nodeplan.Shares{}
+		p.shares, p.rooms = map[workload.NodeID]nodeplan.Shares{}, map[workload.NodeID]nodeplan.Room{}
 	}
 	p.shares[id] = p.outlook.SharesOf(v.Nodes.At(id))
+	p.rooms[id] = p.outlook.RoomOf(v.Nodes.At(id))
 	return nodeplan.For(v, p.outlook, cluster, id, now.Real)
 }
 
@@ -44,18 +48,20 @@ const (
 )
 
 // Outdated lists the nodes whose plans allow more of a cap than is left to them, as other work has started since.
-// Nodes that lose their leader would together draw more than the cap.
+// Nodes that lose their leader would together draw more than the cap. It also lists those whose room has changed,
+// which a service can cause without a round.
 func (p *Plans) Outdated(v *state.View, now Now) (nodes []workload.NodeID) {
 	wait := max(sharesEvery, time.Duration(v.Devices.Len())*sharesEveryDevice)
-	if v.Plan.ID == p.checked || now.Steady-p.checkedAt < wait {
+	if (v.Plan.ID == p.checked && len(v.Services) == 0 && !p.hadServices) || now.Steady-p.checkedAt < wait {
 		return nil
 	}
-	p.checked, p.checkedAt = v.Plan.ID, now.Steady
+	p.checked, p.checkedAt, p.hadServices = v.Plan.ID, now.Steady, len(v.Services) > 0
 	p.outlook, p.cachedAt = nodeplan.NewOutlook(v, now.Market), now.Steady
 	for id, sent := range p.shares { // The result is sorted below.
 		if node := v.Nodes.Ref(id); node == nil {
 			delete(p.shares, id)
-		} else if p.outlook.SharesOf(*node).Tighter(sent, now.Market) {
+			delete(p.rooms, id)
+		} else if p.outlook.SharesOf(*node).Tighter(sent, now.Market) || !p.outlook.RoomOf(*node).Equal(p.rooms[id]) {
 			nodes = append(nodes, id)
 		}
 	}

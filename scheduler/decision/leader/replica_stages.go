@@ -83,8 +83,11 @@ func describeReplica(v *state.View, svc state.Service, j state.Job, reports Serv
 	if a.Phase == workload.Running && (!heard || status.Load < 0) {
 		r.Load = workload.MaxLoad
 	}
-	r.Busy = j.Spec.Lending() != nil && a.Phase == workload.Running && a.Readiness.Startup > 0 && r.Load > 0
+	failsToOpen := a.Readiness.Startup == 0 && status.Load < 0 && status.Note != "" // Any other new loan may have adopted work.
+	r.Busy = j.Spec.Lending() != nil && a.Phase == workload.Running && r.Load > 0 && !failsToOpen
 	if j.Phase == workload.Active && a.Phase != workload.Stopping {
+		// A loan that starts on foreign processes adopts them.
+		r.Busy = r.Busy || (j.Spec.Lending() != nil && a.Phase != workload.Running && v.Devices.At(a.Devices[0]).Foreign != "")
 		// A guest's work cannot move, so a successor would only idle beside a busy loan.
 		r.Leaving = v.Nodes.At(a.Devices[0].Node()).Drained() && !r.Busy
 		r.Frozen = deviceFrozen(v, v.Devices.At(a.Devices[0]), now)

@@ -15,8 +15,8 @@ import (
 type ServiceReports interface {
 	// Replica returns the newest report of an attempt, or false if its node has sent none.
 	Replica(workload.AttemptID) (workload.ReplicaStatus, bool)
-	// GuestDemand returns the GPUs that the guest of a lending service uses and waits for.
-	GuestDemand(workload.ServiceSpec) (gpus int64, err error)
+	// GuestDemand returns what the guest of a lending service asks for.
+	GuestDemand(workload.ServiceSpec) (GuestNeeds, error)
 }
 
 // ServiceDemand is a service's demand as the leader sees it.
@@ -24,6 +24,7 @@ type ServiceDemand struct {
 	scaling.Demand
 	// Unknown says why the demand is partial.
 	Unknown string
+	guest   GuestNeeds
 }
 
 // Reason says why a service has its wanted number of replicas at this demand.
@@ -72,7 +73,7 @@ func (s *Services) Due(v *state.View, reports ServiceReports, now Now) []state.C
 			commands = append(commands, state.Command{Actor: "scheduler", Scaled: &scaled})
 		}
 		needed := s.scalers[id].Needed(svc.Spec, workload.Instant(now.Steady.Milliseconds()))
-		readiness.Standings = append(readiness.Standings, changedStandings(v, needed, replicas, now)...)
+		readiness.Standings = append(readiness.Standings, changedStandings(v, needed, replicas, reports, now)...)
 	}
 	if len(readiness.Replicas)+len(readiness.Standings) > 0 {
 		commands = append(commands, state.Command{Actor: "scheduler", Readiness: &readiness})
@@ -103,11 +104,11 @@ func changedReadiness(v *state.View, svc state.Service, reports ServiceReports) 
 func DemandOf(v *state.View, svc state.Service, reports ServiceReports) ServiceDemand {
 	var d ServiceDemand
 	if svc.Spec.Lend != nil {
-		gpus, err := reports.GuestDemand(svc.Spec)
+		needs, err := reports.GuestDemand(svc.Spec)
 		if err != nil {
 			return ServiceDemand{Demand: scaling.Demand{Partial: true}, Unknown: err.Error()}
 		}
-		d.Load = gpus
+		d.Load, d.guest = needs.GPUs, needs
 		return d
 	}
 	ready := 0
@@ -137,19 +138,23 @@ func (s *Services) scale(v *state.View, svc state.Service, replicas []scaling.Re
 	demand := DemandOf(v, svc, reports)
 	wanted, why := s.scalers[id].Observe(svc.Spec, svc.Wanted, demand.Demand, workload.Instant(now.Steady.Milliseconds()))
 	if result, cause := s.stages.checkCanary(v, svc, replicas, now); result != "" && wanted == svc.Wanted {
-		return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Result: result, Reason: cause}, true
+		return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Result: result, Reason: cause, Bindings: svc.Bindings}, true
 	}
 
+	useless := uselessLoans(v, demand.guest, wanted, replicas)
+	replicas = slices.DeleteFunc(slices.Clone(replicas), func(r scaling.Replica) bool { return slices.Contains(useless, r.ID) })
 	moves := scaling.Step(scaling.Service{Wanted: wanted, Replicas: replicas, Trial: svc.OnTrial(), MadeRoom: svc.MadeRoom, Stopping: stopping(v, svc)})
+	moves.Stop = append(moves.Stop, useless...)
+	bindings := bindLoans(v, demand.guest.Missing, replicas, moves)
 	switch {
 	case wanted != svc.Wanted:
 	case moves.Start == 0 && len(moves.Stop) == 0 && !moves.Canary:
-		return state.ServiceScaled{}, false
+		return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Bindings: bindings}, !sameBindings(bindings, svc.Bindings)
 	default:
 		why = whyMoves(svc, replicas, moves, why)
 	}
 	return state.ServiceScaled{Service: id, Over: svc.Index, Wanted: wanted, Start: moves.Start, Canary: moves.Canary, Stop: moves.Stop,
-		MakesRoom: moves.MakesRoom, Reason: why}, true
+		MakesRoom: moves.MakesRoom, Reason: why, Bindings: bindings}, true
 }
 
 // whyMoves gives the reason of moves that leave the wanted number as it is.

@@ -13,7 +13,7 @@ import (
 
 type replicaLoads map[workload.JobID]int64
 
-func (r replicaLoads) GuestDemand(workload.ServiceSpec) (int64, error) { return 0, nil }
+func (r replicaLoads) GuestDemand(workload.ServiceSpec) (GuestNeeds, error) { return GuestNeeds{}, nil }
 
 func (r replicaLoads) Replica(at workload.AttemptID) (workload.ReplicaStatus, bool) {
 	load, heard := r[at.Job]
@@ -44,7 +44,7 @@ func TestOnlyReadyReplicasCarryDemand(t *testing.T) {
 	all := replicaLoads{1: 4, 2: 0, 3: 50, 5: 50}
 	expect.Equal(t, "all report", DemandOf(v, svc, all), ServiceDemand{Demand: scaling.Demand{Load: 4}})
 	for _, loads := range []replicaLoads{{1: 4}, {1: 4, 2: -1}} {
-		expect.Equal(t, "one does not", DemandOf(v, svc, loads), ServiceDemand{scaling.Demand{Load: 4, Partial: true}, "job 2: its node has reported no load"})
+		expect.Equal(t, "one does not", DemandOf(v, svc, loads), ServiceDemand{Demand: scaling.Demand{Load: 4, Partial: true}, Unknown: "job 2: its node has reported no load"})
 	}
 	expect.Equal(t, "no replica", DemandOf(v, state.Service{}, all).Unknown, "no replica is ready")
 	expect.Equal(t, "sums", SumsOf(v, svc), ServiceSums{Ready: 2, Earns: 30})
@@ -84,7 +84,7 @@ func TestTheStagesOfReplicas(t *testing.T) {
 func TestStandingsAreLoggedOnce(t *testing.T) {
 	v, _ := fiveReplicas(t)
 	replicas := []scaling.Replica{{ID: 1, Stage: scaling.Ready}, {ID: 2, Stage: scaling.Ready, Busy: true}, {ID: 3, Stage: scaling.Hung}}
-	changed := changedStandings(v, 1, replicas, Now{Market: 7})
+	changed := changedStandings(v, 1, replicas, replicaLoads{}, Now{Market: 7})
 	expect.Equal(t, "standings", changed, []state.ReplicaStanding{
 		{Job: 1, Standing: state.Standing{Spare: true}}, {Job: 2, Standing: state.Standing{BusySince: 7}}, {Job: 3, Standing: state.Standing{Spare: true}},
 	})
@@ -93,7 +93,7 @@ func TestStandingsAreLoggedOnce(t *testing.T) {
 		j.Standing = c.Standing
 		v.Jobs.Put(c.Job, j)
 	}
-	expect.Equal(t, "later changes", len(changedStandings(v, 1, replicas, Now{Market: 9})), 0)
+	expect.Equal(t, "later changes", len(changedStandings(v, 1, replicas, replicaLoads{}, Now{Market: 9})), 0)
 }
 
 func TestWhyAServiceHasItsSize(t *testing.T) {
@@ -115,10 +115,10 @@ func TestWhyAServiceHasItsSize(t *testing.T) {
 func TestALentNodeIsNeededWhileItsGuestMayUseIt(t *testing.T) {
 	spec := workload.ServiceSpec{Job: workload.Spec{Name: "g", Tenant: "default", Gang: workload.Gang{GPUs: 1, Site: "s"}}, Replicas: workload.Scaling{Max: 2}, Lend: &workload.Lend{To: workload.GuestSlurm}}
 	v := currentView(t)
-	v.Jobs.Put(1, state.Job{Spec: workload.Spec{Tenant: "default", Replica: &workload.Replica{Service: "g"}}})
+	v.Jobs.Put(1, state.Job{ID: 1, Spec: workload.Spec{Tenant: "default", Replica: &workload.Replica{Service: "g", Lend: spec.Lend}}})
 	for _, node := range []workload.NodeID{"lent", "free", "far", "plain"} {
 		id := workload.NewDeviceID(node, 0)
-		v.Nodes.Put(node, state.Node{ID: node, Devices: []workload.DeviceID{id}, Drivers: []workload.DriverStatus{{Driver: "slurm"}}})
+		v.Nodes.Put(node, state.Node{ID: node, Devices: []workload.DeviceID{id}, Drivers: []workload.DriverStatus{{Driver: "slurm", Devices: 1}}})
 		v.Devices.Put(id, state.Device{Device: workload.Device{Kind: workload.GPU}, Site: "s"})
 	}
 	v.Devices.Ref("lent/0").Assigned.Job, v.Devices.Ref("far/0").Site, v.Nodes.Ref("plain").Drivers = 1, "other", nil
@@ -133,13 +133,14 @@ func TestALentNodeIsNeededWhileItsGuestMayUseIt(t *testing.T) {
 		"empty":               {reports{"lent": {}, "far": asks(1), "plain": asks(1)}, "0 <nil>"},
 		"busy":                {reports{"lent": {Running: []string{"r"}}}, "1 <nil>"},
 		"silent":              {reports{"free": {}}, "1 <nil>"},
-		"a job for all nodes": {reports{"lent": asks(2)}, "2 <nil>"},
+		"a job for all nodes": {reports{"lent": asks(2), "free": asks(2)}, "2 <nil>"},
 		"a job for more":      {reports{"lent": asks(3)}, "0 <nil>"},
 		"unreadable":          {reports{"lent": {Error: "down"}}, "0 node lent cannot read slurm: down"},
 	} {
-		expect.Equal(t, name, fmt.Sprint(GuestDemand(v, spec, func(id workload.NodeID) (workload.GuestReport, bool) {
+		needs, err := GuestDemand(v, spec, func(id workload.NodeID) (workload.GuestReport, bool) {
 			report, heard := c.reports[id]
 			return report, heard
-		})), c.want)
+		})
+		expect.Equal(t, name, fmt.Sprint(needs.GPUs, err), c.want)
 	}
 }

@@ -16,11 +16,11 @@ func (guestReports) Replica(workload.AttemptID) (workload.ReplicaStatus, bool) {
 	return workload.ReplicaStatus{}, false
 }
 
-func (g guestReports) GuestDemand(workload.ServiceSpec) (int64, error) {
+func (g guestReports) GuestDemand(workload.ServiceSpec) (GuestNeeds, error) {
 	if g < 0 {
-		return 0, errors.New("the guest is silent")
+		return GuestNeeds{}, errors.New("the guest is silent")
 	}
-	return int64(g), nil
+	return GuestNeeds{GPUs: int64(g)}, nil
 }
 
 func TestReplicasFollowAGuest(t *testing.T) {

@@ -6,10 +6,11 @@ import (
 
 	"github.com/sluice-project/sluice/scheduler/decision/scaling"
 	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // changedStandings lists the replicas whose standing differs from the log's, given how many the demand needs.
-func changedStandings(v *state.View, needed int, replicas []scaling.Replica, now Now) (changed []state.ReplicaStanding) {
+func changedStandings(v *state.View, needed int, replicas []scaling.Replica, reports ServiceReports, now Now) (changed []state.ReplicaStanding) {
 	if !v.Has(state.FeatureHealingServices) {
 		return nil
 	}
@@ -18,11 +19,28 @@ func changedStandings(v *state.View, needed int, replicas []scaling.Replica, now
 		logged := v.Jobs.Ref(r.ID).Standing
 		standing := state.Standing{Spare: r.Stage == scaling.Hung || slices.Contains(spare, r.ID)}
 		if r.Busy {
-			standing.BusySince = cmp.Or(logged.BusySince, now.Market)
+			standing.BusySince = busySince(v.Jobs.At(r.ID), reports, now)
 		}
 		if standing != logged {
 			changed = append(changed, state.ReplicaStanding{Job: r.ID, Standing: standing})
 		}
 	}
 	return changed
+}
+
+// busySince returns from when on all of a loan's GPUs would have had to work for the work that a stop loses. The
+// log's value stays while it is within a minute or a tenth. An agent that reports no start leaves the first sighting.
+func busySince(j state.Job, reports ServiceReports, now Now) workload.Instant {
+	logged := j.Standing.BusySince
+	status, _ := replicaStatus(j, reports)
+	if status.WorkStarted == 0 || status.Load <= 0 {
+		return cmp.Or(logged, now.Market)
+	}
+	gpus, speed := int64(j.Spec.Gang.GPUs), max(now.Speed, 1)
+	lost := workload.MulDiv(int64(max(now.Real-status.WorkStarted, 0)), min(status.Load, gpus)*speed, gpus, workload.Down)
+	since := max(now.Market-workload.Instant(lost), 1)
+	if off := int64(max(since-logged, logged-since)); logged != 0 && off <= max(60_000*speed, lost/10) {
+		return logged
+	}
+	return since
 }

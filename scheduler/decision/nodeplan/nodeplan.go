@@ -40,6 +40,8 @@ func For(v *state.View, ahead *Outlook, cluster string, id workload.NodeID, wall
 	p.Ending = endingAttempts(v, node)
 	p.Bans = ahead.bansOn(node.Site, p.Assignments)
 	p.Caps = ahead.caps(node, p.Assignments)
+	room := ahead.RoomOf(node)
+	p.Curfews, p.Guest = room.curfews, room.guest
 	if slices.ContainsFunc(p.Assignments, func(a workload.Assignment) bool { return a.Mine != nil || a.AsFound }) {
 		p.Ramp, p.RampRests = ahead.ramp(v, node), RestsUntil(v, node)
 	}
@@ -107,7 +109,7 @@ func assignment(v *state.View, d state.Device) workload.Assignment {
 		spec := j.WholeSpec()
 		spec.Checkpoint.Grace = j.StopGrace(at, v.Policy.Cluster().MaxGrace)
 		a.Hold = at.Phase == workload.Reserved
-		a.Lease, a.StopGrace = spec.Limits.Lease, spec.Checkpoint.Grace
+		a.Lease, a.StopGrace = v.Lease(spec), spec.Checkpoint.Grace
 		a.Train = &workload.TrainOrder{Job: j.ID, Attempt: at.Number, Spec: spec, Rank: d.Assigned.Rank, World: len(at.Devices),
 			Devices: at.Devices, Master: v.Nodes.At(at.Devices[0].Node()).Address, Watts: trainingWatts(v, d), PowerCap: d.Work.PowerCap, Key: j.Key,
 			Isolation: isolation(v.Policy, spec)}

@@ -19,6 +19,7 @@ type Outlook struct {
 	view  *state.View
 	bans  map[workload.SiteName][]workload.Window
 	zones map[zone][]share
+	rooms map[zone]*zoneRoom
 	ramps map[workload.SiteName]Ramps
 	// curtailed holds the racks whose power an Override limits, now or later.
 	curtailed map[zone]bool
@@ -53,7 +54,7 @@ func NewOutlook(v *state.View, from workload.Instant) *Outlook {
 		}
 	}
 	return &Outlook{Edition: v.Edition(), At: from, view: v, bans: map[workload.SiteName][]workload.Window{}, zones: map[zone][]share{},
-		ramps: map[workload.SiteName]Ramps{}, curtailed: curtailed, meters: meterOrders(v.Policy)}
+		rooms: map[zone]*zoneRoom{}, ramps: map[workload.SiteName]Ramps{}, curtailed: curtailed, meters: meterOrders(v.Policy)}
 }
 
 // Bans lists the windows in which a site must not mine.
@@ -92,9 +93,11 @@ func (o *Outlook) bansOn(site workload.SiteName, as []workload.Assignment) []wor
 // as long as every node keeps its own: what cannot give way and what idles is
 // taken out of a cap first, the rest is shared in proportion.
 func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap {
-	var train, mine int64
+	var train, replicas, mine int64
 	for _, a := range as {
 		switch {
+		case a.Train != nil && a.Train.Spec.Replica != nil:
+			replicas += a.Train.Watts
 		case a.Train != nil:
 			train += a.Train.Watts
 		case a.Mine != nil:
@@ -105,7 +108,11 @@ func (o *Outlook) caps(node state.Node, as []workload.Assignment) []workload.Cap
 	}
 	var out []workload.Cap
 	for _, s := range o.SharesOf(node) {
-		out = append(out, workload.Cap{Window: s.Window, Watts: train + s.part.Of(mine, workload.Down)})
+		watts := train
+		if s.part > 0 { // Otherwise a replica may have a curfew, and no miner may take its place.
+			watts += replicas + s.part.Of(mine, workload.Down)
+		}
+		out = append(out, workload.Cap{Window: s.Window, Watts: watts})
 	}
 	return out
 }

@@ -1,6 +1,8 @@
 package nodeplan
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -113,5 +115,66 @@ func TestAnOnPeakWindowIsACapForANodeAlone(t *testing.T) {
 	want := workload.Cap{Window: workload.Window{From: from, Until: from + workload.HourMillis, Name: "Tariff/timed"}, Watts: 273}
 	if got := o.plan("n1").Caps; len(got) == 0 || got[0] != want {
 		t.Errorf("got %+v, want first %+v", got, want)
+	}
+}
+
+// The call leaves 900 W. It has room for one of two replicas, and none for a guest on the GPUs that rest.
+func TestACapsRoomForReplicasAndGuests(t *testing.T) {
+	o := newOrdering(t, call)
+	o.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	o.do(state.Command{Devices: &state.DevicesChanged{Node: "n2", Drivers: []workload.DriverStatus{{Driver: "slurm", State: workload.DriverOK, Devices: 2}}}})
+	from := workload.InstantOf(time.Date(2026, 1, 15, 13, 0, 0, 0, time.UTC))
+	window := workload.Window{From: from, Until: from + workload.HourMillis}
+	if got := o.plan("n2").Guest; got == nil || len(got.Closed) > 0 && got.Closed[0] != window {
+		t.Errorf("a resting fleet: got %+v, want a node that is closed in the call at most", got)
+	}
+	spec := workload.ServiceSpec{Job: workload.Spec{Name: "chat", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"x"}}},
+		Replicas: workload.Scaling{Min: 2, Max: 2}, Serve: &workload.Serve{Load: []string{"load"}}}
+	o.do(state.Command{Actor: "ann", Service: &state.ServiceApplied{Spec: spec}})
+	o.do(state.Command{Scaled: &state.ServiceScaled{Service: spec.ID(), Over: o.s.Services[spec.ID()].Index, Wanted: 2, Start: 2}})
+	replicas := o.s.Services[spec.ID()].Replicas
+	for i, id := range []workload.DeviceID{"n1/0", "n1/1"} {
+		seat := state.Seat{Device: id, Epoch: o.s.Devices.At(id).Epoch, Work: state.Work{Watts: 600}}
+		o.do(state.Command{Plan: &state.Plan{Basis: o.s.Index, Starts: []state.Start{{Group: 1, Job: replicas[i], Devices: []state.Seat{seat}, Reason: workload.Why(workload.CodeJob)}}}})
+	}
+	plan := o.plan("n1")
+	if want := (workload.Curfew{Job: replicas[1], Window: window}); len(plan.Curfews) == 0 || plan.Curfews[0] != want || plan.Curfews[len(plan.Curfews)-1].Job != want.Job {
+		t.Errorf("got the curfews %+v, want only the newer replica's, from %+v on", plan.Curfews, want)
+	}
+	if got := plan.Assignments[0].Lease; got != workload.ReplicaLease || plan.Guest != nil {
+		t.Errorf("got a lease of %s and the guest order %v, want %s and none", got, plan.Guest, workload.ReplicaLease)
+	}
+	if got := o.plan("n2").Guest.Closed; len(got) == 0 || got[0] != window {
+		t.Errorf("got n2 closed in %+v, want %+v first", got, window)
+	}
+}
+
+// The leader keeps an outlook for a second, in which a node may join.
+func TestANodeThatIsNewerThanTheOutlookGetsItsRoom(t *testing.T) {
+	o := newOrdering(t, call)
+	node := state.Node{ID: "n3", Site: "north", Devices: []workload.DeviceID{"n3/0"}, Drivers: []workload.DriverStatus{{Driver: "slurm"}}}
+	if room := NewOutlook(o.s.View(), o.s.At).RoomOf(node); room.guest == nil {
+		t.Errorf("got %+v, want an order for the guest", room)
+	}
+}
+
+// A guest's work without a loan gives way to a cap only where a Service says that it may be evicted.
+func TestWorkWithoutALoanGivesWayToACap(t *testing.T) {
+	o := newOrdering(t, strings.Replace(call, "900W", "200W", 1))
+	o.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	var devices []workload.Device
+	for _, id := range o.s.Nodes.At("n2").Devices {
+		d := o.s.Devices.At(id).Device
+		d.Foreign = "slurm (job 1)"
+		devices = append(devices, d)
+	}
+	o.do(state.Command{Devices: &state.DevicesChanged{Node: "n2", Devices: devices, Drivers: []workload.DriverStatus{{Driver: "slurm", State: workload.DriverOK, Devices: 2}}}})
+	if got := o.plan("n2").Guest; len(got.Evict) > 0 || len(got.Closed) == 0 {
+		t.Errorf("without a Service: got %+v, want a closed node and no eviction", got)
+	}
+	spec := workload.ServiceSpec{Job: workload.Spec{Name: "slurm", Gang: workload.Gang{GPUs: 2}}, Replicas: workload.Scaling{Max: 1}, Lend: &workload.Lend{To: workload.GuestSlurm}}
+	o.do(state.Command{Actor: "ann", Service: &state.ServiceApplied{Spec: spec}})
+	if got := o.plan("n2").Guest; len(got.Evict) == 0 || !slices.Equal(got.Evict, got.Closed) || got.Grace == 0 {
+		t.Errorf("with a Service: got %+v, want an eviction with a grace in each call", got)
 	}
 }

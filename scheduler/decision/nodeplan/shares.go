@@ -12,15 +12,23 @@ import (
 type Shares []share
 
 // SharesOf returns the shares of a node's site, hall and rack.
-func (o *Outlook) SharesOf(node state.Node) Shares {
-	shares := o.shares(zone{site: node.Site})
-	if node.Hall != "" {
-		shares = slices.Concat(shares, o.shares(zone{site: node.Site, hall: node.Hall}))
-	}
-	if rack, whole := o.rackOf(node); whole {
-		shares = slices.Concat(shares, o.shares(rack))
+func (o *Outlook) SharesOf(node state.Node) (shares Shares) {
+	for _, z := range o.zonesOf(node) {
+		shares = append(shares, o.shares(z)...)
 	}
 	return shares
+}
+
+// zonesOf lists the zones whose caps a node keeps by itself.
+func (o *Outlook) zonesOf(node state.Node) []zone {
+	zones := append(make([]zone, 0, 3), zone{site: node.Site})
+	if node.Hall != "" {
+		zones = append(zones, zone{site: node.Site, hall: node.Hall})
+	}
+	if rack, whole := o.rackOf(node); whole {
+		zones = append(zones, rack)
+	}
+	return zones
 }
 
 // Tighter reports whether some window begins with a smaller part than earlier shares have for that time.

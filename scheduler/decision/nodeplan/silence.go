@@ -87,13 +87,13 @@ func Expired(v *state.View, silence Silence) []state.AttemptLost {
 			continue
 		}
 		open++
-		grace := j.StopGrace(a, v.Policy.Cluster().MaxGrace)
+		lease, grace := v.Lease(j.Spec), j.StopGrace(a, v.Policy.Cluster().MaxGrace)
 		for i, dev := range a.Devices {
 			if a.Done[i] {
 				continue // known to be gone; the attempt waits for its other ranks
 			}
 			node := v.Nodes.At(dev.Node())
-			if silent, _ := silence(node.ID); node.Silent && silent > j.Spec.Limits.Lease+grace+Margin(j.Spec.Limits.Lease) {
+			if silent, _ := silence(node.ID); node.Silent && silent > lease+grace+Margin(lease) {
 				out = append(out, state.AttemptLost{Job: id, Attempt: a.Number})
 				break
 			}

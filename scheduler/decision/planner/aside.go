@@ -121,7 +121,7 @@ func (as *excluded) setAside() {
 
 // unfit says why a device can be given no work, if so.
 func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
-	if worksBesideForeign(d) {
+	if worksBesideForeign(d) || as.adoptable(&d) {
 		d.Foreign = "" // See foreign.go.
 	}
 	switch {
@@ -252,7 +252,9 @@ func (as *excluded) deviceDraw(id workload.DeviceID) int64 {
 	d := as.View.Devices.At(id)
 	rating := as.View.Rate(as.Policy.Set, &d)
 	watts := rating.Ordered()
-	if _, forced := as.forced[id]; forced {
+	if as.View.UsedByGuest(&d) {
+		watts = rating.Working()
+	} else if _, forced := as.forced[id]; forced {
 		watts = rating.Rest()
 	} else if as.asFound[id] {
 		watts = rating.Working()

@@ -23,6 +23,7 @@ type base struct {
 	active []workload.JobID    // active lists the jobs that have an attempt, ascending.
 	// reserved lists the jobs whose window is not over, ascending.
 	reserved []workload.JobID
+	loans    []*state.Job // loans lists the queued replicas that lend, in no order.
 	terms    terms
 	closed   closures
 	gate     *admission.Gate
@@ -46,6 +47,9 @@ func newBase(v *state.View, policy config.Effective, now, wall workload.Instant,
 	for id, j := range v.Jobs.All() { // The lists are sorted below and in newQueue.
 		if j.Reserved != nil && wall < j.Spec.NotBefore.Add(j.Spec.Limits.Time) {
 			b.reserved = append(b.reserved, id)
+		}
+		if j.Phase == workload.Queued && j.Spec.Lending() != nil {
+			b.loans = append(b.loans, v.Jobs.Ref(id))
 		}
 		switch {
 		case j.Phase == workload.Active:

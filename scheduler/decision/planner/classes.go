@@ -44,6 +44,7 @@ type classKey struct {
 	noMine   bool // a person's override
 	noTrain  bool
 	slow     bool // it would hold up a gang
+	occupied bool // A guest works on it, so only a loan can have it.
 	// figures tells devices apart that mine at other rates or draws; see optionsKey.
 	figures string
 	// awake is whether they work on though they are told to rest, and fails how they
@@ -80,7 +81,7 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 		k.nodeSize = len(n.Devices)
 	}
 	k.noMine, k.noTrain, _ = s.restriction(*d)
-	k.slow = d.Slow()
+	k.slow, k.occupied = d.Slow(), s.View.UsedByGuest(d)
 	switch {
 	case k.noMine:
 	case s.usesOwnFigures(d):
@@ -120,6 +121,9 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	if worksBesideForeign(d) && d.Assigned.Kind == workload.Mining {
 		noTrain, by = true, whyForeign(d)
 	}
+	if s.View.UsedByGuest(&d) {
+		noMine, by = true, whyForeign(d)
+	}
 	if c, closed := s.closed[d.Node]; closed && d.Trainable() {
 		noTrain, by = true, c.why
 	}
@@ -130,7 +134,7 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 		by = unhealthy(d)
 	}
 	if rule := &s.terms.rule; rule.FixedUses && d.Kind == workload.GPU {
-		noMine = !rule.MiningGPUs[d.ID]
+		noMine = noMine || !rule.MiningGPUs[d.ID]
 		noTrain = noTrain || rule.MiningGPUs[d.ID]
 	}
 	for _, doc := range s.overrides {
@@ -262,7 +266,7 @@ func (s *sites) newClass(k classKey, d state.Device) class {
 
 // suits reports whether a class's devices are of the kind that a spec asks for.
 func (s *inventory) suits(spec workload.Spec, c class) bool {
-	return mayHave(s.Policy.Set, spec, s.View.Devices.At(s.devices[c.devices[0]]))
+	return (!c.key.occupied || spec.Lending() != nil) && mayHave(s.Policy.Set, spec, s.View.Devices.At(s.devices[c.devices[0]]))
 }
 
 // trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.

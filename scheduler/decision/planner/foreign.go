@@ -30,6 +30,9 @@ func (b *Board) parkForeign(p *state.Plan) {
 		}
 	}
 	p.Starts = slices.DeleteFunc(p.Starts, func(st state.Start) bool {
-		return slices.ContainsFunc(st.Devices, func(s state.Seat) bool { return b.View.Devices.At(s.Device).Foreign != "" })
+		return slices.ContainsFunc(st.Devices, func(s state.Seat) bool {
+			d := b.View.Devices.Ref(s.Device)
+			return d.Foreign != "" && !(b.View.UsedByGuest(d) && b.View.Jobs.Ref(st.Job).Spec.Lending() != nil)
+		})
 	})
 }

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -8,19 +10,25 @@ import (
 // A replica that lends its node is bound to nodes, as a job is to those of its checkpoint. A class of
 // their own would keep gangs from spanning nodes with and without a guest.
 
-// lenders lists the nodes whose agents offer all of their GPUs to a replica's guest.
-func (b *base) lenders(spec workload.Spec) []workload.NodeID {
+// lenders lists the nodes that a replica can lend.
+func (b *base) lenders(j *state.Job) []workload.NodeID {
 	nodes := []workload.NodeID{} // Empty and nil differ: nil would allow any node.
 	for _, id := range b.View.NodeIDs() {
-		if workload.Lends(b.View.Nodes.Ref(id).Drivers, spec.Lending().To) == spec.Gang.GPUs {
+		if b.View.MayLend(j, id) {
 			nodes = append(nodes, id)
 		}
 	}
 	return nodes
 }
 
+// adoptable reports whether a guest's work is on a GPU, and a waiting replica could adopt it. The GPU then enters the
+// decision, in a class that only loans can have.
+func (b *base) adoptable(d *state.Device) bool {
+	return b.View.UsedByGuest(d) && slices.ContainsFunc(b.loans, func(j *state.Job) bool { return b.View.MayLend(j, d.Node) })
+}
+
 // whyNotLent says how many nodes could be lent, if a replica gets none of them.
 func (b *base) whyNotLent(j state.Job) workload.Reason {
 	return workload.Why(workload.CodeNoFit, workload.FigNeeds.Of(int64(j.Spec.Gang.GPUs)),
-		workload.FigGuest.Of(string(j.Spec.Lending().To)), workload.FigNodesThatCanBeLent.Of(int64(len(b.lenders(j.Spec)))))
+		workload.FigGuest.Of(string(j.Spec.Lending().To)), workload.FigNodesThatCanBeLent.Of(int64(len(b.lenders(&j)))))
 }

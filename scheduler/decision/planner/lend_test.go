@@ -48,3 +48,26 @@ func TestOnlyAWholeNodeWithItsGuestIsLent(t *testing.T) {
 		t.Errorf("got the devices %v (%s), want those of n3", a.Devices, w.s.Jobs.At(replica).Reason.Code)
 	}
 }
+
+// GPUs with a guest's work go to a loan, and to nothing that pays more.
+func TestALoanAdoptsAnOccupiedNode(t *testing.T) {
+	w := newWorld(t)
+	w.node("n1", "north", "g1", 2)
+	w.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	w.offers("n1", workload.GuestSlurm, 2)
+	var devices []workload.Device
+	for _, id := range w.s.DeviceIDs() {
+		d := w.s.Devices.At(id).Device
+		d.Foreign = "slurm (job 1)"
+		devices = append(devices, d)
+	}
+	w.do(state.Command{Actor: "node/n1", Devices: &state.DevicesChanged{Node: "n1", Devices: devices}})
+	rich := w.submit("rich", 2, "9")
+	loan := w.submit("guest", 2, "3", lendsTo(workload.GuestSlurm))
+	w.run()
+	for id, want := range map[workload.JobID]workload.Phase{rich: workload.Queued, loan: workload.Active} {
+		if j := w.s.Jobs.At(id); j.Phase != want {
+			t.Errorf("%s: got %s (%s), want %s", j.Spec.Name, j.Phase, j.Reason.Code, want)
+		}
+	}
+}

@@ -14,7 +14,7 @@ import (
 // node of that site. bound is false when any node will do.
 func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
 	if j.Spec.Lending() != nil {
-		return b.lenders(j.Spec), true
+		return b.lenders(&j), true
 	}
 	if !j.UsesCheckpointDir() {
 		return nil, false

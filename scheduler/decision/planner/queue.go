@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -217,7 +218,7 @@ func (b *base) kinOf(j *state.Job) kinKey {
 		k.models = strings.Join(names, ",")
 	}
 	if lend := j.Spec.Lending(); lend != nil {
-		k.bound = "guest " + string(lend.To) // With the gang, the guest decides the nodes.
+		k.bound = "guest " + fmt.Sprint(lend.To, b.View.BoundNodes(j)) // With the gang, these decide the nodes.
 		return k
 	}
 	if len(j.CheckpointNodes) == 0 || !j.UsesCheckpointDir() {

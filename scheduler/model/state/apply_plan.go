@@ -163,7 +163,7 @@ func (c *planCheck) checkStart(st Start) string {
 		if text := c.claim(seat.Device, seat.Epoch, st.Group, seat.Work); text != "" {
 			return string(seat.Device) + " " + text
 		}
-		if d := c.s.Devices.At(seat.Device); !d.Usable() || !Eligible(j.Spec, d) || c.s.closedTo(d.ID, workload.Training) {
+		if d := c.s.Devices.At(seat.Device); !c.s.UsableBy(j.Spec, d) || !Eligible(j.Spec, d) || c.s.closedTo(d.ID, workload.Training) {
 			return string(seat.Device) + " can no longer train it"
 		}
 	}

@@ -94,4 +94,5 @@ const (
 	FeatureHealingServices   Feature = Version13 // A service keeps its last good revision, and the log holds each replica's standing.
 	FeaturePublicStartTimes  Feature = Version13 // A device's reason keeps the time from which a cap holds.
 	FeatureJobFiles          Feature = Version13 // A job keeps its folder, has a set-up command, and may begin with another's checkpoint.
+	FeatureOpenGuests        Feature = Version13 // A loan is bound to nodes and adopts work, and replicas outlast the leader.
 )

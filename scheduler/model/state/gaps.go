@@ -134,7 +134,7 @@ func (s *State) grantOf(d Device) *Grant {
 	grant := &Grant{Epoch: d.Epoch, Use: d.Assigned, Work: d.Work, Reason: d.Reason, Plan: d.Plan}
 	j := s.Jobs.At(d.Assigned.Job)
 	if a, ok := j.Current(); ok {
-		grant.Lease = j.Spec.Limits.Lease + j.StopGrace(a, s.Policy.Cluster().MaxGrace)
+		grant.Lease = s.Lease(j.Spec) + j.StopGrace(a, s.Policy.Cluster().MaxGrace)
 	}
 	return grant
 }

@@ -31,6 +31,8 @@ type Service struct {
 	Stable *Revision `json:"stable,omitempty"`
 	// Failed says why the newest revision gets no further trial.
 	Failed workload.Reason `json:"failed,omitzero"`
+	// Bindings say which nodes its waiting loans may have.
+	Bindings []Binding `json:"bindings,omitempty"`
 	// Changes are the newest ServiceChangesKept, oldest first.
 	Changes []ServiceChange `json:"changes,omitempty"`
 }
@@ -89,6 +91,8 @@ type ServiceScaled struct {
 	// Canary starts one replica of the revision on trial, and Result ends that trial.
 	Canary bool        `json:"canary,omitempty" since:"13"`
 	Result TrialResult `json:"result,omitempty" since:"13"`
+	// Bindings replace the service's. A command without a reason changes nothing else.
+	Bindings []Binding `json:"bindings,omitempty" since:"13"`
 }
 
 // ServiceIDs lists the services in ascending order.
@@ -238,6 +242,11 @@ func (s *State) applyServiceScaled(c ServiceScaled) Result {
 		return refuse(workload.Errorf(workload.Invalid, "service %s cannot want %d replicas and start %d", c.Service, c.Wanted, c.Start))
 	}
 	svc.endTrial(c.Result, c.Reason)
+	svc.Bindings = bind(c.Bindings, s.NextJob)
+	if c.Reason.Code == "" && c.Wanted == svc.Wanted && c.Start+len(c.Stop) == 0 && !c.Canary && s.Has(FeatureOpenGuests) {
+		s.putService(svc)
+		return Result{}
+	}
 	change := ServiceChange{At: s.At, From: svc.Wanted, To: c.Wanted, Started: c.Start, Reason: c.Reason}
 	change.Stopped = s.cancelReplicas(svc, c.Stop, c.Reason)
 	var ids []workload.JobID

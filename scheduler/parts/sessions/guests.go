@@ -29,7 +29,7 @@ func (h *hub) guest(id workload.NodeID) (workload.GuestReport, bool) {
 	return s.guest, s.guest.Guest != ""
 }
 
-// GuestDemand returns the GPUs that a service's guest uses and waits for. Only the leader has reports.
-func (s *Service) GuestDemand(spec workload.ServiceSpec) (int64, error) {
+// GuestDemand returns what a service's guest asks for. Only the leader has reports.
+func (s *Service) GuestDemand(spec workload.ServiceSpec) (leader.GuestNeeds, error) {
 	return leader.GuestDemand(s.group.View(), spec, s.hub.guest)
 }

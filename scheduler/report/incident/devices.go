@@ -176,7 +176,7 @@ func (l *list) fault(d state.Device) fault {
 		return fault{}
 	case d.Health == workload.Failing:
 		f.kind, f.next = Failing, "check the device and its node"
-	case d.Foreign != "":
+	case d.Foreign != "" && !l.View.UsedByGuest(&d):
 		f.kind, f.code, f.text = Foreign, string(workload.CodeForeign), "Processes that are not Sluice's use it: "+d.Foreign
 		f.next = "end them on " + string(d.Node) + ", or leave the device to them"
 	case d.Health == workload.OnProbation:
