@@ -295,7 +295,10 @@ const runDocumentName = "sluice run"
 
 // attributeErrorToFlag rewrites an error about a key of the generated job document, which the user has never seen, so that it
 // names the flag that set the key. Other errors are returned unchanged.
-func attributeErrorToFlag(err error) error {
+func attributeErrorToFlag(err error) error { return attributeErrorToFlagOf("sluice run", err) }
+
+// attributeErrorToFlagOf is attributeErrorToFlag for any verb that writes its flags into a job document.
+func attributeErrorToFlagOf(verb string, err error) error {
 	e, ok := errors.AsType[*workload.Error](err)
 	if !ok {
 		return err
@@ -306,7 +309,7 @@ func attributeErrorToFlag(err error) error {
 	}
 	fault := faults[0]
 	key, _, _ := strings.Cut(fault.Path, "[") // A list's entries share one flag.
-	return workload.Errorf(e.Kind, "%s: %s", cmp.Or(flagByDocumentKey[key], fault.Path), fault.Text).Hint("%s", cmp.Or(workload.NextOf(err), "sluice run --help"))
+	return workload.Errorf(e.Kind, "%s: %s", cmp.Or(flagByDocumentKey[key], fault.Path), fault.Text).Hint("%s", cmp.Or(workload.NextOf(err), verb+" --help"))
 }
 
 // flagByDocumentKey maps each key of the generated job document to the flag of `sluice run` that sets it.

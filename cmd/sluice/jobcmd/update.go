@@ -86,7 +86,7 @@ func (o updateOptions) request(given func(flag string) bool) (req *sluicev1.Upda
 	}
 	spec, err := config.ParseJob(runDocumentName, document)
 	if err != nil {
-		return nil, "", attributeErrorToFlag(err)
+		return nil, "", attributeErrorToFlagOf("sluice job update", err)
 	}
 	req = &sluicev1.UpdateJobRequest{}
 	if o.bid != "" {
