@@ -159,7 +159,7 @@ func (s *Services) scale(v *state.View, svc state.Service, replicas []scaling.Re
 
 // whyMoves gives the reason of moves that leave the wanted number as it is.
 func whyMoves(svc state.Service, replicas []scaling.Replica, moves scaling.Moves, demand workload.Reason) workload.Reason {
-	if svc.UpdateFailed() && slices.ContainsFunc(replicas, func(r scaling.Replica) bool { return r.Canary }) {
+	if svc.UpdateFailed() && slices.ContainsFunc(replicas, func(r scaling.Replica) bool { return r.Canary && !r.Outdated }) {
 		return svc.Failed
 	}
 	for _, r := range replicas {

@@ -119,6 +119,7 @@ func TestStep(t *testing.T) {
 		"the service grows beside it":     {trial(has(3, at(1, Ready), canary(2, Failing))), Moves{Start: 2}},
 		"a canary gets room":              {trial(has(3, at(1, Ready), at(2, Ready), at(3, Blocked), canary(4, Blocked))), Moves{Stop: ids{3, 2}, MakesRoom: true}},
 		"which nothing else takes":        {madeRoom(trial(has(3, at(1, Ready), canary(4, Blocked)))), Moves{}},
+		"an earlier canary serves on":     {trial(has(1, Replica{ID: 1, Stage: Ready, Canary: true, Outdated: true})), Moves{Start: 1, Canary: true}},
 		"a silent canary is replaced":     {trial(has(1, at(1, Ready), canary(2, Silent))), Moves{Canary: true, Stop: ids{2}}},
 		"a failed canary gives it back":   {has(2, at(1, Ready), canary(4, Failing)), Moves{Start: 1, Stop: ids{4}}},
 	} {

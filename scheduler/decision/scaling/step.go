@@ -66,7 +66,7 @@ func Step(s Service) Moves {
 	var canaries, lost, old, current []Replica
 	for _, r := range slices.SortedFunc(slices.Values(s.Replicas), firstToStop) {
 		switch {
-		case r.Canary:
+		case r.Canary && !(r.Outdated && r.Stage == Ready): // The canary of an earlier trial may be all that serves.
 			canaries = append(canaries, r)
 		case r.Stage <= Silent:
 			lost = append(lost, r)
@@ -96,7 +96,7 @@ func Step(s Service) Moves {
 	case m.stopHung(lost, blocked):
 	case s.MadeRoom || unproven > 0:
 	case count(canaries, Blocked) > 0:
-		m.makeRoom(current)
+		m.makeRoom(slices.Concat(old, current))
 	default:
 		m.makeRoom(old)
 	}
