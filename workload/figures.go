@@ -91,6 +91,7 @@ const (
 	FigLaxity              SpanFigure = "laxity"
 	FigLimit               SpanFigure = "limit"
 	FigPaysBackIn          SpanFigure = "pays back in"
+	FigReadyFor            SpanFigure = "ready for"
 	FigSpareReplicasLinger SpanFigure = "spare replicas linger"
 	FigTakesToStop         SpanFigure = "takes to stop"
 	FigWaited              SpanFigure = "waited"

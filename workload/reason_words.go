@@ -335,7 +335,11 @@ var words = map[Code]wording{
 		"The service is at its maximum of {max|replica}.",
 		"The service is at its minimum or maximum.",
 	}},
-	CodeUpdate:   {lead: []string{"Revision {revision} replaces the replicas.", "A newer revision replaces the replicas."}},
+	CodeUpdate: {lead: []string{
+		"Revision {revision} has stayed ready for {ready for}, and passes its trial.",
+		"Revision {revision} replaces the replicas.",
+		"A newer revision replaces the replicas.",
+	}},
 	CodeReplaced: {lead: []string{"A new replica replaces job {job}, {fault}.", "A new replica replaces a cancelled one."}},
 	CodeUpdateFailed: {lead: []string{
 		"Revision {revision} failed in job {job}, {fault}. The last good revision serves.",

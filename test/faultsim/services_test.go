@@ -91,7 +91,9 @@ func TestALostReplicaHasASuccessorWithin45Seconds(t *testing.T) {
 			s.wantIncident(incident.ServiceDown, true)
 			s.playFor(time.Minute)
 			s.wantServing(1)
-			if got := s.serving(s.chat)[0].began - struck; got > 45*time.Second {
+			got := s.serving(s.chat)[0].began - struck
+			t.Logf("a successor after %s", got)
+			if got > 45*time.Second {
 				t.Errorf("got a successor after %s, want at most 45 s", got)
 			}
 			s.wantIncident(incident.ServiceDown, false)

@@ -55,5 +55,8 @@ func describeChange(c *sluicev1.ServiceChange) string {
 	if c.GetWanted() != c.GetWantedBefore() {
 		return fmt.Sprintf("from %d to %s", c.GetWantedBefore(), display.Count(int64(c.GetWanted()), "replica"))
 	}
+	if c.GetStarted()+c.GetStopped() == 0 {
+		return "trial"
+	}
 	return fmt.Sprintf("%d started, %d stopped", c.GetStarted(), c.GetStopped())
 }

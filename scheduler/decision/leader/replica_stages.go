@@ -146,10 +146,11 @@ func (c stageClock) checkCanary(v *state.View, svc state.Service, replicas []sca
 	}
 	r, revision := replicas[i], workload.FigRevision.Of(int64(svc.Revision))
 	lasts, exits := now.Steady-c[r.ID].since, v.Jobs.Ref(r.ID).Failures
+	minReady := cmp.Or(svc.Spec.Replicas.MinReady, workload.DefaultMinReady)
 	var fault string
 	switch {
-	case r.Stage == scaling.Ready && lasts >= cmp.Or(svc.Spec.Replicas.MinReady, workload.DefaultMinReady):
-		return state.TrialPassed, workload.Why(workload.CodeUpdate, revision)
+	case r.Stage == scaling.Ready && lasts >= minReady:
+		return state.TrialPassed, workload.Why(workload.CodeUpdate, revision, workload.FigReadyFor.Of(minReady))
 	case exits >= maxCanaryExits:
 		fault = fmt.Sprintf("which exited %d times", exits)
 	case r.Stage == scaling.Hung:
