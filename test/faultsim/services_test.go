@@ -101,6 +101,15 @@ func TestALostReplicaHasASuccessorWithin45Seconds(t *testing.T) {
 	}
 }
 
+func TestASilentReplicaLeavesItsShareToItsSuccessor(t *testing.T) {
+	s := newServed(t, 1, 1, 1)
+	s.declare("{kind: Tenant, name: default, guarantee: 1 GPU}")
+	s.playFor(time.Minute)
+	s.serving(s.chat)[0].n.crash()
+	s.playFor(time.Minute)
+	s.wantServing(1)
+}
+
 func TestADrainOfEachNodeInTurnKeepsAllReplicas(t *testing.T) {
 	s := newServed(t, 2, 2, 2, 4)
 	if replicas := s.serving(s.chat); replicas[0].n == replicas[1].n {

@@ -179,7 +179,10 @@ func (as *excluded) setAsideGangs() {
 		if !aside {
 			continue
 		}
-		as.outside[j.Spec.Tenant] += int64(len(a.Devices))
+		// A silent replica may keep its devices for a day, and must not keep its successor over the tenant's limit.
+		if j.Spec.Serving() == nil || !as.View.Nodes.At(a.Devices[0].Node()).Silent {
+			as.outside[j.Spec.Tenant] += int64(len(a.Devices))
+		}
 		for _, dev := range a.Devices {
 			if _, also := as.fixed[dev]; !also {
 				as.fixed[dev], as.mates[dev] = why, true
