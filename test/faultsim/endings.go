@@ -128,6 +128,7 @@ func wipe(w *world, n *node) string {
 	}
 	n.kill()
 	n.procs, n.metas, n.ends, n.disk, n.kept = map[reconcile.RunID]*proc{}, map[reconcile.RunID]reconcile.Run{}, nil, disk{}, n.skew
+	n.folders = newFolders()
 	return lasts(n.id, w.lasting(time.Second, 20*time.Second, n.begin))
 }
 

@@ -30,6 +30,7 @@ type node struct {
 	skew     time.Duration // of its real clock
 	kept     time.Duration // skew as it will be after the next boot: what is set is kept once it has been noted
 	disk     disk
+	folders  folders
 	heard    time.Duration            // when a leader's word last reached its agent
 	knows    map[*limit]time.Duration // since when its agent must know each limit
 	full     bool                     // the disk takes no writes

@@ -37,6 +37,9 @@ type proc struct {
 // fetch brings the image of a job, or does not.
 func (n *node) fetch(e reconcile.Fetch) {
 	instance, answer := n.instance, reconcile.Fetched{Attempt: e.Attempt}
+	if e.Follows != nil {
+		n.fetchFolder(e.Follows)
+	}
 	if e.Image == "" { // The checkpoint is judged at the start.
 		n.w.after(n.w.latency(time.Millisecond, time.Millisecond), func() { n.awake(instance, func() { n.step(answer); n.pump() }) })
 		return
@@ -99,13 +102,14 @@ func (p *proc) spawn(instance int) {
 	p.live, p.began = true, w.now
 	w.tracef("%s spawns %s on %v", n.id, p.run.ID, p.run.Devices)
 	w.spawned(p)
+	cause := p.beginFolder()
 	for _, id := range p.run.Devices {
 		m := n.machines[id.Slot()]
 		m.proc, m.started, m.shares = p, w.now, 0
 	}
 	n.awake(instance, func() {
 		if _, known := n.control.State.Runs[p.run.ID]; known {
-			n.step(reconcile.Started{Run: p.run.ID, PID: p.pid, StartTicks: uint64(p.pid)})
+			n.step(reconcile.Started{Run: p.run.ID, PID: p.pid, StartTicks: uint64(p.pid), Cause: cause, Note: cause})
 			n.pump()
 		}
 	})

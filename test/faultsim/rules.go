@@ -16,6 +16,7 @@ const (
 	ruleAlone    rule = "one process a device, one attempt a job"
 	ruleEpochs   rule = "epochs only rise"
 	ruleSaves    rule = "what is saved stays known"
+	ruleFiles    rule = "a job finds its files, or is told of their loss"
 	ruleJobs     rule = "an acknowledged job is there, once"
 	ruleReplicas rule = "replicas are equal"
 	rulePhases   rule = "jobs take the phases in their order"

@@ -115,7 +115,8 @@ func TestStorms(t *testing.T) {
 		"asked again", "repeat answered", "command: Lost", "ended by lease", "lease cut on a full disk", "adopted", "miner kept", "save refused",
 		"second agent refused", "plan parts refused", "preemptions", "job succeeded", "job failed", "job cancelled", "job held", "snapshot restored",
 		"accounts checked", "checked in a ban", "checked in a new ban", "checked under a cap", "device released", "policy under orders",
-		"checkpoint acknowledged", "command: Saved", "last words taken", "lapse logged", "work reported", "journal renumbered"}
+		"checkpoint acknowledged", "command: Saved", "last words taken", "lapse logged", "work reported", "journal renumbered",
+		"folder moved", "folder lost"}
 	c.play(t)
 }
 

@@ -19,7 +19,10 @@ export function Attempts({ job: j, now, zone }: { job: Job; now: number; zone: s
                 <tr key={a.number}>
                   <td className="b">{a.number}</td>
                   <td><State>{a.phase}</State></td>
-                  <td className="wide sec">{packIds(a.devices)}{a.ended_ms && a.reason?.code ? <> <Why reason={a.reason} /></> : null}</td>
+                  <td className="wide sec">
+                    {packIds(a.devices)}{a.ended_ms && a.reason?.code ? <> <Why reason={a.reason} /></> : null}
+                    {a.files_lost ? <div className="sm">The job lost its files: {a.files_lost}.</div> : null}
+                  </td>
                   <td className="num">{a.started_ms ? when(a.started_ms, now, zone) : dash}</td>
                   <td className="num hide-s">{a.started_ms ? span((a.ended_ms || now) - a.started_ms) : dash}</td>
                   <td className="num hide-s">{a.checkpoint.at_ms ? <>step {count(a.checkpoint.step)}<div className="sm mut">{when(a.checkpoint.at_ms, now, zone)}{a.checkpoint.bytes ? ', ' + bytes(a.checkpoint.bytes) : ''}</div></> : dash}</td>
