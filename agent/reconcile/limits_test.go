@@ -116,7 +116,7 @@ func TestAReplicaEndsBeforeItsCurfew(t *testing.T) {
 	}{
 		"another's": {workload.Curfew{Job: 8, Window: workload.Window{Until: 9_000_000}}, workload.ReplicaLease},
 		"over":      {workload.Curfew{Job: 7, Window: workload.Window{Until: 5_000_000}}, workload.ReplicaLease},
-		"now":       {workload.Curfew{Job: 7, Window: workload.Window{Until: 9_000_000}}, CurfewPatience},
+		"now":       {workload.Curfew{Job: 7, Window: workload.Window{Until: 9_000_000}}, CurfewTimeout},
 		"ahead":     {workload.Curfew{Job: 7, Window: workload.Window{From: 5_120_000, Until: 9_000_000}}, 109 * time.Second},
 	} {
 		st := begin(t)
