@@ -84,6 +84,9 @@ func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwe
 	for i, u := range s.units {
 		dw.locked[i] = u.dwells
 	}
+	for ci, c := range s.classes { // Otherwise a job that has just started would pass its turn to leave on to a replica.
+		dw.lifted[ci] = in.terms.ageless && c.trainable()
+	}
 	for _, k := range q.unanswered() {
 		for ci, c := range s.classes {
 			dw.lifted[ci] = dw.lifted[ci] || s.trains(k.spec, c)

@@ -62,6 +62,15 @@ func TestExchange(t *testing.T) {
 		w.wantUses(map[string]int{"job 2": 1, "job 3": 1, "job 4": 2})
 		w.settled()
 	})
+	t.Run("not onto more GPUs than a target allows", func(t *testing.T) {
+		w, id, there, _ := exchangeable(t, "1")
+		w.do(state.Command{Cancel: &state.JobCancelled{Job: there[0]}})
+		w.obey()
+		w.set("{kind: Target, name: t, use: training, measure: devices, max: 1 GPUs}")
+		w.run()
+		w.wantPhase(workload.Queued, id)
+		w.settled()
+	})
 	t.Run("not while one of them is protected", func(t *testing.T) {
 		w, id, _, _ := exchangeable(t, "1", func(s *workload.Spec) { s.Limits.Protected = time.Hour })
 		w.run()

@@ -313,8 +313,7 @@ func (q *queue) unanswered() []*kin {
 	for i := range q.kins {
 		k := &q.kins[i]
 		fresh := func(m member) bool {
-			j := q.View.Jobs.Ref(m.id)
-			return m.level != plain || !answered(j.Reason.Code) || q.terms.ageless && needed(j)
+			return m.level != plain || !answered(q.View.Jobs.At(m.id).Reason.Code)
 		}
 		if slices.ContainsFunc(k.members[:k.asked], fresh) {
 			out = append(out, k)

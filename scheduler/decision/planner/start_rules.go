@@ -22,6 +22,7 @@ var startRules = []*startRule{
 	&promiseRule,
 	&comingCapRule,
 	&localityRule,
+	&exchangeTargetRule,
 }
 
 // startRule checks one condition and explains it. A rule sets only the functions that it needs.
