@@ -85,8 +85,8 @@ export interface LostWork { device_ms: number; micro: number; attempts: number }
 export const LostWork: LostWork = { device_ms: 0, micro: 0, attempts: 0 };
 export interface Usage { user_ms: number; system_ms: number; memory: number; peak_memory: number; peak_memory_sum: number; nodes: number; gpu_busy_ms: number; gpu_watched_ms: number; gpu_peak_memory: number }
 export const Usage: Usage = { user_ms: 0, system_ms: 0, memory: 0, peak_memory: 0, peak_memory_sum: 0, nodes: 0, gpu_busy_ms: 0, gpu_watched_ms: 0, gpu_peak_memory: 0 };
-export interface Attempt { number: number; phase: string; devices: string[]; created_ms: number; started_ms: number; ended_ms: number; exit_code: number; reason: Reason; checkpoint: Checkpoint; lost: LostWork; usage: Usage; suspended_ms: number }
-export const Attempt: Attempt = { number: 0, phase: '', devices: [], created_ms: 0, started_ms: 0, ended_ms: 0, exit_code: 0, reason: Reason, checkpoint: Checkpoint, lost: LostWork, usage: Usage, suspended_ms: 0 };
+export interface Attempt { number: number; phase: string; devices: string[]; created_ms: number; started_ms: number; ended_ms: number; exit_code: number; reason: Reason; checkpoint: Checkpoint; lost: LostWork; usage: Usage; suspended_ms: number; files_lost: string }
+export const Attempt: Attempt = { number: 0, phase: '', devices: [], created_ms: 0, started_ms: 0, ended_ms: 0, exit_code: 0, reason: Reason, checkpoint: Checkpoint, lost: LostWork, usage: Usage, suspended_ms: 0, files_lost: '' };
 export interface Progress { step: number; steps: number; loss: number | null; age_ms: number; refused: number; refused_why: string }
 export const Progress: Progress = { step: 0, steps: 0, loss: null, age_ms: 0, refused: 0, refused_why: '' };
 export interface ImagePull { node: string; done: number; total: number; text: string }
@@ -97,8 +97,8 @@ export interface Job { id: string; name: string; tenant: string; phase: string; 
 export const Job: Job = { id: '', name: '', tenant: '', phase: '', reason: Reason, gpus: 0, width: 0, bid_micro_per_hour: 0, submitted_ms: 0, started_ms: 0, ended_ms: 0, attempts: [Attempt], spec_yaml: '', actor: '', progress: Progress, exit_code: 0, models: [], held: false, checkpoint: Checkpoint, lost: LostWork, grace_ms: 0, pulls: [ImagePull], spec: '', tasks: [], sweep: '', sweep_index: 0, withheld: false, expected_start_ms: 0, expected_end_ms: 0, expected_by: '', spent: Spent, admin_hold: false };
 export interface SubmitJobResponse { id: string; log_index: number; job: Job; jobs: number; warnings: string[]; whole_gpu: boolean }
 export const SubmitJobResponse: SubmitJobResponse = { id: '', log_index: 0, job: Job, jobs: 0, warnings: [], whole_gpu: false };
-export interface ListJobsRequest { all: boolean; expected: boolean; ids: string[]; phases: string[]; tenants: string[]; users: string[]; search: string; limit: number; paged: boolean; after: string; newest: boolean; specs: boolean; fold: boolean; rows: boolean; spent: boolean; counts: boolean }
-export const ListJobsRequest: ListJobsRequest = { all: false, expected: false, ids: [], phases: [], tenants: [], users: [], search: '', limit: 0, paged: false, after: '', newest: false, specs: false, fold: false, rows: false, spent: false, counts: false };
+export interface ListJobsRequest { all: boolean; expected: boolean; ids: string[]; phases: string[]; tenants: string[]; users: string[]; search: string; limit: number; paged: boolean; after: string; newest: boolean; specs: boolean; fold: boolean; rows: boolean; spent: boolean; counts: boolean; without_ended_replicas: boolean }
+export const ListJobsRequest: ListJobsRequest = { all: false, expected: false, ids: [], phases: [], tenants: [], users: [], search: '', limit: 0, paged: false, after: '', newest: false, specs: false, fold: false, rows: false, spent: false, counts: false, without_ended_replicas: false };
 export interface ListJobsResponse { jobs: Job[]; currency: string; market_ms: number; market_speed: number; wall_ms: number; total: number; next: string; phases: Record<string, number>; tenants: Record<string, number> }
 export const ListJobsResponse: ListJobsResponse = { jobs: [Job], currency: '', market_ms: 0, market_speed: 0, wall_ms: 0, total: 0, next: '', phases: {}, tenants: {} };
 export interface GetJobRequest { id: string; spent: boolean }
@@ -117,22 +117,26 @@ export interface JobConditions { conditions: JobCondition[]; unmet: string }
 export const JobConditions: JobConditions = { conditions: [JobCondition], unmet: '' };
 export interface UpdateJobRequest { id: string; request_id: string; name: string | null; tenant: string | null; priority: string | null; bid_micro_per_hour: number | null; time_ms: number | null; not_before_ms: number | null; deadline_ms: number | null; gpus: number | null; per_node: number | null; parallel: number | null; after: JobConditions; env: Record<string, string> }
 export const UpdateJobRequest: UpdateJobRequest = { id: '', request_id: '', name: null, tenant: null, priority: null, bid_micro_per_hour: null, time_ms: null, not_before_ms: null, deadline_ms: null, gpus: null, per_node: null, parallel: null, after: JobConditions, env: {} };
-export interface JobLogsRequest { id: string; follow: boolean; offset: number; attempt: number; progress: boolean; node: string }
-export const JobLogsRequest: JobLogsRequest = { id: '', follow: false, offset: 0, attempt: 0, progress: false, node: '' };
+export interface JobLogsRequest { id: string; follow: boolean; offset: number; attempt: number; progress: boolean; node: string; tail: number }
+export const JobLogsRequest: JobLogsRequest = { id: '', follow: false, offset: 0, attempt: 0, progress: false, node: '', tail: 0 };
 export interface JobLogsResponse { data: string; offset: number; end: boolean; node: string }
 export const JobLogsResponse: JobLogsResponse = { data: '', offset: 0, end: false, node: '' };
 export interface SignalJobRequest { id: string; signal: string; scope: string; step: number | null; request_id: string }
 export const SignalJobRequest: SignalJobRequest = { id: '', signal: '', scope: '', step: null, request_id: '' };
 export interface SignalJobResponse { id: string; signal: number; reached: number; nodes: string[] }
 export const SignalJobResponse: SignalJobResponse = { id: '', signal: 0, reached: 0, nodes: [] };
+export interface ReadJobFilesRequest { id: string; path: string; node: string; checkpoint: boolean }
+export const ReadJobFilesRequest: ReadJobFilesRequest = { id: '', path: '', node: '', checkpoint: false };
+export interface ReadJobFilesResponse { data: string; total_bytes: number; sha256: string; changed: string[] }
+export const ReadJobFilesResponse: ReadJobFilesResponse = { data: '', total_bytes: 0, sha256: '', changed: [] };
 export interface ApplyServiceRequest { document: string; file: string; request_id: string; dry_run: boolean }
 export const ApplyServiceRequest: ApplyServiceRequest = { document: '', file: '', request_id: '', dry_run: false };
-export interface Replica { job: string; revision: number; state: string; node: string; address: string; load: number; failures: number; reason_code: string; reason: string; note: string }
-export const Replica: Replica = { job: '', revision: 0, state: '', node: '', address: '', load: 0, failures: 0, reason_code: '', reason: '', note: '' };
+export interface Replica { job: string; revision: number; state: string; node: string; address: string; load: number; failures: number; reason_code: string; reason: string; note: string; spare: boolean }
+export const Replica: Replica = { job: '', revision: 0, state: '', node: '', address: '', load: 0, failures: 0, reason_code: '', reason: '', note: '', spare: false };
 export interface ServiceChange { at_ms: number; wanted_before: number; wanted: number; started: number; stopped: number; reason_code: string; reason: string }
 export const ServiceChange: ServiceChange = { at_ms: 0, wanted_before: 0, wanted: 0, started: 0, stopped: 0, reason_code: '', reason: '' };
-export interface Service { name: string; tenant: string; kind: string; guest: string; actor: string; revision: number; created_ms: number; min: number; max: number; each: number; linger_ms: number; gpus: number; wanted: number; ready: number; outdated: number; load: number; reason_code: string; reason: string; currency: string; bid_micro_per_hour: number; earns_micro_per_hour: number; earned_micro: number; energy_micro: number; replicas: Replica[]; changes: ServiceChange[]; document: string; withheld: boolean }
-export const Service: Service = { name: '', tenant: '', kind: '', guest: '', actor: '', revision: 0, created_ms: 0, min: 0, max: 0, each: 0, linger_ms: 0, gpus: 0, wanted: 0, ready: 0, outdated: 0, load: 0, reason_code: '', reason: '', currency: '', bid_micro_per_hour: 0, earns_micro_per_hour: 0, earned_micro: 0, energy_micro: 0, replicas: [Replica], changes: [ServiceChange], document: '', withheld: false };
+export interface Service { name: string; tenant: string; kind: string; guest: string; actor: string; revision: number; created_ms: number; min: number; max: number; each: number; linger_ms: number; gpus: number; wanted: number; ready: number; outdated: number; load: number; reason_code: string; reason: string; currency: string; bid_micro_per_hour: number; earns_micro_per_hour: number; earned_micro: number; energy_micro: number; replicas: Replica[]; changes: ServiceChange[]; document: string; withheld: boolean; serving_revision: number; update_failed: string }
+export const Service: Service = { name: '', tenant: '', kind: '', guest: '', actor: '', revision: 0, created_ms: 0, min: 0, max: 0, each: 0, linger_ms: 0, gpus: 0, wanted: 0, ready: 0, outdated: 0, load: 0, reason_code: '', reason: '', currency: '', bid_micro_per_hour: 0, earns_micro_per_hour: 0, earned_micro: 0, energy_micro: 0, replicas: [Replica], changes: [ServiceChange], document: '', withheld: false, serving_revision: 0, update_failed: '' };
 export interface ApplyServiceResponse { service: Service; outcome: string; warnings: string[] }
 export const ApplyServiceResponse: ApplyServiceResponse = { service: Service, outcome: '', warnings: [] };
 export interface ListServicesRequest { tenants: string[] }
