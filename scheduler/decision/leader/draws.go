@@ -107,7 +107,15 @@ func (u *usage) observe(v *state.View, d *state.Device, s workload.Sample) (stat
 	if v.Has(state.FeatureReadings) && d.Use.Kind == workload.Mining {
 		drew.Hashing = u.hashing(v, d, s)
 	}
+	if startsHashing(d.Hashing, drew.Hashing) && s.Watts > 0 {
+		drew.Watts = u.watts.restart(s.Watts)
+	}
 	return drew, drew.Watts != d.Draw || drew.NodeWatts != d.NodeWatts || drew.Hashing != d.Hashing
+}
+
+// startsHashing reports whether the booked rate rises from 0. The draw rises with it, and a mean would trail.
+func startsHashing(before, after *state.Hashing) bool {
+	return before != nil && *before == state.Hashing{} && after != nil && after.Hashrate > 0
 }
 
 // hashing returns what the books should hold of a device's mining. It returns the device's own

@@ -181,3 +181,16 @@ func TestAMinerWithoutARateIsBookedAfterItsWarmup(t *testing.T) {
 		t.Errorf("after the warm-up: got the rate %d, want the plan's %d", got, want)
 	}
 }
+
+func TestTheDrawRisesWithTheRateAfterALongWarmup(t *testing.T) {
+	b := newBench(t, "g1")
+	b.mining = workload.Sample{Hashrate: 0, Watts: 100}
+	b.run(90 * time.Second)
+	b.expect("in the warm-up", workload.Mining, false)
+
+	b.mining = workload.Sample{Hashrate: 2000 * megahash, Watts: 300}
+	b.run(DrawsEvery)
+	if got := b.gpu().Draw; got != 300 {
+		t.Errorf("the booked draw one sample after the warm-up: got %d W, want 300", got)
+	}
+}

@@ -92,6 +92,12 @@ func (t *tracker) followWatts(sample, booked int64) int64 {
 	return t.follow(sample, booked)
 }
 
+// restart books one sample as a rough figure, and forgets the samples before it.
+func (t *tracker) restart(sample int64) int64 {
+	*t = tracker{rough: 2}
+	return sample
+}
+
 func (t *tracker) reset(figure int64) int64 {
 	t.window, t.since = mean{}, mean{}
 	t.rough = max(t.rough-1, 0)
