@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/sluice-project/sluice/workload"
 )
 
 // Process is a process as /proc shows it. A pid alone is no identity.
@@ -55,7 +57,7 @@ func Below(dir string) []Process {
 		}
 		exe, _ := os.Readlink(proc + "/exe")
 		cwd, _ := os.Readlink(proc + "/cwd")
-		if !strings.HasPrefix(exe, dir+"/") && !strings.HasPrefix(cwd+"/", dir+"/") {
+		if !strings.HasPrefix(exe, dir+"/") && !standsIn(proc, cwd, dir) {
 			continue
 		}
 		if ticks, state := StartTicks(pid); ticks != 0 && state != 'Z' && state != 'X' {
@@ -64,6 +66,26 @@ func Below(dir string) []Process {
 		}
 	}
 	return out
+}
+
+// standsIn reports whether a process works below dir. A job sees its folder at another path, through a bind mount.
+// The kernel names a mount's source from the root of its file system, so only the last element of dir is compared.
+func standsIn(proc, cwd, dir string) bool {
+	if !strings.HasPrefix(cwd, workload.JobDir) {
+		return strings.HasPrefix(cwd+"/", dir+"/")
+	}
+	table, _ := os.ReadFile(proc + "/mountinfo")
+	for line := range strings.Lines(string(table)) {
+		fields := strings.Fields(line)
+		if len(fields) < 5 {
+			continue
+		}
+		source, point := fields[3], fields[4]
+		if strings.HasPrefix(cwd+"/", point+"/") && strings.Contains(source, "/"+filepath.Base(dir)+"/") {
+			return true
+		}
+	}
+	return false
 }
 
 // EndAll kills what belongs to a directory until nothing has been there for some
