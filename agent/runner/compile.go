@@ -40,7 +40,8 @@ func (r *Runner) compile(spec Spec) (shim.Spec, error) {
 	for _, part := range spec.view.parts() {
 		file.Reach.Doors = append(file.Reach.Doors, part.Host)
 	}
-	if file.Folder = spec.Folder; spec.Cache {
+	file.Folder = spec.Folder
+	if spec.Cache {
 		file.Cache = filepath.Dir(spec.view.cache.Host)
 	}
 	if spec.Tenant != "" {

@@ -77,7 +77,8 @@ func (r *Runner) discardFolders(tenant workload.TenantName, below workload.JobID
 		var account uint32
 		var job workload.JobID // It stays 0 for a cache.
 		rest, owned := strings.CutPrefix(name, string(tenant)+".")
-		if fmt.Sscanf(rest, "%d.job-%d", &account, &job); !owned || job >= below {
+		fmt.Sscanf(rest, "%d.job-%d", &account, &job)
+		if !owned || job >= below {
 			continue
 		}
 		if err := discard(filepath.Join(dir, name)); err != nil {

@@ -148,7 +148,8 @@ func planRemovals(runs []endedRun, held map[string]holding, before time.Time, la
 			p.addIdle(run, before)
 			continue
 		}
-		if logs++; run.at.Before(before) {
+		logs++
+		if run.at.Before(before) {
 			p.runs, p.freed = append(p.runs, run.id), p.freed+run.Bytes
 			continue
 		}

@@ -41,8 +41,7 @@ type Unpacker struct {
 	Skipped    []string
 	// Progress gets the bytes of the files so far. It may be nil.
 	Progress func(bytes int64)
-	// Files and Bytes count what has arrived, and Target is where it lies below Root.
-	Files  int
+	// Bytes counts what has arrived, and Target is where it lies below Root.
 	Bytes  int64
 	Target string
 
@@ -91,7 +90,8 @@ func (u *Unpacker) Unpack(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if u.Target = target; target == "" {
+	u.Target = target
+	if target == "" {
 		u.Target = path.Join(parent, name)
 	}
 	from := path.Join(staging, staged)
@@ -183,7 +183,6 @@ func (u *Unpacker) add(root *os.Root, h *tar.Header, content io.Reader, buffer [
 			return err
 		}
 		_, err = io.CopyBuffer(counter{f, u}, content, buffer)
-		u.Files++
 		return errors.Join(err, f.Close(), root.Chtimes(name, h.ModTime, h.ModTime))
 	}
 	return fmt.Errorf("%q is neither a file, a folder nor a link", h.Name)

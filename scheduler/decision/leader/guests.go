@@ -59,7 +59,8 @@ func GuestDemand(v *state.View, spec workload.ServiceSpec, reportOf func(workloa
 		case !known && loan != 0:
 			q.nodes = append(q.nodes, &guestNode{id: id, loan: loan, open: true, used: true}) // Unknown is not empty.
 		}
-		if read = read || (fits && known); fits && heard && !known {
+		read = read || (fits && known)
+		if fits && heard && !known {
 			fault = workload.Errorf(workload.Unavailable, "node %s cannot read %s: %s", id, to, report.Error)
 		}
 	}
@@ -86,7 +87,7 @@ func lendable(v *state.View, node *state.Node, spec workload.ServiceSpec) (fits 
 		}
 		gpus++
 		if j := v.Jobs.Ref(d.Assigned.Job); j != nil && j.Spec.Lending() != nil {
-			if taken = workload.ServiceOf(j.Spec.Tenant, j.Spec.Replica.Service) != spec.ID(); !taken {
+			if taken = j.Spec.Service() != spec.ID(); !taken {
 				loan = j.ID
 			}
 		}

@@ -59,7 +59,7 @@ func bind(bindings []Binding, first workload.JobID) []Binding {
 
 // BoundNodes returns the nodes to which a waiting loan is bound, or nil if any would do.
 func (s *State) BoundNodes(j *Job) []workload.NodeID {
-	for _, b := range s.Services[workload.ServiceOf(j.Spec.Tenant, j.Spec.Replica.Service)].Bindings {
+	for _, b := range s.Services[j.Spec.Service()].Bindings {
 		if slices.Contains(b.Jobs, j.ID) {
 			return b.Nodes
 		}
