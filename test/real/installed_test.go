@@ -36,6 +36,11 @@ func (c *installedCluster) join(node *host, command string) {
 
 // admitMember lets the laptop's user submit jobs of the default tenant.
 func (c *installedCluster) admitMember() {
-	login := c.server.types("sluice token person member --role submitter --tenant default --life 90d --bind --invite")
+	c.logIn("member --role submitter --tenant default --life 90d")
+}
+
+// logIn invites a person, given as the arguments of `sluice token person`, and accepts that on the laptop.
+func (c *installedCluster) logIn(person string) {
+	login := c.server.types("sluice token person " + person + " --bind --invite")
 	c.laptop.shell("member", regexp.MustCompile(`sluice login \S+`).FindString(login))
 }

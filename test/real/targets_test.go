@@ -17,7 +17,7 @@ func TestFinanceSetsTargets(t *testing.T) {
 	c.startMining()
 	c.onLaptop("mkdir job; cd job; sluice run --detach --gpus 2 -- sleep 900")
 	c.server.await("root", "sluice gpu list | grep -c 'RTX 3080 *training'", "^2$")
-	c.laptop.writeFile("member", "token", c.server.types("sluice token person cfo --role finance --life 1d --bind"))
+	c.logIn("cfo --role finance --life 1d")
 
 	c.followPage("finance/targets.md", "2 of 8 GPUs")
 	for _, target := range []struct{ name, flags, share string }{
