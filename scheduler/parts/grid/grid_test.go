@@ -92,11 +92,25 @@ func newWorld(t *testing.T, signals string) *world {
 	w.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
 	w.policy(signals)
 	done := make(chan error)
-	go func() {
-		done <- part.Run(t.Context(), w.Lead, w.RecordDraw().Repeat, part.Pass(w.ControlMeters).Repeat)
-	}()
+	go func() { done <- w.Lead(t.Context()) }()
+	t.Cleanup(func() { <-done })
+	// A sample from before a meter opens is no estimate, and would share its span with the estimates.
+	w.await("the meters are open", w.metersOpen)
+	go func() { done <- part.Run(t.Context(), w.RecordDraw().Repeat, part.Pass(w.ControlMeters).Repeat) }()
 	t.Cleanup(func() { <-done })
 	return w
+}
+
+func (w *world) metersOpen() bool {
+	policy := w.View().Policy
+	w.Service.mu.Lock()
+	defer w.Service.mu.Unlock()
+	for d := range policy.OfKind(config.KindSignal) {
+		if d.Signal.Meter != nil && w.meters[d.Name] == nil {
+			return false
+		}
+	}
+	return true
 }
 
 func (w *world) await(what string, ok func() bool) {
