@@ -61,7 +61,9 @@ providers:
 const traefikRoutes = `http:
   routers:
     chat: {entryPoints: [web], rule: 'PathPrefix("/")', service: default_chat@http}
-    sluice: {entryPoints: [sluice], rule: 'Path("/api/v1/endpoints/traefik")', service: sluice}
+    sluice: {entryPoints: [sluice], rule: 'Path("/api/v1/endpoints/traefik")', service: sluice, middlewares: [next]}
+  middlewares:
+    next: {retry: {attempts: 3}}
   services:
     sluice:
       loadBalancer:
@@ -233,8 +235,16 @@ func (s *modelService) drain() (stops int) {
 	return 2 // A node may have had no replica.
 }
 
+// failedPolls counts how often Traefik got no list because it could not reach a server.
+func (s *modelService) failedPolls() int {
+	log, err := os.ReadFile(s.path("logs", "traefik"))
+	check(s.t, err)
+	return strings.Count(string(log), "response code: 502")
+}
+
 func TestServingLosesNoStream(t *testing.T) {
 	s := startModelService(t)
+	failedAtStart := s.failedPolls()
 	stopLong, stopShort := s.clients(3, s.longRequest), s.clients(1, s.shortRequest)
 	events := []func() int{s.update, s.preempt, s.surge, s.drain}
 	stops := 0
@@ -246,6 +256,9 @@ func TestServingLosesNoStream(t *testing.T) {
 	t.Logf("%d stops, %d streams completed, %d lost\n%s", stops, s.completed, len(s.lost), s.run("sluice", "explain", "service", "chat"))
 	if len(s.lost) > 0 {
 		t.Errorf("got %d lost streams, want 0:\n%v", len(s.lost), errors.Join(s.lost...))
+	}
+	if got := s.failedPolls() - failedAtStart; got > 0 {
+		t.Errorf("got %d polls that ended at the lost server, want 0: Traefik pauses longer after each", got)
 	}
 
 	s.run("sluice", "service", "delete", "chat")
