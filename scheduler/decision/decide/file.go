@@ -120,9 +120,10 @@ type shape struct {
 type member struct {
 	*shape
 	name   string
-	index  int   // in the struct
-	must   bool  // it has no default
-	absent int64 // its default, where that is a number
+	label  string // It is the name in quotes, with its colon.
+	index  int    // in the struct
+	must   bool   // it has no default
+	absent int64  // its default, where that is a number
 }
 
 // planOf is the shape of a type. Fields of the problem are told apart by their
@@ -155,7 +156,7 @@ func planOf(t reflect.Type, path string, docs []Field, known map[reflect.Type]*s
 				optional = f.doc.Default != Required
 			}
 			absent, _ := strconv.ParseInt(f.doc.Default, 10, 64) // any other default is the zero value
-			s.fields = append(s.fields, member{f, name, i, !optional, absent})
+			s.fields = append(s.fields, member{f, name, strconv.Quote(name) + ":", i, !optional, absent})
 		}
 	}
 	return s
@@ -253,7 +254,11 @@ func (r *fileReader) object(s *shape, v reflect.Value) error {
 		return fail("is %s, where an object belongs", &r.tokens)
 	}
 	var seen uint64 // by position: no object has more than twenty fields
-	for i := 0; ; i++ {
+	var done bool
+	if len(r.at) > 0 { // The numbers of the top level have limits of their own.
+		seen, done = r.plainNumbers(s, v)
+	}
+	for i := 0; !done; i++ {
 		if some, err := r.entry(i, '}'); err != nil {
 			return err
 		} else if !some {

@@ -339,13 +339,13 @@ type Device struct {
 }
 
 // UseKind says what a device does.
-type UseKind string
+type UseKind int
 
 // The uses.
 const (
-	UseParked UseKind = "parked"
-	UseMining UseKind = "mining"
-	UseJob    UseKind = "job"
+	UseParked UseKind = iota + 1
+	UseMining
+	UseJob
 )
 
 // Use is what one device does: Index is a mining cell or an offer.

@@ -91,12 +91,12 @@ func (v *validator) classes() {
 		v.figure("classes", i, "idle_watts", c.IdleWatts, MaxScalar)
 		var sum int64
 		for n, s := range c.Nodes {
-			path := fmt.Sprintf("classes[%d].nodes[%d]", i, n)
+			path := func() string { return fmt.Sprintf("classes[%d].nodes[%d]", i, n) }
 			if s.Node < 0 || (n > 0 && c.Nodes[n-1].Node >= s.Node) {
-				v.bad(path+".node", "must be non-negative and ascending without duplicates")
+				v.bad(path()+".node", "must be non-negative and ascending without duplicates")
 			}
 			if s.Free < 0 || s.Total < s.Free || s.Total > MaxCount {
-				v.bad(path, "needs 0 <= free <= total devices, has %d of %d", s.Free, s.Total)
+				v.bad(path(), "needs 0 <= free <= total devices, has %d of %d", s.Free, s.Total)
 				continue
 			}
 			sum += s.Total
@@ -170,7 +170,7 @@ func (v *validator) offers() {
 			v.bad(fmt.Sprintf("offers[%d]", i), "must ascend by job")
 		}
 		for k := i - 1; k >= 0 && v.p.Offers[k].Job == o.Job && i-k < 64; k-- {
-			if b := v.p.Offers[k]; b.Class == o.Class && b.Width == o.Width && b.PerNode == o.PerNode {
+			if b := &v.p.Offers[k]; b.Class == o.Class && b.Width == o.Width && b.PerNode == o.PerNode {
 				v.bad(fmt.Sprintf("offers[%d]", i), "repeats offer %d", k)
 			}
 		}
@@ -217,12 +217,12 @@ func (v *validator) jobs() {
 func (v *validator) on(i int, j Job, o Offer) {
 	var sum int64
 	for n, u := range j.On {
-		path := fmt.Sprintf("jobs[%d].on[%d]", i, n)
+		path := func() string { return fmt.Sprintf("jobs[%d].on[%d]", i, n) }
 		if u.Node < 0 || (n > 0 && j.On[n-1].Node >= u.Node) {
-			v.bad(path+".node", "must be non-negative and ascending without duplicates")
+			v.bad(path()+".node", "must be non-negative and ascending without duplicates")
 		}
 		if u.Devices < 1 || u.Devices > MaxCount {
-			v.bad(path+".devices", "must be 1 to %d, is %d", MaxCount, u.Devices)
+			v.bad(path()+".devices", "must be 1 to %d, is %d", MaxCount, u.Devices)
 			continue
 		}
 		sum += u.Devices

@@ -2,7 +2,6 @@ package solve
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -57,7 +56,7 @@ const (
 // on until nothing wide is split. Prices follow what was fixed, which plain
 // rounding cannot do. The jobs that then run are returned as a plan without mining
 // beyond what is promised; where things rested before is put back.
-func (x *relaxation) dive(limit int64) *state {
+func (x *relaxation) dive(limit int64, steps int) *state {
 	root := *x
 	x.rowAt, x.jobAt, x.auxAt = slices.Clone(x.rowAt), slices.Clone(x.jobAt), slices.Clone(x.auxAt)
 	x.keepAt, x.entAt, x.offAt = slices.Clone(x.keepAt), slices.Clone(x.entAt), slices.Clone(x.offAt)
@@ -68,10 +67,10 @@ func (x *relaxation) dive(limit int64) *state {
 	// that the program keeps a solution.
 	s := newState(in)
 	s.promises()
-	narrow, steps := int64(0), math.MaxInt
+	narrow := int64(0)
 	short := in.total > largeFleet
 	if short {
-		narrow, steps = in.total/10_000, shortSteps
+		narrow, steps = in.total/10_000, min(steps, shortSteps)
 	}
 	var split []int
 	for size := 1 << 30; x.pivots < limit && steps > 0; steps-- {

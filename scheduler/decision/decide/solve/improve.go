@@ -29,6 +29,17 @@ func newImprover(s *state, budget int64) *improver {
 func improve(s *state, order []candidate, budget int64) int64 {
 	im, pays := newImprover(s, budget), s.paid(order)
 	s.undo = true
+	im.descend(order, pays)
+	im.shakeAll(order)
+	im.drops(pays, true)
+	s.undo = false
+	s.log = nil
+	return im.used
+}
+
+// descend tries single changes for as long as they help.
+func (im *improver) descend(order []candidate, pays []bool) {
+	s := im.s
 	for pass := 0; pass < 3 && im.left > 0; pass++ {
 		before, old := s.shorts(), s.value
 		im.inserts(order)
@@ -39,11 +50,6 @@ func improve(s *state, order []candidate, budget int64) int64 {
 			break
 		}
 	}
-	im.shakeAll(order)
-	im.drops(pays, true)
-	s.undo = false
-	s.log = nil
-	return im.used
 }
 
 // trial runs f and keeps its changes when the plan became better.

@@ -22,6 +22,7 @@ type ladder struct {
 	seen   []*state     // plans tried
 	root   []float64    // shares of the relaxation
 
+	enough  bool  // The plan is not worth a further search.
 	dived   bool  // in this round
 	settled int64 // least gap since the last dive, ppm
 
@@ -185,6 +186,9 @@ func (l *ladder) relax() bool {
 		l.root = slices.Clone(x.share)
 	}
 	x.purge()
+	if l.enough = l.w != nil && l.repairSuffices(); l.enough {
+		return true
+	}
 	for _, guide := range l.guides {
 		l.search(l.guided(guide), 4)
 	}
@@ -214,7 +218,10 @@ func (l *ladder) relax() bool {
 
 // settle dives for a plan that the next rounds can live on.
 func (l *ladder) settle(least int64) {
-	l.dive(min(l.b.Pivots, diveTimes*max(l.x.pivots, least)))
+	limit := min(l.b.Pivots, diveTimes*max(l.x.pivots, least))
+	if !l.shallowDiveSuffices(limit) {
+		l.dive(limit, math.MaxInt)
+	}
 	l.settled, l.dived = l.gap(), true
 }
 
@@ -238,8 +245,8 @@ func (l *ladder) seat() {
 
 // dive makes two plans of the relaxation's dive: the one that it ends with,
 // completed, and one from its order of jobs.
-func (l *ladder) dive(limit int64) {
-	t := l.x.dive(limit)
+func (l *ladder) dive(limit int64, steps int) {
+	t := l.x.dive(limit, steps)
 	l.work.Pivots = l.x.pivots
 	order := l.x.order(1)
 	if l.in.total <= seatDevices {

@@ -55,7 +55,7 @@ func (in *instance) compileOffers() {
 			in.tenRow[row.Tenant] = append(in.tenRow[row.Tenant], r)
 		}
 	}
-	in.kinds = []kind{{class: decide.None, held: decide.None}}
+	in.kinds = append(make([]kind, 0, 1+len(p.Jobs)), kind{class: decide.None, held: decide.None})
 	classes := make([]offerClass, len(p.Classes))
 	for c, cl := range p.Classes {
 		k := &classes[c]

@@ -70,6 +70,9 @@ func newPlacer(inv decide.Inventory, cur decide.Placement, p *decide.Problem, pl
 	for j := range a.offers {
 		a.offers[j] = decide.None
 	}
+	for c := range a.class {
+		a.class[c] = make([]int, 0, min(p.Classes[c].Devices, int64(n)))
+	}
 	for k, c := range pl.Cells {
 		a.surplus[k] = -(c.Keep + c.Enter)
 	}
@@ -137,20 +140,21 @@ func (a *placer) dwell() {
 // keepJobs leaves gangs that stay on their offer where they are, if all their
 // devices are still there.
 func (a *placer) keepJobs() {
-	on := make([][]int, len(a.p.Offers))
-	for d, u := range a.now {
+	on := make([]int32, len(a.p.Offers))
+	for _, u := range a.now {
 		if u.Kind == decide.UseJob {
-			on[u.Index] = append(on[u.Index], d)
+			on[u.Index]++
 		}
 	}
 	for j, f := range a.pl.Jobs {
-		if !a.owns(j, f) || int64(len(on[f])) != a.p.Offers[f].Width {
-			continue
+		if a.owns(j, f) && int64(on[f]) == a.p.Offers[f].Width {
+			a.offers[j] = f
 		}
-		for _, d := range on[f] {
-			a.assign(d, a.now[d])
+	}
+	for d, u := range a.now {
+		if u.Kind == decide.UseJob && a.offers[a.p.Offers[u.Index].Job] == u.Index {
+			a.assign(d, u)
 		}
-		a.offers[j] = f
 	}
 }
 

@@ -93,7 +93,7 @@ func fresh(in *instance, w *start, b decide.Budget) (decide.Result, *Warm) {
 		solved = l.refine()
 	}
 	// 4. Better plans by whole classes, and by a dive where those do not do.
-	if solved && in.total > tinyFleet {
+	if solved && !l.enough && in.total > tinyFleet {
 		l.seat()
 	}
 	// 5. A proof by cases, and the plans found on the way.
@@ -101,7 +101,7 @@ func fresh(in *instance, w *start, b decide.Budget) (decide.Result, *Warm) {
 	if w != nil {
 		tree = cloneTree(w.tree)
 	}
-	if solved && in.branches() && (l.w == nil || l.gapBelow(tree) > driftPPM) {
+	if solved && !l.enough && in.branches() && (l.w == nil || l.gapBelow(tree) > driftPPM) {
 		tree = l.branch(min(b.Pivots, branchPivots, 500+10*in.total, branchWork/int64(1+in.rowCount())))
 	}
 	// 6. Tiny fleets exactly.

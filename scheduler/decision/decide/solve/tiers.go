@@ -1,6 +1,7 @@
 package solve
 
 import (
+	"math"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -163,7 +164,7 @@ func (l *ladder) refine() bool {
 	l.work.Moves += improve(t, order, l.b.Moves)
 	l.offer(t)
 	if l.w == nil {
-		l.dive(l.b.Pivots)
+		l.dive(l.b.Pivots, math.MaxInt)
 	}
 	l.work.Pivots = x.pivots
 	return true

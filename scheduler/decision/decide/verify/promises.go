@@ -131,7 +131,7 @@ func (a *audit) overfull() ([]bool, []bool) {
 func (a *audit) packable(class int, offers []int) bool {
 	p := a.p
 	nodes := p.Classes[class].Nodes
-	if len(nodes) == 0 {
+	if len(nodes) == 0 || len(offers) == 0 {
 		return true
 	}
 	room := roomOf(p.Classes[class])
