@@ -188,7 +188,7 @@ bench: build
 bench-hall: build
 	@$(PRIVATE) $(GO) run ./test/bench -sluice ./sluice -only hall $(ARGS)
 
-## bench-scale: a million devices, 10,000 agents and the first page, on all processors (needs chromium and 6 GB; ROWS=solver,file,memory,whole,agents,page for some)
+## bench-scale: a million devices, 10,000 agents and the first page, on all processors (needs chromium and 6 GB; ROWS=solver,file,memory,whole,agents,steady,page for some)
 bench-scale: build
 	@$(PRIVATE) TMPDIR=/tmp $(GO) run ./test/bench -sluice ./sluice -only scale $(if $(ROWS),-rows $(ROWS)) $(ARGS)
 

@@ -71,6 +71,8 @@ type Members interface {
 type Records interface {
 	// Book lets f read the accounts as they stand now; f must not change them.
 	Book(f func(*ledger.Book))
+	// LoggedBook is Book as of the last entry. It spares the copy, but the log waits for f.
+	LoggedBook(f func(*ledger.Book))
 	// Books tell what the accounts came to by every key, for years.
 	Books() *books.Books
 	// Changes are what people changed, as the history tells it.

@@ -297,6 +297,8 @@ func (f *fake) Changed() <-chan struct{} {
 	return f.changed
 }
 
+func (f *fake) LoggedBook(use func(*ledger.Book)) { f.Book(use) }
+
 func (f *fake) Book(use func(*ledger.Book)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -101,7 +101,7 @@ func costOf(c planner.Cost) workload.Rate {
 // more than once.
 func (o *operator) countMinerExits(since workload.Instant) map[workload.DeviceID]int {
 	out := map[workload.DeviceID]int{}
-	o.core.Book(func(b *ledger.Book) {
+	o.core.LoggedBook(func(b *ledger.Book) {
 		for id, past := range b.Closed { // each stands alone: order does not matter
 			if n := len(past); n < 3 || past[n-3].To <= since {
 				continue

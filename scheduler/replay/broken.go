@@ -1,6 +1,8 @@
 package replay
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -36,25 +38,12 @@ func (l load) plus(o load) load {
 
 // checkDraw holds what the accounts see devices do against caps and bans.
 func (p *play) checkDraw() {
-	type kind struct {
-		place
-		use  workload.UseKind
-		coin workload.CoinName
-	}
-	kinds := map[kind]int64{}
-	for id, do := range p.s.Book.Open.All() { // sums: order does not matter
-		k := kind{place{site: do.Site}, do.Use.Kind, do.Coin}
-		if p.halls {
-			d := p.s.Devices.Ref(id)
-			k.hall, k.rack = d.Hall, d.Rack
-		}
-		kinds[k] += do.Watts
-	}
+	p.draws.update(p.s)
 	loads := map[place]load{}
-	for k, watts := range kinds { // likewise
+	for k, sum := range p.draws.byKind { // sums: order does not matter
 		mines := k.use == workload.Mining
-		l := load{watts, mines || k.use == workload.Training, mines, mines && !market.Solo(p.Policy, k.coin)}
-		for at := range map[place]bool{{site: k.site}: true, {site: k.site, hall: k.hall}: true, k.place: true} {
+		l := load{sum.watts, mines || k.use == workload.Training, mines, mines && !market.Solo(p.Policy, k.coin)}
+		for _, at := range slices.Compact([]place{{site: k.site}, {site: k.site, hall: k.hall}, k.place}) {
 			loads[at] = loads[at].plus(l)
 		}
 	}

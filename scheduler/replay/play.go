@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -22,8 +21,7 @@ type play struct {
 	rule  planner.Rule
 	s     *state.State
 	now   workload.Instant
-	warm  *solve.Warm
-	halls bool  // some site has any
+	draws drawSums
 	err   error // the first command that was refused
 
 	published workload.Instant
@@ -48,15 +46,12 @@ func Play(scene Scene, strategy Strategy, each func() error) (*Outcome, error) {
 }
 
 func newPlay(scene Scene, rule planner.Rule) *play {
-	p := &play{Scene: scene, rule: rule, warm: scene.Warm, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}}
+	p := &play{Scene: scene, rule: rule, now: scene.From, due: scene.From, work: map[workload.JobID]int64{}}
 	p.origins = map[workload.JobID]workload.JobID{}
 	if p.Traced {
 		p.out.Trace = &Trace{Jobs: map[workload.JobID][]Run{}, Targets: map[string][]Share{}}
 	}
 	p.edges = edgesOf(p.Policy, p.From, p.Until)
-	for d := range p.Policy.OfKind(config.KindSite) {
-		p.halls = p.halls || len(d.Site.Power.Halls) > 0
-	}
 	for at := market.HourOf(p.From); at < p.Until; at += workload.HourMillis {
 		p.out.Hours = append(p.out.Hours, Hour{At: at, Millis: int64(min(at+workload.HourMillis, p.Until) - max(at, p.From))})
 	}
@@ -194,14 +189,14 @@ func (p *play) round() {
 	}
 	v := p.s.View()
 	p.rule = p.rule.WithBudgets(v, p.now)
-	r, warm, err := leader.DecideBy(p.rule, v, p.warm, leader.Now{Market: p.now, Real: p.wall()})
+	r, err := leader.DecideBy(p.rule, v, p.Last, leader.Now{Market: p.now, Real: p.wall()})
 	if err != nil {
 		p.err = fmt.Errorf("at %s: %w", p.now.Time(), err)
 		return
 	}
 	var plan state.Plan
 	var changes bool
-	p.warm = warm
+	p.Last = r
 	if r != nil {
 		plan, changes = r.Plan()
 	} else { // frozen

@@ -8,7 +8,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
+	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/scheduler/model/market"
@@ -23,8 +23,8 @@ type Scene struct {
 	Policy *config.Set
 	Prices Prices
 	Jobs   []Job // that come, ascending by time
-	// Warm is that of the round before Start, or nil. Among plans of like worth, it decides which is found.
-	Warm *solve.Warm
+	// Last is the round before Start, or nil. Among plans of like worth, it decides which is found.
+	Last *planner.Round
 
 	// From and Until may lie within hours. The outcome then has only the played part of those.
 	From, Until workload.Instant

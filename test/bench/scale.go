@@ -23,7 +23,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/decision/decide/verify"
 )
 
-const scaleParts = "solver,file,memory,whole,agents,page"
+const scaleParts = "solver,file,memory,whole,agents,steady,page"
 
 var (
 	scaleRows    = flag.String("rows", scaleParts, "the rows of the part scale")
@@ -39,7 +39,8 @@ func scale(sluice string) (out []row, err error) {
 		"memory": func() ([]row, error) { return fromFile(sluice, devices, jobs) },
 		"whole":  func() ([]row, error) { return wholeDecision(devices, jobs) },
 		"agents": steadyAgents,
-		"page":   firstPage,
+		"steady": func() ([]row, error) { return withWorkingFleet(steadyLeader) },
+		"page":   func() ([]row, error) { return withWorkingFleet(firstPage) },
 	}
 	asked := strings.Split(*scaleRows, ",")
 	for _, name := range asked {
@@ -186,8 +187,8 @@ func steadyAgents() (out []row, err error) {
 	return []row{steady}, err
 }
 
-// firstPage opens the page over a working fleet in a browser that has never seen it.
-func firstPage() (out []row, err error) {
+// withWorkingFleet measures a server whose large nodes have all got to work.
+func withWorkingFleet(measure func(context.Context, *rig) ([]row, error)) (out []row, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
 	r, err := newRig(ctx)
@@ -205,12 +206,19 @@ func firstPage() (out []row, err error) {
 	if err := r.work(ctx); err != nil {
 		return nil, err
 	}
-	idle, err := r.steady(ctx, 12*time.Second)
-	if err != nil {
-		return nil, err
-	}
-	idle.what, idle.n = "no page open: share of a core", r.nodes*r.devices
-	out = append(out, idle)
+	return measure(ctx, r)
+}
+
+// steadyLeader watches a leader that has nothing to decide.
+func steadyLeader(ctx context.Context, r *rig) ([]row, error) {
+	idle, err := r.steady(ctx, *fleetSteady)
+	idle.what, idle.n = "steady leader: share of a core", r.nodes*r.devices
+	return []row{idle}, err
+}
+
+// firstPage opens the page in a browser that has never seen it.
+func firstPage(ctx context.Context, r *rig) (out []row, err error) {
+	settle(ctx, r.server)
 	token, err := r.server.IssueToken(ctx, "person", "bench", []string{"admin"}, 0, "bench")
 	if err != nil {
 		return nil, err

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -119,7 +118,7 @@ func wholeDecision(devices, jobs int) ([]row, error) {
 	if err != nil {
 		return nil, err
 	}
-	var warm *solve.Warm
+	var r *planner.Round
 	var costs []cost
 	var did []string
 	profiled := func() error { return nil }
@@ -129,10 +128,9 @@ func wholeDecision(devices, jobs int) ([]row, error) {
 				return nil, err
 			}
 		}
-		var r *planner.Round
 		var plan state.Plan
 		c := costOf(func() {
-			if r, warm, err = leader.Decide(e.s.View(), warm, leader.Now{Real: e.at, Market: e.at, Speed: 1}); err == nil {
+			if r, err = leader.Decide(e.s.View(), r, leader.Now{Real: e.at, Market: e.at, Speed: 1}); err == nil {
 				plan, _ = r.Plan()
 			}
 		})

@@ -3,7 +3,6 @@ package faultsim
 import (
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -25,14 +24,14 @@ type server struct {
 
 // term is what a leader begins without.
 type term struct {
-	plans   leader.Plans
-	saves   leader.Saves
-	rounds  leader.Rounds
-	lock    lock // of rounds, as long as a plan of theirs is being committed
-	warm    *solve.Warm
-	stirred bool // it will look at the state in a moment
-	copying bool // a revision of the policy is being committed
-	pace    pace
+	plans    leader.Plans
+	saves    leader.Saves
+	rounds   leader.Rounds
+	lock     lock // of rounds, as long as a plan of theirs is being committed
+	previous *planner.Round
+	stirred  bool // it will look at the state in a moment
+	copying  bool // a revision of the policy is being committed
+	pace     pace
 
 	parts
 	lastRound *planner.Round

@@ -97,12 +97,13 @@ func (s *server) round() {
 			}))
 			return
 		}
-		r, next, err := leader.Decide(v, s.warm, s.Read(v))
+		s.judgeReuse(v)
+		r, err := leader.Decide(v, s.previous, s.Read(v))
 		if err != nil {
 			w.fail(ruleDecision, "%v", err)
 			return
 		}
-		s.warm, s.lastRound = next, cmp.Or(r, s.lastRound)
+		s.previous, s.lastRound = r, cmp.Or(r, s.lastRound)
 		w.after(took, s.inTerm(func() { s.carryOut(r) }))
 	})
 }

@@ -25,6 +25,7 @@ const (
 	ruleOrders   rule = "a person's order stands"
 	ruleFrozen   rule = "in a freeze things only stop"
 	ruleDecision rule = "a decision passes its check"
+	ruleReuse    rule = "a reused board equals one built from nothing"
 	ruleVersions rule = "older servers can read the log until the raise"
 	rulePanics   rule = "nothing ends a server"
 	ruleUpdate   rule = "an update keeps a service up"

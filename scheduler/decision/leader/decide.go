@@ -13,14 +13,14 @@ import (
 )
 
 // Decide runs one round: it composes the problem, validates it, solves it and verifies the result. So
-// nothing reaches the log without an independent check. The round is nil if nothing may be decided. The
-// warm start that it also returns speeds up the next round.
-func Decide(v *state.View, warm *solve.Warm, now Now) (*planner.Round, *solve.Warm, error) {
+// nothing reaches the log without an independent check. The round is nil if nothing may be decided. It
+// begins from the last round, which may be nil.
+func Decide(v *state.View, last *planner.Round, now Now) (*planner.Round, error) {
 	if !decidable(v) || frozen(v, now) {
-		return nil, warm, nil
+		return nil, nil
 	}
-	board := planner.Compose(v, v.Policy, now.Market, now.Real)
-	return solveAndVerify(board, warm, board.Budget(warm))
+	board := planner.Rule{}.Compose(last, v, now.Market, now.Real)
+	return solveAndVerify(board, last.Warm(), board.Budget(last.Warm()))
 }
 
 // Explain returns the round that a leader would reach from this view without a time limit. A follower
@@ -29,25 +29,24 @@ func Explain(v *state.View, now Now) (*planner.Round, error) {
 	if !decidable(v) {
 		return nil, nil
 	}
-	r, _, err := solveAndVerify(planner.Compose(v, v.Policy, now.Market, now.Real), nil, decide.Budget{})
-	return r, err
+	return solveAndVerify(planner.Compose(v, v.Policy, now.Market, now.Real), nil, decide.Budget{})
 }
 
 // decidable reports whether the cluster has a policy and at least one node.
 func decidable(v *state.View) bool { return v.Revision != 0 && v.Nodes.Len() > 0 }
 
 // solveAndVerify validates a board's problem, solves it and verifies the result.
-func solveAndVerify(board *planner.Board, warm *solve.Warm, budget decide.Budget) (*planner.Round, *solve.Warm, error) {
+func solveAndVerify(board *planner.Board, warm *solve.Warm, budget decide.Budget) (*planner.Round, error) {
 	if issues := decide.Validate(&board.Problem); len(issues) > 0 {
-		return nil, nil, fmt.Errorf("the problem to decide is not valid: %s: %s (%d issues)", issues[0].Path, issues[0].Problem, len(issues))
+		return nil, fmt.Errorf("the problem to decide is not valid: %s: %s (%d issues)", issues[0].Path, issues[0].Problem, len(issues))
 	}
-	r, next := board.Decide(warm, budget)
+	r, _ := board.Decide(warm, budget)
 	if r.Result.Stage != decide.StageHeld { // A held plan was verified when it was new.
 		if err := verify.Verify(&r.Board.Problem, &r.Result); err != nil {
-			return nil, nil, fmt.Errorf("the plan did not pass its own check: %w", err)
+			return nil, fmt.Errorf("the plan did not pass its own check: %w", err)
 		}
 	}
-	return r, next, nil
+	return r, nil
 }
 
 // FreezeOverride returns the Override that freezes the whole cluster, if any. A frozen cluster carries out

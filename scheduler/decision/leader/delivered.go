@@ -14,6 +14,7 @@ import (
 // hourly, and less often in large fleets, so that it stays a small part of the log. The zero value is
 // ready.
 type DeliveredWork struct {
+	roster     state.Roster
 	seen       map[workload.DeviceID]workTally
 	finished   []state.MinerWork // These finished rows wait for the next report.
 	reportedAt workload.Instant
@@ -38,8 +39,9 @@ func (h *DeliveredWork) Observe(v *state.View, now workload.Instant, sample func
 	if h.seen == nil {
 		h.seen = map[workload.DeviceID]workTally{}
 	}
-	for _, id := range v.DeviceIDs() {
-		d := v.Devices.Ref(id)
+	h.roster.Update(v)
+	for _, d := range h.roster.Devices {
+		id := d.ID
 		if d.Sim || !d.Settled() || d.Use.Kind != workload.Mining {
 			continue
 		}

@@ -25,7 +25,10 @@ type Sampler func(workload.DeviceID) (workload.Sample, bool)
 // Draws averages samples for the books. It reports a device's draw and hashrate soon after the
 // device takes up a use, and again when the booked figures go wrong. The zero value is ready.
 type Draws struct {
-	devices map[workload.DeviceID]*usage
+	roster state.Roster
+	// warmedUp holds, by position in the roster, the devices that ObserveStarts skips until they change.
+	warmedUp []*state.Device
+	devices  map[workload.DeviceID]*usage
 }
 
 // usage follows one device during one use.
@@ -45,8 +48,8 @@ type usage struct {
 // that correct the booked figures.
 func (d *Draws) Observe(v *state.View, now workload.Instant, sample Sampler) []state.Command {
 	var changed []state.DeviceDrew
-	for _, id := range v.DeviceIDs() {
-		device := v.Devices.Ref(id)
+	d.roster.Update(v)
+	for _, device := range d.roster.Devices {
 		if !measurable(device, now) {
 			continue
 		}
@@ -54,7 +57,7 @@ func (d *Draws) Observe(v *state.View, now workload.Instant, sample Sampler) []s
 		if now < u.warm {
 			continue
 		}
-		if drew, ok := u.observe(v, device, freshSample(sample, id)); ok {
+		if drew, ok := u.observe(v, device, freshSample(sample, device.ID)); ok {
 			changed = append(changed, drew)
 		}
 	}

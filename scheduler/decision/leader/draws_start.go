@@ -18,11 +18,19 @@ func (d *Draws) ObserveStarts(v *state.View, now workload.Instant, sample Sample
 	}
 	var changed []state.DeviceDrew
 	rater := v.Rater(v.Policy)
-	for _, id := range v.DeviceIDs() {
-		device := v.Devices.Ref(id)
+	d.roster.Update(v)
+	if len(d.warmedUp) != len(d.roster.Devices) {
+		d.warmedUp = make([]*state.Device, len(d.roster.Devices))
+	}
+	for at, device := range d.roster.Devices {
+		if device == d.warmedUp[at] {
+			continue
+		}
+		id := device.ID
 		switching := device.Use.Kind == workload.Draining
 		recent := now.Sub(device.Since) <= maxWarmup+DrawsEvery
 		if device.Sim || device.Assigned.Kind != workload.Mining || !(recent || switching) {
+			d.warmedUp[at] = device
 			continue
 		}
 		followed := d.devices[id] != nil

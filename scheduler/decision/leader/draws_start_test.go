@@ -73,9 +73,10 @@ func TestAReadingExpiresUnlessASampleConfirmsIt(t *testing.T) {
 	for kind, ttl := range map[workload.DeviceKind]time.Duration{workload.ASIC: asicTTL, workload.GPU: modelTTL} {
 		v, device := currentView(t), owner{device: "n/0"}
 		v.Policy = config.NewSet(config.Document{Kind: config.KindDeviceProfile, Name: "m", DeviceProfile: &config.DeviceProfile{}})
-		v.Devices.Put("n/0", state.Device{Device: workload.Device{Kind: kind, Model: "m"}, Readings: market.Readings{{Hashrate: 1}}})
+		v.Devices.Put("n/0", state.Device{Device: workload.Device{ID: "n/0", Kind: kind, Model: "m"}, Readings: market.Readings{{Hashrate: 1}}})
 		const confirmed = workload.Instant(1000)
 		r := Readings{series: map[subject]*series{{owner: device}: {confirmed: confirmed}}}
+		r.roster.Devices = []*state.Device{v.Devices.Ref("n/0")}
 		for late := range 2 {
 			lists := readingLists{view: v, changed: map[owner]market.Readings{}}
 			r.expire(lists, confirmed.Add(ttl)+workload.Instant(late))

@@ -22,7 +22,8 @@ const avoidsPerCommand = 200
 // node by itself, as nodes differ in their networks and programs. What is avoided stands in the
 // log; a new leader loses only the timers. The zero value is ready.
 type Failover struct {
-	nodes map[workload.NodeID]*nodeHistory
+	roster state.Roster
+	nodes  map[workload.NodeID]*nodeHistory
 }
 
 // nodeHistory is what Failover remembers of one node. Its times are of the real clock.
@@ -56,7 +57,7 @@ type nodeCheck struct {
 	view *state.View
 	now  workload.Instant
 	// devices carry the lists that they shall have after the check.
-	devices []state.Device
+	devices []*state.Device
 }
 
 // Check returns the commands that change what devices avoid. sample returns the latest sample of a
@@ -69,8 +70,9 @@ func (f *Failover) Check(v *state.View, now Now, sample func(workload.DeviceID) 
 	nodes := make(map[workload.NodeID]*nodeHistory, len(f.nodes))
 	var changes []state.DeviceAvoids
 	c := nodeCheck{view: v, now: now.Real}
-	for _, id := range v.NodeIDs() {
-		node := v.Nodes.At(id)
+	f.roster.Update(v)
+	for at, node := range f.roster.Nodes {
+		id, logged := node.ID, f.roster.DevicesOf(at)
 		if node.Silent {
 			continue
 		}
@@ -79,17 +81,14 @@ func (f *Failover) Check(v *state.View, now Now, sample func(workload.DeviceID) 
 			c.nodeHistory = &nodeHistory{runs: map[workload.DeviceID]*run{}, probes: map[market.Choice]probe{}, relapses: map[market.Choice]relapse{}}
 		}
 		nodes[id] = c.nodeHistory
-		c.devices = c.devices[:0]
-		for _, device := range node.Devices {
-			c.devices = append(c.devices, v.Devices.At(device))
-		}
+		c.devices = append(c.devices[:0], logged...)
 		c.takeProbes(probes(id))
 		c.takeSamples(sample)
 		c.checkReturns()
 		c.checkPools()
 		c.checkMiners()
-		for _, d := range c.devices {
-			if !slices.Equal(d.Avoids, v.Devices.Ref(d.ID).Avoids) {
+		for i, d := range c.devices {
+			if !slices.Equal(d.Avoids, logged[i].Avoids) {
 				changes = append(changes, state.DeviceAvoids{Device: d.ID, Avoids: d.Avoids})
 			}
 		}
@@ -127,7 +126,7 @@ func (c *nodeCheck) lasted(since workload.Instant, span time.Duration) bool {
 
 // avoid records a failure on the devices that it concerns. A choice that fails again soon after its
 // return, or under a scout, counts as a relapse.
-func (c *nodeCheck) avoid(a market.Avoid, concerns func(state.Device) bool) {
+func (c *nodeCheck) avoid(a market.Avoid, concerns func(*state.Device) bool) {
 	a.At, a.Digest = c.now, digest(c.view.Policy, a.Choice())
 	a.Detail = workload.OneLine(a.Detail, workload.MaxLastOutput)
 	if a.Digest == "" {
@@ -161,11 +160,12 @@ func (c *nodeCheck) set(device int, a market.Avoid) {
 
 // lift removes an entry from a device's list.
 func (c *nodeCheck) lift(device int, choice market.Choice) {
-	d := &c.devices[device]
+	d := new(*c.devices[device]) // The view shares the original.
+	c.devices[device] = d
 	d.Avoids = slices.DeleteFunc(slices.Clone(d.Avoids), func(a market.Avoid) bool { return a.Choice() == choice })
 }
 
-func avoidOf(d state.Device, choice market.Choice) (market.Avoid, bool) {
+func avoidOf(d *state.Device, choice market.Choice) (market.Avoid, bool) {
 	for _, a := range d.Avoids {
 		if a.Choice() == choice {
 			return a, true

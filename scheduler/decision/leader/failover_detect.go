@@ -112,11 +112,11 @@ func (r *run) take(s workload.Sample, now workload.Instant) {
 }
 
 // remote reports whether a device talks to its pool by itself.
-func remote(d state.Device) bool { return d.Kind == workload.ASIC && !d.Sim }
+func remote(d *state.Device) bool { return d.Kind == workload.ASIC && !d.Sim }
 
 // failure returns the latest end or failed start of a device's miner. A refusal, or a fault of the
 // device or the node, says nothing of a pool or a program.
-func (c *nodeCheck) failure(d state.Device) *state.Failure {
+func (c *nodeCheck) failure(d *state.Device) *state.Failure {
 	f := d.Failed
 	if f == nil || f.Pool == "" || f.Refused != "" || f.Cause == workload.CauseNode || !d.Usable() || c.lasted(f.At, longRun) {
 		return nil
@@ -142,7 +142,7 @@ type poolEvidence struct {
 // evidence gathers what the devices say of each pool, in the order of the devices.
 func (c *nodeCheck) evidence() []*poolEvidence {
 	var all []*poolEvidence
-	of := func(pool workload.PoolName, d state.Device) *poolEvidence {
+	of := func(pool workload.PoolName, d *state.Device) *poolEvidence {
 		i := slices.IndexFunc(all, func(e *poolEvidence) bool { return e.pool == pool })
 		if i < 0 {
 			i, all = len(all), append(all, &poolEvidence{pool: pool})
@@ -196,7 +196,7 @@ func (c *nodeCheck) evidence() []*poolEvidence {
 }
 
 // noWorkLimit leaves a device the time to try each endpoint of its pool.
-func (c *nodeCheck) noWorkLimit(d state.Device, r *run) time.Duration {
+func (c *nodeCheck) noWorkLimit(d *state.Device, r *run) time.Duration {
 	switch {
 	case remote(d) && r.hashed && !r.starting:
 		return noWorkAfter
@@ -208,11 +208,11 @@ func (c *nodeCheck) noWorkLimit(d state.Device, r *run) time.Duration {
 
 // startTimeout is how long a device may take to start before its pool gets the blame. Starts vary, and a
 // false verdict costs every device another one, so the timeout is twice the warm-up.
-func (c *nodeCheck) startTimeout(d state.Device) time.Duration {
+func (c *nodeCheck) startTimeout(d *state.Device) time.Duration {
 	if d.Sim { // A practice miner starts at once, whatever its profile says.
 		return minStartTimeout
 	}
-	return max(minStartTimeout, 2*c.view.Rate(c.view.Policy, &d).Warmup(d.Work.Coin, d.Work.Miner))
+	return max(minStartTimeout, 2*c.view.Rate(c.view.Policy, d).Warmup(d.Work.Coin, d.Work.Miner))
 }
 
 func (c *nodeCheck) endpoints(name workload.PoolName) int {
@@ -244,12 +244,12 @@ func (c *nodeCheck) checkPools() {
 			continue
 		}
 		a.Coin = pool.Coin
-		c.avoid(a, func(d state.Device) bool { return slices.Contains(e.kinds, d.Kind) && c.chooses(d, e.pool) })
+		c.avoid(a, func(d *state.Device) bool { return slices.Contains(e.kinds, d.Kind) && c.chooses(d, e.pool) })
 	}
 }
 
 // chooses reports whether a device would mine a pool's coin at that pool.
-func (c *nodeCheck) chooses(d state.Device, name workload.PoolName) bool {
+func (c *nodeCheck) chooses(d *state.Device, name workload.PoolName) bool {
 	set := c.view.Policy
 	chosen, _ := market.PoolOf(set, d.Pools(set), set.Pool(name).Coin)
 	return chosen == name
@@ -270,7 +270,7 @@ func (c *nodeCheck) checkMiners() {
 		a := market.Avoid{Miner: f.Miner, Coin: f.Coin, Trial: f.Trial}
 		if f.Cause == workload.CauseMissing {
 			a.Cause, a.Detail = market.MinerMissing, f.Note
-			c.avoid(a, func(other state.Device) bool {
+			c.avoid(a, func(other *state.Device) bool {
 				return market.DeviceClassOf(other.Device) == market.DeviceClassOf(d.Device)
 			})
 			continue
@@ -287,14 +287,14 @@ func (c *nodeCheck) checkMiners() {
 		a.Algorithm = coin.Algorithm
 		if c.lasted(r.crashing, blameAfter) && c.minerAtFault(d, f, a) {
 			a.Cause, a.Detail = market.MinerCrashes, crashDetail(f)
-			c.avoid(a, func(other state.Device) bool { return other.ID == d.ID })
+			c.avoid(a, func(other *state.Device) bool { return other.ID == d.ID })
 		}
 	}
 }
 
 // inCrashLoop reports whether a miner has failed often enough. A short run may be the fault of one
 // endpoint, so each gets its turn first.
-func (c *nodeCheck) inCrashLoop(d state.Device, f *state.Failure) bool {
+func (c *nodeCheck) inCrashLoop(d *state.Device, f *state.Failure) bool {
 	ran := f.Ran.Sub(0)
 	if f.Kind == state.EventExited && ran < shortRun {
 		return d.Failures >= max(3, c.endpoints(f.Pool))
@@ -303,7 +303,7 @@ func (c *nodeCheck) inCrashLoop(d state.Device, f *state.Failure) bool {
 }
 
 // minerAtFault reports whether a crash loop is the program's fault, and avoiding it can help.
-func (c *nodeCheck) minerAtFault(d state.Device, f *state.Failure, a market.Avoid) bool {
+func (c *nodeCheck) minerAtFault(d *state.Device, f *state.Failure, a market.Avoid) bool {
 	if pool, holds := avoidOf(d, market.Choice{Pool: f.Pool}); holds && pool.Retry == 0 {
 		return false
 	}
@@ -322,7 +322,7 @@ func (c *nodeCheck) minerAtFault(d state.Device, f *state.Failure, a market.Avoi
 // worksOn reports whether a device of a model has long worked with a choice, without a failure.
 // An empty model stands for any.
 func (c *nodeCheck) worksOn(choice market.Choice, model workload.ModelName, span time.Duration) bool {
-	return slices.ContainsFunc(c.devices, func(d state.Device) bool {
+	return slices.ContainsFunc(c.devices, func(d *state.Device) bool {
 		r := c.runs[d.ID]
 		if r == nil || !c.lasted(r.working, span) || (model != "" && d.Model != model) {
 			return false
@@ -337,7 +337,7 @@ func (c *nodeCheck) worksOn(choice market.Choice, model workload.ModelName, span
 
 // hasOtherMiner reports whether the policy offers a device any other miner or algorithm. If not,
 // the node's own restarts are the quickest way back.
-func hasOtherMiner(set *config.Set, d state.Device, failed market.Choice) bool {
+func hasOtherMiner(set *config.Set, d *state.Device, failed market.Choice) bool {
 	for miner := range set.OfKind(config.KindMiner) {
 		if !slices.Contains(miner.Miner.Devices, market.DeviceClassOf(d.Device)) {
 			continue

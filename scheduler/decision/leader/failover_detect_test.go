@@ -26,7 +26,7 @@ func checkOf(t *testing.T, runs ...run) *nodeCheck {
 		id := workload.NewDeviceID("n", i)
 		r.pool = "p"
 		c.runs[id] = &r
-		c.devices = append(c.devices, state.Device{Device: workload.Device{ID: id, Kind: workload.GPU, Health: workload.Healthy, Sim: true}, Work: state.Work{Pool: "p", Coin: "KAS"}, Use: workload.Use{Kind: workload.Mining}})
+		c.devices = append(c.devices, &state.Device{Device: workload.Device{ID: id, Kind: workload.GPU, Health: workload.Healthy, Sim: true}, Work: state.Work{Pool: "p", Coin: "KAS"}, Use: workload.Use{Kind: workload.Mining}})
 	}
 	return c
 }
@@ -96,7 +96,7 @@ func TestWhatCountsAsACrashLoop(t *testing.T) {
 	} {
 		f := &state.Failure{Kind: c.kind, Pool: "p"}
 		f.Ran = workload.Instant(0).Add(c.ran)
-		expect.Equal(t, fmt.Sprint(c), checkOf(t).inCrashLoop(state.Device{Failures: c.failures}, f), c.want)
+		expect.Equal(t, fmt.Sprint(c), checkOf(t).inCrashLoop(&state.Device{Failures: c.failures}, f), c.want)
 	}
 }
 
@@ -121,7 +121,7 @@ func TestWhenDevicesReturnToAPool(t *testing.T) {
 	} {
 		check := checkOf(t, run{working: c.working}, run{})
 		check.devices[1].Assigned.Kind = workload.Parked
-		check.avoid(market.Avoid{Pool: "p", Cause: market.PoolGivesNoWork}, func(state.Device) bool { return true })
+		check.avoid(market.Avoid{Pool: "p", Cause: market.PoolGivesNoWork}, func(*state.Device) bool { return true })
 		check.devices[0].Avoids[0].Retry = c.scouted
 		check.checkReturns()
 		expect.Equal(t, name, [2]int{len(check.devices[0].Avoids), len(check.devices[1].Avoids)}, c.avoids)

@@ -74,14 +74,14 @@ func (c *nodeCheck) checkReturn(k outage, holders []int) {
 			latest = a
 		}
 	}
-	liftWhere := func(due func(state.Device) bool) {
+	liftWhere := func(due func(*state.Device) bool) {
 		for _, i := range holders {
 			if due(c.devices[i]) {
 				c.lift(i, k.Choice)
 			}
 		}
 	}
-	all := func(state.Device) bool { return true }
+	all := func(*state.Device) bool { return true }
 	p := c.probes[k.Choice]
 	switch {
 	case latest.Digest != digest(c.view.Policy, k.Choice):
@@ -94,7 +94,7 @@ func (c *nodeCheck) checkReturn(k outage, holders []int) {
 			liftWhere(all)
 		}
 	case latest.Cause == market.PoolUnreachable && p.up():
-		liftWhere(func(d state.Device) bool {
+		liftWhere(func(d *state.Device) bool {
 			return c.lasted(p.since, c.backOff(k.Choice, d, returnAfter, restingReturnAfter))
 		})
 	case c.lasted(scouted, scoutTimeout):
@@ -141,7 +141,7 @@ func (c *nodeCheck) sendScouts(latest market.Avoid, holders []int, blind bool) {
 }
 
 // backOff returns the wait of a device, doubled for each relapse of the choice.
-func (c *nodeCheck) backOff(choice market.Choice, d state.Device, working, atRest time.Duration) time.Duration {
+func (c *nodeCheck) backOff(choice market.Choice, d *state.Device, working, atRest time.Duration) time.Duration {
 	count := c.relapses[choice].count
 	if resting(d) {
 		return atRest << min(count, maxRestingDoublings)
@@ -150,13 +150,13 @@ func (c *nodeCheck) backOff(choice market.Choice, d state.Device, working, atRes
 }
 
 // resting reports whether a device is free to mine and does not.
-func resting(d state.Device) bool {
+func resting(d *state.Device) bool {
 	kept := d.Reason.Code == workload.CodeOverride || d.Reason.Code == workload.CodeBan || d.Reason.Code == workload.CodeCap
 	return d.Assigned.Kind == workload.Parked && d.Use.Kind != workload.Offline && d.Usable() && !kept
 }
 
 // scoutCost ranks devices as scouts. The last ones may never get to try.
-func scoutCost(d state.Device) int {
+func scoutCost(d *state.Device) int {
 	switch {
 	case resting(d):
 		return 0

@@ -30,6 +30,7 @@ const (
 // Readings turns samples into the figures by which the decision values devices. It measures each
 // device, each model and the warm-ups. The zero value is ready.
 type Readings struct {
+	roster  state.Roster
 	devices map[workload.DeviceID]*watch
 	series  map[subject]*series
 	warmups warmups
@@ -82,9 +83,10 @@ func (r *Readings) Observe(v *state.View, now Now, sample Sampler) []state.Comma
 	if r.series == nil {
 		r.devices, r.series = map[workload.DeviceID]*watch{}, map[subject]*series{}
 	}
+	r.roster.Update(v)
 	lists := readingLists{view: v, changed: map[owner]market.Readings{}}
 	samples := r.collect(v, now, sample)
-	addAbsentCards(v, samples)
+	r.addAbsentCards(v, samples)
 	for _, s := range slices.SortedFunc(maps.Keys(samples), compareSubjects) {
 		if reading, ok := r.update(s, samples[s], lists.of(s.owner), now.Real); ok {
 			lists.changed[s.owner] = lists.of(s.owner).With(reading)
@@ -93,7 +95,7 @@ func (r *Readings) Observe(v *state.View, now Now, sample Sampler) []state.Comma
 	r.finishTrials(lists, now.Real)
 	r.expire(lists, now.Real)
 	commands := lists.commands()
-	if warmups := r.warmups.observe(v, now, sample); len(warmups) > 0 {
+	if warmups := r.warmups.observe(v, r.roster.Devices, now, sample); len(warmups) > 0 {
 		commands = append(commands, state.Command{Actor: "scheduler", Readings: &state.ReadingsChanged{Warmups: warmups}})
 	}
 	return commands
@@ -117,9 +119,9 @@ func (r *Readings) finishTrials(lists readingLists, now workload.Instant) {
 
 // addAbsentCards adds the readings of the GPUs that now do something else to their model's samples. Otherwise the
 // model would take on the figures of its best cards, which mine longest.
-func addAbsentCards(v *state.View, samples map[subject][]figures) {
-	for _, id := range v.DeviceIDs() {
-		d := v.Devices.Ref(id)
+func (r *Readings) addAbsentCards(v *state.View, samples map[subject][]figures) {
+	for _, d := range r.roster.Devices {
+		id := d.ID
 		if d.Kind != workload.GPU {
 			continue
 		}
@@ -136,8 +138,8 @@ func addAbsentCards(v *state.View, samples map[subject][]figures) {
 // collect sorts the samples by subject. A GPU on trial counts even if it shows no figures.
 func (r *Readings) collect(v *state.View, now Now, sample Sampler) map[subject][]figures {
 	out := map[subject][]figures{}
-	for _, id := range v.DeviceIDs() {
-		d := v.Devices.Ref(id)
+	for _, d := range r.roster.Devices {
+		id := d.ID
 		if !measurable(d, now.Market) {
 			delete(r.devices, id)
 			continue
@@ -279,9 +281,9 @@ func (r *Readings) expire(lists readingLists, now workload.Instant) {
 	for model := range lists.view.Readings {
 		check(owner{model: model})
 	}
-	for id, d := range lists.view.Devices.Refs() {
+	for _, d := range r.roster.Devices {
 		if len(d.Readings) > 0 {
-			check(owner{device: id})
+			check(owner{device: d.ID})
 		}
 	}
 	maps.DeleteFunc(r.series, func(_ subject, s *series) bool { return now.Sub(s.confirmed) > learnedTTL })

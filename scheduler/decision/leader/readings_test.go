@@ -72,7 +72,7 @@ func (b *bench) run(span time.Duration) {
 // obey decides after each round of samples, and lets the GPU follow its order.
 func (b *bench) obey() {
 	if b.now.Sub(noon)%DrawsEvery == StartsEvery {
-		round, _, err := Decide(b.s.View(), nil, Now{Real: b.now, Market: b.now, Speed: 1})
+		round, err := Decide(b.s.View(), nil, Now{Real: b.now, Market: b.now, Speed: 1})
 		if err != nil {
 			b.t.Fatal(err)
 		}

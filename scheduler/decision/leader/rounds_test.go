@@ -11,7 +11,7 @@ import (
 // decide is a round on the cluster as it is.
 func (c *cluster) decide() *planner.Round {
 	c.t.Helper()
-	r, _, err := Decide(c.s.View(), nil, at(0))
+	r, err := Decide(c.s.View(), nil, at(0))
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ type startSample struct {
 }
 
 // observe takes a round of samples, and returns the warm-ups that differ from those in the log.
-func (w *warmups) observe(v *state.View, now Now, sample Sampler) market.Warmups {
+func (w *warmups) observe(v *state.View, devices []*state.Device, now Now, sample Sampler) market.Warmups {
 	if !v.Has(state.FeatureWarmups) || now.Speed > 1 { // A fast market clock would stretch every start.
 		return nil
 	}
@@ -60,21 +60,21 @@ func (w *warmups) observe(v *state.View, now Now, sample Sampler) market.Warmups
 			changed = changed.With(warmup)
 		}
 	}
-	w.followNewStarts(v, now.Market)
+	w.followNewStarts(v, devices, now.Market)
 	for id, s := range w.starts { // Each start stands alone, so the order does not matter.
 		s.add(now.Market, freshSample(sample, id))
 	}
 	return changed
 }
 
-func (w *warmups) followNewStarts(v *state.View, now workload.Instant) {
+func (w *warmups) followNewStarts(v *state.View, devices []*state.Device, now workload.Instant) {
 	followed := map[market.WarmupKey]int{}
 	for _, s := range w.starts { // The order does not matter for a count.
 		followed[s.key]++
 	}
 	rater := v.Rater(v.Policy)
-	for _, id := range v.DeviceIDs() {
-		d := v.Devices.Ref(id)
+	for _, d := range devices {
+		id := d.ID
 		if !justStarted(d, now) || !measurable(d, now) || w.starts[id] != nil {
 			continue
 		}

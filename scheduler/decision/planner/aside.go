@@ -2,6 +2,7 @@ package planner
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -12,8 +13,9 @@ import (
 // leave alone, and those that stop whatever it says.
 type excluded struct {
 	*base
-	sites *sites
-	zones *zones
+	sites  *sites
+	zones  *zones
+	survey *survey
 
 	// forced are devices that must park; fixed are left alone, with why nothing
 	// may be decided for them. A device is in one of them at most. mates are the
@@ -23,33 +25,41 @@ type excluded struct {
 	mates  map[workload.DeviceID]bool
 	frozen map[workload.DeviceID]bool // by a person, see freeze.go
 	// asFound are the fixed ASICs that work on as Sluice found them.
-	asFound map[workload.DeviceID]bool
-	menus   *menus
-	budgets map[workload.TenantName]Budget // The first replica of a tenant with a budget fills it in.
+	asFound   map[workload.DeviceID]bool
+	positions []int                          // positions lists the forced and the fixed devices by their place in the roster, ascending.
+	budgets   map[workload.TenantName]Budget // The first replica of a tenant with a budget fills it in.
 	// ends are running jobs that stop: a time limit is over, or a device of theirs
 	// must park.
 	ends    map[workload.JobID]workload.Reason
 	outside map[workload.TenantName]int64 // devices of jobs that stand aside
 }
 
-// newExcluded looks at devices one by one, then at gangs, then at the caps above all that it has set aside.
-func newExcluded(in *base, s *sites, zs *zones) *excluded {
-	as := &excluded{base: in, sites: s, zones: zs, asFound: map[workload.DeviceID]bool{}, menus: &menus{base: in}}
-	as.setAside()
+// newExcluded looks at the stale devices one by one, then at gangs, then at the caps above all that it has set aside.
+func newExcluded(zs *zones, survey *survey, stale []int) *excluded {
+	as := &excluded{base: zs.base, sites: zs.sites, zones: zs, survey: survey, asFound: map[workload.DeviceID]bool{}}
+	as.setAside(stale)
 	as.setAsideGangs()
 	if as.yieldToCaps() { // Some gangs end after all.
 		maps.DeleteFunc(as.fixed, func(id workload.DeviceID, _ workload.Reason) bool { return as.mates[id] })
 		as.setAsideGangs()
 	}
+	for _, reasons := range []map[workload.DeviceID]workload.Reason{as.forced, as.fixed} {
+		for id := range reasons { // The list is sorted below.
+			as.positions = append(as.positions, as.position[id])
+		}
+	}
+	slices.Sort(as.positions)
 	return as
 }
 
 // setAside fixes what the decision must leave alone, and forces what must park
 // whatever it nets.
-func (as *excluded) setAside() {
+func (as *excluded) setAside(stale []int) {
 	as.forced, as.fixed = map[workload.DeviceID]workload.Reason{}, map[workload.DeviceID]workload.Reason{}
-	for i, id := range as.ids {
-		d := *as.refs[i]
+	menus := &menus{base: as.base}
+	for _, at := range stale {
+		id, d := as.ids[at], *as.refs[at]
+		menus.last = as.survey.findings[at].menu
 		if d.Use.Kind == workload.Unknown || d.Use.Kind == workload.Offline {
 			as.fixed[id] = as.whyUnreachable(d)
 			continue
@@ -62,11 +72,11 @@ func (as *excluded) setAside() {
 			as.forced[id] = why
 			continue
 		}
-		why, aside := as.unfit(d)
+		why, aside := as.unfit(d, menus)
 		if !aside {
 			why, aside = as.sites.whyFinishing(d)
 		}
-		if !aside && as.terms.spared && beingLeft(d) {
+		if !aside && as.terms.spared && beingLeft(&d) {
 			why, aside = d.Reason, true
 		}
 		frozen := false
@@ -120,7 +130,7 @@ func (as *excluded) setAside() {
 }
 
 // unfit says why a device can be given no work, if so.
-func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
+func (as *excluded) unfit(d state.Device, menus *menus) (workload.Reason, bool) {
 	if worksBesideForeign(d) || as.adoptable(&d) {
 		d.Foreign = "" // See foreign.go.
 	}
@@ -131,9 +141,9 @@ func (as *excluded) unfit(d state.Device) (workload.Reason, bool) {
 		return unhealthy(d), true
 	case d.Defies.Cause == workload.NoAnswer:
 		return workload.Why(workload.CodeUnhealthy, workload.FigFault.Of(string(d.Defies.Cause)), workload.FigNote.Of(d.Defies.Cause.Text())), true
-	case as.Policy.JobProfile(d.Model) == nil && len(as.menus.of(&d, d.AllPools(as.Policy.Set)).options) == 0:
+	case as.Policy.JobProfile(d.Model) == nil && len(menus.of(&d, d.AllPools(as.Policy.Set)).options) == 0:
 		return whyNoProfile(as.Policy.Set, d.Model), true
-	case d.Kind == workload.ASIC && len(as.menus.of(&d, d.AllPools(as.Policy.Set)).options) == 0 && as.rate(d).AsFound():
+	case d.Kind == workload.ASIC && len(menus.of(&d, d.AllPools(as.Policy.Set)).options) == 0 && as.rate(d).AsFound():
 		return whyNoWork(as.Policy.Set, d.Model), true
 	case d.NotBefore > as.Wall && d.Assigned.Kind == workload.Parked:
 		why := workload.Why(workload.CodeStartFailed, workload.FigFailures.Of(int64(d.Failures)))
@@ -192,7 +202,7 @@ func (as *excluded) setAsideGangs() {
 }
 
 // endOf says why a running job must stop whatever the decision.
-func (as *excluded) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) {
+func (as *excluded) endOf(j *state.Job, a state.Attempt) (workload.Reason, bool) {
 	for _, dev := range a.Devices {
 		if why, ok := as.forced[dev]; ok {
 			return why, true
@@ -202,7 +212,7 @@ func (as *excluded) endOf(j state.Job, a state.Attempt) (workload.Reason, bool) 
 		return why, true
 	}
 	limit := j.Spec.Limits.Time
-	if a.Phase == workload.Running && limit > 0 && ranFor(j, as.Wall) >= workload.Instant(limit.Milliseconds()) {
+	if a.Phase == workload.Running && limit > 0 && ranFor(*j, as.Wall) >= workload.Instant(limit.Milliseconds()) {
 		return workload.Why(workload.CodeTimeLimit, workload.FigLimit.Of(limit)), true
 	}
 	return workload.Reason{}, false
@@ -214,15 +224,13 @@ func (as *excluded) standsAside(a state.Attempt) (workload.Reason, bool) {
 			return why, true
 		}
 	}
-	first := as.View.Devices.At(a.Devices[0])
-	key, _ := as.sites.classKey(&first, as.zones.of(first), as.menus)
+	key := as.survey.findings[as.position[a.Devices[0]]].key
 	for _, dev := range a.Devices[1:] {
-		d := as.View.Devices.At(dev)
-		if other, _ := as.sites.classKey(&d, as.zones.of(d), as.menus); other != key {
+		if other := as.survey.findings[as.position[dev]].key; other != key && *other != *key {
 			return workload.Why(workload.CodeJob), true
 		}
 	}
-	if p := as.Policy.JobProfile(first.Model); p == nil || p.Training == nil {
+	if p := as.Policy.JobProfile(key.model); p == nil || p.Training == nil {
 		return workload.Why(workload.CodeJob), true // what it nets is no longer known
 	}
 	return workload.Reason{}, false
@@ -271,19 +279,4 @@ func (as *excluded) has(id workload.DeviceID) bool {
 	}
 	_, forced := as.forced[id]
 	return forced
-}
-
-// watts is what the devices of a site draw whatever is decided.
-func (as *excluded) watts(site workload.SiteName) int64 {
-	var watts int64
-	for _, id := range as.ids {
-		switch d := as.View.Devices.At(id); {
-		case d.Site != site:
-		case as.has(id):
-			watts += as.draw(id)
-		default:
-			watts += as.sites.excessWatts(d) + as.nodeIdle(&d)
-		}
-	}
-	return watts
 }

@@ -76,7 +76,7 @@ func (as *excluded) canYield(id workload.DeviceID) bool {
 
 func (as *excluded) whyYields(d state.Device, z int) workload.Reason {
 	figures := []workload.Figure{workload.FigZone.Of(as.zones.name(z)), workload.FigMayDraw.Of(as.zones.list[z].capW)}
-	if by := as.sites.curtailedBy(d); by != "" {
+	if by := as.sites.curtailedBy(&d); by != "" {
 		figures = append(figures, workload.FigLoweredBy.Of(by))
 	}
 	return workload.Why(workload.CodeCap, figures...)

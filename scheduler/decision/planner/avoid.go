@@ -86,7 +86,7 @@ func (ob *offerBuilder) vacancy(ci int) vacancy {
 	}
 	v := vacancy{byNode: map[int]int{}, nodes: map[int]int{}}
 	for _, i := range ob.inventory.classes[ci].devices {
-		if ob.View.Devices.At(ob.inventory.devices[i]).Assigned.Kind != workload.Training {
+		if ob.inventory.states[i].Assigned.Kind != workload.Training {
 			v.byNode[ob.inventory.units[i].node]++
 		}
 	}

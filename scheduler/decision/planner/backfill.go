@@ -100,7 +100,7 @@ func (rb *gangHoldBuilder) freeDevices() []int {
 			continue
 		}
 		for _, dev := range a.Devices {
-			if i, inside := rb.inventory.place[dev]; inside {
+			if i, inside := rb.inventory.place(dev); inside {
 				free[rb.inventory.units[i].class]--
 			}
 		}

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -18,12 +19,14 @@ type base struct {
 	// Now is the market clock, Wall the real one.
 	Now, Wall workload.Instant
 
-	refs   []*state.Device     // refs is parallel to ids.
-	ids    []workload.DeviceID // ids lists the view's devices in natural order.
-	active []workload.JobID    // active lists the jobs that have an attempt, ascending.
+	*topology
+	roster  state.Roster
+	refs    []*state.Device  // refs is the roster's list of devices.
+	written *config.Set      // written is Policy before any conversion.
+	active  []workload.JobID // active lists the jobs that have an attempt, ascending.
 	// reserved lists the jobs whose window is not over, ascending.
 	reserved []workload.JobID
-	loans    []*state.Job // loans lists the queued replicas that lend, in no order.
+	loans    []*state.Job // loans lists the queued replicas that lend, ascending.
 	terms    terms
 	closed   closures
 	gate     *admission.Gate
@@ -35,21 +38,24 @@ type base struct {
 
 // newBase lists the jobs that a decision can affect; most of the ten thousand in a state have ended. It also
 // returns the waiting jobs, so that a long queue is read only once.
-func newBase(v *state.View, policy config.Effective, now, wall workload.Instant, t terms) (*base, lineup) {
-	b := &base{View: v, Policy: policy, Cluster: policy.Cluster(), Now: now, Wall: wall, ids: v.DeviceIDs(), terms: t, closed: closuresOf(v, wall)}
+func newBase(v *state.View, written *config.Set, now, wall workload.Instant, t terms, last *base) (*base, lineup) {
+	policy := v.EffectiveOf(written)
+	b := &base{View: v, Policy: policy, written: written, Cluster: policy.Cluster(), Now: now, Wall: wall, terms: t}
+	b.roster, b.topology = listFleet(v, last)
+	b.refs = b.roster.Devices
+	b.closed = closuresOf(v, b.roster.Nodes, wall)
 	b.gate, b.barred = admission.NewGate(v, policy.Rules), map[workload.JobID]workload.Reason{}
-	b.refs = refsOf(v, b.ids)
 	if t.forecasts == nil {
 		b.terms.contracts = b.siteContracts()
-		b.terms.forecasts = b.forecastSites()
+		b.terms.forecasts = b.forecastSites(last)
 	}
 	waiting := lineup{at: map[kinKey]int{}}
-	for id, j := range v.Jobs.All() { // The lists are sorted below and in newQueue.
+	for id, j := range v.Jobs.Refs() { // The lists are sorted below and in newQueue.
 		if j.Reserved != nil && wall < j.Spec.NotBefore.Add(j.Spec.Limits.Time) {
 			b.reserved = append(b.reserved, id)
 		}
 		if j.Phase == workload.Queued && j.Spec.Lending() != nil {
-			b.loans = append(b.loans, v.Jobs.Ref(id))
+			b.loans = append(b.loans, j)
 		}
 		switch {
 		case j.Phase == workload.Active:
@@ -57,15 +63,16 @@ func newBase(v *state.View, policy config.Effective, now, wall workload.Instant,
 			waiting.topBid = max(waiting.topBid, policy.Bid(j.Spec))
 		case j.Phase == workload.Queued && j.NotBefore <= wall && !t.withheld[id]:
 			// Other queued jobs back off or have no placement, as their reason says.
-			if why, barred := b.whyNotAdmitted(&j); barred {
+			if why, barred := b.whyNotAdmitted(j); barred {
 				b.barred[id] = why
 			} else {
-				waiting.add(b, &j)
+				waiting.add(b, j)
 			}
 		}
 	}
 	slices.Sort(b.active)
 	slices.Sort(b.reserved)
+	slices.SortFunc(b.loans, func(x, y *state.Job) int { return cmp.Compare(x.ID, y.ID) })
 	b.forGangs = b.kindsForGangs(waiting)
 	return b, waiting
 }
@@ -124,10 +131,13 @@ func (t terms) withholding(reasons map[workload.JobID]workload.Reason) terms {
 }
 
 // attempt returns a job's attempt if it holds devices that may be decided on.
-func (b *base) attempt(id workload.JobID) (state.Job, state.Attempt, bool) {
-	j := b.View.Jobs.At(id)
-	a, ok := j.Current()
-	return j, a, ok && j.Phase == workload.Active && !a.Phase.Final() && a.Phase != workload.Stopping
+func (b *base) attempt(id workload.JobID) (*state.Job, state.Attempt, bool) {
+	j := b.View.Jobs.Ref(id)
+	if j == nil || len(j.Attempts) == 0 {
+		return j, state.Attempt{}, false
+	}
+	a := j.Attempts[len(j.Attempts)-1]
+	return j, a, j.Phase == workload.Active && !a.Phase.Final() && a.Phase != workload.Stopping
 }
 
 func (b *base) horizonMinutes() int64 { return max(int64(b.Cluster.Horizon.Minutes()), 1) }

@@ -45,7 +45,7 @@ func TestAFrozenDeviceKeepsItsMoney(t *testing.T) {
 	}
 	expect.Equal(t, "a job", money("n1/0"), [2]workload.Rate{1e6, 15_000})
 	expect.Equal(t, "a miner", money("n2/0"), [2]workload.Rate{25_000, 10_000})
-	expect.Equal(t, "the site's fixed draw", w.round.Board.excluded.watts("north"), 500)
+	expect.Equal(t, "the site's fixed draw", w.round.Board.energy.fixedWatts("north"), 500)
 	w.set(`{kind: Override, name: p, reason: r, scope: {node: n2}, use: park}`)
 	w.decide()
 	expect.Equal(t, "a parked miner's revenue", money("n2/0")[0], 0)

@@ -24,8 +24,9 @@ type Board struct {
 	// The findings of the steps, in their order. A step writes its own alone, while it is built.
 	sites        *sites
 	zones        *zones
-	budgets      *budgets
+	survey       *survey
 	excluded     *excluded
+	budgets      *budgets
 	inventory    *inventory
 	reservations *reservations
 	headroom     *headroom
@@ -61,27 +62,26 @@ func ComposeSteady(v *state.View, policy *config.Set, now, wall workload.Instant
 	return compose(v, policy, now, wall, terms{later: true, sunk: true})
 }
 
-// compose builds the question on such terms. Each step gets the earlier ones that it
-// reads and returns its numbers; compose alone puts them into the Problem.
+// compose builds the question on such terms, from nothing.
 func compose(v *state.View, written *config.Set, now, wall workload.Instant, t terms) *Board {
-	policy := v.EffectiveOf(written)
-	in, waiting := newBase(v, policy, now, wall, t)
-	b := &Board{base: in}
-	p := &b.Problem
+	return composeAfter(&Board{}, v, written, now, wall, t)
+}
 
-	// 1. What each site and each tenant may do now.
-	b.sites = newSites(in)
-	b.zones = newZones(in, b.sites)
-	b.budgets = &budgets{base: in, byTenant: Budgets(v, policy, now, wall)}
+// composeAfter builds the same question as compose, and takes from an earlier board what has not changed. Each step
+// gets the earlier ones that it reads and returns its numbers; composeAfter alone puts them into the Problem.
+func composeAfter(last *Board, v *state.View, written *config.Set, now, wall workload.Instant, t terms) *Board {
+	// 1. What each site and each tenant may do now, and what the decision must leave alone.
+	b, waiting := beginBoard(last, v, written, now, wall, t)
+	in, p := b.base, &b.Problem
+	b.budgets = &budgets{base: in, byTenant: Budgets(v, in.Policy, now, wall)}
 
 	// 2. The devices that are decided on, and the power that is left for them.
-	b.excluded = newExcluded(in, b.sites, b.zones)
 	b.excluded.evict(t.evicted)
-	b.inventory = newInventory(in, b.sites, b.zones, b.excluded)
+	b.inventory = newInventory(b.excluded, last)
 	if b.reservations = newReservations(in, b.excluded, b.inventory); b.reservations.evicted != nil && t.evicted == nil {
 		t = in.terms
 		t.evicted = b.reservations.evicted
-		return compose(v, written, now, wall, t)
+		return b.recompose(t)
 	}
 	b.headroom = newHeadroom(b.zones, b.inventory)
 	b.paces = newPaces(in, b.sites, b.inventory)
@@ -90,7 +90,7 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	// 3. The queue, and the dwells that give way to it.
 	b.queue = newQueue(in, waiting, b.excluded, b.inventory)
 	b.dwell = newDwell(in, b.sites, b.excluded, b.inventory, b.queue)
-	p.Classes, b.Inventory.Devices = b.dwell.problemClasses(), b.dwell.placeDevices()
+	p.Classes, b.Inventory.Devices = b.dwell.problemClasses(), b.dwell.placeDevices(last)
 
 	// 4. What each class could mine, which a job has to beat.
 	b.mining, p.Mining = newMining(in, b.sites, b.inventory, b.dwell)
@@ -136,8 +136,24 @@ func compose(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	return b
 }
 
+// beginBoard takes the steps up to the excluded devices, which a frozen fleet needs too.
+func beginBoard(last *Board, v *state.View, written *config.Set, now, wall workload.Instant, t terms) (*Board, lineup) {
+	in, waiting := newBase(v, written, now, wall, t, last.base)
+	b := &Board{base: in, sites: newSites(in)}
+	if !b.sites.sameRules(last.sites) {
+		last = &Board{}
+	}
+	stale := in.staleDevices(last)
+	b.zones = newZones(in, b.sites, last.zones)
+	b.survey = newSurvey(b.zones, stale, last.survey)
+	b.excluded = newExcluded(b.zones, b.survey, stale)
+	return b, waiting
+}
+
 // recompose builds the same question on other terms.
-func (b *Board) recompose(t terms) *Board { return compose(b.View, b.Policy.Set, b.Now, b.Wall, t) }
+func (b *Board) recompose(t terms) *Board {
+	return composeAfter(b, b.View, b.written, b.Now, b.Wall, t)
+}
 
 // problemPolicy is the operator's part of the question.
 func (b *base) problemPolicy() decide.Policy {

@@ -18,15 +18,19 @@ import (
 // writers lists, for each type that a Board holds, the functions that may write its fields.
 // A type's name stands for all its methods.
 var writers = map[string][]string{
-	"Board":     {"compose", "Board.withRows"},     // The second writes a copy.
-	"base":      {"newBase", "base.withoutOffers"}, // The second writes a copy.
+	"Board":     {"beginBoard", "composeAfter", "Board.withRows"}, // The last writes a copy.
+	"base":      {"newBase", "base.withoutOffers"},                // The second writes a copy.
 	"sites":     {"newSites"},
 	"zones":     {"newZones"},
 	"budgets":   nil,
-	"excluded":  {"excluded.setAside", "excluded.yieldToCaps", "excluded.setAsideGangs", "excluded.whyOverBudget", "excluded.evict"},
+	"excluded":  {"newExcluded", "excluded.setAside", "excluded.yieldToCaps", "excluded.setAsideGangs", "excluded.whyOverBudget", "excluded.evict"},
 	"inventory": {"newInventory"},
 	"class":     {"newInventory", "sites.newClass"},
-	"unit":      {"newInventory"},
+	"topology":  {"listFleet"},
+	"survey":    {"newSurvey"},
+	"layout":    {"newLayout", "layout.add"},
+	"cohort":    {"layout.add"},
+	"unit":      {"newLayout"},
 	"headroom":  {"newHeadroom", "headroom.deduct", "headroom.keepSpare"},
 	"paces":     {"newPaces"},
 	"queue":     {"newQueue", "queue.addGuarantees", "queue.ask"},

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
@@ -11,25 +13,12 @@ import (
 // inventory is the devices that are decided on, by class, node, rack and island.
 type inventory struct {
 	*base
+	*layout
 
-	classes   []class
-	devices   []workload.DeviceID // of the inventory
-	states    []*state.Device     // as devices
-	units     []unit              // as devices
-	place     map[workload.DeviceID]int
-	nodes     []workload.NodeID
-	nodeAt    map[workload.NodeID]int
-	asideKind []state.Device // one of each kind that stands aside
-	undecided []int64        // by zone: watts drawn right there whatever is decided
-	onTrial   bool           // Some device is being measured.
-}
-
-// unit is a device by the numbers of a decision. Racks and islands count from 1, so that
-// gangs can stay in one; 0 is not known.
-type unit struct {
-	class, node, rack, island int
-	dwells                    bool // before any job lifts it; see dwell.locked
-	menu                      *menu
+	classes   []class         // as cohorts
+	states    []*state.Device // as devices
+	asideKind []state.Device  // one of each kind that stands aside
+	undecided []int64         // by zone: watts drawn right there whatever is decided
 }
 
 // classKey is what makes devices interchangeable.
@@ -54,19 +43,17 @@ type classKey struct {
 }
 
 type class struct {
-	key      classKey
-	site     workload.SiteName
-	pue      workload.PPM
-	kind     workload.DeviceKind
-	options  []market.Option
-	pools    market.Pools // The options are those of its first device, which has these pools.
-	idle     market.Money
-	nodeRise int64 // Work on one device adds this much to its node's own draw; see node_draw.go.
-	devices  []int // positions in inventory.devices
-	banned   string
-	priced   bool            // the energy price of its site is known, or one is assumed
-	blind    bool            // there is nothing to price its energy by
-	by       workload.Reason // what narrows it, if anything does
+	*cohort
+	site    workload.SiteName
+	pue     workload.PPM
+	kind    workload.DeviceKind
+	options []market.Option
+	pools   market.Pools // The options are those of its first device, which has these pools.
+	idle    market.Money
+	banned  string
+	priced  bool            // the energy price of its site is known, or one is assumed
+	blind   bool            // there is nothing to price its energy by
+	by      workload.Reason // what narrows it, if anything does
 }
 
 // classKey says what a device in a zone is interchangeable with, and how it can mine.
@@ -92,24 +79,11 @@ func (s *sites) classKey(d *state.Device, zone int, menus *menus) (classKey, *me
 	return k, m
 }
 
-// numberOf numbers keys from 1, in the order in which they come.
-func numberOf[K comparable](seen map[K]int, k K) int {
-	if seen[k] == 0 {
-		seen[k] = len(seen) + 1
-	}
-	return seen[k]
-}
-
-type islandKey struct {
-	node workload.NodeID
-	name string
-}
-
 // Trainable reports whether a job could be given a device now: what shares of devices are
 // of. Out of that are GPUs that are broken or silent, and those that a person parked, froze
 // or gave to mining.
 func (b *Board) Trainable(id workload.DeviceID) bool {
-	i, inside := b.inventory.place[id]
+	i, inside := b.inventory.place(id)
 	return inside && b.Problem.Classes[b.Inventory.Devices[i].Class].Trainable
 }
 
@@ -148,87 +122,46 @@ func (s *sites) restriction(d state.Device) (noMine, noTrain bool, by workload.R
 	return noMine, noTrain, by
 }
 
-// finding is the part of the inventory that follows from one device alone.
-type finding struct {
-	key       *classKey // nil: it stands aside. Neighbours that are alike share one.
-	menu      *menu
-	zone      int
-	undecided int64 // watts
-	dwells    bool
-}
-
-// findings looks at every device, on all processors. The list is as base.ids.
-func findings(sites *sites, zs *zones, as *excluded) []finding {
-	out := make([]finding, len(sites.ids))
-	decide.InParts(len(out), partDevices, func(from, to int) {
-		var last *classKey
-		menus := &menus{base: sites.base}
-		for at := from; at < to; at++ {
-			d := *sites.refs[at]
-			zone := zs.of(d)
-			if as.has(d.ID) { // what stands aside draws power all the same
-				out[at] = finding{zone: zone, undecided: as.draw(d.ID)}
-				continue
+func newInventory(as *excluded, last *Board) *inventory {
+	s := &inventory{base: as.base, states: as.refs, undecided: make([]int64, len(as.zones.list))}
+	if as.survey == last.survey && slices.Equal(as.positions, last.excluded.positions) {
+		s.layout = last.inventory.layout
+	} else {
+		s.layout = newLayout(as)
+	}
+	if len(as.positions) > 0 {
+		s.states = make([]*state.Device, len(s.devices))
+		for at, i := range s.index {
+			if i != decide.None {
+				s.states[i] = s.refs[at]
 			}
-			k, menu := sites.classKey(sites.refs[at], zone, menus)
-			if last == nil || k != *last {
-				last = new(k)
-			}
-			dwells := sites.dwells(d) && !menus.remeasured(sites.refs[at], menu)
-			out[at] = finding{key: last, menu: menu, zone: zone, undecided: sites.excessWatts(d) + sites.nodeIdle(sites.refs[at]) + menus.unknownRest(sites.refs[at]), dwells: dwells}
 		}
-	})
-	return out
-}
-
-func newInventory(in *base, sites *sites, zs *zones, as *excluded) *inventory {
-	s := &inventory{base: in, devices: make([]workload.DeviceID, 0, len(in.ids)), units: make([]unit, 0, len(in.ids)),
-		place: make(map[workload.DeviceID]int, len(in.ids)), nodeAt: map[workload.NodeID]int{}, undecided: make([]int64, len(zs.list))}
-	racks, islands := map[zoneKey]int{}, map[islandKey]int{}
-	byKey := map[classKey]int{}
+	}
+	s.classes = make([]class, len(s.cohorts))
+	for ci := range s.cohorts {
+		g := &s.cohorts[ci]
+		s.classes[ci] = as.sites.newClass(g, s.states[g.devices[0]], s.units[g.devices[0]].menu)
+		s.undecided[g.key.zone] += g.undecided
+	}
 	kinds := map[kindKey]bool{}
-	s.states = make([]*state.Device, 0, len(in.ids))
-	var last *classKey
-	var class, node int // of the device before
-	for at, st := range findings(sites, zs, as) {
-		id, d := in.ids[at], in.refs[at]
-		s.undecided[st.zone] += st.undecided
-		if st.key == nil {
-			if k := kindKeyOf(d); !kinds[k] {
-				kinds[k] = true
-				s.asideKind = append(s.asideKind, *d)
-			}
-			continue
+	for _, at := range as.positions { // what stands aside draws power all the same
+		d := s.refs[at]
+		s.undecided[as.survey.findings[at].key.zone] += as.draw(d.ID)
+		if k := kindKeyOf(d); !kinds[k] {
+			kinds[k] = true
+			s.asideKind = append(s.asideKind, *d)
 		}
-		if st.key != last {
-			var known bool
-			if class, known = byKey[*st.key]; !known {
-				class = len(s.classes)
-				byKey[*st.key] = class
-				s.classes = append(s.classes, sites.newClass(*st.key, *d))
-			}
-			last = st.key
-		}
-		s.classes[class].devices = append(s.classes[class].devices, len(s.devices))
-		s.classes[class].nodeRise = max(s.classes[class].nodeRise, in.nodeRise(d))
-		s.place[id] = len(s.devices)
-		s.devices, s.states = append(s.devices, id), append(s.states, d)
-		if len(s.nodes) == 0 || s.nodes[node] != d.Node { // the devices of a node follow one another
-			node = len(s.nodes)
-			s.nodeAt[d.Node] = node
-			s.nodes = append(s.nodes, d.Node)
-		}
-		s.onTrial = s.onTrial || d.Reason.Code == workload.CodeMeasuring
-		u := unit{class: class, node: node, dwells: st.dwells, menu: st.menu}
-		if d.Rack != "" {
-			u.rack = numberOf(racks, zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack})
-		}
-		if d.Island != "" {
-			u.island = numberOf(islands, islandKey{d.Node, d.Island})
-		}
-		s.units = append(s.units, u)
 	}
 	return s
+}
+
+// place returns a device's position in the inventory, and whether the round decides on it.
+func (s *inventory) place(id workload.DeviceID) (int, bool) {
+	at, known := s.position[id]
+	if !known || s.index[at] == decide.None {
+		return 0, false
+	}
+	return s.index[at], true
 }
 
 // trainable reports whether jobs may be given devices of the class.
@@ -244,29 +177,27 @@ type kindKey struct {
 
 func kindKeyOf(d *state.Device) kindKey { return kindKey{d.Kind, d.Model, d.Memory, d.Site} }
 
-func (s *sites) newClass(k classKey, d state.Device) class {
+func (s *sites) newClass(g *cohort, d *state.Device, m *menu) class {
 	site := s.byName[d.Site]
 	pue := market.PUE(s.Policy.Set, d.Site, d.Hall)
-	c := class{key: k, site: d.Site, pue: pue, kind: d.Kind, banned: site.ban, priced: site.known || site.micro > 0,
-		idle: s.atRest(d)}
-	_, _, c.by = s.restriction(d)
-	if c.blind = !c.priced && hasTariff(s.Policy.Set, d.Site); c.blind && !k.noTrain {
+	c := class{cohort: g, site: d.Site, pue: pue, kind: d.Kind, banned: site.ban, priced: site.known || site.micro > 0,
+		idle: s.atRest(*d)}
+	_, _, c.by = s.restriction(*d)
+	if c.blind = !c.priced && hasTariff(s.Policy.Set, d.Site); c.blind && !g.key.noTrain {
 		c.by = noEnergyPrice(d.Site)
 	}
-	if !k.noMine {
-		c.pools = s.poolsOf(&d)
-		rating := s.rate(d)
-		if !s.usesOwnFigures(&d) {
-			rating.Own, rating.Shares = nil, nil
+	if !g.key.noMine {
+		c.pools, c.options = m.key.pools, m.options
+		if s.usesOwnFigures(d) {
+			c.options = s.rate(*d).Options(c.pools)
 		}
-		c.options = rating.Options(c.pools)
 	}
 	return c
 }
 
 // suits reports whether a class's devices are of the kind that a spec asks for.
 func (s *inventory) suits(spec workload.Spec, c class) bool {
-	return (!c.key.occupied || spec.Lending() != nil) && mayHave(s.Policy.Set, spec, s.View.Devices.At(s.devices[c.devices[0]]))
+	return (!c.key.occupied || spec.Lending() != nil) && mayHave(s.Policy.Set, spec, *s.states[c.devices[0]])
 }
 
 // trains reports whether a job may run on a class: its devices suit, and nothing keeps them from training.

@@ -22,9 +22,9 @@ type closure struct {
 	deadline workload.Instant
 }
 
-func closuresOf(v *state.View, wall workload.Instant) closures {
+func closuresOf(v *state.View, nodes []*state.Node, wall workload.Instant) closures {
 	var out closures
-	for id, n := range v.Nodes.Refs() { // Each node is independent, so order does not matter.
+	for _, n := range nodes {
 		why, closed := v.NodeClosed(*n, wall)
 		if !closed {
 			continue
@@ -36,7 +36,7 @@ func closuresOf(v *state.View, wall workload.Instant) closures {
 		if out == nil {
 			out = closures{}
 		}
-		out[id] = c
+		out[n.ID] = c
 	}
 	return out
 }

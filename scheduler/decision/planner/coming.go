@@ -178,7 +178,7 @@ func (c comingCap) whyLowered(j *state.Job, d *state.Device) (workload.Reason, b
 			continue
 		}
 		figures := []workload.Figure{workload.FigZone.Of(then.key.name()), workload.FigMayDraw.Of(then.capW), workload.FigFrom.Of(c.at)}
-		if by := c.after.sites.curtailedBy(*d); by != "" {
+		if by := c.after.sites.curtailedBy(d); by != "" {
 			figures = append(figures, workload.FigLoweredBy.Of(by))
 		}
 		return workload.Why(workload.CodeCap, figures...), true
@@ -212,7 +212,7 @@ func (c comingCap) addEvictions(evicted map[workload.JobID]workload.Reason, stop
 			continue
 		}
 		for _, dev := range a.Devices {
-			if why, lowered := c.whyLowered(&j, c.before.View.Devices.Ref(dev)); lowered {
+			if why, lowered := c.whyLowered(j, c.before.View.Devices.Ref(dev)); lowered {
 				evicted[id] = why
 				break
 			}
@@ -225,7 +225,7 @@ func (c comingCap) addEvictions(evicted map[workload.JobID]workload.Reason, stop
 func (s *inventory) whyComingCap(j *state.Job, ci, width int) (workload.Reason, bool) {
 	for _, c := range s.terms.coming {
 		if pos, offered := c.trial.Board.offering.jobAt[j.ID]; offered && len(c.trial.Jobs[pos]) >= width {
-			i, inside := s.place[c.trial.Board.inventory.devices[c.trial.Jobs[pos][0]]]
+			i, inside := s.place(c.trial.Board.inventory.devices[c.trial.Jobs[pos][0]])
 			if inside && s.units[i].class == ci {
 				continue
 			}
@@ -287,7 +287,7 @@ func (r *Round) fitsCapsOf(other *Board) bool {
 	}
 	draw := make([]int64, len(other.zones.list))
 	for i, id := range r.Board.inventory.devices {
-		at, inside := other.inventory.place[id]
+		at, inside := other.inventory.place(id)
 		if !inside {
 			continue
 		}
@@ -304,13 +304,12 @@ func (r *Round) fitsCapsOf(other *Board) bool {
 }
 
 // frozenEvictions returns the jobs of a frozen fleet that must begin to save for a coming cap.
-func (zs *zones) frozenEvictions() map[workload.JobID]workload.Reason {
+func (b *Board) frozenEvictions() map[workload.JobID]workload.Reason {
 	evicted := map[workload.JobID]workload.Reason{}
-	for _, step := range zs.sites.capSteps(zs.longestLeadOf(zs.active)) {
-		in, _ := newBase(zs.View, zs.Policy, zs.Now, zs.Wall, terms{capsUntil: step.until, forecasts: zs.terms.forecasts, contracts: zs.terms.contracts})
-		s := newSites(in)
-		c := comingCap{at: step.at, before: zs, after: newZones(in, s)}
-		ends := newExcluded(in, s, c.after).ends
+	for _, step := range b.sites.capSteps(b.longestLeadOf(b.active)) {
+		then, _ := beginBoard(b, b.View, b.written, b.Now, b.Wall, terms{capsUntil: step.until, forecasts: b.terms.forecasts, contracts: b.terms.contracts})
+		c := comingCap{at: step.at, before: b.zones, after: then.zones}
+		ends := then.excluded.ends
 		c.addEvictions(evicted, func(id workload.JobID) bool { return ends[id].Code == workload.CodeCap })
 	}
 	return evicted

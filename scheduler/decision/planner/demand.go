@@ -124,7 +124,7 @@ func (eb *energyBuilder) jobLoad(site workload.SiteName, until workload.Instant)
 		j := eb.View.Jobs.Ref(id)
 		lasts := min(j.Spec.Limits.Time.Milliseconds(), rest-int64(j.Spec.NotBefore-eb.Wall))
 		for _, dev := range j.Reserved {
-			if i, inside := eb.inventory.place[dev]; inside && j.Spec.NotBefore > eb.Wall && lasts > 0 {
+			if i, inside := eb.inventory.place(dev); inside && j.Spec.NotBefore > eb.Wall && lasts > 0 {
 				c := &eb.inventory.classes[eb.inventory.units[i].class]
 				if p := eb.Policy.JobProfile(c.key.model); c.site == site && p != nil && p.Training != nil {
 					watts := workload.MulDiv(max(market.MeterWatts(p.Training.Power, c.pue)+c.nodeRise-c.idle.Watts, 0), lasts, rest, workload.Up)

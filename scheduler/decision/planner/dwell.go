@@ -27,9 +27,13 @@ type dwell struct {
 
 // dwells reports whether a device changed too recently to be moved by a price, or
 // mines where the price was just lost. A ban is no price.
-func (s *sites) dwells(d state.Device) bool {
+func (s *sites) dwells(d *state.Device) bool {
+	recent := s.Now-d.AssignedAt < workload.Instant(s.Cluster.MinDwell.Milliseconds())
+	if d.Assigned.Kind == workload.Training || (!recent && !s.anyLost) {
+		return false
+	}
 	site, mines := s.byName[d.Site], d.Assigned.Kind == workload.Mining
-	if s.terms.later || d.Reason.Code == workload.CodeMeasuring || site.ban != "" || mines && s.banOn(d.Site, d.Work.Coin) != "" {
+	if s.terms.later || d.Reason.Code == workload.CodeMeasuring || site.ban != "" || mines && site.pools != "" && s.banOn(d.Site, d.Work.Coin) != "" {
 		return false
 	}
 	if !mines && slices.ContainsFunc(site.floors, func(f Floor) bool { return f.Hall == "" || f.Hall == d.Hall }) {
@@ -38,7 +42,7 @@ func (s *sites) dwells(d state.Device) bool {
 	if mines && site.lost {
 		return true
 	}
-	if s.Now-d.AssignedAt >= workload.Instant(s.Cluster.MinDwell.Milliseconds()) {
+	if !recent {
 		return false
 	}
 	return d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Parked && d.Left != "" && s.parkedByPrice(d)
@@ -48,7 +52,7 @@ func (s *sites) dwells(d state.Device) bool {
 // more of it shall not wake the device at once. What a job left, what a ban, a
 // person, a fault or a missing price stopped may work again as soon as it can,
 // and so may what a curtailment or an offer stopped that is over.
-func (s *sites) parkedByPrice(d state.Device) bool {
+func (s *sites) parkedByPrice(d *state.Device) bool {
 	switch d.Reason.Code {
 	case workload.CodeUnprofit, workload.CodeStable, workload.CodeHeld, workload.CodeTarget, workload.CodeDwell, workload.CodePeak, workload.CodeEnergyQuota:
 		return true
@@ -64,9 +68,9 @@ func (s *sites) parkedByPrice(d state.Device) bool {
 
 // curtailedBy is the calendar or the override that lowers the power a device
 // may draw now, or "".
-func (s *sites) curtailedBy(d state.Device) string {
+func (s *sites) curtailedBy(d *state.Device) string {
 	for _, doc := range s.overrides {
-		if o := doc.Override; o.Power != nil && levelOf(o.Scope) != ofSite && inScope(o.Scope, d) {
+		if o := doc.Override; o.Power != nil && levelOf(o.Scope) != ofSite && d.In(o.Scope) {
 			return doc.Name
 		}
 	}
@@ -81,8 +85,8 @@ func (s *sites) curtailedBy(d state.Device) string {
 func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwell {
 	dw := &dwell{base: in, sites: sites, excluded: as, inventory: s, queue: q, locked: make([]bool, len(s.units)),
 		lifted: make([]bool, len(s.classes)), roomy: make([]bool, len(q.kins)), vacant: make([]map[int]int, len(s.classes))}
-	for i, u := range s.units {
-		dw.locked[i] = u.dwells
+	for i, d := range s.states {
+		dw.locked[i] = sites.dwells(d) && !s.units[i].remeasured
 	}
 	for ci, c := range s.classes { // Otherwise a job that has just started would pass its turn to leave on to a replica.
 		dw.lifted[ci] = in.terms.ageless && c.trainable()
@@ -94,9 +98,12 @@ func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwe
 	}
 	counted := make([]bool, len(s.classes))
 	opened := dw.openForRoom(counted)
-	for i, u := range s.units {
-		if (dw.lifted[u.class] || opened[u.class]) && (in.terms.lent == nil || in.terms.lent[s.devices[i]]) {
-			dw.freed = dw.freed || dw.locked[i]
+	for i, locked := range dw.locked {
+		if !locked {
+			continue
+		}
+		if ci := s.units[i].class; (dw.lifted[ci] || opened[ci]) && (in.terms.lent == nil || in.terms.lent[s.devices[i]]) {
+			dw.freed = true
 			dw.locked[i] = false
 		}
 	}
@@ -154,7 +161,7 @@ func (dw *dwell) countVacant(c class) map[int]int {
 	}
 	out := map[int]int{}
 	for _, i := range c.devices {
-		if dw.View.Devices.At(dw.inventory.devices[i]).Assigned.Kind != workload.Training {
+		if dw.inventory.states[i].Assigned.Kind != workload.Training {
 			out[dw.inventory.units[i].node]++
 		}
 	}
@@ -183,10 +190,12 @@ func (r *Round) strays() bool {
 		return false
 	}
 	now := b.placement().Uses
-	return slices.ContainsFunc(b.ids, func(id workload.DeviceID) bool {
-		i, ok := b.inventory.place[id]
-		return ok && r.Placed.Uses[i] != now[i] && r.Placed.Uses[i].Kind != decide.UseJob && b.sites.dwells(b.View.Devices.At(id))
-	})
+	for i, use := range r.Placed.Uses {
+		if use != now[i] && use.Kind != decide.UseJob && b.sites.dwells(b.inventory.states[i]) {
+			return true
+		}
+	}
+	return false
 }
 
 // taken lists the devices that jobs get.

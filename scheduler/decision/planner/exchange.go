@@ -127,7 +127,7 @@ func (xb *exchangeBuilder) onNodes(ci int, nodes []workload.NodeID) (free []int,
 	at := map[workload.JobID]int{}
 	for _, n := range nodes {
 		for _, dev := range xb.View.Nodes.At(n).Devices {
-			i, inside := xb.inventory.place[dev]
+			i, inside := xb.inventory.place(dev)
 			if !inside || xb.inventory.units[i].class != ci || xb.used[i] {
 				continue
 			}
@@ -147,7 +147,7 @@ func (xb *exchangeBuilder) onNodes(ci int, nodes []workload.NodeID) (free []int,
 				}
 				v = len(running)
 				at[use.Job] = v
-				running = append(running, victim{id: use.Job, loss: xb.lossOf(&j, a, ci)})
+				running = append(running, victim{id: use.Job, loss: xb.lossOf(j, a, ci)})
 			}
 			running[v].frees = append(running[v].frees, i)
 		}
@@ -226,12 +226,12 @@ func (s *inventory) pack(open []int, width, share int) []int {
 // addExchanged puts an exchange's job on the board as if it ran already, since
 // its place is certain.
 func (ob *offerBuilder) addExchanged(x *exchange) {
-	on := map[int]int64{}
+	var on []decide.NodeUse
 	for _, i := range x.devices {
-		on[ob.inventory.units[i].node]++
+		on = addNodeUse(on, ob.inventory.units[i].node)
 	}
 	j := ob.View.Jobs.At(x.job)
-	pos := ob.addJob(j, decide.Job{Current: len(ob.offers), On: nodeUses(on), Protected: true})
+	pos := ob.addJob(&j, decide.Job{Current: len(ob.offers), On: on, Protected: true})
 	ob.addOffer(pos, ob.queue.claims[j.ID], x.class, len(x.devices), j.Spec.Gang.PerNode, x.money)
 }
 

@@ -53,7 +53,7 @@ func (r *Round) ExplainDevice(id workload.DeviceID) (DeviceExplanation, error) {
 	site := b.sites.byName[d.Site]
 	x := DeviceExplanation{Device: id, ParksBelow: -1, ParksAbove: -1, Micro: site.micro, Priced: site.known,
 		PUE: market.PUE(b.Policy.Set, d.Site, d.Hall), Horizon: b.Cluster.Horizon}
-	i, inside := b.inventory.place[id]
+	i, inside := b.inventory.place(id)
 	if !inside {
 		why := d.Reason
 		if forced, ok := b.excluded.forced[id]; ok {
@@ -114,7 +114,8 @@ func (r *Round) miningAlternative(x *DeviceExplanation, k int, rating market.Rat
 	}
 	alt := Alternative{Use: workload.Use{Kind: workload.Mining, Option: cl.option.ID}, Money: cl.money}
 	alt.Hashrate = cl.option.Hashrate
-	if own, ok := b.inventory.units[b.inventory.place[x.Device]].menu.option(cl.option.ID); ok {
+	i, _ := b.inventory.place(x.Device)
+	if own, ok := b.inventory.units[i].menu.option(cl.option.ID); ok {
 		alt.Sources = rating.Measure(own).Sources
 	}
 	if b.Problem.Mining[k].Banned {

@@ -177,11 +177,17 @@ func (w *world) submit(name string, gpus int, bid string, edit ...func(*workload
 func (w *world) decide() (state.Plan, bool) {
 	w.t.Helper()
 	v := w.s.View()
-	b := Compose(v, v.Policy, w.at, w.at-w.ahead)
+	b := Rule{}.Compose(w.round, v, w.at, w.at-w.ahead)
+	if w.round != nil {
+		w.checkReuse(b, Compose(v, v.Policy, w.at, w.at-w.ahead))
+	}
 	if issues := decide.Validate(&b.Problem); len(issues) > 0 {
 		w.t.Fatalf("the problem is not valid: %v", issues)
 	}
 	w.round, w.warm = b.Decide(w.warm, decide.Budget{})
+	if last := w.round.Board; last.base != b.base { // A pass has composed it from another board.
+		w.checkReuse(last, compose(v, v.Policy, last.Now, last.Wall, last.terms).withRows(last.Problem.Rows))
+	}
 	if w.round.Result.Stage != decide.StageHeld {
 		if err := verify.Verify(&w.round.Board.Problem, &w.round.Result); err != nil {
 			w.t.Fatalf("the result does not verify: %v", err)

@@ -14,18 +14,15 @@ const stageFrozen = "frozen"
 
 // FrozenPlan returns a plan of what must stop although the whole fleet is frozen, and whether there is any such work.
 func FrozenPlan(v *state.View, written *config.Set, now, wall workload.Instant) (state.Plan, bool) {
-	policy := v.EffectiveOf(written)
-	in, _ := newBase(v, policy, now, wall, terms{})
-	s := newSites(in)
-	zs := newZones(in, s)
-	as := newExcluded(in, s, zs)
-	as.evict(zs.frozenEvictions())
+	b, _ := beginBoard(&Board{}, v, written, now, wall, terms{})
+	as := b.excluded
+	as.evict(b.frozenEvictions())
 	p := state.Plan{Basis: v.Index, PlanSummary: state.PlanSummary{Stage: stageFrozen}}
 	as.addEnds(&p)
 	as.addForced(&p)
 	for _, id := range as.ids {
 		why, forced := as.forced[id]
-		if d := v.Devices.At(id); forced && in.rate(d).Unmanaged() { // Its reason is what puts it to sleep.
+		if d := v.Devices.At(id); forced && b.rate(d).Unmanaged() { // Its reason is what puts it to sleep.
 			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
 		}
 	}

@@ -143,9 +143,9 @@ func (rb *gangHoldBuilder) releases() *releases {
 		if _, ends := rb.excluded.ends[id]; !runs || ends {
 			continue
 		}
-		end := rb.endOfRun(&j)
+		end := rb.endOfRun(j)
 		for _, dev := range a.Devices {
-			if i, inside := rb.inventory.place[dev]; inside {
+			if i, inside := rb.inventory.place(dev); inside {
 				r.at[i] = end
 			}
 		}

@@ -1,7 +1,7 @@
 package planner
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
@@ -9,7 +9,11 @@ import (
 )
 
 // placeDevices lists the devices in the form that Place needs.
-func (dw *dwell) placeDevices() []decide.Device {
+func (dw *dwell) placeDevices(last *Board) []decide.Device {
+	if old := last.dwell; old != nil && old.inventory.layout == dw.inventory.layout &&
+		slices.Equal(old.locked, dw.locked) && maps.Equal(old.survivors(), dw.survivors()) {
+		return last.Inventory.Devices
+	}
 	out := slices.Grow([]decide.Device(nil), len(dw.inventory.units))
 	for i, u := range dw.inventory.units {
 		out = append(out, decide.Device{Class: u.class, Node: u.node, Rack: u.rack, Island: u.island, Dwell: dw.locked[i]})
@@ -41,22 +45,18 @@ func (dw *dwell) resting(c class) int64 {
 	return n
 }
 
-func (dw *dwell) nodeShapes(i int) []decide.NodeShape {
-	var out []decide.NodeShape
-	at := map[int]int{}
-	for _, dev := range dw.inventory.classes[i].devices {
-		node := dw.inventory.units[dev].node
-		j, ok := at[node]
-		if !ok {
-			j = len(out)
-			at[node] = j
+func (dw *dwell) nodeShapes(ci int) []decide.NodeShape {
+	c := &dw.inventory.classes[ci]
+	out := make([]decide.NodeShape, 0, c.nodeCount)
+	for _, i := range c.devices { // The devices of a node follow one another.
+		if node := dw.inventory.units[i].node; len(out) == 0 || out[len(out)-1].Node != node {
 			out = append(out, decide.NodeShape{Node: node})
 		}
-		out[j].Total++
-		if !dw.locked[dev] {
-			out[j].Free++
+		shape := &out[len(out)-1]
+		shape.Total++
+		if !dw.locked[i] {
+			shape.Free++
 		}
 	}
-	slices.SortFunc(out, func(a, b decide.NodeShape) int { return cmp.Compare(a.Node, b.Node) })
 	return out
 }

@@ -61,20 +61,22 @@ type offer struct {
 // build puts the running jobs on the board, and those of the queue that this
 // round asks about, in order of id.
 func (ob *offerBuilder) build() (*offering, jobNumbers) {
-	ob.offering = &offering{jobAt: map[workload.JobID]int{}, waits: map[workload.JobID]workload.Reason{}, bound: map[int]bool{}}
-	ob.addWithheld()
 	ids := slices.Concat(ob.active, ob.queue.asked)
 	slices.Sort(ids)
+	ob.offering = &offering{jobAt: make(map[workload.JobID]int, len(ids)), waits: map[workload.JobID]workload.Reason{}, bound: map[int]bool{}}
+	ob.jobs, ob.offers = slices.Grow(ob.jobs, len(ids)), slices.Grow(ob.offers, len(ids))
+	ob.numbers.jobs, ob.numbers.offers = slices.Grow(ob.numbers.jobs, len(ids)), slices.Grow(ob.numbers.offers, len(ids))
+	ob.addWithheld()
 	for _, id := range ids {
-		j, _, runs := ob.attempt(id)
+		j, a, runs := ob.attempt(id)
 		switch {
 		case runs:
-			ob.addRunning(j)
+			ob.addRunning(j, a)
 		case j.Phase == workload.Queued:
 			if x := ob.exchanges.of(id); x != nil {
 				ob.addExchanged(x)
 			} else {
-				ob.addQueued(j)
+				ob.addQueued(*j)
 			}
 		}
 	}
@@ -100,7 +102,7 @@ func (ob *offerBuilder) addQueued(j state.Job) {
 		ob.waits[j.ID] = ob.whyWaits(&j, refused)
 		return
 	}
-	pos := ob.addJob(j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || ob.dwell.roomy[ob.queue.kinAt[j.ID]]})
+	pos := ob.addJob(&j, decide.Job{Current: decide.None, Arrived: !answered(j.Reason.Code) || ob.dwell.roomy[ob.queue.kinAt[j.ID]]})
 	switch {
 	case request.bound:
 		ob.setLocal(pos, ob.inventory.positions(request.nodes))
@@ -209,39 +211,39 @@ func widths(g workload.Gang, room int) []int {
 
 // addRunning offers a running job what it holds, and nothing else: it is kept
 // or stopped, never moved under way.
-func (ob *offerBuilder) addRunning(j state.Job) {
+func (ob *offerBuilder) addRunning(j *state.Job, a state.Attempt) {
 	if _, ends := ob.excluded.ends[j.ID]; ends || ob.exchanges.yields(j.ID) {
 		return
 	}
-	a, _ := j.Current()
-	on := map[int]int64{}
+	var on []decide.NodeUse
 	ci := decide.None
 	for _, dev := range a.Devices {
-		i, inside := ob.inventory.place[dev]
+		i, inside := ob.inventory.place(dev)
 		if !inside {
 			return // left alone as a whole
 		}
 		u := ob.inventory.units[i]
 		ci = u.class
-		on[u.node]++
+		on = addNodeUse(on, u.node)
 	}
 	money, _ := ob.paces.training(ci, ob.Policy.Bid(j.Spec), ob.flexOf(j.Spec))
 	width := len(a.Devices)
-	job := decide.Job{KillMicro: ob.killMicro(&j, a, money), Current: len(ob.offers), On: nodeUses(on), Protected: ob.dwell.protected(j, a, ci)}
-	if ob.terms.sunk && !ob.servesCostlyFloor(&j, a) {
+	job := decide.Job{KillMicro: ob.killMicro(j, a, money), Current: len(ob.offers), On: on, Protected: ob.dwell.protected(j, a, ci)}
+	if ob.terms.sunk && !ob.servesCostlyFloor(j, a) {
 		job.KillMicro = 0
 	}
 	pos := ob.addJob(j, job)
-	ob.addOffer(pos, ob.claimOf(&j), ci, width, j.Spec.Gang.PerNode, money)
+	ob.addOffer(pos, ob.claimOf(j), ci, width, j.Spec.Gang.PerNode, money)
 }
 
-func nodeUses(on map[int]int64) []decide.NodeUse {
-	out := make([]decide.NodeUse, 0, len(on))
-	for node, n := range on { // sorted below
-		out = append(out, decide.NodeUse{Node: node, Devices: n})
+// addNodeUse counts one more device of a node in a list that ascends by node.
+func addNodeUse(on []decide.NodeUse, node int) []decide.NodeUse {
+	at, found := slices.BinarySearchFunc(on, node, func(u decide.NodeUse, node int) int { return u.Node - node })
+	if !found {
+		on = slices.Insert(on, at, decide.NodeUse{Node: node})
 	}
-	slices.SortFunc(out, func(x, y decide.NodeUse) int { return x.Node - y.Node })
-	return out
+	on[at].Devices++
+	return on
 }
 
 // protected reports whether a running job may not be preempted: within its
@@ -250,12 +252,12 @@ func nodeUses(on map[int]int64) []decide.NodeUse {
 // lost, with no new job to make room for.
 // Without the dwell a job that has only just started would be stopped again for
 // any better idea of the next round.
-func (dw *dwell) protected(j state.Job, a state.Attempt, class int) bool {
+func (dw *dwell) protected(j *state.Job, a state.Attempt, class int) bool {
 	if dw.terms.tooSlow[j.ID] {
 		return true
 	}
 	young := dw.Now-a.Started < workload.Instant(dw.Cluster.MinDwell.Milliseconds()) && !j.Standing.Spare
-	return !dw.queue.preemptible(&j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.inventory.classes[class].site].lost)
+	return !dw.queue.preemptible(j, a) || !dw.terms.later && !dw.lifted[class] && (young || dw.sites.byName[dw.inventory.classes[class].site].lost)
 }
 
 // preemptible is what the job itself allows, whatever the dwell says.
@@ -277,8 +279,8 @@ func preemptions(j *state.Job) int {
 	return n
 }
 
-func (ob *offerBuilder) addJob(j state.Job, job decide.Job) int {
-	job.Priority = priorityOf(j.Spec.Value.Priority.AtMost(ob.gate.TermsOf(&j).MaxPriority))
+func (ob *offerBuilder) addJob(j *state.Job, job decide.Job) int {
+	job.Priority = priorityOf(j.Spec.Value.Priority.AtMost(ob.gate.TermsOf(j).MaxPriority))
 	job.Tenant = enlist(&ob.numbers.tenants, j.Spec.Tenant)
 	job.Key = uint64(j.ID)
 	pos := len(ob.jobs)
@@ -289,8 +291,8 @@ func (ob *offerBuilder) addJob(j state.Job, job decide.Job) int {
 }
 
 func (ob *offerBuilder) addOffer(job int, cl claim, ci, width, perNode int, money market.Money) {
-	c := ob.inventory.classes[ci]
-	ob.offers = append(ob.offers, offer{job: job, class: ci, width: width, money: money, flex: ob.flexOf(ob.View.Jobs.At(ob.jobs[job]).Spec)})
+	c := &ob.inventory.classes[ci]
+	ob.offers = append(ob.offers, offer{job: job, class: ci, width: width, money: money, flex: ob.flexOf(ob.View.Jobs.Ref(ob.jobs[job]).Spec)})
 	if perNode > width {
 		perNode = width
 	}
@@ -308,6 +310,9 @@ func (ob *offerBuilder) worth(cl claim, ci int, money market.Money) int64 {
 // to give way brings, its lost work included. Once they run they are protected
 // and count for their bid alone, so that the lift leaves the figures again.
 func (ob *offerBuilder) putFirst() {
+	if len(ob.queue.owed) == 0 {
+		return
+	}
 	p := &ob.numbers
 	lift := int64(0)
 	owed := func(pos int) bool { return p.jobs[pos].Current == decide.None && ob.queue.owed[ob.jobs[pos]] }

@@ -55,7 +55,7 @@ func newLater(in *base, s *inventory, ps *paces, q *queue, v *values) *later {
 		a, _ := in.View.Jobs.Ref(id).Current()
 		wanted += len(a.Devices)
 		for _, dev := range a.Devices {
-			if i, inside := s.place[dev]; inside {
+			if i, inside := s.place(dev); inside {
 				free[s.units[i].class]--
 			}
 		}

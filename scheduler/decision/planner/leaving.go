@@ -9,14 +9,14 @@ import (
 )
 
 // beingLeft reports whether a stopped job may still be saving on a device that has no new job yet.
-func beingLeft(d state.Device) bool { return d.Leaving != 0 && d.Assigned.Kind != workload.Training }
+func beingLeft(d *state.Device) bool { return d.Leaving != 0 && d.Assigned.Kind != workload.Training }
 
 // countWaiters counts the jobs that the round places on a device which is being left. Each would have to wait
 // until the stopped job has saved.
 func (r *Round) countWaiters() (n int) {
 	b := r.Board
 	for _, on := range r.Jobs {
-		if slices.ContainsFunc(on, func(i int) bool { return beingLeft(*b.View.Devices.Ref(b.inventory.devices[i])) }) {
+		if slices.ContainsFunc(on, func(i int) bool { return beingLeft(b.inventory.states[i]) }) {
 			n++
 		}
 	}
@@ -59,7 +59,7 @@ func (dw *dwell) survivors() map[int]uint64 {
 			continue
 		}
 		for _, dev := range a.Devices {
-			if i, inside := dw.inventory.place[dev]; inside {
+			if i, inside := dw.inventory.place(dev); inside {
 				out[i] = uint64(id)
 			}
 		}

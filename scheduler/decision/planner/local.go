@@ -86,7 +86,7 @@ func (dw *dwell) room(ci int, nodes []workload.NodeID, perNode int) int {
 	for _, n := range nodes {
 		here := 0
 		for _, dev := range dw.View.Nodes.At(n).Devices {
-			i, inside := dw.inventory.place[dev]
+			i, inside := dw.inventory.place(dev)
 			if !inside || dw.inventory.units[i].class != ci || dw.locked[i] {
 				continue
 			}

@@ -17,6 +17,7 @@ type menu struct {
 }
 
 type menuKey struct {
+	kind                      workload.DeviceKind
 	model                     workload.ModelName
 	class, version, algorithm string
 	pools                     market.Pools
@@ -46,7 +47,7 @@ type orderKey struct {
 }
 
 func (m *menus) of(d *state.Device, pools market.Pools) *menu {
-	key := menuKey{d.Model, market.DeviceClassOf(d.Device), d.Version, d.Algorithm, pools}
+	key := menuKey{d.Kind, d.Model, market.DeviceClassOf(d.Device), d.Version, d.Algorithm, pools}
 	if m.last != nil && m.last.key == key {
 		return m.last
 	}

@@ -127,12 +127,17 @@ func (mb *miningBuilder) addCell(ci int, o market.Option, money market.Money, cu
 // those still inside their dwell.
 func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.OptionID]int64) {
 	current, locked = map[workload.OptionID]int64{}, map[workload.OptionID]int64{}
-	for _, i := range c.devices {
-		d := mb.inventory.states[i]
-		if d.Assigned.Kind == workload.Mining {
-			current[d.Assigned.Option]++
-			if mb.dwell.locked[i] {
-				locked[d.Assigned.Option]++
+	states, dwells := mb.inventory.states, mb.dwell.locked
+	for rest := c.devices; len(rest) > 0; {
+		use, dwell, n := states[rest[0]].Assigned, dwells[rest[0]], 1
+		for n < len(rest) && states[rest[n]].Assigned == use && dwells[rest[n]] == dwell { // Neighbours are mostly alike.
+			n++
+		}
+		rest = rest[n:]
+		if use.Kind == workload.Mining {
+			current[use.Option] += int64(n)
+			if dwell {
+				locked[use.Option] += int64(n)
 			}
 		}
 	}

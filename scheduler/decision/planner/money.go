@@ -23,7 +23,7 @@ func (r *Round) Money() (revenue, energy workload.Rate) {
 // moneyOf is what one device would earn and pay per hour.
 func (r *Round) moneyOf(id workload.DeviceID) (revenue, energy workload.Rate) {
 	b := r.Board
-	i, inside := b.inventory.place[id]
+	i, inside := b.inventory.place(id)
 	if _, fixed := b.excluded.fixed[id]; !inside || fixed {
 		return b.excluded.money(id)
 	}

@@ -71,7 +71,7 @@ func unpricedSites(a, b *Round) []workload.SiteName {
 // PlannedUse returns a device's use under the plan, without its rank.
 func (r *Round) PlannedUse(id workload.DeviceID) workload.Use {
 	b := r.Board
-	i, inside := b.inventory.place[id]
+	i, inside := b.inventory.place(id)
 	if _, fixed := b.excluded.fixed[id]; !inside || fixed {
 		if _, forced := b.excluded.forced[id]; forced {
 			return workload.Use{Kind: workload.Parked}

@@ -99,7 +99,7 @@ func (ps *paces) standingPaces() map[workload.SiteName]pace {
 
 // training returns the revenue and cost of one device of a class for a bid, at the pace of its site.
 func (ps *paces) training(ci int, bid workload.Rate, flex workload.PPM) (market.Money, bool) {
-	c := ps.inventory.classes[ci]
+	c := &ps.inventory.classes[ci]
 	micro := ps.sites.byName[c.site].micro
 	money, ok := market.SlowedMoney(ps.Policy.JobProfile(c.key.model), ps.step(ci, flex), bid, c.pue, micro)
 	return money.WithNode(c.nodeRise, micro), ok
@@ -261,10 +261,15 @@ func (r *Round) addPaced(p *state.Plan) {
 			continue
 		}
 		o := b.offering.offers[current]
+		var correct *state.Work // The devices of a gang are of one model, so one check serves all with that work.
 		for _, i := range r.Jobs[pos] {
 			d := b.inventory.states[i]
+			if correct != nil && d.Work.Rate == correct.Rate && d.Work.PowerCap == correct.PowerCap {
+				continue
+			}
 			priced := !b.View.Has(state.FeatureRecharges) || d.Work.Rate == b.View.Charge(*d, b.Policy.Bid(b.View.Jobs.Ref(id).Spec))
 			if priced && d.Work.PowerCap == b.paces.step(o.class, o.flex).Cap {
+				correct = &d.Work
 				continue
 			}
 			work := b.paces.work(o, b.View.Jobs.At(id).Spec.Tenant)

@@ -192,9 +192,9 @@ func (b *Board) greatestStep(site workload.SiteName) int64 {
 // standingWatts is what a site's devices are ordered to draw now.
 func (as *excluded) standingWatts(site workload.SiteName) int64 {
 	sum := int64(0)
-	for _, id := range as.ids {
-		if as.View.Devices.Ref(id).Site == site {
-			sum += as.draw(id)
+	for _, d := range as.refs {
+		if d.Site == site {
+			sum += as.draw(d.ID)
 		}
 	}
 	return sum

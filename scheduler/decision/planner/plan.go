@@ -32,8 +32,11 @@ func (b *Board) settle(result decide.Result) *Round {
 	r.Placed, _ = solve.Place(b.Inventory, b.placeOnReserved(b.placement(), result.Plan), &b.Problem, result.Plan)
 	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
-			job := b.offering.offers[use.Index].job
-			r.Jobs[job] = append(r.Jobs[job], i)
+			o := &b.offering.offers[use.Index]
+			if r.Jobs[o.job] == nil {
+				r.Jobs[o.job] = make([]int, 0, o.width)
+			}
+			r.Jobs[o.job] = append(r.Jobs[o.job], i)
 		}
 	}
 	r.draw = r.drawn()
@@ -78,6 +81,10 @@ func (b *Board) placement() decide.Placement {
 		cellOf[classOption{c.class, c.option.ID}] = i
 	}
 	for i, d := range b.inventory.states {
+		if i > 0 && d.Assigned == b.inventory.states[i-1].Assigned && b.inventory.units[i].class == b.inventory.units[i-1].class {
+			uses[i] = uses[i-1]
+			continue
+		}
 		uses[i] = decide.Use{Kind: decide.UseParked, Index: decide.None}
 		switch d.Assigned.Kind {
 		case workload.Mining:
@@ -197,25 +204,30 @@ func (as *excluded) addEnds(p *state.Plan) {
 func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 	b := r.Board
 	known := map[reasonKey]workload.Reason{}
-	for i, id := range b.inventory.devices {
-		use := r.Placed.Uses[i]
+	var want workload.Use
+	var work state.Work
+	var why workload.Reason
+	before := decide.None // The last device that no job gets.
+	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
 			continue
 		}
-		d := *b.inventory.states[i]
-		want, work := b.useOf(i, use)
-		key := r.keyOf(i, d, use)
-		why, ok := known[key]
-		if !ok {
-			why = r.reason(key)
-			known[key] = why
+		id, d := b.inventory.devices[i], b.inventory.states[i]
+		if before == decide.None || !r.sameOrder(before, i) {
+			want, work = b.useOf(i, use)
+			key := r.keyOf(i, d, use)
+			if _, ok := known[key]; !ok {
+				known[key] = r.reason(key)
+			}
+			why = known[key]
 		}
+		before = i
 		switch {
 		case d.Assigned != want:
 			p.Moves = append(p.Moves, state.Move{Group: groups[id], Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
 		case work != d.Work && want.Kind == workload.Mining && b.View.Has(state.FeatureReadings) && sameChoice(work, d.Work):
 			// The miner goes on under its epoch, by other figures.
-			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why, Work: &work})
+			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why, Work: new(work)})
 		case work != d.Work && want.Kind == workload.Mining:
 			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
 		case tellsOtherwise(d.Reason, why):
@@ -223,11 +235,8 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 		}
 	}
 	b.excluded.addForced(p)
-	for _, id := range b.ids {
-		if !b.excluded.has(id) {
-			continue
-		}
-		d := b.View.Devices.At(id)
+	for _, at := range b.excluded.positions {
+		id, d := b.ids[at], *b.refs[at]
 		why, forced := b.excluded.forced[id]
 		if !forced {
 			if why, forced = b.excluded.fixed[id]; !forced || b.excluded.mates[id] {
@@ -240,9 +249,20 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 	}
 }
 
+// sameOrder reports whether useOf and keyOf are sure to answer alike for two devices, as they do for most neighbours.
+func (r *Round) sameOrder(i, j int) bool {
+	s := r.Board.inventory
+	a, b := s.states[i], s.states[j]
+	sameKind := s.units[i].class == s.units[j].class && s.units[i].menu == s.units[j].menu
+	samePast := a.Assigned == b.Assigned && a.Reason.Code == b.Reason.Code && r.Board.dwell.locked[i] == r.Board.dwell.locked[j]
+	apart := len(r.Board.sites.overrides)+len(a.Avoids)+len(b.Avoids) > 0
+	return r.Placed.Uses[i] == r.Placed.Uses[j] && sameKind && samePast && !apart
+}
+
 // addForced parks what must park whatever is decided.
 func (as *excluded) addForced(p *state.Plan) {
-	for _, id := range as.ids {
+	for _, at := range as.positions {
+		id := as.ids[at]
 		why, forced := as.forced[id]
 		if !forced {
 			continue

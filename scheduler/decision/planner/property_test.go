@@ -265,7 +265,7 @@ func TestExplainDeviceIsCompleteAndAddsUp(t *testing.T) {
 			if now != 1 || !x.Alternatives[0].Now || !seen[d.Assigned] {
 				rt.Fatalf("%s does %s: %+v", id, d.Assigned, x.Alternatives)
 			}
-			if _, inside := w.round.Board.inventory.place[id]; inside && !seen[workload.Use{Kind: workload.Parked}] {
+			if _, inside := w.round.Board.inventory.place(id); inside && !seen[workload.Use{Kind: workload.Parked}] {
 				rt.Fatalf("%s: parking is missing", id)
 			}
 		}

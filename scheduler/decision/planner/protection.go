@@ -81,7 +81,7 @@ func (b *Board) shieldedFrom(owed []workload.JobID) map[workload.JobID]bool {
 	for _, id := range b.active {
 		j, a, runs := b.attempt(id)
 		starting := a.Phase != workload.Running && b.Now < a.Created.Add(b.Cluster.MaxGrace+2*startMargin)
-		if !runs || starting || b.queue.owed[id] || b.queue.preemptible(&j, a) {
+		if !runs || starting || b.queue.owed[id] || b.queue.preemptible(j, a) {
 			continue
 		}
 		if slices.ContainsFunc(owed, func(o workload.JobID) bool { return b.View.Jobs.Ref(o).Spec.Tenant != j.Spec.Tenant }) {

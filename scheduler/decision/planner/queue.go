@@ -111,6 +111,7 @@ func newQueue(in *base, waiting lineup, as *excluded, s *inventory) *queue {
 			}
 		}
 		slices.SortFunc(k.members, stronger)
+		k.spec = q.View.Jobs.Ref(k.members[0].id).Spec // The lineup met the jobs in no order.
 	}
 	slices.SortFunc(q.kins, func(x, y kin) int { return stronger(x.members[0], y.members[0]) })
 	q.ask(as, s)
@@ -187,11 +188,11 @@ func (q *queue) openDevices(as *excluded, s *inventory) []int {
 	}
 	for _, id := range q.active {
 		j, a, runs := q.attempt(id)
-		if _, ends := as.ends[id]; !runs || ends || q.preemptible(&j, a) {
+		if _, ends := as.ends[id]; !runs || ends || q.preemptible(j, a) {
 			continue
 		}
 		for _, dev := range a.Devices {
-			if i, inside := s.place[dev]; inside {
+			if i, inside := s.place(dev); inside {
 				open[s.units[i].class]--
 			}
 		}

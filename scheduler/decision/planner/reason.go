@@ -31,7 +31,7 @@ type reasonKey struct {
 	avoids *state.Device
 }
 
-func (r *Round) keyOf(i int, d state.Device, use decide.Use) reasonKey {
+func (r *Round) keyOf(i int, d *state.Device, use decide.Use) reasonKey {
 	k := reasonKey{class: r.Board.Inventory.Devices[i].Class, use: use}
 	if use.Kind == decide.UseMining {
 		k.kept = d.Assigned.Kind == workload.Mining && d.Assigned.Option == r.Board.mining.cells[use.Index].option.ID
@@ -225,8 +225,20 @@ func (b *Board) lowers(z, ci int) string {
 
 // tellsOtherwise reports whether a reason has another code, or names another rule, than the recorded one.
 func tellsOtherwise(recorded, why workload.Reason) bool {
-	rules := []workload.TextFigure{workload.FigCalendar, workload.FigOverride, workload.FigTarget, workload.FigRule, workload.FigLoweredBy, workload.FigOffer}
-	return recorded.Code != why.Code || slices.ContainsFunc(rules, func(name workload.TextFigure) bool { return recorded.Text(name) != why.Text(name) })
+	return recorded.Code != why.Code || !namesRulesOf(recorded, why) || !namesRulesOf(why, recorded)
+}
+
+// namesRulesOf reports whether a reason names every rule that another names.
+func namesRulesOf(r, other workload.Reason) bool {
+	for i := range other.Figures {
+		switch key := workload.TextFigure(other.Figures[i].Name); key {
+		case workload.FigCalendar, workload.FigOverride, workload.FigTarget, workload.FigRule, workload.FigLoweredBy, workload.FigOffer:
+			if r.Text(key) != other.Text(key) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // whyLimited is the reason where a rule keeps a class from its better use; of a

@@ -42,14 +42,14 @@ func (w *Waiting) Why(id workload.JobID) (workload.Reason, bool) {
 // WhyDevice returns a device's reason at the round's prices. It returns the logged reason if the round has another
 // cause for the device, or did not consider it.
 func (r *Round) WhyDevice(d state.Device) workload.Reason {
-	i, inside := r.Board.inventory.place[d.ID]
+	i, inside := r.Board.inventory.place(d.ID)
 	if !inside {
 		return d.Reason
 	}
 	var why workload.Reason
 	if use := r.Placed.Uses[i]; use.Kind != decide.UseJob {
 		if want, _ := r.Board.useOf(i, use); want == d.Assigned {
-			why = r.reason(r.keyOf(i, d, use))
+			why = r.reason(r.keyOf(i, &d, use))
 		}
 	} else if r.Board.offering.jobs[r.Board.offering.offers[use.Index].job] == d.Assigned.Job {
 		why = r.whyTrains(use.Index)

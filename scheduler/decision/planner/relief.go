@@ -93,7 +93,7 @@ func (eb *energyBuilder) addReliefs() {
 		if r.micro == 0 || !ok || eb.terms.declined[name] || eb.terms.rule.IgnoresOffers {
 			continue
 		}
-		r.root, r.aside = root, eb.excluded.watts(name)
+		r.root, r.aside = root, eb.fixedWatts(name)
 		if eb.reliefs == nil {
 			eb.reliefs = map[workload.SiteName]relief{}
 		}
@@ -119,7 +119,7 @@ func (e *energy) undrawn(watts func(class int) int64) workload.Rate {
 	left := map[workload.SiteName]int64{}
 	for name, s := range e.sites.byName { // each alone: order does not matter
 		if s.offer.micro > 0 {
-			left[name] = s.offer.baseline - e.excluded.watts(name)
+			left[name] = s.offer.baseline - e.fixedWatts(name)
 		}
 	}
 	for i, c := range e.inventory.classes {

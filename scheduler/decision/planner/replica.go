@@ -90,7 +90,7 @@ func replicaCost(j *state.Job, rate workload.Rate) budgetCost {
 }
 
 // whyOverBudget says why a replica must stop, if its tenant's budget is used up.
-func (as *excluded) whyOverBudget(j state.Job) (workload.Reason, bool) {
+func (as *excluded) whyOverBudget(j *state.Job) (workload.Reason, bool) {
 	tenant := as.Policy.Tenant(j.Spec.Tenant)
 	if j.Spec.Replica == nil || tenant == nil || tenant.Budget == nil {
 		return workload.Reason{}, false

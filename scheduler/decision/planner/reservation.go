@@ -97,7 +97,7 @@ func newReservations(in *base, as *excluded, s *inventory, more ...*state.Job) *
 	var jobs []*state.Job
 	for _, id := range in.reserved {
 		if j, _, runs := in.attempt(id); !runs {
-			jobs = append(jobs, &j)
+			jobs = append(jobs, j)
 		}
 	}
 	for _, j := range append(jobs, more...) {
@@ -113,9 +113,9 @@ func newReservations(in *base, as *excluded, s *inventory, more ...*state.Job) *
 		if _, ends := as.ends[id]; !runs || ends {
 			continue
 		}
-		t := in.tenureOf(&j)
+		t := in.tenureOf(j)
 		for _, dev := range a.Devices {
-			if i, inside := s.place[dev]; inside {
+			if i, inside := s.place(dev); inside {
 				ws.tenures[i] = t
 			}
 		}
@@ -160,7 +160,7 @@ func (ws *reservations) placeWindow(w *reservation, taken [][]int) {
 	var order []int
 	granted := map[int]bool{} // The keys are nodes.
 	for _, dev := range w.job.Reserved {
-		if i, inside := ws.inventory.place[dev]; inside {
+		if i, inside := ws.inventory.place(dev); inside {
 			granted[ws.inventory.units[i].node] = true
 			if !slices.Contains(order, ws.inventory.units[i].class) {
 				order = append(order, ws.inventory.units[i].class)

@@ -35,9 +35,12 @@ type Rule struct {
 	budgets map[workload.SiteName]dailyBudget
 }
 
-// Compose builds the problem under the rule.
-func (r Rule) Compose(v *state.View, now, wall workload.Instant) *Board {
-	return compose(v, v.Policy, now, wall, terms{rule: r})
+// Compose builds the problem under the rule. An earlier round, which may be nil, saves time and changes no result.
+func (r Rule) Compose(last *Round, v *state.View, now, wall workload.Instant) *Board {
+	if last == nil {
+		return compose(v, v.Policy, now, wall, terms{rule: r})
+	}
+	return composeAfter(last.Board, v, v.Policy, now, wall, terms{rule: r})
 }
 
 // Quota returns the quota period of a site that contains an instant, and its watt-hours.

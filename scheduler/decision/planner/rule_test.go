@@ -30,7 +30,7 @@ func TestEachSimplerRuleIgnoresWhatItNames(t *testing.T) {
 		w := newWorld(t, c.policy)
 		w.node("n1", "north", "g1", 8)
 		w.submit("job", 1, "0.001")
-		round, _ := c.rule.WithBudgets(w.s.View(), w.at).Compose(w.s.View(), w.at, w.at).Decide(nil, decide.Budget{})
+		round, _ := c.rule.WithBudgets(w.s.View(), w.at).Compose(nil, w.s.View(), w.at, w.at).Decide(nil, decide.Budget{})
 		got := map[string]int{}
 		for _, id := range w.s.DeviceIDs() {
 			got[nameUse(round.PlannedUse(id))]++
@@ -73,7 +73,7 @@ func TestTheSimplestRulesPayTheirOwnPeaks(t *testing.T) {
 	w.set(curtail("3100W"))
 	w.node("a1", "north", "a1", 1)
 	w.node("n1", "north", "g1", 2)
-	mining, parked := Rule{IgnoresPeaks: true}.Compose(w.s.View(), w.at, w.at).Counterfactuals()
+	mining, parked := Rule{IgnoresPeaks: true}.Compose(nil, w.s.View(), w.at, w.at).Counterfactuals()
 	expect.Equal(t, "all mining", mining, market.PerHour{Gross: 50_000, Energy: 21_000, Peaks: 420_000})
 	expect.Equal(t, "all parked", parked, market.PerHour{Energy: 3_000, Peaks: 60_000})
 	expect.Equal(t, "the charge for 2 kW", SiteMoney(w.s.View(), "north", w.at, 2000).Peaks, 2e6)

@@ -41,7 +41,7 @@ func (s Submission) Settle() Outcome {
 		if round == maxFollowUps {
 			break
 		}
-		out.Round, warm = Compose(v, v.Policy, b.Now, b.Wall).Decide(warm, decide.Budget{})
+		out.Round, warm = Rule{}.Compose(out.Round, v, b.Now, b.Wall).Decide(warm, decide.Budget{})
 		plan, _ = out.Round.Plan()
 	}
 	slices.Sort(out.Stops)

@@ -18,6 +18,13 @@ type siteForecast struct {
 	quota, peak lookahead.Outcomes // Each reaches to the end of its period.
 	// periods serves the targets that bound a mean. The key is the end of a period.
 	periods map[workload.Instant]lookahead.Outcomes
+	feeds   map[string]feedForecast
+}
+
+// feedForecast is a forecast with the prices that it has learnt from. Rounds share it until those change.
+type feedForecast struct {
+	prices   market.Curve
+	forecast *lookahead.Forecast
 }
 
 const (
@@ -29,7 +36,7 @@ const (
 )
 
 // forecastSites builds a forecast for every site whose energy has a price now.
-func (b *base) forecastSites() map[workload.SiteName]siteForecast {
+func (b *base) forecastSites(last *base) map[workload.SiteName]siteForecast {
 	out := map[workload.SiteName]siteForecast{}
 	for d := range b.Policy.OfKind(config.KindSite) {
 		name := workload.SiteName(d.Name)
@@ -37,7 +44,10 @@ func (b *base) forecastSites() map[workload.SiteName]siteForecast {
 			continue
 		}
 		l := b.newForecaster(name)
-		s := siteForecast{future: l.futureUntil(b.Now+nearHorizon, false), periods: l.targetPeriods()}
+		if last != nil {
+			l.earlier = last.terms.forecasts[name].feeds
+		}
+		s := siteForecast{feeds: l.forecasts, future: l.futureUntil(b.Now+nearHorizon, false), periods: l.targetPeriods()}
 		var end workload.Instant
 		if d.Site.EnergyQuota != nil {
 			_, end, _ = b.terms.rule.Quota(d.Site, b.Now)
@@ -66,11 +76,13 @@ type forecaster struct {
 	expire    bool // expire says that a demand meters no span after its period.
 	calendars []*config.Calendar
 	timed     bool // timed says that calendars or overrides may change the cap.
-	forecasts map[string]*lookahead.Forecast
+	forecasts map[string]feedForecast
+	earlier   map[string]feedForecast
 }
 
 func (b *base) newForecaster(name workload.SiteName) *forecaster {
-	l := &forecaster{base: b, name: name, site: b.Policy.Site(name), now: b.siteNow(name), forecasts: map[string]*lookahead.Forecast{}}
+	l := &forecaster{base: b, name: name, site: b.Policy.Site(name), now: b.siteNow(name), forecasts: map[string]feedForecast{}}
+	l.earlier = b.terms.forecasts[name].feeds
 	l.contracts = b.Policy.Contracts(l.site)
 	l.demands = b.terms.contracts[name].weighed()
 	l.rates = map[*config.Tariff]tariff.Rates{}
@@ -187,16 +199,21 @@ func (l *forecaster) price(at workload.Instant) (step Step, unpublished string) 
 
 // forecast learns from the latest weeks of a feed. It returns nil if the feed has less than a day of prices.
 func (l *forecaster) forecast(feed string) *lookahead.Forecast {
-	f, made := l.forecasts[feed]
-	if !made {
-		c := l.View.Curves[feed]
-		end := min(c.Until(), market.HourOf(l.Now)+market.CurveAhead)
-		if c = c.Between(max(end, market.HourOf(l.Now))-market.CurvePast, end); len(c.Micro) >= 24 {
-			f = lookahead.NewForecast(hourOfDay(c.From), c.Micro, market.NoPrice)
-		}
-		l.forecasts[feed] = f
+	if f, made := l.forecasts[feed]; made {
+		return f.forecast
 	}
-	return f
+	c := l.View.Curves[feed]
+	end := min(c.Until(), market.HourOf(l.Now)+market.CurveAhead)
+	c = c.Between(max(end, market.HourOf(l.Now))-market.CurvePast, end)
+	f := feedForecast{prices: c}
+	switch old := l.earlier[feed]; {
+	case old.prices.From == c.From && slices.Equal(old.prices.Micro, c.Micro):
+		f.forecast = old.forecast
+	case len(c.Micro) >= 24:
+		f.forecast = lookahead.NewForecast(hourOfDay(c.From), c.Micro, market.NoPrice)
+	}
+	l.forecasts[feed] = f
+	return f.forecast
 }
 
 // minesSolo reports whether some coin can still be mined under a ban on pools.

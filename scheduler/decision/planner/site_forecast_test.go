@@ -96,7 +96,7 @@ func TestWithoutAFutureThePlanIsTodays(t *testing.T) {
 	w.node("n1", "north", "g1", 4)
 	w.submit("job", 1, "0.5", func(s *workload.Spec) { s.Limits.Time, s.Value.Deadline = time.Hour, start.Add(20*time.Hour) })
 	w.decide()
-	blind, _ := Rule{Myopic: true}.Compose(w.s.View(), w.at, w.at).Decide(nil, decide.Budget{})
+	blind, _ := Rule{Myopic: true}.Compose(nil, w.s.View(), w.at, w.at).Decide(nil, decide.Budget{})
 	if got, want := w.round.Result.ObjectiveMicroPerHour, blind.Result.ObjectiveMicroPerHour; got != want || len(w.round.Jobs[0]) != 1 {
 		t.Errorf("the objective is %d, and %d without looking", got, want)
 	}

@@ -18,6 +18,7 @@ type sites struct {
 	*base
 
 	byName    map[workload.SiteName]siteNow
+	anyLost   bool              // Some site has just lost its price.
 	overrides []config.Document // These are in force, or set a cap that begins by capsUntil.
 }
 
@@ -61,11 +62,10 @@ func newSites(in *base) *sites {
 	for d := range in.Policy.OfKind(config.KindSite) {
 		names[workload.SiteName(d.Name)] = true
 	}
-	for _, n := range in.View.Nodes.Refs() {
-		names[n.Site] = true
-	}
+	maps.Copy(names, in.siteNames)
 	for name := range names { // Each site is independent, so order does not matter.
 		s.byName[name] = in.siteNow(name)
+		s.anyLost = s.anyLost || s.byName[name].lost
 	}
 	return s
 }
@@ -127,7 +127,7 @@ func (s *sites) banOn(site workload.SiteName, coin workload.CoinName) string {
 
 // ConditionsKey encodes the inputs of a decision that change with time.
 func ConditionsKey(v *state.View, policy *config.Set, at workload.Instant) string {
-	s := newSites(&base{View: v, Policy: v.EffectiveOf(policy), Now: at})
+	s := newSites(&base{View: v, Policy: v.EffectiveOf(policy), Now: at, topology: &topology{siteNames: siteNamesOf(v)}})
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(s.byName)) {
 		fmt.Fprintf(&text, "%s %+v\n", name, s.byName[name])

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
-	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -20,16 +19,17 @@ const (
 	spareDwell = workload.HourMillis / 60
 )
 
-// controlsItself reports whether a device decides by itself whether it stops. On a node's own processors and GPUs,
-// the node simply ends the process.
-func controlsItself(d workload.Device) bool { return !d.Sim && market.DeviceClassOf(d) == "netminer" }
+// controlsItself reports whether a class's devices decide by themselves whether they stop. On a node's own
+// processors and GPUs, the node simply ends the process.
+func (c class) controlsItself() bool { return c.key.devices == "netminer" }
 
 // keepSpare lowers each cap that is below the present orders by a margin for miners that may disobey. Only miners
 // make that room, never jobs.
 func (h *headroom) keepSpare() {
 	in := h.inventory.base
 	capped := slices.ContainsFunc(h.capW, func(w int64) bool { return w >= 0 })
-	if !capped || in.terms.later || in.Cluster.MinDwell.Milliseconds() < spareDwell {
+	standalone := slices.ContainsFunc(h.inventory.classes, class.controlsItself)
+	if !capped || !standalone || in.terms.later || in.Cluster.MinDwell.Milliseconds() < spareDwell {
 		return
 	}
 	type sum struct{ drawn, gives, miners int64 }
@@ -40,7 +40,7 @@ func (h *headroom) keepSpare() {
 		if d.Assigned.Kind == workload.Mining || d.Assigned.Kind == workload.Training {
 			s.drawn = d.Work.Watts + c.nodeRise
 		}
-		if gives := s.drawn - c.idle.Watts; gives > 0 && d.Assigned.Kind == workload.Mining && controlsItself(d.Device) {
+		if gives := s.drawn - c.idle.Watts; gives > 0 && d.Assigned.Kind == workload.Mining && c.controlsItself() {
 			s.gives, s.miners = gives, 1
 		}
 		for z := c.key.zone; z != decide.None; z = h.zones.parent[z] {

@@ -71,7 +71,7 @@ func (ob *offerBuilder) siblingsOf(svc state.Service) map[int]int {
 		if !runs || j.Spec.Replica.Revision < svc.Serving().Number { // An outdated replica is about to leave.
 			continue
 		}
-		if i, inside := ob.inventory.place[a.Devices[0]]; inside {
+		if i, inside := ob.inventory.place(a.Devices[0]); inside {
 			byNode[ob.inventory.units[i].node]++
 		}
 	}

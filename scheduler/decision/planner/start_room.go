@@ -91,7 +91,7 @@ func (s *inventory) whyLocal(j state.Job) workload.Reason {
 			faulty = append(faulty, n)
 		}
 		for _, id := range s.View.Nodes.At(n).Devices {
-			i, inside := s.place[id]
+			i, inside := s.place(id)
 			if inside && s.states[i].Assigned.Kind != workload.Training && s.trains(j.Spec, s.classes[s.units[i].class]) {
 				free++
 			}

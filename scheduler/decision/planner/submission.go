@@ -38,12 +38,17 @@ func (r *Round) decideWith(v *state.View, job state.Job, now, wall workload.Inst
 	with := *v
 	with.Jobs, with.NextJob = v.Jobs.Clone(), max(v.NextJob, job.ID+1)
 	with.Jobs.Put(job.ID, job)
-	next, _ := compose(&with, v.Policy, now, wall, terms{quoted: &job.Spec}).Decide(r.warm, decide.Budget{})
+	next, _ := composeAfter(r.Board, &with, v.Policy, now, wall, terms{quoted: &job.Spec}).Decide(r.warm, decide.Budget{})
 	return Submission{Job: job, Round: next, last: r}
 }
 
-// Warm returns what the next round begins from.
-func (r *Round) Warm() *solve.Warm { return r.warm }
+// Warm returns what the next round's solver begins from. A nil round has nothing.
+func (r *Round) Warm() *solve.Warm {
+	if r == nil {
+		return nil
+	}
+	return r.warm
+}
 
 // placed returns the positions of the devices that the round gives the job.
 func (s Submission) placed() []int {

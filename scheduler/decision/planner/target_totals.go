@@ -88,7 +88,7 @@ func (rb *rowBuilder) workAside(g *goal) (part, all int64) {
 	}
 	for id := range rb.excluded.fixed { // The order does not matter for sums.
 		d := rb.View.Devices.Ref(id)
-		_, inside := rb.inventory.place[id]
+		_, inside := rb.inventory.place(id)
 		works := d.Use.Kind == workload.Mining || d.Use.Kind == workload.Training
 		if inside || !works || !d.In(g.Scope) || g.Measure == config.MeasureDevices && !kinds[d.Kind] {
 			continue

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -63,7 +65,17 @@ func inScope(s *config.Scope, d state.Device) bool {
 	return d.In(s)
 }
 
-func newZones(in *base, s *sites) *zones {
+// newZones builds the tree. An earlier tree under the same rules differs only in the caps of the sites.
+func newZones(in *base, s *sites, earlier *zones) *zones {
+	if earlier != nil {
+		zs := &zones{base: in, sites: s, list: slices.Clone(earlier.list), parent: earlier.parent, at: earlier.at}
+		for z, parent := range zs.parent {
+			if parent == decide.None {
+				zs.list[z].capW = s.byName[zs.list[z].key.site].cap
+			}
+		}
+		return zs
+	}
 	zs := &zones{base: in, sites: s, at: map[zoneKey]int{}}
 	var last zoneKey
 	for i, d := range in.refs { // also of those that will stand aside: they draw power

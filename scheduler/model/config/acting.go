@@ -22,7 +22,7 @@ func (s *Set) ForVersion4() *Set {
 	if out == nil {
 		return s
 	}
-	return &Set{docs: out}
+	return indexed(out)
 }
 
 func (s *Set) documents() []Document {

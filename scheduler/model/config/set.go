@@ -14,7 +14,28 @@ import (
 // makes another. It also holds the documents that Prices imply: Lookup, OfKind and
 // the lookups of bodies see them, while Get, All and Len see only what was written.
 type Set struct {
-	docs []Document // sorted by Key, keys unique
+	docs   []Document          // sorted by Key, keys unique
+	byKind map[Kind][]Document // byKind holds slices of docs.
+}
+
+// indexed makes a policy of documents that are sorted and unique.
+func indexed(docs []Document) *Set {
+	s := &Set{docs: docs}
+	for i := range docs {
+		if s.byKind == nil {
+			s.byKind = map[Kind][]Document{}
+		}
+		kind := docs[i].Kind
+		s.byKind[kind] = docs[i-len(s.byKind[kind]) : i+1]
+	}
+	return s
+}
+
+func (s *Set) ofKind(kind Kind) []Document {
+	if s == nil {
+		return nil
+	}
+	return s.byKind[kind]
 }
 
 // NewSet builds a policy. Of documents with one key the last counts.
@@ -40,7 +61,7 @@ func sortedSet(sorted []Document) *Set {
 		}
 		out = append(out, d)
 	}
-	return &Set{docs: slices.Clip(out)}
+	return indexed(slices.Clip(out))
 }
 
 // Len returns the number of written documents.
@@ -64,14 +85,12 @@ func (s *Set) Get(k Key) (Document, bool) {
 
 // Lookup looks a written or implied document up.
 func (s *Set) Lookup(k Key) (Document, bool) {
-	if s == nil {
+	docs := s.ofKind(k.Kind)
+	i := sort.Search(len(docs), func(i int) bool { return docs[i].Name >= k.Name })
+	if i == len(docs) || docs[i].Name != k.Name {
 		return Document{}, false
 	}
-	i, ok := sort.Find(len(s.docs), func(i int) int { return k.Compare(Key{s.docs[i].Kind, s.docs[i].Name}) })
-	if !ok {
-		return Document{}, false
-	}
-	return s.docs[i], true
+	return docs[i], true
 }
 
 // All yields every written document in order of Key.
@@ -90,13 +109,7 @@ func (s *Set) All() iter.Seq[Document] {
 
 // OfKind yields the documents of a kind in order of name.
 func (s *Set) OfKind(kind Kind) iter.Seq[Document] {
-	return func(yield func(Document) bool) {
-		docs := s.documents()
-		i := sort.Search(len(docs), func(i int) bool { return Key{Kind: kind}.Compare(Key{docs[i].Kind, docs[i].Name}) <= 0 })
-		for i < len(docs) && docs[i].Kind == kind && yield(docs[i]) {
-			i++
-		}
-	}
+	return slices.Values(s.ofKind(kind))
 }
 
 // With returns the policy after the edits, in their order.
@@ -128,7 +141,7 @@ func (s *Set) With(edits ...Edit) *Set {
 
 // Without returns the policy without the documents of a kind.
 func (s *Set) Without(kind Kind) *Set {
-	return &Set{docs: slices.DeleteFunc(slices.Clone(s.documents()), func(d Document) bool { return d.Kind == kind })}
+	return indexed(slices.DeleteFunc(slices.Clone(s.documents()), func(d Document) bool { return d.Kind == kind }))
 }
 
 // MarshalJSON writes the documents in order of Key.

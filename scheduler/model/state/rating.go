@@ -44,9 +44,11 @@ func ratingOf(d *Device, model market.Rating) Rating {
 // A Rater rates a whole fleet, and searches the policy only once for all like devices. It serves
 // one goroutine.
 type Rater struct {
-	view   *View
-	policy *config.Set
-	known  map[raterKey]market.Rating
+	view    *View
+	policy  *config.Set
+	known   map[raterKey]*market.Rating
+	lastKey raterKey // Neighbours are mostly alike.
+	last    *market.Rating
 }
 
 type raterKey struct {
@@ -57,18 +59,19 @@ type raterKey struct {
 
 // Rater returns a rater for a view.
 func (s *State) Rater(policy *config.Set) *Rater {
-	return &Rater{view: s, policy: policy, known: map[raterKey]market.Rating{}}
+	return &Rater{view: s, policy: policy, known: map[raterKey]*market.Rating{}}
 }
 
 // Rate rates a device.
 func (r *Rater) Rate(d *Device) Rating {
 	key := raterKey{d.Site, d.Hall, d.Model}
-	model, ok := r.known[key]
-	if !ok {
-		model = r.view.rateModel(r.policy, d)
-		r.known[key] = model
+	if r.last == nil || key != r.lastKey {
+		if r.known[key] == nil {
+			r.known[key] = new(r.view.rateModel(r.policy, d))
+		}
+		r.lastKey, r.last = key, r.known[key]
 	}
-	return ratingOf(d, model)
+	return ratingOf(d, *r.last)
 }
 
 // AllChoices lists the ways in which the device can mine, with those that fail on it for now.

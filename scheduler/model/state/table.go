@@ -123,6 +123,9 @@ func (t *Table[K, V]) Refs() iter.Seq2[K, *V] {
 			return
 		}
 		for i := range t.shards {
+			if len(t.shards[i]) == 0 { // Most are empty in a small table, and even an empty loop has a price.
+				continue
+			}
 			for k, v := range t.shards[i] {
 				if !yield(k, v) {
 					return

@@ -87,5 +87,14 @@ func (s *Service) AddStatus(_ context.Context, _ *sluicev1.DescribeRequest, d *s
 // prices in force value what has run since.
 func (s *Service) Book(f func(*ledger.Book)) { f(s.machine.bookAt(s.Clock.At(s.group.View()))) }
 
+// LoggedBook shows the accounts as of the log's last entry, without a copy. The log waits for f.
+func (s *Service) LoggedBook(f func(*ledger.Book)) {
+	s.machine.mu.Lock()
+	defer s.machine.mu.Unlock()
+	if book := s.machine.state.Book; book != nil {
+		f(book)
+	}
+}
+
 // Books returns the accounts of past hours.
 func (s *Service) Books() *books.Books { return s.machine.books }

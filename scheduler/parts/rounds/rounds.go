@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/decision/decide/solve"
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -79,14 +78,14 @@ func (s *Service) decide(ctx context.Context) error {
 		return ctx.Err()
 	case <-s.begun:
 	}
-	var warm *solve.Warm
+	var previous *planner.Round
 	for {
 		s.startArrivals(ctx) // what fits need not be decided
 		changed := s.group.Changed()
 		begun := time.Now()
-		var r Info
 		within, span := s.Traces.Start(ctx, "decide")
-		r, warm = s.round(s.group.View(), warm)
+		r := s.round(s.group.View(), previous)
+		previous = r.Round // After a failure or a freeze, the next round begins from nothing.
 		err := s.enact(within, r)
 		span.End(err)
 		if err != nil {
@@ -104,19 +103,19 @@ func (s *Service) decide(ctx context.Context) error {
 
 // round is one decision. Its Round is nil where nothing may be decided, or nothing
 // could.
-func (s *Service) round(v *state.View, warm *solve.Warm) (Info, *solve.Warm) {
+func (s *Service) round(v *state.View, previous *planner.Round) Info {
 	start := time.Now()
-	r, next, err := leader.Decide(v, warm, s.Clock.Read(v))
+	r, err := leader.Decide(v, previous, s.Clock.Read(v))
 	if err != nil {
 		s.Logger.Error("nothing was decided", "err", err)
 	}
 	if r == nil {
-		return Info{}, next
+		return Info{}
 	}
 	info := Info{Round: r, Micros: time.Since(start).Microseconds()}
 	s.newest.Store(&info)
 	s.observe(string(r.Result.Stage), time.Duration(info.Micros)*time.Microsecond)
-	return info, next
+	return info
 }
 
 // proposePlan commits what was decided, in several commands where one cannot hold it.

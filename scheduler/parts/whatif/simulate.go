@@ -92,7 +92,7 @@ func (p baseState) newSimulation(from, until workload.Instant, runs int) (*simul
 	})
 	if from >= now {
 		if last := w.source.Round().Round; last != nil {
-			s.scene.Warm = last.Warm()
+			s.scene.Last = last
 		}
 		return s, nil
 	}

@@ -1,0 +1,140 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sluice-project/sluice/scheduler/decision/decide"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// A round examines only the devices that have changed since the last board. Whatever examine or excluded.setAside
+// reads beside the device must therefore appear in sameRules or in isVolatile. The planner's tests and the simulator
+// compare each board with one that is built from nothing.
+
+// survey holds what follows from each device alone. Rounds share it until a finding changes.
+type survey struct {
+	findings []finding // findings is parallel to the roster's devices.
+	volatile []int     // volatile lists positions in the roster, ascending.
+}
+
+type finding struct {
+	key  *classKey // Neighbours that are alike share one key.
+	menu *menu
+	deviceFacts
+}
+
+type deviceFacts struct {
+	undecided  int64 // watts
+	nodeRise   int64 // watts
+	remeasured bool
+	onTrial    bool
+	volatile   bool
+}
+
+func (f finding) equal(other finding) bool {
+	return *f.key == *other.key && f.menu.key == other.menu.key && f.deviceFacts == other.deviceFacts
+}
+
+// sameRules reports whether an unchanged device that is not volatile gets the same finding on both boards.
+func (s *sites) sameRules(last *sites) bool {
+	if last == nil || s.topology != last.topology || s.written != last.written {
+		return false
+	}
+	v, old := s.View, last.View
+	sameName := func(a, b config.Document) bool { return a.Name == b.Name }
+	return v.Policy == old.Policy &&
+		v.Schema == old.Schema && v.Founded == old.Founded && v.Upgrade.From == old.Upgrade.From &&
+		maps.EqualFunc(v.Readings, old.Readings, slices.Equal) &&
+		maps.Equal(v.PowerLimits, old.PowerLimits) &&
+		slices.EqualFunc(s.overrides, last.overrides, sameName) &&
+		maps.Equal(s.forGangs, last.forGangs) &&
+		s.terms.rule.FixedUses == last.terms.rule.FixedUses &&
+		maps.Equal(s.terms.rule.MiningGPUs, last.terms.rule.MiningGPUs)
+}
+
+// isVolatile reports whether the clock, a job, the node or a pass's terms bear on a device's finding.
+func (b *base) isVolatile(d *state.Device) bool {
+	_, closed := b.closed[d.Node]
+	fails := d.Failed != nil || d.NotBefore != 0 || len(d.Avoids) > 0
+	disobeys := d.Defies.Cause != "" || d.Unstopped()
+	return closed || fails || disobeys || d.Foreign != "" || d.Leaving != 0 || b.terms.granted[d.ID]
+}
+
+// staleDevices lists the positions of the devices that a round must examine, ascending.
+func (b *base) staleDevices(last *Board) []int {
+	if last.survey == nil {
+		all := make([]int, len(b.refs))
+		for at := range all {
+			all[at] = at
+		}
+		return all
+	}
+	stale := slices.Concat(last.survey.volatile, last.excluded.positions)
+	for at, d := range b.refs {
+		if d != last.refs[at] {
+			stale = append(stale, at)
+		}
+	}
+	for node := range b.closed { // The list is sorted below.
+		for _, id := range b.View.Nodes.Ref(node).Devices {
+			stale = append(stale, b.position[id])
+		}
+	}
+	for id := range b.terms.granted {
+		stale = append(stale, b.position[id])
+	}
+	slices.Sort(stale)
+	return slices.Compact(stale)
+}
+
+// newSurvey examines the stale devices, and takes the findings of all others from the last survey.
+func newSurvey(zs *zones, stale []int, last *survey) *survey {
+	fresh := examine(zs, stale, last)
+	if last != nil && slices.EqualFunc(stale, fresh, func(at int, f finding) bool { return f.equal(last.findings[at]) }) {
+		return last
+	}
+	s := &survey{findings: fresh}
+	if last != nil {
+		s.findings = slices.Clone(last.findings)
+	}
+	for i, at := range stale {
+		s.findings[at] = fresh[i]
+		if fresh[i].volatile {
+			s.volatile = append(s.volatile, at)
+		}
+	}
+	return s
+}
+
+// partDevices is the minimum number of devices that is worth a processor of its own.
+const partDevices = 10_000
+
+// examine returns the findings of some devices. It uses all processors.
+func examine(zs *zones, positions []int, last *survey) []finding {
+	out := make([]finding, len(positions))
+	decide.InParts(len(out), partDevices, func(from, to int) {
+		var shared *classKey
+		menus := &menus{base: zs.base}
+		for i := from; i < to; i++ {
+			d := zs.refs[positions[i]]
+			if last != nil {
+				menus.last = last.findings[positions[i]].menu
+			}
+			key, menu := zs.sites.classKey(d, zs.of(*d), menus)
+			if shared == nil || key != *shared {
+				shared = new(key)
+			}
+			out[i] = finding{key: shared, menu: menu, deviceFacts: deviceFacts{
+				undecided:  zs.sites.excessWatts(*d) + zs.nodeIdle(d) + menus.unknownRest(d),
+				nodeRise:   zs.nodeRise(d),
+				remeasured: menus.remeasured(d, menu),
+				onTrial:    d.Reason.Code == workload.CodeMeasuring,
+				volatile:   zs.isVolatile(d),
+			}}
+		}
+	})
+	return out
+}
