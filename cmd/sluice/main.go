@@ -24,7 +24,9 @@ func main() {
 	// and a daemon from the beginning: it would keep the memory.
 	if os.Getenv("GOGC") == "" && (len(os.Args) < 2 || !slices.Contains([]string{"server", "agent", "dev"}, os.Args[1])) {
 		usual := debug.SetGCPercent(400)
-		time.AfterFunc(2*time.Second, func() { debug.SetGCPercent(usual) })
+		if len(os.Args) < 2 || os.Args[1] != "sim" { // A replay has a small heap and much garbage.
+			time.AfterFunc(2*time.Second, func() { debug.SetGCPercent(usual) })
+		}
 	}
 	os.Exit(run(os.Args, os.Stdin, cli.Guard(os.Stdout), cli.Guard(os.Stderr)))
 }

@@ -38,7 +38,7 @@ func (s Scene) Steps() []Step {
 		after   Strategy
 		applies bool
 	}{
-		{SourceGPUMining, withGPUMining, len(s.gpusByModel()) > 0},
+		{SourceGPUMining, withGPUMining, s.GPUsMine()},
 		{SourceDearHours, withDearHours, true},
 		{SourceQuota, withQuota, quota},
 		{SourcePeaks, withPeaks, peaks},

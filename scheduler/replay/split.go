@@ -65,6 +65,16 @@ func (s Scene) GPUs() (n int) {
 	return n
 }
 
+// GPUsMine reports whether any GPU of the scene has a way to mine.
+func (s Scene) GPUsMine() bool {
+	for _, d := range s.Start.Devices.Refs() { // Order does not matter for the answer.
+		if d.Kind == workload.GPU && len(s.Start.Rate(s.Policy, d).AllChoices()) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // jobShare is twice the mean demand of the jobs, as a share of the GPUs.
 func (s Scene) jobShare() workload.PPM {
 	var demand int64 // It counts GPU-milliseconds.

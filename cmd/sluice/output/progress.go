@@ -84,6 +84,9 @@ func (g *Progress) Set(done, total int64) {
 // Stop erases the line.
 func (g *Progress) Stop() { g.stop() }
 
+// estimateAfter is how long a task runs before its pace says anything of the time left.
+const estimateAfter = 3 * time.Second
+
 func (g *Progress) line(passed time.Duration, columns int) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -94,6 +97,10 @@ func (g *Progress) line(passed time.Duration, columns int) string {
 	}
 	if passed >= time.Second {
 		text += "  " + workload.SpanInWords(passed)
+	}
+	if passed >= estimateAfter && 0 < g.done && g.done < g.total {
+		left := time.Duration(workload.MulDiv(int64(passed), g.total-g.done, g.done, workload.Up))
+		text += ", about " + workload.SpanInWords(max(left, time.Second)) + " left"
 	}
 	if columns > 1 { // A line that wraps could not be drawn over.
 		text = wrap(text, columns-1)[0]

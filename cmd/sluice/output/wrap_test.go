@@ -135,7 +135,7 @@ func TestProgressDrawsOnATerminalAndErasesItself(t *testing.T) {
 	if !strings.HasSuffix(screen.last, "K") {
 		t.Errorf("got %q at the end, want the line erased", screen.last)
 	}
-	if got, want := progress.line(3*time.Second, 80), "Simulating [######                   ]  25 %  3 s"; got != want {
+	if got, want := progress.line(3*time.Second, 80), "Simulating [######                   ]  25 %  3 s, about 9 s left"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

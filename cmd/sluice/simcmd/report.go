@@ -21,6 +21,7 @@ import (
 type reportFlags struct {
 	plots, split string
 	noBaselines  bool
+	allRules     bool
 	jobShare     workload.PPM // jobShare is the parsed value of --split. validate sets it.
 }
 
@@ -29,6 +30,7 @@ func (r *reportFlags) addFlags(a *command.App, run *cobra.Command) {
 	f.StringVar(&r.plots, "plots", "sim-plots", "`FOLDER` for report.html, hours.csv and the plots; '' writes none")
 	f.StringVar(&r.split, "split", "", "`SHARE` of the GPUs that the fixed split keeps for jobs, such as 60%; default: twice the jobs' mean demand")
 	f.BoolVar(&r.noBaselines, "no-baselines", false, "play Sluice alone, which is quicker and states no gain")
+	f.BoolVar(&r.allRules, "all-rules", false, "also play foresight, greedy, all mining and all AI, as -o json does")
 	a.AddViewFlags(run)
 }
 
@@ -38,6 +40,9 @@ func (r *reportFlags) validate(a *command.App) (err error) {
 	}
 	if f := a.View.Format; f == "csv" || f == "name" {
 		return cli.Usagef("-o %s is for lists", f).Hint("-o json has every figure, and hours.csv in the folder of --plots has every hour")
+	}
+	if r.noBaselines && r.allRules {
+		return cli.Usagef("--all-rules adds baselines, and --no-baselines plays none").Hint("leave one of them out")
 	}
 	if r.split == "" {
 		return nil
@@ -99,10 +104,13 @@ func simulateStrategies(ctx context.Context, a *command.App, s *scenario.Scenari
 		if flags.split != "" {
 			c.split = s.SplitAt(flags.jobShare)
 		}
-		for _, strategy := range replay.Baselines {
-			if strategy != replay.Threshold || !a.HumanReadable() { // The text report omits the threshold strategy.
-				strategies = append(strategies, strategy)
-			}
+		switch {
+		case !a.HumanReadable() || flags.allRules:
+			strategies = append(strategies, replay.Baselines...)
+		case flags.split != "" || s.GPUsMine():
+			strategies = append(strategies, replay.WithoutSluice, replay.FixedSplit)
+		default:
+			strategies = append(strategies, replay.WithoutSluice)
 		}
 	}
 	for _, step := range c.steps {
@@ -224,7 +232,7 @@ func (c *comparison) buildReport() simReport {
 		for _, step := range c.steps {
 			r.Gain.Sources = append(r.Gain.Sources, gainBySource{step.Source, c.gainBetween(step.Before, step.After)})
 		}
-		if gpus := c.GPUs(); gpus > 0 {
+		if gpus := c.GPUs(); gpus > 0 && c.outcomes[replay.FixedSplit] != nil {
 			r.Split = &simSplit{JobGPUs: gpus - len(c.split), MiningGPUs: len(c.split)}
 		}
 	}

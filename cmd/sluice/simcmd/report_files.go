@@ -23,7 +23,7 @@ var pageTemplate string
 type htmlReportData struct {
 	Subject, Claim, Detail, Broken string
 	Service                        string
-	Compared                       bool
+	Compared, AllRules             bool
 	Tables                         []table
 	Plots                          []template.HTML
 	Notes, Assumptions             []string
@@ -50,6 +50,7 @@ func writeReportFiles(a *command.App, dir string, c *comparison, r *simReport) e
 	p := htmlReportData{Subject: r.describeScenario(), Broken: r.describeViolations(), Compared: r.Gain != nil, Tables: r.tables(), Notes: r.Notes, Assumptions: r.Assumptions,
 		Currency: strings.ToLower(r.Currency), Hours: r.Hours, LastRow: r.Hours + 1, HoursAYear: replay.HoursAYear}
 	p.Claim, p.Detail = r.headline()
+	_, p.AllRules = r.Baselines[replay.Foresight]
 	p.Service = r.describeServiceGain()
 	for _, chart := range c.charts() {
 		svgPath, pngPath := filepath.Join(dir, chart.name+".svg"), filepath.Join(dir, chart.name+".png")
