@@ -79,6 +79,8 @@ type DeviceProfile struct {
 	Parts   bool    `json:"parts,omitempty" since:"11" doc:"parts,bool,=false,the MIG instances and shares of this GPU take jobs, each with its fraction of this profile's speed and power"`
 
 	Tuning []Tuning `json:"tuning,omitempty" since:"13" doc:"tuning,,none,the power limits and clocks under which the devices measure and mine the algorithms without a mode; it needs measure"`
+
+	Hardware *Hardware `json:"hardware,omitempty" since:"13" doc:"hardware,,none,its price and life, for the depreciation in reports; no decision reads them"`
 }
 
 // Mode is one way to mine: hashrate in milli-hashes/s, watts at the board.

@@ -51,6 +51,10 @@ func readScalar(unit string, v reflect.Value, text string) error {
 		n, err = notNegative(text)(workload.ParseMicro(text))
 	case "span":
 		n, err = parseSpan(text)
+	case "life":
+		var life Life
+		life, err = ParseLife(text)
+		n = int64(life)
 	case "instant":
 		n, err = parseInstant(text)
 	case "int":
