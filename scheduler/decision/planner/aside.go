@@ -260,17 +260,17 @@ func (as *excluded) draw(id workload.DeviceID) int64 {
 
 // deviceDraw is draw without the share of the node's own draw.
 func (as *excluded) deviceDraw(id workload.DeviceID) int64 {
-	d := as.View.Devices.At(id)
-	rating := as.View.Rate(as.Policy.Set, &d)
+	d := as.View.Devices.Ref(id)
+	rating := as.View.Rate(as.Policy.Set, d)
 	watts := rating.Ordered()
-	if as.View.UsedByGuest(&d) {
+	if as.View.UsedByGuest(d) {
 		watts = rating.Working()
 	} else if _, forced := as.forced[id]; forced {
 		watts = rating.Rest()
 	} else if as.asFound[id] {
 		watts = rating.Working()
 	}
-	return max(watts, as.disobedientWatts(d))
+	return max(watts, as.disobedientWatts(*d))
 }
 
 func (as *excluded) has(id workload.DeviceID) bool {

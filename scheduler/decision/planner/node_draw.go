@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/model/market"
 	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/workload"
@@ -38,6 +40,9 @@ func (as *excluded) nodeDraw(d *state.Device) int64 {
 
 // nodeIdleCost returns what the idle draw of their nodes costs for the devices that are decided on.
 func (b *Board) nodeIdleCost() (cost workload.Rate) {
+	if !slices.ContainsFunc(b.inventory.cohorts, func(c cohort) bool { return c.undecided > 0 }) {
+		return 0
+	}
 	for _, d := range b.inventory.states {
 		if watts := b.nodeIdle(d); watts > 0 {
 			cost += market.EnergyRate(watts, b.sites.byName[d.Site].micro)

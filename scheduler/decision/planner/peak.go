@@ -192,9 +192,14 @@ func (b *Board) greatestStep(site workload.SiteName) int64 {
 // standingWatts is what a site's devices are ordered to draw now.
 func (as *excluded) standingWatts(site workload.SiteName) int64 {
 	sum := int64(0)
-	for _, d := range as.refs {
-		if d.Site == site {
+	rater := as.View.Rater(as.Policy.Set)
+	for at, d := range as.refs {
+		switch {
+		case d.Site != site:
+		case as.survey.findings[at].volatile || as.has(d.ID):
 			sum += as.draw(d.ID)
+		default: // Such a device obeys its order.
+			sum += rater.Rate(d).Ordered() + as.nodeDraw(d)
 		}
 	}
 	return sum

@@ -83,6 +83,11 @@ func (b *Book) Recover(id workload.DeviceID, from, to workload.Instant, do Doing
 }
 
 func (b *Book) hourIndex(hour workload.Instant) (int, bool) {
+	for i := max(len(b.Hours)-2, 0); i < len(b.Hours); i++ { // Each device asks for one of these when an hour ends.
+		if b.Hours[i].At == hour {
+			return i, true
+		}
+	}
 	return slices.BinarySearchFunc(b.Hours, hour, func(h Hour, at workload.Instant) int { return cmp.Compare(h.At, at) })
 }
 

@@ -35,6 +35,9 @@ func swing(old Quote, o Observation) int64 {
 // change is the relative move from a to b in ppm, at most one million; from
 // zero every move is that.
 func change(a, b Observation) int64 {
+	if a.Value == b.Value && a.Scale == b.Scale && a.Exact == b.Exact && a.Unit == b.Unit {
+		return 0
+	}
 	x, y := amount(a), amount(b)
 	diff := y.Sub(y, x)
 	if diff.Sign() == 0 {
