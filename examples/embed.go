@@ -7,5 +7,5 @@ import "embed"
 
 // Files are the examples by path, such as "jobs/train.yaml".
 //
-//go:embed checkpoint client demo jobs miners policy prices services targets
+//go:embed checkpoint client demo halls jobs miners policy prices services targets
 var Files embed.FS

@@ -167,20 +167,22 @@ func (p *play) runs(id workload.JobID) {
 		p.expect(event{at: p.now + lasts, job: id, attempt: a.Number})
 	}
 	p.markReady(j, a)
+	p.beginLoading(j)
 }
 
 func (p *play) speed(a state.Attempt) workload.PPM {
 	return speedOf(p.s, p.s.Devices.Ref(a.Devices[0]).Model)
 }
 
-// carryOut is the nodes' part of a plan that was decided on a view. A job that is stopped
-// keeps all its work.
+// carryOut is the nodes' part of a plan that was decided on a view.
 func (p *play) carryOut(v *state.View, plan *state.Plan) {
 	ids := make([]workload.DeviceID, 0, len(plan.Moves))
 	for _, st := range plan.Stops {
 		a, _ := v.Jobs.Ref(st.Job).Current()
 		if work, known := p.work[st.Job]; known && a.Started != 0 {
-			p.work[st.Job] = max(work-p.speed(a).Of(int64(p.now-max(a.Started, p.From)), workload.Down), 1)
+			ran := int64(p.now - max(a.Started, p.From))
+			saved := ran - p.loseWork(v, st.Job, ran)
+			p.work[st.Job] = max(work-p.speed(a).Of(saved, workload.Down), 1)
 		}
 		ids = append(ids, a.Devices...)
 	}

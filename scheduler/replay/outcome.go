@@ -18,6 +18,7 @@ import (
 type Outcome struct {
 	Hours              []Hour
 	Moves, Preemptions int64 // devices that took up another use; running jobs that were stopped
+	LostMillis         int64 // Stopped jobs repeat so many GPU-milliseconds.
 	Jobs               JobCounts
 	Waits              Waits
 	Broken             Broken
@@ -203,7 +204,8 @@ func (p *play) tally() {
 		h.WattMillis, h.WattHours = drawn, drawn/workload.HourMillis
 		total := ledger.Total(booked)
 		h.Add(total.Totals)
-		h.FromMining, h.FromJobs, h.FromGrid = total.Mining, total.Training, total.Grid
+		h.FromMining, h.FromGrid = total.Mining, total.Grid
+		h.FromJobs += total.Training // The refunds are there already.
 		unbooked := slices.DeleteFunc(h.Prices, func(first ledger.Mean) bool {
 			return slices.ContainsFunc(booked.Means, func(m ledger.Mean) bool { return m.Coin == first.Coin })
 		})

@@ -32,9 +32,11 @@ type Scene struct {
 	// Step is how soon a round follows a job's arrival or end. It divides an hour.
 	Step time.Duration
 	// Alone says that nothing comes before From or after Until: quotas and charges shrink to the scene.
-	Alone  bool
-	Turns  bool // keep the turns
-	Traced bool // The outcome gets a Trace.
+	Alone bool
+	Turns bool // keep the turns
+	// StopsLoseWork makes a stopped job repeat, without pay, what it did since checkpoint.every was last due.
+	StopsLoseWork bool
+	Traced        bool // The outcome gets a Trace.
 
 	service *Service // PlayService sets it.
 
@@ -79,6 +81,20 @@ func (p Prices) at(policy *config.Set, now workload.Instant) []market.Observatio
 		}
 	}
 	return out
+}
+
+// FirstGross returns what a device's best coin brings at the scene's first prices.
+func (s Scene) FirstGross(d *state.Device) (best workload.Rate) {
+	quotes := market.Quotes{}
+	for _, o := range s.Prices.at(s.Policy, s.From) {
+		quotes[o.Feed] = market.Quote{Observation: o}
+	}
+	for _, o := range s.Start.Rate(s.Policy, d).AllChoices() {
+		if price, _, ok := market.Yield(s.Policy, o.Coin, quotes, s.From); ok {
+			best = max(best, price.Gross(o.Hash))
+		}
+	}
+	return best
 }
 
 // Job is a job that comes at an instant. Work is its run time on the reference GPU; 0: it

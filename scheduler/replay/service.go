@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"slices"
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/decision/leader"
@@ -13,6 +14,8 @@ import (
 type Service struct {
 	Spec   workload.ServiceSpec
 	Demand []Demand // It ascends by time. There is no load before the first.
+	// Loading is the time from a replica's start until it serves. The first replicas have loaded before the play.
+	Loading time.Duration
 }
 
 // Demand is the load from an instant on: running and waiting requests, or a guest's GPUs.
@@ -23,8 +26,8 @@ type Demand struct {
 
 // ServiceOutcome is what a service came to.
 type ServiceOutcome struct {
-	Pay          workload.Money
-	ReadyMillis  int64 // It counts the milliseconds of ready replicas.
+	Pay          workload.Money // It is the bid for the GPU-hours that the served load needed.
+	ReadyMillis  int64          // It counts the milliseconds of ready replicas.
 	MostReady    int
 	Changes      int             // The wanted number of replicas changed so often after the start.
 	LoadSeconds  int64           // It is the demand over time.
@@ -46,24 +49,55 @@ func PlayService(scene Scene, service Service, each func() error) (*Outcome, err
 	return Play(scene, Sluice, each)
 }
 
+// PlayPeakSplit plays the hall without Sluice, whose operator keeps the replicas for the highest load at all times.
+func PlayPeakSplit(scene Scene, service Service, each func() error) (*Outcome, error) {
+	service.Spec = service.Spec.Default()
+	replicas := &service.Spec.Replicas
+	for i, d := range service.Demand {
+		over := i+1 < len(service.Demand) && service.Demand[i+1].At <= scene.From
+		if replicas.Each > 0 && !over {
+			needed := workload.MulDiv(d.Load, 1, replicas.Each, workload.Up)
+			replicas.Min = max(replicas.Min, int(min(needed, int64(replicas.Max))))
+		}
+	}
+	replicas.Max = max(replicas.Min, 1)
+	service.Spec.Job.Limits.Protected = scene.Until.Sub(scene.From)
+	scene.service = &service
+	scene.Jobs = slices.Clone(scene.Jobs)
+	for i := range scene.Jobs { // The replicas have their GPUs first, whatever they bid.
+		scene.Jobs[i].At = max(scene.Jobs[i].At, scene.From+1)
+	}
+	return Play(scene, WithoutSluice, each)
+}
+
 // serving is the service of a play. It stands in for the replicas and the guest towards the leader's rule.
 type serving struct {
 	Service // Demand holds what is still to come.
 	rule    leader.Services
 	load    int64
 	loads   map[workload.JobID]int64
+	readyAt map[workload.JobID]workload.Instant
 
 	// The rule acts some fixed times after a change. These ascending instants ask it then.
-	bursts, spares, lingers []workload.Instant
+	bursts, spares, lingers, loadings []workload.Instant
 
-	out  ServiceOutcome
-	sums leader.ServiceSums
-	at   workload.Instant // sums and load stand since then, and out counts until then.
+	out     ServiceOutcome
+	sums    leader.ServiceSums
+	running int64            // It counts the replicas that the books charge, ready or not.
+	at      workload.Instant // sums and load stand since then, and out counts until then.
 }
 
-// Replica reports every running replica as ready.
+// Replica reports a running replica as ready once it has loaded.
 func (s *serving) Replica(id workload.AttemptID) (workload.ReplicaStatus, bool) {
-	return workload.ReplicaStatus{Ready: true, Load: s.loads[id.Job]}, true
+	return workload.ReplicaStatus{Ready: s.at >= s.readyAt[id.Job], Load: s.loads[id.Job]}, true
+}
+
+// beginLoading notes when a replica that starts now will be ready.
+func (p *play) beginLoading(j *state.Job) {
+	if s := p.serving; s != nil && j.Spec.Replica != nil && s.Loading > 0 && p.now > p.From.Add(s.Loading) {
+		s.readyAt[j.ID] = p.now.Add(s.Loading)
+		s.loadings = append(s.loadings, s.readyAt[j.ID])
+	}
 }
 
 // GuestDemand returns the present load.
@@ -76,13 +110,14 @@ func (p *play) startService() {
 	if p.service == nil {
 		return
 	}
-	p.serving = &serving{Service: Service{p.service.Spec.Default(), p.service.Demand}, at: p.now}
+	p.serving = &serving{Service: *p.service, at: p.now, readyAt: map[workload.JobID]workload.Instant{}}
+	p.serving.Spec = p.service.Spec.Default()
 	p.do(state.Command{Service: &state.ServiceApplied{Spec: p.serving.Spec}})
 }
 
 // nextLook returns the next instant at which the rule may decide otherwise.
 func (s *serving) nextLook(now, latest workload.Instant) workload.Instant {
-	for _, looks := range []*[]workload.Instant{&s.bursts, &s.spares, &s.lingers} {
+	for _, looks := range []*[]workload.Instant{&s.bursts, &s.spares, &s.lingers, &s.loadings} {
 		for len(*looks) > 0 && (*looks)[0] <= now {
 			*looks = (*looks)[1:]
 		}
@@ -96,14 +131,19 @@ func (s *serving) nextLook(now, latest workload.Instant) workload.Instant {
 	return latest
 }
 
-// count adds the time up to an instant to the outcome.
-func (s *serving) count(until workload.Instant) {
+// countService adds the time up to an instant to the outcome. It refunds the pay for room that no load used.
+func (p *play) countService(until workload.Instant) {
+	s := p.serving
 	seconds, millis := int64(until/1000-s.at/1000), int64(until-s.at)
 	carried := min(s.load, int64(s.sums.Ready)*s.Spec.Replicas.Each)
-	if s.Spec.Replicas.Each == 0 && s.sums.Ready > 0 { // A service of fixed size names no limit.
-		carried = s.load
+	used, room := carried, s.running*s.Spec.Replicas.Each
+	if s.Spec.Replicas.Each == 0 && s.sums.Ready > 0 && s.load > 0 { // A service of fixed size names no limit.
+		carried, used, room = s.load, int64(s.sums.Ready), s.running
 	}
-	s.out.Pay += s.sums.Earns.Over(millis, workload.Down)
+	booked := s.sums.Earns.Over(millis, workload.Down)
+	pay := workload.Money(workload.MulDiv(int64(booked), used, max(room, 1), workload.Down))
+	p.refund(s.at, booked-pay)
+	s.out.Pay += pay
 	s.out.ReadyMillis += int64(s.sums.Ready) * millis
 	s.out.LoadSeconds += s.load * seconds
 	s.out.ShortSeconds += (s.load - carried) * seconds
@@ -134,7 +174,7 @@ func (p *play) scale() {
 	if s == nil || p.err != nil {
 		return
 	}
-	s.count(p.now)
+	p.countService(p.now)
 	before := s.load
 	for ; len(s.Demand) > 0 && s.Demand[0].At <= p.now; s.Demand = s.Demand[1:] {
 		s.load = s.Demand[0].Load
@@ -160,7 +200,11 @@ func (p *play) scale() {
 	svc := v.Services[s.Spec.ID()]
 	s.sums = leader.SumsOf(v, svc)
 	s.out.MostReady = max(s.out.MostReady, s.sums.Ready)
+	s.running = 0
 	for _, j := range v.Replicas(svc) {
+		if j.Runs() {
+			s.running++
+		}
 		if j.Phase == workload.Queued && j.Reason.Code != workload.CodeNew {
 			s.out.Waited = j.Reason
 		}
@@ -184,7 +228,7 @@ func (p *play) scaled(v *state.View, change *state.ServiceScaled) {
 // endService closes the service's outcome.
 func (p *play) endService() {
 	if s := p.serving; s != nil {
-		s.count(p.Until)
+		p.countService(p.Until)
 		out := s.out
 		p.out.Service = &out
 	}

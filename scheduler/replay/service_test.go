@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-project/sluice/test/expect"
 	"github.com/sluice-project/sluice/workload"
 )
 
 func chat(bid workload.Rate, demand ...Demand) Service {
 	job := workload.Spec{Name: "chat", Gang: workload.Gang{GPUs: 1}, Run: workload.Run{Command: []string{"serve"}}, Value: workload.Value{Bid: bid}}
-	return Service{workload.ServiceSpec{Job: job, Replicas: workload.Scaling{Min: 1, Max: 10, Each: 10}, Serve: &workload.Serve{Load: []string{"requests"}}}, demand}
+	return Service{Spec: workload.ServiceSpec{Job: job, Replicas: workload.Scaling{Min: 1, Max: 10, Each: 10}, Serve: &workload.Serve{Load: []string{"requests"}}}, Demand: demand}
 }
 
 func served(t *testing.T, days int, service Service) *Outcome {
@@ -31,7 +32,8 @@ func served(t *testing.T, days int, service Service) *Outcome {
 // One replica runs all day. Three more come a burst after 06:00, and go a linger after 12:00.
 func TestAServiceAddsUpByHand(t *testing.T) {
 	o := served(t, 1, chat(2_000_000, Demand{begin, 5}, Demand{begin + day/4, 35}, Demand{begin + day/2, 5}))
-	const usd = 2 * (24 + 3*(6+(600-5)/3600.0))
+	const usd = 2 * (0.5*18 + 3.5*6 - 2.5*5/3600)
+	expect.Equal(t, "seconds of ready replicas", (o.Service.ReadyMillis+500)/1000, 24*3600+3*(6*3600+600-5))
 	var booked workload.Money
 	for _, h := range o.Hours {
 		booked += h.FromJobs
@@ -44,6 +46,35 @@ func TestAServiceAddsUpByHand(t *testing.T) {
 	if o.Jobs != (JobCounts{}) {
 		t.Errorf("got the jobs %+v, want no replica among them", o.Jobs)
 	}
+}
+
+func TestEmptyReplicasEarnNothing(t *testing.T) {
+	few, many := chat(2_000_000, Demand{begin, 5}), chat(2_000_000, Demand{begin, 5})
+	many.Spec.Replicas.Min = 8
+	lean, wasteful := served(t, 1, few), served(t, 1, many)
+	wantNet(t, "eight replicas for half a load", wasteful.Service.Pay, 24, 0.005)
+	if got, want := wasteful.Net(), lean.Net(); got >= want {
+		t.Errorf("the net with eight replicas: got %d, want less than the %d of one", got, want)
+	}
+}
+
+func TestALoadingReplicaServesNothing(t *testing.T) {
+	service := chat(2_000_000, Demand{begin, 5}, Demand{begin + day/2, 35})
+	service.Loading = 3 * time.Minute
+	o := served(t, 1, service)
+	expect.Equal(t, "unserved request-seconds", o.Service.ShortSeconds, 25*(5+180))
+	wantNet(t, "the service", o.Service.Pay, 2*(0.5*12+3.5*12-2.5*185/3600), 0.005)
+}
+
+// The peak needs four of ten GPUs. A job for eight never fits beside them, although it pays more.
+func TestTheHallWithoutSluiceKeepsThePeaksReplicas(t *testing.T) {
+	s := hall(t, "g1", 1)
+	s.Step, s.Jobs = time.Second, []Job{job(begin, 8, time.Hour, 5_000_000)}
+	o, err := PlayPeakSplit(s, chat(2_000_000, Demand{begin, 5}, Demand{begin + day/2, 35}), func() error { return nil })
+	expect.NoError(t, err)
+	expect.Equal(t, "replica-hours", o.Service.ReadyMillis, 4*day)
+	expect.Equal(t, "jobs", o.Jobs, JobCounts{Submitted: 1, Queued: 1})
+	wantNet(t, "the service", o.Service.Pay, 2*(0.5*12+3.5*12), 0.005)
 }
 
 func TestAServiceThatDoesNotPayGetsNoGPU(t *testing.T) {

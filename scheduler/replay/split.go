@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/sluice-project/sluice/workload"
@@ -56,6 +57,9 @@ func (s Scene) gpusByModel() map[workload.ModelName][]workload.DeviceID {
 	}
 	return out
 }
+
+// GPUModels lists the models of the scene's GPUs, ascending.
+func (s Scene) GPUModels() []workload.ModelName { return slices.Sorted(maps.Keys(s.gpusByModel())) }
 
 // GPUs counts the scene's GPUs.
 func (s Scene) GPUs() (n int) {

@@ -3,11 +3,10 @@ package simcmd
 import (
 	"context"
 	"encoding/json"
-	"runtime"
+	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
@@ -62,8 +61,6 @@ type comparison struct {
 	outcomes map[replay.Strategy]*replay.Outcome
 	steps    []replay.Step // Each step adds one source of gain. There are none with --no-baselines.
 	split    replay.Split
-
-	withService *replay.Outcome // This is the outcome of the extra simulation for --service, or nil.
 }
 
 func (c *comparison) currency() string { return c.Policy.Cluster().Currency }
@@ -118,43 +115,38 @@ func simulateStrategies(ctx context.Context, a *command.App, s *scenario.Scenari
 			strategies = append(strategies, step.After)
 		}
 	}
-	count := int64(len(strategies))
 	if s.Service != nil {
-		count++
+		strategies = append(strategies, withService)
 	}
-	hours := int64(s.Until-s.From) / workload.HourMillis * count
-	progress := a.Progress("Simulating")
-	defer progress.Stop()
+	if s.Service != nil && !flags.noBaselines {
+		strategies = append(strategies, peakSplit)
+	}
+	player := startPlayer(ctx, a, s.Scene, len(strategies))
+	defer player.Stop()
 	outcomes := make([]*replay.Outcome, len(strategies))
-	plays, ctx := errgroup.WithContext(ctx)
-	plays.SetLimit(runtime.GOMAXPROCS(0))
-	eachHour := func() error {
-		progress.Advance(hours)
-		return ctx.Err()
-	}
-	if s.Service != nil {
-		plays.Go(func() (err error) {
-			c.withService, err = replay.PlayService(s.Scene, *s.Service, eachHour)
-			return err
-		})
-	}
-	for i, strategy := range strategies {
-		plays.Go(func() (err error) {
-			if strategy == replay.FixedSplit {
-				outcomes[i], err = replay.PlaySplit(s.Scene, c.split, eachHour)
-			} else {
-				outcomes[i], err = replay.Play(s.Scene, strategy, eachHour)
-			}
-			return err
-		})
-	}
-	if err := plays.Wait(); err != nil {
+	err := player.run(len(strategies), func(i int, eachHour func() error) (err error) {
+		outcomes[i], err = c.play(strategies[i], eachHour)
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	for i, strategy := range strategies {
 		c.outcomes[strategy] = outcomes[i]
 	}
 	return c, nil
+}
+
+func (c *comparison) play(strategy replay.Strategy, eachHour func() error) (*replay.Outcome, error) {
+	switch strategy {
+	case replay.FixedSplit:
+		return replay.PlaySplit(c.Scene, c.split, eachHour)
+	case withService:
+		return replay.PlayService(c.Scene, *c.Service, eachHour)
+	case peakSplit:
+		return replay.PlayPeakSplit(c.Scene, *c.Service, eachHour)
+	}
+	return replay.Play(c.Scene, strategy, eachHour)
 }
 
 // simResult holds the totals of simulating one strategy. Money is in micro-units.
@@ -176,6 +168,12 @@ type simResult struct {
 type simAmount struct {
 	Amount  workload.Money `json:"amount"`
 	PerYear workload.Money `json:"per_year"`
+}
+
+// simHardware is the result after depreciation.
+type simHardware struct {
+	Depreciation simAmount `json:"depreciation"`
+	NetAfter     simAmount `json:"net_after"`
 }
 
 // simGain is how much more net income the fleet earns with Sluice than without it, in total and by source.
@@ -204,6 +202,7 @@ type simReport struct {
 	Baselines   map[replay.Strategy]simResult `json:"baselines"`
 	Split       *simSplit                     `json:"split,omitempty"`
 	Service     *simService                   `json:"service,omitempty"`
+	Hardware    *simHardware                  `json:"hardware,omitempty"`
 	RecordedNet *workload.Money               `json:"recorded_net,omitempty"`
 	Currency    string                        `json:"currency"`
 	FromMs      workload.Instant              `json:"from_ms"`
@@ -236,6 +235,12 @@ func (c *comparison) buildReport() simReport {
 			r.Split = &simSplit{JobGPUs: gpus - len(c.split), MiningGPUs: len(c.split)}
 		}
 	}
+	if d := c.Depreciation; d != nil {
+		r.Hardware = &simHardware{Depreciation: c.amountOf(*d), NetAfter: c.amountOf(r.Net - *d)}
+	}
+	if lost := c.outcomes[replay.Sluice].LostMillis; lost > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("stopped jobs lost %.1f GPU-hours under Sluice", float64(lost)/workload.HourMillis))
+	}
 	if n := r.Jobs.Refused; n > 0 {
 		r.Notes = append(r.Notes, display.Count(n, "job")+" asked for more than the fleet has, and did not run")
 	}
@@ -249,8 +254,11 @@ func (c *comparison) buildReport() simReport {
 }
 
 func (c *comparison) gainBetween(before, after replay.Strategy) simAmount {
-	gain := c.outcomes[after].Net() - c.outcomes[before].Net()
-	return simAmount{Amount: gain, PerYear: replay.PerYear(gain, len(c.hours()))}
+	return c.amountOf(c.outcomes[after].Net() - c.outcomes[before].Net())
+}
+
+func (c *comparison) amountOf(played workload.Money) simAmount {
+	return simAmount{Amount: played, PerYear: replay.PerYear(played, len(c.hours()))}
 }
 
 func summarizeOutcome(o *replay.Outcome) simResult {

@@ -2,7 +2,7 @@ package simcmd
 
 import (
 	"bytes"
-	_ "embed"
+	"embed"
 	"encoding/base64"
 	"html/template"
 	"io"
@@ -16,13 +16,13 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-//go:embed report.html
-var pageTemplate string
+//go:embed *.html
+var pages embed.FS
 
 // htmlReportData is the data for the template report.html. The page embeds its plots and hours.csv, and loads no other file.
 type htmlReportData struct {
 	Subject, Claim, Detail, Broken string
-	Service                        string
+	More                           []string
 	Compared, AllRules             bool
 	Tables                         []table
 	Plots                          []template.HTML
@@ -51,7 +51,7 @@ func writeReportFiles(a *command.App, dir string, c *comparison, r *simReport) e
 		Currency: strings.ToLower(r.Currency), Hours: r.Hours, LastRow: r.Hours + 1, HoursAYear: replay.HoursAYear}
 	p.Claim, p.Detail = r.headline()
 	_, p.AllRules = r.Baselines[replay.Foresight]
-	p.Service = r.describeServiceGain()
+	p.More = r.furtherClaims()
 	for _, chart := range c.charts() {
 		svgPath, pngPath := filepath.Join(dir, chart.name+".svg"), filepath.Join(dir, chart.name+".png")
 		svg, err := writeAndKeep(a, svgPath, chart.SVG)
@@ -69,12 +69,21 @@ func writeReportFiles(a *command.App, dir string, c *comparison, r *simReport) e
 	if err != nil {
 		return err
 	}
-	p.CSV = template.URL("data:text/csv;base64," + base64.StdEncoding.EncodeToString(hours))
-	t, err := template.New("report").Parse(pageTemplate)
+	p.CSV = csvURL(hours)
+	return writePage(a, r.HTML, p)
+}
+
+func csvURL(content []byte) template.URL {
+	return template.URL("data:text/csv;base64," + base64.StdEncoding.EncodeToString(content))
+}
+
+// writePage fills the template that has the file's name.
+func writePage(a *command.App, path string, data any) error {
+	t, err := template.ParseFS(pages, "*.html")
 	if err != nil {
 		return err
 	}
-	return writeFileOrStdout(a, r.HTML, func(w io.Writer) error { return t.Execute(w, p) })
+	return writeFileOrStdout(a, path, func(w io.Writer) error { return t.ExecuteTemplate(w, filepath.Base(path), data) })
 }
 
 // writeAndKeep writes a file, and returns its content.

@@ -20,34 +20,52 @@ type simService struct {
 	MostReady    int            `json:"most_ready"`
 	Changes      int            `json:"changes"`
 	Hall         simResult      `json:"hall"`
+	// PeakSplit is the hall without Sluice, which keeps the replicas for the highest load. Gain is Hall's net less its net.
+	PeakSplit *simResult `json:"peak_split,omitempty"`
+	Gain      *simAmount `json:"gain,omitempty"`
 }
 
 // addServiceToReport adds the service's figures, notes and assumptions to a report.
 func (c *comparison) addServiceToReport(r *simReport) {
-	if c.withService == nil {
+	hall := c.outcomes[withService]
+	if hall == nil {
 		return
 	}
-	o, adds := c.withService.Service, c.withService.Net()-r.Net
-	r.Service = &simService{Name: c.Service.Spec.Job.Name, Adds: simAmount{Amount: adds, PerYear: replay.PerYear(adds, r.Hours)}, Pay: o.Pay,
-		ServedPPM: o.Served(), ReplicaHours: o.ReadyMillis / workload.HourMillis, MostReady: o.MostReady, Changes: o.Changes, Hall: summarizeOutcome(c.withService)}
+	o := hall.Service
+	r.Service = &simService{Name: c.Service.Spec.Job.Name, Adds: c.gainBetween(replay.Sluice, withService), Pay: o.Pay,
+		ServedPPM: o.Served(), ReplicaHours: o.ReadyMillis / workload.HourMillis, MostReady: o.MostReady, Changes: o.Changes, Hall: summarizeOutcome(hall)}
+	if split := c.outcomes[peakSplit]; split != nil {
+		r.Service.PeakSplit, r.Service.Gain = new(summarizeOutcome(split)), new(c.gainBetween(peakSplit, withService))
+		r.Assumptions = append(r.Assumptions, fmt.Sprintf("sized for its peak, the service keeps %s at all times", display.Count(split.Service.MostReady, "replica")))
+	}
 	if o.Waited.Code != "" {
 		r.Notes = append(r.Notes, "a wanted replica had to wait: "+o.Waited.Sentence(r.Currency))
 	}
 	r.Assumptions = append(r.Assumptions,
-		"the service has a play of its own, and counts in no other figure",
-		"a replica pays its bid for each GPU-hour, also while it is empty; it starts without loading time and drains at once",
+		"the service has plays of its own, and counts in no other figure",
+		"the service pays its bid for the GPU-hours that its served load needs, and nothing for empty room",
+		"a new replica loads for "+workload.FormatSpan(c.Service.Loading)+" (--loading), and a stopped one drains at once",
 		"demand is served as far as the ready replicas can carry it; the rest does not come back later")
 }
 
-// describeServiceGain returns a sentence on how the service changes the yearly net income, or "" if there is no service.
-func (r simReport) describeServiceGain() string {
-	if r.Service == nil {
-		return ""
+// describeService says how the service changes the yearly net, and what Sluice gains over a hall that is sized for its peak.
+func (r simReport) describeService() []string {
+	s := r.Service
+	if s == nil {
+		return nil
 	}
-	if year := r.Service.Adds.PerYear; year < 0 {
-		return fmt.Sprintf("The service %s would lower the net by %s %s a year.", r.Service.Name, display.Cents(-year), r.Currency)
+	adds := fmt.Sprintf("The service %s would add %s %s a year to the net.", s.Name, display.Cents(s.Adds.PerYear), r.Currency)
+	if s.Adds.PerYear < 0 {
+		adds = fmt.Sprintf("The service %s would lower the net by %s %s a year.", s.Name, display.Cents(-s.Adds.PerYear), r.Currency)
 	}
-	return fmt.Sprintf("The service %s would add %s %s a year to the net.", r.Service.Name, display.Cents(r.Service.Adds.PerYear), r.Currency)
+	if s.Gain == nil {
+		return []string{adds}
+	}
+	gains := fmt.Sprintf("With the service, Sluice gains %s %s a year over a hall that keeps GPUs for its peak", formatSignedMoney(s.Gain.PerYear), r.Currency)
+	if base := s.PeakSplit.Net; base > 0 && base >= s.Hall.Revenue/10 {
+		gains += fmt.Sprintf(", or %+.2f %%", 100*float64(s.Gain.Amount)/float64(base))
+	}
+	return []string{adds, gains + "."}
 }
 
 func (r simReport) serviceTable() table {

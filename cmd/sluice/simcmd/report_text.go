@@ -11,11 +11,15 @@ import (
 	"github.com/sluice-project/sluice/workload/display"
 )
 
-// withService is a placeholder strategy that labels the table rows of the simulation with --service.
-const withService replay.Strategy = "with_service"
+// These strategies label the two plays with --service.
+const (
+	withService replay.Strategy = "with_service"
+	peakSplit   replay.Strategy = "peak_split"
+)
 
 var strategyNames = map[replay.Strategy]string{
-	withService: "with the service", replay.Sluice: "Sluice", replay.WithoutSluice: "without Sluice", replay.FixedSplit: "fixed split",
+	withService: "with the service", peakSplit: "sized for its peak",
+	replay.Sluice: "Sluice", replay.WithoutSluice: "without Sluice", replay.FixedSplit: "fixed split",
 	replay.AllMining: "all mining", replay.AllAI: "all AI", replay.Greedy: "greedy", replay.Foresight: "foresight",
 }
 
@@ -30,6 +34,24 @@ type table struct {
 	Title string
 	Head  []string
 	Rows  [][]string
+}
+
+func (t table) show(a *command.App) {
+	rows := [][]output.Cell{output.NumberRow(output.Bold, t.Head[0], t.Head[1:]...)}
+	for _, row := range t.Rows {
+		rows = append(rows, output.NumberRow(output.Plain, row[0], row[1:]...))
+	}
+	a.Table(rows)
+	fmt.Fprintln(a.Out)
+}
+
+// furtherClaims returns the sentences that --service and --depreciation add to the headline.
+func (r simReport) furtherClaims() []string {
+	claims := r.describeService()
+	if h := r.Hardware; h != nil {
+		claims = append(claims, fmt.Sprintf("After a depreciation of %s, the hall nets %s %s a year.", display.Cents(h.Depreciation.PerYear), display.Cents(h.NetAfter.PerYear), r.Currency))
+	}
+	return claims
 }
 
 func (r simReport) describeScenario() string {
@@ -71,6 +93,9 @@ func (r simReport) strategyResult(s replay.Strategy) (result simResult, shown bo
 	if s == withService && r.Service != nil {
 		return r.Service.Hall, true
 	}
+	if s == peakSplit && r.Service != nil && r.Service.PeakSplit != nil {
+		return *r.Service.PeakSplit, true
+	}
 	result, played := r.Baselines[s]
 	return result, played && (s != replay.FixedSplit || r.Split != nil)
 }
@@ -106,7 +131,7 @@ func (r simReport) jobTable() table {
 		}
 		return display.Duration(ms)
 	}
-	for _, s := range []replay.Strategy{withService, replay.Sluice, replay.WithoutSluice, replay.FixedSplit} {
+	for _, s := range []replay.Strategy{withService, peakSplit, replay.Sluice, replay.WithoutSluice, replay.FixedSplit} {
 		if o, shown := r.strategyResult(s); shown {
 			t.Rows = append(t.Rows, []string{strategyNames[s], fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Jobs.Running + o.Jobs.Queued), fmt.Sprint(o.Jobs.Queued),
 				wait(o.Waits.Mean), wait(o.Waits.Median), wait(o.Waits.P95), wait(o.Waits.Max)})
@@ -118,7 +143,7 @@ func (r simReport) jobTable() table {
 func (r simReport) strategyTable() table {
 	t := table{Title: "The hours played, under each rule",
 		Head: []string{"RULE", "NET " + r.Currency, "SLUICE GAINS", "REVENUE", "ENERGY", "CHARGES", "MWh", "JOBS DONE", "MOVES", "PREEMPTIONS", "VIOLATIONS"}}
-	for _, s := range []replay.Strategy{withService, replay.Sluice, replay.WithoutSluice, replay.FixedSplit, replay.Foresight, replay.Greedy, replay.AllMining, replay.AllAI} {
+	for _, s := range []replay.Strategy{withService, peakSplit, replay.Sluice, replay.WithoutSluice, replay.FixedSplit, replay.Foresight, replay.Greedy, replay.AllMining, replay.AllAI} {
 		o, shown := r.strategyResult(s)
 		if !shown {
 			continue
@@ -126,6 +151,9 @@ func (r simReport) strategyTable() table {
 		gain := ""
 		if s == replay.WithoutSluice || s == replay.FixedSplit || s == replay.Foresight { // The other strategies are unrealistic, so no gain over them is shown.
 			gain = formatSignedMoney(r.Net - o.Net)
+		}
+		if s == peakSplit {
+			gain = formatSignedMoney(r.Service.Gain.Amount)
 		}
 		t.Rows = append(t.Rows, []string{strategyNames[s], display.Cents(o.Net), gain, display.Cents(o.Revenue), display.Cents(o.Energy), display.Cents(o.Charges),
 			workload.Decimal(o.WattHours, 1), fmt.Sprint(o.Jobs.Done), fmt.Sprint(o.Moves), fmt.Sprint(o.Preemptions), fmt.Sprint(o.Violations)})
@@ -151,16 +179,11 @@ func showSimReport(a *command.App, r simReport) {
 		claim, detail := r.headline()
 		fmt.Fprintf(a.Out, "%s.\n%s\n\n", claim, detail)
 	}
-	if claim := r.describeServiceGain(); claim != "" {
-		fmt.Fprintf(a.Out, "%s\n\n", claim)
+	if claims := r.furtherClaims(); len(claims) > 0 {
+		fmt.Fprintf(a.Out, "%s\n\n", strings.Join(claims, "\n"))
 	}
 	for _, t := range r.tables() {
-		rows := [][]output.Cell{output.NumberRow(output.Bold, t.Head[0], t.Head[1:]...)}
-		for _, row := range t.Rows {
-			rows = append(rows, output.NumberRow(output.Plain, row[0], row[1:]...))
-		}
-		a.Table(rows)
-		fmt.Fprintln(a.Out)
+		t.show(a)
 	}
 	l := &output.Lines{Printer: &a.Printer}
 	if text := r.describeViolations(); text != "" {

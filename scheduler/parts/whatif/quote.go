@@ -303,7 +303,7 @@ func (w *Service) Rents(ctx context.Context, v *state.View, hours int64) ([]Rent
 	}
 	var rents []Rent
 	for _, kind := range kinds {
-		q := jobQuery{baseState: p, spec: hypotheticalJob(1, 1), gpuKind: kind}
+		q := jobQuery{baseState: p, spec: replay.SupposedJob(1, 1), gpuKind: kind}
 		q.spec.Gang.Models, q.spec.Gang.Site, q.gpuKind.Devices = []workload.ModelName{kind.Model}, kind.Site, 1
 		o, err := q.priceInWindows(ctx, Reserved, window)
 		if err != nil {

@@ -1,4 +1,4 @@
-// Package plot draws a chart over time as SVG and as PNG. One layout serves both.
+// Package plot draws a chart as SVG and as PNG. One layout serves both.
 package plot
 
 import (
@@ -25,6 +25,7 @@ import (
 type Chart struct {
 	Title   string
 	Times   []time.Time // one more than values
+	Labels  []string    // They take the place of Times, and make a group of bars of each value.
 	Series  []Series
 	Stacked bool // areas on top of each other; else lines
 	Running bool // a value is a sum up to the end of its stretch
@@ -100,6 +101,10 @@ func (c Chart) panel(top, bottom float64) []mark {
 		label := strconv.FormatFloat(float64(int64(math.Round(v/step)))*step, 'f', max(0, int(math.Ceil(-math.Log10(step)))), 64)
 		marks = append(marks, mark{points: []point{{left, y(v)}, {right, y(v)}}, colour: grid}, mark{points: []point{{left - 8, y(v) + 4}}, colour: ink, text: label, anchor: 1})
 	}
+	marks = append(marks, c.legend(top)...)
+	if c.Labels != nil {
+		return append(marks, c.bars(y, bottom)...)
+	}
 	form, every := time.DateOnly, max((n+5)/6, 1)
 	if c.Times[1].Sub(c.Times[0]) <= time.Hour && c.Times[n].Sub(c.Times[0]) <= 15*24*time.Hour {
 		form = "01-02 15:04"
@@ -124,9 +129,16 @@ func (c Chart) panel(top, bottom float64) []mark {
 		if c.Stacked {
 			m.points = append(m.points, point{right, y(0)})
 		}
+		marks = append(marks, m)
+	}
+	return marks
+}
+
+func (c Chart) legend(top float64) (marks []mark) {
+	for s := range c.Series {
 		at := top + float64(20*s)
-		key := mark{points: []point{{right + 14, at}, {right + 26, at}, {right + 26, at + 12}, {right + 14, at + 12}}, colour: m.colour, filled: true}
-		marks = append(marks, m, key, mark{points: []point{{right + 32, at + 11}}, colour: ink, text: c.Series[s].Name})
+		key := mark{points: []point{{right + 14, at}, {right + 26, at}, {right + 26, at + 12}, {right + 14, at + 12}}, colour: palette[s%len(palette)], filled: true}
+		marks = append(marks, key, mark{points: []point{{right + 32, at + 11}}, colour: ink, text: c.Series[s].Name})
 	}
 	return marks
 }

@@ -31,8 +31,9 @@ var (
 
 // fleet is nodes, and what the file says of their models.
 type fleet struct {
-	nodes []state.NodeRegistered
-	rated map[workload.ModelName]rating
+	nodes    []state.NodeRegistered
+	rated    map[workload.ModelName]rating
+	hardware map[workload.DeviceID]*config.Hardware
 }
 
 // assetList reads a row as one device, as sluice gpu list writes it, or as so many of a model.
@@ -41,12 +42,13 @@ type assetList struct {
 	fx exchange
 	// These are the columns. An index of -1 means that the list has none.
 	model, count, gpus, node, kind, category, site, hall, rack, memory int
-	power, hashrate, algorithm, revenue, speed                         int
+	power, hashrate, algorithm, revenue, speed, hourPrice              int
+	price, life                                                        int // Only --depreciation reads these.
 	use, drawn, hashed                                                 int // Only a cluster's own list has readings.
 }
 
 func newAssetList(t *list, fx exchange) *assetList {
-	a := &assetList{list: t, fx: fx, use: -1, drawn: -1, algorithm: -1, hashed: t.column(names{"hashrate milli s"})}
+	a := &assetList{list: t, fx: fx, use: -1, drawn: -1, algorithm: -1, price: -1, life: -1, hashed: t.column(names{"hashrate milli s"})}
 	a.model, a.count, a.gpus = t.column(modelNames), t.column(countNames), t.column(gpuCountNames)
 	a.node, a.kind, a.category = t.column(names{"node", "hostname", "host", "sn"}), t.column(names{"kind"}), t.column(names{"device type", "category", "type"})
 	a.site, a.hall, a.rack, a.memory = t.column(names{"site"}), t.column(names{"hall"}), t.column(names{"rack"}), t.column(names{"memory bytes"})
@@ -56,12 +58,17 @@ func newAssetList(t *list, fx exchange) *assetList {
 		a.algorithm = t.column(names{"algorithm", "algo", "coin"})
 	}
 	a.power, a.hashrate, a.revenue, a.speed = t.column(powerNames), t.column(hashrateNames), t.column(revenueNames), t.column(names{"speed"})
+	a.hourPrice = t.column(hourPriceNames)
 	return a
 }
 
 // fleetOf reads the devices. A model that the policy describes needs no figures.
-func fleetOf(t *list, policy *config.Set, fx exchange) (fleet, error) {
-	f, a := fleet{rated: map[workload.ModelName]rating{}}, newAssetList(t, fx)
+func (l *loader) fleetOf(t *list) (fleet, error) {
+	f := fleet{rated: map[workload.ModelName]rating{}, hardware: map[workload.DeviceID]*config.Hardware{}}
+	a, policy := newAssetList(t, l.fx), l.policy
+	if l.Depreciation {
+		a.price, a.life = t.column(priceNames), t.column(lifeNames)
+	}
 	if a.model < 0 {
 		return f, workload.Errorf(workload.Invalid, "%s has no column model", t.HeaderLocation()).Hint("call the column with the devices' models so; there are %s", tabular.JoinNames(t.Columns))
 	}
@@ -105,8 +112,13 @@ func fleetOf(t *list, policy *config.Set, fx exchange) (fleet, error) {
 		} else if site != "" && where.Site == "" {
 			return f, t.bad(row, a.site, "a name of 1 to 63 of a-z, 0-9 and -")
 		}
+		hardware, err := a.hardware(row, l.life)
+		if err != nil {
+			return f, err
+		}
 		for i := range n {
-			f.add(d, cmp.Or(t.text(row, a.node), fmt.Sprint(row, " ", i/perNode)), where, nodeIndex)
+			id := f.add(d, cmp.Or(t.text(row, a.node), fmt.Sprint(row, " ", i/perNode)), where, nodeIndex)
+			f.hardware[id] = hardware
 		}
 	}
 	if total == 0 {
@@ -116,7 +128,7 @@ func fleetOf(t *list, policy *config.Set, fx exchange) (fleet, error) {
 		t.AddNote("there is no column count or quantity, so each row is one device")
 	}
 	for model, seen := range readings { // The order does not matter.
-		if r := f.rated[model]; r.watts == 0 && r.hash == 0 {
+		if r := f.rated[model]; !r.fromFile || (r.watts == 0 && r.hash == 0) {
 			slices.SortStableFunc(seen, func(a, b rating) int { return cmp.Compare(a.hash, b.hash) })
 			f.rated[model] = seen[len(seen)/2]
 		}
@@ -146,11 +158,21 @@ func (a *assetList) devices(row int) (n, perNode int64, err error) {
 	if each > maxGPUsPerNode || (n > 1 && each >= n && each%n == 0 && each > nodeSize && !strings.Contains(a.headings[a.gpus].words, " ")) {
 		return 0, 0, a.bad(row, a.gpus, "the GPUs of one node").Hint("keep one of the columns %s and %s, or call this one \"GPUs per node\"", a.Columns[a.count], a.Columns[a.gpus])
 	}
-	a.AddNote("%s is multiplied by %s", a.Columns[a.count], a.Columns[a.gpus])
+	a.noteOnce("%s is multiplied by %s", a.Columns[a.count], a.Columns[a.gpus])
 	return n * each, each, nil
 }
 
 const maxGPUsPerNode = 72
+
+// gpusPerServer returns the GPUs of each server that a row counts, or 1 if it counts devices.
+func (a *assetList) gpusPerServer(row int) int64 {
+	countsServers := a.count >= 0 || a.node >= 0 || servers.MatchString(a.text(row, a.model))
+	if !countsServers || a.text(row, a.gpus) == "" || ratingOf(workload.ModelName(a.text(row, a.model))).kind == workload.ASIC {
+		return 1
+	}
+	gpus, _ := a.whole(row, a.gpus, MaxDevices) // devices has checked the cell.
+	return max(gpus, 1)
+}
 
 // rate records a row's figures, and returns the model's name for them. Rows of one model with
 // different figures become different models.
@@ -168,7 +190,7 @@ func (f *fleet) rate(model workload.ModelName, r rating, policy *config.Set) wor
 }
 
 // add puts a device into the node with a key, and makes that node if it is new.
-func (f *fleet) add(d workload.Device, key string, where state.NodeRegistered, index map[string]int) {
+func (f *fleet) add(d workload.Device, key string, where state.NodeRegistered, index map[string]int) workload.DeviceID {
 	if _, seen := index[key]; !seen {
 		where.Node = workload.NodeID(key)
 		if !workload.ValidName(key) {
@@ -179,4 +201,5 @@ func (f *fleet) add(d workload.Device, key string, where state.NodeRegistered, i
 	node := &f.nodes[index[key]]
 	d.ID = workload.NewDeviceID(node.Node, len(node.Devices))
 	node.Devices = append(node.Devices, d)
+	return d.ID
 }

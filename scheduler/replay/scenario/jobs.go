@@ -42,7 +42,7 @@ type jobList struct {
 	fx          exchange
 	dates, zone string
 	// These are the columns. An index of -1 means that the list has none.
-	id, submit, start, end, duration, gpus, resources, bid, deadline, tenant, account int
+	id, submit, start, end, duration, gpus, resources, bid, deadline, tenant, account, model int
 }
 
 // traceOf reads the jobs. The time limit is left to the caller, who knows the devices.
@@ -50,6 +50,7 @@ func traceOf(t *list, fx exchange, dates, zone string) (trace, error) {
 	l := &jobList{list: t, fx: fx, dates: dates, zone: zone, start: -1, end: -1, resources: -1}
 	l.id, l.submit, l.duration, l.gpus = t.column(names{"job id", "job id raw"}), t.column(submitNames), t.column(durationNames), t.column(gangNames)
 	l.bid, l.deadline, l.tenant, l.account = t.column(names{"bid", "bid gpu h"}), t.column(names{"deadline"}), t.column(names{"tenant"}), t.column(names{"account"})
+	l.model = t.column(jobModelNames)
 	if l.duration < 0 || l.submit < 0 {
 		l.start = t.column(startNames)
 	}
@@ -129,7 +130,7 @@ const never workload.Instant = -1
 
 func (l *jobList) job(row int, times map[int][]workload.Instant) (j replay.Job, err error) {
 	j = replay.Job{At: times[l.submit][row], Spec: workload.Spec{Name: "job", Tenant: workload.TenantName(cmp.Or(l.text(row, l.tenant), slug(l.text(row, l.account)))),
-		Run: workload.Run{Command: []string{"true"}}, Checkpoint: workload.Checkpoint{Every: 30 * time.Minute}}}
+		Run: workload.Run{Command: []string{"true"}}}}
 	if j.Spec.Tenant != "" && !workload.ValidName(string(j.Spec.Tenant)) {
 		return j, l.bad(row, l.tenant, "a name of 1 to 63 of a-z, 0-9 and -")
 	}
@@ -159,7 +160,7 @@ func (l *jobList) job(row int, times map[int][]workload.Instant) (j replay.Job, 
 		j.Spec.Value.Bid = workload.Rate(bid)
 	}
 	width, err := l.width(row)
-	j.Spec.Gang.GPUs = int(width)
+	j.Spec.Gang.GPUs, j.Spec.Gang.Models = int(width), l.types(row)
 	return j, err
 }
 
@@ -195,6 +196,19 @@ func (l *jobList) width(row int) (int64, error) {
 		return 0, l.bad(row, l.resources, "a job of at most "+strconv.Itoa(workload.MaxGang)+" GPUs")
 	}
 	return total, nil
+}
+
+// types returns the types of a job's GPUs, as the trace spells them.
+func (l *jobList) types(row int) (types []workload.ModelName) {
+	for name := range strings.FieldsFuncSeq(l.text(row, l.model), func(r rune) bool { return r == '|' || r == ',' }) {
+		types = append(types, workload.ModelName(strings.TrimSpace(name)))
+	}
+	for resource := range strings.SplitSeq(l.text(row, l.resources), ",") {
+		if m := gpuResource.FindStringSubmatch(strings.TrimSpace(resource)); m != nil && m[1] != "" {
+			types = append(types, workload.ModelName(m[1][1:]))
+		}
+	}
+	return types
 }
 
 // instants reads a column of times, for all rows.

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -19,6 +20,7 @@ type list struct {
 	decimal  string // This answers the reader's question about a decimal mark.
 	headings []heading
 	used     map[int]bool
+	noted    map[string]bool
 	formats  map[int]tabular.NumberFormat
 }
 
@@ -112,7 +114,7 @@ func parseList(name string, text tabular.Text, sheet string, key names, others .
 	if err != nil {
 		return nil, err
 	}
-	t := &list{Table: table, used: map[int]bool{}, formats: map[int]tabular.NumberFormat{}}
+	t := &list{Table: table, used: map[int]bool{}, noted: map[string]bool{}, formats: map[int]tabular.NumberFormat{}}
 	for c, column := range t.Columns {
 		if len(t.Rows) > 0 && isUnitsRow(t.Rows[0]) {
 			column += " " + tabular.Cell(t.Rows[0], c)
@@ -160,6 +162,14 @@ func (t *list) unused() []string {
 		}
 	}
 	return out
+}
+
+// noteOnce adds a note that many rows give cause for.
+func (t *list) noteOnce(format string, args ...any) {
+	if note := fmt.Sprintf(format, args...); !t.noted[note] {
+		t.noted[note] = true
+		t.AddNote("%s", note)
+	}
 }
 
 // text returns a cell, or "" for a placeholder such as n/a.

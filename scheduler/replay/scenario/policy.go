@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -32,7 +33,9 @@ func (l *loader) place() {
 		n := &l.nodes[i]
 		if n.Site = cmp.Or(n.Site, first); l.policy.Site(n.Site) == nil {
 			l.put(config.Document{Kind: config.KindSite, Name: string(n.Site), Site: &config.Site{Zone: cmp.Or(l.Zone, "UTC"), Power: config.SitePower{Cooling: &config.Cooling{PUE: workload.One}}}})
-			l.note("site %s has no document: no cap, no cooling, zone %s", n.Site, cmp.Or(l.Zone, "UTC"))
+			if l.defaultYear.IsZero() { // A comparison states its connection and cooling itself.
+				l.note("site %s has no document: no cap, no cooling, zone %s", n.Site, cmp.Or(l.Zone, "UTC"))
+			}
 		}
 	}
 }
@@ -41,6 +44,9 @@ func (l *loader) place() {
 func (l *loader) describe(rated map[workload.ModelName]rating) error {
 	hasCoin := func(algorithm string) bool {
 		return slices.ContainsFunc(slices.Collect(l.policy.OfKind(config.KindCoin)), func(d config.Document) bool { return d.Coin.Algorithm == algorithm })
+	}
+	if err := l.checkKnown(rated, hasCoin); err != nil {
+		return err
 	}
 	var unrated []string // Nothing says how fast these GPUs are.
 	for _, model := range slices.Sorted(maps.Keys(rated)) {
@@ -69,7 +75,7 @@ func (l *loader) describe(rated map[workload.ModelName]rating) error {
 		}
 	}
 	if len(unrated) > 1 && l.Jobs != "" {
-		l.note("jobs run equally fast and pay the same on %s: a column speed tells the models apart", strings.Join(unrated, ", "))
+		l.note("jobs run equally fast and pay the same on %s: a column speed or \"price per GPU-hour\" tells the models apart", strings.Join(unrated, ", "))
 	}
 	for d := range l.policy.OfKind(config.KindMiner) {
 		m := *d.Miner
@@ -77,6 +83,35 @@ func (l *loader) describe(rated map[workload.ModelName]rating) error {
 		l.put(d)
 	}
 	return nil
+}
+
+// checkKnown names in one error all models that lack figures.
+func (l *loader) checkKnown(rated map[workload.ModelName]rating, hasCoin func(string) bool) error {
+	const maxNamed = 50
+	var unknown []workload.ModelName
+	for _, model := range slices.Sorted(maps.Keys(rated)) {
+		if r := rated[model]; l.policy.Profile(model) == nil && (r.unknown() || r.unpriced(hasCoin)) {
+			unknown = append(unknown, model)
+		}
+	}
+	if len(unknown) == 0 || (len(unknown) == 1 && rated[unknown[0]].unpriced(hasCoin)) { // check words the latter.
+		return nil
+	}
+	text := fmt.Sprintf("%s: no profile describes the model %.60q", rated[unknown[0]].location, unknown[0])
+	for _, model := range unknown[1:min(len(unknown), maxNamed)] {
+		text += fmt.Sprintf(", nor %.60q (%s)", model, rated[model].location)
+	}
+	if more := len(unknown) - maxNamed; more > 0 {
+		text += fmt.Sprintf(", nor %d more", more)
+	}
+	hint := "give the file the columns power, such as 3050W, and for an ASIC hashrate, such as 100TH/s; or give --policy a DeviceProfile"
+	switch {
+	case slices.ContainsFunc(unknown, func(m workload.ModelName) bool { return rated[m].unpriced(hasCoin) }):
+		hint += "; a miner of another coin than SHA-256 needs a column \"revenue per day\""
+	case !slices.ContainsFunc(unknown, func(m workload.ModelName) bool { return rated[m].kind != workload.GPU }):
+		hint = "give the file a column power, such as 700W, or give --policy a DeviceProfile"
+	}
+	return workload.Errorf(workload.Invalid, "%s", text).Hint("%s", hint)
 }
 
 // useHashprice lets --hashprice price the coins of SHA-256, and adds one where there is none.

@@ -3,7 +3,6 @@ package scenario
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,9 +14,11 @@ import (
 // figures are the least that a profile is made from.
 type figures struct {
 	kind        workload.DeviceKind
-	watts, hash int64        // hash is in milli-hashes a second.
-	algorithm   string       // It is empty for SHA-256.
-	speed       workload.PPM // It is 0 if nothing says how fast jobs run.
+	watts, hash int64         // hash is in milli-hashes a second.
+	algorithm   string        // It is empty for SHA-256.
+	speed       workload.PPM  // It is 0 if nothing says how fast jobs run.
+	hourPrice   workload.Rate // A job pays this for a GPU-hour. It is 0 if the row does not say.
+	ofServer    bool          // watts includes a share of the server.
 }
 
 // rating is a model's figures, and their origin.
@@ -35,65 +36,6 @@ const (
 	// flatAlgorithm stands for mining at a given revenue: a TH/s of it earns one unit of money a day.
 	flatAlgorithm = "flat"
 )
-
-// asics are the makers' watts and GH/s of common models. Each suffix, such as Hydro or ++, makes another model.
-var asics = map[string][2]int64{
-	"s9": {1323, 13_500}, "s19": {3250, 95_000}, "s19pro": {3250, 110_000}, "s19jpro": {3050, 100_000},
-	"s19xp": {3010, 140_000}, "s21": {3500, 200_000}, "m30s": {3344, 88_000},
-}
-
-// gpus are the watts of common chips, and of their slower cards.
-var gpus = map[string]int64{
-	"b200": 1000, "h200": 700, "h200 nvl": 600, "h100": 700, "h100 pcie": 350, "h100 nvl": 400, "a100": 400, "a100 pcie": 300, "v100": 300, "v100 pcie": 250,
-	"p100": 250, "l40s": 350, "l40": 300, "l4": 72, "a40": 300, "a30": 165, "a10": 150, "t4": 70, "a6000": 300, "a5000": 230, "a4000": 140,
-	"5090": 575, "5080": 360, "4090": 450, "4080": 320, "4070": 200, "3090": 350, "3080": 320, "3070": 220, "3060": 170, "mi300": 750,
-}
-
-var (
-	modelWords  = regexp.MustCompile(`\d+\.\d+th?|[\pL\d]+|\+`)
-	chipNames   = regexp.MustCompile(`\bl40s\b|\b(mi|\pL)\d+|\d{4,}`)
-	gpuBrands   = regexp.MustCompile(`\b(nvidia|geforce|[rg]tx|tesla|quadro|radeon|instinct)`)
-	servers     = regexp.MustCompile(`(?i)\b([dh]gx|\d{1,2} ?[x×] ?\pL+ ?\d+|\pL+ ?\d+ [x×] ?\d{1,2}$)`)
-	asicMakers  = []string{"bitmain", "antminer", "microbt", "whatsminer", "canaan", "avalon", "avalonminer", "bitdeer", "sealminer", "bitaxe", "auradine", "teraflux"}
-	otherMakers = []string{"iceriver", "goldshell", "elphapex", "jasminer", "ipollo", "volcminer"} // Their machines do not mine SHA-256.
-	asicSeries  = regexp.MustCompile(`^(s9|[st][12]\d|m[2-7]\d)(\D|$)`)
-	otherSeries = regexp.MustCompile(`^(l[379]|l11|ks\d|ka3|k[57]|z\d+|e9|e11|d[79]|dr\d|hs3|al\d|x5)(\D|$)`)
-	gradeWord   = regexp.MustCompile(` (\d{2,4}(?:\.\d+)?) ?(?:t|th|th s|ths)$`)
-)
-
-// ratingOf tells as much as a model's name does. An ASIC that is not listed gets its kind alone.
-func ratingOf(model workload.ModelName) figures {
-	all := modelWords.FindAllString(strings.ToLower(string(model)), -1)
-	words := slices.DeleteFunc(slices.Clone(all), func(w string) bool { return slices.Contains(asicMakers, w) })
-	name := strings.Join(words, " ")
-	if listed, ok := asics[strings.ReplaceAll(gradeWord.ReplaceAllString(name, ""), " ", "")]; ok {
-		f := figures{kind: workload.ASIC, watts: listed[0], hash: listed[1] * (terahash / 1000)}
-		if grade := gradeWord.FindStringSubmatch(name); grade != nil { // The grades of a model, such as 104T, are equally efficient.
-			hash, _ := workload.ParseHashrate(grade[1] + "TH/s")
-			f.watts, f.hash = workload.MulDiv(f.watts, hash, f.hash, workload.Down), hash
-		}
-		return f
-	}
-	switch {
-	case otherSeries.MatchString(name) || slices.ContainsFunc(words, func(w string) bool { return slices.Contains(otherMakers, w) }):
-		return figures{kind: workload.ASIC, algorithm: unknownAlgorithm}
-	case len(words) < len(all) || asicSeries.MatchString(name):
-		return figures{kind: workload.ASIC}
-	}
-	for _, chip := range chipNames.FindAllString(name, -1) {
-		watts := gpus[chip]
-		for _, word := range words {
-			watts = cmp.Or(gpus[chip+" "+word], watts)
-		}
-		if watts > 0 {
-			return figures{kind: workload.GPU, watts: watts}
-		}
-	}
-	if gpuBrands.MatchString(name) {
-		return figures{kind: workload.GPU}
-	}
-	return figures{}
-}
 
 // kindOf reads a category such as "ASIC miner". It is empty for other equipment.
 func kindOf(category string) workload.DeviceKind {
@@ -120,7 +62,7 @@ func (a *assetList) rating(row int, model workload.ModelName) (r rating, err err
 	for _, read := range []struct {
 		column int
 		into   func(int, *figures) error
-	}{{a.power, a.readPower}, {a.hashrate, a.readHashrate}, {a.algorithm, a.readAlgorithm}, {a.revenue, a.readRevenue}, {a.speed, a.readSpeed}} {
+	}{{a.power, a.readPower}, {a.hashrate, a.readHashrate}, {a.algorithm, a.readAlgorithm}, {a.revenue, a.readRevenue}, {a.speed, a.readSpeed}, {a.hourPrice, a.readHourPrice}} {
 		if a.text(row, read.column) == "" {
 			continue
 		}
@@ -141,6 +83,10 @@ func (a *assetList) readPower(row int, f *figures) error {
 	}
 	if f.watts, err = workload.ParseWatts(number + cmp.Or(unit, "W")); err != nil || f.watts < 10 || f.watts > 1_000_000 {
 		return a.bad(row, a.power, want).Hint("write the unit into the header, such as Power (kW)")
+	}
+	if gpus := a.gpusPerServer(row); gpus > 1 && f.watts > maxGPUWatts && f.watts <= gpus*maxServerWattsPerGPU {
+		a.noteOnce("%s above %s is that of a whole server", a.Columns[a.power], workload.FormatWatts(maxGPUWatts))
+		f.watts, f.ofServer = f.watts/gpus, true
 	}
 	return nil
 }
@@ -180,6 +126,12 @@ func (a *assetList) readRevenue(row int, f *figures) error {
 	return err
 }
 
+func (a *assetList) readHourPrice(row int, f *figures) error {
+	micro, err := a.money(row, a.hourPrice, maxBid, a.fx)
+	f.hourPrice = workload.Rate(micro)
+	return err
+}
+
 func (a *assetList) readSpeed(row int, f *figures) error {
 	const want = "a speed from 0.01 to 100, where 1 is the GPU that the jobs' times were taken on"
 	number, beside, err := a.number(row, a.speed, want)
@@ -193,7 +145,7 @@ func (a *assetList) readSpeed(row int, f *figures) error {
 }
 
 // reading is the draw and hashrate of a mining ASIC in a row of sluice gpu list. The median
-// reading rates a model that nothing else does.
+// reading goes before the usual figures for a name.
 func (a *assetList) reading(row int) (r rating, mines bool) {
 	r.kind, r.location = workload.ASIC, a.RowLocation(row)
 	r.watts, _ = strconv.ParseInt(a.text(row, a.drawn), 10, 64) // An unknown figure is empty.
@@ -215,6 +167,9 @@ func (f figures) label() string {
 	if f.speed != 0 {
 		label += ", speed " + workload.Decimal(int64(f.speed), 2)
 	}
+	if f.hourPrice != 0 {
+		label += ", " + workload.Decimal(int64(f.hourPrice), 2) + " an hour"
+	}
 	return label
 }
 
@@ -230,10 +185,21 @@ const (
 // No GPU draws more than maxGPUWatts, and machines for SHA-256 need between minJoules and maxJoules J/TH.
 const (
 	maxGPUWatts          = 1500
+	maxServerWattsPerGPU = 4000
 	minJoules, maxJoules = 5, 300
 )
 
-// check asks for a figure that is missing or cannot be true. hasCoin reports whether the policy prices an algorithm.
+// unpriced reports whether the model mines a coin for which nothing gives an income.
+func (r rating) unpriced(hasCoin func(algorithm string) bool) bool {
+	return r.algorithm != "" && r.algorithm != flatAlgorithm && (r.hash == 0 || !hasCoin(r.algorithm))
+}
+
+// unknown reports whether neither the row nor the name gives the figures for a profile.
+func (r rating) unknown() bool {
+	return r.watts == 0 || (r.kind == workload.ASIC && r.hash == 0 && r.algorithm == "")
+}
+
+// check refuses a figure that cannot be true. hasCoin reports whether the policy prices an algorithm.
 func (r rating) check(model workload.ModelName, hasCoin func(algorithm string) bool) error {
 	bad := func(format string, args ...any) *workload.Error {
 		return workload.Errorf(workload.Invalid, "%s: %s", r.location, fmt.Sprintf(format, args...))
@@ -241,14 +207,9 @@ func (r rating) check(model workload.ModelName, hasCoin func(algorithm string) b
 	const otherCoin = "give it a column \"revenue per day\" with what one device mines, or give --policy its Coin and DeviceProfile"
 	joules := float64(r.watts) * terahash / float64(max(r.hash, 1))
 	switch {
-	case r.algorithm != "" && r.algorithm != flatAlgorithm && (r.hash == 0 || !hasCoin(r.algorithm)):
+	case r.unpriced(hasCoin):
 		return bad("%.60q does not mine SHA-256, which is all that --hashprice prices", model).Hint(otherCoin)
-	case r.watts == 0 && r.kind == workload.GPU:
-		return bad("no profile describes the model %.60q", model).Hint("give the file a column power, such as 700W, or give --policy a DeviceProfile")
-	case r.watts == 0 || (r.kind == workload.ASIC && r.hash == 0 && r.algorithm == ""):
-		return bad("no profile describes the model %.60q", model).
-			Hint("give the file the columns power, such as 3050W, and for an ASIC hashrate, such as 100TH/s; or give --policy a DeviceProfile")
-	case r.kind != workload.ASIC && r.watts > maxGPUWatts:
+	case r.kind != workload.ASIC && r.watts > maxGPUWatts && !r.ofServer:
 		return bad("%.60q would be a GPU of %s", model, workload.FormatWatts(r.watts)).Hint("give the power of one GPU, or for an ASIC the columns kind and hashrate")
 	case r.algorithm == "" && r.hash > 0 && (joules < minJoules || joules > maxJoules):
 		return bad("%s at %s is no machine for SHA-256, which is all that --hashprice prices", workload.FormatHashrate(r.hash), workload.FormatWatts(r.watts)).

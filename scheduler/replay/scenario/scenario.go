@@ -35,12 +35,21 @@ type Inputs struct {
 	Quota, DemandCharge          string
 	Bid                          string
 	Slack, Step                  time.Duration
+	Loading, CheckpointEvery     time.Duration
+	Depreciation                 bool
+	Life                         string
 }
 
 // check refuses a flag whose value is wrong whatever the files say.
 func (in Inputs) check() error {
 	if in.Step != 0 && (in.Step < time.Second || time.Hour%in.Step != 0) {
 		return workload.Errorf(workload.Invalid, "--step %s does not divide an hour, or is below 1s", in.Step).Hint("--step 15m")
+	}
+	if in.Loading < 0 || in.Loading > maxLoading {
+		return workload.Errorf(workload.Invalid, "--loading %s is not between 0s and %s", in.Loading, workload.FormatSpan(maxLoading)).Hint("--loading 2m")
+	}
+	if in.CheckpointEvery != 0 && in.CheckpointEvery < time.Second {
+		return workload.Errorf(workload.Invalid, "--checkpoint-every %s is below 1s", in.CheckpointEvery).Hint("1s stands for jobs that save when they are stopped")
 	}
 	if _, err := time.LoadLocation(in.Zone); err != nil || in.Zone == "Local" {
 		return workload.Errorf(workload.Invalid, "--zone %q is not a time zone such as Europe/Berlin", in.Zone)
@@ -67,6 +76,8 @@ type Scenario struct {
 	Service *replay.Service
 	// Recorded is the net in the cluster's own accounts; nil without a history.
 	Recorded *workload.Money
+	// Depreciation is what the fleet loses of its price in the period. It is nil without --depreciation.
+	Depreciation *workload.Money
 }
 
 // MaxDays bounds a replay.
@@ -74,6 +85,9 @@ const MaxDays = 3660
 
 // DefaultBid is what a job pays for a GPU-hour where nothing else says.
 const DefaultBid workload.Rate = 300_000
+
+// DefaultCheckpointEvery is how often the jobs of a trace save.
+const DefaultCheckpointEvery = 30 * time.Minute
 
 type loader struct {
 	Inputs
@@ -85,6 +99,11 @@ type loader struct {
 	trace    trace
 	nodes    []state.NodeRegistered
 	notes    []string
+
+	life        config.Life
+	hardware    map[workload.DeviceID]*config.Hardware
+	hourPrices  map[workload.ModelName]workload.Rate
+	defaultYear time.Time // It is zero unless the period has a default; see defaultPeriod.
 }
 
 func (l *loader) note(format string, args ...any) {
@@ -111,9 +130,14 @@ func (l *loader) noteList(t *list) {
 func (l *loader) zone() string { return cmp.Or(l.Zone, l.policy.Zone().String()) }
 
 // Load reads the files.
-func Load(in Inputs) (*Scenario, error) {
-	l := &loader{Inputs: in, policy: config.NewSet(), given: map[string]series{}}
-	if err := in.check(); err != nil {
+func Load(in Inputs) (*Scenario, error) { return newLoader(in).load() }
+
+func newLoader(in Inputs) *loader {
+	return &loader{Inputs: in, policy: config.NewSet(), given: map[string]series{}}
+}
+
+func (l *loader) load() (*Scenario, error) {
+	if err := l.check(); err != nil {
 		return nil, err
 	}
 	if err := l.hall(); err != nil {
@@ -138,7 +162,7 @@ func Load(in Inputs) (*Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Scenario{Scene: replay.Scene{From: from, Until: until, Wall: from, Alone: true}}
+	s := &Scenario{Scene: replay.Scene{From: from, Until: until, Wall: from, Alone: true, StopsLoseWork: l.Jobs != ""}}
 	if s.Prices, err = l.prices(all, from, until); err != nil {
 		return nil, err
 	}
@@ -151,6 +175,14 @@ func Load(in Inputs) (*Scenario, error) {
 	s.Step = l.step(len(s.Jobs), until.Sub(from))
 	if s.Start, err = replay.Fleet(l.nodes, from); err != nil {
 		return nil, err
+	}
+	if err := l.addOccupancy(&s.Scene); err != nil {
+		return nil, err
+	}
+	if l.Depreciation {
+		if s.Depreciation, err = l.depreciation(workload.Window{From: from, Until: until}); err != nil {
+			return nil, err
+		}
 	}
 	if l.record != nil {
 		net := l.record.net(from, until)
@@ -185,6 +217,9 @@ func (l *loader) step(jobs int, span time.Duration) time.Duration {
 
 // hall reads the fleet and completes the policy.
 func (l *loader) hall() (err error) {
+	if l.life, err = config.ParseLife(cmp.Or(l.Life, DefaultLife)); err != nil {
+		return workload.Errorf(workload.Invalid, "--life: %w", err)
+	}
 	if l.History != "" {
 		if l.record, err = readHistory(l.History); err != nil {
 			return err
@@ -207,14 +242,17 @@ func (l *loader) hall() (err error) {
 		if err != nil {
 			return err
 		}
-		f, err := fleetOf(t, l.policy, l.fx)
+		f, err := l.fleetOf(t)
 		if err != nil {
 			return err
 		}
-		l.nodes, rated = f.nodes, f.rated
+		l.nodes, l.hardware, rated = f.nodes, f.hardware, f.rated
 		l.noteList(t)
 	}
 	l.place()
+	if err := l.speedByPrice(rated); err != nil {
+		return err
+	}
 	if err := l.describe(rated); err != nil {
 		return err
 	}
@@ -291,6 +329,9 @@ func (l *loader) period(all []series) (from, until workload.Instant, err error) 
 		}
 		_, until = config.PeriodOf("day", until, l.policy.Zone())
 	}
+	if !l.defaultYear.IsZero() {
+		from, until = l.defaultPeriod(from, until)
+	}
 	switch until = market.HourOf(until); {
 	case from <= 0 || until == 0:
 		return 0, 0, workload.Errorf(workload.Invalid, "no series says which days are played").Hint("give --from and --to, after 1970")
@@ -315,101 +356,6 @@ func (l *loader) instant(flag, text string, end bool) (workload.Instant, error) 
 		return 0, workload.Errorf(workload.Invalid, "%s %q is neither a day such as 2024-01-31 nor a moment such as 2024-01-31T12:00:00Z", flag, text)
 	}
 	return workload.InstantOf(t), nil
-}
-
-// jobs are those of --jobs, else those of the history.
-func (l *loader) jobs(from, until workload.Instant) (jobs []replay.Job, err error) {
-	if l.Jobs != "" {
-		if jobs, err = l.traceJobs(from, until); err != nil {
-			return nil, err
-		}
-	} else if l.record != nil {
-		for _, id := range l.record.jobIDs() {
-			if j, ok := replay.JobOf(l.record.last, l.record.jobs[id], from); ok {
-				jobs = append(jobs, j)
-			}
-		}
-	}
-	slices.SortStableFunc(jobs, func(a, b replay.Job) int { return cmp.Compare(a.At, b.At) })
-	return slices.DeleteFunc(jobs, func(j replay.Job) bool { return j.At >= until }), nil
-}
-
-func (l *loader) readTrace() error {
-	if l.Jobs == "" {
-		return nil
-	}
-	t, err := readList(l.Jobs, l.Decimal, slices.Concat(submitNames, startNames), durationNames, gangNames, resourceNames)
-	if err != nil {
-		return err
-	}
-	if l.trace, err = traceOf(t, l.fx, l.Dates, l.zone()); err != nil {
-		return err
-	}
-	l.noteList(t)
-	return nil
-}
-
-// placeTrace returns the jobs of the period. A trace of those days keeps its dates, and any other
-// begins with the period.
-func (l *loader) placeTrace(from, until workload.Instant) []replay.Job {
-	jobs := l.trace.jobs
-	all, first := len(jobs), jobs[0].At
-	switch {
-	case !l.trace.dated:
-		shift(jobs, from-first)
-		l.note("%s is played from its own start", l.Jobs)
-	case !slices.ContainsFunc(jobs, func(j replay.Job) bool { return j.At < until && j.At.Add(j.Work) > from }):
-		shift(jobs, from-first+((first-from)%day+day)%day) // Whole days keep the hours of the day.
-		l.note("%s is played from its own start: %s stands for %s", l.Jobs, clock(first), clock(jobs[0].At))
-	}
-	for i := range jobs {
-		if j := &jobs[i]; j.At < from && j.At.Add(j.Work) > from {
-			l.note("%s: jobs that are under way when the period begins come with the rest of their work", l.Jobs)
-			j.At, j.Work = from, j.Work-from.Sub(j.At)
-		}
-	}
-	jobs = slices.DeleteFunc(jobs, func(j replay.Job) bool { return j.At < from || j.At >= until })
-	if n := all - len(jobs); n > 0 {
-		l.note("%s: left out: %s outside the period", l.Jobs, display.Count(int64(n), "job"))
-	}
-	if n := len(jobs); n > 0 && (jobs[0].At > from+day || jobs[n-1].At < until-day) {
-		l.note("%s has jobs only from %s to %s", l.Jobs, clock(jobs[0].At), clock(jobs[n-1].At))
-	}
-	return jobs
-}
-
-// traceJobs gives the jobs of the period a time limit, a bid and a deadline.
-func (l *loader) traceJobs(from, until workload.Instant) ([]replay.Job, error) {
-	bid, bids := DefaultBid, false
-	if l.Bid != "" {
-		var ok bool
-		if bid, ok = l.rate(l.Bid, "GPU-h"); !ok || bid <= 0 {
-			return nil, workload.Errorf(workload.Invalid, "--bid %q is no price of a GPU-hour in %s", l.Bid, l.currency).Hint("--bid '1.20 %s/GPU-h'", l.currency)
-		}
-	}
-	slowest := workload.One
-	for _, n := range l.nodes {
-		for _, d := range n.Devices {
-			if p := l.policy.Profile(d.Model); p != nil && p.Training != nil {
-				slowest = min(slowest, p.Training.Speed)
-			}
-		}
-	}
-	jobs := l.placeTrace(from, until)
-	for i := range jobs {
-		j := &jobs[i]
-		j.Spec.Limits.Time = time.Duration(min(workload.MulDiv(j.Work.Milliseconds(), int64(workload.One), int64(slowest), workload.Up), maxSeconds*1000)) * time.Millisecond
-		if j.Spec.Value.Bid == 0 && (l.Bid != "" || (config.Rules{Set: l.policy}).Bid(j.Spec.Default()) == 0) {
-			j.Spec.Value.Bid, bids = bid, true
-		}
-		if j.Spec.Value.Deadline == 0 && l.Slack > 0 {
-			j.Spec.Value.Deadline = j.At.Add(j.Spec.Limits.Time + l.Slack)
-		}
-	}
-	if bids {
-		l.note("jobs without a bid pay %s %s/GPU-h (--bid)", workload.Decimal(int64(bid), 2), l.currency)
-	}
-	return jobs, nil
 }
 
 // rate reads a price such as "10 USD/kW" in the accounting currency, or in another at a fixed --fx.

@@ -61,7 +61,7 @@ func TestBadInputIsToldWithItsPlace(t *testing.T) {
 		`in.csv:3: count "1,5"`:               func(in *Inputs) { in.Fleet = file(t, "model;count\nS9;1\nS9;1,5\n") },
 		"has no column model":                 func(in *Inputs) { in.Fleet = file(t, "a,b\n1,2\n") },
 		`no profile describes the model "X9"`: func(in *Inputs) { in.Fleet = file(t, "model,kind\nX9,asic\n") },
-		`describes the model "M50"`:           func(in *Inputs) { in.Fleet = file(t, "model,count\nM50,4\n") },
+		`describes the model "M59"`:           func(in *Inputs) { in.Fleet = file(t, "model,count\nM59,4\n") },
 		"more than 100000 devices":            func(in *Inputs) { in.Fleet = file(t, "model,count\nS9,1\nS9,100000\n") },
 		`in.csv:2: duration_s "-5"`:           func(in *Inputs) { in.Jobs = file(t, "submit_s,duration_s,gpus\n0,-5,1\n") },
 		"and for how long":                    func(in *Inputs) { in.Jobs = file(t, "arrival_s,steps,gpus\n0,5,1\n") },
@@ -86,7 +86,8 @@ func TestAModelGetsNoFiguresOfItsRelatives(t *testing.T) {
 	miner := func(watts, th int64) figures { return figures{kind: workload.ASIC, watts: watts, hash: th * terahash} }
 	for name, want := range map[workload.ModelName]figures{
 		"Bitmain Antminer S19\u00a0XP": miner(3010, 140), "s19j-pro": miner(3050, 100), "Antminer S19j Pro (104T)": miner(3172, 104),
-		"S19 XP Hydro": asic, "S19k Pro": asic, "S21 XP": asic, "M30S++": asic, "Whatsminer M60": asic, "Avalon A1066": asic, "T21": asic,
+		"S19 XP Hydro": miner(5304, 255), "M30S++": miner(3472, 112), "S21 Plus": miner(3564, 216),
+		"S19 Pro Hydro": asic, "S21 XP+": asic, "Whatsminer M60S++": asic, "Avalon A1066": asic,
 		"Antminer L7": other, "KS5 Pro": other, "IceRiver AE1": other,
 		"NVIDIA A100-SXM4-80GB": gpu(400), "V100M32": gpu(300), "RTX3080 10GB": gpu(320), "H100 PCIe": gpu(350), "B200": gpu(1000), "L40S": gpu(350), "L4": gpu(72),
 		"Tesla T4": gpu(70), "A10G": gpu(150), "RTX A1000": gpu(0), "Tesla M60": gpu(0), "T400": {},
@@ -97,7 +98,7 @@ func TestAModelGetsNoFiguresOfItsRelatives(t *testing.T) {
 	}
 }
 
-func TestAnUnlistedASICIsRatedByItsReadings(t *testing.T) {
+func TestAnASICIsRatedByItsReadings(t *testing.T) {
 	in := quick(t)
 	in.Fleet = file(t, "model,kind,use,watts,hashrate_milli_per_s\nM50,asic,parked,30,\nM50,asic,mining,3300,118000000000000000\n"+
 		"M50,asic,mining,2100,70000000000000000\nM50,asic,mining,3310,119000000000000000\n")
@@ -176,7 +177,7 @@ func FuzzTables(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		in, fx := tabular.Text{Body: text}, exchange{ours: "USD"}
 		if table, err := parseList("in", in, "", modelNames); err == nil {
-			if fleet, err := fleetOf(table, config.NewSet(), fx); err == nil && len(fleet.nodes) < 100 {
+			if fleet, err := (&loader{Inputs: Inputs{Depreciation: true}, policy: config.NewSet(), fx: fx, life: 48}).fleetOf(table); err == nil && len(fleet.nodes) < 100 {
 				if _, err := replay.Fleet(fleet.nodes, 1); err != nil {
 					t.Fatalf("the state refuses the fleet: %v", err)
 				}

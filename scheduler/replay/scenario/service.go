@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/sluice-project/sluice/scheduler/format/tabular"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -15,6 +16,8 @@ import (
 const (
 	maxLoad          = workload.MaxLoad * workload.MaxReplicas
 	maxDemandChanges = 1_000_000
+	// maxLoading stays below the time after which the leader replaces a replica that is not ready.
+	maxLoading = 25 * time.Minute
 )
 
 // demand is the series of --demand.
@@ -26,7 +29,7 @@ type demand struct {
 // readDemand reads --demand. It returns nil without a service.
 func (l *loader) readDemand() (*demand, error) {
 	switch {
-	case l.Service == "" && l.Demand == "":
+	case l.Service == "" && l.Demand == "", l.supposesDemand():
 		return nil, nil
 	case l.Service == "":
 		return nil, workload.Errorf(workload.Invalid, "--demand needs --service").Hint("sluice example services/vllm.yaml > service.yaml")
@@ -89,7 +92,7 @@ func (l *loader) service(d *demand, from, until workload.Instant) (*replay.Servi
 		}
 	}
 	placed, err := l.placeDemand(d, from, until)
-	return &replay.Service{Spec: spec, Demand: placed}, err
+	return &replay.Service{Spec: spec, Demand: placed, Loading: l.Loading}, err
 }
 
 // offerNodes lets every node with a replica's number of GPUs name the guest.

@@ -27,7 +27,7 @@ func TestAGuestsDayRepeats(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = 2 * 16 * 2_000_000 * 370 / 60 // On two days 16 GPUs stay lent for six hours and a linger.
+	const want = 2 * 9 * 2_000_000 * 6 // On two days the guest uses nine GPUs for six hours.
 	if got := o.Service; max(got.Pay-want, want-got.Pay) > 50_000 || got.Changes != 4 || got.Served() != workload.One {
 		t.Errorf("got %+v, want the pay %d, 4 changes and all demand served", got, want)
 	}

@@ -1,0 +1,78 @@
+package simcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
+	"github.com/sluice-project/sluice/cmd/sluice/command"
+	"github.com/sluice-project/sluice/cmd/sluice/feedcmd"
+	"github.com/sluice-project/sluice/cmd/sluice/policycmd"
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/replay/scenario"
+)
+
+// inputFlags are the flags with which every replay reads a hall, its prices and its jobs.
+type inputFlags struct {
+	scenario.Inputs
+	where  []string
+	policy policycmd.FileFlags
+}
+
+func (in *inputFlags) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&in.Fleet, "fleet", "", "`FILE` with the devices")
+	f.StringVar(&in.Jobs, "jobs", "", "`FILE` with the output of sacct, or another trace of jobs")
+	f.StringVar(&in.Hashprice, "hashprice", "", "`FILE` or FILE:COLUMN with the hashprice of SHA-256, or a flat price such as '50 USD/PH/day'")
+	f.StringVar(&in.HashpriceUnit, "hashprice-unit", "", "unit of a hashprice that states none, such as USD/PH/day; default: for a TH/s and a day")
+	f.StringVar(&in.Power, "power", "", "`FILE` or FILE:COLUMN with the price of energy, or a flat price such as '0.045 USD/kWh'")
+	f.StringVar(&in.PowerUnit, "power-unit", "", "unit of a price of energy that states none, such as EUR/kWh; default: for a MWh")
+	f.StringVar(&in.Region, "region", "", "column of --power or a part of its name, or the label of its rows, such as HB_WEST")
+	f.StringArrayVar(&in.where, "where", nil, "COLUMN=VALUE: the rows of --power that count; may be repeated")
+	f.StringVar(&in.FX, "fx", "", "exchange rate, such as '1 EUR = 1.08 USD', or a `FILE` of rates; a plain number is the other currency's price in USD")
+	f.StringVar(&in.Currency, "currency", "", "currency of the report; default: that of --power")
+	f.StringVar(&in.Dates, "dates", "", "day-first|month-first: the order in 01/02/2026, where a file leaves it open")
+	f.StringVar(&in.Decimal, "decimal", "", "comma|point: the decimal mark, where a file leaves it open")
+	f.StringVar(&in.Times, "times", "", "start|end: whether the times of --power begin or end their interval")
+	f.StringVar(&in.Hours, "hours", "", "clock|counted: how --power numbers hours when the clocks change")
+	f.BoolVar(&in.TrustPrices, "trust-prices", false, "accept prices that look implausible")
+	f.StringArrayVar(&in.policy.Names, "policy", nil, "`FILE` or folder with documents of policy; may be repeated")
+	f.StringVar(&in.From, "from", "", "the first day, such as 2024-01-01; default: the start of the prices")
+	f.StringVar(&in.To, "to", "", "the last day; default: the end of the shortest series")
+	f.StringVar(&in.Zone, "zone", "", "time zone of times that name none, and of sites that no document describes; default UTC")
+	f.StringVar(&in.Quota, "quota", "", "energy a month: 70% of the fleet's full draw, or 500MWh")
+	f.StringVar(&in.DemandCharge, "demand-charge", "", "price of a month's highest draw, such as '10 USD/kW'")
+	f.StringVar(&in.Bid, "bid", "", "price for jobs without a bid, such as '1.20 USD/GPU-h'; default: their tenant's price, or 0.30")
+	f.DurationVar(&in.Slack, "slack", 0, "how long jobs without a deadline may wait")
+	f.DurationVar(&in.Step, "step", 0, "how soon a round follows a job's arrival or end; default: at once, or later for more than 25,000 jobs")
+	f.DurationVar(&in.CheckpointEvery, "checkpoint-every", scenario.DefaultCheckpointEvery, "how often the jobs of --jobs save; a stop loses the work since then")
+	f.BoolVar(&in.Depreciation, "depreciation", false, "write the fleet off, by its columns price and life or its profiles' hardware")
+	f.StringVar(&in.Life, "life", scenario.DefaultLife, "life of hardware that states none, such as 5y or '36 months'")
+}
+
+// complete reads the policy, and splits the flags that have several parts.
+func (in *inputFlags) complete(a *command.App, cmd *cobra.Command) (err error) {
+	if in.Slack < 0 {
+		return cli.Usagef("--slack must not be negative")
+	}
+	if in.Policy, err = readPolicyDocuments(a, cmd, in.policy); err != nil {
+		return err
+	}
+	if in.Where, err = feedcmd.ParseWhere(in.where); err != nil {
+		return err
+	}
+	in.Power, in.PowerColumn = scenario.SplitPart(in.Power)
+	in.Hashprice, in.HashpriceColumn = scenario.SplitPart(in.Hashprice)
+	return nil
+}
+
+func readPolicyDocuments(a *command.App, cmd *cobra.Command, files policycmd.FileFlags) ([]config.Document, error) {
+	if len(files.Names) == 0 {
+		return nil, nil
+	}
+	e, err := policycmd.ReadEdit(a, cmd, files)
+	if err != nil {
+		return nil, err
+	}
+	docs, err := config.Parse(e.File, []byte(e.Document))
+	return docs, e.Relocate(err)
+}

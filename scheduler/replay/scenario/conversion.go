@@ -1,0 +1,229 @@
+package scenario
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/replay"
+	"github.com/sluice-project/sluice/scheduler/replay/conversion"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Offer holds the flags of sluice sim convert that sluice sim run lacks, as they were typed.
+type Offer struct {
+	Connection, PUE                  string
+	Server, ServerPrice, ServerPower string
+	Upkeep, Stress                   string
+	OneOff, Shares                   []string
+	RemoveASICs                      bool
+	// Year is played if no file and no flag names a day.
+	Year int
+}
+
+const (
+	// maxShares bounds the plays of one comparison.
+	maxShares = 10
+	// idleShare is the assumed draw of an idle server, as a share of its whole draw.
+	idleShare workload.PPM = 200_000
+	// maxInvestment keeps all sums within int64, in whole units of money.
+	maxInvestment = 100_000_000_000
+)
+
+var (
+	defaultShares = []string{"10%", "20%", "30%", "40%", "50%"}
+	serverForm    = regexp.MustCompile(`^(\d{1,3}) ?[xX×*] ?(\S.{0,59})$`)
+)
+
+// LoadStudy reads today's hall and the offer. It also returns what a reader of the results has to know.
+func LoadStudy(in Inputs, offer Offer) (*conversion.Study, []string, error) {
+	demand := in.Demand
+	in.Demand = "" // The new GPUs get it, and not today's.
+	l := newLoader(in)
+	l.defaultYear = time.Date(offer.Year, 1, 1, 0, 0, 0, 0, time.UTC)
+	today, err := l.load()
+	if err != nil {
+		return nil, nil, err
+	}
+	s := &conversion.Study{Today: today.Scene, Life: l.life, RemovesASICs: offer.RemoveASICs}
+	if today.Depreciation != nil {
+		s.OldDepreciation = replay.PerYear(*today.Depreciation, int((today.Until-today.From)/workload.HourMillis))
+	}
+	l.Demand = demand
+	for _, read := range []func(*conversion.Study, Offer) error{l.readServer, l.readConnection, l.readCosts, l.readSales, l.readShares} {
+		if err := read(s, offer); err != nil {
+			return nil, nil, err
+		}
+		s.Today.Policy = l.policy
+	}
+	return s, l.notes, nil
+}
+
+func (l *loader) readServer(s *conversion.Study, offer Offer) error {
+	server := &s.Server
+	if m := serverForm.FindStringSubmatch(strings.Join(strings.Fields(offer.Server), " ")); m != nil {
+		server.GPUs, _ = strconv.ParseInt(m[1], 10, 64) // The form admits only digits.
+		server.Model = workload.ModelName(m[2])
+	}
+	if server.GPUs < 1 || server.GPUs > maxGPUsPerNode {
+		return workload.Errorf(workload.Invalid, "--server %.80q is not 1 to %d GPUs of a model", offer.Server, maxGPUsPerNode).Hint("--server '8 x H100'")
+	}
+	busy, idle, stated := strings.Cut(offer.ServerPower, ", idle ")
+	var err error
+	if server.Draw.Busy, err = workload.ParseWatts(busy); err == nil && stated {
+		server.Draw.Idle, err = workload.ParseWatts(idle)
+	}
+	if err != nil || server.Draw.Idle < 0 || server.Draw.Idle >= server.Draw.Busy || server.Draw.Busy > server.GPUs*maxServerWattsPerGPU {
+		return workload.Errorf(workload.Invalid, "--server-power %.80q is not the draw of one server", offer.ServerPower).Hint("--server-power 10.2kW, or '10.2kW, idle 2kW'")
+	}
+	if chips := server.GPUs * ratingOf(server.Model).watts; 2*server.Draw.Busy < chips {
+		return workload.Errorf(workload.Invalid, "--server-power %s is far below the %s of its GPUs alone", busy, workload.FormatWatts(chips)).Hint("give the draw of the whole server")
+	}
+	if !stated {
+		server.Draw.Idle = idleShare.Of(server.Draw.Busy, workload.Down)
+		l.note("an idle server is taken to draw a fifth of its whole draw (--server-power '%s, idle WATTS')", busy)
+	}
+	for l.policy.Profile(server.Model) != nil {
+		server.Model += " (new)"
+	}
+	l.put(config.Document{Kind: config.KindDeviceProfile, Name: string(server.Model), DeviceProfile: server.Profile()})
+	return nil
+}
+
+func (l *loader) readConnection(s *conversion.Study, offer Offer) (err error) {
+	s.Site, s.Hall = l.nodes[0].Site, l.nodes[0].Hall
+	if slices.ContainsFunc(l.nodes, func(n state.NodeRegistered) bool { return n.Site != s.Site }) {
+		return workload.Errorf(workload.Invalid, "%s lists several sites, and each has a connection of its own", l.Fleet).Hint("compare one site at a time")
+	}
+	site := *l.policy.Site(s.Site)
+	if len(site.Power.Halls) > 1 && slices.ContainsFunc(l.nodes, func(n state.NodeRegistered) bool { return n.Hall != s.Hall }) {
+		s.Hall = ""
+		l.note("the new servers stand outside the halls, under the site's own cap and cooling")
+	}
+	if offer.PUE != "" {
+		pue, err := workload.ParseFactor(offer.PUE)
+		if err != nil || pue < workload.One || pue > 3*workload.One {
+			return workload.Errorf(workload.Invalid, "--pue %.80q is no factor from 1 to 3", offer.PUE).Hint("--pue 1.2")
+		}
+		site.Power.Cooling = &config.Cooling{PUE: pue}
+		l.put(config.Document{Kind: config.KindSite, Name: string(s.Site), Site: new(site)})
+	}
+	switch {
+	case offer.Connection != "":
+		if site.Power.Cap, err = workload.ParseWatts(offer.Connection); err != nil || site.Power.Cap <= 0 {
+			return workload.Errorf(workload.Invalid, "--connection %.80q is no power", offer.Connection).Hint("--connection 1MW")
+		}
+	case site.Power.Cap == 0:
+		site.Power.Cap = l.couldDraw(s.Site)
+		l.note("the connection is taken to be today's full draw of %s (--connection)", workload.FormatWatts(site.Power.Cap))
+	}
+	s.Connection = site.Power.Cap
+	l.put(config.Document{Kind: config.KindSite, Name: string(s.Site), Site: &site})
+	return nil
+}
+
+func (l *loader) readCosts(s *conversion.Study, offer Offer) (err error) {
+	if s.Server.Price, err = l.amount("--server-price", offer.ServerPrice); err != nil {
+		return err
+	}
+	if s.Server.Upkeep, err = l.amount("--upkeep", cmp.Or(offer.Upkeep, "0")); err != nil {
+		return err
+	}
+	for _, text := range offer.OneOff {
+		sum := &s.OneOff
+		if amount, perKW := strings.CutSuffix(text, "/kW"); perKW {
+			sum, text = &s.OneOffPerKW, amount
+		}
+		amount, err := l.amount("--one-off", text)
+		if err != nil {
+			return err
+		}
+		*sum = workload.Money(workload.AddClamped(int64(*sum), int64(amount)))
+	}
+	if s.Stress, err = workload.ParseShare(offer.Stress); err != nil || s.Stress <= 0 || s.Stress >= workload.One {
+		return workload.Errorf(workload.Invalid, "--stress %.80q is no share above 0%% and below 100%%", offer.Stress).Hint("--stress 25%%")
+	}
+	return nil
+}
+
+// readSales gives the new GPUs their work: --demand, or else the jobs of the trace that suit them.
+func (l *loader) readSales(s *conversion.Study, _ Offer) error {
+	if l.Demand == "" {
+		for i := range s.Today.Jobs {
+			gang := &s.Today.Jobs[i].Spec.Gang
+			if len(modelsLike(s.Server.Model, gang.Models)) > 0 {
+				gang.Models = append(slices.Clip(gang.Models), s.Server.Model)
+			}
+		}
+		return nil
+	}
+	if l.Jobs != "" && s.Today.GPUs() == 0 {
+		return workload.Errorf(workload.Invalid, "--demand fills the new GPUs, and %s has none for --jobs", l.Fleet).Hint("leave one of the two flags out")
+	}
+	demand, err := l.occupancy()
+	s.Demand = &demand
+	l.note("the demand for the new GPUs is %s (--demand)", l.Demand)
+	return err
+}
+
+func (l *loader) readShares(s *conversion.Study, offer Offer) error {
+	texts := offer.Shares
+	if len(texts) == 0 {
+		texts = defaultShares
+	}
+	if len(texts) > maxShares {
+		return workload.Errorf(workload.Invalid, "--shares names %d shares, and at most %d are compared", len(texts), maxShares).Hint("--shares 10%%,20%%,30%%")
+	}
+	shares := []workload.PPM{0}
+	for _, text := range texts {
+		share, err := workload.ParseShare(text)
+		if err != nil || !strings.HasSuffix(strings.TrimSpace(text), "%") {
+			return workload.Errorf(workload.Invalid, "--shares: %.80q is no share from 0%% to 100%%", text).Hint("--shares 10%%,20%%,30%%")
+		}
+		shares = append(shares, share)
+	}
+	slices.Sort(shares)
+	shares = slices.Compact(shares)
+	s.Shares = slices.CompactFunc(shares, func(a, b workload.PPM) bool { return s.Servers(a) == s.Servers(b) })
+	if len(s.Shares) < len(shares) {
+		l.note("a share that feeds no more servers than a smaller one is left out")
+	}
+	return checkSize(s, s.Servers(s.Shares[len(s.Shares)-1]))
+}
+
+func checkSize(s *conversion.Study, servers int64) error {
+	each := float64(s.Server.Price+s.Server.Upkeep) + float64(s.OneOffPerKW)*float64(s.Server.Draw.Busy)/1000
+	switch {
+	case servers == 0:
+		return workload.Errorf(workload.Invalid, "no share of %s feeds a server of %s", workload.FormatWatts(s.Connection), workload.FormatWatts(s.ServerWatts())).
+			Hint("give larger --shares, or the --connection")
+	case servers > (MaxDevices-int64(s.Today.Start.Devices.Len()))/s.Server.GPUs:
+		return workload.Errorf(workload.Invalid, "with %d servers the fleet has more than %d devices", servers, MaxDevices).Hint("check --connection and --server-power")
+	case (float64(servers)*each+float64(s.OneOff))/1e6 > maxInvestment:
+		return workload.Errorf(workload.Invalid, "%d servers would cost more than %d", servers, int64(maxInvestment)).Hint("check the prices, or count in a larger --currency")
+	}
+	return nil
+}
+
+// defaultPeriod returns the days of a comparison that nothing dates. Without a contract all weeks are alike.
+func (l *loader) defaultPeriod(from, until workload.Instant) (workload.Instant, workload.Instant) {
+	from = cmp.Or(from, workload.InstantOf(l.defaultYear))
+	switch {
+	case l.To != "":
+	case len(l.trace.jobs) > 0: // Days after the trace would count as days without customers.
+		span := l.trace.jobs[len(l.trace.jobs)-1].At - l.trace.jobs[0].At
+		end := from + (span/day+1)*day
+		until = min(cmp.Or(until, end), end)
+	case until != 0:
+	case len(l.Policy) > 0 || l.Quota != "" || l.DemandCharge != "":
+		until = workload.InstantOf(from.Time().AddDate(1, 0, 0))
+	default:
+		until = from + 7*day
+	}
+	return from, until
+}
