@@ -17,7 +17,7 @@ $(BIN)/govulncheck: test/tools/vulncheck/go.sum
 	@$(GO) build -C test/tools/vulncheck -o $@ golang.org/x/vuln/cmd/govulncheck
 
 .DEFAULT_GOAL = run
-.PHONY: compile-tests mutate generators run build clients packages try-packages test-real test test-all race test-gpu test-vm faults simulate soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay measurements web screenshots pictures reference generate lint vulncheck
+.PHONY: compile-tests mutate generators run build clients packages try-packages test-real test test-all race test-gpu test-vm faults simulate soak soak-light properties fuzz mutants deps bench bench-hall bench-scale bench-slurm replay headline measurements web screenshots pictures reference generate lint vulncheck
 
 ## run: build and start a small cluster in this terminal (needs Go alone; the first build takes minutes)
 run: build
@@ -202,6 +202,10 @@ bench-slurm: build
 ## replay: the gain over a hall without Sluice, on the recorded series in SLUICE_DATA (ROWS=quota,peak for some rows; ROWS=year times 10,000 devices; ARGS="-seeds 2" for a trial)
 replay:
 	@$(PRIVATE) $(GO) run ./test/bench/replay $(if $(ROWS),-rows $(ROWS)) $(ARGS)
+
+## headline: the README's gains, on the recorded jobs and requests in SLUICE_DATA
+headline: build
+	@$(PRIVATE) test/bench/headline ./sluice
 
 ## measurements: run the benchmarks of docs/reference/measurements.md and write their output there (ONLY=hall for some)
 measurements:

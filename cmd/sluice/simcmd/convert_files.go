@@ -35,7 +35,8 @@ func (r *conversionReport) writeFiles(a *command.App, folder string) error {
 	if err != nil {
 		return err
 	}
-	page := conversionPage{Subject: r.subject(), Verdict: r.Verdict, Reasons: r.Reasons, Tables: append(r.tables(), r.accountTable()),
+	nets := r.caseTable("The net after hardware if a price moves", r.Options, func(y conversion.Year) string { return wholeMoney(y.NetAfterHardware) })
+	page := conversionPage{Subject: r.subject(), Verdict: r.Verdict, Reasons: r.Reasons, Tables: append(r.tables(), nets, r.accountTable()),
 		Assumptions: slices.Concat(r.Notes, r.Assumptions), CSV: csvURL(rows)}
 	for _, chart := range []plot.Chart{r.gainChart(), r.cashChart()} {
 		var svg strings.Builder
@@ -51,13 +52,12 @@ func (r *conversionReport) accountTable() table {
 	t := table{Title: "Income and costs, in " + r.Currency + " a year",
 		Head: []string{"FOR AI", "MINING", "JOBS", "GRID PAY", "ENERGY", "CHARGES", "UPKEEP", "NET", "DEPRECIATION", "AFTER HARDWARE"}}
 	for _, o := range r.Options {
-		row := []string{percent(o.Share)}
+		row := []string{optionName(o)}
 		for _, amount := range accountOf(o.Years[0]) {
 			row = append(row, wholeMoney(amount))
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	t.Rows[0][0] = "today"
 	return t
 }
 

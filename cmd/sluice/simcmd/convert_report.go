@@ -114,23 +114,38 @@ func (r *conversionReport) tables() []table {
 	perYear := r.Currency + " a year"
 	shares := table{Title: "Each share, with nets in " + perYear, Head: []string{"FOR AI", "SERVERS", "INVESTMENT", "NET", "AFTER HARDWARE", "GAIN", "PAYBACK YEARS"}}
 	even := table{Title: "What breaks even, with prices in " + r.Currency + "/GPU-h", Head: []string{"FOR AI", "GPUS", "BUSY", "BREAKS EVEN AT", "PRICE", "BREAKS EVEN AT"}}
-	cases := table{Title: "The gain over today's hall if a price moves for both, in " + perYear, Head: []string{"FOR AI"}}
-	for _, c := range conversion.Cases {
-		cases.Head = append(cases.Head, strings.ToUpper(r.caseName(c)))
-	}
 	today := r.Options[0].Years[0]
 	shares.Rows = [][]string{{"today", "0", "0", wholeMoney(today.Net), wholeMoney(today.NetAfterHardware), "", ""}}
 	for _, o := range r.Options[1:] {
 		name, y := percent(o.Share), o.Years[0]
 		shares.Rows = append(shares.Rows, []string{name, grouped(o.Servers), wholeMoney(o.Investment), wholeMoney(y.Net), wholeMoney(y.NetAfterHardware), signedWhole(y.Gain), payback(y)})
 		even.Rows = append(even.Rows, []string{name, grouped(o.GPUs), percent(o.Occupancy), orNever(o.BreakEvenOccupancy, percent), display.Cents(o.Price), orNever(o.BreakEvenPrice, display.Cents)})
-		row := []string{name}
-		for _, y := range o.Years {
-			row = append(row, signedWhole(y.Gain))
-		}
-		cases.Rows = append(cases.Rows, row)
 	}
-	return []table{shares, even, cases}
+	gain := func(y conversion.Year) string { return signedWhole(y.Gain) }
+	return []table{shares, even, r.caseTable("The gain over today's hall if a price moves for both", r.Options[1:], gain)}
+}
+
+// caseTable has a column for each case.
+func (r *conversionReport) caseTable(title string, options []conversion.Option, cell func(conversion.Year) string) table {
+	t := table{Title: title + ", in " + r.Currency + " a year", Head: []string{"FOR AI"}}
+	for _, c := range conversion.Cases {
+		t.Head = append(t.Head, strings.ToUpper(r.caseName(c)))
+	}
+	for _, o := range options {
+		row := []string{optionName(o)}
+		for _, y := range o.Years {
+			row = append(row, cell(y))
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
+}
+
+func optionName(o conversion.Option) string {
+	if o.Servers == 0 {
+		return "today"
+	}
+	return percent(o.Share)
 }
 
 func (r *conversionReport) assumptions() []string {

@@ -240,7 +240,7 @@ func (s *inventory) whyComingCap(j *state.Job, ci, width int) (workload.Reason, 
 // prepareForCaps returns a round that stops jobs in time for the coming caps, and starts none that they would stop.
 func (r *Round) prepareForCaps(solver solver) *Round {
 	first := solver.first
-	if first.terms.later || len(first.sites.capSteps(LongestLead(first.Cluster))) == 0 {
+	if first.terms.later {
 		return r
 	}
 	t := first.terms
