@@ -12,9 +12,11 @@ const (
 	SourceGPUMining Source = "idle_gpus"  // GPUs mine while no job needs them.
 	SourceDearHours Source = "dear_hours" // Jobs avoid dear hours, and miners skip starts that do not pay.
 	SourceQuota     Source = "quota"      // The quota goes to the best hours of its whole period.
-	SourcePeaks     Source = "peaks"      // The draw heeds the demand charge.
+	SourcePeaks     Source = "peaks"      // The draw follows prices and jobs under a demand charge, and no timer.
 	SourceGridPay   Source = "grid_pay"   // The site takes up the grid's offers.
 	SourceTargets   Source = "targets"    // The fleet keeps the policy's targets, which costs money.
+
+	SourceSharedPower Source = "shared_power" // ASICs use the power that idle GPUs leave under a cap.
 )
 
 // Step measures a source: its gain is the net of After less the net of Before. Both are the same strategy if the
@@ -26,11 +28,13 @@ type Step struct {
 
 // Steps leads from WithoutSluice to Sluice, one source at a time, so that their gains add up to the whole gain
 // exactly. A gain that needs two sources counts for the later one.
+//
+// Shared power is switched on first, so that GPUs get no credit for mining with power that ASICs could use. It is
+// listed last, and only where it applies, as scripts read the other sources by position.
 func (s Scene) Steps() []Step {
-	var quota, peaks, offers bool
+	var quota, offers bool
 	for d := range s.Policy.All() {
 		quota = quota || (d.Site != nil && d.Site.EnergyQuota != nil)
-		peaks = peaks || (d.Tariff != nil && d.Tariff.HasDemandCharge())
 		offers = offers || (d.Kind == config.KindCalendar && d.Calendar.Offer != nil)
 	}
 	ladder := []struct {
@@ -41,7 +45,7 @@ func (s Scene) Steps() []Step {
 		{SourceGPUMining, withGPUMining, s.GPUsMine()},
 		{SourceDearHours, withDearHours, true},
 		{SourceQuota, withQuota, quota},
-		{SourcePeaks, withPeaks, peaks},
+		{SourcePeaks, withPeaks, s.hasDemandCharge()},
 		{SourceGridPay, withOffers, offers},
 		{SourceTargets, Sluice, true},
 	}
@@ -55,7 +59,10 @@ func (s Scene) Steps() []Step {
 		}
 	}
 	var steps []Step
-	before := WithoutSluice
+	before, shared := WithoutSluice, s.sharesCap()
+	if shared {
+		before = withSharedPower
+	}
 	for _, rung := range ladder {
 		step := Step{Source: rung.source, Before: before, After: before}
 		if rung.applies {
@@ -63,6 +70,9 @@ func (s Scene) Steps() []Step {
 		}
 		steps = append(steps, step)
 		before = step.After
+	}
+	if shared {
+		steps = append(steps, Step{Source: SourceSharedPower, Before: WithoutSluice, After: withSharedPower})
 	}
 	return steps
 }

@@ -176,7 +176,11 @@ func gains(t *testing.T, s Scene) map[Source]workload.Money {
 	t.Helper()
 	out := map[Source]workload.Money{}
 	at, net := WithoutSluice, played(t, s, WithoutSluice).Net()
-	for _, step := range s.Steps() {
+	steps := s.Steps()
+	if last := len(steps) - 1; steps[last].Source == SourceSharedPower {
+		steps = slices.Concat(steps[last:], steps[:last])
+	}
+	for _, step := range steps {
 		if step.Before != at {
 			t.Fatalf("%s begins at %s, want %s", step.Source, step.Before, at)
 		}
@@ -203,6 +207,9 @@ func TestAGainGoesToItsSource(t *testing.T) {
 	quota.Prices.Published = quota.Until
 	quota.Prices.Energy["power"] = market.Curve{From: begin, Micro: append(slices.Repeat([]int64{50_000}, 24), slices.Repeat([]int64{20_000}, 24)...)}
 
+	// The hashprice doubles an hour after the operator has unplugged the miners.
+	rising := withRisingHashprice(hall(t, "a1", 1, charged("{price: 28 USD/kW}")))
+
 	for _, tt := range []struct {
 		source      Source
 		scene       Scene
@@ -212,8 +219,10 @@ func TestAGainGoesToItsSource(t *testing.T) {
 		{SourceGPUMining, withKaspa(t, hall(t, "g1", 1)), 24 * 10 * (0.025 - 0.18*0.04), 0.01},
 		{SourceDearHours, waiting, 4 * 0.28 * 0.04, 0.001},
 		{SourceQuota, quota, 12 * 29.8 * 0.03, 0.1},
-		// Mining nets 19.392 a day more than rest, and adds 29.8 kW to the peak.
-		{SourcePeaks, hall(t, "a1", 1, "kind: Tariff\nname: flat\ncurrency: USD\nfeed: power\ndemandCharge: {price: 28 USD/kW, per: month}"), 29.8 - 19.392, 0.1},
+		// From 01:00 ten miners gross 2 USD an hour more. They add 29.8 kW to the peak, at 1 USD each.
+		{SourcePeaks, rising, 23*4 - 29.8*(11*0.06+12*0.02) - 29.8, 0.1},
+		// One more miner fits while the GPUs idle, in the cheap half of the day.
+		{SourceSharedPower, withGPUs(t, hall(t, "a1", 1, cappedSite("cap: 30.2kW")), 12*time.Hour), 12 * 0.1404, 0.001},
 		// For two dear hours the grid pays 0.5 for each of 29.8 kW, and ten miners give up 0.0212 each.
 		{SourceGridPay, hall(t, "a1", 1, "kind: Calendar\nname: call\noffer: {baseline: 30kW, pay: 0.5 USD/kWh}\nwindow: {hours: \"02:00-04:00\"}"), 2 * (14.9 - 0.212), 0.01},
 	} {

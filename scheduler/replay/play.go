@@ -188,7 +188,7 @@ func (p *play) round() {
 		p.due = min(p.due, p.edges[0])
 	}
 	v := p.s.View()
-	p.rule = p.rule.WithBudgets(v, p.now)
+	p.rule = p.rule.WithBudgets(v, p.now).WithTimers(v, p.now, p.wall())
 	r, err := leader.DecideBy(p.rule, v, p.Last, leader.Now{Market: p.now, Real: p.wall()})
 	if err != nil {
 		p.err = fmt.Errorf("at %s: %w", p.now.Time(), err)

@@ -75,17 +75,22 @@ func (s Scene) GPUsMine() bool {
 	return false
 }
 
+// runMillis is how long a job runs within the scene, if it starts at once on the reference GPU.
+func (s Scene) runMillis(j Job) int64 {
+	lasts := int64(s.Until - j.At)
+	for _, bound := range []int64{j.Work.Milliseconds(), j.Spec.Limits.Time.Milliseconds()} {
+		if bound > 0 {
+			lasts = min(lasts, bound)
+		}
+	}
+	return lasts
+}
+
 // jobShare is twice the mean demand of the jobs, as a share of the GPUs.
 func (s Scene) jobShare() workload.PPM {
 	var demand int64 // It counts GPU-milliseconds.
 	for _, j := range s.Jobs {
-		lasts := int64(s.Until - j.At)
-		for _, bound := range []int64{j.Work.Milliseconds(), j.Spec.Limits.Time.Milliseconds()} {
-			if bound > 0 {
-				lasts = min(lasts, bound)
-			}
-		}
-		demand = workload.AddClamped(demand, lasts*int64(j.Spec.Gang.GPUs))
+		demand = workload.AddClamped(demand, s.runMillis(j)*int64(j.Spec.Gang.GPUs))
 	}
 	supply := max(int64(s.GPUs())*int64(s.Until-s.From), 1)
 	return min(workload.PPM(workload.MulDiv(demand, 2*int64(workload.One), supply, workload.Up)), workload.One)

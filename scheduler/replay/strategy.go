@@ -15,8 +15,9 @@ type Strategy string
 
 const (
 	Sluice Strategy = "sluice"
-	// WithoutSluice is the hall as operators run it: ASICs mine below their break-even price, GPUs run jobs or idle,
-	// and an even daily budget spends a quota. Every gain is stated against it.
+	// WithoutSluice is the hall as a competent operator runs it: ASICs mine below their break-even price, GPUs run jobs
+	// or idle, and an even daily budget spends a quota. ASICs leave the GPUs their full power, and rest in the hours of
+	// a demand charge that they do not earn. Every gain is stated against it.
 	WithoutSluice Strategy = "without_sluice"
 	FixedSplit    Strategy = "fixed_split" // the same, but the GPUs of DefaultSplit only mine
 	AllMining     Strategy = "all_mining"  // mines at any price and takes no job
@@ -26,15 +27,16 @@ const (
 	Foresight     Strategy = "foresight"   // Sluice, with all prices of energy and coins known beforehand
 
 	// These lead from WithoutSluice to Sluice. Each has one ability more than the one before; see Steps.
-	withGPUMining Strategy = "with_gpu_mining"
-	withDearHours Strategy = "with_dear_hours"
-	withQuota     Strategy = "with_quota"
-	withPeaks     Strategy = "with_peaks"
-	withOffers    Strategy = "with_offers"
+	withSharedPower Strategy = "with_shared_power"
+	withGPUMining   Strategy = "with_gpu_mining"
+	withDearHours   Strategy = "with_dear_hours"
+	withQuota       Strategy = "with_quota"
+	withPeaks       Strategy = "with_peaks"
+	withOffers      Strategy = "with_offers"
 )
 
 // withoutTargets lists the strategies that know no Target, as a hall without Sluice has none.
-var withoutTargets = []Strategy{WithoutSluice, FixedSplit, withGPUMining, withDearHours, withQuota, withPeaks, withOffers}
+var withoutTargets = []Strategy{WithoutSluice, FixedSplit, withSharedPower, withGPUMining, withDearHours, withQuota, withPeaks, withOffers}
 
 // Baselines are the strategies that Sluice is held against.
 var Baselines = []Strategy{WithoutSluice, FixedSplit, AllMining, AllAI, Greedy, Threshold, Foresight}
@@ -43,16 +45,17 @@ const threshold = 5 * workload.One / 100
 
 // rules lacks withOffers, Sluice and Foresight, which decide by the zero rule.
 var rules = map[Strategy]planner.Rule{
-	WithoutSluice: {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
-	FixedSplit:    {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
-	withGPUMining: {IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true},
-	withDearHours: {IgnoresOffers: true, IgnoresPeaks: true, DailyBudget: true},
-	withQuota:     {IgnoresOffers: true, IgnoresPeaks: true},
-	withPeaks:     {IgnoresOffers: true},
-	AllMining:     {Myopic: true, Heedless: true},
-	AllAI:         {Myopic: true, Heedless: true},
-	Greedy:        {Myopic: true},
-	Threshold:     {Myopic: true, Threshold: threshold},
+	WithoutSluice:   {Operator: true, IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
+	FixedSplit:      {Operator: true, IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
+	withSharedPower: {Operator: true, SharesPower: true, IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true, FixedUses: true},
+	withGPUMining:   {Operator: true, SharesPower: true, IgnoresOffers: true, DailyBudget: true, Myopic: true, JobsAtAnyPrice: true},
+	withDearHours:   {Operator: true, SharesPower: true, IgnoresOffers: true, IgnoresPeaks: true, DailyBudget: true},
+	withQuota:       {Operator: true, SharesPower: true, IgnoresOffers: true, IgnoresPeaks: true},
+	withPeaks:       {IgnoresOffers: true},
+	AllMining:       {Myopic: true, Heedless: true},
+	AllAI:           {Myopic: true, Heedless: true},
+	Greedy:          {Myopic: true},
+	Threshold:       {Myopic: true, Threshold: threshold},
 }
 
 // under returns the scene as a strategy meets it, and its rule.
@@ -60,6 +63,11 @@ func (s Scene) under(strategy Strategy) (Scene, planner.Rule) {
 	rule := rules[strategy]
 	if s.Alone {
 		rule.From, rule.Until = s.From, s.Until
+	}
+	if rule.Operator {
+		rule.Jobs = s.jobMeans()
+		rule.SharesPower = rule.SharesPower || !s.sharesCap()
+		rule.Operator = !rule.SharesPower || s.hasDemandCharge() // An operator with nothing to limit would only cost time.
 	}
 	// Prices come converted and believed, and those of a play are never late.
 	var edits []config.Edit

@@ -26,6 +26,11 @@ func (c *comparison) hourRows() [][]sheet.Cell {
 			columns = append(columns, c.accountColumns(s, o.Hours)...)
 		}
 	}
+	for _, step := range c.steps {
+		if step.Source == replay.SourceSharedPower { // It comes last, as spreadsheets read the other columns by position.
+			columns = append(columns, c.sourceColumn(step))
+		}
+	}
 	head := []string{"hour_utc"}
 	for _, column := range columns {
 		head = append(head, column.name)
@@ -53,16 +58,22 @@ func (c *comparison) hourlyGain(before, after replay.Strategy) func(hour int) wo
 }
 
 // gainColumns returns the CSV columns of the hourly gain: first the total, which the formula in report.html
-// expects in column B, and then each source.
+// expects in column B, and then each source but shared power.
 func (c *comparison) gainColumns() []hourColumn {
 	if len(c.steps) == 0 {
 		return nil
 	}
 	columns := []hourColumn{c.moneyColumn("gain", c.hourlyGain(replay.WithoutSluice, replay.Sluice))}
 	for _, step := range c.steps {
-		columns = append(columns, c.moneyColumn("gain_"+string(step.Source), c.hourlyGain(step.Before, step.After)))
+		if step.Source != replay.SourceSharedPower {
+			columns = append(columns, c.sourceColumn(step))
+		}
 	}
 	return columns
+}
+
+func (c *comparison) sourceColumn(step replay.Step) hourColumn {
+	return c.moneyColumn("gain_"+string(step.Source), c.hourlyGain(step.Before, step.After))
 }
 
 func (c *comparison) priceColumns() []hourColumn {

@@ -11,7 +11,8 @@ import (
 
 // minersUnderCaps returns how many devices of each class can mine at once under the caps of the zones while all others
 // rest. best and watts give one device's net and draw for each class. The best net per watt goes first.
-func (b *Board) minersUnderCaps(zones []decide.Zone, best []market.PerHour, watts []int64) []int64 {
+func (b *Board) minersUnderCaps(best []market.PerHour, watts []int64) []int64 {
+	zones := b.Problem.Zones
 	room := make([]int64, len(zones))
 	for i, z := range zones {
 		room[i] = z.CapW

@@ -86,6 +86,9 @@ func composeAfter(last *Board, v *state.View, written *config.Set, now, wall wor
 	b.headroom = newHeadroom(b.zones, b.inventory)
 	b.paces = newPaces(in, b.sites, b.inventory)
 	p.Zones = b.headroom.problemZones(b.sites)
+	if t.rule.Operator {
+		b.headroom, p.Zones = b.operator().limitMiners()
+	}
 
 	// 3. The queue, and the dwells that give way to it.
 	b.queue = newQueue(in, waiting, b.excluded, b.inventory)

@@ -1,23 +1,24 @@
 package planner
 
 import (
-	"cmp"
-	"slices"
+	"iter"
 
 	"github.com/sluice-project/sluice/scheduler/decision/decide"
 	"github.com/sluice-project/sluice/scheduler/decision/lookahead"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/market"
+	"github.com/sluice-project/sluice/scheduler/model/tariff"
 	"github.com/sluice-project/sluice/workload"
 )
 
-// A running cluster states its gain over the hall without Sluice, whose ASICs mine below their break-even price and
+// A running cluster states its gain over the hall without Sluice, whose ASICs mine by the rule of operator.go and
 // whose GPUs run jobs or idle. A replay plays that hall with a past of its own. A round has only the present, and
 // decides what it cannot know in that hall's favour:
 //
 //   - A job that waits for cheaper hours earns Sluice nothing, as both halls run it at the same time.
 //   - A day's budget is the even share of the quota, or of what Sluice has left if that is more.
 //   - That hall's highest draw is today's, while Sluice answers for the highest of the period.
+//   - Outside the hours of a demand charge, that hall's peak is at most Sluice's.
 
 // usage is what a fleet does: its net per hour from mining and jobs, above that of rest, and each class's draw.
 type usage struct {
@@ -47,12 +48,20 @@ func (b *Board) put(u *usage, class int, tenths int64, m market.Money) {
 func (r *Round) Gain() workload.Rate {
 	b := r.Board
 	own, other := r.usages()
-	highest := b.mineWithASICs(&other)
-	gain := own.net - other.net
+	op := b.operator()
+	room, besideJobs := op.room(), op.room()
+	for ci, rest := range b.atRest().watts {
+		op.take(besideJobs, ci, max(other.watts[ci]-rest, 0), 1)
+	}
+	var charges workload.Rate
+	for site := range b.sites.byName { // Sites share no class, so order does not matter.
+		list, _ := op.plugged(site, op.allMiners(site, true), room)
+		charges += b.mineWithASICs(&other, op, site, op.fit(list, besideJobs, lookahead.Unlimited))
+	}
+	gain := own.net - other.net + charges
 	gain += b.energy.undrawn(func(i int) int64 { return own.watts[i] }) - b.energy.undrawn(func(i int) int64 { return other.watts[i] })
 	for site, p := range b.energy.peaks { // Order does not matter for a sum.
-		c := b.terms.contracts[site]
-		gain += c.steadyCost(highest[site]+p.aside) - c.costAt(b.Now, b.siteWatts(own, site)+p.aside)
+		gain -= b.terms.contracts[site].costAt(b.Now, b.siteWatts(own, site)+p.aside)
 	}
 	return gain
 }
@@ -96,80 +105,54 @@ func (b *Board) siteWatts(u usage, site workload.SiteName) (watts int64) {
 	return watts
 }
 
-// miners are the ASICs of one class that the caps have room for.
-type miners struct {
-	class        int
-	count, watts int64 // watts is what each draws above rest.
-	worth        int64 // worth is what a kWh earns before its price.
-	money        market.Money
+// mineWithASICs adds a site's miners to the other hall's jobs. It returns that hall's fees and demand charges there.
+func (b *Board) mineWithASICs(u *usage, op *operator, site workload.SiteName, list []miners) workload.Rate {
+	floor, room := b.siteWatts(*u, site), op.room()
+	p, charged := b.energy.peaks[site]
+	var limits chargeLimits
+	if charged && len(list) > 0 {
+		limits = op.setTimers(site, p.aside).limits
+	}
+	quota, lowest := b.budgetToday(site, list, limits, floor)
+	for m, tenths := range withinBudget(op.fit(list, room, b.timerNow(site, limits)), quota, b.sites.byName[site].micro) {
+		u.net += workload.Rate(workload.MulDiv(int64(m.net), tenths, tenthsPerDevice, workload.Down))
+		u.watts[m.class] += tenths * m.watts / tenthsPerDevice
+	}
+	if !charged {
+		return 0
+	}
+	return b.terms.contracts[site].hourlyCost(func(d *tariff.Demand) int64 {
+		highest := floor + p.aside
+		for m, tenths := range withinBudget(op.fit(list, room, limits.of(d)), quota, lowest) {
+			highest += tenths * m.watts / tenthsPerDevice
+		}
+		if !d.Counts(b.Now) {
+			return min(highest, d.Watts())
+		}
+		return highest
+	})
 }
 
-// mineWithASICs adds the other hall's miners to its jobs. It returns each site's highest draw of the day.
-func (b *Board) mineWithASICs(u *usage) (highest map[workload.SiteName]int64) {
-	highest = map[workload.SiteName]int64{}
-	bySite := b.asicsBeside(*u)
-	for site, now := range b.sites.byName { // Sites share no class, so order does not matter.
-		list, floor := bySite[site], b.siteWatts(*u, site)
-		quota, lowest := b.budgetToday(site, list, floor)
+// withinBudget yields the miners that run at a price of energy, with their number in tenths.
+func withinBudget(list []miners, quota lookahead.Quota, price int64) iter.Seq2[miners, int64] {
+	return func(yield func(miners, int64) bool) {
 		room := quota.Watts
-		highest[site] = floor
 		for _, m := range list {
 			tenths := tenthsPerDevice * m.count
 			if quota.Shared { // A miner that fits in part runs for that part of the time.
 				tenths = min(tenths, workload.MulDiv(max(room, 0), tenthsPerDevice, m.watts, workload.Up))
 				room -= workload.MulDiv(tenths, m.watts, tenthsPerDevice, workload.Up)
 			}
-			if m.worth > now.micro+quota.Price {
-				b.put(u, m.class, tenths, m.money)
-			}
-			if m.worth > lowest+quota.Price {
-				highest[site] += tenths * m.watts / tenthsPerDevice
+			if m.worth <= price+quota.Price || !yield(m, tenths) {
+				return
 			}
 		}
 	}
-	return highest
-}
-
-// asicsBeside lists each site's miners, the best first, in the room that jobs leave under the caps.
-func (b *Board) asicsBeside(jobs usage) map[workload.SiteName][]miners {
-	zones, rest := b.headroom.problemZones(b.sites), b.atRest()
-	best, watts := make([]market.PerHour, len(b.inventory.classes)), make([]int64, len(b.inventory.classes))
-	for i, c := range b.inventory.classes {
-		best[i], watts[i] = market.PerHour{Energy: c.idle.Energy}, c.idle.Watts
-		for z := c.key.zone; z != decide.None; z = zones[z].Parent {
-			if zones[z].CapW >= 0 {
-				zones[z].CapW = max(zones[z].CapW-(jobs.watts[i]-rest.watts[i]), 0)
-			}
-		}
-	}
-	chosen := make([]*cell, len(b.inventory.classes))
-	for i := range b.mining.cells {
-		m := &b.mining.cells[i]
-		c := &b.inventory.classes[m.class]
-		money := market.PerHour{Gross: m.money.Gross, Energy: m.money.Energy}
-		mines := c.kind != workload.GPU && !m.banned && m.money.Gross > 0
-		if mines && (chosen[m.class] == nil || money.Net() > best[m.class].Net()) {
-			chosen[m.class], best[m.class], watts[m.class] = m, money, m.money.Watts
-		}
-	}
-	out := map[workload.SiteName][]miners{}
-	for i, count := range b.minersUnderCaps(zones, best, watts) {
-		if m := chosen[i]; m != nil {
-			c := &b.inventory.classes[i]
-			more := max(m.money.Watts-c.idle.Watts, 1)
-			earns := m.money.Gross - market.EnergyRate(m.money.Watts, m.money.Levy)
-			out[c.site] = append(out[c.site], miners{class: i, count: count, watts: more, money: m.money, worth: workload.MulDiv(int64(earns), 1000, more, workload.Down)})
-		}
-	}
-	for _, list := range out { // Each list stands alone.
-		slices.SortStableFunc(list, func(a, b miners) int { return cmp.Compare(b.worth, a.worth) })
-	}
-	return out
 }
 
 // budgetToday spends today's share of a site's quota on its miners, beside a floor of other draw. It also returns the
 // lowest price of the day.
-func (b *Board) budgetToday(name workload.SiteName, list []miners, floor int64) (quota lookahead.Quota, lowest int64) {
+func (b *Board) budgetToday(name workload.SiteName, list []miners, limits chargeLimits, floor int64) (quota lookahead.Quota, lowest int64) {
 	now := b.sites.byName[name]
 	left, limited := b.energy.quotas[name]
 	_, charged := b.energy.peaks[name]
@@ -191,12 +174,8 @@ func (b *Board) budgetToday(name workload.SiteName, list []miners, floor int64) 
 	length := int64(midnight - begin)
 	budget := max(workload.MulDiv(amount, length, int64(until-from), workload.Down), workload.MulDiv(left.LeftWh, length, int64(until-begin), workload.Down))
 	floor += b.energy.fixedWatts(name)
-	uses := make([]lookahead.Use, len(list))
-	for i, m := range list {
-		uses[i] = lookahead.Use{Watts: m.count * m.watts, Worth: m.worth}
-	}
 	spare := budget - workload.MulDiv(floor, length, workload.HourMillis, workload.Up)
-	return day.Outcomes().Quota(lookahead.NewDemand(floor, lookahead.Use{}, uses), spare, nil), lowest
+	return day.Outcomes().Quota(demandOf(floor, list), spare, b.timerLines(name, limits, floor)), lowest
 }
 
 // withoutOffers returns a copy that stands at another instant and ignores the grid's offers.

@@ -11,6 +11,7 @@ func TestGainByHand(t *testing.T) {
 	const north = "\nkind: Site\nname: north\nzone: UTC\nterritory: DE\ntariff: flat\n"
 	const plain = north + "power: {cooling: {pue: 1.0}}\n"
 	const flat = "\nkind: Tariff\nname: flat\ncurrency: USD\n"
+	const charges = flat + "charges: [{price: 0.05 USD/kWh}, "
 	for _, tt := range []struct {
 		name        string
 		policy      []string
@@ -28,9 +29,13 @@ func TestGainByHand(t *testing.T) {
 		{name: "a ban holds in both halls", gpus: 2, asics: 1, policy: []string{"\nkind: Calendar\nname: ban\nforbids: [mine]"}},
 		// Sluice rests for 0.1 USD on each of 2.98 kW.
 		{name: "an offer", asics: 1, want: 298_000 - 51_000, policy: []string{"\nkind: Calendar\nname: call\noffer: {baseline: 3kW, pay: 0.1 USD/kWh}"}},
-		// Sluice rests, as January's 744 hours cost 0.1 USD for each of 2.98 kW.
-		{name: "a demand charge", asics: 1, want: 298_000 - 51_000,
+		// January's 744 hours cost 0.1 USD for each of 2.98 kW.
+		{name: "both halls avoid a demand charge", asics: 1,
 			policy: []string{plain, flat + "bands: [{price: 0.05 USD/kWh}]\ndemandCharge: {price: 74.4 USD/kW, per: month}"}},
+		{name: "both halls pay a demand charge", asics: 1, policy: []string{plain, charges + "{price: 1 USD/kW}]"}},
+		{name: "both halls rest in a window", asics: 1, policy: []string{plain, charges + "{price: 18 USD/kW, hours: '10:00-14:00'}]"}},
+		{name: "both halls mine before a window", asics: 1, policy: []string{plain, charges + "{price: 18 USD/kW, hours: '16:00-21:00'}]"}},
+		{name: "both halls will pay for a window", asics: 1, policy: []string{plain, charges + "{price: 0.1 USD/kW, hours: '16:00-21:00'}]"}},
 		// At one price, 80 kWh a day carry 1.1 miners. Sluice has the whole day's quota left at noon, and runs two.
 		{name: "a quota at a flat price", asics: 3, want: 2*51_000 - 56_100, policy: []string{plain + "energyQuota: {amount: 80kWh, per: day}"}},
 		// The other hall has spent its day's budget in the cheap morning.

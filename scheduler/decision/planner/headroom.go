@@ -34,6 +34,11 @@ func newHeadroom(zs *zones, s *inventory) *headroom {
 	return h
 }
 
+// withCaps returns a copy with other caps.
+func (h *headroom) withCaps(capW []int64) *headroom {
+	return &headroom{zones: h.zones, inventory: h.inventory, capW: capW, spare: h.spare, idle: h.idle}
+}
+
 // problemZones lists the zones with these caps, at the prices of their tariffs.
 func (h *headroom) problemZones(s *sites) []decide.Zone {
 	out := slices.Grow([]decide.Zone(nil), len(h.capW))

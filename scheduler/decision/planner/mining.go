@@ -52,7 +52,7 @@ func (mb *miningBuilder) addClass(ci int) {
 	first := len(mb.cells)
 	for _, o := range c.options {
 		money, ok := mb.miningMoney(c, o)
-		open := ok && c.priced && mb.sites.banOn(c.site, o.Coin) == ""
+		open := ok && c.priced && mb.sites.banOn(c.site, o.Coin) == "" && !mb.timerStops(c)
 		if !open && current[o.ID] == 0 {
 			continue
 		}
@@ -171,7 +171,7 @@ func (b *Board) Counterfactuals() (allMining, allParked market.PerHour) {
 			best[c.class], seen[c.class], watts[c.class] = f, true, c.money.Watts
 		}
 	}
-	mine := b.minersUnderCaps(b.Problem.Zones, best, watts) // a rule that breaks the caps would be no comparison
+	mine := b.minersUnderCaps(best, watts) // a rule that breaks the caps would be no comparison
 	for i, c := range b.inventory.classes {
 		n, on := workload.Rate(len(c.devices)), workload.Rate(mine[i])
 		allParked.Energy += n * c.idle.Energy

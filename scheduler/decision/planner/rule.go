@@ -27,12 +27,18 @@ type Rule struct {
 	// IgnoresPeaks and IgnoresOffers decide as if the site had no demand charge, and no offer from the grid. The
 	// books count both all the same.
 	IgnoresPeaks, IgnoresOffers bool
+	// Operator limits miners as the hall without Sluice does; see operator.go. With SharesPower they may use the power
+	// of idle GPUs.
+	Operator, SharesPower bool
+	// Jobs is the load that the operator expects. If it is nil, the jobs of the last week stand in.
+	Jobs map[GPUGroup]JobMean
 	// Yields is hindsight: what the fleet's mining earns in each hour, in any unit.
 	Yields market.Curve
 	// From and Until bound a replay. A quota period that they cut short gets a proportional amount.
 	From, Until workload.Instant
 
 	budgets map[workload.SiteName]dailyBudget
+	timers  map[workload.SiteName]timers
 }
 
 // Compose builds the problem under the rule. An earlier round, which may be nil, saves time and changes no result.

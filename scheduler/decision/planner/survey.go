@@ -51,6 +51,7 @@ func (s *sites) sameRules(last *sites) bool {
 		maps.Equal(v.PowerLimits, old.PowerLimits) &&
 		slices.EqualFunc(s.overrides, last.overrides, sameName) &&
 		maps.Equal(s.forGangs, last.forGangs) &&
+		s.terms.rule.Operator == last.terms.rule.Operator &&
 		s.terms.rule.FixedUses == last.terms.rule.FixedUses &&
 		maps.Equal(s.terms.rule.MiningGPUs, last.terms.rule.MiningGPUs)
 }

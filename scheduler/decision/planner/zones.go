@@ -27,6 +27,7 @@ type zoneKey struct {
 	rack   workload.RackName
 	node   workload.NodeID
 	device workload.DeviceID
+	miners workload.ModelName // Only Rule.Operator gives a model of miners a zone.
 }
 
 type zone struct {
@@ -79,7 +80,7 @@ func newZones(in *base, s *sites, earlier *zones) *zones {
 	zs := &zones{base: in, sites: s, at: map[zoneKey]int{}}
 	var last zoneKey
 	for i, d := range in.refs { // also of those that will stand aside: they draw power
-		here := zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack}
+		here := zoneKey{site: d.Site, hall: d.Hall, rack: d.Rack, miners: s.minersZone(d)}
 		if i > 0 && here == last && len(s.overrides) == 0 {
 			continue
 		}
@@ -126,17 +127,27 @@ func (s *sites) path(d state.Device, visit func(k zoneKey, capW int64)) {
 			}
 		}
 	}
-	if len(s.overrides) == 0 {
-		return
+	if len(s.overrides) > 0 {
+		if limit := s.lowest(decide.None, ofNode, d); limit >= 0 {
+			k.node = d.Node
+			visit(k, limit)
+		}
+		if limit := s.lowest(decide.None, ofDevice, d); limit >= 0 {
+			k.device = d.ID
+			visit(k, limit)
+		}
 	}
-	if limit := s.lowest(decide.None, ofNode, d); limit >= 0 {
-		k.node = d.Node
-		visit(k, limit)
+	if k.miners = s.minersZone(&d); k.miners != "" {
+		visit(k, decide.None)
 	}
-	if limit := s.lowest(decide.None, ofDevice, d); limit >= 0 {
-		k.device = d.ID
-		visit(k, limit)
+}
+
+// minersZone returns a device's model if the rule's operator may switch it off.
+func (s *sites) minersZone(d *state.Device) workload.ModelName {
+	if rule := &s.terms.rule; rule.Operator && (d.Kind != workload.GPU || rule.MiningGPUs[d.ID]) {
+		return d.Model
 	}
+	return ""
 }
 
 // lowest is the lower one of a cap (negative: none) and what overrides at a
