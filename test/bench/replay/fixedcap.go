@@ -6,10 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/replay"
 	"github.com/sluice-project/sluice/scheduler/replay/scenario"
-	"github.com/sluice-project/sluice/workload"
 )
 
 // recordedMonths is how many months of the recording follow a whole month.
@@ -51,58 +49,29 @@ func (r *recorded) playFixedCap(seed int) (own, capped *replay.Outcome, err erro
 	month := time.Date(begins.Year(), begins.Month()+time.Month(1+seed%recordedMonths), 1, 0, 0, 0, 0, time.UTC)
 	in.Quota, in.DemandCharge = "", fmt.Sprint(10+seed%11, " USD/kW")
 	// A hashprice of 40 to 55 USD/PH/day leaves some models near their charge, where the choice matters.
-	in.Hashprice, err = r.write("steady.csv", steadyHashprice(month.AddDate(0, -1, 0), 0.040+0.001*float64(seed*7%16)))
+	in.Hashprice, err = r.write("steady.csv", steadyHashprice(month, 0.040+0.001*float64(seed*7%16)))
 	if err != nil {
 		return nil, nil, err
 	}
-	var scenes [2]replay.Scene // They are last month and this one.
-	for i := range scenes {
-		in.From, in.To = month.AddDate(0, i-1, 0).Format(time.DateOnly), month.AddDate(0, i, -1).Format(time.DateOnly)
-		s, err := scenario.Load(in)
-		if err != nil {
-			return nil, nil, err
-		}
-		scenes[i] = s.Scene
-	}
-	watts, err := payingDraw(scenes[0])
+	in.From, in.To = month.Format(time.DateOnly), month.AddDate(0, 1, -1).Format(time.DateOnly)
+	s, err := scenario.Load(in)
 	if err != nil {
 		return nil, nil, err
 	}
-	if own, err = playAll(scenes[1], replay.Sluice); err != nil {
+	if own, err = playAll(s.Scene, replay.Sluice); err != nil {
 		return nil, nil, err
 	}
-	capped, err = playAll(withCap(scenes[1], watts), replay.WithoutSluice)
+	capped, err = playAll(s.Scene, replay.WithoutSluice)
 	return own, capped, err
 }
 
-// steadyHashprice returns a file with one hashprice for two months.
+// steadyHashprice returns a file with one hashprice for a month.
 func steadyHashprice(from time.Time, usdPerTHDay float64) string {
 	text := "date,usd_per_th_day\n"
-	for day := range 63 {
+	for day := range 32 {
 		text += fmt.Sprintf("%s,%.3f\n", from.AddDate(0, 0, day).Format(time.DateOnly), usdPerTHDay)
 	}
 	return text
-}
-
-// payingDraw returns the highest draw of a month whose prices are all known: that of the models that earn their charge.
-func payingDraw(s replay.Scene) (watts int64, err error) {
-	o, err := playAll(s, replay.Foresight)
-	if err != nil {
-		return 0, err
-	}
-	for _, h := range o.Hours {
-		watts = max(watts, workload.MulDiv(h.WattMillis, 1, h.Millis, workload.Up))
-	}
-	return watts, nil
-}
-
-func withCap(s replay.Scene, watts int64) replay.Scene {
-	for d := range s.Policy.OfKind(config.KindSite) {
-		d.Site = new(*d.Site)
-		d.Site.Power.Cap = max(watts, 1)
-		s.Policy = s.Policy.With(config.Edit{Put: &d})
-	}
-	return s
 }
 
 func playAll(s replay.Scene, strategy replay.Strategy) (*replay.Outcome, error) {
