@@ -1,6 +1,8 @@
 package replay
 
 import (
+	"slices"
+
 	"github.com/sluice-project/sluice/scheduler/decision/planner"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -16,9 +18,18 @@ func (s Scene) hasDemandCharge() bool {
 	return false
 }
 
+// expectedJobs returns the scene's jobs, and the replicas that its service always keeps.
+func (s Scene) expectedJobs() []Job {
+	if s.service == nil {
+		return s.Jobs
+	}
+	replica := Job{At: s.From, Spec: s.service.Spec.Job}
+	return slices.Concat(s.Jobs, slices.Repeat([]Job{replica}, s.service.Spec.Replicas.Min))
+}
+
 // sharesCap reports whether jobs could compete under a cap with ASICs.
 func (s Scene) sharesCap() bool {
-	if len(s.Jobs) == 0 && s.Start.Jobs.Len() == 0 {
+	if len(s.expectedJobs()) == 0 && s.Start.Jobs.Len() == 0 {
 		return false
 	}
 	type zone struct {
@@ -68,7 +79,8 @@ func (s Scene) sharesCap() bool {
 
 // jobMeans spreads each job evenly over the GPUs that could run it. It returns nil if no job comes.
 func (s Scene) jobMeans() map[planner.GPUGroup]planner.JobMean {
-	if len(s.Jobs) == 0 {
+	jobs := s.expectedJobs()
+	if len(jobs) == 0 {
 		return nil
 	}
 	groups := map[planner.GPUGroup][]*state.Device{}
@@ -80,7 +92,7 @@ func (s Scene) jobMeans() map[planner.GPUGroup]planner.JobMean {
 	}
 	policy := s.Start.EffectiveOf(s.Policy)
 	means := map[planner.GPUGroup]planner.JobMean{}
-	for _, j := range s.Jobs {
+	for _, j := range jobs {
 		var suited []planner.GPUGroup
 		var gpus int64
 		for group, devices := range groups { // Order does not matter for sums.

@@ -26,6 +26,7 @@ var strategyNames = map[replay.Strategy]string{
 var sourceNames = map[replay.Source]string{
 	replay.SourceGPUMining: "mining on idle GPUs", replay.SourceDearHours: "stopping in dear hours",
 	replay.SourceQuota: "quota", replay.SourcePeaks: "peaks", replay.SourceGridPay: "grid pay", replay.SourceTargets: "keeping the targets",
+	replay.SourceSharedPower: "filling a shared connection",
 }
 
 // table is a part of the report, for the terminal and for the HTML file. Its first column has names, and all others
