@@ -63,6 +63,7 @@ func (d *Document) check(bad report) {
 		d.Miner.check(bad)
 	case d.DeviceProfile != nil:
 		d.DeviceProfile.check(bad)
+		d.DeviceProfile.checkHardware(workload.ModelName(d.Name), bad)
 	case d.Feed != nil:
 		d.Feed.check(bad)
 	case d.Signal != nil:
@@ -236,7 +237,7 @@ func (m *Miner) check(bad report) {
 }
 
 func (p *DeviceProfile) check(bad report) {
-	if len(p.Modes) == 0 && p.Training == nil && !p.Measure {
+	if !p.describesWork() && p.Hardware == nil {
 		bad("", "needs modes, training or measure")
 	}
 	p.checkTuning(bad)

@@ -80,7 +80,7 @@ type DeviceProfile struct {
 
 	Tuning []Tuning `json:"tuning,omitempty" since:"13" doc:"tuning,,none,the power limits and clocks under which the devices measure and mine the algorithms without a mode; it needs measure"`
 
-	Hardware *Hardware `json:"hardware,omitempty" since:"13" doc:"hardware,,none,its price and life, for the depreciation in reports; no decision reads them"`
+	Hardware *Hardware `json:"hardware,omitempty" since:"13" doc:"hardware,,none,its price and life, for the depreciation in reports; no decision reads them. A profile with only this key needs no idle, and its model works as without a profile"`
 }
 
 // Mode is one way to mine: hashrate in milli-hashes/s, watts at the board.

@@ -31,6 +31,8 @@ type RigGPU struct {
 
 	Speed  *workload.PPM `doc:"speed,factor,1,its speed for jobs, as in DeviceProfile; the set-up estimates it from the power limits"`
 	Tuning []Tuning      `doc:"tuning,,none,its power limits and clocks for mining; a change is measured again"`
+
+	Hardware *Hardware `doc:"hardware,,none,its price and life, as in DeviceProfile"`
 }
 
 // RigASIC is the profile of an ASIC model that cannot report a whole one itself.
@@ -40,6 +42,8 @@ type RigASIC struct {
 	Hashrate  int64  `doc:"hashrate,hashrate,required,its hashrate, until Sluice has measured it"`
 	Power     int64  `doc:"power,watts,required,its draw while it mines"`
 	Idle      int64  `doc:"idle,watts,=0W,its draw while it sleeps"`
+
+	Hardware *Hardware `doc:"hardware,,none,its price and life, as in DeviceProfile"`
 }
 
 // RigMiner selects an entry of the catalogue.

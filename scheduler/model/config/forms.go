@@ -13,7 +13,7 @@ type Form struct {
 	Plain   bool     `json:"-"`                 // Plain forms need no example in the tables of keys.
 }
 
-// Forms lists all forms except enumerations, "bool" and "per", which the doc tag itself describes.
+// Forms lists all forms except enumerations, "bool" and rates ("per"), which the doc tag itself describes.
 var Forms = []Form{
 	{Unit: "watts", Name: "power", Example: "3kW", Units: []string{"W", "kW", "MW", "GW"}},
 	{Unit: "ramp", Name: "power a minute", Example: "200kW/min", Units: []string{"W/min", "kW/min", "MW/min"}},
@@ -29,6 +29,8 @@ var Forms = []Form{
 	{Unit: "bound", Name: "share or amount", Example: "20%", Units: []string{"%", "W", "kW", "MW", "GPUs", "ASICs", "devices"}, Accepts: "a share from 0% to 100%, or an amount such as 200kW or 16 GPUs"},
 	{Unit: "change", Name: "change", Example: "50%", Units: []string{"%"}, Accepts: "may exceed 100%"},
 	{Unit: "span", Name: "duration", Example: "30m", Units: []string{"ms", "s", "m", "h", "d"}, Accepts: "also joined, as in 2h30m"},
+	{Unit: "life", Name: "life", Example: "4y", Units: []string{"y", "years", "months"}, Accepts: "from 1 month to 50 years"},
+	{Unit: "per:device", Name: "price of a device", Example: "30000 USD/device", Units: []string{"USD/device", "USD"}},
 	{Unit: "gpus", Name: "devices", Example: "64 GPU", Units: []string{"GPU"}},
 	{Unit: "bytes", Name: "size", Example: "70GiB", Units: []string{"B", "kB", "MB", "GB", "TB", "KiB", "MiB", "GiB", "TiB"}},
 	{Unit: "hostMemory", Name: "memory", Example: "60GiB per GPU", Units: []string{"B", "kB", "MB", "GB", "TB", "KiB", "MiB", "GiB", "TiB"}, Accepts: "with per GPU or without"},
@@ -73,14 +75,13 @@ var Forms = []Form{
 
 // formOf finds the form of a unit; ok is false for one that has none.
 func formOf(unit string) (form Form, ok bool) {
-	name, arg, _ := strings.Cut(unit, ":")
-	if name == "per" {
-		return Form{Unit: unit, Name: "money", Example: "2.10 USD/" + arg, Units: []string{"USD/" + arg}}, true
-	}
 	for _, f := range Forms {
 		if f.Unit == unit {
 			return f, true
 		}
+	}
+	if per, is := strings.CutPrefix(unit, "per:"); is {
+		return Form{Unit: unit, Name: "money", Example: "2.10 USD/" + per, Units: []string{"USD/" + per}}, true
 	}
 	return Form{}, false
 }

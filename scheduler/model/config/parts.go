@@ -4,8 +4,8 @@ import "github.com/sluice-project/sluice/workload"
 
 // HasProfile reports whether a model has a profile under its own name.
 func (s *Set) HasProfile(model workload.ModelName) bool {
-	_, ok := s.Get(Key{KindDeviceProfile, string(model)})
-	return ok
+	d, _ := s.Get(Key{KindDeviceProfile, string(model)})
+	return d.DeviceProfile != nil && !d.DeviceProfile.priceOnly()
 }
 
 // partProfile scales a card's profile to a part of the GPU, or returns nil if there is no such

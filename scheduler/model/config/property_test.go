@@ -60,6 +60,8 @@ func drawScalar(t *rapid.T, v reflect.Value, unit, label string) {
 		n(0, 1<<62)
 	case "processors", "hostMemory":
 		v.Set(reflect.ValueOf(workload.HostShare{Amount: rapid.Int64Range(1, workload.MaxCPUs).Draw(t, label), PerGPU: rapid.Bool().Draw(t, label+"/")}))
+	case "life":
+		n(1, int64(maxLife))
 	case "ramp":
 		n(1, maxRamp)
 	case "clock":

@@ -23,7 +23,7 @@ func Render(d Document) []byte {
 func present(v reflect.Value, yield func(f field, v reflect.Value)) {
 	for _, f := range schemaOf(v.Type()).fields {
 		fv := v.FieldByIndex(f.index)
-		if fv.IsZero() && !f.required || (fv.Kind() == reflect.Slice || fv.Kind() == reflect.Map) && fv.Len() == 0 {
+		if fv.IsZero() && !f.requiredIn(v) || (fv.Kind() == reflect.Slice || fv.Kind() == reflect.Map) && fv.Len() == 0 {
 			continue
 		}
 		if fv.Kind() == reflect.Pointer {

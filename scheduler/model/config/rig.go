@@ -245,11 +245,11 @@ func (x *expansion) profiles() {
 		if g.Idle >= g.Limit {
 			x.refuse(path+".limit", "%s is not above the idle draw of %s", showWatts(g.Limit), showWatts(g.Idle))
 		}
-		profile := &DeviceProfile{Measure: true, Idle: g.Idle, Training: &TrainingProfile{Speed: workload.One, Power: g.Limit}, Tuning: g.Tuning}
+		profile := &DeviceProfile{Measure: true, Idle: g.Idle, Training: &TrainingProfile{Speed: workload.One, Power: g.Limit}, Tuning: g.Tuning, Hardware: g.Hardware}
 		if g.Speed != nil {
 			profile.Training.Speed = *g.Speed
 		}
-		var origins []string
+		origins := []string{"hardware.price", path + ".hardware.price"}
 		for n, t := range g.Tuning {
 			key := fmt.Sprintf("tuning[%d]", n)
 			origins = append(origins, key, path+"."+key)
@@ -259,9 +259,9 @@ func (x *expansion) profiles() {
 	}
 	for i, a := range x.rig.ASICs {
 		path := fmt.Sprintf("asics[%d]", i)
-		profile := &DeviceProfile{Idle: a.Idle, Modes: []Mode{{Algorithm: a.Algorithm, Hashrate: a.Hashrate, Power: a.Power}}}
+		profile := &DeviceProfile{Idle: a.Idle, Modes: []Mode{{Algorithm: a.Algorithm, Hashrate: a.Hashrate, Power: a.Power}}, Hardware: a.Hardware}
 		x.add(Document{Kind: KindDeviceProfile, Name: a.Model, DeviceProfile: profile}, path,
-			"modes[0].hashrate", path+".hashrate", "modes[0].power", path+".power")
+			"modes[0].hashrate", path+".hashrate", "modes[0].power", path+".power", "hardware.price", path+".hardware.price")
 	}
 }
 

@@ -18,6 +18,15 @@ type field struct {
 	index    []int
 }
 
+// requiredIn reports whether the struct v must have the key. A profile that holds only a price needs no other.
+func (f field) requiredIn(v reflect.Value) bool {
+	if f.required && v.Type() == reflect.TypeFor[DeviceProfile]() {
+		profile := v.Interface().(DeviceProfile)
+		return !profile.priceOnly()
+	}
+	return f.required
+}
+
 // schema lists the keys of a struct in order.
 type schema struct {
 	fields []field

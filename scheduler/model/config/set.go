@@ -181,7 +181,7 @@ func (s *Set) Miner(name string) *Miner   { d, _ := s.Get(Key{KindMiner, name});
 func (s *Set) Feed(name string) *Feed     { d, _ := s.Lookup(Key{KindFeed, name}); return d.Feed }
 func (s *Set) Profile(model workload.ModelName) *DeviceProfile {
 	d, _ := s.Get(Key{KindDeviceProfile, string(model)})
-	if d.DeviceProfile == nil {
+	if d.DeviceProfile == nil || d.DeviceProfile.priceOnly() {
 		return s.partProfile(model)
 	}
 	return d.DeviceProfile

@@ -40,7 +40,7 @@ func showScalar(unit string, v reflect.Value) string {
 		return strconv.FormatInt(v.Int(), 10)
 	case "gpus":
 		return strconv.FormatInt(v.Int(), 10) + " GPU"
-	case "weekdays", "months", "hours", "price", "credit", "threshold", "bound":
+	case "weekdays", "months", "hours", "price", "credit", "threshold", "bound", "life":
 		return v.Interface().(fmt.Stringer).String()
 	case "bool":
 		return strconv.FormatBool(v.Bool())

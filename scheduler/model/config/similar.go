@@ -12,6 +12,9 @@ import (
 func (s *Set) SimilarProfile(model workload.ModelName) string {
 	want, best := strings.Fields(strings.ToLower(string(model))), ""
 	for d := range s.OfKind(KindDeviceProfile) { // The profiles are sorted by name.
+		if d.DeviceProfile.priceOnly() {
+			continue
+		}
 		have := strings.Fields(strings.ToLower(d.Name))
 		if (within(have, want) || within(want, have)) && len(d.Name) > len(best) {
 			best = d.Name

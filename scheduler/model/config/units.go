@@ -230,6 +230,9 @@ func parseAmount(unit, per, text string) (Amount, error) {
 		micro, currency, err := workload.ParseEnergyPrice(text)
 		return Amount{micro, currency}, err
 	}
+	if per == "device" {
+		return parseDevicePrice(text)
+	}
 	rate, currency, err := workload.ParseRate(text, workload.Per(per))
 	if err == nil && rate < 0 {
 		err = bad("%q is negative", text)

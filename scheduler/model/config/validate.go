@@ -123,6 +123,8 @@ func (v *validator) document(d Document) {
 			}
 		}
 		v.signature(d)
+	case d.DeviceProfile != nil && d.DeviceProfile.Hardware != nil:
+		v.money("hardware.price", &d.DeviceProfile.Hardware.Price)
 	case d.Tenant != nil:
 		v.money("budget", d.Tenant.Budget)
 		v.money("transferPrice", d.Tenant.TransferPrice)
