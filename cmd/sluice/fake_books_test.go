@@ -29,6 +29,14 @@ func (f *fakeServer) GetBooks(_ context.Context, req *sluicev1.GetBooksRequest) 
 		m.Total.Energy += row.Energy
 		m.Total.Net += row.Net
 	}
+	if req.GetDepreciation() {
+		m.ModelsWithoutPrice = []string{"S21"}
+		for _, row := range append(m.Rows, m.Total) {
+			amount := 3 * row.Revenue
+			net := row.Net - amount
+			row.Depreciation, row.NetAfterDepreciation = &amount, &net
+		}
+	}
 	return m, nil
 }
 

@@ -34,6 +34,7 @@ type GetBooksRequest struct {
 	// entry. It takes whole months.
 	Known         bool  `protobuf:"varint,5,opt,name=known,proto3" json:"known,omitempty"`
 	UntilMs       int64 `protobuf:"varint,6,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // only hours before this moment count, such as a Bridge's against_until_ms; 0: all
+	Depreciation  bool  `protobuf:"varint,7,opt,name=depreciation,proto3" json:"depreciation,omitempty"`      // also reckon the depreciation, at the hardware prices of today's policy; not for tenants
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -110,6 +111,13 @@ func (x *GetBooksRequest) GetUntilMs() int64 {
 	return 0
 }
 
+func (x *GetBooksRequest) GetDepreciation() bool {
+	if x != nil {
+		return x.Depreciation
+	}
+	return false
+}
+
 // Books are rows in the order of their keys. Hours that are not over do not count yet.
 type Books struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -122,12 +130,13 @@ type Books struct {
 	UntilMs  int64                  `protobuf:"varint,7,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // what was booked up to then is in
 	// coarse: the history before this server is still being read in. Until it is, what
 	// was booked then is known by day, site, use, coin and tenant alone.
-	Coarse        bool          `protobuf:"varint,8,opt,name=coarse,proto3" json:"coarse,omitempty"`
-	UnpricedCoins []*CoinAmount `protobuf:"bytes,21,rep,name=unpriced_coins,json=unpricedCoins,proto3" json:"unpriced_coins,omitempty"` // that the total's revenue is without, as far as a difficulty tells
-	Later         *BooksRow     `protobuf:"bytes,22,opt,name=later,proto3" json:"later,omitempty"`                                      // corrections of these months that were booked after the last day; not in total
-	UnknownMs     int64         `protobuf:"varint,23,opt,name=unknown_ms,json=unknownMs,proto3" json:"unknown_ms,omitempty"`            // device time of these days and places that nobody saw; 0 for one tenant, person or job
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Coarse             bool          `protobuf:"varint,8,opt,name=coarse,proto3" json:"coarse,omitempty"`
+	UnpricedCoins      []*CoinAmount `protobuf:"bytes,21,rep,name=unpriced_coins,json=unpricedCoins,proto3" json:"unpriced_coins,omitempty"`                  // that the total's revenue is without, as far as a difficulty tells
+	Later              *BooksRow     `protobuf:"bytes,22,opt,name=later,proto3" json:"later,omitempty"`                                                       // corrections of these months that were booked after the last day; not in total
+	UnknownMs          int64         `protobuf:"varint,23,opt,name=unknown_ms,json=unknownMs,proto3" json:"unknown_ms,omitempty"`                             // device time of these days and places that nobody saw; 0 for one tenant, person or job
+	ModelsWithoutPrice []string      `protobuf:"bytes,24,rep,name=models_without_price,json=modelsWithoutPrice,proto3" json:"models_without_price,omitempty"` // only with depreciation: the models that it leaves out
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Books) Reset() {
@@ -237,6 +246,13 @@ func (x *Books) GetUnknownMs() int64 {
 	return 0
 }
 
+func (x *Books) GetModelsWithoutPrice() []string {
+	if x != nil {
+		return x.ModelsWithoutPrice
+	}
+	return nil
+}
+
 // CoinAmount is so much of one coin, in billionths.
 type CoinAmount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -309,12 +325,14 @@ type BooksRow struct {
 	UnpricedMiningMs int64                  `protobuf:"varint,22,opt,name=unpriced_mining_ms,json=unpricedMiningMs,proto3" json:"unpriced_mining_ms,omitempty"` // device time that the revenue is without
 	// Billionths of the coin, in rows of one coin: what should have been mined, as the
 	// difficulty told, and the part of it that revenue is without.
-	CoinsNano         int64 `protobuf:"varint,23,opt,name=coins_nano,json=coinsNano,proto3" json:"coins_nano,omitempty"`
-	UnpricedCoinsNano int64 `protobuf:"varint,24,opt,name=unpriced_coins_nano,json=unpricedCoinsNano,proto3" json:"unpriced_coins_nano,omitempty"`
-	EstimatedWh       int64 `protobuf:"varint,25,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"`             // of wh: nobody measured it, it is reckoned by model and use
-	InternalRevenue   int64 `protobuf:"varint,26,opt,name=internal_revenue,json=internalRevenue,proto3" json:"internal_revenue,omitempty"` // of training_revenue: transfer prices of tenants with internal billing, which no customer pays
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	CoinsNano            int64  `protobuf:"varint,23,opt,name=coins_nano,json=coinsNano,proto3" json:"coins_nano,omitempty"`
+	UnpricedCoinsNano    int64  `protobuf:"varint,24,opt,name=unpriced_coins_nano,json=unpricedCoinsNano,proto3" json:"unpriced_coins_nano,omitempty"`
+	EstimatedWh          int64  `protobuf:"varint,25,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"`                                    // of wh: nobody measured it, it is reckoned by model and use
+	InternalRevenue      int64  `protobuf:"varint,26,opt,name=internal_revenue,json=internalRevenue,proto3" json:"internal_revenue,omitempty"`                        // of training_revenue: transfer prices of tenants with internal billing, which no customer pays
+	Depreciation         *int64 `protobuf:"varint,27,opt,name=depreciation,proto3,oneof" json:"depreciation,omitempty"`                                               // only on request: the part of the hardware's price that device_ms used up
+	NetAfterDepreciation *int64 `protobuf:"varint,28,opt,name=net_after_depreciation,json=netAfterDepreciation,proto3,oneof" json:"net_after_depreciation,omitempty"` // only on request
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *BooksRow) Reset() {
@@ -469,6 +487,20 @@ func (x *BooksRow) GetEstimatedWh() int64 {
 func (x *BooksRow) GetInternalRevenue() int64 {
 	if x != nil {
 		return x.InternalRevenue
+	}
+	return 0
+}
+
+func (x *BooksRow) GetDepreciation() int64 {
+	if x != nil && x.Depreciation != nil {
+		return *x.Depreciation
+	}
+	return 0
+}
+
+func (x *BooksRow) GetNetAfterDepreciation() int64 {
+	if x != nil && x.NetAfterDepreciation != nil {
+		return *x.NetAfterDepreciation
 	}
 	return 0
 }
@@ -2665,6 +2697,7 @@ type GetTenantCostsRequest struct {
 	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"` // as in GetBooksRequest
 	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
 	Site          string                 `protobuf:"bytes,3,opt,name=site,proto3" json:"site,omitempty"`
+	Depreciation  bool                   `protobuf:"varint,4,opt,name=depreciation,proto3" json:"depreciation,omitempty"` // the costs include the depreciation of the hardware
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2720,18 +2753,26 @@ func (x *GetTenantCostsRequest) GetSite() string {
 	return ""
 }
 
+func (x *GetTenantCostsRequest) GetDepreciation() bool {
+	if x != nil {
+		return x.Depreciation
+	}
+	return false
+}
+
 // TenantCosts share out all that power cost. The rows add up to the energy and the peak
-// charges of the books.
+// charges of the books, and on request to the depreciation.
 type TenantCosts struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	Currency      string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
-	Rows          []*TenantCost          `protobuf:"bytes,4,rep,name=rows,proto3" json:"rows,omitempty"`
-	Total         *TenantCost            `protobuf:"bytes,5,opt,name=total,proto3" json:"total,omitempty"`
-	UnpricedWh    int64                  `protobuf:"varint,6,opt,name=unpriced_wh,json=unpricedWh,proto3" json:"unpriced_wh,omitempty"` // energy that the costs are without
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	From               string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To                 string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Currency           string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	Rows               []*TenantCost          `protobuf:"bytes,4,rep,name=rows,proto3" json:"rows,omitempty"`
+	Total              *TenantCost            `protobuf:"bytes,5,opt,name=total,proto3" json:"total,omitempty"`
+	UnpricedWh         int64                  `protobuf:"varint,6,opt,name=unpriced_wh,json=unpricedWh,proto3" json:"unpriced_wh,omitempty"`                          // energy that the costs are without
+	ModelsWithoutPrice []string               `protobuf:"bytes,7,rep,name=models_without_price,json=modelsWithoutPrice,proto3" json:"models_without_price,omitempty"` // only with depreciation: the models that it leaves out
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *TenantCosts) Reset() {
@@ -2806,18 +2847,26 @@ func (x *TenantCosts) GetUnpricedWh() int64 {
 	return 0
 }
 
+func (x *TenantCosts) GetModelsWithoutPrice() []string {
+	if x != nil {
+		return x.ModelsWithoutPrice
+	}
+	return nil
+}
+
 // TenantCost is in micro-units, costs positive.
 type TenantCost struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
-	Use           string                 `protobuf:"bytes,2,opt,name=use,proto3" json:"use,omitempty"` // training | mining | idle: of sites where nothing worked
+	Use           string                 `protobuf:"bytes,2,opt,name=use,proto3" json:"use,omitempty"` // training | mining | idle: of sites where nothing worked, and the depreciation of models that nobody used
 	DeviceMs      int64                  `protobuf:"varint,3,opt,name=device_ms,json=deviceMs,proto3" json:"device_ms,omitempty"`
 	Revenue       int64                  `protobuf:"varint,4,opt,name=revenue,proto3" json:"revenue,omitempty"`
 	Energy        int64                  `protobuf:"varint,5,opt,name=energy,proto3" json:"energy,omitempty"`                              // of its own devices
 	Idle          int64                  `protobuf:"varint,6,opt,name=idle,proto3" json:"idle,omitempty"`                                  // its share of the energy of devices that did no work
 	PeakCharges   int64                  `protobuf:"varint,7,opt,name=peak_charges,json=peakCharges,proto3" json:"peak_charges,omitempty"` // its share
-	Cost          int64                  `protobuf:"varint,8,opt,name=cost,proto3" json:"cost,omitempty"`                                  // the three together
+	Cost          int64                  `protobuf:"varint,8,opt,name=cost,proto3" json:"cost,omitempty"`                                  // the three together, and the depreciation
 	Margin        int64                  `protobuf:"varint,9,opt,name=margin,proto3" json:"margin,omitempty"`                              // revenue less cost
+	Depreciation  *int64                 `protobuf:"varint,10,opt,name=depreciation,proto3,oneof" json:"depreciation,omitempty"`           // only on request: of its own device time, and its share of the idle time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2911,6 +2960,13 @@ func (x *TenantCost) GetCost() int64 {
 func (x *TenantCost) GetMargin() int64 {
 	if x != nil {
 		return x.Margin
+	}
+	return 0
+}
+
+func (x *TenantCost) GetDepreciation() int64 {
+	if x != nil && x.Depreciation != nil {
+		return *x.Depreciation
 	}
 	return 0
 }
@@ -3124,14 +3180,15 @@ var File_sluice_v1_books_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_books_proto_rawDesc = "" +
 	"\n" +
-	"\x15sluice/v1/books.proto\x12\tsluice.v1\"\x8c\x01\n" +
+	"\x15sluice/v1/books.proto\x12\tsluice.v1\"\xb0\x01\n" +
 	"\x0fGetBooksRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x0e\n" +
 	"\x02by\x18\x03 \x03(\tR\x02by\x12\x14\n" +
 	"\x05where\x18\x04 \x03(\tR\x05where\x12\x14\n" +
 	"\x05known\x18\x05 \x01(\bR\x05known\x12\x19\n" +
-	"\buntil_ms\x18\x06 \x01(\x03R\auntilMs\"\xe6\x02\n" +
+	"\buntil_ms\x18\x06 \x01(\x03R\auntilMs\x12\"\n" +
+	"\fdepreciation\x18\a \x01(\bR\fdepreciation\"\x98\x03\n" +
 	"\x05Books\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x0e\n" +
@@ -3144,11 +3201,12 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x0eunpriced_coins\x18\x15 \x03(\v2\x15.sluice.v1.CoinAmountR\runpricedCoins\x12)\n" +
 	"\x05later\x18\x16 \x01(\v2\x13.sluice.v1.BooksRowR\x05later\x12\x1d\n" +
 	"\n" +
-	"unknown_ms\x18\x17 \x01(\x03R\tunknownMs\"4\n" +
+	"unknown_ms\x18\x17 \x01(\x03R\tunknownMs\x120\n" +
+	"\x14models_without_price\x18\x18 \x03(\tR\x12modelsWithoutPrice\"4\n" +
 	"\n" +
 	"CoinAmount\x12\x12\n" +
 	"\x04coin\x18\x01 \x01(\tR\x04coin\x12\x12\n" +
-	"\x04nano\x18\x02 \x01(\x03R\x04nano\"\x98\x05\n" +
+	"\x04nano\x18\x02 \x01(\x03R\x04nano\"\xa8\x06\n" +
 	"\bBooksRow\x121\n" +
 	"\x04keys\x18\x01 \x03(\v2\x1d.sluice.v1.BooksRow.KeysEntryR\x04keys\x12\x1b\n" +
 	"\tdevice_ms\x18\x02 \x01(\x03R\bdeviceMs\x12\x0e\n" +
@@ -3170,10 +3228,14 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"coins_nano\x18\x17 \x01(\x03R\tcoinsNano\x12.\n" +
 	"\x13unpriced_coins_nano\x18\x18 \x01(\x03R\x11unpricedCoinsNano\x12!\n" +
 	"\festimated_wh\x18\x19 \x01(\x03R\vestimatedWh\x12)\n" +
-	"\x10internal_revenue\x18\x1a \x01(\x03R\x0finternalRevenue\x1a7\n" +
+	"\x10internal_revenue\x18\x1a \x01(\x03R\x0finternalRevenue\x12'\n" +
+	"\fdepreciation\x18\x1b \x01(\x03H\x00R\fdepreciation\x88\x01\x01\x129\n" +
+	"\x16net_after_depreciation\x18\x1c \x01(\x03H\x01R\x14netAfterDepreciation\x88\x01\x01\x1a7\n" +
 	"\tKeysEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x13\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0f\n" +
+	"\r_depreciationB\x19\n" +
+	"\x17_net_after_depreciation\"\x13\n" +
 	"\x11ListMonthsRequest\"Z\n" +
 	"\x12ListMonthsResponse\x12(\n" +
 	"\x06months\x18\x01 \x03(\v2\x10.sluice.v1.MonthR\x06months\x12\x1a\n" +
@@ -3383,11 +3445,12 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"BridgeStep\x12\x14\n" +
 	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x16\n" +
-	"\x06amount\x18\x03 \x01(\x03R\x06amount\"O\n" +
+	"\x06amount\x18\x03 \x01(\x03R\x06amount\"s\n" +
 	"\x15GetTenantCostsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x12\n" +
-	"\x04site\x18\x03 \x01(\tR\x04site\"\xc6\x01\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\x12\"\n" +
+	"\fdepreciation\x18\x04 \x01(\bR\fdepreciation\"\xf8\x01\n" +
 	"\vTenantCosts\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12\x1a\n" +
@@ -3395,7 +3458,8 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x04rows\x18\x04 \x03(\v2\x15.sluice.v1.TenantCostR\x04rows\x12+\n" +
 	"\x05total\x18\x05 \x01(\v2\x15.sluice.v1.TenantCostR\x05total\x12\x1f\n" +
 	"\vunpriced_wh\x18\x06 \x01(\x03R\n" +
-	"unpricedWh\"\xe8\x01\n" +
+	"unpricedWh\x120\n" +
+	"\x14models_without_price\x18\a \x03(\tR\x12modelsWithoutPrice\"\xa2\x02\n" +
 	"\n" +
 	"TenantCost\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x10\n" +
@@ -3406,7 +3470,10 @@ const file_sluice_v1_books_proto_rawDesc = "" +
 	"\x04idle\x18\x06 \x01(\x03R\x04idle\x12!\n" +
 	"\fpeak_charges\x18\a \x01(\x03R\vpeakCharges\x12\x12\n" +
 	"\x04cost\x18\b \x01(\x03R\x04cost\x12\x16\n" +
-	"\x06margin\x18\t \x01(\x03R\x06margin\"\x8a\x01\n" +
+	"\x06margin\x18\t \x01(\x03R\x06margin\x12'\n" +
+	"\fdepreciation\x18\n" +
+	" \x01(\x03H\x00R\fdepreciation\x88\x01\x01B\x0f\n" +
+	"\r_depreciation\"\x8a\x01\n" +
 	"\x12ExportBooksRequest\x12\x12\n" +
 	"\x04form\x18\x01 \x01(\tR\x04form\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +
@@ -3518,6 +3585,8 @@ func file_sluice_v1_books_proto_init() {
 	if File_sluice_v1_books_proto != nil {
 		return
 	}
+	file_sluice_v1_books_proto_msgTypes[3].OneofWrappers = []any{}
+	file_sluice_v1_books_proto_msgTypes[30].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

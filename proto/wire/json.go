@@ -18,7 +18,8 @@ import (
 //
 //   - names are the proto's own snake_case, in the order of field numbers;
 //   - every field is there: an empty list is [], an unset sub-message or an
-//     unset optional is null, so that a reader needs no defaults of its own;
+//     unset optional is null, so that a reader needs no defaults of its own.
+//     Only the fields of OnRequest are left out while they are unset;
 //   - 64-bit integers are JSON numbers. protojson writes them as strings for
 //     JavaScript's sake; our values stay below 2^53 where a page reads them,
 //     and jq, Python and Go read them exactly;
@@ -36,13 +37,25 @@ func AppendJSON(b []byte, m proto.Message) []byte {
 	return appendMessage(b, m.ProtoReflect())
 }
 
+// OnRequest reports whether a field is set only if the request asks for it. JSON and CSV omit
+// such a field otherwise, so that the usual answer keeps its form.
+func OnRequest(fd protoreflect.FieldDescriptor) bool {
+	switch fd.FullName() {
+	case "sluice.v1.BooksRow.depreciation", "sluice.v1.BooksRow.net_after_depreciation", "sluice.v1.Books.models_without_price",
+		"sluice.v1.TenantCost.depreciation", "sluice.v1.TenantCosts.models_without_price":
+		return true
+	}
+	return false
+}
+
 // fieldsByNumber caches the order of a message's fields, as descriptors list
 // them in the order of the source text.
 var fieldsByNumber sync.Map // protoreflect.MessageDescriptor -> []field
 
 type field struct {
 	protoreflect.FieldDescriptor
-	prefix string // `"name":`
+	prefix    string // `"name":`
+	onRequest bool
 }
 
 func fieldsOf(md protoreflect.MessageDescriptor) []field {
@@ -53,7 +66,7 @@ func fieldsOf(md protoreflect.MessageDescriptor) []field {
 	fields := make([]field, fds.Len())
 	for i := range fields {
 		fd := fds.Get(i)
-		fields[i] = field{fd, `"` + string(fd.Name()) + `":`}
+		fields[i] = field{fd, `"` + string(fd.Name()) + `":`, OnRequest(fd)}
 	}
 	slices.SortFunc(fields, func(a, b field) int { return cmp.Compare(a.Number(), b.Number()) })
 	fieldsByNumber.Store(md, fields)
@@ -62,8 +75,12 @@ func fieldsOf(md protoreflect.MessageDescriptor) []field {
 
 func appendMessage(b []byte, m protoreflect.Message) []byte {
 	b = append(b, '{')
-	for i, fd := range fieldsOf(m.Descriptor()) {
-		if i > 0 {
+	begin := len(b)
+	for _, fd := range fieldsOf(m.Descriptor()) {
+		if fd.onRequest && !m.Has(fd.FieldDescriptor) {
+			continue
+		}
+		if len(b) > begin {
 			b = append(b, ',')
 		}
 		b = append(b, fd.prefix...)

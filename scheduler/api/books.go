@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/scheduler/model/config"
@@ -43,6 +45,9 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 	if identity.CallerFrom(ctx).Confined() { // restrictRequest has named the tenant.
 		q.Since = sinceRemoval(v, workload.TenantName(q.Where["tenant"]))
 	}
+	if req.GetDepreciation() {
+		q.Hardware = v.Policy
+	}
 	rows, err := kept.Query(ctx, q)
 	if err != nil {
 		return nil, err
@@ -57,6 +62,12 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 		m.Rows = append(m.Rows, row)
 		addRow(m.Total, row)
 	}
+	if req.GetDepreciation() {
+		addDepreciation(m, rows)
+		if m.ModelsWithoutPrice, err = kept.ModelsWithoutPrice(ctx, q); err != nil {
+			return nil, err
+		}
+	}
 	m.UnknownMs, err = kept.UnknownMillis(ctx, q)
 	if err != nil {
 		return nil, err
@@ -68,6 +79,20 @@ func (o *operator) GetBooks(ctx context.Context, req *sluicev1.GetBooksRequest) 
 		m.Later, err = correctedLater(ctx, kept, q)
 	}
 	return m, err
+}
+
+// addDepreciation completes an answer from the rows that it was made of.
+func addDepreciation(m *sluicev1.Books, rows []books.Row) {
+	set := func(row *sluicev1.BooksRow, amount int64) {
+		row.Depreciation = proto.Int64(amount)
+		row.NetAfterDepreciation = proto.Int64(workload.AddClamped(row.Net, -amount))
+	}
+	var total int64
+	for i, r := range rows {
+		set(m.Rows[i], int64(r.Depreciation))
+		total = workload.AddClamped(total, int64(r.Depreciation))
+	}
+	set(m.Total, total)
 }
 
 // sinceRemoval hides the rows of an earlier tenant of that name.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/state"
@@ -144,14 +146,27 @@ func (o *operator) GetTenantCosts(ctx context.Context, req *sluicev1.GetTenantCo
 	if req.GetSite() != "" {
 		q.Where["site"] = req.GetSite()
 	}
+	if req.GetDepreciation() {
+		q.Hardware = v.Policy
+	}
 	costs, unpriced, err := kept.FullCosts(ctx, q)
+	if err != nil {
+		return nil, err
+	}
 	m := &sluicev1.TenantCosts{From: from.String(), To: to.String(), Currency: v.Policy.Cluster().Currency, Total: &sluicev1.TenantCost{}, UnpricedWh: unpriced}
+	if req.GetDepreciation() {
+		m.Total.Depreciation = proto.Int64(0)
+		m.ModelsWithoutPrice, err = kept.ModelsWithoutPrice(ctx, q)
+	}
 	for _, c := range costs {
 		row := &sluicev1.TenantCost{Tenant: c.Tenant, Use: c.Use}
 		for _, to := range []*sluicev1.TenantCost{row, m.Total} {
 			to.DeviceMs, to.Revenue = to.DeviceMs+c.DeviceMillis, to.Revenue+int64(c.Revenue)
 			to.Energy, to.Idle, to.PeakCharges = to.Energy+int64(c.Energy), to.Idle+int64(c.Idle), to.PeakCharges+int64(c.Peaks)
-			to.Cost = to.Energy + to.Idle + to.PeakCharges
+			if req.GetDepreciation() {
+				to.Depreciation = proto.Int64(workload.AddClamped(to.GetDepreciation(), int64(c.Depreciation)))
+			}
+			to.Cost = workload.AddClamped(to.Energy+to.Idle+to.PeakCharges, to.GetDepreciation())
 			to.Margin = to.Revenue - to.Cost
 		}
 		m.Rows = append(m.Rows, row)

@@ -67,6 +67,9 @@ func restrictRequest(req any, caller identity.Caller) error {
 			return caller.CheckFleetAccess()
 		}
 	case *sluicev1.GetBooksRequest:
+		if req.Depreciation { // It would tell what the operator paid for the hardware.
+			return caller.CheckFleetAccess()
+		}
 		where, err := parseConditions(req.Where)
 		switch tenant, named := where["tenant"]; {
 		case err != nil:

@@ -116,6 +116,9 @@ func TestNothingCrossesTheBorder(t *testing.T) {
 
 func TestATenantReadsItsOwnChargesAlone(t *testing.T) {
 	rita := identity.Caller{Name: "rita", Tenants: []workload.TenantName{"red"}}
+	if err := restrictRequest(&sluicev1.GetBooksRequest{Depreciation: true}, rita); err == nil {
+		t.Error("a tenant asks for depreciation: got no error, want a refusal")
+	}
 	req := &sluicev1.GetBooksRequest{}
 	if err := restrictRequest(req, rita); err != nil || !slices.Equal(req.Where, []string{"tenant=red"}) {
 		t.Errorf("asks for %v: %v", req.Where, err)

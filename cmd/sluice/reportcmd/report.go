@@ -28,6 +28,7 @@ type reportDefinition struct {
 	figures            []figure
 	ratioColumns       func(currency string) []output.Column[booksRow] // It returns ratio columns that follow the figures, and may be nil.
 	allowsQuarterHours bool                                            // It is true if --by accepts "quarter", for rows of 15 minutes.
+	allowsDepreciation bool
 }
 
 // figure defines one numeric column of a report: its names, its value in a row, and its scale.
@@ -75,7 +76,7 @@ var (
 )
 
 var reports = []reportDefinition{
-	{name: "pnl", short: "Income and costs, from revenue to net", by: "month",
+	{name: "pnl", short: "Income and costs, from revenue to net", by: "month", allowsDepreciation: true,
 		figures: []figure{miningRevenue, trainingRevenue, gridRevenue, allRevenue, energyCost, peakCharges, allNet, unpricedEnergy, unpricedMiningHours, customerRevenue, internalRevenue, externalNet}},
 	{name: "energy", short: "Energy and its cost", by: "site", allowsQuarterHours: true, figures: []figure{deviceHours, energyDrawn, energyCost, peakCharges, unpricedEnergy, estimatedEnergy}},
 	{name: "coins", short: "Income of each coin", by: "coin", where: []string{"use=mining"}, figures: []figure{deviceHours, energyDrawn, miningRevenue, energyCost, allNet, unpricedMiningHours}},
@@ -139,6 +140,9 @@ func standardReportCommand(a *command.App, r reportDefinition) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if req.Depreciation && m.GetTotal().Depreciation == nil {
+				return serverLacksDepreciation()
+			}
 			return showBooks(a, r, m)
 		},
 	}
@@ -152,6 +156,9 @@ func standardReportCommand(a *command.App, r reportDefinition) *cobra.Command {
 	f.StringSliceVar(&req.By, "by", strings.Split(r.by, ","), "keys that group the rows")
 	f.StringArrayVar(&req.Where, "where", nil, "only rows with this value, such as site=bratsk-1; repeat for more")
 	f.BoolVar(&req.Known, "known", false, "show closed months as they are known now, with their later corrections")
+	if r.allowsDepreciation {
+		f.BoolVar(&req.Depreciation, "depreciation", false, "add the depreciation of the hardware, and the net after it")
+	}
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -186,9 +193,13 @@ func showBooks(a *command.App, r reportDefinition, m *sluicev1.Books) error {
 		l.Columns = append(l.Columns, coinColumn("coins", "COINS", booksRow.GetCoinsNano, booksRow.GetDeviceMs, false),
 			coinColumn("unpriced_coins", "UNPRICED COINS", booksRow.GetUnpricedCoinsNano, booksRow.GetUnpricedMiningMs, true))
 	}
+	if total := m.GetTotal(); total != nil && total.Depreciation != nil {
+		l.Columns = append(l.Columns, depreciation.buildColumn(m), netAfterDepreciation.buildColumn(m))
+	}
 	if err := l.Show(&a.Printer, m.GetRows()); err != nil {
 		return err
 	}
+	warnOfModelsWithoutPrice(a, m.GetModelsWithoutPrice())
 	printBooksNotes(a, m)
 	return nil
 }

@@ -139,18 +139,23 @@ func reportCostsCommand(a *command.App) *cobra.Command {
 		Long: "Each tenant's full cost, with its share of idle power and peak charges.\n\n" +
 			"The tenants that used a model at a site share the energy of its idle devices by\n" +
 			"device-hours. They share the site's peak charges by kWh. Mining pays its share\n" +
-			"like a tenant, so the rows add up to the whole cost of power.",
+			"like a tenant, so the rows add up to the whole cost of power.\n\n" +
+			"The cost counts power only, unless --depreciation adds the hardware.",
 		Args: command.Arguments(),
 		RunE: a.Connected(func(cmd *cobra.Command, _ []string, c *client.Client) error {
 			m, err := c.GetTenantCosts(cmd.Context(), req)
 			if err != nil {
 				return err
 			}
+			if req.Depreciation && m.GetTotal().Depreciation == nil {
+				return serverLacksDepreciation()
+			}
 			return showTenantCosts(a, m)
 		}),
 	}
 	addPeriodFlags(cmd.Flags(), &req.From, &req.To)
 	cmd.Flags().StringVar(&req.Site, "site", "", "only this site")
+	cmd.Flags().BoolVar(&req.Depreciation, "depreciation", false, "include the depreciation of each tenant's device-hours, and its share of the idle ones")
 	a.AddListFlags(cmd)
 	return cmd
 }
@@ -171,8 +176,15 @@ func showTenantCosts(a *command.App, m *sluicev1.TenantCosts) error {
 		moneyColumn("energy", "ENERGY", in, row.GetEnergy), moneyColumn("idle", "IDLE", in, row.GetIdle), moneyColumn("peak_charges", "DEMAND CHARGES", in, row.GetPeakCharges),
 		moneyColumn("cost", "FULL COST", in, row.GetCost), moneyColumn("revenue", "REVENUE", in, row.GetRevenue), moneyColumn("margin", "MARGIN", in, row.GetMargin),
 	}}
-	if err := l.Show(&a.Printer, m.GetRows()); err != nil || !a.HumanReadable() || m.GetUnpricedWh() == 0 {
+	if total := m.GetTotal(); total != nil && total.Depreciation != nil {
+		l.Columns = append(l.Columns, moneyColumn("depreciation", "DEPRECIATION IN COST", in, row.GetDepreciation))
+	}
+	if err := l.Show(&a.Printer, m.GetRows()); err != nil {
 		return err
+	}
+	warnOfModelsWithoutPrice(a, m.GetModelsWithoutPrice())
+	if !a.HumanReadable() || m.GetUnpricedWh() == 0 {
+		return nil
 	}
 	fmt.Fprintln(a.Err, strings.TrimPrefix(output.DescribeUnpriced(m.GetUnpricedWh(), ""), ", "))
 	return nil

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/format/sheet"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -116,7 +117,7 @@ func tabulate(response proto.Message, table, currency string) [][]sheet.Cell {
 		}
 		prefixes[len(prefixes)-1] = ""
 	}
-	l := csvLayout{currency: strings.ToLower(currency)}
+	l := csvLayout{currency: strings.ToLower(currency), requested: make([][]sheet.Cell, len(lines)+1)}
 	if by, ok := response.(interface{ GetBy() []string }); ok {
 		l.keys = by.GetBy()
 	}
@@ -128,6 +129,9 @@ func tabulate(response proto.Message, table, currency string) [][]sheet.Cell {
 			messages[n] = line[first+i]
 		}
 		l.addColumns(rows, prefix, levels[first+i], messages)
+	}
+	for i := range rows {
+		rows[i] = append(rows[i], l.requested[i]...)
 	}
 	return rows
 }
@@ -146,9 +150,10 @@ func flattenList(lines [][]protoreflect.Message, f protoreflect.FieldDescriptor)
 
 // csvLayout holds the settings for turning the fields of protobuf messages into CSV columns.
 type csvLayout struct {
-	currency string
-	keys     []string                // These are the books' grouping keys, in the requested order.
-	parents  []protoreflect.FullName // These are the enclosing message types. They prevent endless recursion.
+	currency  string
+	keys      []string                // These are the books' grouping keys, in the requested order.
+	parents   []protoreflect.FullName // These are the enclosing message types. They prevent endless recursion.
+	requested [][]sheet.Cell          // These are the columns of wire.OnRequest. They come last, so that no other column moves.
 }
 
 // addColumns appends the fields of messages to rows, whose first row is the header. A nested message gets
@@ -158,7 +163,7 @@ func (l csvLayout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect
 		return
 	}
 	l.parents = append(slices.Clip(l.parents), d.FullName())
-	column := func(header string, cell func(protoreflect.Message) sheet.Cell) {
+	column := func(rows [][]sheet.Cell, header string, cell func(protoreflect.Message) sheet.Cell) {
 		rows[0] = append(rows[0], sheet.Cell{Text: header})
 		for i, m := range messages {
 			var c sheet.Cell
@@ -178,7 +183,7 @@ func (l csvLayout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect
 				header = prefix
 			}
 			for _, key := range keys {
-				column(header+key, func(m protoreflect.Message) sheet.Cell {
+				column(rows, header+key, func(m protoreflect.Message) sheet.Cell {
 					if v := m.Get(f).Map().Get(protoreflect.ValueOfString(key).MapKey()); v.IsValid() {
 						return u.formatValue(v)
 					}
@@ -193,7 +198,13 @@ func (l csvLayout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect
 			}
 			l.addColumns(rows, prefix+name+".", f.Message(), inner)
 		default:
-			column(prefix+strings.Replace(u.header, "CUR", l.currency, 1), func(m protoreflect.Message) sheet.Cell { return u.formatField(m, f) })
+			header := prefix + strings.Replace(u.header, "CUR", l.currency, 1)
+			cell := func(m protoreflect.Message) sheet.Cell { return u.formatField(m, f) }
+			if !wire.OnRequest(f) {
+				column(rows, header, cell)
+			} else if slices.ContainsFunc(messages, func(m protoreflect.Message) bool { return m.Has(f) }) {
+				column(l.requested, header, cell)
+			}
 		}
 	}
 }

@@ -45,3 +45,16 @@ func TestTablesHaveUnits(t *testing.T) {
 		t.Errorf("books without rows: %v", heads)
 	}
 }
+
+func TestRequestedColumnsComeLast(t *testing.T) {
+	row := &sluicev1.BooksRow{}
+	books := &sluicev1.Books{Rows: []*sluicev1.BooksRow{row}, Total: row}
+	for table, added := range map[string]string{"rows": "depreciation_usd", summaryTable: "total.depreciation_usd"} {
+		row.Depreciation = nil
+		want := append(tabulate(books, table, "USD")[0], sheet.Cell{Text: added})
+		row.Depreciation = new(int64)
+		if got := tabulate(books, table, "USD")[0]; !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", table, got, want)
+		}
+	}
+}

@@ -28,7 +28,7 @@ const (
 
 var (
 	// moneySuffixes are the name endings that mark a field as money although its name lacks "micro".
-	moneySuffixes = []string{"revenue", "energy", "net", "cost", "charges", "amount", "spent", "committed", "gross", "risk", "price", "value", "lost", "bid"}
+	moneySuffixes = []string{"revenue", "energy", "net", "cost", "charges", "amount", "spent", "committed", "gross", "risk", "price", "value", "lost", "bid", "depreciation"}
 	moneyNames    = []string{"all_mining", "all_parked", "vs_now"}
 	// hourlyMessages are the messages whose money fields are rates per hour.
 	hourlyMessages = []protoreflect.Name{"MoneyPerHour", "Breakdown", "Alternative", "FleetRow", "FleetStretch", "JobExplanation"}

@@ -11,21 +11,38 @@ import (
 )
 
 // Bearer is who bears a cost: a tenant, or mining. The use "idle" collects the costs of sites where
-// nothing worked.
+// nothing worked, and the depreciation of models that nobody used.
 type Bearer struct{ Use, Tenant string }
 
-// FullCost is what the work of a bearer cost in power. Idle and Peaks are its shares.
+var nobody = Bearer{Use: "idle"}
+
+// costKeys are the keys of the rows from which costs are allocated.
+var costKeys = []Key{"site", "model", "use", "coin", "tenant"}
+
+// bearerOf returns who worked in a row with the costKeys.
+func bearerOf(r Row) Bearer {
+	switch activityOf(r.Keys[2], r.Keys[3], r.Keys[4]) {
+	case training:
+		return Bearer{string(workload.Training), r.Keys[4]}
+	case mining:
+		return Bearer{Use: string(workload.Mining)}
+	}
+	return nobody
+}
+
+// FullCost is what the work of a bearer cost in power and hardware. Idle and Peaks are its shares.
 type FullCost struct {
 	Bearer
 	DeviceMillis                 int64
 	Revenue, Energy, Idle, Peaks workload.Money
+	Depreciation                 workload.Money // It includes a share of the idle time, and needs Question.Hardware.
 }
 
 // FullCosts allocates all power costs. The energy of idle devices is split by device-hours among those
 // who used that model at that site or, if nobody did, among all who used the site. Peak charges and
 // tiers are split among a site's users by kWh.
 func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpricedWattHours int64, err error) {
-	q.By = []Key{"site", "model", "use", "coin", "tenant"}
+	q.By = costKeys
 	rows, err := b.Query(ctx, q)
 	if err != nil {
 		return nil, 0, err
@@ -45,11 +62,8 @@ func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpr
 	var shared []Row
 	for _, r := range rows {
 		unpricedWattHours += r.UnpricedWattHours
-		bearer := Bearer{Use: string(workload.Mining)}
-		switch activityOf(r.Keys[2], r.Keys[3], r.Keys[4]) {
-		case training:
-			bearer = Bearer{string(workload.Training), r.Keys[4]}
-		case resting, down:
+		bearer := bearerOf(r)
+		if bearer == nobody {
 			shared = append(shared, r)
 			continue
 		}
@@ -68,7 +82,7 @@ func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpr
 			continue
 		}
 		if len(among) == 0 {
-			among = []work{{cost: of(Bearer{Use: "idle"})}}
+			among = []work{{cost: of(nobody)}}
 		}
 		var hours, drawn []int64
 		for _, w := range among {
@@ -85,6 +99,9 @@ func (b *Books) FullCosts(ctx context.Context, q Question) (out []FullCost, unpr
 			w.cost.Idle += workload.Money(idle[i])
 			w.cost.Peaks += workload.Money(peaks[i])
 		}
+	}
+	for bearer, amount := range allocateDepreciation(rows) { // Each bearer stands alone, so the order does not matter.
+		of(bearer).Depreciation = amount
 	}
 	for _, bearer := range slices.SortedFunc(maps.Keys(costs), func(a, b Bearer) int { return cmp.Or(cmp.Compare(b.Use, a.Use), cmp.Compare(a.Tenant, b.Tenant)) }) {
 		out = append(out, *costs[bearer])

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-project/sluice/scheduler/model/config"
 	"github.com/sluice-project/sluice/scheduler/model/ledger"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -41,6 +42,8 @@ type Question struct {
 	Since Since
 	// Internal lists the tenants whose charges are transfers within the company.
 	Internal []workload.TenantName
+	// Hardware is the policy whose prices give the depreciation. With nil, there is none.
+	Hardware *config.Set
 }
 
 // Row is one row of a result: the values of the keys and their totals.
@@ -63,6 +66,10 @@ type Totals struct {
 	// without a price. Both are meaningless in a row that spans several coins.
 	Coins, UnpricedCoins int64
 	EstimatedWattHours   int64 // This part of WattHours was not measured.
+	// Depreciation is the part of the hardware's price that DeviceMillis used up.
+	Depreciation workload.Money
+	// instanceDepreciation is that of MIG instances. Depreciation omits it, because their card is booked beside them.
+	instanceDepreciation workload.Money
 }
 
 // has reports whether the question groups or filters by a key.

@@ -20,6 +20,7 @@ type owner struct {
 	fix   int64 // fix is the closed month that the rows correct.
 	// internal is set for the jobs of a tenant within the company.
 	internal bool
+	asset    *asset // asset is nil if the rows have no depreciation.
 }
 
 // group is the key of one row of the result.
@@ -81,6 +82,7 @@ func (a *aggregator) loadOwners(ctx context.Context, tx *sql.Tx, past int) error
 	}
 	defer rows.Close()
 	groups := map[string]int32{}
+	assets := map[workload.ModelName]*asset{}
 	for rows.Next() {
 		var id int64
 		var sim string
@@ -118,6 +120,10 @@ func (a *aggregator) loadOwners(ctx context.Context, tx *sql.Tx, past int) error
 				groups[key], a.names = number, append(a.names, names)
 			}
 			one.group = number
+			if assets[w.Model] == nil {
+				assets[w.Model] = assetOf(a.Hardware, w.Model)
+			}
+			one.asset = assets[w.Model]
 		}
 		a.owners[id] = one
 	}
@@ -187,6 +193,9 @@ func (s *sum) add(e *entry, who *owner) {
 	s.Coins += e.sums[ofCoins]
 	s.UnpricedCoins += e.sums[ofUnpricedCoins]
 	s.estimated.add(e.sums[ofEstimatedWattMillis])
+	if who.asset != nil {
+		s.depreciate(e, who)
+	}
 }
 
 // result returns the rows, sorted by their keys.

@@ -73,7 +73,7 @@ func TestFullCosts(t *testing.T) {
 	b.Applied(1, s)
 	got, _, err := b.FullCosts(t.Context(), Question{From: 20261101, To: 20261130})
 	const h = workload.HourMillis
-	want := []FullCost{{Bearer{"training", "a"}, 30 * h, 9000, 1500, 30, 300}, {Bearer{"training", "b"}, 10 * h, 3000, 500, 10, 100}, {Bearer{"mining", ""}, 60 * h, 6000, 3000, 60, 600}, {Bearer{"idle", ""}, 0, 0, 0, 7, 0}}
+	want := []FullCost{{Bearer{"training", "a"}, 30 * h, 9000, 1500, 30, 300, 0}, {Bearer{"training", "b"}, 10 * h, 3000, 500, 10, 100, 0}, {Bearer{"mining", ""}, 60 * h, 6000, 3000, 60, 600, 0}, {Bearer{"idle", ""}, 0, 0, 0, 7, 0, 0}}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%+v, %v", got, err)
 	}

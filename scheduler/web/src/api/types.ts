@@ -301,12 +301,12 @@ export interface EntityMoney { legal_entity: string; revenue: number; energy: nu
 export const EntityMoney: EntityMoney = { legal_entity: '', revenue: 0, energy: 0, net: 0, peak_charges: 0 };
 export interface Money { points: MoneyPoint[]; totals: MoneyTotals; currency: string; entities: EntityMoney[] }
 export const Money: Money = { points: [MoneyPoint], totals: MoneyTotals, currency: '', entities: [EntityMoney] };
-export interface GetBooksRequest { from: string; to: string; by: string[]; where: string[]; known: boolean; until_ms: number }
-export const GetBooksRequest: GetBooksRequest = { from: '', to: '', by: [], where: [], known: false, until_ms: 0 };
-export interface BooksRow { keys: Record<string, string>; device_ms: number; wh: number; mining_revenue: number; training_revenue: number; grid_revenue: number; revenue: number; energy: number; peak_charges: number; net: number; lost_ms: number; lost: number; unpriced_wh: number; unpriced_mining_ms: number; coins_nano: number; unpriced_coins_nano: number; estimated_wh: number; internal_revenue: number }
-export const BooksRow: BooksRow = { keys: {}, device_ms: 0, wh: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, revenue: 0, energy: 0, peak_charges: 0, net: 0, lost_ms: 0, lost: 0, unpriced_wh: 0, unpriced_mining_ms: 0, coins_nano: 0, unpriced_coins_nano: 0, estimated_wh: 0, internal_revenue: 0 };
-export interface Books { from: string; to: string; by: string[]; rows: BooksRow[]; total: BooksRow; currency: string; until_ms: number; coarse: boolean; unpriced_coins: CoinAmount[]; later: BooksRow; unknown_ms: number }
-export const Books: Books = { from: '', to: '', by: [], rows: [BooksRow], total: BooksRow, currency: '', until_ms: 0, coarse: false, unpriced_coins: [CoinAmount], later: BooksRow, unknown_ms: 0 };
+export interface GetBooksRequest { from: string; to: string; by: string[]; where: string[]; known: boolean; until_ms: number; depreciation: boolean }
+export const GetBooksRequest: GetBooksRequest = { from: '', to: '', by: [], where: [], known: false, until_ms: 0, depreciation: false };
+export interface BooksRow { keys: Record<string, string>; device_ms: number; wh: number; mining_revenue: number; training_revenue: number; grid_revenue: number; revenue: number; energy: number; peak_charges: number; net: number; lost_ms: number; lost: number; unpriced_wh: number; unpriced_mining_ms: number; coins_nano: number; unpriced_coins_nano: number; estimated_wh: number; internal_revenue: number; depreciation: number | null; net_after_depreciation: number | null }
+export const BooksRow: BooksRow = { keys: {}, device_ms: 0, wh: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, revenue: 0, energy: 0, peak_charges: 0, net: 0, lost_ms: 0, lost: 0, unpriced_wh: 0, unpriced_mining_ms: 0, coins_nano: 0, unpriced_coins_nano: 0, estimated_wh: 0, internal_revenue: 0, depreciation: null, net_after_depreciation: null };
+export interface Books { from: string; to: string; by: string[]; rows: BooksRow[]; total: BooksRow; currency: string; until_ms: number; coarse: boolean; unpriced_coins: CoinAmount[]; later: BooksRow; unknown_ms: number; models_without_price: string[] }
+export const Books: Books = { from: '', to: '', by: [], rows: [BooksRow], total: BooksRow, currency: '', until_ms: 0, coarse: false, unpriced_coins: [CoinAmount], later: BooksRow, unknown_ms: 0, models_without_price: [] };
 export interface Month { month: string; total: BooksRow; closed: boolean; by: string; at_ms: number; note: string; digest: string; agrees: boolean; proposed_by: string; known: BooksRow }
 export const Month: Month = { month: '', total: BooksRow, closed: false, by: '', at_ms: 0, note: '', digest: '', agrees: false, proposed_by: '', known: BooksRow };
 export interface ListMonthsResponse { months: Month[]; currency: string }
@@ -347,12 +347,12 @@ export interface BridgeStep { cause: string; text: string; amount: number }
 export const BridgeStep: BridgeStep = { cause: '', text: '', amount: 0 };
 export interface Bridge { from: string; to: string; against_from: string; against_to: string; currency: string; before: BooksRow; after: BooksRow; steps: BridgeStep[]; until_ms: number; against_until_ms: number; books_begin_ms: number; zone: string }
 export const Bridge: Bridge = { from: '', to: '', against_from: '', against_to: '', currency: '', before: BooksRow, after: BooksRow, steps: [BridgeStep], until_ms: 0, against_until_ms: 0, books_begin_ms: 0, zone: '' };
-export interface GetTenantCostsRequest { from: string; to: string; site: string }
-export const GetTenantCostsRequest: GetTenantCostsRequest = { from: '', to: '', site: '' };
-export interface TenantCost { tenant: string; use: string; device_ms: number; revenue: number; energy: number; idle: number; peak_charges: number; cost: number; margin: number }
-export const TenantCost: TenantCost = { tenant: '', use: '', device_ms: 0, revenue: 0, energy: 0, idle: 0, peak_charges: 0, cost: 0, margin: 0 };
-export interface TenantCosts { from: string; to: string; currency: string; rows: TenantCost[]; total: TenantCost; unpriced_wh: number }
-export const TenantCosts: TenantCosts = { from: '', to: '', currency: '', rows: [TenantCost], total: TenantCost, unpriced_wh: 0 };
+export interface GetTenantCostsRequest { from: string; to: string; site: string; depreciation: boolean }
+export const GetTenantCostsRequest: GetTenantCostsRequest = { from: '', to: '', site: '', depreciation: false };
+export interface TenantCost { tenant: string; use: string; device_ms: number; revenue: number; energy: number; idle: number; peak_charges: number; cost: number; margin: number; depreciation: number | null }
+export const TenantCost: TenantCost = { tenant: '', use: '', device_ms: 0, revenue: 0, energy: 0, idle: 0, peak_charges: 0, cost: 0, margin: 0, depreciation: null };
+export interface TenantCosts { from: string; to: string; currency: string; rows: TenantCost[]; total: TenantCost; unpriced_wh: number; models_without_price: string[] }
+export const TenantCosts: TenantCosts = { from: '', to: '', currency: '', rows: [TenantCost], total: TenantCost, unpriced_wh: 0, models_without_price: [] };
 export interface Datev { consultant: number; client: number; accounts: Record<string, string>; first_month: number; rate: string }
 export const Datev: Datev = { consultant: 0, client: 0, accounts: {}, first_month: 0, rate: '' };
 export interface ExportBooksRequest { form: string; from: string; to: string; where: string[]; datev: Datev }
