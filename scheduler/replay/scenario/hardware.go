@@ -61,10 +61,7 @@ func (l *loader) depreciation(period workload.Window) (*workload.Money, error) {
 	unpriced := map[string]bool{}
 	for _, n := range l.nodes {
 		for _, d := range n.Devices {
-			h := l.hardware[d.ID]
-			if profile := l.policy.Profile(d.Model); h == nil && profile != nil {
-				h = profile.Hardware
-			}
+			h := cmp.Or(l.hardware[d.ID], l.policy.Hardware(d.Model))
 			if h == nil {
 				unpriced[string(d.Model)] = true
 				continue

@@ -64,6 +64,7 @@ func (l *loader) describe(rated map[workload.ModelName]rating) error {
 		if err != nil {
 			return err
 		}
+		d.DeviceProfile.Hardware = l.policy.Hardware(model)
 		l.put(d)
 		l.note("%s has no DeviceProfile: %s", model, assumed)
 		if r.algorithm == flatAlgorithm && !hasCoin(flatAlgorithm) {
