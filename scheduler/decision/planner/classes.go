@@ -17,6 +17,7 @@ type inventory struct {
 
 	classes   []class         // as cohorts
 	states    []*state.Device // as devices
+	repeats   []bool          // as devices; see repeats.go
 	asideKind []state.Device  // one of each kind that stands aside
 	undecided []int64         // by zone: watts drawn right there whatever is decided
 }
@@ -137,6 +138,7 @@ func newInventory(as *excluded, last *Board) *inventory {
 			}
 		}
 	}
+	s.repeats = s.findRepeats(as.sites, last.inventory)
 	s.classes = make([]class, len(s.cohorts))
 	for ci := range s.cohorts {
 		g := &s.cohorts[ci]

@@ -86,7 +86,11 @@ func newDwell(in *base, sites *sites, as *excluded, s *inventory, q *queue) *dwe
 	dw := &dwell{base: in, sites: sites, excluded: as, inventory: s, queue: q, locked: make([]bool, len(s.units)),
 		lifted: make([]bool, len(s.classes)), roomy: make([]bool, len(q.kins)), vacant: make([]map[int]int, len(s.classes))}
 	for i, d := range s.states {
-		dw.locked[i] = sites.dwells(d) && !s.units[i].remeasured
+		if s.repeats[i] {
+			dw.locked[i] = dw.locked[i-1]
+		} else {
+			dw.locked[i] = sites.dwells(d) && !s.units[i].remeasured
+		}
 	}
 	for ci, c := range s.classes { // Otherwise a job that has just started would pass its turn to leave on to a replica.
 		dw.lifted[ci] = in.terms.ageless && c.trainable()

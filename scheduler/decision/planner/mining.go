@@ -130,7 +130,7 @@ func (mb *miningBuilder) onOptions(c *class) (current, locked map[workload.Optio
 	states, dwells := mb.inventory.states, mb.dwell.locked
 	for rest := c.devices; len(rest) > 0; {
 		use, dwell, n := states[rest[0]].Assigned, dwells[rest[0]], 1
-		for n < len(rest) && states[rest[n]].Assigned == use && dwells[rest[n]] == dwell { // Neighbours are mostly alike.
+		for n < len(rest) && mb.inventory.repeats[rest[n]] && dwells[rest[n]] == dwell {
 			n++
 		}
 		rest = rest[n:]

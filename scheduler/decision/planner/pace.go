@@ -79,8 +79,8 @@ func (s *inventory) paceable(c class) bool {
 // standingPaces returns the paces of the running jobs.
 func (ps *paces) standingPaces() map[workload.SiteName]pace {
 	out := map[workload.SiteName]pace{}
-	for _, d := range ps.inventory.states {
-		if d.Work.PowerCap == 0 || d.Assigned.Kind != workload.Training {
+	for i, d := range ps.inventory.states {
+		if ps.inventory.repeats[i] || d.Work.PowerCap == 0 || d.Assigned.Kind != workload.Training {
 			continue
 		}
 		if p := ps.Policy.JobProfile(d.Model); p != nil {

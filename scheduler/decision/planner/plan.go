@@ -81,7 +81,7 @@ func (b *Board) placement() decide.Placement {
 		cellOf[classOption{c.class, c.option.ID}] = i
 	}
 	for i, d := range b.inventory.states {
-		if i > 0 && d.Assigned == b.inventory.states[i-1].Assigned && b.inventory.units[i].class == b.inventory.units[i-1].class {
+		if b.inventory.repeats[i] {
 			uses[i] = uses[i-1]
 			continue
 		}
@@ -204,24 +204,23 @@ func (as *excluded) addEnds(p *state.Plan) {
 func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 	b := r.Board
 	known := map[reasonKey]workload.Reason{}
-	var want workload.Use
-	var work state.Work
-	var why workload.Reason
-	before := decide.None // The last device that no job gets.
+	unchanged := decide.None // It is the last device that needs no entry in the plan.
 	for i, use := range r.Placed.Uses {
 		if use.Kind == decide.UseJob {
 			continue
 		}
-		id, d := b.inventory.devices[i], b.inventory.states[i]
-		if before == decide.None || !r.sameOrder(before, i) {
-			want, work = b.useOf(i, use)
-			key := r.keyOf(i, d, use)
-			if _, ok := known[key]; !ok {
-				known[key] = r.reason(key)
-			}
-			why = known[key]
+		if b.inventory.repeats[i] && unchanged == i-1 && use == r.Placed.Uses[i-1] && b.dwell.locked[i] == b.dwell.locked[i-1] {
+			unchanged = i
+			continue
 		}
-		before = i
+		id, d := b.inventory.devices[i], b.inventory.states[i]
+		want, work := b.useOf(i, use)
+		key := r.keyOf(i, d, use)
+		why, ok := known[key]
+		if !ok {
+			why = r.reason(key)
+			known[key] = why
+		}
 		switch {
 		case d.Assigned != want:
 			p.Moves = append(p.Moves, state.Move{Group: groups[id], Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
@@ -232,6 +231,8 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 			p.Moves = append(p.Moves, state.Move{Device: id, Epoch: d.Epoch, Use: want, Work: work, Reason: why})
 		case tellsOtherwise(d.Reason, why):
 			p.Reasons = append(p.Reasons, state.DeviceReason{Device: id, Epoch: d.Epoch, Reason: why})
+		default:
+			unchanged = i
 		}
 	}
 	b.excluded.addForced(p)
@@ -247,16 +248,6 @@ func (r *Round) addMoves(p *state.Plan, groups map[workload.DeviceID]int) {
 		}
 		r.note(p, d, why)
 	}
-}
-
-// sameOrder reports whether useOf and keyOf are sure to answer alike for two devices, as they do for most neighbours.
-func (r *Round) sameOrder(i, j int) bool {
-	s := r.Board.inventory
-	a, b := s.states[i], s.states[j]
-	sameKind := s.units[i].class == s.units[j].class && s.units[i].menu == s.units[j].menu
-	samePast := a.Assigned == b.Assigned && a.Reason.Code == b.Reason.Code && r.Board.dwell.locked[i] == r.Board.dwell.locked[j]
-	apart := len(r.Board.sites.overrides)+len(a.Avoids)+len(b.Avoids) > 0
-	return r.Placed.Uses[i] == r.Placed.Uses[j] && sameKind && samePast && !apart
 }
 
 // addForced parks what must park whatever is decided.
@@ -286,7 +277,7 @@ func (r *Round) note(p *state.Plan, d state.Device, why workload.Reason) {
 
 // useOf translates a use back into names, with the work it comes to.
 func (b *Board) useOf(i int, use decide.Use) (workload.Use, state.Work) {
-	c := b.inventory.classes[b.Inventory.Devices[i].Class]
+	c := &b.inventory.classes[b.Inventory.Devices[i].Class]
 	if use.Kind != decide.UseMining {
 		return workload.Use{Kind: workload.Parked}, state.Work{Watts: c.idle.Watts}
 	}

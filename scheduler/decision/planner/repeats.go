@@ -1,0 +1,39 @@
+package planner
+
+import (
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// Neighbours mostly got their orders from one plan. A pass over the fleet copies its last answer for such a device,
+// and so reads only the first of each run.
+
+// findRepeats marks the devices that repeat the one before. It compares only those that have changed since last.
+func (s *inventory) findRepeats(sites *sites, last *inventory) []bool {
+	reuse := last != nil && last.layout == s.layout
+	repeats := make([]bool, len(s.states))
+	for i := 1; i < len(repeats); i++ {
+		if reuse && s.states[i] == last.states[i] && s.states[i-1] == last.states[i-1] {
+			repeats[i] = last.repeats[i]
+		} else {
+			repeats[i] = s.alike(sites, i-1, i)
+		}
+	}
+	return repeats
+}
+
+// alike reports whether two devices have the same class, order, dwell and reason.
+func (s *inventory) alike(sites *sites, i, j int) bool {
+	a, b := s.states[i], s.states[j]
+	u, v := &s.units[i], &s.units[j]
+	return u.class == v.class && u.remeasured == v.remeasured && u.menu.key == v.menu.key &&
+		a.Assigned == b.Assigned && a.Work == b.Work && !tellsOtherwise(a.Reason, b.Reason) && sameDwell(a, b) &&
+		len(a.Avoids)+len(b.Avoids) == 0 &&
+		(len(sites.overrides) == 0 || sites.curtailedBy(a) == sites.curtailedBy(b))
+}
+
+// sameDwell compares two devices with the same order. Only a miner has a dwell, and a device that has left its mining.
+func sameDwell(a, b *state.Device) bool {
+	none := a.Assigned.Kind != workload.Mining && a.Left == ""
+	return a.Left == b.Left && (none || (a.Epoch == b.Epoch && a.AssignedAt == b.AssignedAt))
+}
