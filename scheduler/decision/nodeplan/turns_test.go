@@ -68,3 +68,18 @@ func TestTheLineFollowsJobsAndPolicy(t *testing.T) {
 		t.Error("a job waits where the policy names no ramp")
 	}
 }
+
+func TestMinersRestOnWhileAGangWaits(t *testing.T) {
+	o := newOrdering(t, "")
+	o.do(state.Command{Raise: &state.SchemaRaised{To: state.SchemaVersion}})
+	o.ramp(", ramp: 1kW/min")
+	o.freed("n1/0")
+	o.freed("n1/1")
+	first, _ := Turns(o.s.View(), "north", o.s.At, 1500)
+	o.do(state.Command{Turns: &first})
+	first.Start, first.Rest = nil, o.s.At
+	o.do(state.Command{Turns: &first})
+	if got, news := Turns(o.s.View(), "north", o.s.At, 1500); !news || got.Start != nil || got.Rest <= first.Rest {
+		t.Errorf("got %+v (news: %t), want no start and a rest beyond %d", got, news, first.Rest)
+	}
+}

@@ -22,3 +22,13 @@ func TestAMeasuredNodeDrawEndsWithItsUse(t *testing.T) {
 		t.Errorf("at work the books hold %d W, want %d W", got, 279+300)
 	}
 }
+
+func TestOnlyARealNodesUnmeteredDrawIsAssumed(t *testing.T) {
+	s := New()
+	for sim, wantAssumed := range map[bool]bool{true: false, false: true} {
+		d := Device{Device: workload.Device{Sim: sim, NodeDraw: workload.NodeDraw{Idle: 100, Busy: 200}}}
+		if draw, assumed := s.Rate(s.Policy, &d).NodeObserved(0); draw < 100 || (assumed == draw) != wantAssumed {
+			t.Errorf("simulated %t: got %d of %d W assumed, want assumed %t", sim, assumed, draw, wantAssumed)
+		}
+	}
+}

@@ -95,3 +95,13 @@ func TestANodesFaultCostsAJobNoAttempt(t *testing.T) {
 	expect.Equal(t, "reason", c.newest(job).Reason.Code, workload.CodeImage)
 	expect.Equal(t, "the next try", c.s.Jobs.At(job).NotBefore, c.at+workload.HourMillis)
 }
+
+func TestAnOldLogBlamesNoNodeForAnExit(t *testing.T) {
+	for schema, want := range map[int]workload.AttemptPhase{Version4: workload.Exited, SchemaVersion: workload.Lost} {
+		s := New()
+		s.Schema = schema
+		if got, _ := s.attributeFailure(1, Attempt{}, workload.Exited, workload.Why(workload.CodeImage)); got != want {
+			t.Errorf("version %d: got the phase %s, want %s", schema, got, want)
+		}
+	}
+}

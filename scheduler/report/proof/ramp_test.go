@@ -40,3 +40,11 @@ func TestTheProofOfARampHasTheSteepestMinute(t *testing.T) {
 		}
 	})
 }
+
+func TestARiseAfterAGapCountsFromTheLastSample(t *testing.T) {
+	var window lows
+	window.rise(0, 1000)
+	if got := window.rise(3*minute, 5000); got != 4000 {
+		t.Errorf("got a rise of %d W, want 4000", got)
+	}
+}
