@@ -1,6 +1,11 @@
 package config
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/sluice-project/sluice/workload"
+)
 
 func TestAPriceAloneIsNoProfile(t *testing.T) {
 	docs, err := Parse("p.yaml", []byte("{kind: DeviceProfile, model: H100, hardware: {price: 30000 USD, life: 2.5y}}"))
@@ -21,6 +26,24 @@ func TestAPriceAloneIsNoProfile(t *testing.T) {
 	const text = "kind: DeviceProfile\nmodel: H100\nhardware: {price: 30000 USD/device, life: 30 months}\n"
 	if got := string(Render(docs[0])); got != text {
 		t.Errorf("got %q, want %q", got, text)
+	}
+}
+
+func TestARigPricesItsModels(t *testing.T) {
+	priced := strings.NewReplacer(
+		"limit: 450W", "limit: 450W, hardware: {price: 1800 USD, life: 4y}",
+		"power: 3.25kW", "power: 3.25kW, hardware: {price: 900 USD, life: 3y}")
+	docs, err := Parse("rig.yaml", []byte(priced.Replace(testRig)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for model, want := range map[workload.ModelName]Hardware{
+		"RTX 4090":         {Price: Amount{1_800_000_000, "USD"}, Life: 48},
+		"Antminer S19 Pro": {Price: Amount{900_000_000, "USD"}, Life: 36},
+	} {
+		if got := NewSet(docs...).Hardware(model); got == nil || *got != want {
+			t.Errorf("%s: got %+v, want %+v", model, got, want)
+		}
 	}
 }
 
