@@ -5,6 +5,7 @@ import (
 	"context"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path"
 	"slices"
@@ -142,16 +143,19 @@ func (a *Agent) endForDisk(excess map[string]runner.Excess) {
 // diskSuspicion is what the loop knows when a job ends that may have filled the disk.
 type diskSuspicion struct {
 	jobs   []runner.DiskJob
-	killed string // It says why the agent has killed the job, if it has.
+	ended  *runner.DiskJob // It is one of jobs.
+	killed string          // It says why the agent has killed the job, if it has.
 }
 
 // suspectDisk returns nil if a run's end cannot be due to its files.
 func (a *Agent) suspectDisk(run reconcile.Run) *diskSuspicion {
 	now, known := a.controller.State.Runs[run.ID]
-	if run.Train == nil || !known {
+	if run.Train == nil || !known || now.Train == nil {
 		return nil
 	}
 	s := &diskSuspicion{jobs: a.diskJobs()}
+	s.ended = &s.jobs[slices.IndexFunc(s.jobs, func(job runner.DiskJob) bool { return job.ID == string(run.ID) })]
+	s.ended.Grown = math.MaxInt64 // The loop reads no directory, so blameDisk counts.
 	if w := a.workers[run.ID]; w != nil {
 		s.killed = w.overDisk
 	}
@@ -168,6 +172,10 @@ const killedExitCode = 137
 // returns its end with that cause. It must not be called from the loop.
 func (a *Agent) blameDisk(s *diskSuspicion, run reconcile.Run, end runner.Ended) (runner.Ended, bool) {
 	if s == nil {
+		return end, false
+	}
+	s.ended.Grown = a.runner.JobBytes(*s.ended)
+	if s.killed == "" && !a.runner.DiskAtRisk(time.Now(), s.jobs) {
 		return end, false
 	}
 	excess := a.makeRoom(a.ctx, s.jobs)[end.ID]

@@ -24,6 +24,7 @@ type DiskJob struct {
 	ID     string
 	Tenant workload.TenantName
 	Limit  workload.DiskLimit
+	Grown  int64 // The job may have written so many bytes, whatever the disk's free room shows.
 }
 
 // Excess says why a job has to end, and how many bytes its tenant has to give up.
@@ -53,8 +54,8 @@ type jobUsage struct {
 const smallFiles = 1 << 20
 
 // measurementTTL is how long a measurement bounds what tenants hold. Until then a tenant has gained
-// about as much as the disk has lost, at most.
-const measurementTTL = time.Minute
+// about as much as the disk has lost, unless somebody else has freed room.
+const measurementTTL = 15 * time.Second
 
 // diskShares remembers the last measurement.
 type diskShares struct {
@@ -75,19 +76,27 @@ func (r *Runner) DiskAtRisk(now time.Time, jobs []DiskJob) bool {
 	if s.limits == nil {
 		s.limits = map[string]workload.DiskLimit{}
 	}
+	grown := map[string]int64{}
 	for _, job := range jobs {
 		s.limits[string(job.Tenant)] = job.Limit
+		grown[string(job.Tenant)] += job.Grown
 	}
 	for tenant, l := range s.limits { // Any tenant will do, so order does not matter.
 		most := d.size - d.free
 		if now.Sub(s.at) < measurementTTL {
-			most = min(most, s.held[tenant]+max(s.free-d.free, 0))
+			most = min(most, workload.AddClamped(s.held[tenant], max(s.free-d.free, grown[tenant])))
 		}
 		if limit := l.On(d.size); limit > 0 && most > limit {
 			return true
 		}
 	}
 	return d.free < d.lastReserve()
+}
+
+// JobBytes counts the files of one job.
+func (r *Runner) JobBytes(job DiskJob) int64 {
+	held := r.measure(statDisk(r.config.Root), []DiskJob{job})
+	return held[string(job.Tenant)].jobs[0].bytes
 }
 
 // measure returns what each tenant holds apart from its ended runs.
