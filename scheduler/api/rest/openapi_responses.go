@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/sluice-project/sluice/proto/gateway"
+	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
 )
 
@@ -65,7 +66,7 @@ func describeResponse(verb string, op, definitions object) {
 	}
 }
 
-// markResponseFields marks all fields of the message behind a schema as required, and those that may be
+// markResponseFields marks the usual fields of the message behind a schema as required, and those that may be
 // unset as nullable. It also adds their units.
 func markResponseFields(schema object, d protoreflect.MessageDescriptor, definitions object) {
 	ref, _ := schema["$ref"].(string)
@@ -73,12 +74,10 @@ func markResponseFields(schema object, d protoreflect.MessageDescriptor, definit
 	if definition == nil || definition["required"] != nil || d.Fields().Len() == 0 {
 		return
 	}
-	names := make([]string, d.Fields().Len())
-	definition["required"] = names
-	for i := range names {
+	definition["required"] = alwaysWritten(d)
+	for i := range d.Fields().Len() {
 		f := d.Fields().Get(i)
-		names[i] = string(f.Name())
-		property := nestedObject(definition, "properties", names[i])
+		property := nestedObject(definition, "properties", string(f.Name()))
 		value, element := property, f
 		if f.IsMap() {
 			value, element = nestedObject(property, "additionalProperties"), f.MapValue()
@@ -103,6 +102,16 @@ func markResponseFields(schema object, d protoreflect.MessageDescriptor, definit
 			delete(value, "$ref")
 		}
 	}
+}
+
+// alwaysWritten lists the fields of a message that every response has.
+func alwaysWritten(d protoreflect.MessageDescriptor) (names []string) {
+	for i := range d.Fields().Len() {
+		if f := d.Fields().Get(i); !wire.OnRequest(f) {
+			names = append(names, string(f.Name()))
+		}
+	}
+	return names
 }
 
 // schemaDescription returns a schema's title and description. The generator turns a comment without a full stop into
