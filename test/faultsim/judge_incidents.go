@@ -24,7 +24,7 @@ func (w *world) checkIncidents() {
 	}
 	expect := func(r rule, subject, fault string, timeout time.Duration, tells func(incident.Incident) bool) {
 		if !slices.ContainsFunc(open, tells) {
-			w.doubt(r, subject, timeout, "%s, and got no incident", fault)
+			w.doubt(r, subject+" "+fault, timeout, "and got no incident") // Each fault has its own timeout.
 		}
 	}
 	for _, m := range w.machines() {
