@@ -144,7 +144,11 @@ func TestTheWorstDays(t *testing.T) {
 	longOnly(t, "a company's cluster is moved, lost and restored")
 	t.Parallel() // in a network of its own
 	// Other tests keep the processors busy, and the manual has this timeout for such servers.
-	c := install(t, "n1", func(m *machine) { m.run("echo SLUICE_ELECTION_TIMEOUT=1s >> /usr/local/bin/server.env") })
+	c := install(t, "n1", func(m *machine) {
+		if m.name != "n1" {
+			m.run("echo SLUICE_ELECTION_TIMEOUT=1s >> /usr/local/bin/server.env")
+		}
+	})
 	all, s1, s2, s3, n1, runs := c.all, c.s1, c.s2, c.s3, c.node, c.runs
 	day := func(name string, play func()) {
 		began := time.Now()
