@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/sluice-project/sluice/agent/runner/oci/ocitest"
+	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/workload"
 )
 
 // wheelScript packs the checkout's Python package, so that a job's pip needs no index.
@@ -73,7 +75,7 @@ func (c *installedCluster) connectOpenSSH(job string) {
 END
 ssh `+job+` 'echo "$(whoami) has $(ls "$SLUICE_FOLDER/out")"'
 ssh -tt `+job+` tty </dev/null
-scp `+job+`:/var/tmp/sluice-job/work/out/best.pt .
+scp `+job+`:`+workload.JobDir+`/work/out/best.pt .
 cmp best.pt undisturbed/best.pt`, " has best.pt", "/dev/pts/")
 }
 
@@ -92,7 +94,7 @@ cd big; echo 'head -c 2G /dev/urandom >model; echo "$SLUICE_NODE"' >make.sh; slu
 	if c.laptop.shell("member", "sluice job logs big") == "n2" {
 		node = c.nodes[1]
 	}
-	node.shell("root", "cp /var/lib/sluice/agent/folders/*/work/model /home/member/model; chown member /home/member/model; sync")
+	node.shell("root", "cp "+setup.AgentData+"/folders/*/work/model ~member/model; chown member ~member/model; sync")
 	node.shell("member", "mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f host_key")
 	node.writeFile("member", ".ssh/authorized_keys", c.laptop.shell("member", "cat .ssh/id_ed25519.pub"))
 	node.start("sshd", "nsenter", node.login("member", `exec /usr/sbin/sshd -D -p 2222 -f /dev/null -h ~/host_key -o 'Subsystem sftp internal-sftp'`)...)

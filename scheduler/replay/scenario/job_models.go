@@ -108,9 +108,10 @@ func (l *loader) bindToModels(j *replay.Job, fleet gpuModels) (bid workload.Rate
 		models = append(models, fleet.like[name]...)
 	}
 	slices.Sort(models)
-	j.Spec.Gang.Models = slices.Compact(models)
+	models = slices.Compact(models)
+	j.Spec.Gang.Models = models
 	typed := len(models) > 0
-	if models = j.Spec.Gang.Models; !typed {
+	if !typed {
 		models = fleet.names
 	}
 	slowest := workload.One
