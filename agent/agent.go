@@ -172,6 +172,7 @@ type Agent struct {
 	runner   *runner.Runner
 	devices  *device.Set
 	boot     workload.BootID
+	servers  atomic.Pointer[[]string] // configured and learned
 	instance string
 
 	ctx   context.Context // of Run

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
 	"runtime"
 	"sync"
 	"time"
@@ -46,14 +47,16 @@ type session struct {
 func (a *Agent) connectLoop(ctx context.Context) {
 	next, target, redirects := 0, "", 0
 	var backOff reconcile.BackOff
+	a.servers.Store(new(a.config.KnownServers()))
 	for tried := 1; ctx.Err() == nil; tried++ {
-		if target == "" && len(a.config.Servers) > 0 {
-			target = a.config.Servers[next%len(a.config.Servers)]
+		if servers := *a.servers.Load(); target == "" && len(servers) > 0 {
+			target = servers[next%len(servers)]
 			next++
 		}
 		began := a.config.Boottime()
 		leader, welcomed, err := a.converse(ctx, target)
-		if welcomed && target == a.config.Servers[next%len(a.config.Servers)] { // The lost leader is asked last.
+		servers := *a.servers.Load()
+		if welcomed && target == servers[next%len(servers)] { // The lost leader is asked last.
 			next++
 		}
 		target = leader
@@ -71,7 +74,7 @@ func (a *Agent) connectLoop(ctx context.Context) {
 			a.config.Log.Warn("session", "error", err, "next", workload.NextOf(wire.FromStatus(err)))
 		}
 		// One server that does not answer says nothing of the others.
-		if !welcomed && tried < len(a.config.Servers) {
+		if !welcomed && tried < len(servers) {
 			continue
 		}
 		tried = 0
@@ -155,6 +158,7 @@ func (a *Agent) converse(ctx context.Context, target string) (leader string, wel
 	successor := make(chan string, 1)
 	var watcher sync.WaitGroup
 	defer func() { cancel(); watcher.Wait() }()
+	server, watched := "", false
 	for {
 		m, err := stream.Recv()
 		if err != nil {
@@ -173,15 +177,18 @@ func (a *Agent) converse(ctx context.Context, target string) (leader string, wel
 		}
 		if w := m.GetWelcome(); w != nil {
 			a.spread.Store(int64(min(time.Duration(w.GetSpreadMs())*time.Millisecond, maxSpread)))
-			if !welcomed && len(a.config.Servers) > 1 {
-				watcher.Go(func() {
-					if addr := a.awaitSuccessor(ctx, w.GetServer()); addr != "" {
-						successor <- addr
-						cancel()
-					}
-				})
-			}
-			welcomed = true
+			server, welcomed = w.GetServer(), true
+		}
+		a.learnServers(m.GetHeartbeat().GetServers())
+		if welcomed && !watched && len(*a.servers.Load()) > 1 {
+			watched = true
+			known := server
+			watcher.Go(func() {
+				if addr := a.awaitSuccessor(ctx, known); addr != "" {
+					successor <- addr
+					cancel()
+				}
+			})
 		}
 		a.call(ctx, func() { a.receive(s, m) })
 	}
@@ -215,7 +222,8 @@ func (a *Agent) openSession(s *session) {
 	devices := a.inventory()
 	hello := &pb.Hello{Node: string(a.config.Node), BootId: string(a.boot), Version: a.config.Version, Site: string(a.config.Site), Hall: string(a.config.Hall),
 		Rack: string(a.config.Rack), Address: a.config.Address, Devices: wire.DevicesToProto(devices), Instance: a.instance, PacesJobs: true, Attends: true, Sim: len(devices) > 0,
-		SealingKey: a.secretsKey.Public(), ReadsBulks: true}
+		SealingKey: a.secretsKey.Public(), ReadsBulks: true, Schema: wire.AgentSchema, HardwareId: hardwareID(os.DirFS("/sys"))}
+	hello.Hostname, _ = os.Hostname() // The leader then names the address.
 	for _, d := range devices {
 		hello.Sim = hello.Sim && d.Sim
 	}

@@ -15,8 +15,6 @@ const successorPause = 10 * time.Second
 // server that replaces it. It returns "" when ctx ends. A leader that is cut off closes no
 // connection, so its nodes would otherwise notice only its silence.
 func (a *Agent) awaitSuccessor(ctx context.Context, leader string) string {
-	servers := a.config.Servers
-	first := rand.N(len(servers))
 	spread := time.Duration(a.spread.Load() + 1) // A fleet's handshakes must not come at once.
 	for pause := rand.N(spread); ; pause = successorPause + rand.N(10*spread) {
 		select {
@@ -24,6 +22,8 @@ func (a *Agent) awaitSuccessor(ctx context.Context, leader string) string {
 			return ""
 		case <-time.After(pause):
 		}
+		servers := *a.servers.Load()
+		first := rand.N(len(servers))
 		for i := range servers {
 			conn, err := a.dial(servers[(first+i)%len(servers)])
 			if err != nil {

@@ -49,7 +49,7 @@ func (s *Server) WaitFor(ctx context.Context, ok func(*state.View) bool) error {
 
 // IssueToken makes a join token, or a person's token that is good in all tenants.
 func (s *Server) IssueToken(ctx context.Context, kind, name string, roles []string, life time.Duration, by string) (string, error) {
-	return s.authority.IssueToken(ctx, kind, name, roles, "", life, by)
+	return s.authority.IssueToken(ctx, part.TokenRequest{Kind: kind, Name: name, Roles: roles, TTL: life, By: by})
 }
 
 // PolicySource is where this server keeps the policy.

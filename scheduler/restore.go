@@ -202,7 +202,7 @@ func (o Restore) restorePolicy(ctx context.Context, documents []config.Document)
 	if opts.Timeout <= 0 {
 		opts.Timeout = 10 * time.Second
 	}
-	source, err := policy.OpenStore(opts, o.Dir, false)
+	source, err := policy.OpenStore(opts, policy.SlotIn(o.Dir))
 	if err != nil {
 		return 0, 0, err
 	}

@@ -4,6 +4,7 @@ package scheduler
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"log/slog"
 	"os"
@@ -68,8 +69,7 @@ type Config struct {
 
 	Origins []string // whose pages may call REST from a browser
 
-	// Etcd names an etcd to use. Without endpoints one is embedded, which a
-	// server with peers must not do: each would have a policy of its own.
+	// Etcd names an etcd to use. Without endpoints each server embeds a member.
 	Etcd     etcd.Options
 	Volatile bool // the data directory goes when the process does: no fsync of policy
 
@@ -154,10 +154,6 @@ func New(conf Config) (*Server, error) {
 	if conf.Clock == nil {
 		conf.Clock = part.NewClock(part.Wall(), 1)
 	}
-	if len(conf.Join) > 0 && len(conf.Etcd.Endpoints) == 0 {
-		return nil, workload.Errorf(workload.Invalid, "a server with peers needs an etcd that all of them use").
-			Hint("give --etcd-endpoints; only a lone server may embed etcd")
-	}
 	s := &Server{conf: conf, env: part.Env{Self: conf.ID, Version: conf.Version, Dir: conf.Dir, Demo: conf.Demo, Clock: conf.Clock, Logger: conf.Log}}
 	s.env.Panics = &part.Panics{Server: conf.ID, Logger: conf.Log}
 	if err := s.make(); err != nil {
@@ -223,7 +219,7 @@ func (s *Server) make() error {
 	}
 	checks := s.env.Panics.Restarting("doctor", s.alarms.RunChecks(s.checkRegularly))
 	s.cluster.Attach(cluster.Parts{
-		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions,
+		GRPC: s.listeners.GRPCAdvertised(), HTTP: s.listeners.HTTPAddr(), Nodes: s.sessions, Store: s.policy,
 		StatusSources: []cluster.StatusSource{s.record, s.policy, s.prices, s.sessions, s.authority, s.alarms, s.settings, s.env.Panics},
 		Duties:        []part.Loop{s.policy.Lead, s.rounds.Lead, s.sessions.Lead, s.runDuties, s.alarms.Lead, checks, s.settings.After(s.record.Lead), s.grid.Lead},
 	})
@@ -265,13 +261,17 @@ func (s *Server) openStoreAndLog() error {
 	opts, founds := s.conf.Etcd, s.conf.founds()
 	opts.Own = s.keys.OwnsEtcd(opts.CACert)
 	opts.Logged = func() etcd.Logged { return policy.Logged(s.env, s.machine.View()) }
+	slot, port, err := s.etcdSlot()
+	if err != nil {
+		return err
+	}
 	opened := make(chan error, 1)
 	go func() {
 		var err error
-		s.store, err = policy.OpenStore(opts, s.conf.Dir, s.conf.Volatile)
+		s.store, err = policy.OpenStore(opts, slot)
 		opened <- err
 	}()
-	err := s.openLog()
+	err = s.openLog(port)
 	if err = errors.Join(err, <-opened); s.store != nil {
 		s.undo = append(s.undo, s.store.Close)
 	}
@@ -283,7 +283,26 @@ func (s *Server) openStoreAndLog() error {
 	return err
 }
 
-func (s *Server) openLog() (err error) {
+// etcdSlot returns the place and the port of the embedded member. Both are nil with a separate etcd.
+func (s *Server) etcdSlot() (*etcd.Slot, *cluster.EtcdPort, error) {
+	if len(s.conf.Etcd.Endpoints) > 0 {
+		return nil, nil, nil
+	}
+	ca, err := s.keys.EtcdCA()
+	if err != nil {
+		return nil, nil, err
+	}
+	cert, key, err := ca.Issue(s.conf.ID, etcd.PeerName)
+	if err != nil {
+		return nil, nil, err
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	slot := policy.SlotIn(s.conf.Dir)
+	slot.Volatile, slot.CA, slot.Identity = s.conf.Volatile, ca.PEM(), s.keys.CredentialFile()
+	return slot, &cluster.EtcdPort{ServerName: etcd.PeerName, Certificate: &pair, Serve: slot.ServePeer}, err
+}
+
+func (s *Server) openLog(port *cluster.EtcdPort) (err error) {
 	conf := s.conf
 	if s.machine, err = record.Open(conf.ID, conf.Dir, conf.Fatal); err != nil {
 		return err
@@ -300,7 +319,7 @@ func (s *Server) openLog() (err error) {
 	}
 	s.cluster, err = cluster.New(s.env, cluster.Config{
 		Machine: s.machine, Credential: s.keys.Credential(), Listener: listener, Advertise: listeners.Advertised(listener, conf.Advertise),
-		Bootstrap: conf.Bootstrap, Join: conf.Join, Timers: conf.Timers, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots, Fatal: conf.Fatal, Reads: conf.reads,
+		Bootstrap: conf.Bootstrap, Join: conf.Join, Etcd: port, Timers: conf.Timers, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots, Fatal: conf.Fatal, Reads: conf.reads,
 	})
 	if err != nil {
 		return err
@@ -315,7 +334,7 @@ func (s *Server) openLog() (err error) {
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
 	draws := s.env.Panics.Restarting("power chart", part.Pass(s.draws.Record).Repeat)
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.authority.Run, s.alarms.Run, draws, s.inheritStore)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.policy.KeepMember, s.authority.Run, s.alarms.Run, draws, s.inheritStore)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}

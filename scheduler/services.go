@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/authority"
 	"github.com/sluice-project/sluice/scheduler/parts/cluster"
 	"github.com/sluice-project/sluice/scheduler/parts/listeners"
+	"github.com/sluice-project/sluice/scheduler/parts/policy"
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
 	"github.com/sluice-project/sluice/scheduler/web"
@@ -35,6 +36,7 @@ type (
 		record.History
 		authority.Holder
 		alarms.Relay
+		policy.EtcdPeer
 		*admin.Examiner
 	}
 )
@@ -52,13 +54,13 @@ func (s *Server) listen() error {
 	interceptors := append([]grpc.UnaryServerInterceptor{s.env.Panics.Unary, s.cluster.StepAside}, api.Interceptors()...)
 	common := append(traced, grpc.ChainStreamInterceptor(s.env.Panics.Stream, s.cluster.StepAsideFromWatch))
 
-	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, interceptors), common, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
+	services := grpc.NewServer(slices.Concat(listeners.ServerOptions(guard, append(slices.Clip(interceptors), s.cluster.NameServers)), common, []grpc.ServerOption{grpc.Creds(listeners.Admission(s.keys.Credential(), &guard.Held))})...)
 	sluicev1.RegisterOperatorServer(services, s.operator)
 	sluicev1.RegisterClusterServer(services, s.admin)
 	sluicev1.RegisterCodeServer(services, s.code)
 	sluicev1.RegisterAgentServiceServer(services, agentService{Agents: s.sessions.Agents(), Enroller: s.authority.Enroller(), Successor: s.cluster.Successor()})
 	sluicev1.RegisterPeerServer(services, peerService{Peer: s.cluster.Peer(), History: s.record.History(), Holder: s.authority.Holder(),
-		Relay: s.alarms.Relay(), Examiner: s.admin.Examiner(s.examine)})
+		EtcdPeer: s.policy.EtcdPeer(), Relay: s.alarms.Relay(), Examiner: s.admin.Examiner(s.examine)})
 	reflection.Register(services)
 
 	path, err := rest.CleanPath(conf.Path)

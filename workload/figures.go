@@ -108,6 +108,7 @@ const (
 	FigCalendar          TextFigure = "calendar"
 	FigCause             TextFigure = "cause"
 	FigCheckpointOn      TextFigure = "checkpoint on"
+	FigOldAgents         TextFigure = "old agents"
 	FigCoin              TextFigure = "coin"
 	FigDrained           TextFigure = "drained"
 	FigEnded             TextFigure = "ended"

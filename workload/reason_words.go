@@ -131,6 +131,7 @@ var words = map[Code]wording{
 	}},
 	CodeNoFit: {
 		lead: []string{
+			"It needs {needs|GPU}, and the agent on {old agents} is too old to run it.",
 			"It needs {needs|GPU} on a node that is lent to {guest}, and {nodes that can be lent|node} can be lent.",
 			"It needs {needs|GPU}, and none that fits is free.{best place has=0}",
 			"It needs {needs|GPU}, and the best place has only {best place has} free.",

@@ -20,7 +20,6 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
-	"net"
 	"os"
 	"slices"
 	"time"
@@ -32,6 +31,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/serverlist"
 )
 
 // These aliases name the messages that most programs need.
@@ -73,8 +73,9 @@ type Config struct {
 	// Warn receives a sentence for each deprecated behaviour that a call depends on; it may be nil.
 	Warn func(string)
 
-	caPEM  []byte // It stands in for the file CA.
-	envErr error  // FromEnvironment sets it, and Dial returns it.
+	learned serverlist.File // It keeps the cluster's other servers. If it is empty, only Addresses are called.
+	caPEM   []byte          // It stands in for the file CA.
+	envErr  error           // FromEnvironment sets it, and Dial returns it.
 }
 
 // Error is why a call failed.
@@ -155,16 +156,11 @@ func Dial(c Config) (*Client, error) {
 	if c.Token != "" {
 		opts = append(opts, grpc.WithPerRPCCredentials(bearer(c.Token)))
 	}
-	s := &servers{Config: c}
-	for _, addr := range c.Addresses {
-		if _, _, err := net.SplitHostPort(addr); err != nil {
-			return nil, errors.Join(workload.Errorf(workload.Invalid, "%q is no host:port", addr), s.close())
-		}
-		conn, err := grpc.NewClient("passthrough:///"+addr, append(opts, wire.Route(addr))...)
-		if err != nil {
+	s := &servers{Config: c, pool: pool{options: opts}}
+	for _, addr := range c.learned.After(c.Addresses) {
+		if err := s.add(addr); err != nil {
 			return nil, errors.Join(err, s.close())
 		}
-		s.conns = append(s.conns, conn)
 	}
 	return &Client{sluicev1.NewOperatorClient(s), sluicev1.NewClusterClient(s), s}, nil
 }

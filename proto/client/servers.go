@@ -35,8 +35,8 @@ const (
 // balancers go by connections alone, and would stay with a server that has lost its majority.
 type servers struct {
 	Config
-	conns []*grpc.ClientConn // There is one for each address.
-	last  atomic.Int32       // The server that answered last is asked first.
+	pool
+	last atomic.Int32 // The server that answered last is asked first.
 
 	searched atomic.Pointer[time.Time] // No server had a current answer then.
 }
@@ -57,6 +57,7 @@ func (s *servers) Invoke(ctx context.Context, method string, req, reply any, opt
 	if err := s.each(ctx, func(conn grpc.ClientConnInterface) error { return conn.Invoke(ctx, method, req, reply, opts...) }); err != nil {
 		return s.convertError(err)
 	}
+	s.learn(header.Get(wire.ServersHeader))
 	for _, text := range header.Get(wire.WarningHeader) {
 		if s.Warn != nil {
 			s.Warn(text)
@@ -102,13 +103,6 @@ func (s *servers) notice(text string) {
 	}
 }
 
-func (s *servers) close() (err error) {
-	for _, conn := range s.conns {
-		err = errors.Join(err, conn.Close())
-	}
-	return err
-}
-
 // each calls the servers in turn until one answers with anything but "cannot be reached" or
 // "not the leader", round after round until Wait has passed.
 func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) error) error {
@@ -118,9 +112,13 @@ func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) 
 		leaderless := false
 		var failed []error
 		first := int(s.last.Load())
-		for n := range s.conns {
-			i := (first + n) % len(s.conns)
-			raw := s.callServer(ctx, s.conns[i], giveUp, call)
+		all, reached := s.all(), false
+		for _, i := range s.order(first, len(all)) {
+			configured := i < len(s.Addresses)
+			if reached && !configured { // A learned server only stands in for those that are gone.
+				continue
+			}
+			raw := s.callServer(ctx, all[i].conn, giveUp, call)
 			if raw == nil {
 				s.last.Store(int32(i))
 				return nil
@@ -135,8 +133,9 @@ func (s *servers) each(ctx context.Context, call func(grpc.ClientConnInterface) 
 			case !isUnavailable(err):
 				return err
 			case !answered:
-				err = unreachable(s.Addresses[i], err)
+				err = unreachable(all[i].addr, err)
 			}
+			reached = reached || (answered && configured)
 			leaderless = leaderless || workload.KindOf(err) == workload.NotLeader
 			failed = append(failed, err)
 		}
@@ -170,7 +169,7 @@ func (s *servers) callServer(ctx context.Context, conn *grpc.ClientConn, giveUp 
 // connect waits, within one server's share of the time, until a connection is up or has failed.
 // A call on a failed connection returns at once, with the cause.
 func (s *servers) connect(ctx context.Context, conn *grpc.ClientConn) bool {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Timeout, connectTimeout)/time.Duration(len(s.conns)))
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Timeout, connectTimeout)/time.Duration(len(s.all())))
 	defer cancel()
 	for {
 		state := conn.GetState()

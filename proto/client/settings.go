@@ -19,6 +19,7 @@ import (
 
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/display"
+	"github.com/sluice-project/sluice/workload/serverlist"
 )
 
 const maxContextFile = 64 << 10
@@ -65,6 +66,10 @@ func (r Settings) Resolve(env func(string) string) (Config, error) {
 		if c.Addresses, err = Addresses(list); err != nil {
 			return Config{}, err
 		}
+	}
+	// --addr means those servers alone. Without the cluster's own CA, a learned name could pass to a stranger.
+	if dir := configDir(env); dir != "" && r.Addr == "" && c.CA != "" {
+		c.learned = serverlist.File(serversFile(dir, "servers", r.addr(env, file)+" "+c.CA))
 	}
 	from := "SLUICE_TOKEN"
 	tokenFile := cmp.Or(r.TokenFile, env("SLUICE_TOKEN_FILE"), file.TokenFile)

@@ -34,12 +34,14 @@ func (s *servers) refresh(ctx context.Context, method string, req any, reply pro
 	first := int(s.last.Load())
 	best := first
 	if searched := s.searched.Load(); isRead(method) && (searched == nil || time.Since(*searched) > fresherPause) {
-		for n := 1; n < len(s.conns) && age > 0; n++ {
-			i := (first + n) % len(s.conns)
+		for _, i := range s.order(first, len(s.Addresses))[1:] {
+			if age == 0 {
+				break
+			}
 			other := reply.ProtoReflect().New().Interface()
 			var header metadata.MD
 			try, cancel := context.WithTimeout(ctx, fresherTimeout)
-			err := s.conns[i].Invoke(try, method, req, other, grpc.Header(&header))
+			err := s.all()[i].conn.Invoke(try, method, req, other, grpc.Header(&header))
 			cancel()
 			if otherAge := wire.AgeFromHeader(header); err == nil && otherAge < age {
 				best, age = i, otherAge
@@ -53,6 +55,6 @@ func (s *servers) refresh(ctx context.Context, method string, req any, reply pro
 		}
 	}
 	if age > 0 && s.Stale != nil {
-		s.Stale(s.Addresses[best], age)
+		s.Stale(s.all()[best].addr, age)
 	}
 }

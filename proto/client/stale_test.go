@@ -44,8 +44,8 @@ func TestTheNewestAnswerIsKept(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, conn := range client.servers.conns { // On a busy machine a handshake may outlast the search.
-			client.servers.connect(t.Context(), conn)
+		for _, m := range client.servers.all() { // On a busy machine a handshake may outlast the search.
+			client.servers.connect(t.Context(), m.conn)
 		}
 		got, err := client.GetCaller(t.Context(), &sluicev1.GetCallerRequest{})
 		if err != nil || got.GetName() != c.want.addr || got.GetLogin() != (c.want.age > 0) || told != c.want.age {

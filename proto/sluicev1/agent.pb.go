@@ -564,6 +564,9 @@ type Hello struct {
 	SealingKey    []byte          `protobuf:"bytes,22,opt,name=sealing_key,json=sealingKey,proto3" json:"sealing_key,omitempty"`  // public key of this agent process, to which its jobs' secrets are sealed
 	Attends       bool            `protobuf:"varint,23,opt,name=attends,proto3" json:"attends,omitempty"`                         // it knows visits
 	ReadsBulks    bool            `protobuf:"varint,51,opt,name=reads_bulks,json=readsBulks,proto3" json:"reads_bulks,omitempty"` // it reads plans that hold a large job's document once, and plans above 4 MiB
+	Schema        int32           `protobuf:"varint,52,opt,name=schema,proto3" json:"schema,omitempty"`                           // newest version of commands that the agent's program knows; 0 before version 13
+	Hostname      string          `protobuf:"bytes,53,opt,name=hostname,proto3" json:"hostname,omitempty"`
+	HardwareId    string          `protobuf:"bytes,54,opt,name=hardware_id,json=hardwareId,proto3" json:"hardware_id,omitempty"` // digest of what a copy of the disk does not take along; empty: not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -722,6 +725,27 @@ func (x *Hello) GetReadsBulks() bool {
 		return x.ReadsBulks
 	}
 	return false
+}
+
+func (x *Hello) GetSchema() int32 {
+	if x != nil {
+		return x.Schema
+	}
+	return 0
+}
+
+func (x *Hello) GetHostname() string {
+	if x != nil {
+		return x.Hostname
+	}
+	return ""
+}
+
+func (x *Hello) GetHardwareId() string {
+	if x != nil {
+		return x.HardwareId
+	}
+	return ""
 }
 
 // DriverStatus is how one driver of the node fares. One that failed is told,
@@ -2961,7 +2985,9 @@ type HeartbeatAck struct {
 	// be renewed. Empty while no authority is being replaced.
 	Trusts []byte `protobuf:"bytes,4,opt,name=trusts,proto3" json:"trusts,omitempty"`
 	// pace_ms is how far apart the leader of a large fleet wants heartbeats; 0: at the node's own pace.
-	PaceMs        int64 `protobuf:"varint,5,opt,name=pace_ms,json=paceMs,proto3" json:"pace_ms,omitempty"`
+	PaceMs int64 `protobuf:"varint,5,opt,name=pace_ms,json=paceMs,proto3" json:"pace_ms,omitempty"`
+	// servers are the gRPC addresses of a cluster with several servers; empty: as told before.
+	Servers       []string `protobuf:"bytes,6,rep,name=servers,proto3" json:"servers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3029,6 +3055,13 @@ func (x *HeartbeatAck) GetPaceMs() int64 {
 		return x.PaceMs
 	}
 	return 0
+}
+
+func (x *HeartbeatAck) GetServers() []string {
+	if x != nil {
+		return x.Servers
+	}
+	return nil
 }
 
 type EventAck struct {
@@ -3481,7 +3514,7 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\x03log\x18\x05 \x01(\v2\x15.sluice.v1.LogRequestH\x00R\x03log\x121\n" +
 	"\bredirect\x18\x06 \x01(\v2\x13.sluice.v1.RedirectH\x00R\bredirect\x12\x16\n" +
 	"\x05visit\x18\a \x01(\tH\x00R\x05visitB\x06\n" +
-	"\x04body\"\x93\x04\n" +
+	"\x04body\"\xe8\x04\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x17\n" +
 	"\aboot_id\x18\x02 \x01(\tR\x06bootId\x12\x18\n" +
@@ -3506,7 +3539,11 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"sealingKey\x12\x18\n" +
 	"\aattends\x18\x17 \x01(\bR\aattends\x12\x1f\n" +
 	"\vreads_bulks\x183 \x01(\bR\n" +
-	"readsBulks\"\xb2\x01\n" +
+	"readsBulks\x12\x16\n" +
+	"\x06schema\x184 \x01(\x05R\x06schema\x12\x1a\n" +
+	"\bhostname\x185 \x01(\tR\bhostname\x12\x1f\n" +
+	"\vhardware_id\x186 \x01(\tR\n" +
+	"hardwareId\"\xb2\x01\n" +
 	"\fDriverStatus\x12\x16\n" +
 	"\x06driver\x18\x01 \x01(\tR\x06driver\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
@@ -3713,13 +3750,14 @@ const file_sluice_v1_agent_proto_rawDesc = "" +
 	"\bRunUsage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\x05R\aattempt\x12&\n" +
-	"\x05usage\x18\x03 \x01(\v2\x10.sluice.v1.UsageR\x05usage\"\x87\x01\n" +
+	"\x05usage\x18\x03 \x01(\v2\x10.sluice.v1.UsageR\x05usage\"\xa1\x01\n" +
 	"\fHeartbeatAck\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x1b\n" +
 	"\tmarket_ms\x18\x03 \x01(\x03R\bmarketMs\x12\x16\n" +
 	"\x06trusts\x18\x04 \x01(\fR\x06trusts\x12\x17\n" +
-	"\apace_ms\x18\x05 \x01(\x03R\x06paceMs\"\x1c\n" +
+	"\apace_ms\x18\x05 \x01(\x03R\x06paceMs\x12\x18\n" +
+	"\aservers\x18\x06 \x03(\tR\aservers\"\x1c\n" +
 	"\bEventAck\x12\x10\n" +
 	"\x03seq\x18\x01 \x01(\x04R\x03seq\"\x80\x02\n" +
 	"\aWelcome\x12\x16\n" +

@@ -730,10 +730,11 @@ type StoreMember struct {
 	Endpoint      string                 `protobuf:"bytes,1,opt,name=endpoint,proto3" json:"endpoint,omitempty"`
 	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // empty: it does not answer
 	Leads         bool                   `protobuf:"varint,3,opt,name=leads,proto3" json:"leads,omitempty"`
-	Trouble       string                 `protobuf:"bytes,4,opt,name=trouble,proto3" json:"trouble,omitempty"`  // empty: nothing is wrong with it
-	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`     // of its database
-	Server        string                 `protobuf:"bytes,6,opt,name=server,proto3" json:"server,omitempty"`    // the server beside which it belongs, in the cluster's own etcd
-	Missing       bool                   `protobuf:"varint,7,opt,name=missing,proto3" json:"missing,omitempty"` // that server has no member
+	Trouble       string                 `protobuf:"bytes,4,opt,name=trouble,proto3" json:"trouble,omitempty"`    // empty: nothing is wrong with it
+	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`       // of its database
+	Server        string                 `protobuf:"bytes,6,opt,name=server,proto3" json:"server,omitempty"`      // the server beside which it belongs, in the cluster's own etcd
+	Missing       bool                   `protobuf:"varint,7,opt,name=missing,proto3" json:"missing,omitempty"`   // that server has no member
+	Embedded      bool                   `protobuf:"varint,8,opt,name=embedded,proto3" json:"embedded,omitempty"` // it runs inside that server
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -813,6 +814,13 @@ func (x *StoreMember) GetServer() string {
 func (x *StoreMember) GetMissing() bool {
 	if x != nil {
 		return x.Missing
+	}
+	return false
+}
+
+func (x *StoreMember) GetEmbedded() bool {
+	if x != nil {
+		return x.Embedded
 	}
 	return false
 }
@@ -2241,7 +2249,7 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05flags\x18\x02 \x01(\tR\x05flags\x12\x12\n" +
 	"\x04kept\x18\x03 \x01(\tR\x04kept\x12\x18\n" +
-	"\atrouble\x18\x04 \x01(\tR\atrouble\"\xbb\x01\n" +
+	"\atrouble\x18\x04 \x01(\tR\atrouble\"\xd7\x01\n" +
 	"\vStoreMember\x12\x1a\n" +
 	"\bendpoint\x18\x01 \x01(\tR\bendpoint\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x14\n" +
@@ -2249,7 +2257,8 @@ const file_sluice_v1_cluster_proto_rawDesc = "" +
 	"\atrouble\x18\x04 \x01(\tR\atrouble\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06server\x18\x06 \x01(\tR\x06server\x12\x18\n" +
-	"\amissing\x18\a \x01(\bR\amissing\"\xdf\x01\n" +
+	"\amissing\x18\a \x01(\bR\amissing\x12\x1a\n" +
+	"\bembedded\x18\b \x01(\bR\bembedded\"\xdf\x01\n" +
 	"\aBackups\x12\x1b\n" +
 	"\tnewest_ms\x18\x01 \x01(\x03R\bnewestMs\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x0e\n" +

@@ -3059,6 +3059,7 @@ type Node struct {
 	Processors     int64                  `protobuf:"varint,50,opt,name=processors,proto3" json:"processors,omitempty"`                               // 0 = not told yet, as is memory
 	Memory         int64                  `protobuf:"varint,51,opt,name=memory,proto3" json:"memory,omitempty"`                                       // of the machine, bytes
 	Gpus           []*NodeGpus            `protobuf:"bytes,33,rep,name=gpus,proto3" json:"gpus,omitempty"`
+	AgentOutdated  bool                   `protobuf:"varint,61,opt,name=agent_outdated,json=agentOutdated,proto3" json:"agent_outdated,omitempty"` // its agent is too old for some jobs, and does not get them
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3210,6 +3211,13 @@ func (x *Node) GetGpus() []*NodeGpus {
 		return x.Gpus
 	}
 	return nil
+}
+
+func (x *Node) GetAgentOutdated() bool {
+	if x != nil {
+		return x.AgentOutdated
+	}
+	return false
 }
 
 // NodeGpus counts a node's GPUs of one model.
@@ -10420,6 +10428,7 @@ type IssueTokenRequest struct {
 	Hall          string                 `protobuf:"bytes,6,opt,name=hall,proto3" json:"hall,omitempty"`
 	Rack          string                 `protobuf:"bytes,7,opt,name=rack,proto3" json:"rack,omitempty"`
 	Tenant        string                 `protobuf:"bytes,8,opt,name=tenant,proto3" json:"tenant,omitempty"` // in which alone a person's token is good; empty = all
+	Uses          int32                  `protobuf:"varint,9,opt,name=uses,proto3" json:"uses,omitempty"`    // how many machines a join token without a name admits; default 1
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10510,13 +10519,21 @@ func (x *IssueTokenRequest) GetTenant() string {
 	return ""
 }
 
+func (x *IssueTokenRequest) GetUses() int32 {
+	if x != nil {
+		return x.Uses
+	}
+	return 0
+}
+
 type IssueTokenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	JoinCommand   string                 `protobuf:"bytes,2,opt,name=join_command,json=joinCommand,proto3" json:"join_command,omitempty"` // starts the agent of a node with this token
-	Note          string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`                                  // says so where the token has no right until a binding names its person
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Token          string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	JoinCommand    string                 `protobuf:"bytes,2,opt,name=join_command,json=joinCommand,proto3" json:"join_command,omitempty"`          // starts the agent of a node with this token
+	Note           string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`                                           // says so where the token has no right until a binding names its person
+	InstallCommand string                 `protobuf:"bytes,4,opt,name=install_command,json=installCommand,proto3" json:"install_command,omitempty"` // joins a machine that has the packages, and starts its service
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *IssueTokenResponse) Reset() {
@@ -10566,6 +10583,13 @@ func (x *IssueTokenResponse) GetJoinCommand() string {
 func (x *IssueTokenResponse) GetNote() string {
 	if x != nil {
 		return x.Note
+	}
+	return ""
+}
+
+func (x *IssueTokenResponse) GetInstallCommand() string {
+	if x != nil {
+		return x.InstallCommand
 	}
 	return ""
 }
@@ -11202,7 +11226,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06prices\x18\x0e \x01(\tR\x06prices\"\x12\n" +
 	"\x10ListNodesRequest\":\n" +
 	"\x11ListNodesResponse\x12%\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x0f.sluice.v1.NodeR\x05nodes\"\x92\x04\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x0f.sluice.v1.NodeR\x05nodes\"\xb9\x04\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x12\n" +
@@ -11224,7 +11248,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"processors\x182 \x01(\x03R\n" +
 	"processors\x12\x16\n" +
 	"\x06memory\x183 \x01(\x03R\x06memory\x12'\n" +
-	"\x04gpus\x18! \x03(\v2\x13.sluice.v1.NodeGpusR\x04gpus\"^\n" +
+	"\x04gpus\x18! \x03(\v2\x13.sluice.v1.NodeGpusR\x04gpus\x12%\n" +
+	"\x0eagent_outdated\x18= \x01(\bR\ragentOutdated\"^\n" +
 	"\bNodeGpus\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12\x12\n" +
@@ -11951,7 +11976,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x12unpriced_mining_ms\x18\x16 \x01(\x03R\x10unpricedMiningMs\x12<\n" +
 	"\x0eunpriced_coins\x18\x17 \x03(\v2\x15.sluice.v1.CoinAmountR\runpricedCoins\x12\x1d\n" +
 	"\n" +
-	"unknown_ms\x18\x18 \x01(\x03R\tunknownMs\"\xbe\x01\n" +
+	"unknown_ms\x18\x18 \x01(\x03R\tunknownMs\"\xd2\x01\n" +
 	"\x11IssueTokenRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -11960,11 +11985,13 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04site\x18\x05 \x01(\tR\x04site\x12\x12\n" +
 	"\x04hall\x18\x06 \x01(\tR\x04hall\x12\x12\n" +
 	"\x04rack\x18\a \x01(\tR\x04rack\x12\x16\n" +
-	"\x06tenant\x18\b \x01(\tR\x06tenant\"a\n" +
+	"\x06tenant\x18\b \x01(\tR\x06tenant\x12\x12\n" +
+	"\x04uses\x18\t \x01(\x05R\x04uses\"\x8a\x01\n" +
 	"\x12IssueTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12!\n" +
 	"\fjoin_command\x18\x02 \x01(\tR\vjoinCommand\x12\x12\n" +
-	"\x04note\x18\x03 \x01(\tR\x04note\"\x0e\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\x12'\n" +
+	"\x0finstall_command\x18\x04 \x01(\tR\x0einstallCommand\"\x0e\n" +
 	"\fWatchRequest\"\x88\x02\n" +
 	"\rWatchResponse\x12\x1b\n" +
 	"\tlog_index\x18\x01 \x01(\x04R\blogIndex\x12\x12\n" +

@@ -21,6 +21,174 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type GetSetupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSetupRequest) Reset() {
+	*x = GetSetupRequest{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSetupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSetupRequest) ProtoMessage() {}
+
+func (x *GetSetupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSetupRequest.ProtoReflect.Descriptor instead.
+func (*GetSetupRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{0}
+}
+
+type GetSetupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EmbedsEtcd    bool                   `protobuf:"varint,1,opt,name=embeds_etcd,json=embedsEtcd,proto3" json:"embeds_etcd,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSetupResponse) Reset() {
+	*x = GetSetupResponse{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSetupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSetupResponse) ProtoMessage() {}
+
+func (x *GetSetupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSetupResponse.ProtoReflect.Descriptor instead.
+func (*GetSetupResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *GetSetupResponse) GetEmbedsEtcd() bool {
+	if x != nil {
+		return x.EmbedsEtcd
+	}
+	return false
+}
+
+type JoinEtcdRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint64                 `protobuf:"varint,1,opt,name=generation,proto3" json:"generation,omitempty"` // of the etcd that the caller's log names
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoinEtcdRequest) Reset() {
+	*x = JoinEtcdRequest{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoinEtcdRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoinEtcdRequest) ProtoMessage() {}
+
+func (x *JoinEtcdRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoinEtcdRequest.ProtoReflect.Descriptor instead.
+func (*JoinEtcdRequest) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *JoinEtcdRequest) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+type JoinEtcdResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []string               `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"` // Raft addresses of the servers with a member, the caller's among them
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JoinEtcdResponse) Reset() {
+	*x = JoinEtcdResponse{}
+	mi := &file_sluice_v1_peer_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JoinEtcdResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JoinEtcdResponse) ProtoMessage() {}
+
+func (x *JoinEtcdResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_peer_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JoinEtcdResponse.ProtoReflect.Descriptor instead.
+func (*JoinEtcdResponse) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *JoinEtcdResponse) GetMembers() []string {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 type GetTimeRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -29,7 +197,7 @@ type GetTimeRequest struct {
 
 func (x *GetTimeRequest) Reset() {
 	*x = GetTimeRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	mi := &file_sluice_v1_peer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -41,7 +209,7 @@ func (x *GetTimeRequest) String() string {
 func (*GetTimeRequest) ProtoMessage() {}
 
 func (x *GetTimeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[0]
+	mi := &file_sluice_v1_peer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -54,7 +222,7 @@ func (x *GetTimeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimeRequest.ProtoReflect.Descriptor instead.
 func (*GetTimeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{0}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{4}
 }
 
 type GetTimeResponse struct {
@@ -66,7 +234,7 @@ type GetTimeResponse struct {
 
 func (x *GetTimeResponse) Reset() {
 	*x = GetTimeResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	mi := &file_sluice_v1_peer_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -78,7 +246,7 @@ func (x *GetTimeResponse) String() string {
 func (*GetTimeResponse) ProtoMessage() {}
 
 func (x *GetTimeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[1]
+	mi := &file_sluice_v1_peer_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -91,7 +259,7 @@ func (x *GetTimeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimeResponse.ProtoReflect.Descriptor instead.
 func (*GetTimeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{1}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetTimeResponse) GetWallMs() int64 {
@@ -114,7 +282,7 @@ type GreetResponse struct {
 
 func (x *GreetResponse) Reset() {
 	*x = GreetResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[2]
+	mi := &file_sluice_v1_peer_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -126,7 +294,7 @@ func (x *GreetResponse) String() string {
 func (*GreetResponse) ProtoMessage() {}
 
 func (x *GreetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[2]
+	mi := &file_sluice_v1_peer_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -139,7 +307,7 @@ func (x *GreetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GreetResponse.ProtoReflect.Descriptor instead.
 func (*GreetResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{2}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GreetResponse) GetId() string {
@@ -187,7 +355,7 @@ type NotifyRequest struct {
 
 func (x *NotifyRequest) Reset() {
 	*x = NotifyRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[3]
+	mi := &file_sluice_v1_peer_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -199,7 +367,7 @@ func (x *NotifyRequest) String() string {
 func (*NotifyRequest) ProtoMessage() {}
 
 func (x *NotifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[3]
+	mi := &file_sluice_v1_peer_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -212,7 +380,7 @@ func (x *NotifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyRequest.ProtoReflect.Descriptor instead.
 func (*NotifyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{3}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *NotifyRequest) GetRoute() string {
@@ -237,7 +405,7 @@ type NotifyResponse struct {
 
 func (x *NotifyResponse) Reset() {
 	*x = NotifyResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[4]
+	mi := &file_sluice_v1_peer_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +417,7 @@ func (x *NotifyResponse) String() string {
 func (*NotifyResponse) ProtoMessage() {}
 
 func (x *NotifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[4]
+	mi := &file_sluice_v1_peer_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +430,7 @@ func (x *NotifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotifyResponse.ProtoReflect.Descriptor instead.
 func (*NotifyResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{4}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{8}
 }
 
 type ExamineRequest struct {
@@ -274,7 +442,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[5]
+	mi := &file_sluice_v1_peer_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -286,7 +454,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[5]
+	mi := &file_sluice_v1_peer_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -299,7 +467,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{5}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ExamineRequest) GetForNode() bool {
@@ -319,7 +487,7 @@ type ExamineResponse struct {
 
 func (x *ExamineResponse) Reset() {
 	*x = ExamineResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[6]
+	mi := &file_sluice_v1_peer_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -331,7 +499,7 @@ func (x *ExamineResponse) String() string {
 func (*ExamineResponse) ProtoMessage() {}
 
 func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[6]
+	mi := &file_sluice_v1_peer_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -344,7 +512,7 @@ func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineResponse.ProtoReflect.Descriptor instead.
 func (*ExamineResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{6}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExamineResponse) GetCheckup() *Checkup {
@@ -370,7 +538,7 @@ type ShareAuthorityRequest struct {
 
 func (x *ShareAuthorityRequest) Reset() {
 	*x = ShareAuthorityRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[7]
+	mi := &file_sluice_v1_peer_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -382,7 +550,7 @@ func (x *ShareAuthorityRequest) String() string {
 func (*ShareAuthorityRequest) ProtoMessage() {}
 
 func (x *ShareAuthorityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[7]
+	mi := &file_sluice_v1_peer_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -395,7 +563,7 @@ func (x *ShareAuthorityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareAuthorityRequest.ProtoReflect.Descriptor instead.
 func (*ShareAuthorityRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{7}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ShareAuthorityRequest) GetNext() bool {
@@ -415,7 +583,7 @@ type ShareAuthorityResponse struct {
 
 func (x *ShareAuthorityResponse) Reset() {
 	*x = ShareAuthorityResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[8]
+	mi := &file_sluice_v1_peer_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +595,7 @@ func (x *ShareAuthorityResponse) String() string {
 func (*ShareAuthorityResponse) ProtoMessage() {}
 
 func (x *ShareAuthorityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[8]
+	mi := &file_sluice_v1_peer_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +608,7 @@ func (x *ShareAuthorityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareAuthorityResponse.ProtoReflect.Descriptor instead.
 func (*ShareAuthorityResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{8}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ShareAuthorityResponse) GetKey() []byte {
@@ -466,7 +634,7 @@ type ProposeRequest struct {
 
 func (x *ProposeRequest) Reset() {
 	*x = ProposeRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[9]
+	mi := &file_sluice_v1_peer_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -478,7 +646,7 @@ func (x *ProposeRequest) String() string {
 func (*ProposeRequest) ProtoMessage() {}
 
 func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[9]
+	mi := &file_sluice_v1_peer_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -491,7 +659,7 @@ func (x *ProposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeRequest.ProtoReflect.Descriptor instead.
 func (*ProposeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{9}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ProposeRequest) GetCommand() []byte {
@@ -511,7 +679,7 @@ type ProposeResponse struct {
 
 func (x *ProposeResponse) Reset() {
 	*x = ProposeResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[10]
+	mi := &file_sluice_v1_peer_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -523,7 +691,7 @@ func (x *ProposeResponse) String() string {
 func (*ProposeResponse) ProtoMessage() {}
 
 func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[10]
+	mi := &file_sluice_v1_peer_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -536,7 +704,7 @@ func (x *ProposeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeResponse.ProtoReflect.Descriptor instead.
 func (*ProposeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{10}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProposeResponse) GetIndex() uint64 {
@@ -563,14 +731,16 @@ type JoinRequest struct {
 	// schema is the newest version of commands that the caller reads; 0 stands for 1.
 	Schema int32 `protobuf:"varint,5,opt,name=schema,proto3" json:"schema,omitempty"`
 	// last_index is the newest entry of the caller's log; 0: it never was a member.
-	LastIndex     uint64 `protobuf:"varint,6,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	LastIndex uint64 `protobuf:"varint,6,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
+	// embeds_etcd says that the caller carries a member of etcd. Such a caller asks again until it votes.
+	EmbedsEtcd    bool `protobuf:"varint,7,opt,name=embeds_etcd,json=embedsEtcd,proto3" json:"embeds_etcd,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[11]
+	mi := &file_sluice_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -582,7 +752,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[11]
+	mi := &file_sluice_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -595,7 +765,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{11}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *JoinRequest) GetId() string {
@@ -640,6 +810,13 @@ func (x *JoinRequest) GetLastIndex() uint64 {
 	return 0
 }
 
+func (x *JoinRequest) GetEmbedsEtcd() bool {
+	if x != nil {
+		return x.EmbedsEtcd
+	}
+	return false
+}
+
 type JoinResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Leader        string                 `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
@@ -649,7 +826,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[12]
+	mi := &file_sluice_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +838,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[12]
+	mi := &file_sluice_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +851,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{12}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *JoinResponse) GetLeader() string {
@@ -693,7 +870,7 @@ type FetchHistoryRequest struct {
 
 func (x *FetchHistoryRequest) Reset() {
 	*x = FetchHistoryRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[13]
+	mi := &file_sluice_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -705,7 +882,7 @@ func (x *FetchHistoryRequest) String() string {
 func (*FetchHistoryRequest) ProtoMessage() {}
 
 func (x *FetchHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[13]
+	mi := &file_sluice_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -718,7 +895,7 @@ func (x *FetchHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchHistoryRequest.ProtoReflect.Descriptor instead.
 func (*FetchHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FetchHistoryRequest) GetAfter() uint64 {
@@ -737,7 +914,7 @@ type HistoryChunk struct {
 
 func (x *HistoryChunk) Reset() {
 	*x = HistoryChunk{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[14]
+	mi := &file_sluice_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -749,7 +926,7 @@ func (x *HistoryChunk) String() string {
 func (*HistoryChunk) ProtoMessage() {}
 
 func (x *HistoryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[14]
+	mi := &file_sluice_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -762,7 +939,7 @@ func (x *HistoryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChunk.ProtoReflect.Descriptor instead.
 func (*HistoryChunk) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HistoryChunk) GetLines() []byte {
@@ -787,7 +964,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[15]
+	mi := &file_sluice_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -799,7 +976,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[15]
+	mi := &file_sluice_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -812,7 +989,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DescribeRequest) GetRead() bool {
@@ -850,7 +1027,7 @@ type Live struct {
 
 func (x *Live) Reset() {
 	*x = Live{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[16]
+	mi := &file_sluice_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +1039,7 @@ func (x *Live) String() string {
 func (*Live) ProtoMessage() {}
 
 func (x *Live) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[16]
+	mi := &file_sluice_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +1052,7 @@ func (x *Live) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Live.ProtoReflect.Descriptor instead.
 func (*Live) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Live) GetSamples() []*Sample {
@@ -916,7 +1093,7 @@ type NodeHeard struct {
 
 func (x *NodeHeard) Reset() {
 	*x = NodeHeard{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[17]
+	mi := &file_sluice_v1_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1105,7 @@ func (x *NodeHeard) String() string {
 func (*NodeHeard) ProtoMessage() {}
 
 func (x *NodeHeard) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[17]
+	mi := &file_sluice_v1_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1118,7 @@ func (x *NodeHeard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeHeard.ProtoReflect.Descriptor instead.
 func (*NodeHeard) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *NodeHeard) GetId() string {
@@ -992,14 +1169,15 @@ type DescribeResponse struct {
 	StoreCondition   *Condition       `protobuf:"bytes,24,opt,name=store_condition,json=storeCondition,proto3" json:"store_condition,omitempty"`       // see Member
 	NoticesCondition *Condition       `protobuf:"bytes,25,opt,name=notices_condition,json=noticesCondition,proto3" json:"notices_condition,omitempty"` // notices_trouble for programs
 	Settings         []*ServerSetting `protobuf:"bytes,30,rep,name=settings,proto3" json:"settings,omitempty"`
-	Faults           []*Finding       `protobuf:"bytes,31,rep,name=faults,proto3" json:"faults,omitempty"` // lasting findings of doctor without an incident of their own, where it leads
+	Faults           []*Finding       `protobuf:"bytes,31,rep,name=faults,proto3" json:"faults,omitempty"`                              // lasting findings of doctor without an incident of their own, where it leads
+	StoreMember      *StoreMember     `protobuf:"bytes,32,opt,name=store_member,json=storeMember,proto3" json:"store_member,omitempty"` // its embedded member, in a cluster of several servers
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_sluice_v1_peer_proto_msgTypes[18]
+	mi := &file_sluice_v1_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1011,7 +1189,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_peer_proto_msgTypes[18]
+	mi := &file_sluice_v1_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1024,7 +1202,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_sluice_v1_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DescribeResponse) GetId() string {
@@ -1230,11 +1408,28 @@ func (x *DescribeResponse) GetFaults() []*Finding {
 	return nil
 }
 
+func (x *DescribeResponse) GetStoreMember() *StoreMember {
+	if x != nil {
+		return x.StoreMember
+	}
+	return nil
+}
+
 var File_sluice_v1_peer_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x19sluice/v1/condition.proto\x1a\x18sluice/v1/operator.proto\"\x10\n" +
+	"\x14sluice/v1/peer.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x17sluice/v1/cluster.proto\x1a\x19sluice/v1/condition.proto\x1a\x18sluice/v1/operator.proto\"\x11\n" +
+	"\x0fGetSetupRequest\"3\n" +
+	"\x10GetSetupResponse\x12\x1f\n" +
+	"\vembeds_etcd\x18\x01 \x01(\bR\n" +
+	"embedsEtcd\"1\n" +
+	"\x0fJoinEtcdRequest\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\x04R\n" +
+	"generation\",\n" +
+	"\x10JoinEtcdResponse\x12\x18\n" +
+	"\amembers\x18\x01 \x03(\tR\amembers\"\x10\n" +
 	"\x0eGetTimeRequest\"*\n" +
 	"\x0fGetTimeResponse\x12\x17\n" +
 	"\awall_ms\x18\x01 \x01(\x03R\x06wallMs\"\x80\x01\n" +
@@ -1262,7 +1457,7 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"?\n" +
 	"\x0fProposeResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06result\x18\x02 \x01(\fR\x06result\"\xae\x01\n" +
+	"\x06result\x18\x02 \x01(\fR\x06result\"\xcf\x01\n" +
 	"\vJoinRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12!\n" +
@@ -1270,7 +1465,9 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x04life\x18\x04 \x01(\tR\x04life\x12\x16\n" +
 	"\x06schema\x18\x05 \x01(\x05R\x06schema\x12\x1d\n" +
 	"\n" +
-	"last_index\x18\x06 \x01(\x04R\tlastIndex\"&\n" +
+	"last_index\x18\x06 \x01(\x04R\tlastIndex\x12\x1f\n" +
+	"\vembeds_etcd\x18\a \x01(\bR\n" +
+	"embedsEtcd\"&\n" +
 	"\fJoinResponse\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\"+\n" +
 	"\x13FetchHistoryRequest\x12\x14\n" +
@@ -1288,7 +1485,7 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\bprogress\x18) \x03(\v2\x16.sluice.v1.RunProgressR\bprogress\"8\n" +
 	"\tNodeHeard\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
-	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xa7\b\n" +
+	"\tsilent_ms\x18\x02 \x01(\x03R\bsilentMs\"\xe2\b\n" +
 	"\x10DescribeResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x18\n" +
@@ -1321,7 +1518,8 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x0fstore_condition\x18\x18 \x01(\v2\x14.sluice.v1.ConditionR\x0estoreCondition\x12A\n" +
 	"\x11notices_condition\x18\x19 \x01(\v2\x14.sluice.v1.ConditionR\x10noticesCondition\x124\n" +
 	"\bsettings\x18\x1e \x03(\v2\x18.sluice.v1.ServerSettingR\bsettings\x12*\n" +
-	"\x06faults\x18\x1f \x03(\v2\x12.sluice.v1.FindingR\x06faults2\xa6\x05\n" +
+	"\x06faults\x18\x1f \x03(\v2\x12.sluice.v1.FindingR\x06faults\x129\n" +
+	"\fstore_member\x18  \x01(\v2\x16.sluice.v1.StoreMemberR\vstoreMember2\xb0\x06\n" +
 	"\x04Peer\x12@\n" +
 	"\aPropose\x12\x19.sluice.v1.ProposeRequest\x1a\x1a.sluice.v1.ProposeResponse\x127\n" +
 	"\x04Join\x12\x16.sluice.v1.JoinRequest\x1a\x17.sluice.v1.JoinResponse\x12I\n" +
@@ -1332,7 +1530,9 @@ const file_sluice_v1_peer_proto_rawDesc = "" +
 	"\x05Greet\x12\x16.sluice.v1.JoinRequest\x1a\x18.sluice.v1.GreetResponse\x12=\n" +
 	"\x06Notify\x12\x18.sluice.v1.NotifyRequest\x1a\x19.sluice.v1.NotifyResponse\x12@\n" +
 	"\aExamine\x12\x19.sluice.v1.ExamineRequest\x1a\x1a.sluice.v1.ExamineResponse\x12@\n" +
-	"\aGetTime\x12\x19.sluice.v1.GetTimeRequest\x1a\x1a.sluice.v1.GetTimeResponseB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
+	"\aGetTime\x12\x19.sluice.v1.GetTimeRequest\x1a\x1a.sluice.v1.GetTimeResponse\x12C\n" +
+	"\bGetSetup\x12\x1a.sluice.v1.GetSetupRequest\x1a\x1b.sluice.v1.GetSetupResponse\x12C\n" +
+	"\bJoinEtcd\x12\x1a.sluice.v1.JoinEtcdRequest\x1a\x1b.sluice.v1.JoinEtcdResponseB:Z8github.com/sluice-project/sluice/proto/sluicev1;sluicev1b\x06proto3"
 
 var (
 	file_sluice_v1_peer_proto_rawDescOnce sync.Once
@@ -1346,78 +1546,88 @@ func file_sluice_v1_peer_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_peer_proto_rawDescData
 }
 
-var file_sluice_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_sluice_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_sluice_v1_peer_proto_goTypes = []any{
-	(*GetTimeRequest)(nil),         // 0: sluice.v1.GetTimeRequest
-	(*GetTimeResponse)(nil),        // 1: sluice.v1.GetTimeResponse
-	(*GreetResponse)(nil),          // 2: sluice.v1.GreetResponse
-	(*NotifyRequest)(nil),          // 3: sluice.v1.NotifyRequest
-	(*NotifyResponse)(nil),         // 4: sluice.v1.NotifyResponse
-	(*ExamineRequest)(nil),         // 5: sluice.v1.ExamineRequest
-	(*ExamineResponse)(nil),        // 6: sluice.v1.ExamineResponse
-	(*ShareAuthorityRequest)(nil),  // 7: sluice.v1.ShareAuthorityRequest
-	(*ShareAuthorityResponse)(nil), // 8: sluice.v1.ShareAuthorityResponse
-	(*ProposeRequest)(nil),         // 9: sluice.v1.ProposeRequest
-	(*ProposeResponse)(nil),        // 10: sluice.v1.ProposeResponse
-	(*JoinRequest)(nil),            // 11: sluice.v1.JoinRequest
-	(*JoinResponse)(nil),           // 12: sluice.v1.JoinResponse
-	(*FetchHistoryRequest)(nil),    // 13: sluice.v1.FetchHistoryRequest
-	(*HistoryChunk)(nil),           // 14: sluice.v1.HistoryChunk
-	(*DescribeRequest)(nil),        // 15: sluice.v1.DescribeRequest
-	(*Live)(nil),                   // 16: sluice.v1.Live
-	(*NodeHeard)(nil),              // 17: sluice.v1.NodeHeard
-	(*DescribeResponse)(nil),       // 18: sluice.v1.DescribeResponse
-	(*Checkup)(nil),                // 19: sluice.v1.Checkup
-	(*Sample)(nil),                 // 20: sluice.v1.Sample
-	(*RunUsage)(nil),               // 21: sluice.v1.RunUsage
-	(*RunProgress)(nil),            // 22: sluice.v1.RunProgress
-	(*Backups)(nil),                // 23: sluice.v1.Backups
-	(*FeedFault)(nil),              // 24: sluice.v1.FeedFault
-	(*Condition)(nil),              // 25: sluice.v1.Condition
-	(*ServerSetting)(nil),          // 26: sluice.v1.ServerSetting
-	(*Finding)(nil),                // 27: sluice.v1.Finding
-	(*EnrollRequest)(nil),          // 28: sluice.v1.EnrollRequest
-	(*EnrollResponse)(nil),         // 29: sluice.v1.EnrollResponse
+	(*GetSetupRequest)(nil),        // 0: sluice.v1.GetSetupRequest
+	(*GetSetupResponse)(nil),       // 1: sluice.v1.GetSetupResponse
+	(*JoinEtcdRequest)(nil),        // 2: sluice.v1.JoinEtcdRequest
+	(*JoinEtcdResponse)(nil),       // 3: sluice.v1.JoinEtcdResponse
+	(*GetTimeRequest)(nil),         // 4: sluice.v1.GetTimeRequest
+	(*GetTimeResponse)(nil),        // 5: sluice.v1.GetTimeResponse
+	(*GreetResponse)(nil),          // 6: sluice.v1.GreetResponse
+	(*NotifyRequest)(nil),          // 7: sluice.v1.NotifyRequest
+	(*NotifyResponse)(nil),         // 8: sluice.v1.NotifyResponse
+	(*ExamineRequest)(nil),         // 9: sluice.v1.ExamineRequest
+	(*ExamineResponse)(nil),        // 10: sluice.v1.ExamineResponse
+	(*ShareAuthorityRequest)(nil),  // 11: sluice.v1.ShareAuthorityRequest
+	(*ShareAuthorityResponse)(nil), // 12: sluice.v1.ShareAuthorityResponse
+	(*ProposeRequest)(nil),         // 13: sluice.v1.ProposeRequest
+	(*ProposeResponse)(nil),        // 14: sluice.v1.ProposeResponse
+	(*JoinRequest)(nil),            // 15: sluice.v1.JoinRequest
+	(*JoinResponse)(nil),           // 16: sluice.v1.JoinResponse
+	(*FetchHistoryRequest)(nil),    // 17: sluice.v1.FetchHistoryRequest
+	(*HistoryChunk)(nil),           // 18: sluice.v1.HistoryChunk
+	(*DescribeRequest)(nil),        // 19: sluice.v1.DescribeRequest
+	(*Live)(nil),                   // 20: sluice.v1.Live
+	(*NodeHeard)(nil),              // 21: sluice.v1.NodeHeard
+	(*DescribeResponse)(nil),       // 22: sluice.v1.DescribeResponse
+	(*Checkup)(nil),                // 23: sluice.v1.Checkup
+	(*Sample)(nil),                 // 24: sluice.v1.Sample
+	(*RunUsage)(nil),               // 25: sluice.v1.RunUsage
+	(*RunProgress)(nil),            // 26: sluice.v1.RunProgress
+	(*Backups)(nil),                // 27: sluice.v1.Backups
+	(*FeedFault)(nil),              // 28: sluice.v1.FeedFault
+	(*Condition)(nil),              // 29: sluice.v1.Condition
+	(*ServerSetting)(nil),          // 30: sluice.v1.ServerSetting
+	(*Finding)(nil),                // 31: sluice.v1.Finding
+	(*StoreMember)(nil),            // 32: sluice.v1.StoreMember
+	(*EnrollRequest)(nil),          // 33: sluice.v1.EnrollRequest
+	(*EnrollResponse)(nil),         // 34: sluice.v1.EnrollResponse
 }
 var file_sluice_v1_peer_proto_depIdxs = []int32{
-	19, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
-	20, // 1: sluice.v1.Live.samples:type_name -> sluice.v1.Sample
-	17, // 2: sluice.v1.Live.nodes:type_name -> sluice.v1.NodeHeard
-	21, // 3: sluice.v1.Live.usage:type_name -> sluice.v1.RunUsage
-	22, // 4: sluice.v1.Live.progress:type_name -> sluice.v1.RunProgress
-	23, // 5: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
-	24, // 6: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
-	16, // 7: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
-	25, // 8: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
-	25, // 9: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
-	25, // 10: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
-	26, // 11: sluice.v1.DescribeResponse.settings:type_name -> sluice.v1.ServerSetting
-	27, // 12: sluice.v1.DescribeResponse.faults:type_name -> sluice.v1.Finding
-	9,  // 13: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
-	11, // 14: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
-	13, // 15: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
-	15, // 16: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
-	28, // 17: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
-	7,  // 18: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
-	11, // 19: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
-	3,  // 20: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
-	5,  // 21: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
-	0,  // 22: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
-	10, // 23: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
-	12, // 24: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
-	14, // 25: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
-	18, // 26: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
-	29, // 27: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
-	8,  // 28: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
-	2,  // 29: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
-	4,  // 30: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
-	6,  // 31: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
-	1,  // 32: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
-	23, // [23:33] is the sub-list for method output_type
-	13, // [13:23] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	23, // 0: sluice.v1.ExamineResponse.checkup:type_name -> sluice.v1.Checkup
+	24, // 1: sluice.v1.Live.samples:type_name -> sluice.v1.Sample
+	21, // 2: sluice.v1.Live.nodes:type_name -> sluice.v1.NodeHeard
+	25, // 3: sluice.v1.Live.usage:type_name -> sluice.v1.RunUsage
+	26, // 4: sluice.v1.Live.progress:type_name -> sluice.v1.RunProgress
+	27, // 5: sluice.v1.DescribeResponse.backups:type_name -> sluice.v1.Backups
+	28, // 6: sluice.v1.DescribeResponse.feeds_failing:type_name -> sluice.v1.FeedFault
+	20, // 7: sluice.v1.DescribeResponse.live:type_name -> sluice.v1.Live
+	29, // 8: sluice.v1.DescribeResponse.books_condition:type_name -> sluice.v1.Condition
+	29, // 9: sluice.v1.DescribeResponse.store_condition:type_name -> sluice.v1.Condition
+	29, // 10: sluice.v1.DescribeResponse.notices_condition:type_name -> sluice.v1.Condition
+	30, // 11: sluice.v1.DescribeResponse.settings:type_name -> sluice.v1.ServerSetting
+	31, // 12: sluice.v1.DescribeResponse.faults:type_name -> sluice.v1.Finding
+	32, // 13: sluice.v1.DescribeResponse.store_member:type_name -> sluice.v1.StoreMember
+	13, // 14: sluice.v1.Peer.Propose:input_type -> sluice.v1.ProposeRequest
+	15, // 15: sluice.v1.Peer.Join:input_type -> sluice.v1.JoinRequest
+	17, // 16: sluice.v1.Peer.FetchHistory:input_type -> sluice.v1.FetchHistoryRequest
+	19, // 17: sluice.v1.Peer.Describe:input_type -> sluice.v1.DescribeRequest
+	33, // 18: sluice.v1.Peer.Certify:input_type -> sluice.v1.EnrollRequest
+	11, // 19: sluice.v1.Peer.ShareAuthority:input_type -> sluice.v1.ShareAuthorityRequest
+	15, // 20: sluice.v1.Peer.Greet:input_type -> sluice.v1.JoinRequest
+	7,  // 21: sluice.v1.Peer.Notify:input_type -> sluice.v1.NotifyRequest
+	9,  // 22: sluice.v1.Peer.Examine:input_type -> sluice.v1.ExamineRequest
+	4,  // 23: sluice.v1.Peer.GetTime:input_type -> sluice.v1.GetTimeRequest
+	0,  // 24: sluice.v1.Peer.GetSetup:input_type -> sluice.v1.GetSetupRequest
+	2,  // 25: sluice.v1.Peer.JoinEtcd:input_type -> sluice.v1.JoinEtcdRequest
+	14, // 26: sluice.v1.Peer.Propose:output_type -> sluice.v1.ProposeResponse
+	16, // 27: sluice.v1.Peer.Join:output_type -> sluice.v1.JoinResponse
+	18, // 28: sluice.v1.Peer.FetchHistory:output_type -> sluice.v1.HistoryChunk
+	22, // 29: sluice.v1.Peer.Describe:output_type -> sluice.v1.DescribeResponse
+	34, // 30: sluice.v1.Peer.Certify:output_type -> sluice.v1.EnrollResponse
+	12, // 31: sluice.v1.Peer.ShareAuthority:output_type -> sluice.v1.ShareAuthorityResponse
+	6,  // 32: sluice.v1.Peer.Greet:output_type -> sluice.v1.GreetResponse
+	8,  // 33: sluice.v1.Peer.Notify:output_type -> sluice.v1.NotifyResponse
+	10, // 34: sluice.v1.Peer.Examine:output_type -> sluice.v1.ExamineResponse
+	5,  // 35: sluice.v1.Peer.GetTime:output_type -> sluice.v1.GetTimeResponse
+	1,  // 36: sluice.v1.Peer.GetSetup:output_type -> sluice.v1.GetSetupResponse
+	3,  // 37: sluice.v1.Peer.JoinEtcd:output_type -> sluice.v1.JoinEtcdResponse
+	26, // [26:38] is the sub-list for method output_type
+	14, // [14:26] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_peer_proto_init() }
@@ -1435,7 +1645,7 @@ func file_sluice_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_peer_proto_rawDesc), len(file_sluice_v1_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

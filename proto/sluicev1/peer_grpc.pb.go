@@ -29,6 +29,8 @@ const (
 	Peer_Notify_FullMethodName         = "/sluice.v1.Peer/Notify"
 	Peer_Examine_FullMethodName        = "/sluice.v1.Peer/Examine"
 	Peer_GetTime_FullMethodName        = "/sluice.v1.Peer/GetTime"
+	Peer_GetSetup_FullMethodName       = "/sluice.v1.Peer/GetSetup"
+	Peer_JoinEtcd_FullMethodName       = "/sluice.v1.Peer/JoinEtcd"
 )
 
 // PeerClient is the client API for Peer service.
@@ -62,6 +64,10 @@ type PeerClient interface {
 	// GetTime tells the server's clock. It needs no certificate, because a server whose clock is far
 	// off takes the others' certificates for invalid.
 	GetTime(ctx context.Context, in *GetTimeRequest, opts ...grpc.CallOption) (*GetTimeResponse, error)
+	// GetSetup tells a machine without a certificate how to set itself up as a server of this cluster.
+	GetSetup(ctx context.Context, in *GetSetupRequest, opts ...grpc.CallOption) (*GetSetupResponse, error)
+	// JoinEtcd adds the caller to the embedded etcd as a learner, in place of its former member.
+	JoinEtcd(ctx context.Context, in *JoinEtcdRequest, opts ...grpc.CallOption) (*JoinEtcdResponse, error)
 }
 
 type peerClient struct {
@@ -181,6 +187,26 @@ func (c *peerClient) GetTime(ctx context.Context, in *GetTimeRequest, opts ...gr
 	return out, nil
 }
 
+func (c *peerClient) GetSetup(ctx context.Context, in *GetSetupRequest, opts ...grpc.CallOption) (*GetSetupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetSetupResponse)
+	err := c.cc.Invoke(ctx, Peer_GetSetup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *peerClient) JoinEtcd(ctx context.Context, in *JoinEtcdRequest, opts ...grpc.CallOption) (*JoinEtcdResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(JoinEtcdResponse)
+	err := c.cc.Invoke(ctx, Peer_JoinEtcd_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // PeerServer is the server API for Peer service.
 // All implementations must embed UnimplementedPeerServer
 // for forward compatibility.
@@ -212,6 +238,10 @@ type PeerServer interface {
 	// GetTime tells the server's clock. It needs no certificate, because a server whose clock is far
 	// off takes the others' certificates for invalid.
 	GetTime(context.Context, *GetTimeRequest) (*GetTimeResponse, error)
+	// GetSetup tells a machine without a certificate how to set itself up as a server of this cluster.
+	GetSetup(context.Context, *GetSetupRequest) (*GetSetupResponse, error)
+	// JoinEtcd adds the caller to the embedded etcd as a learner, in place of its former member.
+	JoinEtcd(context.Context, *JoinEtcdRequest) (*JoinEtcdResponse, error)
 	mustEmbedUnimplementedPeerServer()
 }
 
@@ -251,6 +281,12 @@ func (UnimplementedPeerServer) Examine(context.Context, *ExamineRequest) (*Exami
 }
 func (UnimplementedPeerServer) GetTime(context.Context, *GetTimeRequest) (*GetTimeResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetTime not implemented")
+}
+func (UnimplementedPeerServer) GetSetup(context.Context, *GetSetupRequest) (*GetSetupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetSetup not implemented")
+}
+func (UnimplementedPeerServer) JoinEtcd(context.Context, *JoinEtcdRequest) (*JoinEtcdResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method JoinEtcd not implemented")
 }
 func (UnimplementedPeerServer) mustEmbedUnimplementedPeerServer() {}
 func (UnimplementedPeerServer) testEmbeddedByValue()              {}
@@ -446,6 +482,42 @@ func _Peer_GetTime_Handler(srv interface{}, ctx context.Context, dec func(interf
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Peer_GetSetup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetSetupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).GetSetup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_GetSetup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).GetSetup(ctx, req.(*GetSetupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Peer_JoinEtcd_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(JoinEtcdRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(PeerServer).JoinEtcd(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Peer_JoinEtcd_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(PeerServer).JoinEtcd(ctx, req.(*JoinEtcdRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Peer_ServiceDesc is the grpc.ServiceDesc for Peer service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -488,6 +560,14 @@ var Peer_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetTime",
 			Handler:    _Peer_GetTime_Handler,
+		},
+		{
+			MethodName: "GetSetup",
+			Handler:    _Peer_GetSetup_Handler,
+		},
+		{
+			MethodName: "JoinEtcd",
+			Handler:    _Peer_JoinEtcd_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -10,6 +10,12 @@ import (
 // WarningHeader carries a sentence about each deprecated behaviour that a call depends on.
 const WarningHeader = "sluice-warning"
 
+// ServersHeader carries the gRPC addresses of a cluster with several servers.
+const ServersHeader = "sluice-servers"
+
+// AgentSchema is the version that this program's agent states. It equals state.SchemaVersion, which agents do not import.
+const AgentSchema = 13
+
 // IsUnknownMethod reports whether a call failed because the server is older than the method.
 func IsUnknownMethod(err error) bool {
 	st, ok := statusIn(err)

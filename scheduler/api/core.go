@@ -150,7 +150,7 @@ type Keys interface {
 	// IssueToken makes a join token ("node", "server") or a person's token
 	// ("person"), which may be good in one tenant alone, and returns its text, which is
 	// stored nowhere.
-	IssueToken(ctx context.Context, kind, name string, roles []string, tenant workload.TenantName, life time.Duration, by string) (string, error)
+	IssueToken(context.Context, part.TokenRequest) (string, error)
 	// Login is the provider at which people log in, nil where there is none, and IssueLogin
 	// gives somebody who did a token.
 	Login() *login.Provider

@@ -435,8 +435,8 @@ func (f *fake) Leader(ctx context.Context) (context.Context, sluicev1.OperatorCl
 
 func (f *fake) AwaitLeader(context.Context) {}
 
-func (f *fake) IssueToken(_ context.Context, kind, name string, roles []string, _ workload.TenantName, life time.Duration, by string) (string, error) {
-	f.issued = append(f.issued, fmt.Sprintf("%s %s %v %s by %s", kind, name, roles, life, by))
+func (f *fake) IssueToken(_ context.Context, r part.TokenRequest) (string, error) {
+	f.issued = append(f.issued, fmt.Sprintf("%s %s %v %s by %s", r.Kind, r.Name, r.Roles, r.TTL, r.By))
 	return "secret", nil
 }
 

@@ -164,6 +164,7 @@ func (o *operator) ListNodes(context.Context, *sluicev1.ListNodesRequest) (*slui
 		n := v.Nodes.At(id)
 		node := &sluicev1.Node{Id: string(id), Site: string(n.Site), Hall: string(n.Hall), Rack: string(n.Rack), State: n.State(), Sim: n.Sim,
 			Version: n.Version, Address: n.Address, Devices: &sluicev1.DeviceCounts{}, Processors: int64(n.Machine.Processors), Memory: n.Machine.Memory}
+		node.AgentOutdated = n.Agent.Outdated() && n.Agent != state.AgentUnreported
 		node.Maintenance = part.Maintenance(v, n, f.Wall)
 		if at, ok := o.core.LastSeen(id); ok {
 			node.LastSeenMs = at.UnixMilli()

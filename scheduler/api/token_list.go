@@ -25,8 +25,9 @@ func joinToken(j state.Token, wall workload.Instant) *sluicev1.Token {
 	if j.Role == string(identity.Server) {
 		t.Kind = "server"
 	}
+	t.UsesLeft = int32(j.UsesLeft())
 	switch {
-	case j.UsedBy != "":
+	case j.UsesLeft() == 0:
 		t.State, t.Name = "used", j.UsedBy
 	case wall > j.Expires:
 		t.State = "expired"

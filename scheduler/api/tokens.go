@@ -14,6 +14,7 @@ import (
 )
 
 const (
+	maxTokenUses     = 1000
 	defaultTokenLife = time.Hour
 	maxTokenLife     = 30 * 24 * time.Hour       // of a join token
 	maxPersonLife    = 10 * 365 * 24 * time.Hour // longer is a typing error: without a life it never ends
@@ -27,7 +28,11 @@ func (o *operator) IssueToken(ctx context.Context, req *sluicev1.IssueTokenReque
 	m := &sluicev1.IssueTokenResponse{Token: text}
 	switch req.GetKind() {
 	case "node":
-		m.JoinCommand = o.joinCommand(ctx, req, text)
+		servers := o.announcedServers(ctx)
+		m.JoinCommand = agentCommand(servers, req, text)
+		m.InstallCommand = nodeJoinCommand(servers, req, text, o.core.View().Policy)
+	case "server":
+		m.InstallCommand = serverJoinCommand(o.announcedServers(ctx), req, text)
 	case "person":
 		m.Note = o.unbound(req)
 	}
@@ -44,23 +49,6 @@ func (o *operator) unbound(req *sluicev1.IssueTokenRequest) string {
 		return ""
 	}
 	return "this token has no right until a RoleBinding names " + req.GetName()
-}
-
-// joinCommand is what a person types on a node to have it join.
-func (o *operator) joinCommand(ctx context.Context, req *sluicev1.IssueTokenRequest, token string) string {
-	var servers []string
-	for _, s := range o.core.Group(ctx).Servers {
-		if s.Address != "" {
-			servers = append(servers, s.Address)
-		}
-	}
-	words := []string{"sluice", "agent", "--servers", strings.Join(servers, ",")}
-	for _, f := range [...][2]string{{"--node", req.GetName()}, {"--site", req.GetSite()}, {"--hall", req.GetHall()}, {"--rack", req.GetRack()}, {"--join-token", token}} {
-		if f[1] != "" {
-			words = append(words, f[0], shellWord(f[1]))
-		}
-	}
-	return strings.Join(words, " ")
 }
 
 // shellWord quotes what a shell would not take as it stands.
@@ -94,6 +82,10 @@ func (o *operator) issueToken(ctx context.Context, req *sluicev1.IssueTokenReque
 		return "", workload.Errorf(workload.Invalid, "life_ms: must be between 1 and %d (10 years), or left out: the token then ends when it is revoked", maxPersonLife.Milliseconds())
 	case !person && (req.GetLifeMs() < 0 || req.GetLifeMs() > maxTokenLife.Milliseconds()):
 		return "", workload.Errorf(workload.Invalid, "life_ms: must be between 1 and %d (30 days)", maxTokenLife.Milliseconds())
+	case req.GetUses() < 0 || req.GetUses() > maxTokenUses:
+		return "", workload.Errorf(workload.Invalid, "uses: must be between 1 and %d", maxTokenUses)
+	case req.GetUses() > 1 && req.GetName() != "":
+		return "", workload.Errorf(workload.Invalid, "uses: a token with a name has one holder").Hint("leave the name out of a token for several machines")
 	case strings.ContainsFunc(req.GetSite()+req.GetHall()+req.GetRack(), unicode.IsControl):
 		return "", workload.Errorf(workload.Invalid, "site, hall, rack: contain a control character")
 	case life == 0 && !person:
@@ -105,7 +97,8 @@ func (o *operator) issueToken(ctx context.Context, req *sluicev1.IssueTokenReque
 			return "", err
 		}
 	}
-	return o.core.IssueToken(ctx, kind, req.GetName(), req.GetRoles(), workload.TenantName(req.GetTenant()), life, identity.CallerFrom(ctx).Actor())
+	return o.core.IssueToken(ctx, part.TokenRequest{Kind: kind, Name: req.GetName(), Roles: req.GetRoles(), Tenant: workload.TenantName(req.GetTenant()),
+		Uses: int(req.GetUses()), TTL: life, By: identity.CallerFrom(ctx).Actor()})
 }
 
 // knowsTenant reports whether there is a tenant; the one of jobs that name none always is.

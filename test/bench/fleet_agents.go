@@ -203,7 +203,7 @@ func (a *fleetAgent) converse(ctx context.Context, welcomed func()) error {
 	if err != nil {
 		return err
 	}
-	hello := &sluicev1.Hello{Node: a.name, BootId: "boot", Site: "north", Hall: a.hall, Rack: a.rack, Address: a.name, Sim: true, Instance: "i"}
+	hello := &sluicev1.Hello{Node: a.name, BootId: "boot", Schema: wire.AgentSchema, Site: "north", Hall: a.hall, Rack: a.rack, Address: a.name, Sim: true, Instance: "i"}
 	for _, device := range a.devices {
 		hello.Devices = append(hello.Devices, &sluicev1.Device{Id: device, Uuid: "sim-" + device, Kind: "gpu", Model: "g1", Memory: 24 << 30, Driver: "sim", Sim: true, Health: "healthy"})
 	}

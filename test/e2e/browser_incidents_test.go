@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -49,7 +50,13 @@ func (p *page) checkAddNode(t *testing.T, d *demo) {
 	p.until("the command can be made", "document.querySelector('[role=dialog] [type=submit]:not(:disabled)')")
 	p.press("Make the command")
 	p.until("the command", "document.querySelector('[role=dialog] code')")
-	edge := d.home.launch(workstation, "edge-1", exec.Command("sh", "-c", "exec "+p.text("document.querySelector('[role=dialog] code').innerText")),
+	// The command would set up this machine, so its values go to an agent in the foreground. TestAClusterGrows types it.
+	command := p.text("document.querySelector('[role=dialog] code').innerText")
+	values := regexp.MustCompile(`^sluice node join edge-1 (.*) --start$`).FindStringSubmatch(command)
+	if values == nil {
+		t.Fatalf("got %q, want the install page's command", command)
+	}
+	edge := d.home.launch(workstation, "edge-1", exec.Command("sh", "-c", "exec sluice agent --node edge-1 --join-token "+values[1]),
 		[]string{"PATH=" + d.home.path() + ":" + os.Getenv("PATH"), "SLUICE_DATA_DIR=" + d.home.path("edge-1")})
 	p.until("the page says that it has joined", "document.querySelector('[role=dialog]').innerText.includes('edge-1 answers')")
 	p.shot("add-node")

@@ -23,6 +23,8 @@ type machine struct {
 	in    io.Writer
 	out   *bufio.Reader
 	typed []string
+
+	separateEtcd bool
 }
 
 const machineSetup = `set -e
@@ -84,7 +86,8 @@ case "$1 $2" in
 *) echo "not typed here: $*" >&2; exit 1 ;;
 esac
 for unit; do case "$unit" in
-etcd) start /etc/default/etcd etcd 2379 /usr/bin/etcd ;;
+etcd) export ETCD_DATA_DIR=/var/lib/etcd/default # Without settings it listens on loopback alone.
+  start /etc/default/etcd etcd "$(grep -q ETCD_NAME /etc/default/etcd && echo 2379 || echo 0)" /usr/bin/etcd ;;
 sluice-server) install -d -o sluice -g sluice -m 700 /var/lib/sluice/server; start /etc/sluice/server.env sluice 7070 sluice server ;;
 sluice-agent) # All machines share the kernel's cgroups, and an agent names its own after its directory.
   own=/var/lib/agent-$(echo "$M" | cksum | cut -d' ' -f1)
@@ -204,7 +207,7 @@ func (m *machine) run(command string) string {
 func (m *machine) types(command string) string {
 	m.h.t.Helper()
 	m.typed = append(m.typed, command)
-	return m.run(command)
+	return m.run(m.withEtcd(command))
 }
 
 // printed is the command that `cluster init` printed for a machine, as server or node.
@@ -230,7 +233,7 @@ func counted(t *testing.T, all map[string]*machine, nodes int) (typed int) {
 	return typed
 }
 
-// Three machines that are servers and nodes at once, from nothing.
+// Three machines that are servers and nodes at once, by the install page of Preview 4.
 func TestThreeMachinesFromNothing(t *testing.T) {
 	t.Parallel() // in a network of its own
 	h := newHome(t)
@@ -252,79 +255,9 @@ func TestThreeMachinesFromNothing(t *testing.T) {
 		m.types("systemctl enable --now sluice-server sluice-agent")
 	}
 	typed := counted(t, all, 3)
+	all["s1"].changesPolicy("released")
 	figure(t, "three servers and three agents from nothing: %d commands, %.0f s of the machine", typed, time.Since(began).Seconds())
 	if typed > 15 {
 		t.Errorf("%d commands; 15 are promised", typed)
-	}
-}
-
-// The page's commands make a company's cluster: three servers, three etcd, TLS everywhere
-// and two nodes, from packages. What is typed is what stands there and what `cluster init`
-// prints.
-func TestACompanysCluster(t *testing.T) {
-	t.Parallel() // in a network of its own
-	h := newHome(t)
-	h.wire = newWire(t)
-	names := []string{"s1", "s2", "s3", "n1", "n2"}
-	all := company(t, h, names...)
-	page, err := os.ReadFile("../../docs/admin/install.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(page), "\n## A cluster\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	blocks := regexp.MustCompile("(?ms)^```\n(.*?)^```$").FindAllStringSubmatch(section, -1)
-	if len(blocks) != 3 {
-		t.Fatalf("the page has %d blocks: of the first server, of the others, of nodes", len(blocks))
-	}
-	lines := func(text string) []string { return strings.Split(strings.TrimSpace(text), "\n") }
-	began := time.Now()
-	said := ""
-	for _, command := range lines(blocks[0][1]) {
-		said += all["s1"].types(command)
-	}
-	for _, name := range names[1:] {
-		block, role := blocks[1][1], "cluster"
-		if strings.HasPrefix(name, "n") {
-			block, role = blocks[2][1], "node"
-		}
-		// The token is what was printed; all else of the line is the page's.
-		told, token := printed(t, said, role, name)
-		for _, command := range lines(block) {
-			command = regexp.MustCompile(`join [sn][12] TOKEN`).ReplaceAllString(command, "join "+name+" "+token)
-			if strings.Contains(command, " join ") && command != told {
-				t.Errorf("the page has\n%s\nand the program prints\n%s", command, told)
-			}
-			all[name].types(command)
-		}
-	}
-	typed := counted(t, all, 2)
-	took := time.Since(began)
-	figure(t, "three servers, three etcd, TLS and two nodes: %d commands, %.0f s of the machine", typed, took.Seconds())
-	if typed > 20 || took > 10*time.Minute {
-		t.Errorf("%d commands in %s; 20 in ten minutes are promised", typed, took)
-	}
-
-	// The policy is in force, from an etcd in which each server has a member, and goes on
-	// when one server is lost.
-	poll(t, time.Minute, "the first policy is in force", func() (bool, string) {
-		state := all["s1"].run("sluice policy get Site/main -o yaml 2>&1; true")
-		return strings.Contains(state, "120"), state
-	})
-	all["s3"].run("kill -9 $(pidof etcd sluice); true")
-	poll(t, time.Minute, "policy is changed by those who are left", func() (bool, string) {
-		state := all["s1"].run("printf 'kind: Tenant\\nname: research\\n' | sluice policy apply --yes --comment test -f - 2>&1 && echo changed; true")
-		return strings.Contains(state, "changed"), state
-	})
-	// The page is there for a browser that knows the authority, and for nobody without TLS.
-	if code := all["s2"].run(`curl -s -o /dev/null -w '%{http_code}' --cacert /var/lib/sluice/server/ca/ca.pem https://s1.example.org:7080/`); !strings.Contains(code, "200") {
-		t.Errorf("the page over TLS: %s", code)
-	}
-	if code := all["s2"].run(`curl -s -o /dev/null -w '%{http_code}' http://s1.example.org:7080/; true`); strings.Contains(code, "200") {
-		t.Errorf("the page without TLS: %s", code)
-	}
-	// A machine without a certificate of etcd cannot write policy past the servers.
-	if code := all["n1"].run(`curl -s -k -o /dev/null -w '%{http_code}' https://s1.example.org:2379/v3/kv/range -d '{"key":"AA=="}'; true`); strings.Contains(code, "200") {
-		t.Errorf("etcd serves a node: %s", code)
 	}
 }

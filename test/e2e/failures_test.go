@@ -114,7 +114,7 @@ var plays = []struct {
 	{"A server is down", func(f *failure) {
 		f.s2.run("systemctl kill sluice-server")
 		f.sign(f.s1, "sluice cluster status", "unreachable")
-		f.s2.types(f.fix(2)[0]) // TestTheWorstDays types the removal
+		f.s2.run(f.fix(2)[0]) // TestTheWorstDays types the removal
 	}},
 	{"A server's disk hangs or fails", func(f *failure) {
 		f.leads(f.s2)
@@ -255,11 +255,11 @@ func TestEveryFailureOfThePageHasAPlay(t *testing.T) {
 }
 
 // Each failure of admin/troubleshooting.md strikes a cluster that `cluster init` has built. The signs and
-// the fix come from the page.
+// the fix come from the page. Its etcd is separate, because an embedded one needs no fix.
 func TestTheFailuresOfThePage(t *testing.T) {
 	longOnly(t, "thirteen failures strike a company's cluster")
 	t.Parallel() // in a network of its own
-	c := install(t, "n07", func(m *machine) {
+	c := install(t, "n07", "own", func(m *machine) {
 		if m.name == "s3" { // a disk that the test can fill
 			m.run("mkdir /var/lib/sluice && mount -t tmpfs -o size=50g,mode=755 none /var/lib/sluice")
 		}

@@ -81,7 +81,7 @@ func TestInstallPage(t *testing.T) {
 	}
 }
 
-// The compose file calls verbs that there are, and sets what they and etcd read.
+// The compose file calls verbs that there are, and sets what they read.
 func TestCompose(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../deploy/compose.yaml")
@@ -98,10 +98,7 @@ func TestCompose(t *testing.T) {
 	if err := yaml.UnmarshalWithOptions(text, &file, yaml.AllowDuplicateMapKey()); err != nil {
 		t.Fatal(err)
 	}
-	c, etcd := cli{h: newHome(t)}, ""
-	if out, err := exec.Command("etcd", "--help").CombinedOutput(); err == nil {
-		etcd = string(out)
-	}
+	c := cli{h: newHome(t)}
 	known, servers := c.must("", "server", "--help")+c.must("", "--help")+c.must("", "status", "--help"), 0
 	for name, s := range file.Services {
 		if len(s.Environment) < 5 || len(s.Volumes) != 1 {
@@ -114,14 +111,13 @@ func TestCompose(t *testing.T) {
 			}
 		}
 		for key := range s.Environment {
-			ours, is := strings.CutPrefix(key, "SLUICE_")
-			flag := "--" + strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(ours, "ETCD_"), "_", "-"))
-			if is && !strings.Contains(known, "--"+strings.ToLower(strings.ReplaceAll(ours, "_", "-"))+" ") && !strings.Contains(known, key) || !is && etcd != "" && !strings.Contains(etcd, flag+" ") {
+			flag := "--" + strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(key, "SLUICE_"), "_", "-"))
+			if !strings.Contains(known, flag+" ") && !strings.Contains(known, key) {
 				t.Errorf("%s: nothing reads %s", name, key)
 			}
 		}
 	}
-	if servers != 3 || len(file.Services) != 6 {
+	if servers != 3 || len(file.Services) != 3 {
 		t.Errorf("%d servers of %d services", servers, len(file.Services))
 	}
 }

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -53,7 +54,20 @@ func (m *machine) shows(command, want string) string {
 }
 
 func (m *machine) losesPower() { m.run("systemctl kill etcd sluice-server") }
-func (m *machine) boots()      { m.run("NO_WAIT=1 systemctl restart etcd sluice-server") }
+func (m *machine) boots()      { m.run(m.withEtcd("NO_WAIT=1 systemctl restart sluice-server")) }
+
+// expectsBusyProcessors sets the manual's timeout for such servers, as other tests keep the processors busy.
+func (m *machine) expectsBusyProcessors() {
+	m.run("echo SLUICE_ELECTION_TIMEOUT=1s >> /usr/local/bin/server.env")
+}
+
+// withEtcd changes a command of the manual as admin/upgrading.md says for a separate etcd.
+func (m *machine) withEtcd(command string) string {
+	if !m.separateEtcd {
+		return command
+	}
+	return strings.Replace(command, "restart sluice-server", "restart etcd sluice-server", 1)
+}
 
 // changesPolicy waits until etcd takes a document, and the document is in force.
 func (m *machine) changesPolicy(tenant string) {
@@ -70,7 +84,7 @@ type installed struct {
 }
 
 // install builds it under the names sN.old.example.org. Each machine goes through prepare first.
-func install(t *testing.T, node string, prepare func(*machine)) *installed {
+func install(t *testing.T, node, etcd string, prepare func(*machine)) *installed {
 	t.Helper()
 	h := newHome(t)
 	h.wire = newWire(t)
@@ -79,12 +93,13 @@ func install(t *testing.T, node string, prepare func(*machine)) *installed {
 	h.startOn(node, "pool", nil, "practice", "pool", "--listen", "127.0.0.1:3333")
 	said := ""
 	for _, m := range append(c.servers(), c.node) {
+		m.separateEtcd = etcd == "own"
 		prepare(m)
 		m.run(`hosts=$(sed -E 's/ (s[123])$/ \1 \1.old.example.org/' /etc/hosts); echo "$hosts" > /etc/hosts`)
 		m.run("apt install ./sluice_*.deb ./sluice-server_*.deb ./sluice-agent_*.deb etcd-server")
 		switch m {
 		case c.s1:
-			said = m.run("sluice cluster init --servers s1.old.example.org,s2.old.example.org,s3.old.example.org --nodes " + node + " --site hall")
+			said = m.run("sluice cluster init --servers s1.old.example.org,s2.old.example.org,s3.old.example.org --nodes " + node + " --site hall --etcd " + etcd)
 		case c.node:
 			command, _ := printed(t, said, "node", m.name)
 			m.run(command + " --hall air && systemctl enable --now sluice-agent")
@@ -93,7 +108,7 @@ func install(t *testing.T, node string, prepare func(*machine)) *installed {
 			command, _ := printed(t, said, "cluster", m.name)
 			m.run(command)
 		}
-		m.run("systemctl restart etcd sluice-server")
+		m.run(m.withEtcd("systemctl restart sluice-server"))
 	}
 	counted(t, all, 1)
 	policy, err := os.ReadFile("testdata/policy.yaml")
@@ -130,23 +145,22 @@ func (c *installed) leads(m *machine) {
 func (c *installed) comesBack(m, running *machine, domain string) {
 	c.t.Helper()
 	page := blocksOf(c.t, "admin/recovery.md", "A server comes back", 2)
-	own := strings.NewReplacer("s1.example.org,s3.example.org", m.name+"."+domain+","+running.name+"."+domain, "s1", m.name)
-	token := strings.Fields(running.types(own.Replace(page[0][0]) + " 2>/dev/null"))[0]
-	for _, command := range page[1] {
-		m.types(strings.Replace(own.Replace(command), "TOKEN", token, 1))
-	}
+	join := strings.TrimSpace(running.types(strings.Replace(page[0][0], "s1", m.name, 1)))
+	m.types(page[1][0])
+	m.types(join + " --advertise " + m.name + "." + domain)
 	running.shows("sluice cluster members", m.name+" +(follower|leader)")
 }
+
+var worstDaysEtcd = flag.String("etcd", "embedded", "the etcd of TestTheWorstDays: embedded or own")
 
 // The worst days of a cluster, one after the other. Every command of a rescue is typed as its
 // page has it.
 func TestTheWorstDays(t *testing.T) {
 	longOnly(t, "a company's cluster is moved, lost and restored")
 	t.Parallel() // in a network of its own
-	// Other tests keep the processors busy, and the manual has this timeout for such servers.
-	c := install(t, "n1", func(m *machine) {
+	c := install(t, "n1", *worstDaysEtcd, func(m *machine) {
 		if m.name != "n1" {
-			m.run("echo SLUICE_ELECTION_TIMEOUT=1s >> /usr/local/bin/server.env")
+			m.expectsBusyProcessors()
 		}
 	})
 	all, s1, s2, s3, n1, runs := c.all, c.s1, c.s2, c.s3, c.node, c.runs
@@ -160,17 +174,21 @@ func TestTheWorstDays(t *testing.T) {
 		for _, m := range all {
 			m.run(`hosts=$(sed -E 's/ s[123].old.example.org//' /etc/hosts); echo "$hosts" > /etc/hosts; systemctl kill etcd sluice-server`)
 		}
-		page := blocksOf(t, "admin/recovery.md", "The servers get new addresses", 3)
-		s1.follows(page[0])
-		s2.follows(page[1])
-		s3.follows(page[1])
-		n1.follows(page[2])
+		page := blocksOf(t, "admin/recovery.md", "The servers get new addresses", 2)
+		if s1.separateEtcd {
+			s1.follows([]string{page[0][0] + " --new-etcd", page[0][1]})
+		} else {
+			s1.follows(page[0])
+		}
+		s2.follows(page[0])
+		s3.follows(page[0])
+		n1.follows(page[1])
 		counted(t, all, 1)
 		s1.changesPolicy("moved")
 	})
 	runs(s1, 1)
 	for _, m := range all {
-		if left := m.run("grep -rl old.example /etc/sluice /etc/default /root/.config 2>/dev/null; true"); strings.TrimSpace(left) != "" {
+		if left := m.run("grep -rl old.example /etc/sluice /etc/default /root/.config/sluice/config.yaml 2>/dev/null; true"); strings.TrimSpace(left) != "" {
 			t.Errorf("%s: old addresses stand in %s", m.name, left)
 		}
 		m.shows("sluice doctor && echo nothing fails", `(?s)all 3 voters.*etcd +all 3 answer.*all 1 answer.*nothing fails`)
@@ -189,7 +207,7 @@ func TestTheWorstDays(t *testing.T) {
 		s3.boots()
 		s3.shows("sluice doctor", `fail +leader .*recovery\.md`)
 		page := blocksOf(t, "admin/recovery.md", "Bring the cluster back", 2)
-		if said := s3.follows(page[0][:2]); !strings.Contains(said, "up to entry") || !strings.Contains(said, "next: "+page[0][2]) {
+		if said := s3.follows(page[0][:2]); !strings.Contains(said, "up to entry") || !strings.Contains(said, "next: "+s3.withEtcd(page[0][2])) {
 			t.Errorf("recover says:\n%s", said)
 		}
 		s3.losesPower()

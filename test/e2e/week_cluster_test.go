@@ -18,11 +18,10 @@ import (
 	"github.com/sluice-project/sluice/test/sandbox"
 )
 
-// week is the cluster of TestBadWeek: three servers, etcd and two nodes, each on a host of its own.
+// week is the cluster of TestBadWeek: three servers with embedded etcd and two nodes, each on a host of its own.
 // The test uses only the command line, as an admin would, and as its own clock cannot be moved.
 type week struct {
 	*cluster
-	whole   *testing.T // It outlives the steps.
 	clock   clockPatch
 	bucket  *bucket
 	members []*server // These servers belong to the cluster now.
@@ -52,7 +51,7 @@ var (
 func newWeek(t *testing.T) *week {
 	h := newHome(t)
 	h.wire = newWire(t)
-	w := &week{cluster: &cluster{h: h}, whole: t, clock: findClockPatch(t, binary), bucket: &bucket{objects: map[string][]byte{}}, agents: map[string]*process{}}
+	w := &week{cluster: &cluster{h: h}, clock: findClockPatch(t, binary), bucket: &bucket{objects: map[string][]byte{}}, agents: map[string]*process{}}
 	w.clock.copyProgram(t, binary, h.exe, 0)
 	for _, host := range []string{"s1", "s2", "s3", workstation} {
 		w.bucket.serveOn(h, host)
@@ -68,7 +67,6 @@ func newWeek(t *testing.T) *week {
 			t.Fatal(err)
 		}
 	}
-	w.openStore()
 	for _, id := range []string{"s1", "s2", "s3"} {
 		w.servers = append(w.servers, h.newServer(id))
 	}
@@ -105,7 +103,7 @@ func (w *week) admin(servers ...*server) cli {
 
 // boot starts a server with the settings that all share.
 func (w *week) boot(s *server, env []string, args ...string) {
-	common := []string{"--etcd-endpoints", "http://" + w.storeHost + ":2379", "--election-timeout", "1s", "--backup-to", weekBackups, "--backup-every", "1m"}
+	common := []string{"--election-timeout", "1s", "--backup-to", weekBackups, "--backup-every", "1m"}
 	s.args, s.env = w.h.newServer(s.id, append(common, args...)...).args, slices.Concat(env, bucketKey)
 	s.start(w.h)
 }
@@ -135,15 +133,15 @@ func (w *week) startAgent(node string, env ...string) {
 	w.agents[node] = w.h.startOn(node, "agent-"+node, env, w.agentArgs(node, weekNodes[node])...)
 }
 
-// startStore starts etcd again. The first start has tied it to the whole test.
-func (w *week) startStore() {
-	cmd := exec.Command(w.store.cmd.Path, w.store.cmd.Args[1:]...)
-	life, err := cmd.StdinPipe()
-	if err != nil {
-		w.h.t.Fatal(err)
+// restartServers stops all members, changes the directory of each one's etcd, and starts them again.
+func (w *week) restartServers(change func(etcdDir string)) {
+	for _, s := range w.members {
+		w.powerOff(s.process)
 	}
-	w.whole.Cleanup(func() { life.Close() })
-	w.store = w.h.launch("store", "store", cmd, nil)
+	for _, s := range w.members {
+		change(filepath.Join(s.dir, "etcd"))
+		s.start(w.h)
+	}
 }
 
 func (p *process) ended() bool {
@@ -301,14 +299,11 @@ func (w *week) missing(s *server) (wrong []string) {
 // repair undoes every fault that a step may have left, and starts what has ended, as systemd would.
 func (w *week) repair() {
 	for _, s := range w.servers {
-		w.h.wire.heal(s.id, "s1", "s2", "s3", "n1", "n2", "store")
+		w.h.wire.heal(s.id, "s1", "s2", "s3", "n1", "n2")
 	}
 	for _, host := range []string{"s2", "n1"} {
 		w.resizeDisk(host, roomyDisk)
 		_ = os.Remove(w.h.path(host, "filler")) // Most steps leave none.
-	}
-	if w.store.ended() {
-		w.startStore()
 	}
 	for _, s := range w.members {
 		if s.ended() {
@@ -328,7 +323,7 @@ func (w *week) awaitHealth() {
 	healthy := regexp.MustCompile(fmt.Sprintf(`(?s)all %d voters can be reached.*nodes +all 2 answer.*ok +incidents +none`, len(w.members)))
 	poll(w.h.t, 30*time.Second, "the cluster is healthy", func() (bool, string) {
 		a := w.admin(w.members...).run("", "doctor")
-		return a.code == 0 && healthy.MatchString(a.out), a.out + a.err + w.admin(w.members...).run("", "incident", "list").out
+		return a.code == 0 && healthy.MatchString(a.out) && !strings.Contains(a.out, "cannot be used"), a.out + a.err + w.admin(w.members...).run("", "incident", "list").out
 	})
 }
 

@@ -90,7 +90,7 @@ func (w *week) leaderCutOff() {
 	w.await("n1 follows s1", "n1,.*ready", "node", "list", "-o", "csv")
 	time.Sleep(3 * time.Second) // The node finds the new leader, and a server that watches it.
 	before, began := sessions(), time.Now()
-	w.h.wire.part(s.id, "s2", "s3", "n1", "n2", "store")
+	w.h.wire.part(s.id, "s2", "s3", "n1", "n2")
 	pollClosely(w.h.t, time.Minute, "n1 finds the next leader", func() (bool, string) { return sessions() > before, tail(w.agents["n1"].log(), 500) })
 	figure(w.h.t, "leader cut off -> a node has the next leader: %.1f s", time.Since(began).Seconds())
 	if log := w.agents["n1"].log(); strings.Contains(log, "the server is silent") {
@@ -178,25 +178,27 @@ func (w *week) clockAhead() {
 	}
 }
 
+// One member's files are damaged, and then all members lose their data.
 func (w *week) etcdLost() {
+	s := w.servers[0]
+	w.powerOff(s.process)
+	w.h.write(filepath.Join(s.id, "etcd/member/snap/db"), strings.Repeat("damaged ", 4096))
+	w.settle()
+
 	began := time.Now()
-	w.powerOff(w.store)
-	w.wipe(w.h.path("etcd"))
-	w.submits(w.admin())
+	w.restartServers(w.wipe)
 	w.shows(w.admin(), began, "cannot follow the policy store")
+	w.submits(w.admin())
 }
 
 func (w *week) etcdOldCopy() {
-	data, old := w.h.path("etcd"), w.h.path("etcd-copy")
-	w.powerOff(w.store)
-	w.copyDir(data, old)
-	w.startStore()
-	w.changesPolicy()
-	w.powerOff(w.store)
-	w.wipe(data)
-	w.copyDir(old, data)
+	w.restartServers(func(data string) { w.copyDir(data, data+"-copy") })
+	w.settle()
 	began := time.Now()
-	w.startStore()
+	w.restartServers(func(data string) {
+		w.wipe(data)
+		w.copyDir(data+"-copy", data)
+	})
 	w.shows(w.admin(), began, "older copy")
 	w.admin().must("", "policy", "restore")
 }
@@ -257,7 +259,7 @@ func (w *week) nodeReinstalled() {
 	w.await("n2 mines again", "n2/0,.*mining", "gpu", "list", "-o", "csv")
 }
 
-// All servers and etcd are gone with their disks. What remains is the bucket, and the copy of the authority.
+// All servers are gone with their disks. What remains is the bucket, and the copy of the authority.
 func (w *week) restoreFromBucket() {
 	time.Sleep(2 * time.Second) // A backup that is under way may lack the last change.
 	before := w.bucket.uploads()
@@ -266,8 +268,6 @@ func (w *week) restoreFromBucket() {
 		w.powerOff(s.process)
 		w.wipe(s.dir)
 	}
-	w.powerOff(w.store)
-	w.wipe(w.h.path("etcd"))
 	w.shows(w.admin(), time.Now(), `fail +servers .*connection refused`)
 
 	s := w.servers[0]
@@ -275,11 +275,10 @@ func (w *week) restoreFromBucket() {
 		w.h.t.Fatal(err)
 	}
 	w.copyDir(w.h.path("safe"), filepath.Join(s.dir, "ca"))
-	w.startStore()
 	raft := strings.Replace(s.grpc, ":7070", ":7071", 1)
 	// The rescue has begun a second series of backups, so the admin must name a file.
 	listed := strings.Fields(w.admin().must("", "cluster", "snapshot", "list", weekBackups))
-	w.admin().must("", "cluster", "snapshot", "restore", listed[len(listed)-1], "--data-dir", s.dir, "--id", s.id, "--raft", raft, "--etcd-endpoints", "http://"+w.storeHost+":2379")
+	w.admin().must("", "cluster", "snapshot", "restore", listed[len(listed)-1], "--data-dir", s.dir, "--id", s.id, "--raft", raft)
 	w.beginAgain(s)
 	w.joinOthers()
 }
@@ -292,11 +291,9 @@ func (w *week) tenDaysOff() {
 	for _, s := range w.servers {
 		w.powerOff(s.process)
 	}
-	w.powerOff(w.store)
 	w.runs = work{}
 	w.clock.copyProgram(w.h.t, binary, w.h.exe, 10*24*time.Hour)
 	began := time.Now()
-	w.startStore()
 	for _, s := range w.members {
 		s.start(w.h)
 	}

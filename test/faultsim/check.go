@@ -31,6 +31,9 @@ type attemptKey struct {
 // spawned holds ruleAlone at the instant a process comes to life.
 func (w *world) spawned(p *proc) {
 	w.cover["processes"]++
+	if job := p.run.Train; job != nil && !p.n.canRun(job.Spec) {
+		w.fail(ruleAgents, "%s starts job %s, want a newer agent", p.n.id, job.Spec.Name)
+	}
 	for _, n := range w.nodes {
 		for _, id := range sorted(n.procs) {
 			q := n.procs[id]

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/model/config"
+	"github.com/sluice-project/sluice/scheduler/model/state"
 	"github.com/sluice-project/sluice/scheduler/report/incident"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -82,6 +83,8 @@ func (w *world) hasCause(i incident.Incident) bool {
 		return w.recent(nodeFault, judgeEvery)
 	case incident.Failing, incident.Quarantined, incident.DoesNotObey:
 		return w.recent(deviceFault, judgeEvery)
+	case incident.NodeCloned:
+		return w.recent(cloneFault, 2*state.CloneLogEvery)
 	case incident.OverCap:
 		return w.atCap() || w.sites[0].meter != nil || w.recent(nodeFault, judgeEvery) || w.recent(deviceFault, judgeEvery)
 	case incident.FeedLate, incident.FeedUnreadable:

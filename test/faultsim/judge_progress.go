@@ -215,7 +215,7 @@ func (w *world) roomFor(spec workload.Spec) (nodes []*node) {
 				free++
 			}
 		}
-		if free >= spec.Gang.GPUs && !n.drained() && (spec.Lending() == nil || n.guest != nil && n.guest.suits(n)) {
+		if free >= spec.Gang.GPUs && !n.drained() && n.canRun(spec) && (spec.Lending() == nil || n.guest != nil && n.guest.suits(n)) {
 			nodes = append(nodes, n)
 		}
 	}
@@ -238,6 +238,8 @@ func (w *world) mayWait(j *state.Job, room []*node) bool {
 		return w.target != nil && w.target.favoursOthers()
 	case workload.CodePeak:
 		return room[0].site.peakPrice > 0
+	case workload.CodeNoFit: // Its files lie on a node with a newer agent.
+		return len(j.Attempts) > 0 && !slices.ContainsFunc(room, func(n *node) bool { return !n.oldAgent })
 	case workload.CodeDataLocal:
 		return len(j.Attempts) > 0
 	case workload.CodeReserved, workload.CodeQueue:

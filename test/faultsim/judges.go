@@ -73,6 +73,7 @@ const (
 	updateFault  cause = "an update is broken"
 	nodeFault    cause = "a node is out of touch"
 	deviceFault  cause = "a device fails"
+	cloneFault   cause = "a clone runs"
 )
 
 func (w *world) note(c cause) { w.causes[c] = w.now }

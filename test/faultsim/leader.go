@@ -174,6 +174,10 @@ func (s *server) hello(l *link, reg state.NodeRegistered) {
 		l.closeServer() // it is sent to who leads
 		return
 	}
+	if err := s.checkMachine(reg); err != nil {
+		l.closeServer()
+		return
+	}
 	old, replaced, err := s.nodes.Join(l.node.id, reg.Instance, l, s.Steady())
 	if err != nil {
 		w.cover["second agent refused"]++

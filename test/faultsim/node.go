@@ -44,6 +44,8 @@ type node struct {
 
 	// A blind agent reaches no pool, although its miners do. An old one sends no probes.
 	blind, noProbes bool
+	// An old agent knows neither replicas nor code.
+	oldAgent bool
 	// A broken node can start no process.
 	broken bool
 
@@ -269,6 +271,7 @@ func (n *node) connect(instance int) {
 	for _, m := range n.machines {
 		reg.Devices = append(reg.Devices, m.device)
 	}
+	n.identify(s.View(), &reg)
 	reg.Devices = s.View().LoggableDevices(reg.Devices)
 	if n.guest != nil {
 		reg.Drivers = []workload.DriverStatus{{Driver: string(workload.GuestSlurm), State: workload.DriverOK, Devices: len(n.machines)}}
@@ -302,6 +305,9 @@ func (n *node) heartbeat() {
 	l.toServer(func(s *server) {
 		if !s.heardFrom(l) || !s.Leads() {
 			return
+		}
+		for _, clone := range s.nodes.Clones(n.id, s.Steady()) {
+			s.logClone(clone)
 		}
 		for i := range report.samples {
 			report.samples[i].At = s.real() // The session corrects for the node's clock.

@@ -27,6 +27,7 @@ const (
 	ruleDecision rule = "a decision passes its check"
 	ruleReuse    rule = "a reused board equals one built from nothing"
 	ruleVersions rule = "older servers can read the log until the raise"
+	ruleAgents   rule = "an agent gets only work that it can run"
 	rulePanics   rule = "nothing ends a server"
 	ruleUpdate   rule = "an update keeps a service up"
 	ruleOutlasts rule = "a replica outlasts its leader, within its caps"

@@ -33,12 +33,14 @@ const (
 	withFaults     feature = "faults of machines"
 	withWorkFaults feature = "faults of work"
 	withDrift      feature = "wrong clocks"
+	withClone      feature = "a clone"
+	withOldAgent   feature = "an old agent"
 )
 
 // featureChances is in percent.
 var featureChances = map[feature]int{withJobs: 75, withServices: 50, withGuest: 20, withTenants: 30, withTargets: 35, withBans: 30,
 	withCaps: 35, withCalls: 30, withContracts: 15, withRamps: 20, withMeter: 15, withPrices: 45, withBills: 20, withOrders: 35, withFreezes: 35,
-	withDrains: 25, withPaperwork: 25, withUpgrade: 10, withFaults: 55, withWorkFaults: 45, withDrift: 15}
+	withDrains: 25, withPaperwork: 25, withUpgrade: 10, withFaults: 55, withWorkFaults: 45, withDrift: 15, withClone: 15, withOldAgent: 15}
 
 // drawCluster draws the fleet and the policy of a seed.
 func (w *world) drawCluster() {
@@ -60,6 +62,7 @@ func (w *world) drawCluster() {
 	}{
 		{withBans, w.drawBan}, {withCalls, w.drawCall}, {withContracts, w.drawContract}, {withMeter, w.drawMeter}, {withPrices, w.drawCoinPrices},
 		{withTargets, w.drawTarget}, {withTenants, w.drawTenant}, {withServices, w.drawService}, {withGuest, w.drawGuest}, {withPaperwork, w.writePaperwork},
+		{withClone, w.drawClone}, {withOldAgent, w.drawOldAgent},
 	} {
 		if w.features[step.feature] {
 			step.draw()

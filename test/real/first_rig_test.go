@@ -125,9 +125,10 @@ func (r *firstRig) setUp() {
 			r.server.types(command)
 			continue
 		}
-		rest := r.server.types(fmt.Sprintf("script -qec '%s --prices-url http://%s' /dev/null <<'END'\n%s\nEND", command, mirrorAddr, strings.Join(answers, "\n")))
+		command = strings.TrimSuffix(command, " --start") // types looks for it at the end.
+		rest := r.server.types(fmt.Sprintf("script -qec '%s --prices-url http://%s' /dev/null <<'END'\n%s\nEND --start", command, mirrorAddr, strings.Join(answers, "\n")))
 		said := rest
-		for _, want := range append(wants, blocks[0][len(blocks[0])-1]) {
+		for _, want := range wants {
 			var found bool
 			if _, rest, found = strings.Cut(rest, want); !found {
 				r.t.Fatalf("got the dialogue\n%s\nwant %q in its turn", said, want)

@@ -122,7 +122,13 @@ func (m *host) types(commands ...string) (said string) {
 		case "systemctl":
 			m.systemctl(words[1], words[2:])
 		default:
-			said += m.shell("root", command)
+			setUp, start := strings.CutSuffix(command, " --start") // This machine has no systemctl for Sluice to call.
+			answer := m.shell("root", setUp)
+			if _, units, found := strings.Cut(answer, "systemctl enable --now "); start && found {
+				units, _, _ = strings.Cut(units, "\n")
+				m.systemctl("enable", strings.Fields(units))
+			}
+			said += answer
 		}
 	}
 	return said

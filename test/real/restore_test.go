@@ -50,7 +50,7 @@ func startBucket(h *home) {
 // blank machines at other addresses.
 func TestAllServersAreGone(t *testing.T) {
 	environment(t, "s3") // The test's own machine has no network to install it.
-	if !onOwnMachine(t, "busybox-static", "etcd-server", "iproute2") {
+	if !onOwnMachine(t, "busybox-static", "iproute2") {
 		return
 	}
 	page := blocksOf(t, "admin/restore-from-backup.md", "", 6)
@@ -92,11 +92,11 @@ func TestAllServersAreGone(t *testing.T) {
 	}
 	follow(s1, page[1])
 	s1.await("root", "sluice cluster status", "leader +s1") // Only a leader makes a token.
+	token := regexp.MustCompile(`sluice-join-\S+`).FindString(follow(s1, page[2]))
 	for i, name := range []string{"s2", "s3"} {
 		m := hosts[name]
 		m.types("echo " + bucketTrust + " > /etc/sluice/server.env")
-		token := strings.Fields(follow(s1, page[2], "s2", name))[0]
-		follow(m, page[3], "join s2", "join "+name, "TOKEN", token)
+		follow(m, page[3], "TOKEN", token)
 		s1.await("root", "sluice cluster status", fmt.Sprintf("%[1]d of %[1]d can be reached", i+2))
 	}
 	follow(node, page[4])

@@ -12,12 +12,6 @@ import (
 	"time"
 )
 
-// etcdUnit has what matters of Debian's unit.
-const etcdUnit = `User=etcd
-StateDirectory=etcd
-EnvironmentFile=/etc/default/etcd
-ExecStart=/usr/bin/etcd`
-
 // unitScript runs a unit. Its variables are the unit's keys.
 const unitScript = `install -d -m $StateDirectoryMode -o $User -g $User /var/lib/$StateDirectory
 set -a
@@ -44,14 +38,10 @@ func (m *host) systemctl(verb string, units []string) {
 // readUnit returns the keys of a shipped unit.
 func (m *host) readUnit(name string) map[string]string {
 	m.t.Helper()
-	text := etcdUnit
-	if name != "etcd" {
-		data, err := os.ReadFile("../../deploy/systemd/" + name + ".service")
-		check(m.t, err)
-		text = string(data)
-	}
+	text, err := os.ReadFile("../../deploy/systemd/" + name + ".service")
+	check(m.t, err)
 	unit := map[string]string{"User": "root", "UMask": "0022", "StateDirectoryMode": "0755"}
-	for line := range strings.SplitSeq(text, "\n") {
+	for line := range strings.SplitSeq(string(text), "\n") {
 		key, value, _ := strings.Cut(line, "=")
 		unit[key] = strings.TrimPrefix(value, "-")
 	}

@@ -1,5 +1,5 @@
 // Package legacy lists the behaviours of earlier releases that an upgraded cluster keeps. Each one holds
-// until an admin names it under retire in the Cluster document. A new cluster has none of them.
+// until an admin names it under retire in the Cluster document. A new cluster has them only by behaveAs.
 package legacy
 
 import (

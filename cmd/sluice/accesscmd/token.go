@@ -21,13 +21,14 @@ func TokenCommand(a *command.App) *cobra.Command {
 	var ttl time.Duration
 	var tenant, site, hall string
 	var bind, invite bool
+	var uses int32
 	cmd := &cobra.Command{
 		Use:     "token KIND [NAME]",
 		Short:   "Make a join token (node, server) or a person's token; list and revoke them",
-		Example: "  sluice token node n07 --site bratsk-1 --hall air\n  sluice token person alice --role submitter --tenant research --bind --life 2160h --invite\n  sluice token person prometheus --role metrics",
+		Example: "  sluice token node --uses 100 --life 24h --invite\n  sluice token node n07 --site bratsk-1 --hall air\n  sluice token person alice --role submitter --tenant research --bind --life 2160h --invite\n  sluice token person prometheus --role metrics",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			req := &sluicev1.IssueTokenRequest{Kind: args[0], Roles: roles, LifeMs: ttl.Milliseconds(), Tenant: tenant, Site: site, Hall: hall}
+			req := &sluicev1.IssueTokenRequest{Kind: args[0], Roles: roles, LifeMs: ttl.Milliseconds(), Tenant: tenant, Site: site, Hall: hall, Uses: uses}
 			if req.Kind == "person" && !cmd.Flags().Changed("life") {
 				req.LifeMs = 0 // A person's token is valid until it is revoked.
 			}
@@ -40,15 +41,12 @@ func TokenCommand(a *command.App) *cobra.Command {
 			if (bind && req.Kind != "person") || (site+hall != "" && (req.Kind != "node" || req.Name == "" || site == "")) {
 				return cli.Usagef("--bind goes with a person, --site with a node's name, and --hall with --site")
 			}
-			if invite && req.Kind != "person" {
-				return cli.Usagef("--invite goes with a person")
-			}
 			c, err := a.Connect()
 			if err != nil {
 				return err
 			}
 			var invitation client.Invitation
-			if invite {
+			if invite && req.Kind == "person" {
 				if invitation, err = prepareInvitation(cmd.Context(), a, c); err != nil {
 					return err
 				}
@@ -57,10 +55,15 @@ func TokenCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if invite {
+			switch {
+			case invite && req.Kind == "person":
 				invitation.Token = r.GetToken()
 				fmt.Fprintln(a.Out, "sluice login", invitation.Text())
-			} else {
+			case (invite || uses > 1) && r.GetInstallCommand() == "":
+				return workload.Errorf(workload.Conflict, "the server is too old for --uses and --invite").Hint("upgrade it, or make a token for each machine")
+			case invite:
+				fmt.Fprintln(a.Out, cli.Clean(r.GetInstallCommand()))
+			default:
 				fmt.Fprintln(a.Out, r.Token)
 			}
 			place.WarnIfUnknown(cmd.Context(), a.Err, c, config.Scope{Site: workload.SiteName(site), Hall: workload.HallName(hall)})
@@ -76,7 +79,8 @@ func TokenCommand(a *command.App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&roles, "role", nil, "role of a person: admin, operator, finance, submitter, viewer or metrics (reads /metrics alone)")
 	cmd.Flags().StringVar(&tenant, "tenant", "", "the only tenant in which a person's token is good")
 	cmd.Flags().BoolVar(&bind, "bind", false, "also apply a RoleBinding that gives the person this role, in the tenant if one is named")
-	cmd.Flags().BoolVar(&invite, "invite", false, "print the one command that connects the person's machine, instead of the bare token")
+	cmd.Flags().BoolVar(&invite, "invite", false, "print the one command that logs the person in or joins the machine, instead of the bare token")
+	cmd.Flags().Int32Var(&uses, "uses", 0, "how many machines a join token without a name admits (default 1)")
 	cmd.Flags().StringVar(&site, "site", "", "the only site at which the node may register")
 	cmd.Flags().StringVar(&hall, "hall", "", "the only hall of that site")
 	command.DurationVar(cmd.Flags(), &ttl, "life", time.Hour, "how long the token is good for; a person's without it until it is revoked")

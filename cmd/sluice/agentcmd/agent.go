@@ -149,7 +149,7 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 	}
 	conf.DataDir = dir
 	identityDir := filepath.Join(conf.DataDir, "identity")
-	cred, err := enroll.Node(ctx, conf.Servers, token, string(conf.Node), identityDir)
+	cred, err := enroll.Node(ctx, conf.KnownServers(), token, string(conf.Node), identityDir)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func Run(ctx context.Context, conf agent.Config, token string) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return ag.Run(ctx) })
 	group.Go(func() error {
-		return enroll.Renew(ctx, cred, renewNow, conf.Servers, string(conf.Node), identityDir, conf.Log)
+		return enroll.Renew(ctx, cred, renewNow, conf.KnownServers, string(conf.Node), identityDir, conf.Log)
 	})
 	err = group.Wait()
 	if errors.Is(err, context.Canceled) {

@@ -11,8 +11,11 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
 )
 
-// ownEtcd is the flag value that asks for an etcd to be set up beside the servers.
-const ownEtcd = "own"
+// These values of --etcd name no existing etcd.
+const (
+	embeddedEtcd = "embedded"
+	ownEtcd      = "own" // The system's etcd unit runs beside each server.
+)
 
 // etcdFlags hold the address and the TLS files of the etcd that stores the policy.
 type etcdFlags struct {
@@ -25,8 +28,10 @@ func (e *etcdFlags) addTLSFlags(f *pflag.FlagSet) {
 	f.StringVar(&e.key, "etcd-key", "", "key of that certificate")
 }
 
+func (e etcdFlags) external() bool { return e.endpoints != embeddedEtcd && e.endpoints != ownEtcd }
+
 func (e *etcdFlags) validate() error {
-	if e.endpoints == ownEtcd {
+	if !e.external() {
 		if e.cacert+e.cert+e.key != "" {
 			return cli.Usagef("certificates are for an etcd that is there already: name it with --etcd https://HOST:2379")
 		}
@@ -34,7 +39,7 @@ func (e *etcdFlags) validate() error {
 	}
 	for url := range strings.SplitSeq(e.endpoints, ",") {
 		if !strings.HasPrefix(url, "https://") && !strings.HasPrefix(url, "http://") {
-			return cli.Usagef("--etcd %q is neither %s nor an address like https://HOST:2379", cli.Clean(url), ownEtcd)
+			return cli.Usagef("--etcd %q is neither %s nor an address like https://HOST:2379", cli.Clean(url), embeddedEtcd)
 		}
 	}
 	return nil
@@ -44,7 +49,7 @@ func (e *etcdFlags) validate() error {
 func (e etcdFlags) String() string {
 	text := ""
 	for _, f := range []struct{ key, value string }{{"etcd", e.endpoints}, {"etcd-cacert", e.cacert}, {"etcd-cert", e.cert}, {"etcd-key", e.key}} {
-		if f.value != "" && f.value != ownEtcd {
+		if f.value != "" && e.external() {
 			text += " --" + f.key + " " + output.QuoteArg(f.value)
 		}
 	}
@@ -53,8 +58,8 @@ func (e etcdFlags) String() string {
 
 // config returns the etcd settings that the flags describe.
 func (e etcdFlags) config(a *command.App) setup.Etcd {
-	if e.endpoints == ownEtcd {
-		return setup.Etcd{}
+	if !e.external() {
+		return setup.Etcd{Separate: e.endpoints == ownEtcd}
 	}
 	return setup.Etcd{Endpoints: e.endpoints, CACert: e.cacert, Cert: e.cert, Key: e.key,
 		Read: func(name string) ([]byte, error) { return a.ReadUpTo(name, 1<<20) }}

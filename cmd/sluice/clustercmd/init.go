@@ -3,6 +3,7 @@ package clustercmd
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -31,6 +32,7 @@ type clusterAnswers struct {
 	etcd     etcdFlags
 	tokenTTL time.Duration
 	file     string
+	start    bool
 	rig      rigAnswers
 
 	machine       setup.Machine
@@ -54,7 +56,7 @@ func (n *clusterAnswers) questions(a *command.App) []setupQuestion {
 			n.parsedServers, err = parseServers(n.servers)
 			return err
 		}},
-		{"etcd", "etcd that keeps the policy: own sets one up here, or https://HOST:2379 of yours", ownEtcd, &n.etcd.endpoints, n.etcd.validate},
+		{"etcd", "etcd that keeps the policy: embedded in the servers, or https://HOST:2379 of yours", embeddedEtcd, &n.etcd.endpoints, n.etcd.validate},
 		{"site", "Site of the devices", "main", &n.site, nameCheck(&n.site)},
 		{"zone", "Its time zone", localZone(a), &n.zone, func() error { return validatePolicy(renderInitialPolicy("main", n.zone, "0W", "USD")) }},
 		{"cap", "Its power cap, such as 120kW (0W: no limit)", "0W", &n.cap, func() error { return validatePolicy(renderInitialPolicy("main", "UTC", n.cap, "USD")) }},
@@ -86,15 +88,15 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 		Short: "Set up a new cluster: this machine's server, and the commands for the other machines",
 		Long: "Set up a new cluster. The command asks a few questions, each with a default. It\n" +
 			"writes the cluster's authority, a first policy, and the settings of this machine's\n" +
-			"server and etcd. It starts nothing. It then prints the commands to run here, on\n" +
+			"server. With --start it starts that server. It then prints the commands to run on\n" +
 			"the other servers and on the nodes.\n\n" +
 			"With --rig the machine also becomes a node. The command then looks at its GPUs,\n" +
 			"its installed miners and the ASICs that you name. It asks for the price of power,\n" +
 			"the pools and the wallets, and writes the policy to " + setup.PolicyFile + ".\n\n" +
 			"Flags, or a file of `flag: value` lines, answer the questions in advance. Without\n" +
-			"a terminal the command asks nothing. A lone server embeds its own etcd.\n\n" +
+			"a terminal the command asks nothing.\n\n" +
 			"A repeat with the same answers changes nothing, and prints the same commands.",
-		Example: "  sluice cluster init\n  sluice cluster init --rig\n  sluice cluster init --servers s1.example.org,s2.example.org,s3.example.org --cap 120kW --nodes n1,n2",
+		Example: "  sluice cluster init --rig --start\n  sluice cluster init --servers s1.example.org --cap 120kW --start",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := n.machine.CheckWritable(); err != nil {
@@ -104,7 +106,7 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 			if err := n.collectAnswers(a, cmd); err != nil {
 				return err
 			}
-			return n.setUpMachine(a)
+			return n.setUpMachine(cmd.Context(), a)
 		},
 	}
 	f := cmd.Flags()
@@ -115,6 +117,7 @@ func newClusterInitCommand(a *command.App, n *clusterAnswers) *cobra.Command {
 	f.Lookup("servers").DefValue, f.Lookup("zone").DefValue = "this machine", "this machine's"
 	n.etcd.addTLSFlags(f)
 	n.rig.addFlags(cmd)
+	addStartFlag(f, &n.start)
 	command.DurationVar(f, &n.tokenTTL, "life", 24*time.Hour, "lifetime of the join tokens")
 	f.StringVarP(&n.file, "file", "f", "", "`FILE` with answers, - for standard input")
 	return cmd
@@ -169,7 +172,7 @@ func (n *clusterAnswers) readAnswerFile(a *command.App, cmd *cobra.Command, from
 	for _, q := range n.questions(a) {
 		known = append(known, q.name)
 	}
-	known = slices.Concat(known, []string{"life", "etcd-cacert", "etcd-cert", "etcd-key", "rig"}, rigFlags)
+	known = slices.Concat(known, []string{"life", "start", "etcd-cacert", "etcd-cert", "etcd-key", "rig"}, rigFlags)
 	for key, value := range answers {
 		if !slices.Contains(known, key) {
 			e := cli.Usagef("%s: there is no answer %q", n.file, cli.Clean(key))
@@ -246,7 +249,7 @@ func localZone(a *command.App) string {
 }
 
 // setUpMachine sets up this machine and prints the next steps.
-func (n *clusterAnswers) setUpMachine(a *command.App) error {
+func (n *clusterAnswers) setUpMachine(ctx context.Context, a *command.App) error {
 	c := setup.Cluster{Name: n.name, Admin: n.admin, Servers: n.parsedServers, Nodes: n.nodeNames(), Etcd: n.etcd.config(a),
 		Policy: renderInitialPolicy(n.site, n.zone, n.cap, n.currency), TokenTTL: n.tokenTTL}
 	if n.rig.enabled {
@@ -255,7 +258,7 @@ func (n *clusterAnswers) setUpMachine(a *command.App) error {
 		}
 	}
 	if n.repeat {
-		return n.repeatSetUp(a, c)
+		return n.repeatSetUp(ctx, a, c)
 	}
 	tokens, err := n.machine.Init(c, time.Now())
 	if err != nil {
@@ -264,12 +267,11 @@ func (n *clusterAnswers) setUpMachine(a *command.App) error {
 	if err := n.machine.SaveReceipt(c, tokens); err != nil {
 		a.Warn("warning: a repeat will not print the tokens again: %v", err)
 	}
-	n.printNextSteps(a, c.RunsEtcd(), tokens)
-	return nil
+	return n.finish(ctx, a, c.RunsEtcd(), tokens)
 }
 
 // repeatSetUp prints the next steps again on a machine that is set up as asked.
-func (n *clusterAnswers) repeatSetUp(a *command.App, c setup.Cluster) error {
+func (n *clusterAnswers) repeatSetUp(ctx context.Context, a *command.App, c setup.Cluster) error {
 	tokens, err := n.machine.RepeatInit(c)
 	if err != nil {
 		return err
@@ -278,14 +280,26 @@ func (n *clusterAnswers) repeatSetUp(a *command.App, c setup.Cluster) error {
 		tokens = setup.Tokens{}
 	}
 	fmt.Fprintln(a.Out, unchangedNote)
-	n.printNextSteps(a, c.RunsEtcd(), tokens)
-	return nil
+	return n.finish(ctx, a, c.RunsEtcd(), tokens)
 }
 
 // unchangedNote is the first line of a set-up that finds its own result. Playbooks look for it.
 const unchangedNote = "Nothing was changed."
 
-// printNextSteps prints the next steps as commands that can be copied.
+// finish starts this machine, or says how, and prints the next steps.
+func (n *clusterAnswers) finish(ctx context.Context, a *command.App, runsEtcd bool, tokens setup.Tokens) error {
+	units, summary := []string{serverUnit}, fmt.Sprintf("Cluster %s is set up, and server %s on this machine.", n.name, n.parsedServers[0].ID)
+	if n.rig.enabled {
+		units, summary = append(units, agentUnit), "The rig is set up, and its policy is in "+setup.PolicyFile+"."
+	}
+	if err := stepsFor(runsEtcd, units...).finish(ctx, a, n.start, summary); err != nil {
+		return err
+	}
+	n.printNextSteps(a, runsEtcd, tokens)
+	return nil
+}
+
+// printNextSteps prints the other machines' steps as commands that can be copied.
 func (n *clusterAnswers) printNextSteps(a *command.App, runsEtcd bool, tokens setup.Tokens) {
 	hosts := make([]string, len(n.parsedServers))
 	for i, s := range n.parsedServers {
@@ -295,30 +309,23 @@ func (n *clusterAnswers) printNextSteps(a *command.App, runsEtcd bool, tokens se
 		hosts = strings.Split(strings.ReplaceAll(n.servers, " ", ""), ",")
 	}
 	servers := strings.Join(hosts, ",")
-	start := "  systemctl enable --now sluice-server\n"
-	if runsEtcd {
-		start = "  systemctl restart etcd\n" + start
-	}
-	if n.rig.enabled {
-		fmt.Fprintf(a.Out, "The rig is set up, and its policy is in %s. Start it:\n%s sluice-agent\n", setup.PolicyFile, strings.TrimSuffix(start, "\n"))
-	} else {
-		fmt.Fprintf(a.Out, "Cluster %s is set up, and server %s on this machine. Start it:\n%s", n.name, n.parsedServers[0].ID, start)
+	startServer, startNode := "\n"+stepsFor(runsEtcd, serverUnit).String(), "\n"+stepsFor(false, agentUnit).String()
+	if n.start {
+		startServer, startNode = " --start\n", " --start\n"
 	}
 	for _, s := range n.parsedServers[1:] {
-		fmt.Fprintf(a.Out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s\n%s", s.Host, s.ID, cmp.Or(tokens.Servers[s.ID], "TOKEN"), servers, n.etcd, start)
+		fmt.Fprintf(a.Out, "\nThen on %s:\n  sluice cluster join %s %s --servers %s%s%s", s.Host, s.ID, cmp.Or(tokens.Servers[s.ID], "TOKEN"), servers, n.etcd, startServer)
 	}
 	for _, node := range n.nodeNames() {
 		if n.rig.enabled && node == n.parsedServers[0].ID { // It is the rig itself.
 			continue
 		}
-		fmt.Fprintf(a.Out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s\n  systemctl enable --now sluice-agent\n", node, node, cmp.Or(tokens.Nodes[node], "TOKEN"), servers, n.site)
+		fmt.Fprintf(a.Out, "\nThen on node %s:\n  sluice node join %s %s --servers %s --site %s%s", node, node, cmp.Or(tokens.Nodes[node], "TOKEN"), servers, n.site, startNode)
 	}
 	if len(tokens.Servers)+len(tokens.Nodes) > 0 {
 		fmt.Fprintf(a.Out, "\nEach token lets one machine in, until %s.", a.Time(tokens.Until.UnixMilli()))
 	}
-	if n.repeat {
-		fmt.Fprint(a.Out, "\n`sluice token node NAME` and `sluice token server NAME` make a new TOKEN.")
-	}
+	fmt.Fprint(a.Out, "\n`sluice token node --invite` and `sluice token server --invite` print the command for another machine.")
 	fmt.Fprintf(a.Out, "\nThe page is at https://%s:7080/. %s\n", n.parsedServers[0].Host, n.configureAdminClient(a))
 	fmt.Fprintf(a.Out, "Only this machine gets the admin's token. Keep a secret copy of %s elsewhere: you need it to replace this server.\n", filepath.Join(setup.ServerData, scheduler.AdminToken))
 }

@@ -53,7 +53,7 @@ func read(t *testing.T, root, path string) string {
 
 func TestInitWritesWhatTheUnitsRead(t *testing.T) {
 	root := t.TempDir()
-	out, _, err := setUp(t, root, "", false, "--name", "hall", "--servers", "s1.example.org,s2.example.org,s3.example.org", "--nodes", "n1,n2", "--cap", "120kW", "--admin", "ann")
+	out, _, err := setUp(t, root, "", false, "--name", "hall", "--etcd", "own", "--servers", "s1.example.org,s2.example.org,s3.example.org", "--nodes", "n1,n2", "--cap", "120kW", "--admin", "ann")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestInitTakesAFile(t *testing.T) {
 		"servers: s1:7070\n":         "has a port",
 		"servers: \"a\\eb\"\n":       "\"a\uFFFDb\" is neither a name",
 		"servers: [s1, s1]\n":        "named twice",
-		"etcd: 10.0.0.9\n":           "neither own nor an address",
+		"etcd: 10.0.0.9\n":           "neither embedded nor an address",
 		"nodes: [N1]\n":              "not a node name",
 		"name: [\n":                  "",
 		"currency: bitcoin pieces\n": "--currency",
@@ -155,7 +155,7 @@ func TestInitKeepsWhatIsThere(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, _, err := setUp(t, root, "", false, "--servers", "a,b,c"); cli.CodeOf(err) != cli.ExitConflict || !strings.Contains(err.Error(), "ETCD_NAME") {
+	if _, _, err := setUp(t, root, "", false, "--servers", "a,b,c", "--etcd", "own"); cli.CodeOf(err) != cli.ExitConflict || !strings.Contains(err.Error(), "ETCD_NAME") {
 		t.Errorf("an etcd that is used: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(root, setup.ServerData, "ca")); err == nil || read(t, root, setup.ServerSettings) != files[setup.ServerSettings] {
@@ -178,7 +178,7 @@ func TestNodeJoin(t *testing.T) {
 	}
 	a := &command.App{Printer: output.Printer{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}, Env: func(string) string { return "" }}}
 	j := &joinRequest{id: "n1", token: token.Text(), servers: "s1.example.org,10.0.0.2", site: "main", machine: setup.Machine{Root: root}}
-	if err := j.joinAsNode(a); err != nil {
+	if err := j.joinAsNode(t.Context(), a); err != nil {
 		t.Fatal(err)
 	}
 	got := strings.Split(strings.TrimSpace(read(t, root, setup.AgentSettings)), "\n")
@@ -186,7 +186,7 @@ func TestNodeJoin(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	j.site = "other"
-	if err := j.joinAsNode(a); cli.CodeOf(err) != cli.ExitConflict {
+	if err := j.joinAsNode(t.Context(), a); cli.CodeOf(err) != cli.ExitConflict {
 		t.Errorf("another site: %v", err)
 	}
 }
@@ -259,7 +259,7 @@ func TestJoinsCanBeRepeated(t *testing.T) {
 	var out bytes.Buffer
 	a := &command.App{Printer: output.Printer{Out: &out, Err: &out, Env: func(string) string { return "" }}}
 	node := joinWith(t, ca, identity.Agent, "n1", root)
-	if err := node.joinAsNode(a); err != nil {
+	if err := node.joinAsNode(t.Context(), a); err != nil {
 		t.Fatal(err)
 	}
 	der, err := ca.Issue(req.CSR, identity.Agent, "n1", nil, time.Now())
@@ -269,7 +269,7 @@ func TestJoinsCanBeRepeated(t *testing.T) {
 	}
 	before := filesBelow(t, root)
 	asServer := func(j *joinRequest) func() error { return func() error { return j.joinAsServer(t.Context(), a) } }
-	asNode := func(j *joinRequest) func() error { return func() error { return j.joinAsNode(a) } }
+	asNode := func(j *joinRequest) func() error { return func() error { return j.joinAsNode(t.Context(), a) } }
 	for name, c := range map[string]struct {
 		join func() error
 		code int
@@ -288,7 +288,7 @@ func TestJoinsCanBeRepeated(t *testing.T) {
 		}
 	}
 	again := joinWith(t, ca, identity.Agent, "n1", root)
-	if err := again.joinAsNode(a); err != nil || !strings.Contains(read(t, root, setup.AgentSettings), again.token) {
+	if err := again.joinAsNode(t.Context(), a); err != nil || !strings.Contains(read(t, root, setup.AgentSettings), again.token) {
 		t.Errorf("a new token: got %v and %q, want it stored", err, read(t, root, setup.AgentSettings))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/setup"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
 	"github.com/sluice-project/sluice/workload"
 )
@@ -22,11 +24,18 @@ type joinRequest struct {
 	parsedToken        identity.JoinToken
 	etcd               etcdFlags
 	site, hall, rack   string
+	advertise          string
+	start              bool
 	machine            setup.Machine
 }
 
 // parseArgs validates and stores the arguments NAME and TOKEN, and checks that --servers was given.
 func (j *joinRequest) parseArgs(cmd *cobra.Command, args []string) error {
+	if len(args) == 1 && !workload.ValidName(args[0]) { // It is the token.
+		host, _ := os.Hostname() // An empty name is refused below.
+		name, _, _ := strings.Cut(strings.ToLower(host), ".")
+		args = []string{name, args[0]}
+	}
 	if err := command.Arguments("NAME", "TOKEN")(cmd, args); err != nil {
 		return err
 	}
@@ -36,10 +45,10 @@ func (j *joinRequest) parseArgs(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if !workload.ValidName(j.id) {
-		return cli.Usagef("%q must be 1 to 63 of a-z, 0-9 and hyphen", cli.Clean(j.id))
+		return cli.Usagef("%q must be 1 to 63 of a-z, 0-9 and hyphen", cli.Clean(j.id)).Hint("write a NAME before the token")
 	}
 	if j.servers == "" {
-		return cli.Usagef("%s: --servers is missing", cmd.CommandPath()).Hint("`sluice cluster init` printed the whole command")
+		return cli.Usagef("%s: --servers is missing", cmd.CommandPath()).Hint("`sluice token KIND --invite` prints the whole command")
 	}
 	return nil
 }
@@ -47,13 +56,11 @@ func (j *joinRequest) parseArgs(cmd *cobra.Command, args []string) error {
 func clusterJoinCommand(a *command.App) *cobra.Command {
 	j := &joinRequest{}
 	cmd := &cobra.Command{
-		Use:   "join NAME TOKEN --servers HOST,HOST...",
+		Use:   "join [NAME] TOKEN --servers HOST,HOST...",
 		Short: "Set up this machine as one more server of a cluster",
-		Long: "Set up this machine as one more server of a cluster. It gets an etcd member too,\n" +
-			"if the other servers have one. The command starts nothing.\n\n" +
-			"`sluice cluster init` prints the whole command for the first servers. For a later\n" +
-			"server, make a token with `sluice token server NAME` and add its host to the list.\n" +
-			"The list must include a running server. A repeat changes nothing.",
+		Long: "Set up this machine as one more server of a cluster, with its member of etcd.\n" +
+			"`sluice token server --invite` prints the whole command. NAME defaults to the first\n" +
+			"part of the host name. A repeat changes nothing.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := j.parseArgs(cmd, args); err != nil {
 				return err
@@ -64,39 +71,66 @@ func clusterJoinCommand(a *command.App) *cobra.Command {
 			return j.joinAsServer(cmd.Context(), a)
 		},
 	}
-	cmd.Flags().StringVar(&j.servers, "servers", "", "all servers in the order given to sluice cluster init, by name or address, or each as NAME=HOST")
-	cmd.Flags().StringVar(&j.etcd.endpoints, "etcd", ownEtcd, "etcd that keeps the policy: own, or https://HOST:2379")
+	cmd.Flags().StringVar(&j.servers, "servers", "", "running servers, by name or address, or each as NAME=HOST; it may list this machine too")
+	cmd.Flags().StringVar(&j.advertise, "advertise", "", "host by which others reach this server; default its entry in --servers, or else its address on the route to them")
+	cmd.Flags().StringVar(&j.etcd.endpoints, "etcd", embeddedEtcd, "https://HOST:2379 of your own etcd, if the cluster uses that")
+	addStartFlag(cmd.Flags(), &j.start)
 	j.etcd.addTLSFlags(cmd.Flags())
 	return cmd
 }
 
-// joinAsServer sets this machine up as a further server of the cluster, and prints how to start it.
+// allServers returns the servers with this machine among them, and its position.
+func (j *joinRequest) allServers() (all []setup.Server, at int, err error) {
+	if all, err = parseServers(j.servers); err != nil {
+		return nil, 0, err
+	}
+	at = slices.IndexFunc(all, func(s setup.Server) bool { return s.ID == j.id })
+	if at < 0 {
+		all, at = append(all, setup.Server{ID: j.id}), len(all)
+	}
+	if len(all) < 2 {
+		return nil, 0, cli.Usagef("--servers names only %s, and that is this machine's name too", j.id).Hint("list a running server, or write another NAME before the token")
+	}
+	switch {
+	case j.advertise != "":
+		named, err := parseServers(j.advertise)
+		if err != nil {
+			return nil, 0, err
+		}
+		all[at].Host = named[0].Host
+	case all[at].Host == "":
+		all[at].Host, err = setup.OwnAddress(all[:at])
+	}
+	return all, at, err
+}
+
+// joinAsServer sets this machine up as a further server of the cluster.
 func (j *joinRequest) joinAsServer(ctx context.Context, a *command.App) error {
-	all, err := parseServers(j.servers)
+	all, at, err := j.allServers()
 	if err != nil {
 		return err
 	}
-	at := slices.IndexFunc(all, func(s setup.Server) bool { return s.ID == j.id })
-	if at < 0 || len(all) < 2 {
-		return cli.Usagef("--servers names no host for %s, but for %s", j.id, strings.Join(setup.IDs(all), ", ")).Hint("add this machine's host to the list; its name is the first part of it, or write %s=HOST", j.id)
-	}
-	cluster, joined, err := j.machine.HasJoined(all[at], j.parsedToken, j.etcd.config(a))
+	store := j.etcd.config(a)
+	cluster, joined, err := j.machine.HasJoined(all[at], j.parsedToken, store)
 	if err != nil {
 		return err
 	}
 	if joined {
 		fmt.Fprintf(a.Out, "%s\nThis machine is server %s of cluster %s already. If it was removed, start it so that it finds that out, and join again.\n", unchangedNote, j.id, cluster)
-		return nil
+		if !j.start {
+			return nil
+		}
+		return stepsFor(false, serverUnit).finish(ctx, a, true, "Its service is enabled.")
 	}
-	if cluster, err = j.machine.JoinServer(ctx, all, at, j.token, j.etcd.config(a)); err != nil {
+	if !j.etcd.external() {
+		if store, err = setup.EtcdOf(ctx, slices.Delete(slices.Clone(all), at, at+1), j.parsedToken); err != nil {
+			return err
+		}
+	}
+	if cluster, err = j.machine.JoinServer(ctx, all, at, j.token, store); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Out, "Server %s of cluster %s is set up. Start it now:\n", j.id, cluster)
-	if j.etcd.endpoints == ownEtcd {
-		fmt.Fprintln(a.Out, "  systemctl restart etcd")
-	}
-	fmt.Fprintln(a.Out, "  systemctl enable --now sluice-server")
-	return nil
+	return stepsFor(store.Separate, serverUnit).finish(ctx, a, j.start, fmt.Sprintf("Server %s of cluster %s is set up at %s.", j.id, cluster, all[at].Host))
 }
 
 // parseServers reads the list of --servers.
@@ -115,10 +149,10 @@ func parseServers(list string) ([]setup.Server, error) {
 func NodeJoinCommand(a *command.App) *cobra.Command {
 	j := &joinRequest{}
 	cmd := &cobra.Command{
-		Use:   "join NAME TOKEN --servers HOST,HOST...",
+		Use:   "join [NAME] TOKEN --servers HOST,HOST...",
 		Short: "Set up this machine as a node of a cluster",
-		Long: "Set up this machine as a node of a cluster. `sluice cluster init` prints the whole command\n" +
-			"for the first nodes; for others `sluice token node NAME` makes the token. Nothing is started.\n\n" +
+		Long: "Set up this machine as a node of a cluster. `sluice token node --invite` prints the\n" +
+			"whole command. NAME defaults to the first part of the host name.\n\n" +
 			"A repeat changes nothing. With a new token, it only stores that token for the agent's next start.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := j.parseArgs(cmd, args); err != nil {
@@ -127,19 +161,20 @@ func NodeJoinCommand(a *command.App) *cobra.Command {
 			if err := j.machine.CheckWritable(); err != nil {
 				return err
 			}
-			return j.joinAsNode(a)
+			return j.joinAsNode(cmd.Context(), a)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&j.servers, "servers", "", "the cluster's servers, by name or address")
+	f.StringVar(&j.servers, "servers", "", "running servers, by name or address; the node learns the others")
+	addStartFlag(f, &j.start)
 	f.StringVar(&j.site, "site", "", "site of the node")
 	f.StringVar(&j.hall, "hall", "", "hall of the site")
 	f.StringVar(&j.rack, "rack", "", "rack of the hall")
 	return cmd
 }
 
-func (j *joinRequest) joinAsNode(a *command.App) error {
-	all, err := parseServers(j.servers)
+func (j *joinRequest) joinAsNode(ctx context.Context, a *command.App) error {
+	all, err := parseAddresses(j.servers)
 	if err != nil {
 		return err
 	}
@@ -150,6 +185,14 @@ func (j *joinRequest) joinAsNode(a *command.App) error {
 	if !changed {
 		fmt.Fprintln(a.Out, unchangedNote)
 	}
-	fmt.Fprintf(a.Out, "Node %s is set up. Start it:\n  systemctl enable --now sluice-agent\n", j.id)
-	return nil
+	return stepsFor(false, agentUnit).finish(ctx, a, j.start, "Node "+j.id+" is set up.")
+}
+
+// parseAddresses reads a node's --servers, whose entries may have ports.
+func parseAddresses(list string) (string, error) {
+	if addresses, err := client.Addresses(list); err == nil && !strings.Contains(list, "=") {
+		return strings.Join(addresses, ","), nil
+	}
+	all, err := parseServers(list)
+	return setup.Addresses(all), err
 }

@@ -19,13 +19,12 @@ func clusterMoveCommand(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "move --servers HOST,HOST...",
 		Short: "Give this server or node the servers' new addresses",
-		Long: "Give this server or node the servers' new addresses, after they have moved or a\n" +
-			"server was replaced. The command rewrites the machine's settings. On a server it\n" +
-			"also updates the address of its member of the cluster's own etcd. It starts\n" +
-			"nothing.\n\n" +
-			"etcd cannot follow if most servers have moved. In that case use --new-etcd on the\n" +
-			"first server. It creates an empty etcd, which the leader fills with the policy in\n" +
-			"force.",
+		Long: "Give this server or node the servers' new addresses. The command rewrites the\n" +
+			"machine's settings, and starts nothing. A node needs it only if all servers have\n" +
+			"moved.\n\n" +
+			"A separate etcd cannot follow if most servers have moved. In that case use\n" +
+			"--new-etcd on the first server. It creates an empty etcd, which the leader fills\n" +
+			"with the policy in force.",
 		Example: "  sluice cluster move --servers 10.1.0.1,10.1.0.2,10.1.0.3\n  sluice cluster move --servers s1=10.0.0.1,s3=10.0.0.3,s4=10.0.0.4",
 		Args:    command.Arguments(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -54,6 +53,6 @@ func clusterMoveCommand(a *command.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&servers, "servers", "", "all servers in the order of the first setup, or each as NAME=HOST")
-	cmd.Flags().BoolVar(&newEtcd, "new-etcd", false, "recreate the cluster's own etcd on this server")
+	cmd.Flags().BoolVar(&newEtcd, "new-etcd", false, "recreate a separate etcd on this server")
 	return cmd
 }

@@ -1,13 +1,18 @@
 package clustercmd
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/sluice-project/sluice/cmd/sluice/cli"
 	"github.com/sluice-project/sluice/cmd/sluice/command"
 	"github.com/sluice-project/sluice/cmd/sluice/output"
+	"github.com/sluice-project/sluice/proto/client"
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/scheduler/parts/doctor"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 func clusterRaiseCommand(a *command.App) *cobra.Command {
@@ -36,6 +41,7 @@ func clusterRaiseCommand(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			warnOfOldAgents(cmd.Context(), a, c, m)
 			return output.ShowOne(&a.Printer, r, func(r *sluicev1.RaiseCommandsResponse) string { return fmt.Sprint(r.GetTo()) }, func(r *sluicev1.RaiseCommandsResponse) {
 				if r.GetFrom() == r.GetTo() {
 					fmt.Fprintf(a.Out, "the cluster uses version %d of the commands already, the newest that its servers read\n", r.GetTo())
@@ -51,4 +57,14 @@ func clusterRaiseCommand(a *command.App) *cobra.Command {
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	cmd.Flags().BoolVar(&without, "without-backup", false, "raise even without an up-to-date backup")
 	return cmd
+}
+
+func warnOfOldAgents(ctx context.Context, a *command.App, c *client.Client, m *sluicev1.GetMembersResponse) {
+	nodes, err := c.ListNodes(ctx, &sluicev1.ListNodesRequest{})
+	if err != nil || len(m.GetMembers()) == 0 { // The raise has succeeded, and doctor says the same.
+		return
+	}
+	if old := doctor.OldAgents(nodes.GetNodes(), m.GetMembers()[0].GetVersion()); len(old) > 0 {
+		a.Warn("warning: upgrade these agents, which get only the jobs that their version can run: %s", cli.Clean(display.FirstFew(old)))
+	}
 }

@@ -16,8 +16,8 @@ func clusterReplaceEtcdCommand(a *command.App) *cobra.Command {
 	var first bool
 	cmd := &cobra.Command{
 		Use:   "replace-etcd",
-		Short: "Replace this server's member of the cluster's own etcd with an empty one",
-		Long: "Replace this server's member of the etcd that `sluice cluster init` has set up.\n" +
+		Short: "Replace this server's member of a separate etcd with an empty one",
+		Long: "Replace this server's member of a separate etcd that Sluice has set up.\n" +
 			"Use it when that member has lost its data or is missing. The new member gets its\n" +
 			"data from the others. The former data stays on the disk. The command starts\n" +
 			"nothing.\n\n" +
@@ -33,6 +33,10 @@ func clusterReplaceEtcdCommand(a *command.App) *cobra.Command {
 			}
 			if err := machine.CheckWritable(); err != nil {
 				return err
+			}
+			if in, installed, _ := machine.Installed(); installed && !in.Etcd { // ReplaceEtcd reports unreadable settings.
+				fmt.Fprintln(a.Out, unchangedNote+"\nThis server embeds etcd. With other servers, it replaces a lost member by itself.")
+				return nil
 			}
 			if err := machine.ReplaceEtcd(cmd.Context(), all, first, time.Now()); err != nil {
 				return err

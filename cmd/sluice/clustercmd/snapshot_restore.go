@@ -70,7 +70,7 @@ func snapshotRestoreCommand(a *command.App) *cobra.Command {
 	f.StringVar(&o.Dir, "data-dir", "", "data directory to create; it may contain only ca")
 	f.StringVar(&o.CADir, "ca-dir", "", "directory of the cluster's authority; default <data-dir>/ca")
 	f.StringVar(&o.Raft, "raft", "127.0.0.1:7071", "address by which other servers will reach its Raft")
-	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default the embedded one, or the cluster's own for several --servers")
+	f.StringSliceVar(&o.Etcd.Endpoints, "etcd-endpoints", nil, "etcd that the server will use; default the embedded one")
 	f.StringVar(&o.Etcd.CACert, "etcd-cacert", "", "CA certificate of etcd")
 	f.StringVar(&o.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
 	f.StringVar(&o.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")
@@ -121,7 +121,7 @@ func (o restoreRequest) onBlankMachine(cmd *cobra.Command, a *command.App, addre
 	if err != nil {
 		return err
 	}
-	store := etcdFlags{cmp.Or(strings.Join(o.Etcd.Endpoints, ","), ownEtcd), o.Etcd.CACert, o.Etcd.Cert, o.Etcd.Key}
+	store := etcdFlags{cmp.Or(strings.Join(o.Etcd.Endpoints, ","), embeddedEtcd), o.Etcd.CACert, o.Etcd.Cert, o.Etcd.Key}
 	if err := store.validate(); err != nil {
 		return err
 	}

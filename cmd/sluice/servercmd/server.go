@@ -33,9 +33,9 @@ func Command(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "server", Short: "Run a scheduler server", Args: cobra.NoArgs,
 		Long: "Run a scheduler server.\n\nThe first server of a cluster starts with --bootstrap and makes the authority (CA).\n" +
-			"Others --join it with a token from `sluice token server NAME`. All servers of a\n" +
-			"cluster use one etcd, named with --etcd-endpoints. A lone server\n" +
-			"embeds etcd. The first start writes an admin's token to <data-dir>/admin-token." + command.EnvironmentHelp,
+			"Others --join it with a token from `sluice token server NAME`. Each server embeds\n" +
+			"a member of etcd, unless all name a separate one with --etcd-endpoints.\n" +
+			"The first start writes an admin's token to <data-dir>/admin-token." + command.EnvironmentHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := command.FlagsFromEnvironment(a, cmd); err != nil {
 				return err
@@ -89,7 +89,7 @@ func Command(a *command.App) *cobra.Command {
 	f.StringVar(&conf.ClusterID, "cluster-id", "", "id of the cluster for which this server was set up; --bootstrap then makes no other")
 	f.StringSliceVar(&conf.Join, "join", nil, "gRPC address of a server to join; repeat for more")
 	f.StringVar(&conf.JoinToken, "join-token", "", "token for the first start of a server that joins; better in SLUICE_JOIN_TOKEN")
-	f.StringSliceVar(&conf.Etcd.Endpoints, "etcd-endpoints", nil, "etcd to keep the policy in; required for a server with peers")
+	f.StringSliceVar(&conf.Etcd.Endpoints, "etcd-endpoints", nil, "separate etcd for the policy; by default the servers embed one")
 	f.StringVar(&conf.Etcd.CACert, "etcd-cacert", "", "CA certificate of etcd")
 	f.StringVar(&conf.Etcd.Cert, "etcd-cert", "", "client certificate for etcd")
 	f.StringVar(&conf.Etcd.Key, "etcd-key", "", "key of the client certificate for etcd")

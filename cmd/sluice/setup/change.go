@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/policy"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
 	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/serverlist"
 )
 
 // Installed describes a machine's server as its settings configure it.
@@ -56,6 +58,9 @@ func (m Machine) installedBy(set map[string]string) (in Installed) {
 	return in
 }
 
+// SharesEmbeddedEtcd reports whether the server carries one etcd member of several.
+func (in Installed) SharesEmbeddedEtcd() bool { return !in.Etcd && policy.SlotIn(in.Dir).Shared() }
+
 func splitList(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' })
 }
@@ -67,8 +72,10 @@ func (m Machine) Identity() (dirs, servers []string) {
 		dirs, servers = []string{filepath.Join(in.Dir, "identity")}, in.Addresses
 	}
 	if set, _ := m.Settings(AgentSettings); len(set) > 0 {
-		dirs = append(dirs, m.rooted(filepath.Join(cmp.Or(set["SLUICE_DATA_DIR"], AgentData), "identity")))
-		servers = append(servers, splitList(cmp.Or(set["SLUICE_SERVERS"], "127.0.0.1:7070"))...)
+		data := m.rooted(cmp.Or(set["SLUICE_DATA_DIR"], AgentData))
+		dirs = append(dirs, filepath.Join(data, "identity"))
+		configured := splitList(cmp.Or(set["SLUICE_SERVERS"], "127.0.0.1:7070"))
+		servers = append(servers, serverlist.OfAgent(data).After(configured)...)
 	}
 	return dirs, servers
 }
@@ -138,6 +145,7 @@ func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, new
 	}
 	var more []setting
 	switch own := m.ownsEtcd(ca, in.set); {
+	case in.SharesEmbeddedEtcd(): // Its members follow the servers.
 	case newEtcd && in.Etcd && !own:
 		return nil, nil, workload.Errorf(workload.Invalid, "--new-etcd is for the etcd that was set up beside the servers, and this cluster uses another").
 			Hint("SLUICE_ETCD_ENDPOINTS in %s names it", ServerSettings)
@@ -160,8 +168,6 @@ func (m Machine) moveServer(ctx context.Context, in Installed, all []Server, new
 		if err == nil {
 			files, more, err = m.configureEtcd(ca, me, all, seat, m.replaceSettings)
 		}
-	case !in.Etcd && len(others) > 0:
-		return nil, nil, workload.Errorf(workload.Invalid, "this server keeps its etcd inside, which others cannot use").Hint("add --new-etcd")
 	}
 	if err != nil {
 		return nil, nil, err

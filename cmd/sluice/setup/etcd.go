@@ -15,15 +15,16 @@ import (
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
 )
 
-// Etcd describes an existing etcd. The zero value asks for a new one beside the servers.
+// Etcd says where the policy is kept. The zero value lets the servers embed etcd.
 type Etcd struct {
+	Separate          bool   // Separate sets up the system's etcd unit beside each server.
 	Endpoints         string // Endpoints holds URLs separated by commas.
 	CACert, Cert, Key string // These are file names; each may be empty.
 	// Read returns the text of one of those files.
 	Read func(name string) ([]byte, error)
 }
 
-func (e Etcd) besideServers() bool { return e.Endpoints == "" }
+func (e Etcd) external() bool { return e.Endpoints != "" }
 
 // externalConfig returns the files and settings for an existing etcd. Its files are copied, so that
 // the server's account can read them.

@@ -60,7 +60,7 @@ func (m Machine) Rebuild(r Rebuilding, now time.Time) (Installed, error) {
 	switch {
 	case runsEtcd:
 		etcdFiles, etcdSettings, err = m.configureEtcd(ca, me, []Server{me}, m.newEtcdCluster(ca, me, now), m.replaceSettings)
-	case !r.Etcd.besideServers():
+	case r.Etcd.external():
 		etcdFiles, etcdSettings, err = r.Etcd.externalConfig()
 	}
 	if err != nil {

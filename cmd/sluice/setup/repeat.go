@@ -101,7 +101,7 @@ func (m Machine) checkSameServer(me Server, etcd Etcd) (identity.Trust, error) {
 		return identity.Trust{}, errOtherServer("it is called %s, not %s", in.ID, me.ID)
 	case in.Host != me.Host:
 		return identity.Trust{}, errOtherServer("its address is %s, not %s", in.Host, me.Host).Hint("sluice cluster move gives it another")
-	case !etcd.besideServers() && in.set["SLUICE_ETCD_ENDPOINTS"] != etcd.Endpoints:
+	case etcd.external() && in.set["SLUICE_ETCD_ENDPOINTS"] != etcd.Endpoints:
 		return identity.Trust{}, errOtherServer("it uses another etcd").Hint("SLUICE_ETCD_ENDPOINTS in %s names it", ServerSettings)
 	}
 	return identity.LoadTrust(filepath.Join(in.CADir, "ca.pem"))
@@ -165,6 +165,6 @@ func (m Machine) checkSameNode(n Node, token identity.JoinToken, usedBefore bool
 
 // settings returns the settings that make a machine this node.
 func (n Node) settings() []setting {
-	return []setting{{"SLUICE_NODE", n.Name}, {"SLUICE_SERVERS", Addresses(n.Servers)},
+	return []setting{{"SLUICE_NODE", n.Name}, {"SLUICE_SERVERS", n.Servers},
 		{"SLUICE_SITE", n.Site}, {"SLUICE_HALL", n.Hall}, {"SLUICE_RACK", n.Rack}, {"SLUICE_JOIN_TOKEN", n.Token}}
 }

@@ -98,3 +98,15 @@ func IDs(list []Server) []string {
 func listenSettings(s Server) []setting {
 	return []setting{{"SLUICE_GRPC", s.listenAddr("7070")}, {"SLUICE_RAFT", s.listenAddr("7071")}, {"SLUICE_HTTP", s.listenAddr("7080")}, {"SLUICE_ADVERTISE", s.Host}}
 }
+
+// OwnAddress returns this machine's address on the route to the first server that has one. It sends no packet to them.
+func OwnAddress(servers []Server) (string, error) {
+	var err error
+	for _, s := range servers {
+		var conn net.Conn
+		if conn, err = net.Dial("udp", Addresses([]Server{s})); err == nil {
+			return conn.LocalAddr().(*net.UDPAddr).IP.String(), conn.Close()
+		}
+	}
+	return "", workload.Errorf(workload.Unavailable, "this machine has no route to the servers: %w", err).Hint("check --servers; every machine must resolve the servers' names")
+}

@@ -29,7 +29,7 @@ type Cluster struct {
 }
 
 // RunsEtcd reports whether each server gets an etcd beside it. A lone server uses its embedded one.
-func (c Cluster) RunsEtcd() bool { return c.Etcd.besideServers() && len(c.Servers) > 1 }
+func (c Cluster) RunsEtcd() bool { return c.Etcd.Separate && len(c.Servers) > 1 }
 
 // Tokens holds the join tokens of the other machines, by name.
 type Tokens struct {
@@ -76,7 +76,7 @@ func (m Machine) Init(c Cluster, now time.Time) (_ Tokens, err error) {
 	switch {
 	case c.RunsEtcd():
 		files, more, err = m.configureEtcd(ca, me, c.Servers, etcdStart{me.ID + "=" + peerURL(me), "new", ca.Cluster, etcdData}, m.addSettings)
-	case !c.Etcd.besideServers():
+	case c.Etcd.external():
 		files, more, err = c.Etcd.externalConfig()
 	}
 	if err != nil {
@@ -137,10 +137,29 @@ const clusterIDKey = "SLUICE_CLUSTER_ID"
 // startTimeout is how long a server that has just been started may take to answer.
 const startTimeout = 20 * time.Second
 
+// whileStarting repeats a call for as long as its server may be starting.
+func whileStarting(call func() error) error {
+	for until := time.Now().Add(startTimeout); ; time.Sleep(time.Second / 2) {
+		if err := call(); workload.KindOf(err) != workload.Unavailable || time.Now().After(until) {
+			return err
+		}
+	}
+}
+
+// EtcdOf returns the etcd with which a server joins running ones, unless a person names another.
+func EtcdOf(ctx context.Context, running []Server, token identity.JoinToken) (etcd Etcd, err error) {
+	err = whileStarting(func() error {
+		embeds, err := authority.EmbedsEtcd(ctx, strings.Split(Addresses(running), ","), token)
+		etcd.Separate = !embeds
+		return err
+	})
+	return etcd, err
+}
+
 // JoinServer sets up all[at] as one more server, and returns the name of its cluster. One of the other
 // servers has to run. On a machine that was this server before, the settings are overwritten.
 func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token string, etcd Etcd) (cluster string, err error) {
-	if err := m.checkAccounts(etcd.besideServers()); err != nil {
+	if err := m.checkAccounts(etcd.Separate); err != nil {
 		return "", err
 	}
 	me, others := all[at], slices.Delete(slices.Clone(all), at, at+1)
@@ -158,7 +177,7 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 	if _, err := edit(ServerSettings, set...); err != nil { // Find conflicts before the token is spent.
 		return "", err
 	}
-	if etcd.besideServers() { // Find conflicts before etcd counts this machine as a member.
+	if etcd.Separate { // Find conflicts before etcd counts this machine as a member.
 		if _, err := edit(EtcdSettings, setting{"ETCD_NAME", me.ID}); err != nil {
 			return "", err
 		}
@@ -171,19 +190,17 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 	}
 	ca, err := identity.LoadCA(caDir)
 	if workload.KindOf(err) == workload.NotFound { // Otherwise an earlier attempt has fetched it.
-		for until := time.Now().Add(startTimeout); ; time.Sleep(time.Second / 2) {
+		err = whileStarting(func() (err error) {
 			ca, err = authority.Fetch(me.ID, join, token, filepath.Join(data, "identity"), caDir)
-			if workload.KindOf(err) != workload.Unavailable || time.Now().After(until) {
-				break
-			}
-		}
+			return err
+		})
 	}
 	if err != nil {
 		return "", err
 	}
 	var files []file
 	var more []setting
-	if etcd.besideServers() {
+	if etcd.Separate {
 		at, _, err := m.joinEtcd(ctx, ca, me, others)
 		if err != nil {
 			return "", err
@@ -191,7 +208,7 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 		if files, more, err = m.configureEtcd(ca, me, all, at, edit); err != nil {
 			return "", err
 		}
-	} else if files, more, err = etcd.externalConfig(); err != nil {
+	} else if files, more, err = etcd.externalConfig(); err != nil { // Without endpoints it removes a former setting.
 		return "", err
 	}
 	settings, err := edit(ServerSettings, append(set, more...)...)
@@ -207,7 +224,7 @@ func (m Machine) JoinServer(ctx context.Context, all []Server, at int, token str
 // Node describes a node that joins a cluster. Site, Hall and Rack may be empty.
 type Node struct {
 	Name, Token      string
-	Servers          []Server
+	Servers          string // These are gRPC addresses, separated by commas.
 	Site, Hall, Rack string
 }
 

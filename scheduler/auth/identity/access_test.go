@@ -65,7 +65,8 @@ func TestWhoMayCallWhat(t *testing.T) {
 	)
 	want := map[string]string{
 		"AgentService/Enroll": people + " metrics agent server nobody",
-		"Peer/GetTime":        people + " metrics agent server nobody", "AgentService/AwaitLeader": "agent",
+		"Peer/GetSetup":       people + " metrics agent server nobody", "Peer/JoinEtcd": "server",
+		"Peer/GetTime": people + " metrics agent server nobody", "AgentService/AwaitLeader": "agent",
 		"AgentService/Session": "agent", "AgentService/Attend": "agent", "AgentService/ReadCheckpoint": "agent",
 		"Code/UploadCode": submit, "Code/DownloadCode": "agent server", "Code/CopyCode": "server",
 		"Peer/Propose": "server", "Peer/Join": "server", "Peer/FetchHistory": "server", "Peer/Describe": "server", "Peer/Certify": "server", "Peer/ShareAuthority": "server", "Peer/Greet": "server", "Peer/Notify": "server", "Peer/Examine": "agent server", "Cluster/KeepAuthority": "admin",

@@ -246,3 +246,6 @@ func LoadCredential(dir string) (*Credential, error) {
 	c := &Credential{trust: trust}
 	return c, c.renew(signer, leaf.Bytes)
 }
+
+// CredentialFile is where Save puts the key and its certificates.
+func CredentialFile(dir string) string { return filepath.Join(dir, credentialFile) }

@@ -46,6 +46,8 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Peer/Greet":        servers,
 	"/sluice.v1.Peer/Notify":       servers,
 	"/sluice.v1.Peer/GetTime":      {Anyone},
+	"/sluice.v1.Peer/GetSetup":     {Anyone},
+	"/sluice.v1.Peer/JoinEtcd":     servers,
 	"/sluice.v1.Peer/Examine":      {Server, Agent}, // a node is told nothing of jobs and tokens
 
 	"/sluice.v1.Peer/ShareAuthority": servers, // further limited to who shall hold the key

@@ -26,6 +26,7 @@ type nodeSession[S comparable] struct {
 	node     workload.NodeID
 	instance string // It identifies the agent process.
 	session  S
+	rivals   []rival // See clones.go.
 }
 
 // Lead begins a term: agents are accepted, and none has been heard yet.
@@ -68,9 +69,10 @@ func (n *Nodes[S]) Join(id workload.NodeID, instance string, s S, at time.Durati
 	n.heard[id] = at
 	if replaced {
 		old, was.instance, was.session = was.session, instance, s
+		was.rivals = nil
 		return old, true, nil
 	}
-	is := &nodeSession[S]{id, instance, s}
+	is := &nodeSession[S]{node: id, instance: instance, session: s}
 	n.sessions[id] = is
 	n.order = slices.Insert(n.order, n.indexOf(id), is)
 	return old, false, nil

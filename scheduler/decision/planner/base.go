@@ -25,11 +25,12 @@ type base struct {
 	written *config.Set      // written is Policy before any conversion.
 	active  []workload.JobID // active lists the jobs that have an attempt, ascending.
 	// reserved lists the jobs whose window is not over, ascending.
-	reserved []workload.JobID
-	loans    []*state.Job // loans lists the queued replicas that lend, ascending.
-	terms    terms
-	closed   closures
-	gate     *admission.Gate
+	reserved  []workload.JobID
+	oldAgents map[state.AgentVersion][]workload.NodeID
+	loans     []*state.Job // loans lists the queued replicas that lend, ascending.
+	terms     terms
+	closed    closures
+	gate      *admission.Gate
 	// barred holds the queued jobs that their tenants no longer admit. They are in no queue.
 	barred map[workload.JobID]workload.Reason
 	// forGangs holds the kinds of GPUs that count by their model's figures; see cards.go.
@@ -43,6 +44,7 @@ func newBase(v *state.View, written *config.Set, now, wall workload.Instant, t t
 	b := &base{View: v, Policy: policy, written: written, Cluster: policy.Cluster(), Now: now, Wall: wall, terms: t}
 	b.roster, b.topology = listFleet(v, last)
 	b.refs = b.roster.Devices
+	b.oldAgents = oldAgentsOf(b.roster.Nodes)
 	b.closed = closuresOf(v, b.roster.Nodes, wall)
 	b.gate, b.barred = admission.NewGate(v, policy.Rules), map[workload.JobID]workload.Reason{}
 	if t.forecasts == nil {

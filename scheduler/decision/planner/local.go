@@ -9,10 +9,23 @@ import (
 	"github.com/sluice-project/sluice/workload"
 )
 
-// localTo lists the nodes on which a job that has run before finds its
-// checkpoint: those it ran on and, where their site shares the directory, every
-// node of that site. bound is false when any node will do.
+// localTo lists the nodes to which a job is bound. bound is false when any node will do.
 func (b *base) localTo(j state.Job) (nodes []workload.NodeID, bound bool) {
+	nodes, bound = b.homesOf(j)
+	old := b.tooOldFor(&j)
+	if len(old) == 0 {
+		return nodes, bound
+	}
+	if !bound {
+		nodes = b.View.NodeIDs()
+	}
+	return slices.DeleteFunc(slices.Clone(nodes), func(id workload.NodeID) bool { return old[id] }), true
+}
+
+// homesOf lists the nodes on which a job that has run before finds its
+// checkpoint: those it ran on and, where their site shares the directory, every
+// node of that site.
+func (b *base) homesOf(j state.Job) (nodes []workload.NodeID, bound bool) {
 	if j.Spec.Lending() != nil {
 		return b.lenders(&j), true
 	}

@@ -78,6 +78,9 @@ var profileRule = startRule{
 // whyLocal says on which nodes a job's checkpoint lies, how many of their devices the round could give it, and
 // which of them takes no jobs.
 func (s *inventory) whyLocal(j state.Job) workload.Reason {
+	if why, old := s.whyOldAgents(j); old {
+		return why
+	}
 	if j.Spec.Lending() != nil {
 		return s.whyNotLent(j)
 	}

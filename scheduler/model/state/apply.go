@@ -131,6 +131,11 @@ func (s *State) dispatch(c Command) Result {
 		}
 		s.Servers[c.Server.ID] = *c.Server
 		return Result{}
+	case c.Etcd != nil:
+		s.EtcdGeneration = s.Index
+		return Result{}
+	case c.Clone != nil:
+		return s.applyClone(*c.Clone)
 	case c.Token != nil:
 		return s.applyToken(*c.Token)
 	case c.Consume != nil:
@@ -294,33 +299,6 @@ func (s *State) refreshYields() {
 		s.Book.SetYield(coin, price, ok)
 		s.recordPrice(coin)
 	}
-}
-
-func (s *State) applyToken(c TokenIssued) Result {
-	if s.Tokens.Has(c.ID) {
-		return refuse(workload.Errorf(workload.Conflict, "join token %s exists", c.ID))
-	}
-	s.Tokens.Put(c.ID, Token{TokenIssued: c})
-	return Result{}
-}
-
-func (s *State) applyConsume(c TokenConsumed) Result {
-	t, ok := s.Tokens.Get(c.ID)
-	switch {
-	case !workload.ValidName(c.Name):
-		return refuse(workload.Errorf(workload.Denied, "name %q must be 1 to 63 of a-z, 0-9 and hyphen", c.Name))
-	case !ok || t.Hash != c.Hash:
-		return refuse(workload.Errorf(workload.Denied, "join token is not known"))
-	case t.UsedBy != "" && (t.UsedBy != c.Name || t.UsedFor != c.Key || c.Key == ""):
-		return refuse(workload.Errorf(workload.Denied, "join token %s has been used", c.ID).Hint("ask an admin for a new one"))
-	case t.Name != "" && t.Name != c.Name:
-		return refuse(workload.Errorf(workload.Denied, "join token %s is for %s, not for %s", c.ID, t.Name, c.Name))
-	case s.Wall > t.Expires:
-		return refuse(workload.Errorf(workload.Denied, "join token %s has expired", c.ID).Hint("ask an admin for a new one"))
-	}
-	t.UsedBy, t.UsedFor = c.Name, c.Key
-	s.Tokens.Put(c.ID, t)
-	return Result{Role: t.Role}
 }
 
 // put stores a device and tells the book what it now does.

@@ -13,7 +13,11 @@ func (s *State) applyNode(c NodeRegistered) Result {
 	if !workload.ValidName(string(c.Node)) {
 		return refuse(workload.Errorf(workload.Invalid, "%q is not a node name", c.Node))
 	}
-	if slices.Contains(s.Leaving, c.Node) { // it was let in again
+	if err := s.CheckMachine(c); err != nil {
+		return refuse(err)
+	}
+	s.forgetClones(func(clone Clone) bool { return s.isMachine(clone, c.Boot, c.Host) }) // It has a name of its own now.
+	if slices.Contains(s.Leaving, c.Node) {                                              // it was let in again
 		s.Leaving = slices.DeleteFunc(slices.Clone(s.Leaving), func(id workload.NodeID) bool { return id == c.Node })
 	}
 	s.clearMovePermission(c)
@@ -21,6 +25,7 @@ func (s *State) applyNode(c NodeRegistered) Result {
 	rebooted := known && old.Boot != c.Boot
 	node := Node{ID: c.Node, Site: c.Site, Hall: c.Hall, Rack: c.Rack, Boot: c.Boot, Instance: c.Instance,
 		Version: c.Version, Address: c.Address, Sim: c.Sim, LastSeq: old.LastSeq, Devices: slices.Clone(old.Devices), Drivers: c.Drivers, Paces: c.Paces, Machine: c.Machine, Touched: s.Index}
+	node.Host, node.Agent = c.Host, c.Agent
 	node.inherit(old)
 	if old.fencedNow() && !rebooted {
 		node.Fenced, node.FencedBy = old.Fenced, old.FencedBy
@@ -122,6 +127,7 @@ func (s *State) endHere(id workload.JobID, node workload.NodeID, cause string) {
 }
 
 func (s *State) applyDevices(c DevicesChanged) Result {
+	s.setAgent(c.Node, c.Agent)
 	node, ok := s.Nodes.Get(c.Node)
 	if !ok {
 		return refuse(workload.Errorf(workload.NotFound, "node %s is not registered", c.Node))

@@ -110,6 +110,9 @@ type Command struct {
 	Avoided   *ChoicesAvoided  `json:"avoided,omitempty" since:"12"`
 	Unwatched *FleetUnwatched  `json:"unwatched,omitempty" since:"12"`
 	Work      *WorkReported    `json:"work,omitempty" since:"12"`
+
+	Etcd  *EtcdFounded `json:"etcd,omitempty" since:"13"`
+	Clone *CloneSeen   `json:"clone,omitempty" since:"13"`
 }
 
 // Via is from where and with what a person gave their word.
@@ -197,6 +200,8 @@ type NodeRegistered struct {
 	Drivers  []workload.DriverStatus `json:"drivers,omitempty"`
 	Paces    bool                    `json:"paces,omitempty"` // it keeps power limits of jobs
 	Machine  workload.Machine        `json:"machine,omitzero"`
+	Host     Host                    `json:"host,omitzero" since:"13"`
+	Agent    AgentVersion            `json:"agent,omitempty" since:"13"`
 }
 
 // Running is one workload that a node says is alive.
@@ -214,6 +219,8 @@ type DevicesChanged struct {
 	Drivers []workload.DriverStatus `json:"drivers,omitempty"`
 	// Measured replaces what is known of what some devices really do.
 	Measured []DeviceMeasured `json:"measured,omitempty"`
+	// Agent is set for a node that registered before the log could hold its version.
+	Agent AgentVersion `json:"agent,omitempty" since:"13"`
 }
 
 // DeviceMeasured is what one device has been seen to do.
@@ -392,6 +399,12 @@ type JobSave struct {
 	Save
 }
 
+// EtcdFounded says that the servers leave their embedded etcd for a new one, which begins on Server.
+type EtcdFounded struct {
+	Server string `json:"server"`
+	Why    string `json:"why"`
+}
+
 // ServerAnnounced tells where a server's gRPC listener is, so that others can
 // forward and agents be redirected.
 type ServerAnnounced struct {
@@ -409,6 +422,8 @@ type TokenIssued struct {
 	Name    string           `json:"name,omitempty"` // the only machine it is for
 	Expires workload.Instant `json:"expires"`        // real clock
 	By      string           `json:"by,omitempty"`
+	// Uses is how many machines a shared token admits. It is 0 in a token for one machine.
+	Uses int `json:"uses,omitempty" since:"13"`
 }
 
 // TokenConsumed spends a join token: the log orders two uses of one token, so

@@ -8,8 +8,8 @@ type Feature int
 func (s *State) Has(f Feature) bool { return f.In(s.Agreed()) }
 
 // BeganWith reports whether the cluster has had a feature from its first day. It guards the defaults that an
-// upgrade must not change.
-func (s *State) BeganWith(f Feature) bool { return f.In(s.Founded) }
+// upgrade must not change, and that Cluster.behaveAs brings back.
+func (s *State) BeganWith(f Feature) bool { return f.In(s.asChosen(s.Founded)) }
 
 // In reports whether a version of the commands has the feature.
 func (f Feature) In(version int) bool { return version >= int(f) }
@@ -35,6 +35,7 @@ const (
 	FeatureMeasuredDraw    Feature = Version10 // The books use measured watts, and mark estimates.
 	FeatureDisobedience    Feature = Version10 // The log knows where a device sits, and whether it obeys.
 	FeaturePrivateFigures  Feature = Version10 // A device's reason omits its job's private figures.
+	FeatureJobSecrets      Feature = Version10 // Agents give a job its secrets, and run batch scripts in images.
 	FeatureJobStatus       Feature = Version10 // A job dates each new reason, and is over only once its processes are.
 
 	FeatureOrdersInLog      Feature = Version11 // The log is the home of every order, and etcd keeps none for an older release.
@@ -81,6 +82,7 @@ const (
 	FeatureTypedErrors       Feature = Version12 // Results and reasons carry typed fields beside their text.
 	FeatureRequestFloor      Feature = Version12 // A recent request passes even if older ones were forgotten early.
 	FeatureFabricTests       Feature = Version12 // A GPU with a fault of its fabric must pass its node's test.
+	FeatureCodeAndReplicas   Feature = Version12 // Agents fetch snapshots of code, and run replicas.
 	FeatureKeptBehaviours    Feature = Version12 // A raise records the version whose behaviours the cluster keeps.
 
 	FeatureWarmups           Feature = Version13 // The log holds measured warm-ups.
@@ -95,4 +97,6 @@ const (
 	FeaturePublicStartTimes  Feature = Version13 // A device's reason keeps the time from which a cap holds.
 	FeatureJobFiles          Feature = Version13 // A job keeps its folder, has a set-up command, and may begin with another's checkpoint.
 	FeatureOpenGuests        Feature = Version13 // A loan is bound to nodes and adopts work, and replicas outlast the leader.
+	FeatureEmbeddedMembers   Feature = Version13 // Several servers each embed a member of etcd.
+	FeatureNodeIdentity      Feature = Version13 // The log holds each node's machine, its clones and its agent's version.
 )

@@ -161,6 +161,10 @@ func (m *machine) command() Command {
 	case k < 67:
 		c.Saved = &CheckpointsSaved{Saves: []JobSave{{Job: m.job(), Attempt: m.n(0, 4), SaveMs: int64(m.n(-5, 5000)),
 			Save: Save{Node: m.node(), Parts: m.n(0, 2), Held: []int{m.n(0, 2)}, Step: int64(m.n(-1, 99)), At: m.at + workload.Instant(m.n(-9000, 9000))}}}}
+	case k < 68 && m.n(0, 4) == 0:
+		c.Etcd = &EtcdFounded{Server: "s1"}
+	case k < 68 && m.n(0, 3) == 0:
+		c.Clone = &CloneSeen{Node: m.node(), Boot: "clone", Host: Host{Hardware: "other"}}
 	case k < 68 && m.n(0, 1) == 0:
 		c.Setting = &SettingChanged{Name: "backups", Sealed: []byte("ab")[:m.n(0, 2)], Over: m.s.Settings["backups"].Index + uint64(m.n(0, 1))}
 	case k < 68:

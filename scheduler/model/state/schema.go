@@ -158,6 +158,11 @@ func (s *State) applyRaise(c SchemaRaised) Result {
 	if c.Keep && s.Upgrade.From == 0 {
 		s.Upgrade = Upgrade{From: s.Agreed(), Revision: s.Revision}
 	}
+	if c.Keep && !s.Has(FeatureNodeIdentity) && FeatureNodeIdentity.In(c.To) {
+		for _, id := range s.NodeIDs() {
+			s.setAgent(id, AgentUnreported)
+		}
+	}
 	was4 := !s.Has(FeatureMeasuredDraw)
 	s.Schema = max(s.Schema, c.To)
 	if !s.Has(FeatureMeasuredDraw) {

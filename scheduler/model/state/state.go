@@ -71,6 +71,10 @@ type State struct {
 	Settings map[string]Setting `json:"settings,omitempty"`
 	// Placed are the nodes that may register at a new place; replaced, never edited.
 	Placed map[workload.NodeID]NodePlaced `json:"placed,omitempty"`
+	// Clones are the machines that may not act as the node whose certificate they have; replaced, never edited.
+	Clones []Clone `json:"clones,omitempty"`
+	// EtcdGeneration is the index of the last EtcdFounded. It is 0 for a lone server's etcd, and for a separate one.
+	EtcdGeneration uint64 `json:"etcd_generation,omitempty"`
 	// Founded is the version of the commands at which the cluster began; 0 before version 11.
 	Founded int `json:"founded,omitempty"`
 	// Upgrade is the zero value before the raise to version 12, and in a cluster that began there.
@@ -136,6 +140,8 @@ type Node struct {
 	Drivers []workload.DriverStatus `json:"drivers,omitempty"`
 	Paces   bool                    `json:"paces,omitempty"` // it keeps power limits of jobs
 	Machine workload.Machine        `json:"machine,omitzero"`
+	Host    Host                    `json:"host,omitzero"`
+	Agent   AgentVersion            `json:"agent,omitempty"`
 	// Drain is the order that takes it out of work; Strikes are its newest quick failures of jobs.
 	Drain   *Drain   `json:"drain,omitempty"`
 	Strikes []Strike `json:"strikes,omitempty"`
@@ -344,6 +350,8 @@ type Token struct {
 	TokenIssued
 	UsedBy  string `json:"used_by,omitempty"`
 	UsedFor string `json:"used_for,omitempty"` // digest of the key
+	// Admitted lists the machines that have used a shared token.
+	Admitted []Admission `json:"admitted,omitempty"`
 }
 
 // Request is a remembered result.

@@ -88,3 +88,28 @@ func enrollAt(ctx context.Context, addr string, creds grpc.DialOption, req *slui
 	resp, err := sluicev1.NewAgentServiceClient(conn).Enroll(ctx, req)
 	return resp, wire.FromStatus(err)
 }
+
+// EmbedsEtcd asks the token's cluster whether its servers embed etcd. It does not use the token up.
+func EmbedsEtcd(ctx context.Context, servers []string, token identity.JoinToken) (embeds bool, err error) {
+	for _, addr := range servers {
+		if embeds, err = embedsEtcdAt(ctx, addr, token); workload.KindOf(err) != workload.Unavailable {
+			break
+		}
+	}
+	return embeds, err
+}
+
+func embedsEtcdAt(ctx context.Context, addr string, token identity.JoinToken) (bool, error) {
+	conn, err := grpc.NewClient(addr, grpc.WithTransportCredentials(credentials.NewTLS(identity.EnrollTLS(token.Pin))))
+	if err != nil {
+		return false, err
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	resp, err := sluicev1.NewPeerClient(conn).GetSetup(ctx, &sluicev1.GetSetupRequest{})
+	if wire.IsUnknownMethod(err) { // Released servers share only a separate etcd.
+		return false, nil
+	}
+	return resp.GetEmbedsEtcd(), wire.FromStatus(err)
+}

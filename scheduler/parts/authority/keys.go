@@ -192,3 +192,9 @@ func (k *Keys) OwnsEtcd(etcdCA string) bool {
 	text, err := os.ReadFile(etcdCA)
 	return err == nil && bytes.Equal(text, own.PEM())
 }
+
+// EtcdCA certifies the members of the cluster's own etcd.
+func (k *Keys) EtcdCA() (*identity.EtcdCA, error) { return k.ca.Etcd() }
+
+// CredentialFile holds this server's newest key and certificate.
+func (k *Keys) CredentialFile() string { return identity.CredentialFile(k.identityDir()) }

@@ -14,23 +14,23 @@ import (
 
 // IssueToken makes a join token ("node", "server") or a person's token ("person"), which may be
 // good in one tenant alone. The log keeps a digest.
-func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []string, tenant workload.TenantName, ttl time.Duration, by string) (string, error) {
+func (s *Service) IssueToken(ctx context.Context, r part.TokenRequest) (string, error) {
 	now := part.Wall()
-	switch kind {
+	switch r.Kind {
 	case "person":
 		var rs []identity.Role
-		roles = slices.Clone(roles)
-		for i, r := range roles {
-			rs = append(rs, identity.RoleNamed(r))
+		roles := slices.Clone(r.Roles)
+		for i, role := range roles {
+			rs = append(rs, identity.RoleNamed(role))
 			roles[i] = string(rs[i])
 		}
-		token, rec, err := identity.NewBearer(name, rs, int64(now))
+		token, rec, err := identity.NewBearer(r.Name, rs, int64(now))
 		if err != nil {
 			return "", err
 		}
-		issued := state.Command{Actor: by, Via: part.Via(ctx), Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: name, Roles: roles, Created: now, Tenant: tenant, By: by}}
-		if ttl > 0 {
-			issued.Bearer.Expires = now.Add(ttl)
+		issued := state.Command{Actor: r.By, Via: part.Via(ctx), Bearer: &state.BearerIssued{ID: rec.ID, Hash: rec.HashSHA256, Name: r.Name, Roles: roles, Created: now, Tenant: r.Tenant, By: r.By}}
+		if r.TTL > 0 {
+			issued.Bearer.Expires = now.Add(r.TTL)
 		}
 		if !s.group.View().Has(state.FeatureAuditNotes) {
 			issued.Bearer.By = "" // Some server cannot read this field yet.
@@ -38,24 +38,27 @@ func (s *Service) IssueToken(ctx context.Context, kind, name string, roles []str
 		return s.commitToken(ctx, issued, token)
 	case "node", "server":
 		role := identity.Agent
-		if kind == "server" {
+		if r.Kind == "server" {
 			role = identity.Server
 		}
-		if ttl <= 0 {
-			ttl = time.Hour
+		if r.TTL <= 0 {
+			r.TTL = time.Hour
 		}
 		now = max(now, s.group.View().Wall) // The log's time decides whether the token has expired.
-		token, rec, err := identity.NewJoinToken(s.keys.trust, role, name, by, int64(now), int64(now.Add(ttl)))
+		token, rec, err := identity.NewJoinToken(s.keys.trust, role, r.Name, r.By, int64(now), int64(now.Add(r.TTL)))
 		if err != nil {
 			return "", err
 		}
-		issued := state.Command{Actor: by, Via: part.Via(ctx), Token: &state.TokenIssued{ID: rec.ID, Hash: rec.Hash, Role: string(role), Name: name, Expires: workload.Instant(rec.Expires), By: by}}
+		issued := state.Command{Actor: r.By, Via: part.Via(ctx), Token: &state.TokenIssued{ID: rec.ID, Hash: rec.Hash, Role: string(role), Name: r.Name, Expires: workload.Instant(rec.Expires), By: r.By}}
+		if r.Uses > 1 {
+			issued.Token.Uses = r.Uses
+		}
 		if !s.group.View().Has(state.FeatureAuditNotes) {
 			issued.Token.By = ""
 		}
 		return s.commitToken(ctx, issued, token.Text())
 	}
-	return "", workload.Errorf(workload.Invalid, "kind %q is not one of node, server, person", kind)
+	return "", workload.Errorf(workload.Invalid, "kind %q is not one of node, server, person", r.Kind)
 }
 
 // commitToken commits a token and returns its text.

@@ -36,6 +36,8 @@ type Config struct {
 	Advertise  string       // where others reach it
 	Bootstrap  bool
 	Join       []string // gRPC addresses of servers to join
+	// Etcd shares the Raft port with this server's embedded member. It is nil with a separate etcd.
+	Etcd *EtcdPort
 
 	Timers        raftlog.Timers
 	WriteDeadline time.Duration
@@ -48,6 +50,7 @@ type Config struct {
 type Parts struct {
 	GRPC, HTTP    string // where this server is reached
 	Nodes         Nodes
+	Store         Store
 	StatusSources []StatusSource
 	Duties        []part.Loop // run for as long as this server leads
 }
@@ -75,7 +78,8 @@ type Service struct {
 	dismissed dismissals
 	wall      wallWatch
 
-	coverage coverage
+	coverage  coverage
+	addresses atomic.Pointer[addressList]
 
 	started   time.Time
 	confirmed atomic.Pointer[time.Time] // The state was the leader's then. It is nil until that has been seen.
@@ -96,8 +100,10 @@ func New(env part.Env, conf Config) (*Service, error) {
 	s := &Service{Env: env, conf: conf, schema: cmp.Or(conf.Reads, state.SchemaVersion), wall: wallWatch{read: readClocks}, started: time.Now()}
 	s.setBehind(nil)
 	var err error
+	security := identity.RaftTLS(conf.Credential)
+	others := conf.Etcd.addTo(security)
 	s.replica, err = raftlog.Open(raftlog.Config{
-		ID: env.Self, Dir: Dir(env.Dir), Listener: conf.Listener, Advertise: conf.Advertise, TLS: identity.RaftTLS(conf.Credential), Bootstrap: conf.Bootstrap,
+		ID: env.Self, Dir: Dir(env.Dir), Listener: conf.Listener, Advertise: conf.Advertise, TLS: security, Others: others, Bootstrap: conf.Bootstrap,
 		Machine: conf.Machine, OnRestore: conf.Machine.Restored, AtLeast: conf.Machine.Recorded(),
 		Timers: conf.Timers, WriteDeadline: conf.WriteDeadline, Snapshots: conf.Snapshots,
 		Forwarder: (*forwarder)(s), Admit: s.admit, Fatal: conf.Fatal, Logger: env.Logger,

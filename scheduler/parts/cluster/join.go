@@ -50,7 +50,16 @@ func (s *Service) addMember(ctx context.Context, r *sluicev1.JoinRequest) error 
 	}
 	was, member := s.findMember(r.Id)
 	_, known := s.View().Servers[r.Id]
-	if err := s.replica.AddVoter(ctx, raftlog.Server{ID: r.Id, Life: r.Life, Address: r.RaftAddress}); err != nil {
+	if !member {
+		if err := s.prepareEtcd(ctx, r.EmbedsEtcd); err != nil {
+			return err
+		}
+	}
+	add := s.replica.AddVoter
+	if r.EmbedsEtcd && (r.LastIndex == 0 || r.LastIndex+maxVoterLag < s.View().Index) {
+		add = s.replica.AddLearner
+	}
+	if err := add(ctx, raftlog.Server{ID: r.Id, Life: r.Life, Address: r.RaftAddress}); err != nil {
 		return err
 	}
 	switch {
@@ -63,6 +72,9 @@ func (s *Service) addMember(ctx context.Context, r *sluicev1.JoinRequest) error 
 	return nil
 }
 
+// maxVoterLag is how many entries a learner may lack when it gets its vote.
+const maxVoterLag = 256
+
 // joinPauseMax bounds the pause between two tries to join: a person may have to
 // remove this server's former life first.
 const joinPauseMax = 2 * time.Second
@@ -74,7 +86,7 @@ func (s *Service) join(ctx context.Context) error {
 		seat, member := s.findMember(s.Self)
 		moved := member && s.movedFrom(seat)
 		switch _, led := s.replica.Leader(); {
-		case !member, moved && led && !s.Leads():
+		case !seat.Voter, moved && led && !s.Leads():
 			s.askToJoin(ctx)
 		case moved && led:
 			if err := s.addMember(identity.WithCaller(ctx, identity.Caller{Name: s.Self, Roles: []identity.Role{identity.Server}}), s.introduction()); err != nil {
@@ -82,7 +94,7 @@ func (s *Service) join(ctx context.Context) error {
 			}
 		}
 		// Forwarding needs nothing but the leader's own announcement.
-		if seat, member = s.findMember(s.Self); member && (s.announced() || s.announce(ctx) == nil) && !s.movedFrom(seat) && s.Started() {
+		if seat, member = s.findMember(s.Self); member && (s.announced() || s.announce(ctx) == nil) && seat.Voter && !s.movedFrom(seat) && s.Started() {
 			return nil
 		}
 		if !part.Wait(ctx, nil, pause) {
@@ -136,6 +148,7 @@ func (s *Service) askToJoin(ctx context.Context) {
 // introduction is what this server says of itself to the others.
 func (s *Service) introduction() *sluicev1.JoinRequest {
 	r := &sluicev1.JoinRequest{Id: s.Self, RaftAddress: s.RaftAddress(), Life: s.replica.Life(), GrpcAddress: s.parts.GRPC, Schema: s.schema, LastIndex: s.replica.Stats().LastIndex}
+	r.EmbedsEtcd = s.conf.Etcd != nil
 	if seat, member := s.findMember(s.Self); member && !s.movedFrom(seat) {
 		r.RaftAddress = seat.Address
 	}

@@ -70,6 +70,7 @@ func (c Checkup) CheckFleet(ctx context.Context, cl Source, forNode bool) {
 		c.FailWith("nodes", err)
 	} else {
 		c.checkNodes(nodes.GetNodes())
+		c.checkAgents(nodes.GetNodes(), st.GetVersion())
 	}
 	gpus, err := cl.ListGpus(ctx, &sluicev1.ListGpusRequest{})
 	if err != nil {

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
@@ -29,10 +30,16 @@ func (c Checkup) checkEtcd(serverID string, members []*sluicev1.StoreMember) {
 	}
 	if len(down) > 0 {
 		next := "check that they run, and that " + serverID + " reaches them: with fewer than a majority no policy can be changed"
-		if servers := ownEtcdServers(members); servers != "" {
+		report := c.Warn
+		if members[0].GetEmbedded() {
+			next = "a running server repairs its member within a minute; if not, see its log"
+			if !slices.ContainsFunc(members, func(m *sluicev1.StoreMember) bool { return m.GetVersion() == "" && !m.GetMissing() }) {
+				report = c.Advise // The lost servers are the fault.
+			}
+		} else if servers := ownEtcdServers(members); servers != "" {
 			next = "systemctl restart etcd there; if that member is missing or has lost its data, first: sluice cluster replace-etcd --servers " + servers
 		}
-		c.Warn("etcd", next, "%d of %d cannot be used: %s", len(down), len(members), display.FirstFew(down))
+		report("etcd", next, "%d of %d cannot be used: %s", len(down), len(members), display.FirstFew(down))
 	}
 	for _, text := range unhealthy {
 		next := "see its log"

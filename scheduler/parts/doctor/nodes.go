@@ -40,6 +40,23 @@ func (c Checkup) checkNodes(nodes []*sluicev1.Node) {
 	}
 }
 
+// OldAgents names the nodes whose agent is of another version than a server.
+func OldAgents(nodes []*sluicev1.Node, serverVersion string) (old []string) {
+	for _, n := range nodes {
+		differs := n.GetVersion() != "" && serverVersion != "" && n.GetVersion() != serverVersion
+		if differs || n.GetAgentOutdated() {
+			old = append(old, n.GetId()+" ("+n.GetVersion()+")")
+		}
+	}
+	return old
+}
+
+func (c Checkup) checkAgents(nodes []*sluicev1.Node, serverVersion string) {
+	if old := OldAgents(nodes, serverVersion); len(old) > 0 {
+		c.Advise("agents", "upgrade them: an old agent cannot run every job", "these agents have another version than the server: %s", display.FirstFew(old))
+	}
+}
+
 func (c Checkup) checkQuarantinedDevices(gpus []*sluicev1.Gpu) {
 	var out []string
 	for _, g := range gpus {

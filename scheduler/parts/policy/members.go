@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/workload/workers"
 )
 
 // ownMembers returns the member that each server should have beside it in the cluster's own etcd. It returns
@@ -27,10 +28,10 @@ func (s *Service) ownMembers() []*sluicev1.StoreMember {
 }
 
 // StoreMembers asks the members of etcd about themselves. In the cluster's own etcd, it also lists
-// each member that a server lacks. An embedded etcd has none to show.
+// each member that a server lacks. A lone server has none to show.
 func (s *Service) StoreMembers(ctx context.Context) (out []*sluicev1.StoreMember) {
-	if s.source.embedded != nil {
-		return nil
+	if s.source.slot != nil {
+		return s.embeddedMembers(ctx)
 	}
 	for _, m := range s.source.Members(ctx) {
 		out = append(out, &sluicev1.StoreMember{Endpoint: m.Endpoint, Version: m.Version, Leads: m.Leads, Trouble: m.Trouble, Bytes: m.Bytes})
@@ -54,4 +55,39 @@ func (s *Service) tryOtherMembers() {
 		endpoints = append(endpoints, m.Endpoint)
 	}
 	s.source.AddEndpoints(endpoints)
+}
+
+// describeMember returns the status of this server's member of several, or nil.
+func (s *Service) describeMember() *sluicev1.StoreMember {
+	if !s.sharesEtcd() {
+		return nil
+	}
+	member, trouble := s.member()
+	if member == nil {
+		return &sluicev1.StoreMember{Trouble: trouble}
+	}
+	m := member.Status()
+	return &sluicev1.StoreMember{Version: m.Version, Leads: m.Leads, Trouble: m.Trouble, Bytes: m.Bytes}
+}
+
+// embeddedMembers asks each server about its member.
+func (s *Service) embeddedMembers(ctx context.Context) []*sluicev1.StoreMember {
+	if !s.sharesEtcd() {
+		return nil
+	}
+	servers := s.group.Servers()
+	out := make([]*sluicev1.StoreMember, len(servers))
+	var all workers.Group
+	for i, server := range servers {
+		all.Go(func() {
+			m := s.group.Ask(ctx, server).GetStoreMember()
+			if m == nil {
+				m = &sluicev1.StoreMember{Missing: true, Trouble: "its server does not answer"}
+			}
+			m.Endpoint, m.Server, m.Embedded = server.Address, server.ID, true
+			out[i] = m
+		})
+	}
+	all.Wait()
+	return out
 }

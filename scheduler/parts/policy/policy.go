@@ -23,6 +23,10 @@ import (
 type Group interface {
 	part.Log
 	Leads() bool
+	Started() bool
+	LeaderAddress() string
+	Others() []string
+	Ask(context.Context, raftlog.Server) *sluicev1.DescribeResponse
 	Trouble() error
 	Servers() []raftlog.Server
 	Dial(addr string) (*grpc.ClientConn, error)
@@ -36,6 +40,8 @@ type Service struct {
 	source *Store
 	orders *orders.Intake
 
+	replacing sync.Mutex // It is held while the embedded member changes.
+
 	mu     sync.Mutex
 	status policyStatus
 }
@@ -43,7 +49,9 @@ type Service struct {
 // New returns the service. The store counts as failing until it has been read.
 func New(env part.Env, group Group, store *Store) *Service {
 	unread := workload.Condition{State: workload.ConditionFailing, Text: "not read yet"}
-	return &Service{Env: env, group: group, source: store, orders: orders.New(group, store.Source, env.Logger), status: policyStatus{condition: unread, lastRead: time.Now()}}
+	s := &Service{Env: env, group: group, source: store, orders: orders.New(group, store.Source, env.Logger), status: policyStatus{condition: unread, lastRead: time.Now()}}
+	store.ready = s.awaitMember
+	return s
 }
 
 // Policy returns the store of the documents.
@@ -52,6 +60,7 @@ func (s *Service) Policy() config.Source { return s.source.Source }
 // AddStatus adds the condition of the store to the server's description.
 func (s *Service) AddStatus(ctx context.Context, r *sluicev1.DescribeRequest, d *sluicev1.DescribeResponse) {
 	d.Policy = r.GetPolicy() && s.canReadStore(ctx)
+	d.StoreMember = s.describeMember()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if since := s.status.failingSince; !since.IsZero() && time.Since(since) >= storeLost {
@@ -65,6 +74,9 @@ const storeLost = followerProbe + storeGrace
 // Dismiss takes a removed server's member out of the cluster's own etcd. A dead member would
 // count against its majority for ever. Any other etcd is left alone.
 func (s *Service) Dismiss(ctx context.Context, server string) error {
+	if s.sharesEtcd() {
+		s.pruneMembers(ctx) // The removed server still runs, and its vote may be needed.
+	}
 	if !s.source.own {
 		return nil
 	}

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"path/filepath"
 	"time"
@@ -13,7 +14,7 @@ import (
 
 // storeTimeout bounds a call to etcd. A command line tries three servers in turn, and should give
 // up within five seconds. A write that succeeds late may safely be repeated. An embedded etcd gets
-// more time, because it is the only one and its disk may be slow.
+// more time, because its disk may be slow, and it refuses at once without a majority.
 const (
 	storeTimeout    = 1200 * time.Millisecond
 	embeddedTimeout = 8 * time.Second
@@ -22,36 +23,49 @@ const (
 // Store is the etcd that holds the documents.
 type Store struct {
 	*etcd.Source
-	embedded *etcd.Embedded // It is nil for an external etcd.
-	own      bool           // It copies etcd.Options.Own.
+	slot *etcd.Slot // It is nil for a separate etcd.
+	own  bool       // It copies etcd.Options.Own.
+	// ready refuses an embedded member that is not the cluster's. New sets it.
+	ready func(context.Context) error
 }
 
-// OpenStore dials etcd. Without endpoints it embeds one in the data directory, and volatile turns
-// off that one's fsyncs.
-func OpenStore(opts etcd.Options, dir string, volatile bool) (*Store, error) {
-	s := &Store{own: opts.Own}
+// SlotIn returns the place of the embedded member in a server's data directory.
+func SlotIn(dir string) *etcd.Slot { return &etcd.Slot{Dir: filepath.Join(dir, "etcd")} }
+
+// OpenStore dials etcd. Without endpoints it opens the slot's member.
+func OpenStore(opts etcd.Options, slot *etcd.Slot) (*Store, error) {
+	s := &Store{own: opts.Own, ready: func(context.Context) error { return nil }}
 	var err error
 	if len(opts.Endpoints) == 0 {
-		if s.embedded, err = etcd.Embed(filepath.Join(dir, "etcd"), etcd.EmbedOptions{Volatile: volatile}); err != nil {
+		if err := slot.Open(); err != nil && !slot.Shared() { // The server replaces a damaged member of several.
 			return nil, err
 		}
-		opts.Endpoints = []string{s.embedded.Endpoint()}
+		s.slot = slot
+		opts.Endpoints = []string{"unix://" + slot.Dir} // Errors name it, and useMember sets the socket.
 		opts.Timeout = cmp.Or(opts.Timeout, embeddedTimeout)
+		opts.Ready = func(ctx context.Context) error { return s.ready(ctx) }
 	}
 	opts.Timeout = cmp.Or(opts.Timeout, storeTimeout)
 	if s.Source, err = etcd.Dial(opts); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+	s.useMember()
 	return s, nil
 }
 
-// Close closes the connection, and stops an embedded etcd.
+func (s *Store) useMember() {
+	if s.slot != nil && s.slot.Member() != nil {
+		s.Use(s.slot.Member())
+	}
+}
+
+// Close closes the connection, and stops an embedded member.
 func (s *Store) Close() (err error) {
 	if s.Source != nil {
 		err = s.Source.Close()
 	}
-	if s.embedded != nil {
-		err = errors.Join(err, s.embedded.Close())
+	if s.slot != nil {
+		s.slot.Close()
 	}
 	return err
 }
@@ -59,5 +73,5 @@ func (s *Store) Close() (err error) {
 // Logged returns what the log knows of the store, which reveals a store that holds an older copy.
 func Logged(env part.Env, v *state.View) etcd.Logged {
 	return etcd.Logged{Policy: v.Stored(), Revision: v.Revision, Batch: v.PolicyBatch, Index: v.Index, HoldsOrders: v.Has(state.FeatureOrdersInLog),
-		Cluster: env.Cluster, ClusterID: env.ClusterID, AlwaysMarks: v.BeganWith(state.FeatureMarkedStore)}
+		Cluster: env.Cluster, ClusterID: env.ClusterID, AlwaysMarks: state.FeatureMarkedStore.In(v.Founded)}
 }

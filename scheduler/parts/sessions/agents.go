@@ -48,16 +48,23 @@ func (s *Service) serveAgent(stream sluicev1.AgentService_SessionServer) error {
 	ses := &session{node: workload.NodeID(hello.Node), instance: hello.Instance, sealTo: hello.SealingKey, supportsExec: hello.Attends, readsBulks: hello.ReadsBulks, cancel: cancel,
 		requests: make(chan *sluicev1.ServerMessage), ended: ctx.Done(),
 		out: make(chan *sluicev1.ServerMessage, 64), readers: map[uint64]func(*sluicev1.LogChunk){}, withheld: withheld{}}
-	if err := s.hub.join(ses); err != nil {
-		return err
-	}
-	defer s.hub.leave(ses)
-
+	ses.version = agentVersion(hello)
 	cmd, err := registration(hello)
 	if err != nil {
 		return err
 	}
 	told := s.group.View()
+	if told.Has(state.FeatureNodeIdentity) {
+		cmd.Host, cmd.Agent = hostOf(ctx, hello), ses.version
+	}
+	if err := s.checkMachine(ctx, told, *cmd); err != nil {
+		return err
+	}
+	if err := s.hub.join(ses); err != nil {
+		return err
+	}
+	defer s.hub.leave(ses)
+
 	if err := told.CheckLocation(*cmd); err != nil {
 		s.Logger.Warn("a node was refused", "err", err)
 		return err
@@ -160,8 +167,9 @@ func (s *Service) receive(ctx context.Context, stream sluicev1.AgentService_Sess
 			if nodeplan.Answers(body.Heartbeat.Seq) && s.group.Leads() {
 				ses.send(&sluicev1.ServerMessage{Body: &sluicev1.ServerMessage_Heartbeat{Heartbeat: &sluicev1.HeartbeatAck{
 					Seq: body.Heartbeat.Seq, WallMs: int64(s.Clock.Wall()), MarketMs: int64(s.Clock.Now()), Trusts: s.wantedTrustDigest(),
-					PaceMs: s.hub.pace.Load()}}})
+					PaceMs: s.hub.pace.Load(), Servers: ses.changedServers(s.group.ServerAddresses())}}})
 			}
+			s.logMachines(ctx, ses)
 			if len(ses.withheld) > 0 && s.group.View().Has(state.FeatureDeviceDetails) {
 				s.proposeDevices(ctx, ses, ses.withheld.devices(), &sluicev1.Report{})
 			}

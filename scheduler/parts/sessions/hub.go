@@ -34,16 +34,19 @@ func newHub(steady func() time.Duration) *hub {
 
 // session is one agent's stream.
 type session struct {
-	node         workload.NodeID
-	instance     string
-	sealTo       []byte // Job secrets are encrypted to this public key of the agent process.
-	supportsExec bool
-	readsBulks   bool
-	out          chan *sluicev1.ServerMessage
-	requests     chan *sluicev1.ServerMessage // See request.
-	ended        <-chan struct{}
-	cancel       context.CancelCauseFunc
-	withheld     withheld
+	node          workload.NodeID
+	instance      string
+	sealTo        []byte // Job secrets are encrypted to this public key of the agent process.
+	supportsExec  bool
+	readsBulks    bool
+	version       state.AgentVersion
+	versionLogged bool
+	servers       []string // The node was told these addresses.
+	out           chan *sluicev1.ServerMessage
+	requests      chan *sluicev1.ServerMessage // See request.
+	ended         <-chan struct{}
+	cancel        context.CancelCauseFunc
+	withheld      withheld
 
 	mu       sync.Mutex
 	rules    leader.Session

@@ -24,6 +24,7 @@ type Group interface {
 	AwaitLeader(ctx context.Context)
 	AskLeader(context.Context, *sluicev1.DescribeRequest, ...grpc.CallOption) *sluicev1.DescribeResponse
 	LeaderAddress() string
+	ServerAddresses() []string
 	Dial(addr string) (*grpc.ClientConn, error)
 }
 

@@ -36,6 +36,8 @@ func describer(s *state.State, c state.Command) func(state.Result) []Entry {
 		return describeService(s, c)
 	case c.TenantRemoved != nil:
 		return describeRemoval(s, *c.TenantRemoved)
+	case c.Etcd != nil:
+		return fixedEntries(newEntry("rebuilt", "cluster", "etcd", c.Etcd.Why, Field{"first member", "", c.Etcd.Server}))
 	case c.Raise != nil:
 		return describeEarlierRestores(s, *c.Raise)
 	case c.Closed != nil:
@@ -172,7 +174,11 @@ func describeMachines(s *state.State, c state.Command) func(state.Result) []Entr
 func describeCredentials(s *state.State, c state.Command) func(state.Result) []Entry {
 	switch {
 	case c.Token != nil:
-		return fixedEntries(newEntry("issued", "token", cmp.Or(c.Token.Name, c.Token.ID), "", Field{"id", "", c.Token.ID}, Field{"lets in", "", "one " + machineKind(c.Token.Role)}, Field{"expires", "", formatTime(c.Token.Expires)}))
+		admits := "one " + machineKind(c.Token.Role)
+		if c.Token.Uses > 0 {
+			admits = fmt.Sprintf("%d %ss", c.Token.Uses, machineKind(c.Token.Role))
+		}
+		return fixedEntries(newEntry("issued", "token", cmp.Or(c.Token.Name, c.Token.ID), "", Field{"id", "", c.Token.ID}, Field{"lets in", "", admits}, Field{"expires", "", formatTime(c.Token.Expires)}))
 	case c.Consume != nil:
 		t := s.Tokens.At(c.Consume.ID)
 		return fixedEntries(newEntry("enrolled", machineKind(t.Role), c.Consume.Name, "", Field{"token", "", t.ID}, Field{"issued by", "", t.By}))

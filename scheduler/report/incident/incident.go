@@ -61,6 +61,7 @@ const (
 	BudgetLow      Kind = "budget-low"
 	ServerRefuses  Kind = "server-refuses"  // it runs and takes no commands: its clock is wrong, or its log is lost or behind
 	StoreUnreached Kind = "store-unreached" // one server cannot read the policy store
+	NodeCloned     Kind = "node-cloned"
 	NodeClock      Kind = "node-clock"
 	NotifyFailing  Kind = "notify-failing"
 	ServiceDown    Kind = "service-down"  // A service has fewer ready replicas than its minimum.
@@ -72,7 +73,7 @@ const (
 var Kinds = []Kind{NoLeader, DiskFull, OverCap, DoesNotObey, Payout, OrderUnheard, PolicyStore, PolicyInvalid, CrashLoop, PoolDown, MinerMissing, UnknownModel,
 	LoginRefused, RefusesOrders, Quarantined, Failing,
 	Degraded, Probation, Foreign, Offline, Stuck, Driver, NotHeard, Fenced, FailsJobs, Maintenance, TargetMissed, FeedLate, FeedUnreadable, ServerLost, BackupFailing,
-	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed}
+	ServerRefuses, StoreUnreached, NodeClock, NotifyFailing, CheckFailing, CostUnusual, BudgetLow, ServiceDown, UpdateFailed, NodeCloned}
 
 // Critical reports whether a limit or a person's order is violated, or nothing is being decided.
 func (k Kind) Critical() bool { return slices.Index(Kinds, k) <= slices.Index(Kinds, PolicyInvalid) }

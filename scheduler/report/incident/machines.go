@@ -6,6 +6,9 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/sluice-project/sluice/workload"
+	"github.com/sluice-project/sluice/workload/display"
 )
 
 // findMachineFaults finds servers and nodes that run, but not as they should.
@@ -36,8 +39,25 @@ func (l *list) findMachineFaults() {
 		l.add(Incident{Key: key(NodeClock, string(id)), Kind: NodeClock, Code: "NODE_CLOCK", Place: Place{n.Site, n.Hall, n.Rack}, Node: id, What: string(id),
 			Text: fmt.Sprintf("The clock of node %s is %s %s the leader's", id, off.Abs().Round(time.Second), way), Next: "repair NTP there", Command: "sluice node show " + string(id)})
 	}
+	l.findClones()
 	if l.Notices.Fails() {
 		l.add(Incident{Key: key(NotifyFailing), Kind: NotifyFailing, Code: "NOTIFY_FAILING", What: "notifications", Text: "A message cannot be delivered: " + l.Notices.Text,
 			Next: cmp.Or(l.Notices.Next, "sluice notify FILE on a server tries each receiver"), Command: "sluice doctor"})
+	}
+}
+
+// findClones finds the nodes whose certificate a second machine uses.
+func (l *list) findClones() {
+	hosts := map[workload.NodeID][]string{}
+	for _, c := range l.View.Clones {
+		if c.Active(l.Wall) && l.View.Nodes.Has(c.Node) {
+			hosts[c.Node] = append(hosts[c.Node], c.Host.Name)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(hosts)) {
+		n := l.View.Nodes.At(id)
+		l.add(Incident{Key: key(NodeCloned, string(id)), Kind: NodeCloned, Code: "NODE_CLONED", Place: Place{n.Site, n.Hall, n.Rack}, Node: id, What: string(id),
+			Text: fmt.Sprintf("Node %s runs on %s, and Sluice refuses its clone on %s", id, cmp.Or(n.Host.Name, n.Address), display.FirstFew(hosts[id])),
+			Next: "join the clone under a name of its own: docs/admin/install.md#cloned-disks", Command: "sluice node show " + string(id)})
 	}
 }

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"os"
@@ -33,6 +34,9 @@ type Options struct {
 	// Own says that this etcd belongs to the cluster, with a member beside each server. The
 	// endpoints then follow its members, and a server that is removed takes its member along.
 	Own bool
+
+	// Ready may refuse each read, and so each write. It may be nil.
+	Ready func(context.Context) error
 
 	// Logged tells the policy in force, by which an older copy of etcd is known; nil
 	// where there is none, and the policy in etcd is taken as it is.
@@ -80,7 +84,7 @@ func Dial(o Options) (*Source, error) {
 func New(client *clientv3.Client, o Options) *Source {
 	o = o.defaults()
 	return &Source{client: client, prefix: o.Prefix, endpoints: strings.Join(o.Endpoints, ", "), user: o.Username, timeout: o.Timeout, probe: o.Probe,
-		logged: o.Logged, parsed: map[config.Key]parsed{}}
+		logged: o.Logged, ready: o.Ready, parsed: map[config.Key]parsed{}}
 }
 
 func (o Options) defaults() Options {
@@ -90,6 +94,9 @@ func (o Options) defaults() Options {
 	}
 	if o.Probe <= 0 {
 		o.Probe = 15 * time.Second
+	}
+	if o.Ready == nil {
+		o.Ready = func(context.Context) error { return nil }
 	}
 	if o.Logged == nil {
 		o.Logged = func() Logged { return Logged{} }

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"context"
 	"log/slog"
 	"net/url"
 	"os"
@@ -28,9 +29,11 @@ type EmbedOptions struct {
 	Keep int
 	// Log takes etcd's errors; nil drops them.
 	Log *slog.Logger
+	// Peering makes it one member of several. Embed then does not wait for a majority.
+	Peering *Peering
 }
 
-// Embedded is an etcd of one member inside this process. It listens on unix
+// Embedded is a member of etcd inside this process. It listens on unix
 // sockets in a directory that only this user can enter: no other user of the
 // machine can write policy, and no port is taken.
 type Embedded struct {
@@ -40,9 +43,15 @@ type Embedded struct {
 	lock    *os.File
 	closed  atomic.Bool
 	once    sync.Once
+	peering *Peering
+	// alive ends when a member of several fails.
+	alive context.Context
+	fail  context.CancelCauseFunc
 }
 
 var smallSegments sync.Once
+
+const maxSocketPath = 100
 
 // Embed starts etcd on a data directory and waits until it answers.
 func Embed(dir string, o EmbedOptions) (*Embedded, error) {
@@ -62,7 +71,8 @@ func Embed(dir string, o EmbedOptions) (*Embedded, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, workload.Errorf(workload.Unavailable, "data directory of etcd: %w", err)
 	}
-	e := new(Embedded)
+	e := &Embedded{peering: o.Peering}
+	e.alive, e.fail = context.WithCancelCause(context.Background())
 	if e.lock, err = lock(dir); err != nil {
 		return nil, err
 	}
@@ -75,9 +85,16 @@ func Embed(dir string, o EmbedOptions) (*Embedded, error) {
 		return nil, workload.Errorf(workload.Unavailable, "sockets of etcd: %w", err)
 	}
 	e.socket = filepath.Join(e.sockets, "c")
-	if len(e.socket) > 100 {
+	if len(e.socket) > maxSocketPath {
 		e.Close()
 		return nil, workload.Errorf(workload.Invalid, "the path %s is too long for a socket", e.socket).Hint("set TMPDIR to a shorter path")
+	}
+	if o.Peering != nil {
+		if err := e.startPeer(e.settings(o, dir), o.Log); err != nil {
+			e.Close()
+			return nil, workload.Errorf(workload.Unavailable, "start etcd on %s: %w", dir, err)
+		}
+		return e, nil
 	}
 	if e.etcd, err = embed.StartEtcd(e.settings(o, dir)); err != nil {
 		e.Close()
@@ -117,7 +134,7 @@ func lock(dir string) (*os.File, error) {
 func (e *Embedded) settings(o EmbedOptions, dir string) *embed.Config {
 	c := embed.NewConfig()
 	c.Name, c.Dir = "sluice", dir
-	peer := filepath.Join(e.sockets, "p")
+	peer := e.peerSocket()
 	clientURL, peerURL := url.URL{Scheme: "unix", Path: e.socket}, url.URL{Scheme: "unix", Path: peer}
 	c.ListenClientUrls, c.AdvertiseClientUrls = []url.URL{clientURL}, []url.URL{clientURL}
 	c.AdvertisePeerUrls = []url.URL{peerURL}
@@ -144,8 +161,11 @@ func (e *Embedded) Close() error {
 	e.once.Do(func() {
 		e.closed.Store(true)
 		if e.etcd != nil {
-			e.etcd.Close()
-			select { // its own goroutine ends after the listeners do
+			go func() {
+				e.etcd.Server.Stop() // Close alone would wait for a member without a majority.
+				e.etcd.Close()       // It gives open watches some seconds.
+			}()
+			select {
 			case <-e.etcd.Server.StopNotify():
 			case <-time.After(5 * time.Second):
 			}

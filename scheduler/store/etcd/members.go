@@ -55,3 +55,6 @@ func (s *Source) Members(ctx context.Context) []Member {
 	all.Wait()
 	return out
 }
+
+// Use turns the client to an embedded member that has replaced the last one.
+func (s *Source) Use(e *Embedded) { s.client.SetEndpoints(e.Endpoint()) }

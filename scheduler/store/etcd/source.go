@@ -1,6 +1,6 @@
 // Package etcd keeps the policy in etcd: one key for each document, changed by
 // compare-and-swap, watched for changes. It is the only home of etcd in Sluice:
-// client and, for a lone server, the embedded server.
+// client and embedded server.
 //
 // A document is stored under <prefix><Kind>/<name> as its canonical YAML below
 // a header of comments that says who wrote it, when and why, so that what
@@ -45,6 +45,7 @@ type Source struct {
 	timeout   time.Duration
 	probe     time.Duration
 	logged    func() Logged
+	ready     func(context.Context) error
 
 	mu     sync.Mutex
 	parsed map[config.Key]parsed
@@ -77,6 +78,9 @@ func (s *Source) Load(ctx context.Context) (config.Snapshot, error) {
 
 // read is Load, with what a write needs to know.
 func (s *Source) read(ctx context.Context) (config.Snapshot, position, error) {
+	if err := s.ready(ctx); err != nil {
+		return config.Snapshot{}, position{}, err
+	}
 	at := position{logged: s.logged(), live: map[config.Key]bool{}}
 	call, cancel := s.call(ctx)
 	defer cancel()

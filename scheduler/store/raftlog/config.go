@@ -103,6 +103,9 @@ type Config struct {
 	// directions; identity makes one. Open refuses a nil TLS unless the
 	// listener is on a loopback address.
 	TLS *tls.Config
+	// Others serve further protocols on Listener, by TLS server name. Each gets a connection after
+	// its handshake, and returns when that has ended.
+	Others map[string]func(net.Conn)
 
 	Timers    Timers    // ShippedTimers when zero
 	Snapshots Snapshots // shipped values when zero

@@ -19,7 +19,13 @@ var errChanging = workload.Errorf(workload.Conflict, "another change of the grou
 // is given its new address. Errors: NotLeader, Unavailable, Conflict for an
 // address that another member uses, and for a member that comes back without the
 // log by which the group knows it.
-func (r *Replica) AddVoter(ctx context.Context, n Server) error {
+func (r *Replica) AddVoter(ctx context.Context, n Server) error { return r.add(ctx, n, true) }
+
+// AddLearner is AddVoter for a server that gets the log without a vote, so that no commit waits for it. A voter
+// keeps its vote.
+func (r *Replica) AddLearner(ctx context.Context, n Server) error { return r.add(ctx, n, false) }
+
+func (r *Replica) add(ctx context.Context, n Server, votes bool) error {
 	if !workload.ValidName(n.ID) || n.Address == "" {
 		return workload.Errorf(workload.Invalid, "a member needs an id of a-z, 0-9 and hyphen, and an address, not %q at %q", n.ID, n.Address)
 	}
@@ -28,7 +34,7 @@ func (r *Replica) AddVoter(ctx context.Context, n Server) error {
 		case s.ID == n.ID && s.Life != n.Life:
 			return workload.Errorf(workload.Conflict, "server %s is in the group with the log of another data directory: this one was lost or replaced", n.ID).
 				Hint("bring that directory back; or, if it is gone for good, run sluice cluster remove %s, and it joins again", n.ID)
-		case s.ID == n.ID && s.Address == n.Address && s.Voter:
+		case s.ID == n.ID && s.Address == n.Address && (s.Voter || !votes):
 			return r.VerifyLeader(ctx)
 		case s.ID != n.ID && s.Address == n.Address:
 			return workload.Errorf(workload.Conflict, "server %s already has the address %s", s.ID, n.Address).
@@ -41,7 +47,11 @@ func (r *Replica) AddVoter(ctx context.Context, n Server) error {
 	defer r.changing.Unlock()
 	id, to := raftID(n.ID, n.Life), raft.ServerAddress(n.Address)
 	r.detours.Delete(at(id, to)) // of a time when it had this address before
-	return r.mapError(r.wait(ctx, r.raft.AddVoter(id, to, 0, r.conf.WriteDeadline)))
+	change := r.raft.AddNonvoter
+	if votes {
+		change = r.raft.AddVoter
+	}
+	return r.mapError(r.wait(ctx, change(id, to, 0, r.conf.WriteDeadline)))
 }
 
 // Remove takes a server out of the group. A server that lost its disk is

@@ -199,7 +199,7 @@ func (r *Replica) complete(snaps *sealedSnapshots) error {
 // network is the transport between servers.
 func network(r *Replica, log hclog.Logger) transport {
 	return named{detours: &r.detours, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: newStreams(r.conf.Listener, r.conf.TLS, r.conf.Advertise, raftID(r.conf.ID, r.life), r.stranger),
+		Stream: newStreams(r.conf, raftID(r.conf.ID, r.life), r.stranger),
 		// Few connections a peer are ever open at once: replication, heartbeat, votes.
 		MaxPool: 3,
 		// No pipelining: after a stall of a follower's disk a pipeline can stay

@@ -26,6 +26,7 @@ const handshakeTimeout = 5 * time.Second
 type streams struct {
 	net.Listener
 	tls       *tls.Config // nil in tests on loopback
+	others    map[string]func(net.Conn)
 	advertise address
 	self      raft.ServerID
 	// stranger is told when a peer looks here for a server under this name that
@@ -45,8 +46,8 @@ func (a address) String() string { return string(a) }
 
 var _ raft.StreamLayer = (*streams)(nil)
 
-func newStreams(l net.Listener, conf *tls.Config, advertise string, self raft.ServerID, stranger func(raft.ServerID)) *streams {
-	return &streams{Listener: l, tls: conf, advertise: address(advertise), self: self, stranger: stranger, open: map[*accepted]struct{}{}}
+func newStreams(conf Config, self raft.ServerID, stranger func(raft.ServerID)) *streams {
+	return &streams{Listener: conf.Listener, tls: conf.TLS, others: conf.Others, advertise: address(conf.Advertise), self: self, stranger: stranger, open: map[*accepted]struct{}{}}
 }
 
 // Addr is the advertised address, as raft tells it to peers.
@@ -203,7 +204,8 @@ type accepted struct {
 func (c *accepted) Read(p []byte) (int, error) {
 	if !c.shaken {
 		if err := c.shake(); err != nil {
-			return 0, errors.Join(err, c.Close())
+			c.Close()
+			return 0, err // Raft logs every error but a bare io.EOF.
 		}
 		c.shaken = true
 	}
@@ -218,6 +220,10 @@ func (c *accepted) shake() error {
 		cancel()
 		if err != nil {
 			return err
+		}
+		if serve := c.from.others[t.ConnectionState().ServerName]; serve != nil {
+			serve(t)
+			return io.EOF
 		}
 	}
 	// A caller says at once whom it looks for.

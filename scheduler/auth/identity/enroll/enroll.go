@@ -194,7 +194,7 @@ func awaitRenewal(ctx context.Context, due func() bool, early <-chan struct{}) e
 
 // Renew replaces the node's certificate when two thirds of its life are over, if it has not
 // begun yet, or early where the cluster has another authority.
-func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}, servers []string, node, dir string, log *slog.Logger) error {
+func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}, servers func() []string, node, dir string, log *slog.Logger) error {
 	var renewed time.Time
 	due := func() bool {
 		now := time.Now()
@@ -205,7 +205,7 @@ func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}
 			return err
 		}
 		if cred.Expired(time.Now()) { // No server has answered for days.
-			if err := renewExpired(ctx, servers, cred, node, dir); err != nil {
+			if err := renewExpired(ctx, servers(), cred, node, dir); err != nil {
 				log.Error("this node's certificate has run out", "err", err, "next", workload.NextOf(err))
 			}
 			continue
@@ -223,7 +223,7 @@ func Renew(ctx context.Context, cred *identity.Credential, early <-chan struct{}
 		if !cred.Valid(time.Now()) { // A server would end the handshake at this certificate.
 			conf = identity.ClientTLS(cred.Trust())
 		}
-		resp, err := askForCertificate(ctx, servers, conf, &sluicev1.EnrollRequest{Csr: req.CSR, Name: node, Expired: old, Proof: proof})
+		resp, err := askForCertificate(ctx, servers(), conf, &sluicev1.EnrollRequest{Csr: req.CSR, Name: node, Expired: old, Proof: proof})
 		if err == nil {
 			err = cred.Follow(req, resp.Certificate, resp.Ca, resp.Authorities...)
 		}

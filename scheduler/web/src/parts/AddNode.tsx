@@ -23,7 +23,7 @@ export function AddNode({ zones }: { zones: PowerZone[] }) {
   const halls = [...new Set(zones.filter((z) => z.site === site && z.hall).map((z) => z.hall))];
   const make = useMutation({ mutationFn: () => api.nodeToken({ name, site, hall, life_ms: Number(hours) * 3600e3 }) });
   const joined = useNodes().data?.find((n) => n.id === name && n.state === 'ready');
-  const command = make.data?.join_command;
+  const command = make.data?.install_command;
   const good = named.test(name);
   return (
     <Layer title="Add a node">
@@ -32,7 +32,7 @@ export function AddNode({ zones }: { zones: PowerZone[] }) {
           <p>Type this on <b>{name}</b>, as root. The command admits that machine once, within {span(Number(hours) * 3600e3)}. Only this dialog shows it:</p>
           <Command>{command}</Command>
           {/--servers \S*(127\.|localhost|\[::1)/.test(command) ? <p className="sm sec">The servers listen only on their own machine. Start them with --grpc and --advertise to let other machines in.</p> : null}
-          <p className="sm sec">The agent then runs in that terminal. To start it with the machine, install the package and put the same settings into /etc/sluice/agent.env.</p>
+          <p className="sm sec">Install the packages sluice and sluice-agent there first.</p>
           <p className="verdict bare" role="status">{joined ? <><span className="badge ok">joined</span> {name} answers, with {joined.devices.total} {joined.devices.total === 1 ? 'device' : 'devices'}.</> : `${name} has not joined yet.`}</p>
           <div className="actions"><Button onClick={onClose}>Close</Button></div>
         </div>

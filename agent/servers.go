@@ -1,0 +1,17 @@
+package agent
+
+import "github.com/sluice-project/sluice/workload/serverlist"
+
+// KnownServers returns the configured servers, and then those that a leader has named.
+func (c Config) KnownServers() []string { return serverlist.OfAgent(c.DataDir).After(c.Servers) }
+
+// learnServers keeps the addresses from a leader, so that the node outlives the servers that it joined.
+func (a *Agent) learnServers(addresses []string) {
+	if len(addresses) == 0 {
+		return
+	}
+	a.servers.Store(new(serverlist.Merge(a.config.Servers, addresses)))
+	if err := serverlist.OfAgent(a.config.DataDir).Save(addresses); err != nil {
+		a.config.Log.Warn("a restart will forget the servers' addresses", "error", err)
+	}
+}

@@ -1,0 +1,46 @@
+package state
+
+import "github.com/sluice-project/sluice/workload"
+
+// AgentVersion is the version of the commands that an agent's release had. 0 means that no limit is known.
+type AgentVersion int
+
+// AgentUnreported marks a node from the raise until its next heartbeat. It counts as the oldest version.
+const AgentUnreported AgentVersion = -1
+
+// Has reports whether the agent knows a feature.
+func (a AgentVersion) Has(f Feature) bool { return a == 0 || f.In(int(a)) }
+
+// Outdated reports whether the agent may lack something that a job needs.
+func (a AgentVersion) Outdated() bool { return !a.Has(FeatureJobFiles) }
+
+// CanRun reports whether an agent knows all that a job needs. An older one would ignore the fields
+// that it lacks, and start the job without its code, port or secrets.
+func (s *State) CanRun(a AgentVersion, j *Job) bool {
+	run := &j.Spec.Run
+	switch {
+	case run.Setup != "", j.Spec.Checkpoint.From != "", s.anyKeepsFolders(j.FolderNodes):
+		return a.Has(FeatureJobFiles)
+	case run.Code != "", j.Spec.Replica != nil:
+		return a.Has(FeatureCodeAndReplicas)
+	case run.Secrets != nil, run.SecretFiles != nil, run.Script != "" && run.Image != "":
+		return a.Has(FeatureJobSecrets)
+	}
+	return true
+}
+
+func (s *State) anyKeepsFolders(nodes []workload.NodeID) bool {
+	for _, id := range nodes {
+		if n := s.Nodes.Ref(id); n != nil && n.Agent.Has(FeatureJobFiles) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *State) setAgent(id workload.NodeID, a AgentVersion) {
+	if n, known := s.Nodes.Get(id); known && a != 0 {
+		n.Agent = a
+		s.putNode(n)
+	}
+}

@@ -1,0 +1,233 @@
+package policy
+
+import (
+	"context"
+	"time"
+
+	"github.com/sluice-project/sluice/proto/sluicev1"
+	"github.com/sluice-project/sluice/proto/wire"
+	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/decision/leader"
+	"github.com/sluice-project/sluice/scheduler/model/state"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
+	"github.com/sluice-project/sluice/scheduler/store/etcd"
+	"github.com/sluice-project/sluice/workload"
+)
+
+// The embedded etcd follows the servers' own membership. The log holds the policy in force, so every
+// repair is the same: an empty member joins the others, or the leader founds an empty etcd and fills it.
+
+const (
+	memberEvery = 250 * time.Millisecond
+	// memberGrace is how long a member may fail, while a server leads, before it is replaced. It covers several elections.
+	memberGrace = 15 * time.Second
+	// memberRetry is the pause after a repair has failed.
+	memberRetry = time.Second
+	// memberWait is how long a read waits for etcd's election.
+	memberWait = 2 * time.Second
+	// changeTimeout bounds one change of etcd's members.
+	changeTimeout = 3 * time.Second
+)
+
+func (s *Service) sharesEtcd() bool { return s.source.slot != nil && s.group.View().EtcdGeneration > 0 }
+
+// member returns this server's member if it serves the etcd that the log names, and otherwise its trouble.
+func (s *Service) member() (*etcd.Embedded, string) {
+	m, generation := s.source.slot.Member(), s.group.View().EtcdGeneration
+	switch {
+	case m == nil || m.Generation() != generation:
+		return nil, "has not joined yet"
+	case generation == 0 && len(s.group.Servers()) > 1:
+		return nil, "is not the etcd of the other servers"
+	}
+	if trouble := m.Trouble(); trouble != "" {
+		return nil, trouble
+	}
+	return m, ""
+}
+
+// awaitMember keeps reads and writes from a member that the cluster has left.
+func (s *Service) awaitMember(ctx context.Context) error {
+	deadline := time.Now().Add(memberWait)
+	for {
+		m, trouble := s.member()
+		if m != nil {
+			return nil
+		}
+		if time.Now().After(deadline) || !part.Wait(ctx, nil, memberWait/100) {
+			return workload.Errorf(workload.Unavailable, "the etcd member of server %s %s", s.Self, trouble).
+				Hint("the servers repair etcd within a minute while most of them run; see docs/admin/troubleshooting.md#etcd-is-down")
+		}
+	}
+}
+
+// KeepMember keeps this server's embedded member in the cluster's etcd.
+func (s *Service) KeepMember(ctx context.Context) error {
+	if s.source.slot == nil {
+		return nil
+	}
+	lastGood := time.Now()
+	for pause := memberEvery; part.Wait(ctx, nil, pause); {
+		good, err := s.checkMember(ctx, time.Since(lastGood) > memberGrace)
+		if good {
+			lastGood = time.Now()
+		}
+		pause = memberEvery
+		if err != nil && ctx.Err() == nil {
+			s.Logger.Warn("this server has no working etcd member yet", "err", err)
+			pause = memberRetry
+		}
+	}
+	return ctx.Err()
+}
+
+// checkMember takes one step. It reports whether the member's grace begins anew.
+func (s *Service) checkMember(ctx context.Context, overdue bool) (good bool, err error) {
+	s.replacing.Lock()
+	defer s.replacing.Unlock()
+	if m := s.source.slot.Member(); m != nil && m.Failure() != nil {
+		s.Logger.Warn("the etcd member has stopped", "err", m.Failure())
+		s.source.slot.Close()
+	}
+	seat := etcd.Seat{Generation: s.group.View().EtcdGeneration, Address: s.addressOf(s.Self)}
+	if !s.group.Started() || s.group.LeaderAddress() == "" || s.group.Trouble() != nil || seat.Address == "" {
+		return true, nil // The server's own fault comes first, and its log may be old.
+	}
+	m := s.source.slot.Member()
+	belongs := m != nil && m.Generation() == seat.Generation
+	switch {
+	case belongs && seat.Generation == 0:
+		return true, nil
+	case seat.Generation == 0: // A rescue has left this server alone.
+		return true, s.replace(seat, nil)
+	case belongs && m.Trouble() == "" && m.KnownAt(seat.Address):
+		s.pruneMembers(ctx)
+		change, cancel := context.WithTimeout(ctx, changeTimeout)
+		defer cancel()
+		m.PromoteLearners(change)
+		return true, nil
+	case belongs && !overdue:
+		return false, nil
+	}
+	err = s.join(ctx, seat)
+	if err != nil && overdue && s.group.Leads() {
+		err = s.found(ctx, "the leader reached no etcd with a majority")
+	}
+	return err == nil, err
+}
+
+// addressOf returns a member's Raft address, or "".
+func (s *Service) addressOf(server string) string {
+	for _, m := range s.group.Servers() {
+		if m.ID == server {
+			return m.Address
+		}
+	}
+	return ""
+}
+
+// pruneMembers has the leader remove the members of servers that have left or moved.
+func (s *Service) pruneMembers(ctx context.Context) {
+	m, _ := s.member()
+	if m == nil || !s.group.Leads() {
+		return
+	}
+	var addresses []string
+	for _, server := range s.group.Servers() {
+		addresses = append(addresses, server.Address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	if err := m.KeepOnly(ctx, addresses); err != nil {
+		s.Logger.Warn("a former server is still a member of etcd", "err", err)
+	}
+}
+
+func (s *Service) replace(seat etcd.Seat, members []string) error {
+	if err := s.source.slot.Replace(seat, members); err != nil {
+		return err
+	}
+	s.source.useMember()
+	s.Logger.Info("this server has a new etcd member", "generation", seat.Generation, "members", members)
+	return nil
+}
+
+// join has the first server with a working member add a learner for this one.
+func (s *Service) join(ctx context.Context, seat etcd.Seat) error {
+	var err error = workload.Errorf(workload.Unavailable, "no other server is known")
+	for _, addr := range s.group.Others() {
+		var members []string
+		if members, err = s.requestJoin(ctx, addr, seat.Generation); err == nil {
+			return s.replace(seat, members)
+		}
+	}
+	return err
+}
+
+func (s *Service) requestJoin(ctx context.Context, addr string, generation uint64) ([]string, error) {
+	conn, err := s.group.Dial(addr)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, memberWait+changeTimeout)
+	defer cancel()
+	r, err := sluicev1.NewPeerClient(conn).JoinEtcd(ctx, &sluicev1.JoinEtcdRequest{Generation: generation})
+	return r.GetMembers(), wire.FromStatus(err)
+}
+
+// found begins a new etcd here. Only the process that logged a generation may begin it, so each exists once.
+func (s *Service) found(ctx context.Context, why string) error {
+	index, _, err := s.group.Propose(ctx, state.Command{Actor: "server/" + s.Self, Etcd: &state.EtcdFounded{Server: s.Self, Why: why}})
+	if err != nil {
+		return err
+	}
+	if err := part.Await(ctx, s.group, func(v *state.View) bool { return v.Index >= index }); err != nil {
+		return err
+	}
+	address := s.addressOf(s.Self)
+	return s.replace(etcd.Seat{Generation: index, Address: address}, []string{address})
+}
+
+// Share replaces a lone server's etcd by one that takes further members.
+func (s *Service) Share(ctx context.Context) error {
+	if s.sharesEtcd() {
+		return nil
+	}
+	s.replacing.Lock()
+	defer s.replacing.Unlock()
+	snap, err := s.source.Load(ctx)
+	if err != nil {
+		return err
+	}
+	if _, newer := leader.Policy(s.group.View(), snap); newer {
+		return workload.Errorf(workload.Unavailable, "a change of the policy is on its way into the log")
+	}
+	return s.found(ctx, "a second server joins")
+}
+
+// EtcdPeer answers the servers that need a member.
+type EtcdPeer struct{ s *Service }
+
+// EtcdPeer is this part's share of the Peer service.
+func (s *Service) EtcdPeer() EtcdPeer { return EtcdPeer{s} }
+
+// JoinEtcd adds a learner at the caller's Raft address.
+func (p EtcdPeer) JoinEtcd(ctx context.Context, r *sluicev1.JoinEtcdRequest) (*sluicev1.JoinEtcdResponse, error) {
+	members, err := p.s.addLearner(ctx, identity.CallerFrom(ctx).Name, r.GetGeneration())
+	return &sluicev1.JoinEtcdResponse{Members: members}, wire.ToStatus(err)
+}
+
+func (s *Service) addLearner(ctx context.Context, server string, generation uint64) ([]string, error) {
+	address := s.addressOf(server)
+	if address == "" || !s.sharesEtcd() {
+		return nil, workload.Errorf(workload.Denied, "server %s shares no etcd with %s", s.Self, server)
+	}
+	if err := s.awaitMember(ctx); err != nil {
+		return nil, err
+	}
+	m, _ := s.member()
+	if m == nil || m.Generation() != generation {
+		return nil, workload.Errorf(workload.Unavailable, "the log of server %s names another etcd", s.Self)
+	}
+	return m.AddLearner(ctx, address)
+}

@@ -1,0 +1,107 @@
+package etcd
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/sluice-project/sluice/workload/atomicfile"
+)
+
+// Slot holds a server's embedded member, which another can replace while the server runs. One goroutine at a time
+// may open, replace or close it.
+type Slot struct {
+	Dir      string
+	Volatile bool
+	CA       []byte // See Peering.
+	Identity string
+
+	member atomic.Pointer[Embedded]
+}
+
+// Seat says to which etcd a member belongs. The zero value is a lone server's.
+type Seat struct {
+	Generation uint64 `json:"generation"`
+	Address    string `json:"address"`
+}
+
+func (s *Slot) seatFile() string { return filepath.Join(s.Dir, "seat.json") }
+
+// Shared reports whether the directory is that of a member of several.
+func (s *Slot) Shared() bool {
+	_, err := os.Stat(s.seatFile())
+	return err == nil
+}
+
+// Open starts the member that the directory holds, or a lone one in an empty directory.
+func (s *Slot) Open() error {
+	var seat Seat
+	data, err := os.ReadFile(s.seatFile())
+	if err == nil {
+		err = json.Unmarshal(data, &seat)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return s.start(seat, nil)
+}
+
+// Replace starts an empty member with Peering.Members. The last member's data stays beside the directory.
+func (s *Slot) Replace(seat Seat, members []string) error {
+	s.Close()
+	former := s.Dir + ".former"
+	if err := os.RemoveAll(former); err != nil {
+		return err
+	}
+	if err := os.Rename(s.Dir, former); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if seat.Generation > 0 {
+		if err := s.saveSeat(seat); err != nil {
+			return err
+		}
+	}
+	return s.start(seat, members)
+}
+
+func (s *Slot) saveSeat(seat Seat) error {
+	data, err := json.Marshal(seat)
+	if err != nil {
+		return err
+	}
+	if err := os.Mkdir(s.Dir, 0o700); err != nil {
+		return err
+	}
+	return atomicfile.Write(s.seatFile(), data, atomicfile.Options{Mode: 0o600, Sync: true})
+}
+
+func (s *Slot) start(seat Seat, members []string) error {
+	options := EmbedOptions{Volatile: s.Volatile}
+	if seat.Generation > 0 {
+		options.Peering = &Peering{Address: seat.Address, Members: members, Generation: seat.Generation, CA: s.CA, Identity: s.Identity}
+	}
+	member, err := Embed(s.Dir, options)
+	s.member.Store(member)
+	return err
+}
+
+// Member returns the running member, or nil.
+func (s *Slot) Member() *Embedded { return s.member.Load() }
+
+// ServePeer passes another member's connection to the running one.
+func (s *Slot) ServePeer(conn net.Conn) {
+	if m := s.Member(); m != nil && m.Generation() > 0 {
+		m.ServePeer(conn)
+	}
+}
+
+// Close stops the member.
+func (s *Slot) Close() {
+	if m := s.member.Swap(nil); m != nil {
+		m.Close()
+	}
+}
