@@ -42,7 +42,7 @@ func TestAProofOutlastsItsServers(t *testing.T) {
 	}
 	g.apply(ctx, op, &sluicev1.ApplyPolicyRequest{Document: "{kind: Site, name: north, zone: UTC, power: {cap: 1MW}}"})
 	if err := g.again(func() error {
-		_, _, err := s1.cluster.Propose(ctx, state.Command{Node: &state.NodeRegistered{Node: "n1", Site: "north", Devices: []workload.Device{{ID: "n1/0", Kind: workload.GPU, Model: "RTX 3080"}}}})
+		_, _, err := s1.cluster.Propose(t.Context(), state.Command{Node: &state.NodeRegistered{Node: "n1", Site: "north", Devices: []workload.Device{{ID: "n1/0", Kind: workload.GPU, Model: "RTX 3080"}}}})
 		return err
 	}); err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ func newWeek(t *testing.T) *week {
 		}
 	})
 	for _, host := range []string{"s2", "n1"} { // These disks can be filled.
-		if err := errors.Join(os.Mkdir(h.path(host), 0o700), unix.Mount("none", h.path(host), "tmpfs", 0, "mode=700,size="+roomyDisk)); err != nil {
+		if err := errors.Join(os.Mkdir(h.path(host), 0o700), unix.Mount(h.path(host), h.path(host), "tmpfs", 0, "mode=700,size="+roomyDisk)); err != nil {
 			t.Fatal(err)
 		}
 	}

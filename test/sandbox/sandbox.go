@@ -70,6 +70,7 @@ func Below(dir string) []Process {
 
 // standsIn reports whether a process works below dir. A job sees its folder at another path, through a bind mount.
 // The kernel names a mount's source from the root of its file system, so only the last element of dir is compared.
+// A test's own file system has its path as its name.
 func standsIn(proc, cwd, dir string) bool {
 	if !strings.HasPrefix(cwd, workload.JobDir) {
 		return strings.HasPrefix(cwd+"/", dir+"/")
@@ -80,8 +81,8 @@ func standsIn(proc, cwd, dir string) bool {
 		if len(fields) < 5 {
 			continue
 		}
-		source, point := fields[3], fields[4]
-		if strings.HasPrefix(cwd+"/", point+"/") && strings.Contains(source, "/"+filepath.Base(dir)+"/") {
+		point := fields[4]
+		if strings.HasPrefix(cwd+"/", point+"/") && strings.Contains(line, "/"+filepath.Base(dir)+"/") {
 			return true
 		}
 	}

@@ -27,8 +27,8 @@ type Rebuilding struct {
 // Rebuild sets this machine up as the only server of a restored cluster. It checks everything before it
 // calls Restore, so that a refused command can be repeated.
 func (m Machine) Rebuild(r Rebuilding, now time.Time) (Installed, error) {
-	me, runsEtcd := r.Servers[0], Cluster{Servers: r.Servers, Etcd: r.Etcd}.RunsEtcd()
-	if err := m.checkAccounts(runsEtcd); err != nil {
+	me := r.Servers[0]
+	if err := m.checkAccounts(false); err != nil {
 		return Installed{}, err
 	}
 	have, err := m.Settings(ServerSettings)
@@ -55,14 +55,7 @@ func (m Machine) Rebuild(r Rebuilding, now time.Time) (Installed, error) {
 	if err != nil {
 		return Installed{}, err
 	}
-	var etcdFiles []file
-	var etcdSettings []setting
-	switch {
-	case runsEtcd:
-		etcdFiles, etcdSettings, err = m.configureEtcd(ca, me, []Server{me}, m.newEtcdCluster(ca, me, now), m.replaceSettings)
-	case r.Etcd.external():
-		etcdFiles, etcdSettings, err = r.Etcd.externalConfig()
-	}
+	etcdFiles, etcdSettings, err := r.Etcd.externalConfig()
 	if err != nil {
 		return Installed{}, err
 	}

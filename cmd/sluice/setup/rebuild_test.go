@@ -31,8 +31,8 @@ func TestRebuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	in, _, err := m.Installed()
-	if err != nil || in.ID != "s4" || in.Raft != "192.0.2.4:7071" || !m.ownsEtcd(ca, in.set) || in.set["SLUICE_BOOTSTRAP"] != "" {
-		t.Errorf("got %+v and %v, want s4 at 192.0.2.4 with the cluster's own etcd and without bootstrap", in, err)
+	if err != nil || in.ID != "s4" || in.Raft != "192.0.2.4:7071" || in.Etcd || in.set["SLUICE_BOOTSTRAP"] != "" {
+		t.Errorf("got %+v and %v, want s4 at 192.0.2.4 with an embedded etcd and without bootstrap", in, err)
 	}
 	if key, err := os.Stat(filepath.Join(in.CADir, "ca.key")); err != nil || key.Mode().Perm() != 0o600 {
 		t.Errorf("the key's copy: got %v and %v, want mode 600", key, err)

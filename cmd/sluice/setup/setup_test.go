@@ -56,12 +56,12 @@ func TestInitIsWholeOrNothing(t *testing.T) {
 // Old addresses leave the settings, and all else stays as people wrote it.
 func TestMove(t *testing.T) {
 	m := Machine{Root: t.TempDir()}
-	c := Cluster{Name: "hall", Admin: "ann", Servers: []Server{{"s1", "192.0.2.1"}, {"s2", "192.0.2.2"}}, TokenTTL: time.Hour}
+	c := Cluster{Name: "hall", Admin: "ann", Servers: []Server{{"s1", "192.0.2.1"}, {"s2", "192.0.2.2"}}, Etcd: Etcd{Separate: true}, TokenTTL: time.Hour}
 	if _, err := m.Init(c, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	own, err := m.replaceSettings(ServerSettings, setting{"SLUICE_METRICS", "192.0.2.1:7090"}, setting{"SLUICE_BACKUP_TO", "/backup"})
-	_, joinErr := m.JoinNode(Node{Name: "n1", Token: "t", Servers: c.Servers}, identity.JoinToken{})
+	_, joinErr := m.JoinNode(Node{Name: "n1", Token: "t", Servers: Addresses(c.Servers)}, identity.JoinToken{})
 	if err = errors.Join(err, m.write([]file{own}), joinErr); err != nil {
 		t.Fatal(err)
 	}

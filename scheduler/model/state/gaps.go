@@ -118,6 +118,25 @@ func (s *State) closeGap(d *Device) {
 	}
 }
 
+// lastWork returns the latest instant at which an ending attempt can have run. In a long gap, its lease has stopped it.
+func (s *State) lastWork(job workload.JobID, a Attempt) workload.Instant {
+	end := s.At
+	if !s.Has(FeatureLeasedLoss) {
+		return end
+	}
+	for _, id := range a.Devices {
+		for _, gap := range s.Devices.At(id).Gaps {
+			for _, grant := range gap.Grants {
+				stopped := gap.From.Add(grant.Lease)
+				if grant.Use.Job == job && gap.From >= a.Started && !gap.EndedBy(stopped) {
+					end = min(end, stopped)
+				}
+			}
+		}
+	}
+	return end
+}
+
 // supersede remembers the order that a device works on as it gets another. Its node may lose
 // contact before the new order arrives.
 func (s *State) supersede(d *Device) {

@@ -227,3 +227,16 @@ func (m *machine) work() *WorkReported {
 	}
 	return c
 }
+
+func TestAnOutageLosesWorkOnlyUntilTheLeaseEnds(t *testing.T) {
+	for outage, want := range map[workload.Instant]int64{5 * oneMinute: 5 * oneMinute, 48 * oneHour: 16 * oneMinute} {
+		c, job := busyNode(t, SchemaVersion)
+		c.do(Command{Saved: &CheckpointsSaved{Saves: []JobSave{{Job: job, Attempt: 1, Save: Save{Node: "n1", Step: 1, At: c.at}}}}})
+		c.do(Command{Unwatched: &FleetUnwatched{}})
+		c.at += outage
+		c.do(Command{Node: &NodeRegistered{Node: "n1", Boot: "next"}})
+		if got := c.s.Jobs.At(job).Lost.DeviceMillis; got != want {
+			t.Errorf("after %d ms: got %d ms of lost work, want %d", outage, got, want)
+		}
+	}
+}

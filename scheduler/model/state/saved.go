@@ -232,7 +232,8 @@ func (s *State) told(id workload.JobID, node workload.NodeID, t *Told) {
 // unsavedTime returns how much of an ending attempt's run time its job's checkpoint does not hold.
 // Only the nodes that save can tell: another node knows of no checkpoint.
 func (s *State) unsavedTime(j Job, a Attempt) workload.Instant {
-	ran := s.At - a.Started
+	end := s.lastWork(j.ID, a)
+	ran := end - a.Started
 	kept, number, ok := j.Checkpoint()
 	if !ok || number != a.Number {
 		return ran
@@ -241,7 +242,7 @@ func (s *State) unsavedTime(j Job, a Attempt) workload.Instant {
 	for _, save := range a.Saves {
 		unsaved, told := a.Unsaved[save.Node]
 		if !told {
-			unsaved = s.At - save.At
+			unsaved = end - save.At
 		}
 		if save.Step != kept.Step {
 			unsaved += max(save.At-kept.At, 0)
@@ -264,7 +265,7 @@ func (s *State) bookLoss(j *Job, a *Attempt) {
 		return
 	case a.Phase == workload.Lost && a.Started != 0:
 		if save, ok := a.Acknowledged(); ok {
-			gone := int64(s.At-save.At) * int64(len(a.Devices))
+			gone := int64(max(s.lastWork(j.ID, *a)-save.At, 0)) * int64(len(a.Devices))
 			if a.Lost == nil || a.Lost.DeviceMillis < gone {
 				a.Lost = &Lost{DeviceMillis: gone}
 			}

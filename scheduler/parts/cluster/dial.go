@@ -40,7 +40,8 @@ func (s *Service) Dial(addr string) (*grpc.ClientConn, error) {
 	if c, ok := s.peers.conns[addr]; ok {
 		return c, nil
 	}
-	c, err := grpc.NewClient(addr, append(s.Traces.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(identity.AgentTLS(s.conf.Credential))),
+	// gRPC's own resolver would keep a server's old IP address for 30 s or more.
+	c, err := grpc.NewClient("passthrough:///"+addr, append(s.Traces.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(identity.AgentTLS(s.conf.Credential))),
 		grpc.WithConnectParams(quickReconnect), grpc.WithNoProxy())...)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-project/sluice/proto/sluicev1"
 	"github.com/sluice-project/sluice/proto/wire"
 	"github.com/sluice-project/sluice/scheduler/auth/identity"
+	"github.com/sluice-project/sluice/scheduler/parts/part"
 	"github.com/sluice-project/sluice/workload"
 	"github.com/sluice-project/sluice/workload/code"
 )
@@ -73,15 +74,19 @@ func (s *Store) replicate(ctx context.Context, req *sluicev1.CopyCodeRequest) er
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	group := s.cluster.Group(ctx)
+	reached := slices.DeleteFunc(slices.Clone(group.Servers), func(s part.GroupServer) bool { return s.State == "unreachable" })
+	if len(reached) <= len(group.Servers)/2 { // A busy server misses the quick question, and can still take a copy.
+		reached = group.Servers
+	}
 	var copies atomic.Int64
 	var all sync.WaitGroup
-	for _, server := range group.Servers {
+	for _, server := range reached {
 		if server.ID == group.Self {
 			copies.Add(1)
 			continue
 		}
 		conn, err := s.cluster.Dial(server.Address)
-		if err != nil || server.State == "unreachable" {
+		if err != nil {
 			continue
 		}
 		all.Go(func() {

@@ -142,13 +142,23 @@ func (e *Embedded) Trouble() string {
 	if err := e.Failure(); err != nil {
 		return "has stopped: " + err.Error()
 	}
-	if self := e.self(); self == nil || self.IsLearner {
-		return "is catching up"
-	}
 	if e.etcd.Server.Leader() == 0 {
 		return "reaches no majority"
 	}
+	if !e.votes() {
+		return "is catching up"
+	}
 	return ""
+}
+
+func (e *Embedded) votes() bool {
+	select {
+	case <-e.etcd.Server.ReadyNotify():
+		self := e.self()
+		return self != nil && !self.IsLearner
+	default: // A new learner takes itself for a voter until it has read the log.
+		return false
+	}
 }
 
 // Status describes the member without a call.
