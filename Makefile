@@ -231,9 +231,9 @@ screenshots: deps $(WEB)/node_modules/.package-lock.json
 pictures:
 	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestTheDemoFillsEveryPage$$' -count=1 -args -pictures "$(CURDIR)/docs/images"
 
-## reference: rewrite the manual's generated pages and tables from the code
+## reference: rewrite the manual's generated pages and tables from the code, and record new CSV columns
 reference:
-	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/model/config ./scheduler/api ./cmd/sluice -run 'TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
+	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/model/config ./scheduler/api ./scheduler/api/rest ./cmd/sluice -run 'CSVColumns|TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
 
 ## generate: rebuild the generated code
 generate:

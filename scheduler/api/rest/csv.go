@@ -103,6 +103,23 @@ func tabulate(response proto.Message, table, currency string) [][]sheet.Cell {
 	if power, ok := response.(*sluicev1.Power); ok && table == powerHistory {
 		return powerRows(power)
 	}
+	columns, height := columnsOf(response, table)
+	sortColumns(tableKey(response.ProtoReflect().Descriptor(), table), columns)
+	rows := make([][]sheet.Cell, height+1)
+	for _, c := range columns {
+		if c.omitted {
+			continue
+		}
+		rows[0] = c.appendHeaders(rows[0], currency)
+		for i, m := range c.messages {
+			rows[i+1] = c.appendCells(rows[i+1], m)
+		}
+	}
+	return rows
+}
+
+// columnsOf returns a table's columns in the order of declaration, and the number of its rows.
+func columnsOf(response proto.Message, table string) (columns []csvColumn, height int) {
 	// A line holds one message for each part of the table's name. For devices.intervals, these are a
 	// device and one of its intervals.
 	m := response.ProtoReflect()
@@ -117,23 +134,19 @@ func tabulate(response proto.Message, table, currency string) [][]sheet.Cell {
 		}
 		prefixes[len(prefixes)-1] = ""
 	}
-	l := csvLayout{currency: strings.ToLower(currency), requested: make([][]sheet.Cell, len(lines)+1)}
+	var l csvLayout
 	if by, ok := response.(interface{ GetBy() []string }); ok {
 		l.keys = by.GetBy()
 	}
-	rows := make([][]sheet.Cell, len(lines)+1)
 	first := len(levels) - len(prefixes)
 	for i, prefix := range prefixes {
 		messages := make([]protoreflect.Message, len(lines))
 		for n, line := range lines {
 			messages[n] = line[first+i]
 		}
-		l.addColumns(rows, prefix, levels[first+i], messages)
+		columns = append(columns, l.columns(prefix, levels[first+i], messages)...)
 	}
-	for i := range rows {
-		rows[i] = append(rows[i], l.requested[i]...)
-	}
-	return rows
+	return columns, len(lines)
 }
 
 // flattenList flattens the list field f. It repeats each line once for every element of that list in the line's
@@ -150,63 +163,42 @@ func flattenList(lines [][]protoreflect.Message, f protoreflect.FieldDescriptor)
 
 // csvLayout holds the settings for turning the fields of protobuf messages into CSV columns.
 type csvLayout struct {
-	currency  string
-	keys      []string                // These are the books' grouping keys, in the requested order.
-	parents   []protoreflect.FullName // These are the enclosing message types. They prevent endless recursion.
-	requested [][]sheet.Cell          // These are the columns of wire.OnRequest. They come last, so that no other column moves.
+	keys    []string                // These are the books' grouping keys, in the requested order.
+	parents []protoreflect.FullName // These are the enclosing message types. They prevent endless recursion.
 }
 
-// addColumns appends the fields of messages to rows, whose first row is the header. A nested message gets
-// columns of its own, which stay empty where it is null.
-func (l csvLayout) addColumns(rows [][]sheet.Cell, prefix string, d protoreflect.MessageDescriptor, messages []protoreflect.Message) {
+// columns returns the columns for the fields of messages. A nested message gets columns of its own.
+func (l csvLayout) columns(prefix string, d protoreflect.MessageDescriptor, messages []protoreflect.Message) (columns []csvColumn) {
 	if slices.Contains(l.parents, d.FullName()) {
-		return
+		return nil
 	}
 	l.parents = append(slices.Clip(l.parents), d.FullName())
-	column := func(rows [][]sheet.Cell, header string, cell func(protoreflect.Message) sheet.Cell) {
-		rows[0] = append(rows[0], sheet.Cell{Text: header})
-		for i, m := range messages {
-			var c sheet.Cell
-			if m.IsValid() {
-				c = cell(m)
-			}
-			rows[i+1] = append(rows[i+1], c)
-		}
-	}
 	for i := range d.Fields().Len() {
 		f := d.Fields().Get(i)
-		name, u := string(f.Name()), unitOf(f)
+		name := string(f.Name())
+		c := csvColumn{field: f, unit: unitOf(f), messages: messages}
 		switch {
 		case f.IsMap() && f.MapKey().Kind() == protoreflect.StringKind && f.MapValue().Message() == nil:
-			keys, header := l.keysOf(f, messages), prefix+name+"."
+			c.name = prefix + name + ".*"
 			if name == "keys" {
-				header = prefix
+				c.name = prefix + "*"
 			}
-			for _, key := range keys {
-				column(rows, header+key, func(m protoreflect.Message) sheet.Cell {
-					if v := m.Get(f).Map().Get(protoreflect.ValueOfString(key).MapKey()); v.IsValid() {
-						return u.formatValue(v)
-					}
-					return sheet.Cell{}
-				})
-			}
+			c.keys = l.keysOf(f, messages)
+			columns = append(columns, c)
 		case f.Message() != nil && f.Cardinality() == protoreflect.Repeated: // Such a list is a table of its own.
 		case f.Message() != nil:
 			inner := make([]protoreflect.Message, len(messages))
 			for n, m := range messages {
 				inner[n] = m.Get(f).Message()
 			}
-			l.addColumns(rows, prefix+name+".", f.Message(), inner)
+			columns = append(columns, l.columns(prefix+name+".", f.Message(), inner)...)
 		default:
-			header := prefix + strings.Replace(u.header, "CUR", l.currency, 1)
-			cell := func(m protoreflect.Message) sheet.Cell { return u.formatField(m, f) }
-			if !wire.OnRequest(f) {
-				column(rows, header, cell)
-			} else if slices.ContainsFunc(messages, func(m protoreflect.Message) bool { return m.Has(f) }) {
-				column(l.requested, header, cell)
-			}
+			c.name = prefix + c.unit.header
+			c.omitted = wire.OnRequest(f) && !slices.ContainsFunc(messages, func(m protoreflect.Message) bool { return m.Has(f) })
+			columns = append(columns, c)
 		}
 	}
+	return columns
 }
 
 // keysOf lists the keys that a map has in any of the messages.

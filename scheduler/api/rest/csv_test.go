@@ -46,15 +46,16 @@ func TestTablesHaveUnits(t *testing.T) {
 	}
 }
 
-func TestRequestedColumnsComeLast(t *testing.T) {
+func TestRequestedColumnsAppearOnlyOnRequest(t *testing.T) {
 	row := &sluicev1.BooksRow{}
 	books := &sluicev1.Books{Rows: []*sluicev1.BooksRow{row}, Total: row}
 	for table, added := range map[string]string{"rows": "depreciation_usd", summaryTable: "total.depreciation_usd"} {
 		row.Depreciation = nil
-		want := append(tabulate(books, table, "USD")[0], sheet.Cell{Text: added})
+		usual := tabulate(books, table, "USD")[0]
 		row.Depreciation = new(int64)
-		if got := tabulate(books, table, "USD")[0]; !slices.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v", table, got, want)
+		got := slices.DeleteFunc(tabulate(books, table, "USD")[0], func(c sheet.Cell) bool { return slices.Contains(usual, c) })
+		if want := sheet.Row(added); !slices.Equal(got, want) {
+			t.Errorf("%s: got the further columns %v, want %v", table, got, want)
 		}
 	}
 }
