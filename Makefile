@@ -27,22 +27,23 @@ build:
 	@$(PRIVATE) export GO="$(GO)" && test/tools/build sluice && CGO_ENABLED=0 test/tools/build sluice-slurm
 
 ## clients: the program for laptops, into dist/ (CLIENTS="darwin/arm64 windows/amd64" for some systems)
-CLIENTS ?= darwin/arm64 darwin/amd64 windows/amd64
+CLIENTS ?= darwin/arm64 darwin/amd64 windows/amd64 linux/amd64 linux/arm64
 OUT ?= dist
 clients:
 	@$(PRIVATE) for system in $(CLIENTS); do \
 	  CGO_ENABLED=0 GOOS=$${system%/*} GOARCH=$${system#*/} $(GO) build -o "$(OUT)/$${system/\//-}/" ./cmd/sluice || exit; done
 
-## packages: what a release is published as, into dist/: debs, an image, checksums, lists of parts
+## packages: a release, into dist/: deb and rpm for ARCHES, archives and images for CLIENTS, checksums (ARCHES=amd64 CLIENTS= for the least)
+ARCHES ?= amd64 arm64
 packages:
-	@$(PRIVATE) GO="$(GO)" deploy/packages/build
+	@$(PRIVATE) GO="$(GO)" OUT="$(OUT)" ARCHES="$(ARCHES)" CLIENTS="$(CLIENTS)" deploy/packages/build
 
-## try-packages: install and purge them in a Debian of its own, and run the image (root; needs Debian's debootstrap, crun and jq)
+## try-packages: install, upgrade and remove them in a Debian of its own, and run the programs (root; needs Debian's debootstrap, qemu-user, unzip, crun and jq)
 try-packages:
 	@$(PRIVATE) deploy/packages/check
 
 # Fewer garbage collections save the compiler, the linker and the tests processor time.
-build clients compile-tests test test-all mutate: export GOGC ?= 400
+build clients packages compile-tests test test-all mutate: export GOGC ?= 400
 
 # $(call TESTS,FORM,WHAT IT LEAVES OUT) keeps the events and the skipped tests in .tmp.
 TESTS = $(PRIVATE) set -o pipefail && mkdir -p .tmp && GO="$(GO)" test/tools/test $(1) $(TESTFLAGS) | \

@@ -98,8 +98,8 @@ type runConfig struct {
 }
 
 // imageOf is an archive of an OCI image layout with one layer: the program, the
-// authorities, and its data directory.
-func imageOf(program, version, roots string, at time.Time) ([]byte, error) {
+// authorities, the licences and its data directory.
+func imageOf(program, version, roots, licenses string, at time.Time) ([]byte, error) {
 	binary, err := os.ReadFile(program)
 	if err != nil {
 		return nil, err
@@ -118,6 +118,10 @@ func imageOf(program, version, roots string, at time.Time) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	copyright, err := os.ReadFile(licenses)
+	if err != nil {
+		return nil, err
+	}
 	layer, err := archive([]file{
 		{name: "etc/", mode: 0o755},
 		{name: "etc/passwd", mode: 0o644, data: []byte("root:x:0:0::/:\nsluice:x:10001:10001::/var/lib/sluice:\n")},
@@ -127,6 +131,8 @@ func imageOf(program, version, roots string, at time.Time) ([]byte, error) {
 		{name: "tmp/", mode: 0o1777},
 		{name: "usr/", mode: 0o755}, {name: "usr/bin/", mode: 0o755},
 		{name: "usr/bin/sluice", mode: 0o755, data: binary},
+		{name: "usr/share/", mode: 0o755}, {name: "usr/share/doc/", mode: 0o755}, {name: "usr/share/doc/sluice/", mode: 0o755},
+		{name: "usr/share/doc/sluice/copyright", mode: 0o644, data: copyright},
 		{name: "var/", mode: 0o755}, {name: "var/lib/", mode: 0o755},
 		{name: "var/lib/sluice/", mode: 0o700, uid: user}, {name: "var/lib/sluice/server/", mode: 0o700, uid: user},
 	}, at)

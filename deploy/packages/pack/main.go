@@ -2,7 +2,7 @@
 // containers, laid out without an engine, and the list of what is in it. It also collects
 // the documents for a package.
 //
-//	pack image -program FILE -version V -roots FILE -o sluice.oci.tar
+//	pack image -program FILE -version V -roots FILE -licenses FILE -o sluice.oci.tar
 //	pack sbom -program FILE -version V -npm package-lock.json -o sluice.cdx.json
 //	pack docs -o FOLDER
 //
@@ -32,6 +32,7 @@ func run(args []string) error {
 	program := f.String("program", "", "the program")
 	version := f.String("version", "", "its version")
 	roots := f.String("roots", "", "of an image: certificates of authorities, PEM")
+	licenses := f.String("licenses", "", "of an image: the licence texts")
 	npm := f.String("npm", "", "of a list: the lock file of the page")
 	out := f.String("o", "", "file or folder to write")
 	if err := f.Parse(args[1:]); err != nil {
@@ -45,7 +46,7 @@ func run(args []string) error {
 	var data []byte
 	switch args[0] {
 	case "image":
-		data, err = imageOf(*program, *version, *roots, at)
+		data, err = imageOf(*program, *version, *roots, *licenses, at)
 	case "sbom":
 		data, err = listOf(*program, *version, *npm, at)
 	case "docs":

@@ -48,7 +48,7 @@ func TestImage(t *testing.T) {
 	var images [2][]byte
 	for i := range images {
 		out := filepath.Join(dir, "image.tar")
-		if err := run([]string{"image", "-program", self, "-version", "1.2.3", "-roots", roots, "-o", out}); err != nil {
+		if err := run([]string{"image", "-program", self, "-version", "1.2.3", "-roots", roots, "-licenses", "../../../LICENSE", "-o", out}); err != nil {
 			t.Fatal(err)
 		}
 		if images[i], err = os.ReadFile(out); err != nil {
@@ -93,6 +93,9 @@ func TestImage(t *testing.T) {
 	}
 	if in := entries(t, layer); !bytes.Equal(in["usr/bin/sluice"], program) || string(in["etc/ssl/certs/ca-certificates.crt"]) != "trusted" {
 		t.Error("the layer lacks the program or its authorities")
+	}
+	if got := entries(t, layer)["usr/share/doc/sluice/copyright"]; !bytes.Contains(got, []byte("Apache License")) {
+		t.Errorf("copyright: got %q, want the text of LICENSE", got)
 	}
 	if digest(layer) != c.RootFS.DiffIDs[0] || c.Config.User != "10001:10001" || c.Config.Entrypoint[0] != "/usr/bin/sluice" || c.Created != "2027-01-15T08:00:00Z" {
 		t.Errorf("%+v", c)
