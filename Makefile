@@ -13,6 +13,8 @@ PRIVATE = export TMPDIR="$${TMPDIR:-/tmp}/sluice-$$(id -u)" && mkdir -p -m 700 "
 BIN = $(CURDIR)/.tmp/bin
 $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
+$(BIN)/actionlint: test/tools/actionlint/go.sum
+	@$(GO) build -C test/tools/actionlint -o $@ github.com/rhysd/actionlint/cmd/actionlint
 $(BIN)/govulncheck: test/tools/vulncheck/go.sum
 	@$(GO) build -C test/tools/vulncheck -o $@ golang.org/x/vuln/cmd/govulncheck
 
@@ -242,14 +244,15 @@ generate:
 	@sed -i 's/^\([Pp]ackage\) sluicev1/\1 gateway/' proto/gateway/*.pb.gw.go # the generator takes no name for the package
 
 ESLINT = test/tools/eslint
-## lint: formatting, vet, types, staticcheck and eslint
+## lint: formatting, vet, types, staticcheck, eslint and actionlint
 # Staticcheck's cache names files by their place, and would serve another checkout's findings.
 lint: export STATICCHECK_CACHE = $(CURDIR)/.tmp/staticcheck
-lint: $(BIN)/staticcheck $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
+lint: $(BIN)/staticcheck $(BIN)/actionlint $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
 	@test -z "$$(gofmt -l $$(git ls-files '*.go' | grep -v '\.pb\.'))" || { gofmt -l $$(git ls-files '*.go'); exit 1; }
 	@$(PRIVATE) $(GO) vet -tags real ./... && $(BIN)/staticcheck -tags real ./...
 	@cd $(WEB) && node_modules/.bin/tsc --noEmit
 	@$(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js .
+	@$(BIN)/actionlint .github/workflows/*.yaml
 
 # Not part of .ci/run: it needs the network, and a new advisory would fail an unchanged commit.
 ## vulncheck: look for known vulnerabilities in the Go code that Sluice calls (asks vuln.go.dev; ARGS="-db URL" for a mirror)
