@@ -13,6 +13,8 @@ PRIVATE = export TMPDIR="$${TMPDIR:-/tmp}/sluice-$$(id -u)" && mkdir -p -m 700 "
 BIN = $(CURDIR)/.tmp/bin
 $(BIN)/staticcheck: test/tools/checks/go.sum
 	@$(GO) build -C test/tools/checks -o $@ honnef.co/go/tools/cmd/staticcheck
+$(BIN)/actionlint: test/tools/actionlint/go.sum
+	@$(GO) build -C test/tools/actionlint -o $@ github.com/rhysd/actionlint/cmd/actionlint
 $(BIN)/govulncheck: test/tools/vulncheck/go.sum
 	@$(GO) build -C test/tools/vulncheck -o $@ golang.org/x/vuln/cmd/govulncheck
 
@@ -27,22 +29,23 @@ build:
 	@$(PRIVATE) export GO="$(GO)" && test/tools/build sluice && CGO_ENABLED=0 test/tools/build sluice-slurm
 
 ## clients: the program for laptops, into dist/ (CLIENTS="darwin/arm64 windows/amd64" for some systems)
-CLIENTS ?= darwin/arm64 darwin/amd64 windows/amd64
+CLIENTS ?= darwin/arm64 darwin/amd64 windows/amd64 linux/amd64 linux/arm64
 OUT ?= dist
 clients:
 	@$(PRIVATE) for system in $(CLIENTS); do \
 	  CGO_ENABLED=0 GOOS=$${system%/*} GOARCH=$${system#*/} $(GO) build -o "$(OUT)/$${system/\//-}/" ./cmd/sluice || exit; done
 
-## packages: what a release is published as, into dist/: debs, an image, checksums, lists of parts
+## packages: a release, into dist/: deb and rpm for ARCHES, archives and images for CLIENTS, checksums (ARCHES=amd64 CLIENTS= for the least)
+ARCHES ?= amd64 arm64
 packages:
-	@$(PRIVATE) GO="$(GO)" deploy/packages/build
+	@$(PRIVATE) GO="$(GO)" OUT="$(OUT)" ARCHES="$(ARCHES)" CLIENTS="$(CLIENTS)" deploy/packages/build
 
-## try-packages: install and purge them in a Debian of its own, and run the image (root; needs Debian's debootstrap, crun and jq)
+## try-packages: install, upgrade and remove them in a Debian of its own, and run the programs (root; needs Debian's debootstrap, qemu-user, unzip, crun and jq)
 try-packages:
 	@$(PRIVATE) deploy/packages/check
 
 # Fewer garbage collections save the compiler, the linker and the tests processor time.
-build clients compile-tests test test-all mutate: export GOGC ?= 400
+build clients packages compile-tests test test-all mutate: export GOGC ?= 400
 
 # $(call TESTS,FORM,WHAT IT LEAVES OUT) keeps the events and the skipped tests in .tmp.
 TESTS = $(PRIVATE) set -o pipefail && mkdir -p .tmp && GO="$(GO)" test/tools/test $(1) $(TESTFLAGS) | \
@@ -231,9 +234,9 @@ screenshots: deps $(WEB)/node_modules/.package-lock.json
 pictures:
 	@$(PRIVATE) $(GO) test ./test/e2e -run '^TestTheDemoFillsEveryPage$$' -count=1 -args -pictures "$(CURDIR)/docs/images"
 
-## reference: rewrite the manual's generated pages and tables from the code
+## reference: rewrite the manual's generated pages and tables from the code, and record new CSV columns
 reference:
-	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/model/config ./scheduler/api ./cmd/sluice -run 'TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
+	@$(PRIVATE) UPDATE=1 $(GO) test ./scheduler/model/config ./scheduler/api ./scheduler/api/rest ./cmd/sluice -run 'CSVColumns|TestThePages|RESTPage|MetricsPage|CommandsPage|DevicesDoc'
 
 ## generate: rebuild the generated code
 generate:
@@ -241,14 +244,15 @@ generate:
 	@sed -i 's/^\([Pp]ackage\) sluicev1/\1 gateway/' proto/gateway/*.pb.gw.go # the generator takes no name for the package
 
 ESLINT = test/tools/eslint
-## lint: formatting, vet, types, staticcheck and eslint
+## lint: formatting, vet, types, staticcheck, eslint and actionlint
 # Staticcheck's cache names files by their place, and would serve another checkout's findings.
 lint: export STATICCHECK_CACHE = $(CURDIR)/.tmp/staticcheck
-lint: $(BIN)/staticcheck $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
+lint: $(BIN)/staticcheck $(BIN)/actionlint $(WEB)/node_modules/.package-lock.json $(ESLINT)/node_modules/.package-lock.json
 	@test -z "$$(gofmt -l $$(git ls-files '*.go' | grep -v '\.pb\.'))" || { gofmt -l $$(git ls-files '*.go'); exit 1; }
 	@$(PRIVATE) $(GO) vet -tags real ./... && $(BIN)/staticcheck -tags real ./...
 	@cd $(WEB) && node_modules/.bin/tsc --noEmit
 	@$(ESLINT)/node_modules/.bin/eslint --config $(ESLINT)/eslint.config.js .
+	@$(BIN)/actionlint .github/workflows/*.yaml
 
 # Not part of .ci/run: it needs the network, and a new advisory would fail an unchanged commit.
 ## vulncheck: look for known vulnerabilities in the Go code that Sluice calls (asks vuln.go.dev; ARGS="-db URL" for a mirror)
