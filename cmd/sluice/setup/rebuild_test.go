@@ -13,7 +13,7 @@ import (
 // A blank machine gets the authority and a server's settings, but only after the restore has succeeded.
 func TestRebuild(t *testing.T) {
 	m, now, saved := Machine{Root: t.TempDir()}, time.Now(), t.TempDir()
-	ca, err := identity.CreateCA(saved, "hall", now)
+	_, err := identity.CreateCA(saved, "hall", now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -166,6 +166,9 @@ func (c *planCheck) checkStart(st Start) string {
 		if d := c.s.Devices.At(seat.Device); !c.s.UsableBy(j.Spec, d) || !Eligible(j.Spec, d) || c.s.closedTo(d.ID, workload.Training) {
 			return string(seat.Device) + " can no longer train it"
 		}
+		if !c.s.CanRun(c.s.Nodes.At(seat.Device.Node()).Agent, &j) {
+			return string(seat.Device) + " has an older agent now"
+		}
 	}
 	return ""
 }

@@ -93,6 +93,17 @@ func TestAnAgentCountsAsOldUntilItReportsAfterTheRaise(t *testing.T) {
 	}
 }
 
+func TestAPlanFromBeforeTheRaiseStartsNothingOnAnOldAgent(t *testing.T) {
+	c, _ := busyNode(t, Version12)
+	job := c.submit("folder", 1, func(s *workload.Spec) { s.Run.Secrets = []string{"key"} })
+	plan := Plan{Basis: c.s.Index, Starts: []Start{{Group: 1, Job: job, Devices: c.seats("n1/0")}}}
+	c.do(Command{Raise: &SchemaRaised{To: SchemaVersion, Keep: true}})
+	c.s.applyPlan(plan)
+	if got := c.s.Jobs.At(job).Phase; got != workload.Queued {
+		t.Errorf("got a job that is %s, want %s", got, workload.Queued)
+	}
+}
+
 func TestANewClusterChoosesEarlierBehaviours(t *testing.T) {
 	for keys, want := range map[string][4]bool{
 		"currency: USD":                            {false, false, true, true},

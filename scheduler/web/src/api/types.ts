@@ -49,8 +49,8 @@ export interface NodeMaintenance { node: string; state: string; text: string; re
 export const NodeMaintenance: NodeMaintenance = { node: '', state: '', text: '', reason: '', by: '', since_ms: 0, deadline_ms: 0, jobs: [], returns: false, reboot: false, update: false };
 export interface NodeGpus { model: string; total: number; held: number; open: number }
 export const NodeGpus: NodeGpus = { model: '', total: 0, held: 0, open: 0 };
-export interface Node { id: string; site: string; hall: string; rack: string; state: string; sim: boolean; version: string; address: string; last_seen_ms: number; devices: DeviceCounts; watts: number; drivers: NodeDriver[]; maintenance: NodeMaintenance; watts_estimated: boolean; processors: number; memory: number; gpus: NodeGpus[] }
-export const Node: Node = { id: '', site: '', hall: '', rack: '', state: '', sim: false, version: '', address: '', last_seen_ms: 0, devices: DeviceCounts, watts: 0, drivers: [NodeDriver], maintenance: NodeMaintenance, watts_estimated: false, processors: 0, memory: 0, gpus: [NodeGpus] };
+export interface Node { id: string; site: string; hall: string; rack: string; state: string; sim: boolean; version: string; address: string; last_seen_ms: number; devices: DeviceCounts; watts: number; drivers: NodeDriver[]; maintenance: NodeMaintenance; watts_estimated: boolean; processors: number; memory: number; gpus: NodeGpus[]; agent_outdated: boolean }
+export const Node: Node = { id: '', site: '', hall: '', rack: '', state: '', sim: false, version: '', address: '', last_seen_ms: 0, devices: DeviceCounts, watts: 0, drivers: [NodeDriver], maintenance: NodeMaintenance, watts_estimated: false, processors: 0, memory: 0, gpus: [NodeGpus], agent_outdated: false };
 export interface ListNodesResponse { nodes: Node[] }
 export const ListNodesResponse: ListNodesResponse = { nodes: [Node] };
 export interface ListGpusRequest { node: string }
@@ -377,12 +377,12 @@ export interface FeedPoint { at_ms: number; value: string }
 export const FeedPoint: FeedPoint = { at_ms: 0, value: '' };
 export interface FeedSeries { source: string; column: string; zone: string; unit: string; currency: string; notes: string[]; points: FeedPoint[] }
 export const FeedSeries: FeedSeries = { source: '', column: '', zone: '', unit: '', currency: '', notes: [], points: [FeedPoint] };
-export interface IssueTokenRequest { kind: string; name: string; roles: string[]; life_ms: number; site: string; hall: string; rack: string; tenant: string }
-export const IssueTokenRequest: IssueTokenRequest = { kind: '', name: '', roles: [], life_ms: 0, site: '', hall: '', rack: '', tenant: '' };
-export interface IssueTokenResponse { token: string; join_command: string; note: string }
-export const IssueTokenResponse: IssueTokenResponse = { token: '', join_command: '', note: '' };
-export interface Token { id: string; kind: string; name: string; roles: string[]; tenant: string; created_ms: number; expires_ms: number; issued_by: string; state: string }
-export const Token: Token = { id: '', kind: '', name: '', roles: [], tenant: '', created_ms: 0, expires_ms: 0, issued_by: '', state: '' };
+export interface IssueTokenRequest { kind: string; name: string; roles: string[]; life_ms: number; site: string; hall: string; rack: string; tenant: string; uses: number }
+export const IssueTokenRequest: IssueTokenRequest = { kind: '', name: '', roles: [], life_ms: 0, site: '', hall: '', rack: '', tenant: '', uses: 0 };
+export interface IssueTokenResponse { token: string; join_command: string; note: string; install_command: string }
+export const IssueTokenResponse: IssueTokenResponse = { token: '', join_command: '', note: '', install_command: '' };
+export interface Token { id: string; kind: string; name: string; roles: string[]; tenant: string; created_ms: number; expires_ms: number; issued_by: string; state: string; uses_left: number }
+export const Token: Token = { id: '', kind: '', name: '', roles: [], tenant: '', created_ms: 0, expires_ms: 0, issued_by: '', state: '', uses_left: 0 };
 export interface ListTokensResponse { tokens: Token[] }
 export const ListTokensResponse: ListTokensResponse = { tokens: [Token] };
 export interface RevokeTokenRequest { name: string; request_id: string }
