@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,7 +36,7 @@ func TestEmbeddedMembersFollowTheServers(t *testing.T) {
 	addTenant(s2, "grown")
 
 	g.stop["s3"]()
-	if err := os.RemoveAll(filepath.Join(g.dir, "s3", "etcd", "member")); err != nil {
+	if err := os.WriteFile(filepath.Join(g.dir, "s3/etcd/member/snap/db"), bytes.Repeat([]byte("damaged "), 4096), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	s3 := g.start("s3", s1.GRPCAddr())

@@ -73,20 +73,24 @@ func (e *Embedded) startPeer(c *embed.Config, log *slog.Logger) error {
 	hook := failureHook{e}
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(newLogger(log, &e.closed).WithOptions(zap.WithFatalHook(hook), zap.WithPanicHook(hook)))
 
-	done := make(chan struct{})
-	go func() { // The hook may end this goroutine.
-		defer close(done)
+	started := make(chan *embed.Etcd, 1)
+	go func() { // The hook may end this goroutine, or one for which it waits.
 		defer func() {
 			if damage := recover(); damage != nil { // bbolt panics at a damaged file.
 				e.fail(fmt.Errorf("%v", damage))
 			}
 		}()
-		var err error
-		if e.etcd, err = embed.StartEtcd(c); err != nil {
+		member, err := embed.StartEtcd(c)
+		if err != nil {
 			e.fail(err)
+			return
 		}
+		started <- member
 	}()
-	<-done
+	select {
+	case e.etcd = <-started:
+	case <-e.alive.Done():
+	}
 	return context.Cause(e.alive)
 }
 
