@@ -34,6 +34,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/rounds"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
 	"github.com/sluice-project/sluice/scheduler/parts/settings"
+	"github.com/sluice-project/sluice/scheduler/parts/trends"
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
 	"github.com/sluice-project/sluice/scheduler/store/books/postgres"
 	"github.com/sluice-project/sluice/scheduler/store/etcd"
@@ -132,6 +133,7 @@ type Server struct {
 	authority *authority.Service
 	whatIf    *whatif.Service
 	draws     *metering.Recorder
+	trends    trends.Store
 	grid      *grid.Service
 	metrics   *metrics.Metrics
 	operator  api.Operator
@@ -334,7 +336,9 @@ func (s *Server) openLog(port *cluster.EtcdPort) (err error) {
 // Run serves until ctx ends or a part fails.
 func (s *Server) Run(ctx context.Context) error {
 	draws := s.env.Panics.Restarting("power chart", part.Pass(s.draws.Record).Repeat)
-	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.policy.KeepMember, s.authority.Run, s.alarms.Run, draws, s.inheritStore)
+	sampler := trends.Sampler{Store: &s.trends, Source: s.core(), Services: s.sessions}
+	sampling := s.env.Panics.Restarting("trends", part.Pass(sampler.Sample).Repeat)
+	err := part.Run(ctx, s.listeners.Run, s.cluster.Run, s.settings.Run, s.record.Run, s.code.Run, s.policy.Run, s.policy.KeepMember, s.authority.Run, s.alarms.Run, draws, sampling, s.inheritStore)
 	if errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -354,7 +358,7 @@ func (s *Server) Close() error {
 // core gives the API each part that it reads.
 func (s *Server) core() api.Core {
 	return api.Core{Log: s.cluster, Members: s.cluster, Records: s.record, Policies: s.policy, Prices: s.prices, Rounds: s.rounds, Sessions: s.sessions, Keys: s.authority,
-		WhatIf: s.whatIf, Draws: s.draws, Services: s.sessions, Panics: s.env.Panics, Code: s.code}
+		WhatIf: s.whatIf, Draws: s.draws, Trends: &s.trends, Services: s.sessions, Panics: s.env.Panics, Code: s.code}
 }
 
 // host is what this server tells of itself and its machine, as series and for its health.

@@ -274,7 +274,7 @@ func TestImportRule(t *testing.T) {
 func TestPartsKnowNoOtherPart(t *testing.T) {
 	t.Parallel()
 	var parts []string
-	for _, name := range strings.Fields("alarms authority cluster codestore duties grid listeners policy prices record rounds sessions settings") {
+	for _, name := range strings.Fields("alarms authority cluster codestore duties grid listeners policy prices record rounds sessions settings trends") {
 		parts = append(parts, module+"scheduler/parts/"+name)
 	}
 	out, err := exec.Command("go", append([]string{"list", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, parts...)...).Output()

@@ -4229,15 +4229,18 @@ func (x *SubmitJobRequest) GetExpected() bool {
 }
 
 type SubmitJobResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	LogIndex      uint64                 `protobuf:"varint,2,opt,name=log_index,json=logIndex,proto3" json:"log_index,omitempty"`
-	Job           *Job                   `protobuf:"bytes,3,opt,name=job,proto3" json:"job,omitempty"`
-	Jobs          int32                  `protobuf:"varint,4,opt,name=jobs,proto3" json:"jobs,omitempty"` // of an array: so many, numbered from id on
-	Warnings      []string               `protobuf:"bytes,33,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	WholeGpu      bool                   `protobuf:"varint,34,opt,name=whole_gpu,json=wholeGpu,proto3" json:"whole_gpu,omitempty"` // the job asked for a part of a GPU and gets a whole one, as no part fits
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Id       string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	LogIndex uint64                 `protobuf:"varint,2,opt,name=log_index,json=logIndex,proto3" json:"log_index,omitempty"`
+	Job      *Job                   `protobuf:"bytes,3,opt,name=job,proto3" json:"job,omitempty"`
+	Jobs     int32                  `protobuf:"varint,4,opt,name=jobs,proto3" json:"jobs,omitempty"` // of an array: so many, numbered from id on
+	Warnings []string               `protobuf:"bytes,33,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	WholeGpu bool                   `protobuf:"varint,34,opt,name=whole_gpu,json=wholeGpu,proto3" json:"whole_gpu,omitempty"` // the job asked for a part of a GPU and gets a whole one, as no part fits
+	// These two answer a dry run with expected.
+	PaysMicroPerHour int64 `protobuf:"varint,35,opt,name=pays_micro_per_hour,json=paysMicroPerHour,proto3" json:"pays_micro_per_hour,omitempty"` // the whole job, at the speed of the GPUs that it would get; 0 = none could take it
+	TimeLimitMs      int64 `protobuf:"varint,36,opt,name=time_limit_ms,json=timeLimitMs,proto3" json:"time_limit_ms,omitempty"`                  // 0 = none
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SubmitJobResponse) Reset() {
@@ -4310,6 +4313,20 @@ func (x *SubmitJobResponse) GetWholeGpu() bool {
 		return x.WholeGpu
 	}
 	return false
+}
+
+func (x *SubmitJobResponse) GetPaysMicroPerHour() int64 {
+	if x != nil {
+		return x.PaysMicroPerHour
+	}
+	return 0
+}
+
+func (x *SubmitJobResponse) GetTimeLimitMs() int64 {
+	if x != nil {
+		return x.TimeLimitMs
+	}
+	return 0
 }
 
 // ListJobsRequest: of a field with several values one must fit, and every field that is
@@ -8394,6 +8411,7 @@ type Fleet struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rows          []*FleetRow            `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
 	Currency      string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	Places        []*PlaceMoney          `protobuf:"bytes,3,rep,name=places,proto3" json:"places,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8442,6 +8460,114 @@ func (x *Fleet) GetCurrency() string {
 	return ""
 }
 
+func (x *Fleet) GetPlaces() []*PlaceMoney {
+	if x != nil {
+		return x.Places
+	}
+	return nil
+}
+
+// PlaceMoney is what a place earns now. Only sites and the cluster have grid pay and demand charges.
+type PlaceMoney struct {
+	state                   protoimpl.MessageState `protogen:"open.v1"`
+	Path                    string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"` // site/hall/rack/node, or a beginning of it; empty = the cluster
+	MiningMicroPerHour      int64                  `protobuf:"varint,2,opt,name=mining_micro_per_hour,json=miningMicroPerHour,proto3" json:"mining_micro_per_hour,omitempty"`
+	JobsMicroPerHour        int64                  `protobuf:"varint,3,opt,name=jobs_micro_per_hour,json=jobsMicroPerHour,proto3" json:"jobs_micro_per_hour,omitempty"`
+	GridMicroPerHour        int64                  `protobuf:"varint,4,opt,name=grid_micro_per_hour,json=gridMicroPerHour,proto3" json:"grid_micro_per_hour,omitempty"`
+	RevenueMicroPerHour     int64                  `protobuf:"varint,5,opt,name=revenue_micro_per_hour,json=revenueMicroPerHour,proto3" json:"revenue_micro_per_hour,omitempty"`
+	EnergyMicroPerHour      int64                  `protobuf:"varint,6,opt,name=energy_micro_per_hour,json=energyMicroPerHour,proto3" json:"energy_micro_per_hour,omitempty"`
+	PeakChargesMicroPerHour int64                  `protobuf:"varint,7,opt,name=peak_charges_micro_per_hour,json=peakChargesMicroPerHour,proto3" json:"peak_charges_micro_per_hour,omitempty"`
+	NetMicroPerHour         int64                  `protobuf:"varint,8,opt,name=net_micro_per_hour,json=netMicroPerHour,proto3" json:"net_micro_per_hour,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
+}
+
+func (x *PlaceMoney) Reset() {
+	*x = PlaceMoney{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceMoney) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceMoney) ProtoMessage() {}
+
+func (x *PlaceMoney) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceMoney.ProtoReflect.Descriptor instead.
+func (*PlaceMoney) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *PlaceMoney) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *PlaceMoney) GetMiningMicroPerHour() int64 {
+	if x != nil {
+		return x.MiningMicroPerHour
+	}
+	return 0
+}
+
+func (x *PlaceMoney) GetJobsMicroPerHour() int64 {
+	if x != nil {
+		return x.JobsMicroPerHour
+	}
+	return 0
+}
+
+func (x *PlaceMoney) GetGridMicroPerHour() int64 {
+	if x != nil {
+		return x.GridMicroPerHour
+	}
+	return 0
+}
+
+func (x *PlaceMoney) GetRevenueMicroPerHour() int64 {
+	if x != nil {
+		return x.RevenueMicroPerHour
+	}
+	return 0
+}
+
+func (x *PlaceMoney) GetEnergyMicroPerHour() int64 {
+	if x != nil {
+		return x.EnergyMicroPerHour
+	}
+	return 0
+}
+
+func (x *PlaceMoney) GetPeakChargesMicroPerHour() int64 {
+	if x != nil {
+		return x.PeakChargesMicroPerHour
+	}
+	return 0
+}
+
+func (x *PlaceMoney) GetNetMicroPerHour() int64 {
+	if x != nil {
+		return x.NetMicroPerHour
+	}
+	return 0
+}
+
 // FleetRow is the devices of one model in one place that do the same.
 type FleetRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8466,7 +8592,7 @@ type FleetRow struct {
 
 func (x *FleetRow) Reset() {
 	*x = FleetRow{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8478,7 +8604,7 @@ func (x *FleetRow) String() string {
 func (*FleetRow) ProtoMessage() {}
 
 func (x *FleetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[90]
+	mi := &file_sluice_v1_operator_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8491,7 +8617,7 @@ func (x *FleetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetRow.ProtoReflect.Descriptor instead.
 func (*FleetRow) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{90}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FleetRow) GetSite() string {
@@ -8613,7 +8739,7 @@ type GetFleetPastRequest struct {
 
 func (x *GetFleetPastRequest) Reset() {
 	*x = GetFleetPastRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8625,7 +8751,7 @@ func (x *GetFleetPastRequest) String() string {
 func (*GetFleetPastRequest) ProtoMessage() {}
 
 func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[91]
+	mi := &file_sluice_v1_operator_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8638,7 +8764,7 @@ func (x *GetFleetPastRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetFleetPastRequest.ProtoReflect.Descriptor instead.
 func (*GetFleetPastRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{91}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *GetFleetPastRequest) GetHours() int64 {
@@ -8690,7 +8816,7 @@ type FleetPast struct {
 
 func (x *FleetPast) Reset() {
 	*x = FleetPast{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8702,7 +8828,7 @@ func (x *FleetPast) String() string {
 func (*FleetPast) ProtoMessage() {}
 
 func (x *FleetPast) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[92]
+	mi := &file_sluice_v1_operator_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8715,7 +8841,7 @@ func (x *FleetPast) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetPast.ProtoReflect.Descriptor instead.
 func (*FleetPast) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{92}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *FleetPast) GetFromMs() int64 {
@@ -8825,7 +8951,7 @@ type FleetLane struct {
 
 func (x *FleetLane) Reset() {
 	*x = FleetLane{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8837,7 +8963,7 @@ func (x *FleetLane) String() string {
 func (*FleetLane) ProtoMessage() {}
 
 func (x *FleetLane) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[93]
+	mi := &file_sluice_v1_operator_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8850,7 +8976,7 @@ func (x *FleetLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetLane.ProtoReflect.Descriptor instead.
 func (*FleetLane) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{93}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *FleetLane) GetKey() string {
@@ -8957,7 +9083,7 @@ type FleetUse struct {
 
 func (x *FleetUse) Reset() {
 	*x = FleetUse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8969,7 +9095,7 @@ func (x *FleetUse) String() string {
 func (*FleetUse) ProtoMessage() {}
 
 func (x *FleetUse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[94]
+	mi := &file_sluice_v1_operator_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8982,7 +9108,7 @@ func (x *FleetUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetUse.ProtoReflect.Descriptor instead.
 func (*FleetUse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{94}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *FleetUse) GetUse() string {
@@ -9026,7 +9152,7 @@ type FleetStretch struct {
 
 func (x *FleetStretch) Reset() {
 	*x = FleetStretch{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9038,7 +9164,7 @@ func (x *FleetStretch) String() string {
 func (*FleetStretch) ProtoMessage() {}
 
 func (x *FleetStretch) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[95]
+	mi := &file_sluice_v1_operator_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9051,7 +9177,7 @@ func (x *FleetStretch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetStretch.ProtoReflect.Descriptor instead.
 func (*FleetStretch) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{95}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *FleetStretch) GetStep() int64 {
@@ -9103,7 +9229,7 @@ type FleetDevice struct {
 
 func (x *FleetDevice) Reset() {
 	*x = FleetDevice{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9115,7 +9241,7 @@ func (x *FleetDevice) String() string {
 func (*FleetDevice) ProtoMessage() {}
 
 func (x *FleetDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[96]
+	mi := &file_sluice_v1_operator_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9128,7 +9254,7 @@ func (x *FleetDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FleetDevice.ProtoReflect.Descriptor instead.
 func (*FleetDevice) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{96}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *FleetDevice) GetId() string {
@@ -9223,15 +9349,20 @@ func (x *FleetDevice) GetPast() []*Interval {
 }
 
 type GetMoneyRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Hours         int64                  `protobuf:"varint,1,opt,name=hours,proto3" json:"hours,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Hours int64                  `protobuf:"varint,1,opt,name=hours,proto3" json:"hours,omitempty"`
+	// These limit the hours further. Days are like 2026-10-31, in the cluster's time zone, and both count.
+	FromMs        int64  `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	UntilMs       int64  `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	FromDay       string `protobuf:"bytes,4,opt,name=from_day,json=fromDay,proto3" json:"from_day,omitempty"`
+	ToDay         string `protobuf:"bytes,5,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetMoneyRequest) Reset() {
 	*x = GetMoneyRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9243,7 +9374,7 @@ func (x *GetMoneyRequest) String() string {
 func (*GetMoneyRequest) ProtoMessage() {}
 
 func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[97]
+	mi := &file_sluice_v1_operator_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9256,7 +9387,7 @@ func (x *GetMoneyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMoneyRequest.ProtoReflect.Descriptor instead.
 func (*GetMoneyRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{97}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *GetMoneyRequest) GetHours() int64 {
@@ -9266,19 +9397,48 @@ func (x *GetMoneyRequest) GetHours() int64 {
 	return 0
 }
 
+func (x *GetMoneyRequest) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *GetMoneyRequest) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *GetMoneyRequest) GetFromDay() string {
+	if x != nil {
+		return x.FromDay
+	}
+	return ""
+}
+
+func (x *GetMoneyRequest) GetToDay() string {
+	if x != nil {
+		return x.ToDay
+	}
+	return ""
+}
+
 type Money struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Points        []*MoneyPoint          `protobuf:"bytes,1,rep,name=points,proto3" json:"points,omitempty"`
 	Totals        *MoneyTotals           `protobuf:"bytes,2,opt,name=totals,proto3" json:"totals,omitempty"`
 	Currency      string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
 	Entities      []*EntityMoney         `protobuf:"bytes,4,rep,name=entities,proto3" json:"entities,omitempty"` // the same totals by whose they are
+	Days          []*MoneyDay            `protobuf:"bytes,5,rep,name=days,proto3" json:"days,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Money) Reset() {
 	*x = Money{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9290,7 +9450,7 @@ func (x *Money) String() string {
 func (*Money) ProtoMessage() {}
 
 func (x *Money) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[98]
+	mi := &file_sluice_v1_operator_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9303,7 +9463,7 @@ func (x *Money) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Money.ProtoReflect.Descriptor instead.
 func (*Money) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{98}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Money) GetPoints() []*MoneyPoint {
@@ -9334,6 +9494,13 @@ func (x *Money) GetEntities() []*EntityMoney {
 	return nil
 }
 
+func (x *Money) GetDays() []*MoneyDay {
+	if x != nil {
+		return x.Days
+	}
+	return nil
+}
+
 // EntityMoney is what the sites of one legal entity earned and paid.
 type EntityMoney struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9348,7 +9515,7 @@ type EntityMoney struct {
 
 func (x *EntityMoney) Reset() {
 	*x = EntityMoney{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9360,7 +9527,7 @@ func (x *EntityMoney) String() string {
 func (*EntityMoney) ProtoMessage() {}
 
 func (x *EntityMoney) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[99]
+	mi := &file_sluice_v1_operator_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9373,7 +9540,7 @@ func (x *EntityMoney) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityMoney.ProtoReflect.Descriptor instead.
 func (*EntityMoney) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{99}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *EntityMoney) GetLegalEntity() string {
@@ -9433,13 +9600,14 @@ type MoneyPoint struct {
 	EstimatedWh      int64                  `protobuf:"varint,25,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"`                  // of it: nobody measured it
 	GainMicro        int64                  `protobuf:"varint,30,opt,name=gain_micro,json=gainMicro,proto3" json:"gain_micro,omitempty"`                        // net above that of the hall without Sluice
 	ComparedMs       int64                  `protobuf:"varint,31,opt,name=compared_ms,json=comparedMs,proto3" json:"compared_ms,omitempty"`                     // the part of millis for which the gain is known
+	BaselineMicro    int64                  `protobuf:"varint,32,opt,name=baseline_micro,json=baselineMicro,proto3" json:"baseline_micro,omitempty"`            // net less gain
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *MoneyPoint) Reset() {
 	*x = MoneyPoint{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9451,7 +9619,7 @@ func (x *MoneyPoint) String() string {
 func (*MoneyPoint) ProtoMessage() {}
 
 func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[100]
+	mi := &file_sluice_v1_operator_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9464,7 +9632,7 @@ func (x *MoneyPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyPoint.ProtoReflect.Descriptor instead.
 func (*MoneyPoint) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{100}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *MoneyPoint) GetAtMs() int64 {
@@ -9593,6 +9761,65 @@ func (x *MoneyPoint) GetComparedMs() int64 {
 	return 0
 }
 
+func (x *MoneyPoint) GetBaselineMicro() int64 {
+	if x != nil {
+		return x.BaselineMicro
+	}
+	return 0
+}
+
+type MoneyDay struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Day           string                 `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"` // in the cluster's time zone
+	GainMicro     *int64                 `protobuf:"varint,2,opt,name=gain_micro,json=gainMicro,proto3,oneof" json:"gain_micro,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoneyDay) Reset() {
+	*x = MoneyDay{}
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoneyDay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoneyDay) ProtoMessage() {}
+
+func (x *MoneyDay) ProtoReflect() protoreflect.Message {
+	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoneyDay.ProtoReflect.Descriptor instead.
+func (*MoneyDay) Descriptor() ([]byte, []int) {
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
+}
+
+func (x *MoneyDay) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
+}
+
+func (x *MoneyDay) GetGainMicro() int64 {
+	if x != nil && x.GainMicro != nil {
+		return *x.GainMicro
+	}
+	return 0
+}
+
 type MoneyTotals struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Revenue          int64                  `protobuf:"varint,1,opt,name=revenue,proto3" json:"revenue,omitempty"`
@@ -9612,13 +9839,16 @@ type MoneyTotals struct {
 	EstimatedWh      int64                  `protobuf:"varint,26,opt,name=estimated_wh,json=estimatedWh,proto3" json:"estimated_wh,omitempty"`
 	GainMicro        int64                  `protobuf:"varint,30,opt,name=gain_micro,json=gainMicro,proto3" json:"gain_micro,omitempty"`
 	ComparedMs       int64                  `protobuf:"varint,31,opt,name=compared_ms,json=comparedMs,proto3" json:"compared_ms,omitempty"`
+	BaselineMicro    int64                  `protobuf:"varint,32,opt,name=baseline_micro,json=baselineMicro,proto3" json:"baseline_micro,omitempty"` // net less gain
+	GainPpm          *int64                 `protobuf:"varint,33,opt,name=gain_ppm,json=gainPpm,proto3,oneof" json:"gain_ppm,omitempty"`             // of the baseline in the compared hours; absent if that is too small to compare with
+	BookedMs         int64                  `protobuf:"varint,34,opt,name=booked_ms,json=bookedMs,proto3" json:"booked_ms,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *MoneyTotals) Reset() {
 	*x = MoneyTotals{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9630,7 +9860,7 @@ func (x *MoneyTotals) String() string {
 func (*MoneyTotals) ProtoMessage() {}
 
 func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[101]
+	mi := &file_sluice_v1_operator_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9643,7 +9873,7 @@ func (x *MoneyTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyTotals.ProtoReflect.Descriptor instead.
 func (*MoneyTotals) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{101}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *MoneyTotals) GetRevenue() int64 {
@@ -9765,6 +9995,27 @@ func (x *MoneyTotals) GetComparedMs() int64 {
 	return 0
 }
 
+func (x *MoneyTotals) GetBaselineMicro() int64 {
+	if x != nil {
+		return x.BaselineMicro
+	}
+	return 0
+}
+
+func (x *MoneyTotals) GetGainPpm() int64 {
+	if x != nil && x.GainPpm != nil {
+		return *x.GainPpm
+	}
+	return 0
+}
+
+func (x *MoneyTotals) GetBookedMs() int64 {
+	if x != nil {
+		return x.BookedMs
+	}
+	return 0
+}
+
 type GetPowerRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Hours         int64                  `protobuf:"varint,1,opt,name=hours,proto3" json:"hours,omitempty"` // default 24, at most 24
@@ -9774,7 +10025,7 @@ type GetPowerRequest struct {
 
 func (x *GetPowerRequest) Reset() {
 	*x = GetPowerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9786,7 +10037,7 @@ func (x *GetPowerRequest) String() string {
 func (*GetPowerRequest) ProtoMessage() {}
 
 func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[102]
+	mi := &file_sluice_v1_operator_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9799,7 +10050,7 @@ func (x *GetPowerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPowerRequest.ProtoReflect.Descriptor instead.
 func (*GetPowerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{102}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *GetPowerRequest) GetHours() int64 {
@@ -9829,7 +10080,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9841,7 +10092,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[103]
+	mi := &file_sluice_v1_operator_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9854,7 +10105,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{103}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Power) GetFromMs() int64 {
@@ -9943,7 +10194,7 @@ type PowerZone struct {
 
 func (x *PowerZone) Reset() {
 	*x = PowerZone{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9955,7 +10206,7 @@ func (x *PowerZone) String() string {
 func (*PowerZone) ProtoMessage() {}
 
 func (x *PowerZone) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[104]
+	mi := &file_sluice_v1_operator_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9968,7 +10219,7 @@ func (x *PowerZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerZone.ProtoReflect.Descriptor instead.
 func (*PowerZone) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{104}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *PowerZone) GetSite() string {
@@ -10061,20 +10312,21 @@ type PowerOrder struct {
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // Override | Calendar
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Scope         string                 `protobuf:"bytes,3,opt,name=scope,proto3" json:"scope,omitempty"`            // empty = everywhere
-	What          string                 `protobuf:"bytes,4,opt,name=what,proto3" json:"what,omitempty"`              // cap | park | mine | train | freeze | ban
+	What          string                 `protobuf:"bytes,4,opt,name=what,proto3" json:"what,omitempty"`              // cap | park | mine | train | freeze | ban | floor | offer
 	CapW          int64                  `protobuf:"varint,5,opt,name=cap_w,json=capW,proto3" json:"cap_w,omitempty"` // of a cap
 	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	Actor         string                 `protobuf:"bytes,7,opt,name=actor,proto3" json:"actor,omitempty"`               // who set it; empty = not known
 	SetMs         int64                  `protobuf:"varint,8,opt,name=set_ms,json=setMs,proto3" json:"set_ms,omitempty"` // real clock
 	FromMs        int64                  `protobuf:"varint,9,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	UntilMs       int64                  `protobuf:"varint,10,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"` // 0 = until it is removed
+	Text          string                 `protobuf:"bytes,11,opt,name=text,proto3" json:"text,omitempty"`                       // of a Calendar: its duty in words
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PowerOrder) Reset() {
 	*x = PowerOrder{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10086,7 +10338,7 @@ func (x *PowerOrder) String() string {
 func (*PowerOrder) ProtoMessage() {}
 
 func (x *PowerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[105]
+	mi := &file_sluice_v1_operator_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10099,7 +10351,7 @@ func (x *PowerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerOrder.ProtoReflect.Descriptor instead.
 func (*PowerOrder) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{105}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *PowerOrder) GetKind() string {
@@ -10172,6 +10424,13 @@ func (x *PowerOrder) GetUntilMs() int64 {
 	return 0
 }
 
+func (x *PowerOrder) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // PriceLine says at which energy price devices of a model park, and at which they
 // would start again.
 type PriceLine struct {
@@ -10188,7 +10447,7 @@ type PriceLine struct {
 
 func (x *PriceLine) Reset() {
 	*x = PriceLine{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10200,7 +10459,7 @@ func (x *PriceLine) String() string {
 func (*PriceLine) ProtoMessage() {}
 
 func (x *PriceLine) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[106]
+	mi := &file_sluice_v1_operator_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10213,7 +10472,7 @@ func (x *PriceLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PriceLine.ProtoReflect.Descriptor instead.
 func (*PriceLine) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{106}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *PriceLine) GetSite() string {
@@ -10266,7 +10525,7 @@ type VerifyLedgerRequest struct {
 
 func (x *VerifyLedgerRequest) Reset() {
 	*x = VerifyLedgerRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10278,7 +10537,7 @@ func (x *VerifyLedgerRequest) String() string {
 func (*VerifyLedgerRequest) ProtoMessage() {}
 
 func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[107]
+	mi := &file_sluice_v1_operator_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10291,7 +10550,7 @@ func (x *VerifyLedgerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyLedgerRequest.ProtoReflect.Descriptor instead.
 func (*VerifyLedgerRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{107}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
 }
 
 type LedgerVerification struct {
@@ -10313,7 +10572,7 @@ type LedgerVerification struct {
 
 func (x *LedgerVerification) Reset() {
 	*x = LedgerVerification{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10325,7 +10584,7 @@ func (x *LedgerVerification) String() string {
 func (*LedgerVerification) ProtoMessage() {}
 
 func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[108]
+	mi := &file_sluice_v1_operator_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10338,7 +10597,7 @@ func (x *LedgerVerification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LedgerVerification.ProtoReflect.Descriptor instead.
 func (*LedgerVerification) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{108}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *LedgerVerification) GetOk() bool {
@@ -10435,7 +10694,7 @@ type IssueTokenRequest struct {
 
 func (x *IssueTokenRequest) Reset() {
 	*x = IssueTokenRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10447,7 +10706,7 @@ func (x *IssueTokenRequest) String() string {
 func (*IssueTokenRequest) ProtoMessage() {}
 
 func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[109]
+	mi := &file_sluice_v1_operator_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10460,7 +10719,7 @@ func (x *IssueTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssueTokenRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{109}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *IssueTokenRequest) GetKind() string {
@@ -10538,7 +10797,7 @@ type IssueTokenResponse struct {
 
 func (x *IssueTokenResponse) Reset() {
 	*x = IssueTokenResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10550,7 +10809,7 @@ func (x *IssueTokenResponse) String() string {
 func (*IssueTokenResponse) ProtoMessage() {}
 
 func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[110]
+	mi := &file_sluice_v1_operator_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10563,7 +10822,7 @@ func (x *IssueTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssueTokenResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{110}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *IssueTokenResponse) GetToken() string {
@@ -10602,7 +10861,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10614,7 +10873,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[111]
+	mi := &file_sluice_v1_operator_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10627,7 +10886,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{111}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
 }
 
 // WatchResponse lists what changed since the stream's previous message.
@@ -10648,7 +10907,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10660,7 +10919,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[112]
+	mi := &file_sluice_v1_operator_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10673,7 +10932,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{112}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *WatchResponse) GetLogIndex() uint64 {
@@ -10739,7 +10998,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10751,7 +11010,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[113]
+	mi := &file_sluice_v1_operator_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10764,7 +11023,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{113}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *JobEvent) GetId() string {
@@ -10816,7 +11075,7 @@ type DeviceEvent struct {
 
 func (x *DeviceEvent) Reset() {
 	*x = DeviceEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10828,7 +11087,7 @@ func (x *DeviceEvent) String() string {
 func (*DeviceEvent) ProtoMessage() {}
 
 func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[114]
+	mi := &file_sluice_v1_operator_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10841,7 +11100,7 @@ func (x *DeviceEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceEvent.ProtoReflect.Descriptor instead.
 func (*DeviceEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{114}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *DeviceEvent) GetId() string {
@@ -10891,7 +11150,7 @@ type DocumentEvent struct {
 
 func (x *DocumentEvent) Reset() {
 	*x = DocumentEvent{}
-	mi := &file_sluice_v1_operator_proto_msgTypes[115]
+	mi := &file_sluice_v1_operator_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10903,7 +11162,7 @@ func (x *DocumentEvent) String() string {
 func (*DocumentEvent) ProtoMessage() {}
 
 func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_sluice_v1_operator_proto_msgTypes[115]
+	mi := &file_sluice_v1_operator_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10916,7 +11175,7 @@ func (x *DocumentEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DocumentEvent.ProtoReflect.Descriptor instead.
 func (*DocumentEvent) Descriptor() ([]byte, []int) {
-	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{115}
+	return file_sluice_v1_operator_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *DocumentEvent) GetKind() string {
@@ -10944,7 +11203,7 @@ var File_sluice_v1_operator_proto protoreflect.FileDescriptor
 
 const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
-	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
+	"\x18sluice/v1/operator.proto\x12\tsluice.v1\x1a\x15sluice/v1/agent.proto\x1a\x15sluice/v1/ahead.proto\x1a\x15sluice/v1/audit.proto\x1a\x15sluice/v1/books.proto\x1a\x19sluice/v1/condition.proto\x1a\x14sluice/v1/exec.proto\x1a\x18sluice/v1/incident.proto\x1a\x16sluice/v1/legacy.proto\x1a\x15sluice/v1/login.proto\x1a\x1bsluice/v1/maintenance.proto\x1a\x1asluice/v1/obligation.proto\x1a\x15sluice/v1/proof.proto\x1a\x16sluice/v1/secret.proto\x1a\x17sluice/v1/service.proto\x1a\x16sluice/v1/tenant.proto\x1a\x15sluice/v1/token.proto\x1a\x15sluice/v1/trend.proto\x1a\x15sluice/v1/usage.proto\"]\n" +
 	"\x06Reason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12+\n" +
@@ -11355,14 +11614,16 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12\x19\n" +
 	"\bfrom_job\x18! \x01(\tR\afromJob\x12!\n" +
 	"\ffrom_attempt\x18\" \x01(\x05R\vfromAttempt\x12\x1a\n" +
-	"\bexpected\x18# \x01(\bR\bexpected\"\xaf\x01\n" +
+	"\bexpected\x18# \x01(\bR\bexpected\"\x82\x02\n" +
 	"\x11SubmitJobResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tlog_index\x18\x02 \x01(\x04R\blogIndex\x12 \n" +
 	"\x03job\x18\x03 \x01(\v2\x0e.sluice.v1.JobR\x03job\x12\x12\n" +
 	"\x04jobs\x18\x04 \x01(\x05R\x04jobs\x12\x1a\n" +
 	"\bwarnings\x18! \x03(\tR\bwarnings\x12\x1b\n" +
-	"\twhole_gpu\x18\" \x01(\bR\bwholeGpu\"\xad\x03\n" +
+	"\twhole_gpu\x18\" \x01(\bR\bwholeGpu\x12-\n" +
+	"\x13pays_micro_per_hour\x18# \x01(\x03R\x10paysMicroPerHour\x12\"\n" +
+	"\rtime_limit_ms\x18$ \x01(\x03R\vtimeLimitMs\"\xad\x03\n" +
 	"\x0fListJobsRequest\x12\x10\n" +
 	"\x03all\x18\x01 \x01(\bR\x03all\x12\x1a\n" +
 	"\bexpected\x18P \x01(\bR\bexpected\x12\x10\n" +
@@ -11772,10 +12033,21 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x04site\x18\x03 \x01(\tR\x04site\x12\x14\n" +
 	"\x05known\x18\x04 \x01(\bR\x05known\"'\n" +
 	"\x0fGetFleetRequest\x12\x14\n" +
-	"\x05nodes\x18\x01 \x03(\tR\x05nodes\"L\n" +
+	"\x05nodes\x18\x01 \x03(\tR\x05nodes\"{\n" +
 	"\x05Fleet\x12'\n" +
 	"\x04rows\x18\x01 \x03(\v2\x13.sluice.v1.FleetRowR\x04rows\x12\x1a\n" +
-	"\bcurrency\x18\x02 \x01(\tR\bcurrency\"\xdc\x02\n" +
+	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12-\n" +
+	"\x06places\x18\x03 \x03(\v2\x15.sluice.v1.PlaceMoneyR\x06places\"\x84\x03\n" +
+	"\n" +
+	"PlaceMoney\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x121\n" +
+	"\x15mining_micro_per_hour\x18\x02 \x01(\x03R\x12miningMicroPerHour\x12-\n" +
+	"\x13jobs_micro_per_hour\x18\x03 \x01(\x03R\x10jobsMicroPerHour\x12-\n" +
+	"\x13grid_micro_per_hour\x18\x04 \x01(\x03R\x10gridMicroPerHour\x123\n" +
+	"\x16revenue_micro_per_hour\x18\x05 \x01(\x03R\x13revenueMicroPerHour\x121\n" +
+	"\x15energy_micro_per_hour\x18\x06 \x01(\x03R\x12energyMicroPerHour\x12<\n" +
+	"\x1bpeak_charges_micro_per_hour\x18\a \x01(\x03R\x17peakChargesMicroPerHour\x12+\n" +
+	"\x12net_micro_per_hour\x18\b \x01(\x03R\x0fnetMicroPerHour\"\xdc\x02\n" +
 	"\bFleetRow\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04hall\x18\x02 \x01(\tR\x04hall\x12\x12\n" +
@@ -11851,20 +12123,25 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	" \x01(\bR\x03sim\x12\x16\n" +
 	"\x06defies\x18\v \x01(\bR\x06defies\x12\x14\n" +
 	"\x05watts\x18\f \x01(\x03R\x05watts\x12'\n" +
-	"\x04past\x18\r \x03(\v2\x13.sluice.v1.IntervalR\x04past\"'\n" +
+	"\x04past\x18\r \x03(\v2\x13.sluice.v1.IntervalR\x04past\"\x8d\x01\n" +
 	"\x0fGetMoneyRequest\x12\x14\n" +
-	"\x05hours\x18\x01 \x01(\x03R\x05hours\"\xb6\x01\n" +
+	"\x05hours\x18\x01 \x01(\x03R\x05hours\x12\x17\n" +
+	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x19\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\x12\x19\n" +
+	"\bfrom_day\x18\x04 \x01(\tR\afromDay\x12\x15\n" +
+	"\x06to_day\x18\x05 \x01(\tR\x05toDay\"\xdf\x01\n" +
 	"\x05Money\x12-\n" +
 	"\x06points\x18\x01 \x03(\v2\x15.sluice.v1.MoneyPointR\x06points\x12.\n" +
 	"\x06totals\x18\x02 \x01(\v2\x16.sluice.v1.MoneyTotalsR\x06totals\x12\x1a\n" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x122\n" +
-	"\bentities\x18\x04 \x03(\v2\x16.sluice.v1.EntityMoneyR\bentities\"\x97\x01\n" +
+	"\bentities\x18\x04 \x03(\v2\x16.sluice.v1.EntityMoneyR\bentities\x12'\n" +
+	"\x04days\x18\x05 \x03(\v2\x13.sluice.v1.MoneyDayR\x04days\"\x97\x01\n" +
 	"\vEntityMoney\x12!\n" +
 	"\flegal_entity\x18\x01 \x01(\tR\vlegalEntity\x12\x18\n" +
 	"\arevenue\x18\x02 \x01(\x03R\arevenue\x12\x16\n" +
 	"\x06energy\x18\x03 \x01(\x03R\x06energy\x12\x10\n" +
 	"\x03net\x18\x04 \x01(\x03R\x03net\x12!\n" +
-	"\fpeak_charges\x18\x05 \x01(\x03R\vpeakCharges\"\xb6\x04\n" +
+	"\fpeak_charges\x18\x05 \x01(\x03R\vpeakCharges\"\xdd\x04\n" +
 	"\n" +
 	"MoneyPoint\x12\x13\n" +
 	"\x05at_ms\x18\x01 \x01(\x03R\x04atMs\x12\x18\n" +
@@ -11891,7 +12168,13 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"gain_micro\x18\x1e \x01(\x03R\tgainMicro\x12\x1f\n" +
 	"\vcompared_ms\x18\x1f \x01(\x03R\n" +
-	"comparedMs\"\xc8\x04\n" +
+	"comparedMs\x12%\n" +
+	"\x0ebaseline_micro\x18  \x01(\x03R\rbaselineMicro\"O\n" +
+	"\bMoneyDay\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\tR\x03day\x12\"\n" +
+	"\n" +
+	"gain_micro\x18\x02 \x01(\x03H\x00R\tgainMicro\x88\x01\x01B\r\n" +
+	"\v_gain_micro\"\xb9\x05\n" +
 	"\vMoneyTotals\x12\x18\n" +
 	"\arevenue\x18\x01 \x01(\x03R\arevenue\x12\x16\n" +
 	"\x06energy\x18\x02 \x01(\x03R\x06energy\x12\x10\n" +
@@ -11915,7 +12198,11 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"gain_micro\x18\x1e \x01(\x03R\tgainMicro\x12\x1f\n" +
 	"\vcompared_ms\x18\x1f \x01(\x03R\n" +
-	"comparedMs\"'\n" +
+	"comparedMs\x12%\n" +
+	"\x0ebaseline_micro\x18  \x01(\x03R\rbaselineMicro\x12\x1e\n" +
+	"\bgain_ppm\x18! \x01(\x03H\x00R\againPpm\x88\x01\x01\x12\x1b\n" +
+	"\tbooked_ms\x18\" \x01(\x03R\bbookedMsB\v\n" +
+	"\t_gain_ppm\"'\n" +
 	"\x0fGetPowerRequest\x12\x14\n" +
 	"\x05hours\x18\x01 \x01(\x03R\x05hours\"\xb4\x02\n" +
 	"\x05Power\x12\x17\n" +
@@ -11941,7 +12228,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\adevices\x18\n" +
 	" \x01(\x03R\adevices\x12\x14\n" +
 	"\x05watts\x18\x14 \x03(\x03R\x05watts\x12\x12\n" +
-	"\x04caps\x18\x15 \x03(\x03R\x04caps\"\xec\x01\n" +
+	"\x04caps\x18\x15 \x03(\x03R\x04caps\"\x80\x02\n" +
 	"\n" +
 	"PowerOrder\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
@@ -11954,7 +12241,8 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\x06set_ms\x18\b \x01(\x03R\x05setMs\x12\x17\n" +
 	"\afrom_ms\x18\t \x01(\x03R\x06fromMs\x12\x19\n" +
 	"\buntil_ms\x18\n" +
-	" \x01(\x03R\auntilMs\"\xd9\x01\n" +
+	" \x01(\x03R\auntilMs\x12\x12\n" +
+	"\x04text\x18\v \x01(\tR\x04text\"\xd9\x01\n" +
 	"\tPriceLine\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04hall\x18\x02 \x01(\tR\x04hall\x12\x14\n" +
@@ -12016,7 +12304,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\rDocumentEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04what\x18\x03 \x01(\tR\x04what2\x85+\n" +
+	"\x04what\x18\x03 \x01(\tR\x04what2\xbf+\n" +
 	"\bOperator\x12;\n" +
 	"\tGetStatus\x12\x1b.sluice.v1.GetStatusRequest\x1a\x11.sluice.v1.Status\x12F\n" +
 	"\tListNodes\x12\x1b.sluice.v1.ListNodesRequest\x1a\x1c.sluice.v1.ListNodesResponse\x12C\n" +
@@ -12064,6 +12352,7 @@ const file_sluice_v1_operator_proto_rawDesc = "" +
 	"\vGetTimeline\x12\x1d.sluice.v1.GetTimelineRequest\x1a\x13.sluice.v1.Timeline\x128\n" +
 	"\bGetFleet\x12\x1a.sluice.v1.GetFleetRequest\x1a\x10.sluice.v1.Fleet\x12D\n" +
 	"\fGetFleetPast\x12\x1e.sluice.v1.GetFleetPastRequest\x1a\x14.sluice.v1.FleetPast\x128\n" +
+	"\bGetTrend\x12\x1a.sluice.v1.GetTrendRequest\x1a\x10.sluice.v1.Trend\x128\n" +
 	"\bGetMoney\x12\x1a.sluice.v1.GetMoneyRequest\x1a\x10.sluice.v1.Money\x128\n" +
 	"\bGetBooks\x12\x1a.sluice.v1.GetBooksRequest\x1a\x10.sluice.v1.Books\x12I\n" +
 	"\n" +
@@ -12122,7 +12411,7 @@ func file_sluice_v1_operator_proto_rawDescGZIP() []byte {
 	return file_sluice_v1_operator_proto_rawDescData
 }
 
-var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 119)
+var file_sluice_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 121)
 var file_sluice_v1_operator_proto_goTypes = []any{
 	(*Reason)(nil),                  // 0: sluice.v1.Reason
 	(*Figure)(nil),                  // 1: sluice.v1.Figure
@@ -12214,134 +12503,138 @@ var file_sluice_v1_operator_proto_goTypes = []any{
 	(*PriceStep)(nil),               // 87: sluice.v1.PriceStep
 	(*GetFleetRequest)(nil),         // 88: sluice.v1.GetFleetRequest
 	(*Fleet)(nil),                   // 89: sluice.v1.Fleet
-	(*FleetRow)(nil),                // 90: sluice.v1.FleetRow
-	(*GetFleetPastRequest)(nil),     // 91: sluice.v1.GetFleetPastRequest
-	(*FleetPast)(nil),               // 92: sluice.v1.FleetPast
-	(*FleetLane)(nil),               // 93: sluice.v1.FleetLane
-	(*FleetUse)(nil),                // 94: sluice.v1.FleetUse
-	(*FleetStretch)(nil),            // 95: sluice.v1.FleetStretch
-	(*FleetDevice)(nil),             // 96: sluice.v1.FleetDevice
-	(*GetMoneyRequest)(nil),         // 97: sluice.v1.GetMoneyRequest
-	(*Money)(nil),                   // 98: sluice.v1.Money
-	(*EntityMoney)(nil),             // 99: sluice.v1.EntityMoney
-	(*MoneyPoint)(nil),              // 100: sluice.v1.MoneyPoint
-	(*MoneyTotals)(nil),             // 101: sluice.v1.MoneyTotals
-	(*GetPowerRequest)(nil),         // 102: sluice.v1.GetPowerRequest
-	(*Power)(nil),                   // 103: sluice.v1.Power
-	(*PowerZone)(nil),               // 104: sluice.v1.PowerZone
-	(*PowerOrder)(nil),              // 105: sluice.v1.PowerOrder
-	(*PriceLine)(nil),               // 106: sluice.v1.PriceLine
-	(*VerifyLedgerRequest)(nil),     // 107: sluice.v1.VerifyLedgerRequest
-	(*LedgerVerification)(nil),      // 108: sluice.v1.LedgerVerification
-	(*IssueTokenRequest)(nil),       // 109: sluice.v1.IssueTokenRequest
-	(*IssueTokenResponse)(nil),      // 110: sluice.v1.IssueTokenResponse
-	(*WatchRequest)(nil),            // 111: sluice.v1.WatchRequest
-	(*WatchResponse)(nil),           // 112: sluice.v1.WatchResponse
-	(*JobEvent)(nil),                // 113: sluice.v1.JobEvent
-	(*DeviceEvent)(nil),             // 114: sluice.v1.DeviceEvent
-	(*DocumentEvent)(nil),           // 115: sluice.v1.DocumentEvent
-	nil,                             // 116: sluice.v1.ListJobsResponse.PhasesEntry
-	nil,                             // 117: sluice.v1.ListJobsResponse.TenantsEntry
-	nil,                             // 118: sluice.v1.UpdateJobRequest.EnvEntry
-	(*Condition)(nil),               // 119: sluice.v1.Condition
-	(*EnergyQuota)(nil),             // 120: sluice.v1.EnergyQuota
-	(*Floor)(nil),                   // 121: sluice.v1.Floor
-	(*NodeMaintenance)(nil),         // 122: sluice.v1.NodeMaintenance
-	(*Isolation)(nil),               // 123: sluice.v1.Isolation
-	(*Benchmark)(nil),               // 124: sluice.v1.Benchmark
-	(*Card)(nil),                    // 125: sluice.v1.Card
-	(*Usage)(nil),                   // 126: sluice.v1.Usage
-	(*DayCost)(nil),                 // 127: sluice.v1.DayCost
-	(*CoinAmount)(nil),              // 128: sluice.v1.CoinAmount
-	(*TendDevicesRequest)(nil),      // 129: sluice.v1.TendDevicesRequest
-	(*SignalJobRequest)(nil),        // 130: sluice.v1.SignalJobRequest
-	(*Visit)(nil),                   // 131: sluice.v1.Visit
-	(*ReadJobFilesRequest)(nil),     // 132: sluice.v1.ReadJobFilesRequest
-	(*ApplyServiceRequest)(nil),     // 133: sluice.v1.ApplyServiceRequest
-	(*ListServicesRequest)(nil),     // 134: sluice.v1.ListServicesRequest
-	(*GetServiceRequest)(nil),       // 135: sluice.v1.GetServiceRequest
-	(*DeleteServiceRequest)(nil),    // 136: sluice.v1.DeleteServiceRequest
-	(*ListEndpointsRequest)(nil),    // 137: sluice.v1.ListEndpointsRequest
-	(*GetObligationsRequest)(nil),   // 138: sluice.v1.GetObligationsRequest
-	(*ComparePoliciesRequest)(nil),  // 139: sluice.v1.ComparePoliciesRequest
-	(*GetPlanAheadRequest)(nil),     // 140: sluice.v1.GetPlanAheadRequest
-	(*PriceJobRequest)(nil),         // 141: sluice.v1.PriceJobRequest
-	(*PriceRentRequest)(nil),        // 142: sluice.v1.PriceRentRequest
-	(*GetBooksRequest)(nil),         // 143: sluice.v1.GetBooksRequest
-	(*ListMonthsRequest)(nil),       // 144: sluice.v1.ListMonthsRequest
-	(*CloseMonthRequest)(nil),       // 145: sluice.v1.CloseMonthRequest
-	(*ImportPaymentsRequest)(nil),   // 146: sluice.v1.ImportPaymentsRequest
-	(*ListPaymentsRequest)(nil),     // 147: sluice.v1.ListPaymentsRequest
-	(*ListImportsRequest)(nil),      // 148: sluice.v1.ListImportsRequest
-	(*UndoImportRequest)(nil),       // 149: sluice.v1.UndoImportRequest
-	(*RepriceRequest)(nil),          // 150: sluice.v1.RepriceRequest
-	(*GetBridgeRequest)(nil),        // 151: sluice.v1.GetBridgeRequest
-	(*GetTenantCostsRequest)(nil),   // 152: sluice.v1.GetTenantCostsRequest
-	(*ExportBooksRequest)(nil),      // 153: sluice.v1.ExportBooksRequest
-	(*ListTokensRequest)(nil),       // 154: sluice.v1.ListTokensRequest
-	(*RevokeTokenRequest)(nil),      // 155: sluice.v1.RevokeTokenRequest
-	(*SetSecretRequest)(nil),        // 156: sluice.v1.SetSecretRequest
-	(*ListSecretsRequest)(nil),      // 157: sluice.v1.ListSecretsRequest
-	(*DeleteSecretRequest)(nil),     // 158: sluice.v1.DeleteSecretRequest
-	(*RotateSecretsRequest)(nil),    // 159: sluice.v1.RotateSecretsRequest
-	(*RemoveTenantRequest)(nil),     // 160: sluice.v1.RemoveTenantRequest
-	(*ListIncidentsRequest)(nil),    // 161: sluice.v1.ListIncidentsRequest
-	(*TakeIncidentRequest)(nil),     // 162: sluice.v1.TakeIncidentRequest
-	(*DropIncidentRequest)(nil),     // 163: sluice.v1.DropIncidentRequest
-	(*ListAuditRequest)(nil),        // 164: sluice.v1.ListAuditRequest
-	(*GetAuditHeadRequest)(nil),     // 165: sluice.v1.GetAuditHeadRequest
-	(*VerifyAuditRequest)(nil),      // 166: sluice.v1.VerifyAuditRequest
-	(*ListCallsRequest)(nil),        // 167: sluice.v1.ListCallsRequest
-	(*GetProofRequest)(nil),         // 168: sluice.v1.GetProofRequest
-	(*GetQuartersRequest)(nil),      // 169: sluice.v1.GetQuartersRequest
-	(*BeginLoginRequest)(nil),       // 170: sluice.v1.BeginLoginRequest
-	(*FinishLoginRequest)(nil),      // 171: sluice.v1.FinishLoginRequest
-	(*EndLoginRequest)(nil),         // 172: sluice.v1.EndLoginRequest
-	(*GetCallerRequest)(nil),        // 173: sluice.v1.GetCallerRequest
-	(*ListLegacyRequest)(nil),       // 174: sluice.v1.ListLegacyRequest
-	(*TendDevicesResponse)(nil),     // 175: sluice.v1.TendDevicesResponse
-	(*SignalJobResponse)(nil),       // 176: sluice.v1.SignalJobResponse
-	(*VisitReply)(nil),              // 177: sluice.v1.VisitReply
-	(*ReadJobFilesResponse)(nil),    // 178: sluice.v1.ReadJobFilesResponse
-	(*ApplyServiceResponse)(nil),    // 179: sluice.v1.ApplyServiceResponse
-	(*ListServicesResponse)(nil),    // 180: sluice.v1.ListServicesResponse
-	(*Service)(nil),                 // 181: sluice.v1.Service
-	(*ListEndpointsResponse)(nil),   // 182: sluice.v1.ListEndpointsResponse
-	(*Obligations)(nil),             // 183: sluice.v1.Obligations
-	(*PolicyComparison)(nil),        // 184: sluice.v1.PolicyComparison
-	(*PlanAhead)(nil),               // 185: sluice.v1.PlanAhead
-	(*JobPrice)(nil),                // 186: sluice.v1.JobPrice
-	(*RentPrices)(nil),              // 187: sluice.v1.RentPrices
-	(*Books)(nil),                   // 188: sluice.v1.Books
-	(*ListMonthsResponse)(nil),      // 189: sluice.v1.ListMonthsResponse
-	(*Month)(nil),                   // 190: sluice.v1.Month
-	(*ImportPaymentsResponse)(nil),  // 191: sluice.v1.ImportPaymentsResponse
-	(*ListPaymentsResponse)(nil),    // 192: sluice.v1.ListPaymentsResponse
-	(*ListImportsResponse)(nil),     // 193: sluice.v1.ListImportsResponse
-	(*PaymentImport)(nil),           // 194: sluice.v1.PaymentImport
-	(*RepriceResponse)(nil),         // 195: sluice.v1.RepriceResponse
-	(*Bridge)(nil),                  // 196: sluice.v1.Bridge
-	(*TenantCosts)(nil),             // 197: sluice.v1.TenantCosts
-	(*BooksFile)(nil),               // 198: sluice.v1.BooksFile
-	(*ListTokensResponse)(nil),      // 199: sluice.v1.ListTokensResponse
-	(*RevokeTokenResponse)(nil),     // 200: sluice.v1.RevokeTokenResponse
-	(*Secret)(nil),                  // 201: sluice.v1.Secret
-	(*ListSecretsResponse)(nil),     // 202: sluice.v1.ListSecretsResponse
-	(*RotateSecretsResponse)(nil),   // 203: sluice.v1.RotateSecretsResponse
-	(*TenantRemoval)(nil),           // 204: sluice.v1.TenantRemoval
-	(*ListIncidentsResponse)(nil),   // 205: sluice.v1.ListIncidentsResponse
-	(*Incident)(nil),                // 206: sluice.v1.Incident
-	(*ListAuditResponse)(nil),       // 207: sluice.v1.ListAuditResponse
-	(*AuditHead)(nil),               // 208: sluice.v1.AuditHead
-	(*AuditVerification)(nil),       // 209: sluice.v1.AuditVerification
-	(*ListCallsResponse)(nil),       // 210: sluice.v1.ListCallsResponse
-	(*Proof)(nil),                   // 211: sluice.v1.Proof
-	(*Quarters)(nil),                // 212: sluice.v1.Quarters
-	(*BeginLoginResponse)(nil),      // 213: sluice.v1.BeginLoginResponse
-	(*FinishLoginResponse)(nil),     // 214: sluice.v1.FinishLoginResponse
-	(*EndLoginResponse)(nil),        // 215: sluice.v1.EndLoginResponse
-	(*Caller)(nil),                  // 216: sluice.v1.Caller
-	(*ListLegacyResponse)(nil),      // 217: sluice.v1.ListLegacyResponse
+	(*PlaceMoney)(nil),              // 90: sluice.v1.PlaceMoney
+	(*FleetRow)(nil),                // 91: sluice.v1.FleetRow
+	(*GetFleetPastRequest)(nil),     // 92: sluice.v1.GetFleetPastRequest
+	(*FleetPast)(nil),               // 93: sluice.v1.FleetPast
+	(*FleetLane)(nil),               // 94: sluice.v1.FleetLane
+	(*FleetUse)(nil),                // 95: sluice.v1.FleetUse
+	(*FleetStretch)(nil),            // 96: sluice.v1.FleetStretch
+	(*FleetDevice)(nil),             // 97: sluice.v1.FleetDevice
+	(*GetMoneyRequest)(nil),         // 98: sluice.v1.GetMoneyRequest
+	(*Money)(nil),                   // 99: sluice.v1.Money
+	(*EntityMoney)(nil),             // 100: sluice.v1.EntityMoney
+	(*MoneyPoint)(nil),              // 101: sluice.v1.MoneyPoint
+	(*MoneyDay)(nil),                // 102: sluice.v1.MoneyDay
+	(*MoneyTotals)(nil),             // 103: sluice.v1.MoneyTotals
+	(*GetPowerRequest)(nil),         // 104: sluice.v1.GetPowerRequest
+	(*Power)(nil),                   // 105: sluice.v1.Power
+	(*PowerZone)(nil),               // 106: sluice.v1.PowerZone
+	(*PowerOrder)(nil),              // 107: sluice.v1.PowerOrder
+	(*PriceLine)(nil),               // 108: sluice.v1.PriceLine
+	(*VerifyLedgerRequest)(nil),     // 109: sluice.v1.VerifyLedgerRequest
+	(*LedgerVerification)(nil),      // 110: sluice.v1.LedgerVerification
+	(*IssueTokenRequest)(nil),       // 111: sluice.v1.IssueTokenRequest
+	(*IssueTokenResponse)(nil),      // 112: sluice.v1.IssueTokenResponse
+	(*WatchRequest)(nil),            // 113: sluice.v1.WatchRequest
+	(*WatchResponse)(nil),           // 114: sluice.v1.WatchResponse
+	(*JobEvent)(nil),                // 115: sluice.v1.JobEvent
+	(*DeviceEvent)(nil),             // 116: sluice.v1.DeviceEvent
+	(*DocumentEvent)(nil),           // 117: sluice.v1.DocumentEvent
+	nil,                             // 118: sluice.v1.ListJobsResponse.PhasesEntry
+	nil,                             // 119: sluice.v1.ListJobsResponse.TenantsEntry
+	nil,                             // 120: sluice.v1.UpdateJobRequest.EnvEntry
+	(*Condition)(nil),               // 121: sluice.v1.Condition
+	(*EnergyQuota)(nil),             // 122: sluice.v1.EnergyQuota
+	(*Floor)(nil),                   // 123: sluice.v1.Floor
+	(*NodeMaintenance)(nil),         // 124: sluice.v1.NodeMaintenance
+	(*Isolation)(nil),               // 125: sluice.v1.Isolation
+	(*Benchmark)(nil),               // 126: sluice.v1.Benchmark
+	(*Card)(nil),                    // 127: sluice.v1.Card
+	(*Usage)(nil),                   // 128: sluice.v1.Usage
+	(*DayCost)(nil),                 // 129: sluice.v1.DayCost
+	(*CoinAmount)(nil),              // 130: sluice.v1.CoinAmount
+	(*TendDevicesRequest)(nil),      // 131: sluice.v1.TendDevicesRequest
+	(*SignalJobRequest)(nil),        // 132: sluice.v1.SignalJobRequest
+	(*Visit)(nil),                   // 133: sluice.v1.Visit
+	(*ReadJobFilesRequest)(nil),     // 134: sluice.v1.ReadJobFilesRequest
+	(*ApplyServiceRequest)(nil),     // 135: sluice.v1.ApplyServiceRequest
+	(*ListServicesRequest)(nil),     // 136: sluice.v1.ListServicesRequest
+	(*GetServiceRequest)(nil),       // 137: sluice.v1.GetServiceRequest
+	(*DeleteServiceRequest)(nil),    // 138: sluice.v1.DeleteServiceRequest
+	(*ListEndpointsRequest)(nil),    // 139: sluice.v1.ListEndpointsRequest
+	(*GetObligationsRequest)(nil),   // 140: sluice.v1.GetObligationsRequest
+	(*ComparePoliciesRequest)(nil),  // 141: sluice.v1.ComparePoliciesRequest
+	(*GetPlanAheadRequest)(nil),     // 142: sluice.v1.GetPlanAheadRequest
+	(*PriceJobRequest)(nil),         // 143: sluice.v1.PriceJobRequest
+	(*PriceRentRequest)(nil),        // 144: sluice.v1.PriceRentRequest
+	(*GetTrendRequest)(nil),         // 145: sluice.v1.GetTrendRequest
+	(*GetBooksRequest)(nil),         // 146: sluice.v1.GetBooksRequest
+	(*ListMonthsRequest)(nil),       // 147: sluice.v1.ListMonthsRequest
+	(*CloseMonthRequest)(nil),       // 148: sluice.v1.CloseMonthRequest
+	(*ImportPaymentsRequest)(nil),   // 149: sluice.v1.ImportPaymentsRequest
+	(*ListPaymentsRequest)(nil),     // 150: sluice.v1.ListPaymentsRequest
+	(*ListImportsRequest)(nil),      // 151: sluice.v1.ListImportsRequest
+	(*UndoImportRequest)(nil),       // 152: sluice.v1.UndoImportRequest
+	(*RepriceRequest)(nil),          // 153: sluice.v1.RepriceRequest
+	(*GetBridgeRequest)(nil),        // 154: sluice.v1.GetBridgeRequest
+	(*GetTenantCostsRequest)(nil),   // 155: sluice.v1.GetTenantCostsRequest
+	(*ExportBooksRequest)(nil),      // 156: sluice.v1.ExportBooksRequest
+	(*ListTokensRequest)(nil),       // 157: sluice.v1.ListTokensRequest
+	(*RevokeTokenRequest)(nil),      // 158: sluice.v1.RevokeTokenRequest
+	(*SetSecretRequest)(nil),        // 159: sluice.v1.SetSecretRequest
+	(*ListSecretsRequest)(nil),      // 160: sluice.v1.ListSecretsRequest
+	(*DeleteSecretRequest)(nil),     // 161: sluice.v1.DeleteSecretRequest
+	(*RotateSecretsRequest)(nil),    // 162: sluice.v1.RotateSecretsRequest
+	(*RemoveTenantRequest)(nil),     // 163: sluice.v1.RemoveTenantRequest
+	(*ListIncidentsRequest)(nil),    // 164: sluice.v1.ListIncidentsRequest
+	(*TakeIncidentRequest)(nil),     // 165: sluice.v1.TakeIncidentRequest
+	(*DropIncidentRequest)(nil),     // 166: sluice.v1.DropIncidentRequest
+	(*ListAuditRequest)(nil),        // 167: sluice.v1.ListAuditRequest
+	(*GetAuditHeadRequest)(nil),     // 168: sluice.v1.GetAuditHeadRequest
+	(*VerifyAuditRequest)(nil),      // 169: sluice.v1.VerifyAuditRequest
+	(*ListCallsRequest)(nil),        // 170: sluice.v1.ListCallsRequest
+	(*GetProofRequest)(nil),         // 171: sluice.v1.GetProofRequest
+	(*GetQuartersRequest)(nil),      // 172: sluice.v1.GetQuartersRequest
+	(*BeginLoginRequest)(nil),       // 173: sluice.v1.BeginLoginRequest
+	(*FinishLoginRequest)(nil),      // 174: sluice.v1.FinishLoginRequest
+	(*EndLoginRequest)(nil),         // 175: sluice.v1.EndLoginRequest
+	(*GetCallerRequest)(nil),        // 176: sluice.v1.GetCallerRequest
+	(*ListLegacyRequest)(nil),       // 177: sluice.v1.ListLegacyRequest
+	(*TendDevicesResponse)(nil),     // 178: sluice.v1.TendDevicesResponse
+	(*SignalJobResponse)(nil),       // 179: sluice.v1.SignalJobResponse
+	(*VisitReply)(nil),              // 180: sluice.v1.VisitReply
+	(*ReadJobFilesResponse)(nil),    // 181: sluice.v1.ReadJobFilesResponse
+	(*ApplyServiceResponse)(nil),    // 182: sluice.v1.ApplyServiceResponse
+	(*ListServicesResponse)(nil),    // 183: sluice.v1.ListServicesResponse
+	(*Service)(nil),                 // 184: sluice.v1.Service
+	(*ListEndpointsResponse)(nil),   // 185: sluice.v1.ListEndpointsResponse
+	(*Obligations)(nil),             // 186: sluice.v1.Obligations
+	(*PolicyComparison)(nil),        // 187: sluice.v1.PolicyComparison
+	(*PlanAhead)(nil),               // 188: sluice.v1.PlanAhead
+	(*JobPrice)(nil),                // 189: sluice.v1.JobPrice
+	(*RentPrices)(nil),              // 190: sluice.v1.RentPrices
+	(*Trend)(nil),                   // 191: sluice.v1.Trend
+	(*Books)(nil),                   // 192: sluice.v1.Books
+	(*ListMonthsResponse)(nil),      // 193: sluice.v1.ListMonthsResponse
+	(*Month)(nil),                   // 194: sluice.v1.Month
+	(*ImportPaymentsResponse)(nil),  // 195: sluice.v1.ImportPaymentsResponse
+	(*ListPaymentsResponse)(nil),    // 196: sluice.v1.ListPaymentsResponse
+	(*ListImportsResponse)(nil),     // 197: sluice.v1.ListImportsResponse
+	(*PaymentImport)(nil),           // 198: sluice.v1.PaymentImport
+	(*RepriceResponse)(nil),         // 199: sluice.v1.RepriceResponse
+	(*Bridge)(nil),                  // 200: sluice.v1.Bridge
+	(*TenantCosts)(nil),             // 201: sluice.v1.TenantCosts
+	(*BooksFile)(nil),               // 202: sluice.v1.BooksFile
+	(*ListTokensResponse)(nil),      // 203: sluice.v1.ListTokensResponse
+	(*RevokeTokenResponse)(nil),     // 204: sluice.v1.RevokeTokenResponse
+	(*Secret)(nil),                  // 205: sluice.v1.Secret
+	(*ListSecretsResponse)(nil),     // 206: sluice.v1.ListSecretsResponse
+	(*RotateSecretsResponse)(nil),   // 207: sluice.v1.RotateSecretsResponse
+	(*TenantRemoval)(nil),           // 208: sluice.v1.TenantRemoval
+	(*ListIncidentsResponse)(nil),   // 209: sluice.v1.ListIncidentsResponse
+	(*Incident)(nil),                // 210: sluice.v1.Incident
+	(*ListAuditResponse)(nil),       // 211: sluice.v1.ListAuditResponse
+	(*AuditHead)(nil),               // 212: sluice.v1.AuditHead
+	(*AuditVerification)(nil),       // 213: sluice.v1.AuditVerification
+	(*ListCallsResponse)(nil),       // 214: sluice.v1.ListCallsResponse
+	(*Proof)(nil),                   // 215: sluice.v1.Proof
+	(*Quarters)(nil),                // 216: sluice.v1.Quarters
+	(*BeginLoginResponse)(nil),      // 217: sluice.v1.BeginLoginResponse
+	(*FinishLoginResponse)(nil),     // 218: sluice.v1.FinishLoginResponse
+	(*EndLoginResponse)(nil),        // 219: sluice.v1.EndLoginResponse
+	(*Caller)(nil),                  // 220: sluice.v1.Caller
+	(*ListLegacyResponse)(nil),      // 221: sluice.v1.ListLegacyResponse
 }
 var file_sluice_v1_operator_proto_depIdxs = []int32{
 	1,   // 0: sluice.v1.Reason.figures:type_name -> sluice.v1.Figure
@@ -12355,7 +12648,7 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	11,  // 8: sluice.v1.Status.all_mining:type_name -> sluice.v1.MoneyPerHour
 	11,  // 9: sluice.v1.Status.all_parked:type_name -> sluice.v1.MoneyPerHour
 	21,  // 10: sluice.v1.Status.targets:type_name -> sluice.v1.TargetStatus
-	119, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
+	121, // 11: sluice.v1.Status.config_condition:type_name -> sluice.v1.Condition
 	7,   // 12: sluice.v1.Status.sites:type_name -> sluice.v1.SiteStatus
 	4,   // 13: sluice.v1.Status.budgets:type_name -> sluice.v1.Budget
 	17,  // 14: sluice.v1.Status.feeds_failing:type_name -> sluice.v1.FeedFault
@@ -12363,8 +12656,8 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	5,   // 16: sluice.v1.SiteStatus.highest:type_name -> sluice.v1.HighestDraw
 	5,   // 17: sluice.v1.SiteStatus.demand_charges:type_name -> sluice.v1.HighestDraw
 	6,   // 18: sluice.v1.SiteStatus.promises:type_name -> sluice.v1.Promise
-	120, // 19: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
-	121, // 20: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
+	122, // 19: sluice.v1.SiteStatus.quota:type_name -> sluice.v1.EnergyQuota
+	123, // 20: sluice.v1.SiteStatus.floors:type_name -> sluice.v1.Floor
 	16,  // 21: sluice.v1.Quote.converted:type_name -> sluice.v1.Conversion
 	20,  // 22: sluice.v1.FeedSeries.points:type_name -> sluice.v1.FeedPoint
 	21,  // 23: sluice.v1.ListTargetsResponse.targets:type_name -> sluice.v1.TargetStatus
@@ -12377,22 +12670,22 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	34,  // 30: sluice.v1.ListNodesResponse.nodes:type_name -> sluice.v1.Node
 	9,   // 31: sluice.v1.Node.devices:type_name -> sluice.v1.DeviceCounts
 	36,  // 32: sluice.v1.Node.drivers:type_name -> sluice.v1.NodeDriver
-	122, // 33: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
+	124, // 33: sluice.v1.Node.maintenance:type_name -> sluice.v1.NodeMaintenance
 	35,  // 34: sluice.v1.Node.gpus:type_name -> sluice.v1.NodeGpus
-	123, // 35: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
+	125, // 35: sluice.v1.NodeDriver.isolation:type_name -> sluice.v1.Isolation
 	39,  // 36: sluice.v1.ListGpusResponse.gpus:type_name -> sluice.v1.Gpu
 	1,   // 37: sluice.v1.Gpu.reason_figures:type_name -> sluice.v1.Figure
 	11,  // 38: sluice.v1.Gpu.money_per_hour:type_name -> sluice.v1.MoneyPerHour
-	124, // 39: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
+	126, // 39: sluice.v1.Gpu.benchmarks:type_name -> sluice.v1.Benchmark
 	40,  // 40: sluice.v1.Gpu.defies:type_name -> sluice.v1.Defies
 	41,  // 41: sluice.v1.Gpu.failure:type_name -> sluice.v1.MiningFailure
-	125, // 42: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
+	127, // 42: sluice.v1.Gpu.card:type_name -> sluice.v1.Card
 	54,  // 43: sluice.v1.SubmitJobResponse.job:type_name -> sluice.v1.Job
 	54,  // 44: sluice.v1.ListJobsResponse.jobs:type_name -> sluice.v1.Job
-	116, // 45: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
-	117, // 46: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
+	118, // 45: sluice.v1.ListJobsResponse.phases:type_name -> sluice.v1.ListJobsResponse.PhasesEntry
+	119, // 46: sluice.v1.ListJobsResponse.tenants:type_name -> sluice.v1.ListJobsResponse.TenantsEntry
 	52,  // 47: sluice.v1.UpdateJobRequest.after:type_name -> sluice.v1.JobConditions
-	118, // 48: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
+	120, // 48: sluice.v1.UpdateJobRequest.env:type_name -> sluice.v1.UpdateJobRequest.EnvEntry
 	53,  // 49: sluice.v1.JobConditions.conditions:type_name -> sluice.v1.JobCondition
 	0,   // 50: sluice.v1.Job.reason:type_name -> sluice.v1.Reason
 	58,  // 51: sluice.v1.Job.attempts:type_name -> sluice.v1.Attempt
@@ -12404,7 +12697,7 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	0,   // 57: sluice.v1.Attempt.reason:type_name -> sluice.v1.Reason
 	56,  // 58: sluice.v1.Attempt.checkpoint:type_name -> sluice.v1.Checkpoint
 	57,  // 59: sluice.v1.Attempt.lost:type_name -> sluice.v1.LostWork
-	126, // 60: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
+	128, // 60: sluice.v1.Attempt.usage:type_name -> sluice.v1.Usage
 	39,  // 61: sluice.v1.GpuExplanation.gpu:type_name -> sluice.v1.Gpu
 	12,  // 62: sluice.v1.GpuExplanation.plan:type_name -> sluice.v1.PlanSummary
 	65,  // 63: sluice.v1.GpuExplanation.now:type_name -> sluice.v1.Breakdown
@@ -12434,194 +12727,198 @@ var file_sluice_v1_operator_proto_depIdxs = []int32{
 	11,  // 87: sluice.v1.PolicyPlan.after:type_name -> sluice.v1.MoneyPerHour
 	21,  // 88: sluice.v1.PolicyPlan.targets:type_name -> sluice.v1.TargetStatus
 	31,  // 89: sluice.v1.PolicyPlan.dates:type_name -> sluice.v1.TargetDate
-	127, // 90: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
-	127, // 91: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
-	127, // 92: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
-	127, // 93: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
+	129, // 90: sluice.v1.PolicyPlan.day:type_name -> sluice.v1.DayCost
+	129, // 91: sluice.v1.PolicyPlan.week:type_name -> sluice.v1.DayCost
+	129, // 92: sluice.v1.PolicyPlan.total:type_name -> sluice.v1.DayCost
+	129, // 93: sluice.v1.PolicyPlan.first_days:type_name -> sluice.v1.DayCost
 	85,  // 94: sluice.v1.Timeline.devices:type_name -> sluice.v1.DeviceTimeline
 	87,  // 95: sluice.v1.Timeline.energy:type_name -> sluice.v1.PriceStep
 	86,  // 96: sluice.v1.DeviceTimeline.intervals:type_name -> sluice.v1.Interval
 	0,   // 97: sluice.v1.Interval.reason:type_name -> sluice.v1.Reason
-	90,  // 98: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
-	87,  // 99: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
-	93,  // 100: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
-	94,  // 101: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
-	95,  // 102: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
-	96,  // 103: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
-	86,  // 104: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
-	100, // 105: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
-	101, // 106: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
-	99,  // 107: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
-	128, // 108: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	104, // 109: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
-	105, // 110: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
-	87,  // 111: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
-	106, // 112: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
-	128, // 113: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
-	113, // 114: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
-	114, // 115: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
-	115, // 116: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
-	2,   // 117: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
-	32,  // 118: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
-	37,  // 119: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
-	129, // 120: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
-	42,  // 121: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
-	44,  // 122: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
-	46,  // 123: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
-	47,  // 124: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
-	48,  // 125: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
-	49,  // 126: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
-	50,  // 127: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
-	51,  // 128: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
-	61,  // 129: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
-	130, // 130: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
-	131, // 131: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
-	132, // 132: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
-	131, // 133: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
-	133, // 134: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
-	134, // 135: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
-	135, // 136: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
-	136, // 137: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
-	137, // 138: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
-	63,  // 139: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
-	67,  // 140: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
-	28,  // 141: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
-	22,  // 142: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
-	24,  // 143: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
-	69,  // 144: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
-	73,  // 145: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
-	138, // 146: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
-	139, // 147: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
-	140, // 148: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
-	141, // 149: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
-	142, // 150: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
-	74,  // 151: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
-	77,  // 152: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
-	79,  // 153: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
-	83,  // 154: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
-	88,  // 155: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
-	91,  // 156: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
-	97,  // 157: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
-	143, // 158: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
-	144, // 159: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
-	145, // 160: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
-	146, // 161: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
-	147, // 162: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
-	148, // 163: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
-	149, // 164: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
-	150, // 165: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
-	151, // 166: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
-	152, // 167: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
-	153, // 168: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
-	102, // 169: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
-	107, // 170: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
-	18,  // 171: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
-	109, // 172: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
-	154, // 173: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
-	155, // 174: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
-	156, // 175: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
-	157, // 176: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
-	158, // 177: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
-	159, // 178: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
-	160, // 179: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
-	161, // 180: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
-	162, // 181: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
-	163, // 182: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
-	164, // 183: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
-	165, // 184: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
-	166, // 185: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
-	167, // 186: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
-	168, // 187: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
-	169, // 188: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
-	170, // 189: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
-	171, // 190: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
-	172, // 191: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
-	173, // 192: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
-	174, // 193: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
-	111, // 194: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
-	3,   // 195: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
-	33,  // 196: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
-	38,  // 197: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
-	175, // 198: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
-	43,  // 199: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
-	45,  // 200: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
-	54,  // 201: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
-	54,  // 202: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
-	54,  // 203: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
-	54,  // 204: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
-	54,  // 205: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
-	54,  // 206: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
-	62,  // 207: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
-	176, // 208: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
-	177, // 209: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
-	178, // 210: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
-	177, // 211: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
-	179, // 212: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
-	180, // 213: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
-	181, // 214: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
-	181, // 215: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
-	182, // 216: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
-	64,  // 217: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
-	68,  // 218: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
-	29,  // 219: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
-	23,  // 220: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
-	25,  // 221: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
-	70,  // 222: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
-	81,  // 223: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
-	183, // 224: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
-	184, // 225: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
-	185, // 226: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
-	186, // 227: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
-	187, // 228: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
-	75,  // 229: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
-	78,  // 230: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
-	75,  // 231: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
-	84,  // 232: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
-	89,  // 233: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
-	92,  // 234: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
-	98,  // 235: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
-	188, // 236: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
-	189, // 237: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
-	190, // 238: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
-	191, // 239: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
-	192, // 240: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
-	193, // 241: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
-	194, // 242: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
-	195, // 243: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
-	196, // 244: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
-	197, // 245: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
-	198, // 246: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
-	103, // 247: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
-	108, // 248: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
-	19,  // 249: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
-	110, // 250: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
-	199, // 251: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
-	200, // 252: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
-	201, // 253: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
-	202, // 254: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
-	201, // 255: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
-	203, // 256: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
-	204, // 257: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
-	205, // 258: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
-	206, // 259: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
-	206, // 260: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
-	207, // 261: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
-	208, // 262: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
-	209, // 263: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
-	210, // 264: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
-	211, // 265: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
-	212, // 266: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
-	213, // 267: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
-	214, // 268: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
-	215, // 269: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
-	216, // 270: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
-	217, // 271: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
-	112, // 272: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
-	195, // [195:273] is the sub-list for method output_type
-	117, // [117:195] is the sub-list for method input_type
-	117, // [117:117] is the sub-list for extension type_name
-	117, // [117:117] is the sub-list for extension extendee
-	0,   // [0:117] is the sub-list for field type_name
+	91,  // 98: sluice.v1.Fleet.rows:type_name -> sluice.v1.FleetRow
+	90,  // 99: sluice.v1.Fleet.places:type_name -> sluice.v1.PlaceMoney
+	87,  // 100: sluice.v1.FleetPast.energy:type_name -> sluice.v1.PriceStep
+	94,  // 101: sluice.v1.FleetPast.lanes:type_name -> sluice.v1.FleetLane
+	95,  // 102: sluice.v1.FleetLane.uses:type_name -> sluice.v1.FleetUse
+	96,  // 103: sluice.v1.FleetLane.past:type_name -> sluice.v1.FleetStretch
+	97,  // 104: sluice.v1.FleetLane.rows:type_name -> sluice.v1.FleetDevice
+	86,  // 105: sluice.v1.FleetDevice.past:type_name -> sluice.v1.Interval
+	101, // 106: sluice.v1.Money.points:type_name -> sluice.v1.MoneyPoint
+	103, // 107: sluice.v1.Money.totals:type_name -> sluice.v1.MoneyTotals
+	100, // 108: sluice.v1.Money.entities:type_name -> sluice.v1.EntityMoney
+	102, // 109: sluice.v1.Money.days:type_name -> sluice.v1.MoneyDay
+	130, // 110: sluice.v1.MoneyTotals.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	106, // 111: sluice.v1.Power.zones:type_name -> sluice.v1.PowerZone
+	107, // 112: sluice.v1.Power.orders:type_name -> sluice.v1.PowerOrder
+	87,  // 113: sluice.v1.Power.energy:type_name -> sluice.v1.PriceStep
+	108, // 114: sluice.v1.Power.lines:type_name -> sluice.v1.PriceLine
+	130, // 115: sluice.v1.LedgerVerification.unpriced_coins:type_name -> sluice.v1.CoinAmount
+	115, // 116: sluice.v1.WatchResponse.jobs:type_name -> sluice.v1.JobEvent
+	116, // 117: sluice.v1.WatchResponse.devices:type_name -> sluice.v1.DeviceEvent
+	117, // 118: sluice.v1.WatchResponse.documents:type_name -> sluice.v1.DocumentEvent
+	2,   // 119: sluice.v1.Operator.GetStatus:input_type -> sluice.v1.GetStatusRequest
+	32,  // 120: sluice.v1.Operator.ListNodes:input_type -> sluice.v1.ListNodesRequest
+	37,  // 121: sluice.v1.Operator.ListGpus:input_type -> sluice.v1.ListGpusRequest
+	131, // 122: sluice.v1.Operator.TendDevices:input_type -> sluice.v1.TendDevicesRequest
+	42,  // 123: sluice.v1.Operator.SubmitJob:input_type -> sluice.v1.SubmitJobRequest
+	44,  // 124: sluice.v1.Operator.ListJobs:input_type -> sluice.v1.ListJobsRequest
+	46,  // 125: sluice.v1.Operator.GetJob:input_type -> sluice.v1.GetJobRequest
+	47,  // 126: sluice.v1.Operator.CancelJob:input_type -> sluice.v1.CancelJobRequest
+	48,  // 127: sluice.v1.Operator.HoldJob:input_type -> sluice.v1.HoldJobRequest
+	49,  // 128: sluice.v1.Operator.ReleaseJob:input_type -> sluice.v1.ReleaseJobRequest
+	50,  // 129: sluice.v1.Operator.RequeueJob:input_type -> sluice.v1.RequeueJobRequest
+	51,  // 130: sluice.v1.Operator.UpdateJob:input_type -> sluice.v1.UpdateJobRequest
+	61,  // 131: sluice.v1.Operator.JobLogs:input_type -> sluice.v1.JobLogsRequest
+	132, // 132: sluice.v1.Operator.SignalJob:input_type -> sluice.v1.SignalJobRequest
+	133, // 133: sluice.v1.Operator.ExecJob:input_type -> sluice.v1.Visit
+	134, // 134: sluice.v1.Operator.ReadJobFiles:input_type -> sluice.v1.ReadJobFilesRequest
+	133, // 135: sluice.v1.Operator.WriteJobFiles:input_type -> sluice.v1.Visit
+	135, // 136: sluice.v1.Operator.ApplyService:input_type -> sluice.v1.ApplyServiceRequest
+	136, // 137: sluice.v1.Operator.ListServices:input_type -> sluice.v1.ListServicesRequest
+	137, // 138: sluice.v1.Operator.GetService:input_type -> sluice.v1.GetServiceRequest
+	138, // 139: sluice.v1.Operator.DeleteService:input_type -> sluice.v1.DeleteServiceRequest
+	139, // 140: sluice.v1.Operator.ListEndpoints:input_type -> sluice.v1.ListEndpointsRequest
+	63,  // 141: sluice.v1.Operator.ExplainGpu:input_type -> sluice.v1.ExplainGpuRequest
+	67,  // 142: sluice.v1.Operator.ExplainJob:input_type -> sluice.v1.ExplainJobRequest
+	28,  // 143: sluice.v1.Operator.ExplainTarget:input_type -> sluice.v1.ExplainTargetRequest
+	22,  // 144: sluice.v1.Operator.ListTargets:input_type -> sluice.v1.ListTargetsRequest
+	24,  // 145: sluice.v1.Operator.GetTargetHistory:input_type -> sluice.v1.GetTargetHistoryRequest
+	69,  // 146: sluice.v1.Operator.ListPolicies:input_type -> sluice.v1.ListPoliciesRequest
+	73,  // 147: sluice.v1.Operator.PlanPolicy:input_type -> sluice.v1.PlanPolicyRequest
+	140, // 148: sluice.v1.Operator.GetObligations:input_type -> sluice.v1.GetObligationsRequest
+	141, // 149: sluice.v1.Operator.ComparePolicies:input_type -> sluice.v1.ComparePoliciesRequest
+	142, // 150: sluice.v1.Operator.GetPlanAhead:input_type -> sluice.v1.GetPlanAheadRequest
+	143, // 151: sluice.v1.Operator.PriceJob:input_type -> sluice.v1.PriceJobRequest
+	144, // 152: sluice.v1.Operator.PriceRent:input_type -> sluice.v1.PriceRentRequest
+	74,  // 153: sluice.v1.Operator.ApplyPolicy:input_type -> sluice.v1.ApplyPolicyRequest
+	77,  // 154: sluice.v1.Operator.ListProposals:input_type -> sluice.v1.ListProposalsRequest
+	79,  // 155: sluice.v1.Operator.JudgeProposal:input_type -> sluice.v1.JudgeProposalRequest
+	83,  // 156: sluice.v1.Operator.GetTimeline:input_type -> sluice.v1.GetTimelineRequest
+	88,  // 157: sluice.v1.Operator.GetFleet:input_type -> sluice.v1.GetFleetRequest
+	92,  // 158: sluice.v1.Operator.GetFleetPast:input_type -> sluice.v1.GetFleetPastRequest
+	145, // 159: sluice.v1.Operator.GetTrend:input_type -> sluice.v1.GetTrendRequest
+	98,  // 160: sluice.v1.Operator.GetMoney:input_type -> sluice.v1.GetMoneyRequest
+	146, // 161: sluice.v1.Operator.GetBooks:input_type -> sluice.v1.GetBooksRequest
+	147, // 162: sluice.v1.Operator.ListMonths:input_type -> sluice.v1.ListMonthsRequest
+	148, // 163: sluice.v1.Operator.CloseMonth:input_type -> sluice.v1.CloseMonthRequest
+	149, // 164: sluice.v1.Operator.ImportPayments:input_type -> sluice.v1.ImportPaymentsRequest
+	150, // 165: sluice.v1.Operator.ListPayments:input_type -> sluice.v1.ListPaymentsRequest
+	151, // 166: sluice.v1.Operator.ListImports:input_type -> sluice.v1.ListImportsRequest
+	152, // 167: sluice.v1.Operator.UndoImport:input_type -> sluice.v1.UndoImportRequest
+	153, // 168: sluice.v1.Operator.Reprice:input_type -> sluice.v1.RepriceRequest
+	154, // 169: sluice.v1.Operator.GetBridge:input_type -> sluice.v1.GetBridgeRequest
+	155, // 170: sluice.v1.Operator.GetTenantCosts:input_type -> sluice.v1.GetTenantCostsRequest
+	156, // 171: sluice.v1.Operator.ExportBooks:input_type -> sluice.v1.ExportBooksRequest
+	104, // 172: sluice.v1.Operator.GetPower:input_type -> sluice.v1.GetPowerRequest
+	109, // 173: sluice.v1.Operator.VerifyLedger:input_type -> sluice.v1.VerifyLedgerRequest
+	18,  // 174: sluice.v1.Operator.CheckFeed:input_type -> sluice.v1.CheckFeedRequest
+	111, // 175: sluice.v1.Operator.IssueToken:input_type -> sluice.v1.IssueTokenRequest
+	157, // 176: sluice.v1.Operator.ListTokens:input_type -> sluice.v1.ListTokensRequest
+	158, // 177: sluice.v1.Operator.RevokeToken:input_type -> sluice.v1.RevokeTokenRequest
+	159, // 178: sluice.v1.Operator.SetSecret:input_type -> sluice.v1.SetSecretRequest
+	160, // 179: sluice.v1.Operator.ListSecrets:input_type -> sluice.v1.ListSecretsRequest
+	161, // 180: sluice.v1.Operator.DeleteSecret:input_type -> sluice.v1.DeleteSecretRequest
+	162, // 181: sluice.v1.Operator.RotateSecrets:input_type -> sluice.v1.RotateSecretsRequest
+	163, // 182: sluice.v1.Operator.RemoveTenant:input_type -> sluice.v1.RemoveTenantRequest
+	164, // 183: sluice.v1.Operator.ListIncidents:input_type -> sluice.v1.ListIncidentsRequest
+	165, // 184: sluice.v1.Operator.TakeIncident:input_type -> sluice.v1.TakeIncidentRequest
+	166, // 185: sluice.v1.Operator.DropIncident:input_type -> sluice.v1.DropIncidentRequest
+	167, // 186: sluice.v1.Operator.ListAudit:input_type -> sluice.v1.ListAuditRequest
+	168, // 187: sluice.v1.Operator.GetAuditHead:input_type -> sluice.v1.GetAuditHeadRequest
+	169, // 188: sluice.v1.Operator.VerifyAudit:input_type -> sluice.v1.VerifyAuditRequest
+	170, // 189: sluice.v1.Operator.ListCalls:input_type -> sluice.v1.ListCallsRequest
+	171, // 190: sluice.v1.Operator.GetProof:input_type -> sluice.v1.GetProofRequest
+	172, // 191: sluice.v1.Operator.GetQuarters:input_type -> sluice.v1.GetQuartersRequest
+	173, // 192: sluice.v1.Operator.BeginLogin:input_type -> sluice.v1.BeginLoginRequest
+	174, // 193: sluice.v1.Operator.FinishLogin:input_type -> sluice.v1.FinishLoginRequest
+	175, // 194: sluice.v1.Operator.EndLogin:input_type -> sluice.v1.EndLoginRequest
+	176, // 195: sluice.v1.Operator.GetCaller:input_type -> sluice.v1.GetCallerRequest
+	177, // 196: sluice.v1.Operator.ListLegacy:input_type -> sluice.v1.ListLegacyRequest
+	113, // 197: sluice.v1.Operator.Watch:input_type -> sluice.v1.WatchRequest
+	3,   // 198: sluice.v1.Operator.GetStatus:output_type -> sluice.v1.Status
+	33,  // 199: sluice.v1.Operator.ListNodes:output_type -> sluice.v1.ListNodesResponse
+	38,  // 200: sluice.v1.Operator.ListGpus:output_type -> sluice.v1.ListGpusResponse
+	178, // 201: sluice.v1.Operator.TendDevices:output_type -> sluice.v1.TendDevicesResponse
+	43,  // 202: sluice.v1.Operator.SubmitJob:output_type -> sluice.v1.SubmitJobResponse
+	45,  // 203: sluice.v1.Operator.ListJobs:output_type -> sluice.v1.ListJobsResponse
+	54,  // 204: sluice.v1.Operator.GetJob:output_type -> sluice.v1.Job
+	54,  // 205: sluice.v1.Operator.CancelJob:output_type -> sluice.v1.Job
+	54,  // 206: sluice.v1.Operator.HoldJob:output_type -> sluice.v1.Job
+	54,  // 207: sluice.v1.Operator.ReleaseJob:output_type -> sluice.v1.Job
+	54,  // 208: sluice.v1.Operator.RequeueJob:output_type -> sluice.v1.Job
+	54,  // 209: sluice.v1.Operator.UpdateJob:output_type -> sluice.v1.Job
+	62,  // 210: sluice.v1.Operator.JobLogs:output_type -> sluice.v1.JobLogsResponse
+	179, // 211: sluice.v1.Operator.SignalJob:output_type -> sluice.v1.SignalJobResponse
+	180, // 212: sluice.v1.Operator.ExecJob:output_type -> sluice.v1.VisitReply
+	181, // 213: sluice.v1.Operator.ReadJobFiles:output_type -> sluice.v1.ReadJobFilesResponse
+	180, // 214: sluice.v1.Operator.WriteJobFiles:output_type -> sluice.v1.VisitReply
+	182, // 215: sluice.v1.Operator.ApplyService:output_type -> sluice.v1.ApplyServiceResponse
+	183, // 216: sluice.v1.Operator.ListServices:output_type -> sluice.v1.ListServicesResponse
+	184, // 217: sluice.v1.Operator.GetService:output_type -> sluice.v1.Service
+	184, // 218: sluice.v1.Operator.DeleteService:output_type -> sluice.v1.Service
+	185, // 219: sluice.v1.Operator.ListEndpoints:output_type -> sluice.v1.ListEndpointsResponse
+	64,  // 220: sluice.v1.Operator.ExplainGpu:output_type -> sluice.v1.GpuExplanation
+	68,  // 221: sluice.v1.Operator.ExplainJob:output_type -> sluice.v1.JobExplanation
+	29,  // 222: sluice.v1.Operator.ExplainTarget:output_type -> sluice.v1.TargetExplanation
+	23,  // 223: sluice.v1.Operator.ListTargets:output_type -> sluice.v1.ListTargetsResponse
+	25,  // 224: sluice.v1.Operator.GetTargetHistory:output_type -> sluice.v1.TargetHistory
+	70,  // 225: sluice.v1.Operator.ListPolicies:output_type -> sluice.v1.ListPoliciesResponse
+	81,  // 226: sluice.v1.Operator.PlanPolicy:output_type -> sluice.v1.PolicyPlan
+	186, // 227: sluice.v1.Operator.GetObligations:output_type -> sluice.v1.Obligations
+	187, // 228: sluice.v1.Operator.ComparePolicies:output_type -> sluice.v1.PolicyComparison
+	188, // 229: sluice.v1.Operator.GetPlanAhead:output_type -> sluice.v1.PlanAhead
+	189, // 230: sluice.v1.Operator.PriceJob:output_type -> sluice.v1.JobPrice
+	190, // 231: sluice.v1.Operator.PriceRent:output_type -> sluice.v1.RentPrices
+	75,  // 232: sluice.v1.Operator.ApplyPolicy:output_type -> sluice.v1.ApplyPolicyResponse
+	78,  // 233: sluice.v1.Operator.ListProposals:output_type -> sluice.v1.ListProposalsResponse
+	75,  // 234: sluice.v1.Operator.JudgeProposal:output_type -> sluice.v1.ApplyPolicyResponse
+	84,  // 235: sluice.v1.Operator.GetTimeline:output_type -> sluice.v1.Timeline
+	89,  // 236: sluice.v1.Operator.GetFleet:output_type -> sluice.v1.Fleet
+	93,  // 237: sluice.v1.Operator.GetFleetPast:output_type -> sluice.v1.FleetPast
+	191, // 238: sluice.v1.Operator.GetTrend:output_type -> sluice.v1.Trend
+	99,  // 239: sluice.v1.Operator.GetMoney:output_type -> sluice.v1.Money
+	192, // 240: sluice.v1.Operator.GetBooks:output_type -> sluice.v1.Books
+	193, // 241: sluice.v1.Operator.ListMonths:output_type -> sluice.v1.ListMonthsResponse
+	194, // 242: sluice.v1.Operator.CloseMonth:output_type -> sluice.v1.Month
+	195, // 243: sluice.v1.Operator.ImportPayments:output_type -> sluice.v1.ImportPaymentsResponse
+	196, // 244: sluice.v1.Operator.ListPayments:output_type -> sluice.v1.ListPaymentsResponse
+	197, // 245: sluice.v1.Operator.ListImports:output_type -> sluice.v1.ListImportsResponse
+	198, // 246: sluice.v1.Operator.UndoImport:output_type -> sluice.v1.PaymentImport
+	199, // 247: sluice.v1.Operator.Reprice:output_type -> sluice.v1.RepriceResponse
+	200, // 248: sluice.v1.Operator.GetBridge:output_type -> sluice.v1.Bridge
+	201, // 249: sluice.v1.Operator.GetTenantCosts:output_type -> sluice.v1.TenantCosts
+	202, // 250: sluice.v1.Operator.ExportBooks:output_type -> sluice.v1.BooksFile
+	105, // 251: sluice.v1.Operator.GetPower:output_type -> sluice.v1.Power
+	110, // 252: sluice.v1.Operator.VerifyLedger:output_type -> sluice.v1.LedgerVerification
+	19,  // 253: sluice.v1.Operator.CheckFeed:output_type -> sluice.v1.FeedSeries
+	112, // 254: sluice.v1.Operator.IssueToken:output_type -> sluice.v1.IssueTokenResponse
+	203, // 255: sluice.v1.Operator.ListTokens:output_type -> sluice.v1.ListTokensResponse
+	204, // 256: sluice.v1.Operator.RevokeToken:output_type -> sluice.v1.RevokeTokenResponse
+	205, // 257: sluice.v1.Operator.SetSecret:output_type -> sluice.v1.Secret
+	206, // 258: sluice.v1.Operator.ListSecrets:output_type -> sluice.v1.ListSecretsResponse
+	205, // 259: sluice.v1.Operator.DeleteSecret:output_type -> sluice.v1.Secret
+	207, // 260: sluice.v1.Operator.RotateSecrets:output_type -> sluice.v1.RotateSecretsResponse
+	208, // 261: sluice.v1.Operator.RemoveTenant:output_type -> sluice.v1.TenantRemoval
+	209, // 262: sluice.v1.Operator.ListIncidents:output_type -> sluice.v1.ListIncidentsResponse
+	210, // 263: sluice.v1.Operator.TakeIncident:output_type -> sluice.v1.Incident
+	210, // 264: sluice.v1.Operator.DropIncident:output_type -> sluice.v1.Incident
+	211, // 265: sluice.v1.Operator.ListAudit:output_type -> sluice.v1.ListAuditResponse
+	212, // 266: sluice.v1.Operator.GetAuditHead:output_type -> sluice.v1.AuditHead
+	213, // 267: sluice.v1.Operator.VerifyAudit:output_type -> sluice.v1.AuditVerification
+	214, // 268: sluice.v1.Operator.ListCalls:output_type -> sluice.v1.ListCallsResponse
+	215, // 269: sluice.v1.Operator.GetProof:output_type -> sluice.v1.Proof
+	216, // 270: sluice.v1.Operator.GetQuarters:output_type -> sluice.v1.Quarters
+	217, // 271: sluice.v1.Operator.BeginLogin:output_type -> sluice.v1.BeginLoginResponse
+	218, // 272: sluice.v1.Operator.FinishLogin:output_type -> sluice.v1.FinishLoginResponse
+	219, // 273: sluice.v1.Operator.EndLogin:output_type -> sluice.v1.EndLoginResponse
+	220, // 274: sluice.v1.Operator.GetCaller:output_type -> sluice.v1.Caller
+	221, // 275: sluice.v1.Operator.ListLegacy:output_type -> sluice.v1.ListLegacyResponse
+	114, // 276: sluice.v1.Operator.Watch:output_type -> sluice.v1.WatchResponse
+	198, // [198:277] is the sub-list for method output_type
+	119, // [119:198] is the sub-list for method input_type
+	119, // [119:119] is the sub-list for extension type_name
+	119, // [119:119] is the sub-list for extension extendee
+	0,   // [0:119] is the sub-list for field type_name
 }
 
 func init() { file_sluice_v1_operator_proto_init() }
@@ -12645,17 +12942,20 @@ func file_sluice_v1_operator_proto_init() {
 	file_sluice_v1_service_proto_init()
 	file_sluice_v1_tenant_proto_init()
 	file_sluice_v1_token_proto_init()
+	file_sluice_v1_trend_proto_init()
 	file_sluice_v1_usage_proto_init()
 	file_sluice_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
 	file_sluice_v1_operator_proto_msgTypes[51].OneofWrappers = []any{}
 	file_sluice_v1_operator_proto_msgTypes[60].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[102].OneofWrappers = []any{}
+	file_sluice_v1_operator_proto_msgTypes[103].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_sluice_v1_operator_proto_rawDesc), len(file_sluice_v1_operator_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   119,
+			NumMessages:   121,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

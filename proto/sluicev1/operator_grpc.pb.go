@@ -59,6 +59,7 @@ const (
 	Operator_GetTimeline_FullMethodName      = "/sluice.v1.Operator/GetTimeline"
 	Operator_GetFleet_FullMethodName         = "/sluice.v1.Operator/GetFleet"
 	Operator_GetFleetPast_FullMethodName     = "/sluice.v1.Operator/GetFleetPast"
+	Operator_GetTrend_FullMethodName         = "/sluice.v1.Operator/GetTrend"
 	Operator_GetMoney_FullMethodName         = "/sluice.v1.Operator/GetMoney"
 	Operator_GetBooks_FullMethodName         = "/sluice.v1.Operator/GetBooks"
 	Operator_ListMonths_FullMethodName       = "/sluice.v1.Operator/ListMonths"
@@ -173,6 +174,8 @@ type OperatorClient interface {
 	// GetFleet counts what devices do now by place, and GetFleetPast what they did.
 	GetFleet(ctx context.Context, in *GetFleetRequest, opts ...grpc.CallOption) (*Fleet, error)
 	GetFleetPast(ctx context.Context, in *GetFleetPastRequest, opts ...grpc.CallOption) (*FleetPast, error)
+	// GetTrend returns a day of measurements of one device, job or service.
+	GetTrend(ctx context.Context, in *GetTrendRequest, opts ...grpc.CallOption) (*Trend, error)
 	GetMoney(ctx context.Context, in *GetMoneyRequest, opts ...grpc.CallOption) (*Money, error)
 	// GetBooks tells what the accounts came to over whole days, by any keys, for years.
 	GetBooks(ctx context.Context, in *GetBooksRequest, opts ...grpc.CallOption) (*Books, error)
@@ -676,6 +679,16 @@ func (c *operatorClient) GetFleetPast(ctx context.Context, in *GetFleetPastReque
 	return out, nil
 }
 
+func (c *operatorClient) GetTrend(ctx context.Context, in *GetTrendRequest, opts ...grpc.CallOption) (*Trend, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(Trend)
+	err := c.cc.Invoke(ctx, Operator_GetTrend_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *operatorClient) GetMoney(ctx context.Context, in *GetMoneyRequest, opts ...grpc.CallOption) (*Money, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(Money)
@@ -1139,6 +1152,8 @@ type OperatorServer interface {
 	// GetFleet counts what devices do now by place, and GetFleetPast what they did.
 	GetFleet(context.Context, *GetFleetRequest) (*Fleet, error)
 	GetFleetPast(context.Context, *GetFleetPastRequest) (*FleetPast, error)
+	// GetTrend returns a day of measurements of one device, job or service.
+	GetTrend(context.Context, *GetTrendRequest) (*Trend, error)
 	GetMoney(context.Context, *GetMoneyRequest) (*Money, error)
 	// GetBooks tells what the accounts came to over whole days, by any keys, for years.
 	GetBooks(context.Context, *GetBooksRequest) (*Books, error)
@@ -1337,6 +1352,9 @@ func (UnimplementedOperatorServer) GetFleet(context.Context, *GetFleetRequest) (
 }
 func (UnimplementedOperatorServer) GetFleetPast(context.Context, *GetFleetPastRequest) (*FleetPast, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetFleetPast not implemented")
+}
+func (UnimplementedOperatorServer) GetTrend(context.Context, *GetTrendRequest) (*Trend, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetTrend not implemented")
 }
 func (UnimplementedOperatorServer) GetMoney(context.Context, *GetMoneyRequest) (*Money, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetMoney not implemented")
@@ -2153,6 +2171,24 @@ func _Operator_GetFleetPast_Handler(srv interface{}, ctx context.Context, dec fu
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(OperatorServer).GetFleetPast(ctx, req.(*GetFleetPastRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Operator_GetTrend_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetTrendRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OperatorServer).GetTrend(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Operator_GetTrend_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OperatorServer).GetTrend(ctx, req.(*GetTrendRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -2984,6 +3020,10 @@ var Operator_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetFleetPast",
 			Handler:    _Operator_GetFleetPast_Handler,
+		},
+		{
+			MethodName: "GetTrend",
+			Handler:    _Operator_GetTrend_Handler,
 		},
 		{
 			MethodName: "GetMoney",

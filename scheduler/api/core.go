@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/parts/rounds"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
+	"github.com/sluice-project/sluice/scheduler/parts/trends"
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
 	"github.com/sluice-project/sluice/scheduler/report/proof"
 	"github.com/sluice-project/sluice/scheduler/store/books"
@@ -41,6 +42,7 @@ type Core struct {
 	Panics *part.Panics
 	WhatIf *whatif.Service
 	Draws  *metering.Recorder
+	Trends *trends.Store
 	// Services has the load of replicas and the demand of guests. Only the leader knows them.
 	Services leader.ServiceReports
 	Code     Code

@@ -27,6 +27,7 @@ import (
 	"github.com/sluice-project/sluice/scheduler/parts/record"
 	"github.com/sluice-project/sluice/scheduler/parts/rounds"
 	"github.com/sluice-project/sluice/scheduler/parts/sessions"
+	"github.com/sluice-project/sluice/scheduler/parts/trends"
 	"github.com/sluice-project/sluice/scheduler/parts/whatif"
 	"github.com/sluice-project/sluice/scheduler/report/audit"
 	"github.com/sluice-project/sluice/scheduler/store/books"
@@ -506,7 +507,7 @@ func working(t *testing.T) (*fake, sluicev1.OperatorServer) {
 
 // core has the fake stand in for every part.
 func (f *fake) core() Core {
-	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), reports{}, f}
+	return Core{f, f, f, f, f, f, f, f, nil, whatif.New(f), metering.NewRecorder(f, quiet()), &trends.Store{}, reports{}, f}
 }
 
 func (f *fake) CheckCode(context.Context, *state.View, string, string, workload.TenantName) error {

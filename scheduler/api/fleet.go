@@ -65,6 +65,7 @@ func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*
 	split := map[metering.Place]bool{}
 	rows := map[rowKey]*sluicev1.FleetRow{}
 	sums := o.core.Draws.Summary(v)
+	booked := map[workload.SiteName]int64{} // watts
 	for i, b := range sums.Booked(o.core, f.trainable) {
 		g := sums.Groups[i]
 		k := rowKey{Place: g.Place, model: g.Model, kind: g.Kind, activity: activityOf(workload.Use{Kind: g.Use, Option: g.Option}, g.Defies != "")}
@@ -83,6 +84,7 @@ func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*
 		}
 		r.Devices += int64(len(g.Devices))
 		r.Watts += g.Watts
+		booked[g.Site] += b.Watts
 		r.Trainable += b.Trainable
 		r.Revenue += int64(b.Revenue)
 		r.Energy += int64(b.Energy)
@@ -100,6 +102,8 @@ func (o *operator) GetFleet(_ context.Context, req *sluicev1.GetFleetRequest) (*
 		r.Use, r.Coin, r.Defies = string(k.use), string(k.coin), k.defies
 		m.Rows = append(m.Rows, r)
 	}
+	now, _ := o.clock(v)
+	m.Places = placesMoney(v, now, m.Rows, booked)
 	return m, nil
 }
 

@@ -101,7 +101,9 @@ func sharedRoot(dir string) string {
 
 // forecastNewJob predicts when a job would start if it were submitted, by deciding one round with the job in
 // the queue. The start counts from m.SubmittedMs.
-func (o *operator) forecastNewJob(ctx context.Context, v *state.View, spec workload.Spec, m *sluicev1.Job) error {
+func (o *operator) forecastNewJob(ctx context.Context, v *state.View, spec workload.Spec, answer *sluicev1.SubmitJobResponse) error {
+	m := answer.Job
+	answer.TimeLimitMs = spec.Limits.Time.Milliseconds()
 	if len(spec.After) > 0 {
 		m.Reason = reason(workload.Why(workload.CodeWaitsOn), "")
 		return nil
@@ -110,6 +112,7 @@ func (o *operator) forecastNewJob(ctx context.Context, v *state.View, spec workl
 	if err != nil {
 		return err
 	}
+	answer.PaysMicroPerHour = int64(p.Pays)
 	m.SubmittedMs = int64(p.Job.Submitted)
 	if len(p.Devices) > 0 {
 		at := &sluicev1.Attempt{}

@@ -35,6 +35,9 @@ func (o *operator) GetMoney(_ context.Context, req *sluicev1.GetMoneyRequest) (*
 	this := now - now%workload.HourMillis
 	var hours []ledger.Hour
 	o.core.Book(func(b *ledger.Book) { hours = b.HoursSince(this - workload.Instant(n-1)*workload.HourMillis) })
+	if hours, err = hoursWithin(hours, req, v.Policy.Zone()); err != nil {
+		return nil, err
+	}
 	a := ledger.Total(hours...)
 	m := &sluicev1.Money{Currency: v.Policy.Cluster().Currency, Totals: &sluicev1.MoneyTotals{
 		MiningRevenue: int64(a.Mining), TrainingRevenue: int64(a.Training), GridRevenue: int64(a.Grid),
@@ -45,6 +48,7 @@ func (o *operator) GetMoney(_ context.Context, req *sluicev1.GetMoneyRequest) (*
 		add(m.Totals, p)
 	}
 	m.Totals.UnpricedCoins = unpricedCoins(v, hours)
+	m.Totals.GainPpm, m.Days = gainShare(m.Points), gainsByDay(m.Points, v.Policy.Zone())
 	m.Entities = entities(v, hours)
 	return m, nil
 }
@@ -52,7 +56,7 @@ func (o *operator) GetMoney(_ context.Context, req *sluicev1.GetMoneyRequest) (*
 func point(h ledger.Hour) *sluicev1.MoneyPoint {
 	a := ledger.Total(h)
 	p := &sluicev1.MoneyPoint{AtMs: int64(h.At), AllMining: int64(h.AllMining), AllParked: int64(h.AllParked), Millis: h.Millis,
-		GainMicro: int64(h.Gain), ComparedMs: h.Compared,
+		GainMicro: int64(h.Gain), ComparedMs: h.Compared, BaselineMicro: int64(a.Net() - h.Gain),
 		MiningRevenue: int64(a.Mining), TrainingRevenue: int64(a.Training), GridRevenue: int64(a.Grid),
 		Revenue: int64(a.Revenue()), Energy: int64(a.Energy), PeakCharges: int64(a.Peaks), Net: int64(a.Net())}
 	var unpriced, drawn, estimated int64 // watt-milliseconds
@@ -71,6 +75,8 @@ func add(t *sluicev1.MoneyTotals, p *sluicev1.MoneyPoint) {
 	t.AllMining += p.AllMining
 	t.AllParked += p.AllParked
 	t.GainMicro += p.GainMicro
+	t.BaselineMicro += p.BaselineMicro
+	t.BookedMs += p.Millis
 	t.ComparedMs += p.ComparedMs
 	t.UnpricedMs += p.UnpricedMs
 	t.UnpricedWh += p.UnpricedWh

@@ -56,6 +56,7 @@ var deeds = map[string][]deed{
 	"GetJob":     {{request: `{"id":"1"}`, tells: "canary-1", may: ofMate}, {request: `{"id":"2"}`, tells: "canary-2", may: ofStranger}, {request: `{"id":"3"}`, tells: "canary-3", may: ofLead}},
 	"ListJobs":   {{request: "{}", tells: "canary-1", may: ofMate}, {request: "{}", tells: "canary-2", may: ofStranger}, {request: "{}", tells: "canary-3", may: ofLead}},
 	"UpdateJob":  {{"of mate, to other", `{"id":"4","tenant":"other"}`, every, ""}}, // besides those of onJobs
+	"GetTrend":   {{request: `{"job":"1"}`}},
 	"ExplainJob": {{request: `{"id":"1"}`, tells: "canary-1", may: ofMate}, {request: `{"id":"2"}`, tells: "canary-2", may: ofStranger}},
 	"SubmitJob": {
 		{"for research", `{"dry_run":true,"document":"{kind: Job, name: j, tenant: research, gang: {gpus: 1}, run: {command: [x]}}"}`, "mate lead both held operator admin", ""},

@@ -30,10 +30,12 @@ func (o *operator) powerOrders(ctx context.Context, v *state.View, now workload.
 		}
 	}
 	for d := range v.Policy.OfKind(config.KindCalendar) {
-		for s := range v.Policy.OfKind(config.KindSite) {
-			if m := calendarOrder(v, d, s, now); m != nil {
-				out = append(out, m)
+		listed := map[string]bool{} // A site shows its first window.
+		for _, w := range obligationsOf(v.Policy, d, now, now+ordersAhead) {
+			if !listed[w.Site] && !outsideStrike(v, d.Calendar, w, now) {
+				out = append(out, windowOrder(v, d, w, now))
 			}
+			listed[w.Site] = true
 		}
 	}
 	slices.SortStableFunc(out, func(a, b *sluicev1.PowerOrder) int {
@@ -57,37 +59,28 @@ func overrideOrder(d config.Document) *sluicev1.PowerOrder {
 	return m
 }
 
-// calendarOrder is what a calendar demands of a site now or next; nil where that is
-// nothing, or where it does not begin within a day.
-func calendarOrder(v *state.View, d, s config.Document, now workload.Instant) *sluicev1.PowerOrder {
-	c, name := d.Calendar, workload.SiteName(s.Name)
-	if (c.Reduce == nil && len(c.Forbids) == 0) || !c.Applies(name, s.Site) {
-		return nil
-	}
-	m := &sluicev1.PowerOrder{Kind: string(d.Kind), Name: d.Name, Scope: s.Name, What: "ban", CapW: -1, Reason: c.Reference}
-	zone, at := s.Site.Location(), now
-	if !c.ActiveAt(now, zone) {
-		next, more := c.NextEdge(now, zone)
-		if !more || next >= now+ordersAhead {
-			return nil
-		}
-		m.FromMs, at = int64(next), next
-	}
-	if until, more := c.NextEdge(at, zone); more {
+func windowOrder(v *state.View, d config.Document, w *sluicev1.Obligation, now workload.Instant) *sluicev1.PowerOrder {
+	m := &sluicev1.PowerOrder{Kind: string(d.Kind), Name: d.Name, Scope: w.Site, What: w.What, CapW: -1, Reason: w.Reference, Text: w.Text}
+	zone := v.Policy.Site(workload.SiteName(w.Site)).Location()
+	if until, ends := d.Calendar.NextEdge(workload.Instant(w.FromMs), zone); ends { // It may lie beyond the listed day.
 		m.UntilMs = int64(until)
 	}
-	if c.Reduce != nil {
-		bound, ok := c.Bound(s.Site)
-		if !ok {
-			return nil // it takes from a cap that there is not
-		}
-		m.What, m.CapW = "cap", bound
-		// At other prices the grid does not call.
-		if price, known := v.EnergyPrice(name); c.Strike != nil && known && m.FromMs == 0 && (price < c.Strike.Low.Micro || price > c.Strike.High.Micro) {
-			return nil
-		}
+	if w.What == "cap" {
+		m.CapW = w.BoundW
+	}
+	if w.FromMs > int64(now) {
+		m.FromMs = w.FromMs
 	}
 	return m
+}
+
+// outsideStrike reports whether a cap's window is open at a price at which the grid does not call.
+func outsideStrike(v *state.View, c *config.Calendar, w *sluicev1.Obligation, now workload.Instant) bool {
+	price, known := v.EnergyPrice(workload.SiteName(w.Site))
+	if c.Strike == nil || !known || w.What != "cap" || w.FromMs > int64(now) {
+		return false
+	}
+	return price < c.Strike.Low.Micro || price > c.Strike.High.Micro
 }
 
 // scopeText names a part of the fleet as the tree of the pages does.

@@ -32,7 +32,7 @@ var (
 // kindOfMethod lists the methods whose work or answer grows with what a tenant has stored.
 var kindOfMethod = map[string]callKind{
 	"ListJobs": listCalls, "ListServices": listCalls,
-	"GetJob": readCalls, "GetService": readCalls,
+	"GetJob": readCalls, "GetService": readCalls, "GetTrend": readCalls,
 	"ExplainJob": reportCalls, "PriceJob": reportCalls, "GetBooks": reportCalls, "ListAudit": reportCalls,
 	"SubmitJob": changeCalls, "UpdateJob": changeCalls, "CancelJob": changeCalls, "HoldJob": changeCalls,
 	"ReleaseJob": changeCalls, "RequeueJob": changeCalls, "ApplyService": changeCalls,

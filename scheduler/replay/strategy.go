@@ -132,3 +132,7 @@ func (s Scene) yields() market.Curve {
 	}
 	return c
 }
+
+// Comparable reports whether a gain may be stated as a share of the baseline's net. A share of a net near zero is
+// meaningless, so that net must be at least a tenth of the revenue.
+func Comparable(baseline, revenue workload.Money) bool { return baseline > 0 && baseline >= revenue/10 }

@@ -54,7 +54,7 @@ func (u *pageUser) checked(t *testing.T, name string) {
 func (u *pageUser) backCloses(*testing.T) {
 	const dialogs = "document.querySelectorAll('[role=dialog]').length"
 	u.visit("/jobs")
-	u.goTo("Devices")
+	u.goTo("Fleet")
 	u.point(withText(".devices .name", "n02/1"))
 	u.at("/devices?open=n02/1")
 	u.back("/devices")
@@ -73,11 +73,11 @@ func (u *pageUser) backCloses(*testing.T) {
 	u.back("/devices")
 	u.back("/jobs")
 
-	u.goTo("Fleet")
+	u.goTo("Overview")
 	u.point(withText(".tree .nm", "tank"))
 	u.at("/?scope=demo/tank")
 	u.back("/")
-	u.goTo("Money")
+	u.goTo("Finance")
 	u.choose("Time", "Yesterday")
 	u.until("the days stand in the address", "location.search.includes('from=')")
 	u.back("/money")
@@ -217,9 +217,9 @@ func (u *pageUser) quote(t *testing.T) {
 	const quote = "[aria-label='Before you submit']"
 	u.visit("/jobs")
 	u.retype(oneGPU("cheap", "0.001", 1000))
-	u.reads(quote, "The job would wait.", "PRICE", "Its start is not known.")
+	u.reads(quote, "The job would wait.", "needs about", "Its start is not known.")
 	u.retype(gangJob("dear", "0.50", 2, 100_000) + "limits: {time: 3h}\n")
-	u.reads(quote, "The job would start now on 2 devices, given the devices that it could have now: 2 ", "comes to 1.0000 USD/h", "costs at most 3.00 USD", "The site breaks even at")
+	u.reads(quote, "The job would start now on 2 devices, given the devices that it could have now: 2 ", "comes to 1.00 USD/h", "costs at most 3.00 USD", "The site breaks even at")
 	u.checked(t, "quote")
 	u.lacks(u.d.must("", "job", "list", "--all"), "cheap", "dear")
 	u.hit("Submit job")
@@ -234,14 +234,17 @@ func (u *pageUser) oneTimeAndPlace(t *testing.T) {
 	u.visit("/")
 	u.choose("Place", "demo / tank")
 	u.choose("Time", "Last 6 hours")
-	u.goTo("Devices")
+	u.goTo("Fleet")
 	u.reads(".hd", "4 of 20")
 	u.reads(".view", "This page shows the present.")
 	u.goTo("Power")
 	u.reads("main", "Power at demo / tank")
-	u.goTo("Money")
+	u.goTo("Finance")
+	u.reads("main", "Full cost")
+	u.details("Show")
 	u.reads("main", "--where site=demo --where hall=tank")
-	u.goTo("Fleet")
+	u.details("Hide")
+	u.goTo("Overview")
 	u.at("/?scope=demo/tank&hours=6")
 
 	for _, chart := range []string{".hm .cv", "[aria-label='AI share and power'] .u-over"} {
@@ -254,17 +257,17 @@ func (u *pageUser) oneTimeAndPlace(t *testing.T) {
 
 	u.hit("Reset")
 	u.until("Fleet offers no tenant", "!document.querySelector('select[aria-label=Tenant]')")
-	u.goTo("Devices")
+	u.goTo("Fleet")
 	u.until("Devices offers neither a time nor actions on nothing", "document.querySelector('.acts') && !document.querySelector('select[aria-label=Time]') && !"+withText("button", "Park…"))
 	u.choose("Tenant", "research")
 	u.reads(".hd", " of 20, running jobs of research")
 	u.lacks(u.text(textIn(".grid")), "mining")
 	u.hit("Reset")
-	u.goTo("Fleet")
+	u.goTo("Overview")
 	u.choose("Time", "Last hour")
 	u.hit("against the period before")
 	u.reads(".kpis", "1 h before: ")
-	u.goTo("Money")
+	u.goTo("Finance")
 	u.reads("main", ", against 20", "before: ")
 	u.checked(t, "money-before")
 }
@@ -273,14 +276,14 @@ func (u *pageUser) oneTimeAndPlace(t *testing.T) {
 func (u *pageUser) threeClicks(t *testing.T) {
 	for name, errand := range map[string]func(){
 		"why a device does what it does": func() {
-			u.goTo("Devices")
+			u.goTo("Fleet")
 			u.point(withText(".devices .name", "n03/0"))
 			u.reads("[role=dialog] .verdict", "USD/h")
 		},
 		"why a job waits": func() { u.point(withText("table.rows a", "3 ")); u.reads("main", "Why it waits") },
 		"submit a job":    func() { u.goTo("Jobs"); u.hit("Submit job"); u.reads(".result", "You submitted job") },
 		"park a device": func() {
-			u.goTo("Devices")
+			u.goTo("Fleet")
 			u.point("document.querySelectorAll('.devices .tick')[19]")
 			u.hit("Park…")
 			u.fill("Why", "a fan is loud")
@@ -288,13 +291,13 @@ func (u *pageUser) threeClicks(t *testing.T) {
 			u.key(kb.Enter)
 			u.reads(".result", "You parked a01/3.")
 		},
-		"the week's obligations":      func() { u.goTo("Week"); u.reads("[aria-label=Outlook]", "in these days") },
+		"the week's obligations":      func() { u.goTo("Power"); u.reads("[aria-label=Outlook]", "in these days") },
 		"whether something is broken": func() { u.lacks(u.reads(".needs", "Needs a person", "."), "not known") },
-		"whether a job learns":        func() { u.point(withText("table.rows a", "1 ")); u.reads("main", "The loss ") },
-		"a tenant's full cost":        func() { u.goTo("Money"); u.reads("[aria-label='Full cost of each tenant']", "research") },
-		"who changed what":            func() { u.goTo("Changes"); u.reads("[aria-label='By people']", "changed Tariff/demo-hourly") },
+		"whether a job learns":        func() { u.goTo("Jobs"); u.point(withText("table.rows a", "1 ")); u.reads("main", "The loss ") },
+		"a tenant's full cost":        func() { u.goTo("Finance"); u.reads("[aria-label='Full cost of each tenant']", "research") },
+		"who changed what":            func() { u.goTo("Settings", "Changes"); u.reads("[aria-label='By people']", "changed Tariff/demo-hourly") },
 		"the month against the last": func() {
-			u.goTo("Money")
+			u.goTo("Finance")
 			u.choose("Time", "This month")
 			u.hit("against the period before")
 			u.reads(".kpis", "before: ")

@@ -71,7 +71,20 @@ func (u *pageUser) point(element string) {
 // hit clicks a button, a link or a label by the beginning of its text.
 func (u *pageUser) hit(text string) { u.t.Helper(); u.point(withText("button, a, label", text)) }
 
-func (u *pageUser) goTo(page string) { u.t.Helper(); u.point(withText(".nav a", page)) }
+func (u *pageUser) goTo(entries ...string) {
+	u.t.Helper()
+	for _, entry := range entries {
+		u.point(withText(".nav a", entry))
+	}
+}
+
+// details shows or hides the codes and sources of all cards.
+func (u *pageUser) details(verb string) {
+	u.t.Helper()
+	u.until("the page stands still", "!document.querySelector('.loading, .asking')")
+	u.point("document.querySelector('.menu > button')")
+	u.hit(verb + " codes and sources")
+}
 
 // choose picks an option of a list by its text.
 func (u *pageUser) choose(list, option string) {

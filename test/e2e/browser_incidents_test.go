@@ -20,7 +20,7 @@ func (p *page) press(text string) {
 // checkIncidents has something break, takes it and mends it.
 func (p *page) checkIncidents(t *testing.T, d *demo) {
 	t.Helper()
-	p.eval("[...document.querySelectorAll('nav a')].find((a) => a.textContent.startsWith('Incidents')).click()", nil)
+	p.open(d.ready.HTTP + "/incidents")
 	p.until("nothing is broken", "document.querySelector('.verdict') && document.querySelector('.verdict').innerText.includes('Nothing is broken')")
 	d.write("feed.yaml", "kind: Feed\nname: gone\nsources: [{file: /nowhere/x.csv, column: usd}]\ncurrency: USD\n")
 	d.must("", "policy", "apply", "-f", "feed.yaml", "--yes")

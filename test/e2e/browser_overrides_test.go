@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-const callLine = "[aria-label='Grid calls in force']"
+const callLine = "[aria-label='Curtailments in force']"
 
 // tookAtMost checks the clicks since the last visit. A click into a field counts too.
 func (u *pageUser) tookAtMost(t *testing.T, clicks int, errand string) {
@@ -81,7 +81,7 @@ func (u *pageUser) gridCall(t *testing.T) {
 	u.until("the line is gone", "!document.querySelector(\""+callLine+"\")")
 
 	u.d.must("", "site", "curtail", "--to", "8kW", "--reason", "call 4711", "--yes")
-	for _, page := range []string{"Money", "Jobs", "Power"} {
+	for _, page := range []string{"Finance", "Jobs", "Power"} {
 		u.goTo(page)
 		u.reads(callLine, "Site demo is curtailed to 8.0 kW until somebody ends it.", "within the cap", "call 4711")
 	}
@@ -93,10 +93,10 @@ func (u *pageUser) gridCall(t *testing.T) {
 		t.Errorf("%s outlives its end", key)
 	}
 
-	u.reads("[aria-label='Grid calls']", "Site demo, at most 8.0 kW", "call 4711")
-	u.until("the call is over", "!"+textIn("[aria-label='Grid calls']")+".includes('to now') && !document.querySelector(\""+callLine+"\")")
+	u.reads("[aria-label='Curtailments and proofs']", "Site demo, at most 8.0 kW", "call 4711")
+	u.until("the call is over", "!"+textIn("[aria-label='Curtailments and proofs']")+".includes('to now') && !document.querySelector(\""+callLine+"\")")
 	// An earlier errand's Calendar leaves a call too, if the demo's evening came meanwhile.
-	u.point(`[...document.querySelectorAll("[aria-label='Grid calls'] li")].find((e) => e.textContent.includes("call 4711"))?.querySelector("button")`)
+	u.point(`[...document.querySelectorAll("[aria-label='Curtailments and proofs'] li")].find((e) => e.textContent.includes("call 4711"))?.querySelector("button")`)
 	proof := u.saves("Download the signed proof")
 	for _, want := range []string{key, "call 4711", "signature"} {
 		if !strings.Contains(proof, want) {
@@ -129,7 +129,7 @@ func (u *pageUser) secondCall(t *testing.T) {
 func (u *pageUser) newTarget(t *testing.T) {
 	by := time.UnixMilli(u.d.status().MarketMs).AddDate(0, 0, 20).Format(time.DateOnly)
 	u.visit("/")
-	u.goTo("Targets")
+	u.point(withText(".kpis a", "Targets"))
 	u.hit("New target…")
 	u.write("At least, %", "30")
 	u.point("document.getElementById(" + withText("label", "Reach it by") + ".htmlFor)")

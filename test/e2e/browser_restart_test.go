@@ -20,7 +20,7 @@ func TestBrowserOutlivesARestart(t *testing.T) {
 		p.until("the page hears it again", live+" && !document.querySelector('.fresh').innerText.includes('not reached')")
 	}
 	// So does the preview of a document that somebody is writing.
-	p.eval("[...document.querySelectorAll('nav a')].find((a) => a.textContent === 'Policies').click()", nil)
+	p.eval("[...document.querySelectorAll('nav a')].find((a) => a.textContent === 'Settings').click()", nil)
 	p.until("the editor", "document.querySelector('textarea')")
 	s.kill(t)
 	p.eval("(() => { const t = document.querySelector('textarea'); t.focus(); t.select(); })()", nil)

@@ -106,7 +106,7 @@ func (u *pageUser) bothClocks(t *testing.T) {
 	}
 	u.visit("/jobs")
 	u.reads("body", "market clock ×240", "Submitted, market clock")
-	u.goTo("Changes")
+	u.goTo("Settings", "Changes")
 	u.reads("[aria-label='By people']", "When, real clock", "submitted job/1")
 	u.lacks(u.text(textIn("[aria-label='By people']")), "node/n01 ")
 }
@@ -117,8 +117,7 @@ func (u *pageUser) loadingIsNotZero(*testing.T) {
 	u.goTo("Jobs")
 	u.lacks(u.reads("main", "Submit a job", "Asking the server…"), "All 0", "Queued 0")
 	u.stall("/money?")
-	u.goTo("Fleet")
-	u.lacks(u.reads("[aria-label=Jobs]", "Asking the server…"), "No job")
+	u.goTo("Overview")
 	u.lacks(u.reads("[aria-label='Money per hour']", "Asking the server…"), "othing")
 
 	u.visit("/jobs")
@@ -176,6 +175,8 @@ func (u *pageUser) presentReasons(t *testing.T) {
 
 	// A device stays parked for the same cause at a higher price, and its page has one figure for the energy.
 	u.visit("/devices/a01/1")
+	u.lacks(u.reads("tr.nowr", "parked"), "UNPROFITABLE")
+	u.details("Show") // The later steps read them too.
 	parked := u.reads("tr.nowr", "parked", "UNPROFITABLE")
 	u.d.steady("0.40")
 	u.until("the reason has the new price", textIn("tr.nowr .wide")+".includes('UNPROFITABLE') && !"+strconv.Quote(parked)+".includes("+textIn("tr.nowr .wide")+")")
@@ -227,7 +228,7 @@ func (u *pageUser) endedTargets(t *testing.T) {
 	u.visit("/power" + query)
 	u.eval(`(() => { const real = fetch; window.fetch = (url, init) => (String(url).includes('/history') ?
 		Promise.resolve(new Response('{"error":{"kind":"invalid","text":"the history is unreadable"}}', { status: 400 })) : real(url, init)); })()`, nil)
-	u.goTo("Money")
+	u.goTo("Finance")
 	u.lacks(u.reads("main", "the history is unreadable"), "No target")
 }
 
@@ -238,8 +239,8 @@ func (u *pageUser) filesAgree(t *testing.T) {
 		u.until("the rows", "document.querySelector('select[aria-label=By]') && !document.querySelector('main').innerText.includes('Asking the server')")
 		var page string
 		u.eval(`new Promise((done) => { URL.createObjectURL = (blob) => { blob.text().then(done); return ''; }; HTMLAnchorElement.prototype.click = () => {};
-			const csv = [...document.querySelector('select[aria-label=By]').closest('header').querySelectorAll('button')].at(-1);
-			if (csv.disabled) done('no rows'); else csv.click(); })`, &page)
+			const csv = [...document.querySelector('select[aria-label=By]').closest('header').querySelectorAll('button')].find((b) => b.textContent === 'Download CSV');
+			if (!csv) done('no rows'); else csv.click(); })`, &page)
 		page = strings.TrimSpace(strings.ReplaceAll(page, "\r\n", "\n"))
 		command := strings.ReplaceAll(u.d.must("", append([]string{"report", "pnl", "--by", "site", "-o", "csv"}, flags...)...), "\r\n", "\n")
 		return page == command, page + "\n" + command
@@ -260,7 +261,7 @@ func (u *pageUser) silentServer(t *testing.T) {
 	}
 	u.visit("/incidents")
 	u.reads("main", "Nothing is broken")
-	u.goTo("Fleet")
+	u.goTo("Overview")
 	u.reads("main", "Nothing is broken", "now ", "From reports of the nodes")
 	if !testing.Short() {
 		u.d.p.signal(t, syscall.SIGSTOP)

@@ -34,12 +34,12 @@ func (u *pageUser) weekAhead(t *testing.T) {
 	u.d.must(contracts+"---\n"+nightTarget+"---\n"+u.d.withQuota("900MWh"), "policy", "apply", "-f", "-", "--yes")
 	u.visit("/")
 	u.reads(".kpis", "· grid 0.10") // 21 kW at 40 000 USD a megawatt and year
-	u.goTo("Week")
+	u.goTo("Power")
 	u.reads("main", "Every energy quota lasts", "demo: at most 20.0 kW", "to 20:00, and ", "of 900 000.0 kWh used", "22 calls left, 396 h left")
 	costs := regexp.MustCompile(`(\S+/\S+) +(costs|gains) ([\d.]+) USD`)
 	poll(t, 2*time.Minute, "page and command name the same costs", func() (bool, string) { // both count from the next market hour
 		u.visit("/week")
-		page := u.reads("[aria-label=Obligations]", "Calendar/peak-days gains")
+		page := u.reads("[aria-label='Rules and their cost']", "Calendar/peak-days gains")
 		command := u.d.must("", "site", "week")
 		of := func(text string) map[string]string {
 			all := map[string]string{}
@@ -51,7 +51,7 @@ func (u *pageUser) weekAhead(t *testing.T) {
 		return len(of(page)) >= 3 && fmt.Sprint(of(page)) == fmt.Sprint(of(command)), page + "\n" + command
 	})
 	u.zooms(".week .zoomable")
-	u.goTo("Targets")
+	u.goTo("Finance", "Targets")
 	u.zooms("[aria-label=night] .zoomable")
 	u.visit("/devices/n01/0")
 	u.zooms("[aria-label=History] .zoomable")

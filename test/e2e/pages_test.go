@@ -118,7 +118,7 @@ func pagesOf(d *demo, busy bool) []shownPage {
 		return "document.querySelector('" + css + "')"
 	}
 	all := []shownPage{
-		{"fleet", "/", some("[role=application]")}, {"incidents", "/incidents", "document.querySelector('.verdict')"}, {"power", "/power", some(".gauges")}, {"week", "/week", some(".windows")}, {"targets", "/targets", some(".gauges li")},
+		{"overview", "/", some("[role=application]")}, {"incidents", "/incidents", "document.querySelector('.verdict')"}, {"power", "/power", some(".windows")}, {"targets", "/targets", some(".gauges li")},
 		{"jobs", "/jobs", some("table.rows tbody tr")}, {"money", "/money", some("table")}, {"policies", "/policies", "document.querySelector('.doclist button')"}, {"changes", "/changes", "true"},
 		{"devices", "/devices", some(".devices .line")}, {"services", "/services", "document.querySelector('section[aria-label=Services]')"},
 	}

@@ -23,7 +23,7 @@ func TestTheDemoFillsEveryPage(t *testing.T) {
 		time.Sleep(20 * time.Second) // By then the story's first jobs run.
 	}
 	u.visit("/")
-	u.reads(".kpis", "Gain over the hall without Sluice", "%)", "incident")
+	u.reads(".kpis", "Gain over the baseline", "%)", "incident")
 	u.until("the map is drawn", "document.querySelector('[role=application]')")
 	u.picture("fleet", "body", ".hm")
 
@@ -35,10 +35,15 @@ func TestTheDemoFillsEveryPage(t *testing.T) {
 		u.until(path+" has something to show", fmt.Sprintf("document.querySelector(%q)", filled))
 	}
 
+	u.visit("/power")
+	u.reads("[aria-label='Overrides and calendars']", "evening-offer")
+	u.visit("/devices/a01/0")
+	u.reads("[aria-label=Trends]", "Hashrate, TH/s", "Temperature", "Draw")
+
 	u.look(1120, 1080, "light")
 	u.visit("/money")
 	u.choose("Time", "Last week")
-	u.reads("main", "Without Sluice", "Full cost of each tenant", "research")
+	u.reads("main", "Baseline", "Net and gain by day", "Full cost of each tenant", "research")
 	u.picture("finance-money", "main .hd", "[aria-label='From revenue to net']")
 	u.picture("finance-tenants", "[aria-label='Full cost of each tenant']", "[aria-label='Full cost of each tenant']")
 
@@ -56,12 +61,16 @@ func (u *pageUser) picture(name, first, last string) {
 	if *pictures == "" {
 		return
 	}
+	// A picture beyond the window would resize it for a moment, and the charts with it.
+	var width int64
+	u.eval("innerWidth", &width)
+	u.look(width, 4000, "light")
 	u.until("all is drawn", "!document.querySelector('.stale, .asking, .loading')")
 	u.eval("document.activeElement.blur(), new Promise((done) => setTimeout(() => done(0), 1000))", nil) // Charts are drawn last.
 	var clip cdppage.Viewport
 	u.eval(fmt.Sprintf(`(() => { const [a, b] = [%q, %q].map((css) => document.querySelector(css).getBoundingClientRect()), margin = a.x ? 8 : 0;
 		return { x: a.x - margin, y: a.y + scrollY - margin, width: a.width + 2 * margin, height: b.bottom - a.y + 2 * margin, scale: 1 }; })()`, first, last), &clip)
-	shot := act(u.page, command(cdppage.CaptureScreenshot, cdppage.CaptureScreenshotParams{Clip: &clip, CaptureBeyondViewport: new(true)}))
+	shot := act(u.page, command(cdppage.CaptureScreenshot, cdppage.CaptureScreenshotParams{Clip: &clip}))
 	if err := os.WriteFile(filepath.Join(*pictures, name+".png"), shot.Data, 0o644); err != nil {
 		u.t.Fatal(err)
 	}

@@ -69,7 +69,7 @@ func TestPageBehindAProxy(t *testing.T) {
 			})
 			p.open(url + "#token=" + c.token)
 			p.until("the page hears the server through "+name, "document.querySelector('.fresh') && document.querySelector('.fresh').title.endsWith('live')")
-			p.eval("[...document.querySelectorAll('nav a')].find((a) => a.textContent === 'Policies').click()", nil)
+			p.eval("[...document.querySelectorAll('nav a')].find((a) => a.textContent === 'Settings').click()", nil)
 			p.until("another page below the path", "location.pathname === '/sluice/policies' && document.querySelector('textarea')")
 			p.eval("(() => { const t = document.querySelector('textarea'); t.focus(); t.select(); })()", nil)
 			p.insert("kind: Tenant\nname: research\n")

@@ -71,8 +71,7 @@ func (r simReport) headline() (claim, detail string) {
 		claim = fmt.Sprintf("With Sluice the hall nets %s %s a year less than without it", display.Cents(-r.Gain.PerYear), r.Currency)
 	}
 	detail = fmt.Sprintf("That is %s %s in the %s played", formatSignedMoney(r.Gain.Amount), r.Currency, display.Count(int64(r.Hours), "hour"))
-	// A percentage of a net near zero is meaningless, so the baseline's net must be at least a tenth of the revenue.
-	if base := r.Baselines[replay.WithoutSluice].Net; base > 0 && base >= r.Revenue/10 {
+	if base := r.Baselines[replay.WithoutSluice].Net; replay.Comparable(base, r.Revenue) {
 		detail += fmt.Sprintf(", or %+.2f %% of the net without Sluice", 100*float64(r.Gain.Amount)/float64(base))
 	}
 	return claim, detail + "."

@@ -35,6 +35,7 @@ http:
     - {selector: sluice.v1.Operator.GetTimeline, get: /api/v1/timeline}
     - {selector: sluice.v1.Operator.GetFleet, get: /api/v1/fleet}
     - {selector: sluice.v1.Operator.GetFleetPast, get: /api/v1/fleet/past}
+    - {selector: sluice.v1.Operator.GetTrend, get: /api/v1/trend}
     - {selector: sluice.v1.Operator.GetMoney, get: /api/v1/money}
     - {selector: sluice.v1.Operator.GetBooks, get: /api/v1/books}
     - {selector: sluice.v1.Operator.ListMonths, get: /api/v1/books/months}

@@ -29,6 +29,7 @@ var callSummaries = map[string]string{
 	"ListJobs":         "Jobs, by id, phase, tenant, person or a part of the name, in pages.",
 	"SubmitJob":        "Submits a job.",
 	"GetFleet":         "Counts of devices by place and use, with their draw and income. The fleet's picture is drawn from these.",
+	"GetTrend":         "A day of measurements of one device, job or service, in steps of five minutes.",
 	"GetFleetPast":     "Past uses of a place's devices, in steps of equal length. For a few racks, each device is listed.",
 	"GetJob":           "One job, with its attempts.",
 	"CancelJob":        "Cancels a job. A running job gets SIGTERM and its grace period.",

@@ -112,6 +112,7 @@ var Methods = map[string]Rule{
 	"/sluice.v1.Operator/CloseMonth": {Finance, Admin},
 	"/sluice.v1.Operator/GetPower":   readers,
 
+	"/sluice.v1.Operator/GetTrend":     readers,
 	"/sluice.v1.Operator/GetFleetPast": readers,
 
 	"/sluice.v1.Operator/ImportPayments": {Finance, Admin},

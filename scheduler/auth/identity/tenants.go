@@ -16,7 +16,7 @@ var tenantMethods = []string{
 	"ApplyService", "ListServices", "GetService", "DeleteService", "ListEndpoints",
 	"SetSecret", "ListSecrets", "DeleteSecret", "UploadCode",
 	"GetStatus", "ListNodes", "ListGpus", "ListPolicies", "GetBooks", "Watch",
-	"GetCaller", "PriceJob", "ListAudit", "ListLegacy",
+	"GetCaller", "PriceJob", "ListAudit", "ListLegacy", "GetTrend",
 }
 
 // memberMethods need a higher role across the fleet. Every member of a tenant may call them, and gets

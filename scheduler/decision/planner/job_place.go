@@ -44,19 +44,10 @@ func (r *Round) PlaceJob(v *state.View, spec workload.Spec, now, wall workload.I
 	spec = spec.Default()
 	s := r.TrySubmit(v, spec, now, wall)
 	b, p := s.Round.Board, JobPlace{StartsBy: now}
-	class, money, width := decide.None, market.Money{}, narrowest(spec.Gang)
-	if s.Starts() {
-		o := b.offering.offers[s.Round.Placed.Uses[s.placed()[0]].Index]
-		class, money, width = o.class, o.money, o.width
-	} else {
+	class, money, width := s.likelyPlace()
+	if !s.Starts() {
 		why, expected := s.Wait()
 		p.Waits, p.StartsBy = why, expected.Start
-		for ci, c := range b.inventory.classes {
-			m, ok := b.paces.training(ci, b.Policy.Bid(spec), 0)
-			if ok && b.inventory.trains(spec, c) && len(c.devices) >= width && (class == decide.None || m.Net()-b.values.others[ci] > money.Net()-b.values.others[class]) {
-				class, money = ci, m
-			}
-		}
 	}
 	if class == decide.None {
 		return p, workload.Errorf(workload.Unavailable, "no devices could take the job now: %s", p.Waits.Sentence(b.Cluster.Currency))
@@ -67,6 +58,30 @@ func (r *Round) PlaceJob(v *state.View, spec workload.Spec, now, wall workload.I
 	p.GPUKind = b.kindOf(class, width, b.inventory.devices[b.inventory.classes[class].devices[0]])
 	p.Pays = money.Gross.Over(spec.Limits.Time.Milliseconds(), workload.Up) * workload.Money(width)
 	return p, nil
+}
+
+// likelyPlace returns the class on which the job starts, or else that on which it gains most, with the money of one GPU.
+func (s Submission) likelyPlace() (class int, money market.Money, width int) {
+	b, spec := s.Round.Board, s.Job.Spec
+	if s.Starts() {
+		o := b.offering.offers[s.Round.Placed.Uses[s.placed()[0]].Index]
+		return o.class, o.money, o.width
+	}
+	class, width = decide.None, narrowest(spec.Gang)
+	for ci, c := range b.inventory.classes {
+		m, ok := b.paces.training(ci, b.Policy.Bid(spec), 0)
+		fits := ok && b.inventory.trains(spec, c) && len(c.devices) >= width
+		if fits && (class == decide.None || m.Net()-b.values.others[ci] > money.Net()-b.values.others[class]) {
+			class, money = ci, m
+		}
+	}
+	return class, money, width
+}
+
+// Pays is the whole job's rate on the GPUs that it would get, or 0 if none could take it.
+func (s Submission) Pays() workload.Rate {
+	_, money, width := s.likelyPlace()
+	return money.Gross * workload.Rate(width)
 }
 
 // GPUKinds lists the GPUs that could run a job at a known price of energy. Each kind's Reserved is

@@ -103,7 +103,8 @@ func (q jobQuery) checkWindow(ctx context.Context) error {
 
 // JobTrial is what would become of a job if it were submitted now.
 type JobTrial struct {
-	Job state.Job
+	Job  state.Job
+	Pays workload.Rate
 	// Devices are set if the job would start at once.
 	Devices []workload.DeviceID
 	// Stops lists the running jobs that such a start would stop.
@@ -131,7 +132,7 @@ func (p baseState) trySubmit(ctx context.Context, spec workload.Spec) (JobTrial,
 	}
 	defer release()
 	s := p.lastRound().TrySubmit(p.v, spec, p.now, p.wall)
-	out, trial := s.Settle(), JobTrial{Job: s.Job}
+	out, trial := s.Settle(), JobTrial{Job: s.Job, Pays: s.Pays()}
 	if len(out.Devices) > 0 {
 		trial.Devices, trial.Stops = out.Devices, out.Stops
 		return trial, nil

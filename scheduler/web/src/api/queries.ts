@@ -59,7 +59,8 @@ export const useJobAhead = (id: string, live: boolean) => useQuery({
 export const useProgress = (id: string, attempt: number, live: boolean) => useQuery({
   queryKey: ['job', id, 'progress', attempt], queryFn: ({ signal }) => progressOf(id, attempt, signal), enabled: attempt > 0, refetchInterval: live ? 10e3 : false, placeholderData: undefined, retry: false,
 });
-export const useMoney = (hours: number, enabled = true) => useQuery({ queryKey: ['money', hours], queryFn: ({ signal }) => api.money(hours, signal), enabled });
+export const useMoney = (query: Parameters<typeof api.money>[0], enabled: boolean) =>
+  useQuery({ queryKey: ['money', query], queryFn: ({ signal }) => api.money(query, signal), enabled });
 /** Books are of hours that are over: they are asked for by the clock, not at each event. */
 export const useBooks = (query: BooksQuery, enabled: boolean) => useQuery({ queryKey: ['books', query], queryFn: ({ signal }) => api.books(query, signal), enabled, refetchInterval: 60e3 });
 /** usePlaceMoney is the money of a site or a hall in each finished hour of a span. A day more on each side covers every time zone. */

@@ -95,8 +95,8 @@ export interface Spent { device_ms: number; wh: number; energy_micro: number; bi
 export const Spent: Spent = { device_ms: 0, wh: 0, energy_micro: 0, bid_micro: 0, unpriced_wh: 0, currency: '' };
 export interface Job { id: string; name: string; tenant: string; phase: string; reason: Reason; gpus: number; width: number; bid_micro_per_hour: number; submitted_ms: number; started_ms: number; ended_ms: number; attempts: Attempt[]; spec_yaml: string; actor: string; progress: Progress; exit_code: number; models: string[]; held: boolean; checkpoint: Checkpoint; lost: LostWork; grace_ms: number; pulls: ImagePull[]; spec: string; tasks: number[]; sweep: string; sweep_index: number; withheld: boolean; expected_start_ms: number; expected_end_ms: number; expected_by: string; spent: Spent; admin_hold: boolean }
 export const Job: Job = { id: '', name: '', tenant: '', phase: '', reason: Reason, gpus: 0, width: 0, bid_micro_per_hour: 0, submitted_ms: 0, started_ms: 0, ended_ms: 0, attempts: [Attempt], spec_yaml: '', actor: '', progress: Progress, exit_code: 0, models: [], held: false, checkpoint: Checkpoint, lost: LostWork, grace_ms: 0, pulls: [ImagePull], spec: '', tasks: [], sweep: '', sweep_index: 0, withheld: false, expected_start_ms: 0, expected_end_ms: 0, expected_by: '', spent: Spent, admin_hold: false };
-export interface SubmitJobResponse { id: string; log_index: number; job: Job; jobs: number; warnings: string[]; whole_gpu: boolean }
-export const SubmitJobResponse: SubmitJobResponse = { id: '', log_index: 0, job: Job, jobs: 0, warnings: [], whole_gpu: false };
+export interface SubmitJobResponse { id: string; log_index: number; job: Job; jobs: number; warnings: string[]; whole_gpu: boolean; pays_micro_per_hour: number; time_limit_ms: number }
+export const SubmitJobResponse: SubmitJobResponse = { id: '', log_index: 0, job: Job, jobs: 0, warnings: [], whole_gpu: false, pays_micro_per_hour: 0, time_limit_ms: 0 };
 export interface ListJobsRequest { all: boolean; expected: boolean; ids: string[]; phases: string[]; tenants: string[]; users: string[]; search: string; limit: number; paged: boolean; after: string; newest: boolean; specs: boolean; fold: boolean; rows: boolean; spent: boolean; counts: boolean; without_ended_replicas: boolean }
 export const ListJobsRequest: ListJobsRequest = { all: false, expected: false, ids: [], phases: [], tenants: [], users: [], search: '', limit: 0, paged: false, after: '', newest: false, specs: false, fold: false, rows: false, spent: false, counts: false, without_ended_replicas: false };
 export interface ListJobsResponse { jobs: Job[]; currency: string; market_ms: number; market_speed: number; wall_ms: number; total: number; next: string; phases: Record<string, number>; tenants: Record<string, number> }
@@ -275,8 +275,10 @@ export interface GetFleetRequest { nodes: string[] }
 export const GetFleetRequest: GetFleetRequest = { nodes: [] };
 export interface FleetRow { site: string; hall: string; rack: string; node: string; model: string; kind: string; use: string; coin: string; defies: boolean; devices: number; watts: number; revenue: number; energy: number; example: string; trainable: number }
 export const FleetRow: FleetRow = { site: '', hall: '', rack: '', node: '', model: '', kind: '', use: '', coin: '', defies: false, devices: 0, watts: 0, revenue: 0, energy: 0, example: '', trainable: 0 };
-export interface Fleet { rows: FleetRow[]; currency: string }
-export const Fleet: Fleet = { rows: [FleetRow], currency: '' };
+export interface PlaceMoney { path: string; mining_micro_per_hour: number; jobs_micro_per_hour: number; grid_micro_per_hour: number; revenue_micro_per_hour: number; energy_micro_per_hour: number; peak_charges_micro_per_hour: number; net_micro_per_hour: number }
+export const PlaceMoney: PlaceMoney = { path: '', mining_micro_per_hour: 0, jobs_micro_per_hour: 0, grid_micro_per_hour: 0, revenue_micro_per_hour: 0, energy_micro_per_hour: 0, peak_charges_micro_per_hour: 0, net_micro_per_hour: 0 };
+export interface Fleet { rows: FleetRow[]; currency: string; places: PlaceMoney[] }
+export const Fleet: Fleet = { rows: [FleetRow], currency: '', places: [PlaceMoney] };
 export interface GetFleetPastRequest { hours: number; scope: string; open: string; singly: boolean }
 export const GetFleetPastRequest: GetFleetPastRequest = { hours: 0, scope: '', open: '', singly: false };
 export interface FleetUse { use: string; coin: string; defies: boolean; ordered: number }
@@ -289,18 +291,26 @@ export interface FleetLane { key: string; site: string; hall: string; rack: stri
 export const FleetLane: FleetLane = { key: '', site: '', hall: '', rack: '', model: '', kind: '', devices: 0, watts: 0, racks: 0, open: false, uses: [FleetUse], past: [FleetStretch], rows: [FleetDevice] };
 export interface FleetPast { from_ms: number; to_ms: number; currency: string; steps: number; energy: PriceStep[]; lanes: FleetLane[]; refused: string[]; watts: number[]; training: number[]; trainable: number; scope: string; able: number[] }
 export const FleetPast: FleetPast = { from_ms: 0, to_ms: 0, currency: '', steps: 0, energy: [PriceStep], lanes: [FleetLane], refused: [], watts: [], training: [], trainable: 0, scope: '', able: [] };
-export interface GetMoneyRequest { hours: number }
-export const GetMoneyRequest: GetMoneyRequest = { hours: 0 };
-export interface MoneyPoint { at_ms: number; revenue: number; energy: number; net: number; all_mining: number; all_parked: number; millis: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; wh: number; estimated_wh: number; gain_micro: number; compared_ms: number }
-export const MoneyPoint: MoneyPoint = { at_ms: 0, revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, millis: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0, gain_micro: 0, compared_ms: 0 };
+export interface GetTrendRequest { device: string; job: string; service: string; tenant: string }
+export const GetTrendRequest: GetTrendRequest = { device: '', job: '', service: '', tenant: '' };
+export interface TrendPoint { at_ms: number; hashes_per_second: number | null; utilisation_percent: number | null; celsius: number | null; watts: number | null; load: number | null; capacity: number | null; ready: number | null; wanted: number | null }
+export const TrendPoint: TrendPoint = { at_ms: 0, hashes_per_second: null, utilisation_percent: null, celsius: null, watts: null, load: null, capacity: null, ready: null, wanted: null };
+export interface Trend { points: TrendPoint[]; step_ms: number }
+export const Trend: Trend = { points: [TrendPoint], step_ms: 0 };
+export interface GetMoneyRequest { hours: number; from_ms: number; until_ms: number; from_day: string; to_day: string }
+export const GetMoneyRequest: GetMoneyRequest = { hours: 0, from_ms: 0, until_ms: 0, from_day: '', to_day: '' };
+export interface MoneyPoint { at_ms: number; revenue: number; energy: number; net: number; all_mining: number; all_parked: number; millis: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; wh: number; estimated_wh: number; gain_micro: number; compared_ms: number; baseline_micro: number }
+export const MoneyPoint: MoneyPoint = { at_ms: 0, revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, millis: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, wh: 0, estimated_wh: 0, gain_micro: 0, compared_ms: 0, baseline_micro: 0 };
 export interface CoinAmount { coin: string; nano: number }
 export const CoinAmount: CoinAmount = { coin: '', nano: 0 };
-export interface MoneyTotals { revenue: number; energy: number; net: number; all_mining: number; all_parked: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; unpriced_coins: CoinAmount[]; wh: number; estimated_wh: number; gain_micro: number; compared_ms: number }
-export const MoneyTotals: MoneyTotals = { revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, unpriced_coins: [CoinAmount], wh: 0, estimated_wh: 0, gain_micro: 0, compared_ms: 0 };
+export interface MoneyTotals { revenue: number; energy: number; net: number; all_mining: number; all_parked: number; mining_revenue: number; training_revenue: number; grid_revenue: number; peak_charges: number; unpriced_ms: number; unpriced_wh: number; unpriced_mining_ms: number; unpriced_coins: CoinAmount[]; wh: number; estimated_wh: number; gain_micro: number; compared_ms: number; baseline_micro: number; gain_ppm: number | null; booked_ms: number }
+export const MoneyTotals: MoneyTotals = { revenue: 0, energy: 0, net: 0, all_mining: 0, all_parked: 0, mining_revenue: 0, training_revenue: 0, grid_revenue: 0, peak_charges: 0, unpriced_ms: 0, unpriced_wh: 0, unpriced_mining_ms: 0, unpriced_coins: [CoinAmount], wh: 0, estimated_wh: 0, gain_micro: 0, compared_ms: 0, baseline_micro: 0, gain_ppm: null, booked_ms: 0 };
 export interface EntityMoney { legal_entity: string; revenue: number; energy: number; net: number; peak_charges: number }
 export const EntityMoney: EntityMoney = { legal_entity: '', revenue: 0, energy: 0, net: 0, peak_charges: 0 };
-export interface Money { points: MoneyPoint[]; totals: MoneyTotals; currency: string; entities: EntityMoney[] }
-export const Money: Money = { points: [MoneyPoint], totals: MoneyTotals, currency: '', entities: [EntityMoney] };
+export interface MoneyDay { day: string; gain_micro: number | null }
+export const MoneyDay: MoneyDay = { day: '', gain_micro: null };
+export interface Money { points: MoneyPoint[]; totals: MoneyTotals; currency: string; entities: EntityMoney[]; days: MoneyDay[] }
+export const Money: Money = { points: [MoneyPoint], totals: MoneyTotals, currency: '', entities: [EntityMoney], days: [MoneyDay] };
 export interface GetBooksRequest { from: string; to: string; by: string[]; where: string[]; known: boolean; until_ms: number; depreciation: boolean }
 export const GetBooksRequest: GetBooksRequest = { from: '', to: '', by: [], where: [], known: false, until_ms: 0, depreciation: false };
 export interface BooksRow { keys: Record<string, string>; device_ms: number; wh: number; mining_revenue: number; training_revenue: number; grid_revenue: number; revenue: number; energy: number; peak_charges: number; net: number; lost_ms: number; lost: number; unpriced_wh: number; unpriced_mining_ms: number; coins_nano: number; unpriced_coins_nano: number; estimated_wh: number; internal_revenue: number; depreciation: number | null; net_after_depreciation: number | null }
@@ -363,8 +373,8 @@ export interface GetPowerRequest { hours: number }
 export const GetPowerRequest: GetPowerRequest = { hours: 0 };
 export interface PowerZone { site: string; hall: string; rack: string; now_w: number; cap_w: number; cap_by: string; shed_w: number; silent_w: number; over_since_ms: number; devices: number; watts: number[]; caps: number[] }
 export const PowerZone: PowerZone = { site: '', hall: '', rack: '', now_w: 0, cap_w: 0, cap_by: '', shed_w: 0, silent_w: 0, over_since_ms: 0, devices: 0, watts: [], caps: [] };
-export interface PowerOrder { kind: string; name: string; scope: string; what: string; cap_w: number; reason: string; actor: string; set_ms: number; from_ms: number; until_ms: number }
-export const PowerOrder: PowerOrder = { kind: '', name: '', scope: '', what: '', cap_w: 0, reason: '', actor: '', set_ms: 0, from_ms: 0, until_ms: 0 };
+export interface PowerOrder { kind: string; name: string; scope: string; what: string; cap_w: number; reason: string; actor: string; set_ms: number; from_ms: number; until_ms: number; text: string }
+export const PowerOrder: PowerOrder = { kind: '', name: '', scope: '', what: '', cap_w: 0, reason: '', actor: '', set_ms: 0, from_ms: 0, until_ms: 0, text: '' };
 export interface PriceLine { site: string; hall: string; model: string; devices: number; parks_above_micro_per_kwh: number; starts_below_micro_per_kwh: number }
 export const PriceLine: PriceLine = { site: '', hall: '', model: '', devices: 0, parks_above_micro_per_kwh: 0, starts_below_micro_per_kwh: 0 };
 export interface Power { from_ms: number; to_ms: number; at_ms: number[]; zones: PowerZone[]; orders: PowerOrder[]; energy: PriceStep[]; lines: PriceLine[]; currency: string; stop_ms: number }

@@ -36,7 +36,7 @@ export function LineChart({ xs: allXs, series: all, to: end, zone, unit, height,
   const [index, setIndex] = useState<number | null>(null);
   // Room for the longest label at a line's end, in the widest font we fall back to.
   const longest = Math.max(0, ...series.map((s) => s.label.length + 1 + fixed(s.values[s.values.length - 1] ?? 0, 1, digits).length));
-  const margin = Math.max(phone ? 84 : 110, Math.ceil(longest * 6.8) + 22);
+  const margin = Math.max(series.some((s) => s.label) ? (phone ? 84 : 110) : 56, Math.ceil(longest * 6.8) + 22);
   const shape = series.map((s) => s.label + s.colour).join();
 
   useEffect(() => {

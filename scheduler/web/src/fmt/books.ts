@@ -89,18 +89,18 @@ export function pnlGrid(rows: BooksRow[], by: string[], currency: string): Grid 
 
 /** moneyOf reads books by hour as the accounts of a place. Gains are not booked for places, and stay 0. */
 export function moneyOf(b: Books): Money {
-  const none = { all_mining: 0, all_parked: 0, gain_micro: 0, compared_ms: 0, unpriced_ms: 0 };
+  const none = { all_mining: 0, all_parked: 0, gain_micro: 0, baseline_micro: 0, compared_ms: 0, unpriced_ms: 0 };
   const figures = ({ revenue, energy, net, mining_revenue, training_revenue, grid_revenue, peak_charges, unpriced_wh, unpriced_mining_ms, wh, estimated_wh }: BooksRow) =>
     ({ ...none, revenue, energy, net, mining_revenue, training_revenue, grid_revenue, peak_charges, unpriced_wh, unpriced_mining_ms, wh, estimated_wh });
   const points = b.rows.map((r) => ({ ...figures(r), at_ms: Date.parse(r.keys.hour), millis: 3600e3 }));
-  return { points, totals: { ...figures(b.total), unpriced_coins: b.unpriced_coins }, currency: b.currency, entities: [] };
+  return { points, totals: { ...figures(b.total), gain_ppm: null, booked_ms: 0, unpriced_coins: b.unpriced_coins }, currency: b.currency, entities: [], days: [] };
 }
 
-/** moneyWithin keeps the hours of the accounts that touch a span, and adds them up anew. */
+/** moneyWithin keeps a place's booked hours that touch a span, and adds them up anew. */
 export function moneyWithin(m: Money, from: number, to: number): Money {
   const points = m.points.filter((p) => p.at_ms + 3600e3 > from && p.at_ms < to);
   if (points.length === m.points.length) return m;
   const totals = { ...m.totals, unpriced_coins: [] };
-  for (const k of Object.keys(totals) as (keyof typeof totals)[]) if (k !== 'unpriced_coins') totals[k] = points.reduce((a, p) => a + p[k], 0);
+  for (const k of Object.keys(totals) as (keyof typeof totals)[]) if (k !== 'unpriced_coins' && k !== 'gain_ppm' && k !== 'booked_ms') totals[k] = points.reduce((a, p) => a + p[k], 0);
   return { ...m, points, totals };
 }

@@ -137,7 +137,7 @@ describe('scope', () => {
     expect(list.filter((g) => inScope(g, 's/h/r/n2')).length).toBe(1);
     expect(inScope(list[0], '')).toBe(true);
     const s = sum(list);
-    expect(s).toMatchObject({ revenue: 30, energy: 12, net: 18, training: 10, mining: 20, watts: 300, trainable: 2, trains: 1 });
+    expect(s).toMatchObject({ net: 18, watts: 300, trainable: 2, trains: 1 });
   });
   it('has no nodes where the answer does not tell them apart', () => {
     const rack = tree([{ ...list[0], node: '', devices: 400 }]).children[0].children[0].children[0];

@@ -47,7 +47,7 @@ export const rate = (micro: number, currency: string, digits = digitsFor(micro))
 export const amount = (micro: number, currency: string, digits = digitsFor(micro)) =>
   money(micro, digits) + NBSP + currency;
 
-export const perGpuHour = (micro: number, currency: string) => money(micro, 4) + NBSP + currency + '/GPU-h';
+export const perGpuHour = (micro: number, currency: string) => money(micro, 4).replace(/0{1,2}$/, '') + NBSP + currency + '/GPU-h';
 
 export const perKWh = (micro: number, currency: string) => money(micro, 3) + NBSP + currency + '/kWh';
 

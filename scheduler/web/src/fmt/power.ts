@@ -57,9 +57,8 @@ export function orderText(o: PowerOrder): string {
     case 'park': return 'parked';
     case 'mine': return 'no AI jobs';
     case 'train': return 'no mining';
-    case 'ban': return 'no mining';
     case 'freeze': return 'no change of use';
-    default: return o.what;
+    default: return o.text || o.what;
   }
 }
 

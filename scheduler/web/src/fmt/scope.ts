@@ -56,14 +56,10 @@ export function tree(rows: FleetRow[]): Branch {
 
 /** sum adds what devices earn now, per hour; mining and training apart. */
 export function sum(rows: FleetRow[]) {
-  const s = { devices: 0, revenue: 0, energy: 0, net: 0, mining: 0, training: 0, watts: 0, trainable: 0, trains: 0 };
+  const s = { devices: 0, net: 0, watts: 0, trainable: 0, trains: 0 };
   for (const r of rows) {
     s.devices += r.devices;
-    s.revenue += r.revenue;
-    s.energy += r.energy;
     s.net += r.revenue - r.energy;
-    if (r.use === 'training') s.training += r.revenue;
-    else s.mining += r.revenue;
     if (r.watts > 0) s.watts += r.watts;
     s.trainable += r.trainable;
     if (r.use === 'training') s.trains += r.trainable;

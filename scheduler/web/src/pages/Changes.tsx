@@ -42,7 +42,7 @@ export function Changes() {
       <Proposals me={me?.name ?? ''} zone={zone} />
       <div className="stackv">
         {q.error ? <Fail error={q.error} /> : null}
-        {q.data?.next ? <p className="sec">The page shows only the newest {list.length} changes. Choose a shorter time, a kind or a person.</p> : null}
+        {q.data?.next ? <p className="sec">This list has only the newest {list.length} changes. Choose a shorter time, a kind or a person.</p> : null}
         {q.data?.partial ? <p className="sec">Older changes may be missing. The server is still reading its history, or a restore has lost them.</p> : null}
         {!q.data ? (q.error ? null : <Loading />) : <Table title="By people" list={own} {...table} />}
         {machines.length ? <Table title="By Sluice and its nodes" list={machines} {...table} /> : null}

@@ -1,13 +1,12 @@
 import type { ReactNode } from 'react';
-import { Button, NativeSelect } from '@mantine/core';
+import { NativeSelect } from '@mantine/core';
 import { useSearch } from '@tanstack/react-router';
 import { useBooks, useBridge, useMoney, useMonths, useStatus, useTargetCosts } from '../api/queries';
-import type { Books, BooksRow, MoneyPoint, Month } from '../api/types';
+import type { Books, BooksRow, Money as Hours, Month } from '../api/types';
 import { Waterfall } from '../charts/Waterfall';
 import { againstText } from '../fmt/against';
 import { keys, monthsOf, type MoneySearch, periods, pnlGrid, steps } from '../fmt/books';
-import { csv, download } from '../fmt/csv';
-import { baseline, gainOf, isPartial } from '../fmt/gain';
+import { baseline, gainPercent, isPartial } from '../fmt/gain';
 import { digitsOfBooks, fixed, money, perKWh, signed } from '../fmt/number';
 import { capital } from '../fmt/reason';
 import { instant, offset } from '../fmt/time';
@@ -18,6 +17,7 @@ import { Card, Fail } from '../parts/bits';
 import { Hashprices } from '../parts/Hashprices';
 import { Loading, Source } from '../parts/known';
 import { without } from '../parts/MoneyCard';
+import { MoneyDays } from '../parts/MoneyDays';
 import { Imports, Months } from '../parts/MoneyMonths';
 import { Asked, BreakEvenCard, BridgeCard, CorrectionsCard, CostAlarms, PoolBalancesCard, TenantCostsCard } from '../parts/MoneyQuestions';
 
@@ -35,6 +35,7 @@ export function Money() {
   const by = search.by ?? 'site';
   const all = useBooks({ from, to, where }, true);
   const rows = useBooks({ from, to, where, by: [by] }, true);
+  const current = rows.isPlaceholderData ? undefined : rows.data;
   const bridge = useBridge(from, to, where).data;
   const against = view.before ? bridge : undefined;
   const earlier = useBooks({ from: against?.against_from, to: against?.against_to, until_ms: by === 'job' ? undefined : against?.against_until_ms, where, by: [by] }, against !== undefined);
@@ -62,14 +63,12 @@ export function Money() {
             <Source bare asks="books" />
           </div>
           <CostAlarms />
-          <Fall books={all.data} within={hours ?? []} command={command} />
+          {from === to ? null : <MoneyDays {...days} gains={hours?.days ?? []} />}
+          <Fall books={all.data} hours={hours} command={command} />
           <BridgeCard {...days} />
-          <Card title="Revenue and costs" sub={all.data.currency} tools={
-            <>
-              <NativeSelect size="xs" aria-label="By" value={by} onChange={(e) => set({ by: e.currentTarget.value })} data={keys.map((k) => ({ value: k, label: 'by ' + k }))} />
-              <Button disabled={!rows.data?.rows.length || rows.isPlaceholderData} onClick={() => rows.data && download(`sluice-money-${from}-${to}-by-${by}.csv`, csv(pnlGrid(rows.data.rows, [by], rows.data.currency)))}>CSV</Button>
-            </>
-          }>
+          <Card title="Revenue and costs" sub={all.data.currency} file={`sluice-money-${from}-${to}-by-${by}`}
+            grid={current?.rows.length ? () => pnlGrid(current.rows, [by], current.currency) : undefined}
+            tools={<NativeSelect size="xs" aria-label="By" value={by} onChange={(e) => set({ by: e.currentTarget.value })} data={keys.map((k) => ({ value: k, label: 'by ' + k }))} />}>
             <Asked query={rows} command={`sluice report pnl ${command} --by ${by}`}>
               {(b) => <Rows books={b} by={b.by[0] ?? by} before={against && !earlier.isPlaceholderData && !(by === 'job' && against.against_until_ms) ? earlier.data : undefined} />}
             </Asked>
@@ -114,7 +113,7 @@ function Figures({ books: b, before, comparable, children }: { books: Books; bef
   return (
     <section className="kpis lead" aria-label="The period in figures">
       <div className="kpi">
-        <div className="l">Net earnings</div>
+        <div className="l">Net</div>
         <div className="v">
           {money(t.net, d)}
           <span className="u">{b.currency}</span>
@@ -186,35 +185,34 @@ function Figures({ books: b, before, comparable, children }: { books: Books; bef
 }
 
 /** useHours are the booked hours of the whole cluster within the days of `books`. Only they have a gain. */
-function useHours(books: Books | undefined, now: number, whole: boolean): MoneyPoint[] | undefined {
-  const from = Date.parse(books?.from ?? '');
-  const hours = Math.ceil((now - from) / HOUR) + 1;
-  const wanted = whole && hours > 0 && hours <= mostHours;
-  const points = useMoney(wanted ? hours : 1, wanted).data?.points;
-  if (!books || !wanted) return [];
-  const until = Math.min(Date.parse(books.to) + 24 * HOUR, books.until_ms);
-  return points?.filter((p) => p.at_ms >= from && p.at_ms < until);
+function useHours(books: Books | undefined, now: number, whole: boolean): Hours | null | undefined {
+  const hours = Math.ceil((now - Date.parse(books?.from ?? '')) / HOUR) + 24; // A day more covers every time zone.
+  const wanted = whole && hours > 0 && hours <= mostHours && Boolean(books?.until_ms);
+  const query = useMoney({ hours, from_day: books?.from, to_day: books?.to, until_ms: books?.until_ms }, wanted);
+  return wanted ? query.data : null;
 }
 
-function GainTile({ hours, whole, currency, digits }: { hours: MoneyPoint[] | undefined; whole: boolean; currency: string; digits: number }) {
-  const gain = gainOf(hours ?? []);
-  const unknown = !whole ? 'Only the whole cluster has a gain. Choose all sites and all tenants.' : hours ? 'The books have no gain for these days.' : 'Asking the server…';
+function GainTile({ hours, whole, currency, digits }: { hours: Hours | null | undefined; whole: boolean; currency: string; digits: number }) {
+  const gain = hours?.totals.compared_ms ? hours.totals : undefined;
+  const unknown = !whole ? 'Only the whole cluster has a gain. Choose all sites and all tenants.' : hours !== undefined ? 'The books have no gain for these days.' : 'Asking the server…';
   return (
     <div className="kpi">
-      <div className="l">Gain over the hall without Sluice</div>
-      <div className={gain && gain.micro > 0 ? 'v gain' : 'v'}>{gain ? <>{signed(gain.micro, digits)}<span className="u">{currency}{gain.percent && ` (${gain.percent})`}</span></> : '–'}</div>
-      {gain && isPartial(gain) ? <div className="s">known for {fixed(gain.comparedMs, HOUR, 1)} of {fixed(gain.bookedMs, HOUR, 1)} hours</div> : null}
+      <div className="l">Gain over the baseline</div>
+      <div className={gain && gain.gain_micro > 0 ? 'v gain' : 'v'}>{gain ? <>{signed(gain.gain_micro, digits)}<span className="u">{currency}{gainPercent(gain)}</span></> : '–'}</div>
+      {gain && isPartial(gain) ? <div className="s">known for {fixed(gain.compared_ms, HOUR, 1)} of {fixed(gain.booked_ms, HOUR, 1)} hours</div> : null}
       <div className="s mut">{gain ? baseline : unknown}</div>
     </div>
   );
 }
 
-/** Fall leads from revenue to net, beside the net of the hall without Sluice. */
-function Fall({ books: b, within, command }: { books: Books; within: MoneyPoint[]; command: string }) {
-  const gain = gainOf(within);
-  const others = gain ? [{ label: 'Without Sluice', net: b.total.net - gain.micro }] : [];
-  const sum = (key: 'all_mining' | 'all_parked') => within.reduce((a, p) => a + p[key], 0);
-  const exported = [...(within.length ? [{ label: 'All mining', net: sum('all_mining') }, { label: 'All parked', net: sum('all_parked') }] : []), ...others];
+/** Fall leads from revenue to net, beside the net of the baseline. */
+function Fall({ books: b, hours, command }: { books: Books; hours: Hours | null | undefined; command: string }) {
+  const t = hours?.points.length ? hours.totals : undefined;
+  const others = t?.compared_ms ? [{ label: 'Baseline', net: t.baseline_micro }] : [];
+  const exported = [
+    ...(t ? [{ label: 'All mining', net: t.all_mining }, { label: 'All parked', net: t.all_parked }] : []),
+    ...others.map((o) => ({ ...o, label: 'Without Sluice' })), // The file's column was released under this name.
+  ];
   const all = steps(b.total);
   const d = digitsOfBooks(Math.max(...all.map((s) => Math.abs(s.to))));
   const says = `From ${money(b.total.revenue, d)} ${b.currency} of revenue to ${money(b.total.net, d)} ${b.currency} net.`;
@@ -302,7 +300,7 @@ function Rows({ books: b, by, before }: { books: Books; by: string; before: Book
 function Targets({ from, to, now, currency, command }: { from: string; to: string; now: number; currency: string; command: string }) {
   const q = useTargetCosts(from, to, now);
   return (
-    <Card title="Cost of targets" sub="whole cluster; income given up to meet targets">
+    <Card title="Cost of targets" sub="whole cluster; net given up to meet targets">
       <Asked query={q} command={`sluice report targets ${command}`}>
         {(list) => (!list.length ? <p className="note">No target was in force on these days.</p> : (
           <table className="data">

@@ -36,7 +36,7 @@ export function Policies() {
   return (
     <div className="main">
       <div className="hd">
-        <h1>Policies</h1><span className="badge">revision {list.data.revision}</span>
+        <h1>Policy</h1><span className="badge">revision {list.data.revision}</span>
         {status.data.config_condition?.state === 'failing' ? <span className="badge warn">cannot be written: {status.data.config_state}</span> : null}
         <span className="grow" />
         <Button onClick={() => pick('new')}>New document…</Button>

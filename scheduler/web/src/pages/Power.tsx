@@ -14,6 +14,7 @@ import { Source, Well } from '../parts/known';
 import { Orders } from '../parts/Orders';
 import { PowerChart } from '../parts/PowerChart';
 import { PriceCard } from '../parts/PriceCard';
+import { Week } from '../parts/Week';
 
 /** Power answers whether every place is under its cap, what lowers the caps, and what could be shed. */
 export function Power() {
@@ -27,7 +28,7 @@ export function Power() {
   // A rack without a cap has no record of its own: its hall stands in for it.
   const place = fullest.filter((x) => (scope + '/').startsWith(zonePath(x) + '/')).sort((a, b) => zonePath(b).length - zonePath(a).length).at(0);
   const z = place ?? fullest.find((x) => !x.hall && !x.rack);
-  if (!z) return <div className="main"><h1>Power</h1><section className="card" style={{ marginTop: 10 }}><p className="note">{scope ? `No site is named ${scope.split('/')[0]}.` : 'No site exists yet. Add a Site under Policies to set its caps.'}</p></section></div>;
+  if (!z) return <div className="main"><h1>Power</h1><section className="card" style={{ marginTop: 10 }}><p className="note">{scope ? `No site is named ${scope.split('/')[0]}.` : 'No site exists yet. Add a Site under Settings to set its caps.'}</p></section></div>;
   const chosen = zonePath(z);
   const zone = zoneOf(status.sites, z.site);
   return (
@@ -50,6 +51,7 @@ export function Power() {
         </div>
       </div>
       <div style={{ marginTop: 14 }}><Orders orders={data.orders} now={data.to_ms} zone={zone} /></div>
+      <Week />
     </div>
   );
 }
@@ -75,7 +77,7 @@ function Verdict({ data, fullest, sites }: { data: Data; fullest: PowerZone[]; s
         <Kpi label="Draws now" value={watts(sum((z) => z.now_w))} note={whole >= 0 ? `of ${power(whole)}${sites.length > 1 ? ', all sites' : ''}` : sites.length > 1 ? 'not every site has a cap' : 'no cap of its own'} />
         <Kpi label="Room left" value={tightest ? watts(Math.max(0, tightest.cap_w - tightest.now_w)) : ['–', '']} note={tightest ? `in ${scopeName(tightest)}, which is nearest its cap` : 'no cap is set'} />
         <Kpi label="Can be shed" value={watts(sum((z) => z.shed_w))} note={`all mining, within ${range(data.stop_ms)}${silent ? `; ${power(silent)} is not heard` : ''}`} />
-        <Kpi label="Energy price" value={prices.length ? [perKWh(Math.max(...prices), data.currency).split('\u00a0')[0], `${data.currency}/kWh`] : ['–', '']} note={prices.length === 0 ? 'not known' : sites.length > 1 ? 'the dearest site' : sites[0].site} />
+        <Kpi label="Energy price" value={prices.length ? [perKWh(Math.max(...prices), data.currency).split('\u00a0')[0], `${data.currency}/kWh`] : ['–', '']} note={prices.length === 0 ? 'not known' : sites.length > 1 ? 'the most expensive site' : sites[0].site} />
       </div>
       <Source asks="power" command="sluice status" />
     </section>

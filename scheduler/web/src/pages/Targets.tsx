@@ -15,7 +15,7 @@ import { Limits } from '../parts/Limits';
 import { TargetForm } from '../parts/TargetForm';
 import { TargetMonths } from '../parts/TargetMonths';
 import { TargetPath } from '../parts/TargetPath';
-import { Scale } from '../parts/Targets';
+import { Scale } from '../parts/TargetScale';
 
 /** Targets answers whether we meet them, what they cost, and what a change would cost. */
 export function Targets() {

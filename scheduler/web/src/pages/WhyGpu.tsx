@@ -14,6 +14,7 @@ import { Hashprices } from '../parts/Hashprices';
 import { History } from '../parts/History';
 import { Source } from '../parts/known';
 import { Measured } from '../parts/Measured';
+import { TrendCard } from '../parts/TrendCard';
 import { JobCard } from '../parts/JobCard';
 
 export function WhyGpu() {
@@ -35,7 +36,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
   return (
     <div className="main">
       <nav className="crumb" aria-label="Place">
-        <Link to="/">Fleet</Link>
+        <Link to="/devices">Devices</Link>
         {places.map((p, i) => (p ? <span key={i}>/ <Link to="/" search={{ scope: places.slice(0, i + 1).map((x) => x || '-').join('/') }}>{p}</Link></span> : null))}
         <span>/ <span className="sec">{g.id.split('/').pop()}</span></span>
       </nav>
@@ -51,8 +52,9 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
       </div>
       <div className="facts">
         <span>power <b>{g.watts < 0 || use.kind === 'unknown' ? 'not known' : power(g.watts)}</b></span>
+        <span>net <b>{rate(g.money_per_hour.net, e.currency)}</b></span>
         {g.loss_per_hour > 0 ? <span>loses <b>{rate(g.loss_per_hour, e.currency)}</b></span> : null}
-        {use.kind === 'mining' ? <span>hash rate <b>{hashrate(g.hashrate)}{g.sim ? ', modelled' : ''}</b></span> : null}
+        {use.kind === 'mining' ? <span>hashrate <b>{hashrate(g.hashrate)}{g.sim ? ', modelled' : ''}</b></span> : null}
         {g.temperature_milli_c > 0 ? <span>temperature <b>{fixed(g.temperature_milli_c, 1000, 0)} °C</b></span> : null}
         {g.shares_accepted >= 0 ? <span>shares <b>{fixed(g.shares_accepted, 1, 0)} accepted, {fixed(Math.max(0, g.shares_rejected), 1, 0)} rejected</b></span> : null}
         {g.sample_age_ms > 0 ? <span className="badge warn">some figures are {span(g.sample_age_ms)} old: the device has sent no believable value since</span> : null}
@@ -76,6 +78,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
               <Decision plan={e.plan} currency={e.currency} />
             </Source>
           </section>
+          <TrendCard of={{ device: g.id }} zone={zone} />
           <Alternatives e={e} />
           <Hashprices list={e.hashprices} now={now} zone={zone} />
           <Measured list={g.benchmarks} />
@@ -92,7 +95,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
 function Margin({ b, sim, coin, pays, currency, parked }: { b: Breakdown; sim: boolean; coin: string; pays: string; currency: string; parked: Breakdown | undefined }) {
   const source = (measured: boolean) => (sim ? '' : measured ? ', measured' : ', assumed');
   const parts: [string, number, string, string][] = [
-    ['gross', b.gross, `var(--u-${/^(btc|kas|rvn|coinx|train)$/.test(coin) ? coin : 'park'})`, b.hashrate > 0 ? `${pays}; ${hashrate(b.hashrate)}${source(b.hashrate_measured)}` : pays],
+    ['revenue', b.gross, `var(--u-${/^(btc|kas|rvn|coinx|train)$/.test(coin) ? coin : 'park'})`, b.hashrate > 0 ? `${pays}; ${hashrate(b.hashrate)}${source(b.hashrate_measured)}` : pays],
     ['− risk', -b.risk, 'var(--ink-3)', b.risk ? 'allows for a fall of the price before the sale; not booked' : 'none'],
     ['− energy', -b.energy, 'var(--ink-3)', energyText(b, currency) + source(b.watts_measured)],
   ];
@@ -116,8 +119,8 @@ function Margin({ b, sim, coin, pays, currency, parked }: { b: Breakdown; sim: b
           <tr key={name}><th scope="row">{name}</th><td className="num">{money(Math.abs(v), 4)}</td><td className="bar" aria-hidden="true">{v ? bar(spans[i][0], spans[i][1], fill, i === 2) : null}</td><td className="sec f">{text}</td></tr>
         ))}
         <tr className="net">
-          <th scope="row">= net</th><td className="num">{money(b.net, 4)}</td>
-          <td className="bar" aria-hidden="true">{bar(Math.min(0, b.net), Math.max(0, b.net), b.net < 0 ? 'var(--bad)' : 'var(--net)')}</td>
+          <th scope="row">= net after risk</th><td className="num">{money(b.net, 4)}</td>
+          <td className="bar" aria-hidden="true">{bar(Math.min(0, b.net), Math.max(0, b.net), b.net < 0 ? 'var(--ink-3)' : 'var(--net)')}</td>
           <td className="sec f">{currency}/h{parked ? `; parked would ${parked.net <= 0 ? 'cost' : 'earn'} ${money(Math.abs(parked.net), 4)} ${currency}/h` : ''}</td>
         </tr>
       </tbody>
@@ -162,7 +165,7 @@ function Alternatives({ e }: { e: GpuExplanation }) {
       grid={() => ({ head: ['option', `net ${e.currency}/h`, 'vs now', 'code', 'obstacle', 'would win at'], rows: rest.map((a) => [name(a), money(a.money.net, 4), signed(a.vs_now, 4), a.reason.code, a.reason.text, a.would_win_at]) })}>
       <div className="scroll">
         <table className="rows alts">
-          <thead><tr><th>Option</th><th className="num">Net {e.currency}/h</th><th className="num">vs now</th><th>Reason</th><th>Would win at</th></tr></thead>
+          <thead><tr><th>Option</th><th className="num">Net after risk</th><th className="num">vs now</th><th>Reason</th><th>Would win at</th></tr></thead>
           <tbody>
             <tr className="nowr"><td className="nw"><Swatch k={colourKey(use, slot)} /> <b>{useText(use)}</b></td><td className="num b">{money(e.now.net, 4)}</td><td className="num mut hide-s">–</td><td className="wide"><span className="badge ok">now</span> <Why reason={{ code: e.gpu.reason, text: e.gpu.reason_text, figures: [] }} /></td><td className="mut hide-s">–</td></tr>
             {rest.map((a, i) => (

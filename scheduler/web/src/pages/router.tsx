@@ -11,15 +11,14 @@ import { Shell } from '../parts/Shell';
 import { colourings, type Colouring } from '../theme/colouring';
 import { Changes } from './Changes';
 import { Devices } from './Devices';
-import { Fleet } from './Fleet';
 import { Incidents } from './Incidents';
 import { Jobs } from './Jobs';
 import { Money } from './Money';
+import { Overview } from './Overview';
 import { Policies } from './Policies';
 import { Power } from './Power';
 import { Services } from './Services';
 import { Targets } from './Targets';
-import { Week } from './Week';
 import { WhyGpu } from './WhyGpu';
 import { WhyJob } from './WhyJob';
 
@@ -29,7 +28,7 @@ const root = createRootRoute({
   search: { middlewares: [retainSearchParams([...viewKeys])] }, // time and place go along to every page
 });
 const fleet = createRoute({
-  getParentRoute: () => root, path: '/', component: Fleet,
+  getParentRoute: () => root, path: '/', component: Overview,
   validateSearch: (q: Record<string, unknown>): FleetSearch => ({ colour: colourings.includes(q.colour as Colouring) ? (q.colour as Colouring) : undefined, open: text(q.open) }),
 });
 const whyGpu = createRoute({ getParentRoute: () => root, path: '/why/gpu/$', component: WhyGpu });
@@ -55,7 +54,7 @@ const policies = createRoute({
 });
 
 const power = createRoute({ getParentRoute: () => root, path: '/power', component: Power });
-const week = createRoute({ getParentRoute: () => root, path: '/week', component: Week });
+const week = createRoute({ getParentRoute: () => root, path: '/week', beforeLoad: ({ search }) => { redirect({ to: '/power', search, hash: 'week', replace: true, throw: true }); } });
 
 const targets = createRoute({
   getParentRoute: () => root, path: '/targets', component: Targets, validateSearch: (q: Record<string, unknown>): { name?: string } => ({ name: text(q.name) }),

@@ -1,3 +1,4 @@
+import { useState } from 'react';
 import { Button } from '@mantine/core';
 import { Link } from '@tanstack/react-router';
 import { useCaller, useCalls, usePowerNow, useProof } from '../api/queries';
@@ -32,7 +33,7 @@ export function Calls({ status }: { status: Status }) {
   return (
     <>
       {calls.length ? (
-        <section className="calls" aria-label="Grid calls in force">
+        <section className="calls" aria-label="Curtailments in force">
           {calls.slice(0, shownCalls).map((c) => <Line key={c.order.kind + c.order.name + c.order.scope} call={c} now={status.market_ms} zone={zoneOf(status.sites, c.place.site)} />)}
           {calls.length > shownCalls ? <div><Link className="lnk" to="/power">Power lists {count(calls.length - shownCalls)} more.</Link></div> : null}
         </section>
@@ -72,10 +73,10 @@ function Proof({ id }: { id: string }) {
   const { data: proof, error } = useProof(id);
   const download = () => proof && save(proof.name, new Blob([bytes64(proof.data) as BlobPart], { type: 'text/csv' }));
   return (
-    <Layer title="Proof of the grid call">
+    <Layer title="Signed proof">
       <div className="stackv">
         {error ? <Fail error={error} /> : proof ? <p className="verdict bare">{capital(proof.verdict)}.</p> : <Loading />}
-        <p className="sec">The file holds the call, its author, and the draw against the cap for every 15 minutes. The server signs it, so the grid operator can check it.</p>
+        <p className="sec">The file holds the rule, its author, and the draw against the cap for every 15 minutes. The server signs it, so the grid operator can check it.</p>
         <code className="mut">sluice report call {quoted(id)}</code>
         <div className="actions">
           <Button onClick={close}>Close</Button>
@@ -86,8 +87,16 @@ function Proof({ id }: { id: string }) {
   );
 }
 
+function dutyOf({ kind, bound_w }: { kind: string; bound_w: number }): string {
+  const duties: Record<string, string> = {
+    offer: `paid below ${power(bound_w)}`, least: `at least ${power(bound_w)}`, ban: 'no mining', share: 'a share of power',
+    ramp: 'a ramp', quota: 'an energy quota',
+  };
+  return duties[kind] ?? `at most ${power(bound_w)}`;
+}
+
 const listedDays = 31;
-const listedCalls = 10;
+const listedCalls = 5;
 
 /** PastCalls lists the calls that have begun, each with its proof. The list names people, so it needs a role. */
 export function PastCalls({ site, status }: { site: string; status: Status }) {
@@ -95,22 +104,23 @@ export function PastCalls({ site, status }: { site: string; status: Status }) {
   const may = useCaller().data?.may.includes('ListCalls') ?? false;
   const from = dayOf(now - listedDays * DAY, 'UTC');
   const q = useCalls({ site, from, to: dayOf(now + DAY, 'UTC') }, may);
+  const [shown, show] = useState(listedCalls);
   if (!may) return null;
-  const calls = q.data?.calls.filter((c) => c.kind === 'call').reverse();
+  const calls = q.data?.calls.slice().reverse();
   return (
-    <Card title="Grid calls" sub={`the last ${listedDays} days, the newest first`} asks="calls" command={`sluice report calls --from ${from} --to ${dayOf(now, zoneOf(status.sites, site))}${site && ` --site ${quoted(site)}`}`}>
-      {q.error ? <div className="pad"><Fail error={q.error} /></div> : !calls ? <Loading /> : !calls.length ? <p className="note">The grid has not called in these days.</p> : (
+    <Card title="Curtailments and proofs" sub={`the last ${listedDays} days, the newest first`} asks="calls" command={`sluice report calls --from ${from} --to ${dayOf(now, zoneOf(status.sites, site))}${site && ` --site ${quoted(site)}`}`}>
+      {q.error ? <div className="pad"><Fail error={q.error} /></div> : !calls ? <Loading /> : !calls.length ? <p className="note">No rule has limited the draw in these days.</p> : (
         <ul className="gauges">
-          {calls.slice(0, listedCalls).map((c) => {
+          {calls.slice(0, shown).map((c) => {
             const zone = zoneOf(status.sites, c.site);
             return (
               <li key={c.id}>
-                <div className="line"><b>{capital(scopeName(c))}, at most {power(c.bound_w)}</b><span className="grow" /><ProofButton id={c.id} /></div>
+                <div className="line"><b>{capital(scopeName(c))}, {dutyOf(c)}</b><span className="grow" /><ProofButton id={c.id} /></div>
                 <div className="sm sec">{[`${when(c.from_ms, now, zone)} to ${c.until_ms ? when(c.until_ms, now, zone) : 'now'}`, c.reason || c.document, c.actor && `by ${c.actor}`].filter(Boolean).join(' · ')}</div>
               </li>
             );
           })}
-          {calls.length > listedCalls ? <li className="mut sm">The command below lists {count(calls.length - listedCalls)} more.</li> : null}
+          {calls.length > shown ? <li><Button onClick={() => show(4 * shown)}>Show more of the {count(calls.length)}</Button></li> : null}
         </ul>
       )}
     </Card>

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { type NavigateOptions, useNavigate } from '@tanstack/react-router';
 import { api } from '../api/client';
 import { useCaller, useStatus } from '../api/queries';
+import { sections } from '../fmt/pages';
 import { isMachine } from '../fmt/change';
 import { phaseText } from '../fmt/jobs';
 import { pathsOf } from '../fmt/scope';
@@ -17,7 +18,7 @@ const each = 6; // results of one kind
 /** A list of more devices has megabytes. The search then reads the nodes, and the devices of a node that is named. */
 const fewDevices = 5000;
 
-const pages = [['Fleet', '/'], ['Devices', '/devices'], ['Incidents', '/incidents'], ['Power', '/power'], ['Week', '/week'], ['Targets', '/targets'], ['Jobs', '/jobs'], ['Services', '/services'], ['Money', '/money'], ['Policies', '/policies']] as const;
+const pages = sections.flatMap((s) => s.pages).filter((page) => !page.needs).map((page) => [page.name, page.to] as const);
 
 interface Hit { kind: string; name: string; about?: string; go: NavigateOptions }
 

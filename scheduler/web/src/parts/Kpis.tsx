@@ -1,6 +1,7 @@
 import type { ReactNode } from 'react';
-import type { FleetRow, Money, MoneyPoint, Power, Status } from '../api/types';
-import { baseline, gainOf } from '../fmt/gain';
+import { Link } from '@tanstack/react-router';
+import type { FleetRow, Money, MoneyPoint, PlaceMoney, Power, Status } from '../api/types';
+import { baseline, gainPercent } from '../fmt/gain';
 import { count, digitsOfBooks, fixed, money, perKWh, share, signed, watts } from '../fmt/number';
 import { zonePath } from '../fmt/power';
 import { sum } from '../fmt/scope';
@@ -14,15 +15,13 @@ const digitsOfRate = (micro: number) => (Math.abs(micro) < 1e9 ? 2 : 0);
 const lengthOf = (ms: number) => (ms < 2 * HOUR ? span(ms) : range(Math.round(ms / HOUR) * HOUR));
 
 /** Kpis lead with the result: the net, the gain and, in `children`, what needs a person. Only the whole cluster has a gain. */
-export function Kpis({ status: s, rows, scope, history, earlier, power, children }: {
-  status: Status; rows: FleetRow[]; scope: string; history: Money | undefined; earlier: Earlier | undefined; power: Power | undefined; children: ReactNode;
+export function Kpis({ status: s, rows, earns, scope, history, earlier, power, children }: {
+  status: Status; rows: FleetRow[]; earns: PlaceMoney; scope: string; history: Money | undefined; earlier: Earlier | undefined; power: Power | undefined; children: ReactNode;
 }) {
-  const devices = sum(rows);
-  const grid = s.sites.reduce((a, x) => a + (!scope || x.name === scope ? x.grid_micro_per_hour : 0), 0); // the grid pays a site, not its devices
-  const charges = s.sites.reduce((a, x) => a + (!scope || x.name === scope ? x.peak_charges_micro_per_hour : 0), 0);
-  const now = { ...devices, revenue: devices.revenue + grid, net: devices.net + grid - charges };
+  const now = sum(rows);
+  const grid = earns.grid_micro_per_hour;
   const per = `${s.currency}/h`;
-  const largest = Math.max(Math.abs(now.revenue), Math.abs(now.net));
+  const largest = Math.max(Math.abs(earns.revenue_micro_per_hour), Math.abs(earns.net_micro_per_hour));
   const d = largest < 1e6 ? 3 : digitsOfRate(largest);
   const actual = now.trainable ? Math.round((now.trains / now.trainable) * 1e6) : 0;
   const target = scope ? undefined : s.targets.find(ofDevices);
@@ -37,29 +36,29 @@ export function Kpis({ status: s, rows, scope, history, earlier, power, children
   return (
     <section className="kpis lead" aria-label={`${scope || 'All sites'} now`}>
       <div className="kpi">
-        <div className="l">Net earnings now {s.sim ? <span className="mut">simulated</span> : null}</div>
-        <div className="v">{money(now.net, d)}<span className="u">{per}</span></div>
+        <div className="l">Net now {s.sim ? <span className="mut">simulated</span> : null}</div>
+        <div className="v">{money(earns.net_micro_per_hour, d)}<span className="u">{per}</span></div>
         {history ? <Spark history={history} /> : null}
         <div className="s">{history?.points.length ? <Booked history={history} currency={s.currency} /> : devicesText(now.devices)}</div>
-        <div className="s mut">Revenue less the cost of power{charges ? ', with demand charges and fees' : ''}.</div>
+        <div className="s mut">Revenue less the cost of power{earns.peak_charges_micro_per_hour ? ', with demand charges and fees' : ''}.</div>
         {was((p) => p.net)}
       </div>
       <GainTile status={s} history={scope ? undefined : history} whole={!scope} digits={d} />
       {children}
       <div className="kpi">
         <div className="l">Revenue</div>
-        <div className="v">{money(now.revenue, d)}<span className="u">{per}</span></div>
-        <div className="s">mining {money(now.mining, d)} · AI jobs {money(now.training, d)}{grid ? ` · grid ${money(grid, d)}` : ''}</div>
+        <div className="v">{money(earns.revenue_micro_per_hour, d)}<span className="u">{per}</span></div>
+        <div className="s">mining {money(earns.mining_micro_per_hour, d)} · AI jobs {money(earns.jobs_micro_per_hour, d)}{grid ? ` · grid ${money(grid, d)}` : ''}</div>
         {was((p) => p.revenue)}
       </div>
       <div className="kpi">
         <div className="l">Energy</div>
-        <div className="v">{money(-now.energy, d)}<span className="u">{per}</span></div>
+        <div className="v">{money(-earns.energy_micro_per_hour, d)}<span className="u">{per}</span></div>
         <div className="s">{prices(s, rows)}</div>
         {was((p) => -p.energy)}
       </div>
       <div className="kpi">
-        <div className="l">AI share</div>
+        <div className="l">AI share · <Link className="lnk" to="/targets">Targets</Link></div>
         <div className="v">{now.trainable ? fixed(actual, 1e4, 1) : '–'}{now.trainable ? <span className="u">%</span> : null}</div>
         {now.trainable ? (
           <>
@@ -88,12 +87,12 @@ export function Kpis({ status: s, rows, scope, history, earlier, power, children
 
 function GainTile({ status: s, history, whole, digits }: { status: Status; history: Money | undefined; whole: boolean; digits: number }) {
   const rate = s.gain_micro_per_hour;
-  const gain = history && gainOf(history.points);
+  const gain = history?.totals.compared_ms ? history.totals : undefined;
   return (
     <div className="kpi">
-      <div className="l">Gain over the hall without Sluice {whole ? null : <span className="mut">all sites</span>}</div>
+      <div className="l">Gain over the baseline {whole ? null : <span className="mut">all sites</span>}</div>
       <div className={rate !== null && rate > 0 ? 'v gain' : 'v'}>{rate === null ? '–' : <>{signed(rate, digits)}<span className="u">{s.currency}/h</span></>}</div>
-      {gain ? <div className="s"><b>{signed(gain.micro, digitsOfBooks(gain.micro))} {s.currency}</b> in {lengthOf(gain.comparedMs)}{gain.percent && ` (${gain.percent})`}</div> : null}
+      {gain ? <div className="s"><b>{signed(gain.gain_micro, digitsOfBooks(gain.gain_micro))} {s.currency}</b> in {lengthOf(gain.compared_ms)}{gainPercent(gain)}</div> : null}
       <div className="s mut">{rate === null ? 'The gain appears after the first decision of a fully upgraded cluster.' : baseline}</div>
     </div>
   );

@@ -2,7 +2,7 @@ import { useCallback, useMemo } from 'react';
 import type { CoinAmount, Money, MoneyPoint, Status } from '../api/types';
 import { LineChart, type Series } from '../charts/LineChart';
 import type { Grid } from '../fmt/csv';
-import { gainOf, isPartial } from '../fmt/gain';
+import { isPartial } from '../fmt/gain';
 import { fixed, money, signed } from '../fmt/number';
 import { clock, range, stamp } from '../fmt/time';
 import type { Zoom } from './address';
@@ -34,8 +34,8 @@ export function reckoned(t: { wh: number; estimated_wh: number }): string {
 /** powerCost is energy and the charges for highest draws together: revenue less this is net. */
 const powerCost = (p: MoneyPoint): number => p.energy + p.peak_charges;
 
-/** withoutSluice is an hour's net less its gain, or null for an hour from before the books kept gains. */
-const withoutSluice = (p: MoneyPoint): number | null => (p.compared_ms > 0 ? p.net - p.gain_micro : null);
+/** baselineOf is an hour's net less its gain, or null for an hour from before the books kept gains. */
+const baselineOf = (p: MoneyPoint): number | null => (p.compared_ms > 0 ? p.baseline_micro : null);
 
 /** MoneyCard is about a site or a hall, or without a `place` about the cluster and its gain. */
 export function MoneyCard({ place, history, earlier, error, status, zone, zoom }: { place: string; history: Money | undefined; earlier: Earlier | undefined; error: unknown; status: Status; zone: string; zoom: Zoom }) {
@@ -45,7 +45,7 @@ export function MoneyCard({ place, history, earlier, error, status, zone, zoom }
   const of = useCallback((key: 'net' | 'revenue') => points.map((p) => perHour(p, p[key])), [points]);
   const net = useMemo<Series[]>(() => [
     { label: 'Sluice net', values: of('net'), colour: '--net', width: 2.2, bold: true },
-    ...(place ? [] : [{ label: 'without Sluice', values: points.map((p) => { const other = withoutSluice(p); return other === null ? null : perHour(p, other); }), colour: '--ink-3' }]),
+    ...(place ? [] : [{ label: 'baseline', values: points.map((p) => { const other = baselineOf(p); return other === null ? null : perHour(p, other); }), colour: '--ink-3' }]),
     ...(earlier ? [{ label: 'net before', values: points.map((p) => { const b = hourBefore(earlier, p.at_ms); return b ? perHour(b, b.net) : null; }), colour: '--net', dash: [4, 3] }] : []),
   ], [of, earlier, points, place]);
   const flows = useMemo<Series[]>(() => [
@@ -54,18 +54,17 @@ export function MoneyCard({ place, history, earlier, error, status, zone, zoom }
   ], [of, points]);
   const last = points[points.length - 1];
   const end = last ? last.at_ms + last.millis : 0;
-  const digits = points.some((p) => Math.abs(p.net) >= 10e6) ? 1 : 3;
+  const digits = points.some((p) => Math.abs(p.net) >= 10e6) ? 1 : points.some((p) => Math.abs(p.net) >= 1e6) ? 2 : 3;
   const span = (p: MoneyPoint) => `${clock(p.at_ms, zone)} to ${clock(p.at_ms + p.millis, zone)}`;
   const rate = (p: MoneyPoint, v: number) => money((perHour(p, v) ?? 0) * 1e6, digits);
   const rules = (p: MoneyPoint) => {
-    const other = withoutSluice(p);
-    return other === null ? '' : `; without Sluice ${rate(p, other)}`;
+    const other = baselineOf(p);
+    return other === null ? '' : `; baseline ${rate(p, other)}`;
   };
   const t = history?.totals;
   const booked = points.reduce((a, p) => a + p.millis, 0);
   const whole = t && Math.abs(t.net) >= 100e6 ? 0 : 2;
-  const gained = gainOf(points);
-  const gain = gained ? `; ${signed(gained.micro, 2)} against the hall without Sluice${isPartial(gained) ? ` in ${range(gained.comparedMs)}` : ''}` : '';
+  const gain = t?.compared_ms ? `; ${signed(t.gain_micro, 2)} against the baseline${isPartial(t) ? ` in ${range(t.compared_ms)}` : ''}` : '';
   const grid = (): Grid => ({
     head: [`from (${zone})`, 'booked min', `revenue ${status.currency}`, 'mining', 'training', `energy ${status.currency}`, `demand charges ${status.currency}`, `net ${status.currency}`, 'all mining', 'all parked', 'unpriced kWh', 'unpriced device-hours', 'kWh', 'estimated kWh', `gain ${status.currency}`],
     rows: points.map((p) => [
@@ -78,7 +77,7 @@ export function MoneyCard({ place, history, earlier, error, status, zone, zoom }
     <Card title="Money per hour" sub={t && points.length ? `${place || 'whole cluster'}, ${money(t.net, whole)} ${status.currency} net in ${range(booked)}${without(t)}${reckoned(t)}${gain}` : place || 'whole cluster'} grid={history ? grid : undefined} file="sluice-money" asks={place ? 'books' : 'money'}>
       {error && !history ? <div className="pad"><Fail error={error} /></div> : !history ? <Loading /> : points.length === 0 ? <p className="note">{place ? 'The books have no finished hour in this time.' : 'The books have nothing for this time.'}</p> : (
         <>
-          <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}${place ? '' : ', against the hall without Sluice'}`} height={170} digits={digits}
+          <LineChart xs={xs} series={net} to={end} zone={zone} zoom={zoom} unit={`net, ${per}${place ? '' : ', against the baseline'}`} height={170} digits={digits}
             label={`Net per market hour, ${rate(last, last.net)} ${per} in the latest${rules(last)}.`}
             read={(i) => `${span(points[i])}: net ${rate(points[i], points[i].net)} ${per}${rules(points[i])}`} />
           <LineChart xs={xs} series={flows} to={end} zone={zone} zoom={zoom} unit={`revenue and power cost, ${per}`} height={120} digits={digits}

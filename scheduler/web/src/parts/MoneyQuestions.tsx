@@ -124,7 +124,7 @@ export function TenantCostsCard({ from, to, where, period }: Days) {
 export function PoolBalancesCard({ from, to, period }: Days) {
   const q = usePoolBalances(from, to, useCaller().data?.may.includes('ListPayments') ?? false);
   if (!q.error && !q.data?.balances.length) return null;
-  const head = ['Pool', 'Coin', 'Opening', 'Credited', 'Other', 'Uncredited', 'Paid out', 'Fees', 'Closing', 'Income'];
+  const head = ['Pool', 'Coin', 'Opening', 'Credited', 'Other', 'Uncredited', 'Paid out', 'Fees', 'Closing', 'Revenue'];
   const figures = (b: PoolBalance) => [b.opening_nano, b.credited_nano, b.other_nano, b.uncredited_nano, b.paid_out_nano, b.fee_nano, b.closing_nano, b.income_nano];
   return (
     <Card title="Balances at the pools" sub="whole cluster, days in UTC; other coins were not mined, and uncredited ones left without an imported credit">

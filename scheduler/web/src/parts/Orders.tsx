@@ -18,13 +18,13 @@ export function Orders({ orders, now, zone }: { orders: PowerOrder[]; now: numbe
       {orders.length === 0 ? <p className="note"><Well asks="power" last="no override">No override or calendar applies. Prices and targets alone decide.</Well></p> : (
         <div className="scroll">
           <table className="rows">
-            <thead><tr><th>Demands</th><th>Where</th><th>Why and by whom</th><th>Until</th><th><span className="vh">Action</span></th></tr></thead>
+            <thead><tr><th>Rule</th><th>Where</th><th>Why and by whom</th><th>Until</th><th><span className="vh">Action</span></th></tr></thead>
             <tbody>
               {orders.map((o) => (
                 <tr key={o.kind + o.name + o.scope}>
                   <td><Link className="b" to="/policies" search={{ doc: `${o.kind}/${o.name}` }}>{capital(orderText(o))}</Link>{o.from_ms > now ? <div className="sm mut">from {when(o.from_ms, now, zone)}</div> : null}</td>
                   <td>{o.scope || 'everywhere'}</td>
-                  <td className="wide"><span>{o.reason || 'no reason is given'}</span> <span className="sm mut">{o.kind === 'Calendar' ? `calendar ${o.name}` : o.actor ? `set by ${o.actor}` : 'its author is not known'}</span></td>
+                  <td className="wide"><span>{o.reason}</span> <span className="sm mut">{o.kind === 'Calendar' ? `calendar ${o.name}` : o.actor ? `set by ${o.actor}` : 'its author is not known'}</span></td>
                   <td className="sec"><span className="only-s">until </span>{until(o)}</td>
                   <td className="num">{o.kind === 'Override' ? <EndButton name={o.name} /> : null}</td>
                 </tr>

@@ -44,7 +44,7 @@ export function PriceCard({ data, site, zone, zoom }: { data: Power; site: strin
 }
 
 function Line({ l, now, currency }: { l: PriceLine; now: number | null; currency: string }) {
-  const word = now === null ? 'price not known' : now > l.parks_above_micro_per_kwh ? 'too dear to mine' : now > l.starts_below_micro_per_kwh ? 'not worth starting' : 'worth mining';
+  const word = now === null ? 'price not known' : now > l.parks_above_micro_per_kwh ? 'too expensive to mine' : now > l.starts_below_micro_per_kwh ? 'not worth starting' : 'worth mining';
   return (
     <tr>
       <td className="b">{l.model} <span className="mut">{l.hall}</span></td>

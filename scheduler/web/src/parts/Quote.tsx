@@ -6,13 +6,13 @@ import { unasked } from '../api/ahead';
 import { api } from '../api/client';
 import type { Job, JobPrice, Status } from '../api/types';
 import { displaced } from '../fmt/ahead';
-import { amount, perGpuHour, rate } from '../fmt/number';
+import { amount, cents, perGpuHour } from '../fmt/number';
 import { span, when } from '../fmt/time';
 import { devices } from '../fmt/undo';
 import { zoneOf } from '../fmt/zone';
 import { Fail, Why } from './bits';
 
-const terms: Record<string, string> = { first: 'at the earliest start', cheapest: 'in the cheapest hours', pausing: 'with pauses in dear hours', reserved: 'for its reserved window' };
+const terms: Record<string, string> = { first: 'at the earliest start', cheapest: 'in the cheapest hours', pausing: 'with pauses in expensive hours', reserved: 'for its reserved window' };
 
 /** Quote says of a document whether its job would start now, and at what cost; else when, and why. */
 export function Quote({ text, status }: { text: string; status: Status }) {
@@ -23,7 +23,7 @@ export function Quote({ text, status }: { text: string; status: Status }) {
   const once = { retry: false, placeholderData: undefined, gcTime: 0 } as const;
   const check = useQuery({ ...once, queryKey: ['quote', 'start', settled], enabled: wanted, queryFn: () => api.checkJob(settled) });
   // The server prices only a job with a time limit.
-  const limited = /\blimits"?\s*:[^]*\btime"?\s*:/.test(settled.replace(/#.*/g, ''));
+  const limited = (check.data?.time_limit_ms ?? 0) > 0;
   const price = useQuery({ ...once, queryKey: ['quote', 'price', settled], enabled: wanted && limited && check.isSuccess, queryFn: () => api.priceJob(settled) });
   const stale = settled !== text || check.isFetching;
   const again = () => { ask(text); if (wanted && settled === text) void check.refetch().then(() => (limited ? price.refetch() : undefined)); };
@@ -33,7 +33,7 @@ export function Quote({ text, status }: { text: string; status: Status }) {
       {stale ? <p className="sec">Asking the server…</p> : check.error ? <Fail error={check.error} /> : !check.data ? <p className="sec">{empty ? 'No device has joined yet, so no job can run.' : '“Check” tells whether the job would start now, and its cost.'}</p> : (
         <>
           <Start job={check.data.job} zone={zone} />
-          <Cost job={check.data.job} price={price.data} limited={limited} currency={status.currency} zone={zone} />
+          <Cost job={check.data.job} pays={check.data.pays_micro_per_hour} price={price.data} limited={limited} currency={status.currency} zone={zone} />
           {price.error ? <p className="sec">The total is not known: {price.error.message}.</p> : null}
           {check.data.warnings.map((w) => <p key={w}><span className="badge warn">note</span> {w}</p>)}
           <p className="sm mut">The document is valid as of {when(check.data.job.submitted_ms, status.market_ms, zone)}. Nothing was submitted.</p>
@@ -55,12 +55,11 @@ function Start({ job: j, zone }: { job: Job; zone: string }) {
   );
 }
 
-function Cost({ job: j, price: p, limited, currency, zone }: { job: Job; price: JobPrice | undefined; limited: boolean; currency: string; zone: string }) {
-  const gpus = j.attempts[0]?.devices.length || j.gpus;
+function Cost({ job: j, pays, price: p, limited, currency, zone }: { job: Job; pays: number; price: JobPrice | undefined; limited: boolean; currency: string; zone: string }) {
   return (
     <>
       <p>
-        Its bid of {perGpuHour(j.bid_micro_per_hour, currency)} comes to <b>{rate(j.bid_micro_per_hour * gpus, currency, 4)}</b>.{' '}
+        {pays ? <>At the speed of its GPUs, its bid of {perGpuHour(j.bid_micro_per_hour, currency)} comes to <b>{cents(pays)} {currency}/h</b>. </> : null}
         {p ? <>Its time limit of {span(p.run_ms)} costs at most <b>{amount(p.pays, currency, 2)}</b>.</> : limited ? null : <>Set <code>limits.time</code> to see the total.</>}
       </p>
       {p?.offers.map((o) => (

@@ -5,16 +5,18 @@ import { api, ApiError, base } from '../api/client';
 import { useSilence, useStateAge } from '../api/contact';
 import { tell } from '../api/done';
 import { useLive, type Link as LiveLink } from '../api/live';
-import { client, useCaller, useIncidents, useProbe, useProvider } from '../api/queries';
+import { client, useCaller, useProbe, useProvider } from '../api/queries';
 import { setToken, token } from '../api/token';
 import type { Status } from '../api/types';
+import { sectionAt, titleAt } from '../fmt/pages';
 import { span } from '../fmt/time';
 import { Patterns } from '../theme/fills';
-import { Fail, usePhone } from './bits';
+import { Fail } from './bits';
 import { Calls } from './Calls';
 import { Find } from './Find';
 import { Loading, Silence } from './known';
 import { Result } from './Layer';
+import { Pages, Sections } from './Nav';
 import { ViewBar } from './ViewBar';
 
 /** Shell is what every page has: bar, sign-in, patterns, live link. */
@@ -26,43 +28,24 @@ export function Shell() {
   const link = useLive(client, status.isSuccess);
   const { pathname } = useLocation();
   const caller = useCaller().data;
-  const phone = usePhone();
   // A tenant's people see its jobs and services alone: the other pages are about the whole fleet.
   const tenants = status.data?.tenants ?? [];
-  const open = (path: string) => tenants.length === 0 || /\/jobs|\/services|\/why\/job\//.test(path);
+  const open = (path: string) => tenants.length === 0 || sectionAt(path)?.forTenants;
   const drawn = useMatches({ select: (all) => all.at(-1)?.pathname ?? '' }); // lags behind the address while a page loads
-  const on = (part: string) => (pathname.includes(part) ? 'active' : undefined);
+  useEffect(() => { document.title = titleAt(pathname); }, [pathname]);
   // Before the first answer, and after the server was gone, keep asking.
   useEffect(() => {
     if (!status.isError || refused) return;
     const t = setInterval(() => void client.invalidateQueries(), 2000);
     return () => clearInterval(t);
   }, [status.isError, refused]);
-  // A phone has no room for all pages: the one that is shown is among those it sees.
-  useEffect(() => {
-    const nav = document.querySelector<HTMLElement>('.nav');
-    const here = nav?.querySelector<HTMLElement>('.active');
-    if (nav && here) nav.scrollLeft = here.offsetLeft - nav.offsetLeft - (nav.clientWidth - here.clientWidth) / 2;
-  }, [pathname, caller, phone]);
   return (
     <>
       <a className="skip" href={location.href.split('#')[0] + '#main'}>Skip to content</a>
       <Patterns />
       <header className="top">
         <Link className="brand" to="/"><Mark />Sluice</Link>
-        {tenants.length ? <nav className="nav" aria-label="Pages"><Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link><Link to="/services" activeOptions={{ includeSearch: false }}>Services</Link></nav> : <nav className="nav" aria-label="Pages">
-          <Link to="/" className={on('/why/gpu/')} activeOptions={{ exact: true, includeSearch: false }}>Fleet</Link>
-          <Link to="/devices" activeOptions={{ includeSearch: false }}>Devices</Link>
-          <Link to="/incidents" activeOptions={{ includeSearch: false }}>Incidents{status.data ? <Broken /> : null}</Link>
-          <Link to="/power" activeOptions={{ includeSearch: false }}>Power</Link>
-          <Link to="/week" activeOptions={{ includeSearch: false }}>Week</Link>
-          <Link to="/targets" activeOptions={{ includeSearch: false }}>Targets</Link>
-          <Link to="/jobs" className={on('/why/job/')} activeOptions={{ includeSearch: false }}>Jobs</Link>
-          <Link to="/services" activeOptions={{ includeSearch: false }}>Services</Link>
-          <Link to="/money" activeOptions={{ includeSearch: false }}>Money</Link>
-          <Link to="/policies" activeOptions={{ includeSearch: false }}>Policies</Link>
-          {caller?.may.includes('ListAudit') ? <Link to="/changes" activeOptions={{ includeSearch: false }}>Changes</Link> : null}
-        </nav>}
+        {!tenants.length ? <Sections signedIn={status.data !== undefined} /> : open(pathname) ? <Pages /> : null}
         <span className="grow" />
         {tenants.length ? <span className="fresh">tenant {tenants.join(', ')}</span> : status.data ? <Fresh s={status.data} link={status.isError || silentSince ? 'lost' : link} /> : null}
         {status.data && !refused ? <Find /> : null}
@@ -77,12 +60,6 @@ export function Shell() {
       <Result />
     </>
   );
-}
-
-/** Broken is how many incidents there are; nothing where there are none. */
-function Broken() {
-  const list = useIncidents().data?.incidents ?? [];
-  return list.length ? <span className={`badge ${list.some((i) => i.severity === 'critical') ? 'bad' : 'warn'}`}>{list.length}</span> : null;
 }
 
 const Mark = () => (
@@ -108,7 +85,7 @@ function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
   const word = late(s, link, useStateAge());
   const oldest = s.quotes.length ? Math.max(...s.quotes.map((q) => q.age_ms)) : -1;
   return (
-    <span className="fresh" title={link === 'live' ? 'The page is live' : 'The page asks every 2 s'}>
+    <span className="fresh" title={link === 'live' ? 'The dashboard is live' : 'The dashboard asks every 2 s'}>
       <span className={'dot' + (word ? ' late' : '')} aria-hidden="true" />
       {word ? <span className="late-word" role="status">{word}</span> : null}
       {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">simulated</span> : null}

@@ -8,6 +8,7 @@ import { pathsOf } from '../fmt/scope';
 import { instant, offset, when } from '../fmt/time';
 import { dayOf, HOUR, type View, viewOf } from '../fmt/view';
 import { recorded, useGo, useTime, useView } from './address';
+import { Pages } from './Nav';
 
 const lasts = [[1, 'Last hour'], [6, 'Last 6 hours'], [168, 'Last 7 days'], [720, 'Last 30 days'], [8760, 'Last year']] as const;
 
@@ -15,16 +16,16 @@ const lasts = [[1, 'Last hour'], [6, 'Last 6 hours'], [168, 'Last 7 days'], [720
 interface Reach { place: number; tenant?: true; time?: 'recorded' | 'day' | 'days' | 'any'; before?: true }
 
 const reaches: Record<string, Reach> = {
-  '/': { place: 4, time: 'day', before: true }, '/devices': { place: 4, tenant: true }, '/incidents': { place: 4 }, '/power': { place: 3, time: 'recorded' }, '/week': { place: 1 },
+  '/': { place: 4, time: 'day', before: true }, '/devices': { place: 4, tenant: true }, '/incidents': { place: 4 }, '/power': { place: 3, time: 'recorded' },
   '/jobs': { place: 0, tenant: true }, '/services': { place: 0, tenant: true }, '/money': { place: 2, tenant: true, time: 'days', before: true }, '/changes': { place: 0, time: 'any' },
 };
 
 /** beyond names the choices that a page cannot follow, so that nobody takes its figures for theirs. */
-function beyond(v: View, page: string, r: Reach, early: boolean): string {
+function beyond(v: View, r: Reach, early: boolean): string {
   const parts = v.scope?.split('/').length ?? 0;
   const shows = [
     parts > r.place ? ['all places', 'the whole site', 'the whole hall', 'the whole rack'][r.place] : '', v.tenant && !r.tenant ? 'all tenants' : '',
-    (v.hours || v.from) && !r.time ? (page === '/week' ? 'the next 7 days' : 'the present') : (r.time === 'day' || r.time === 'recorded') && early ? `devices and power for the last ${recorded} hours only` : r.time === 'days' && (v.hours || (v.from && !isDay(v.from))) ? 'whole days' : '',
+    (v.hours || v.from) && !r.time ? 'the present' : (r.time === 'day' || r.time === 'recorded') && early ? `devices and power for the last ${recorded} hours only` : r.time === 'days' && (v.hours || (v.from && !isDay(v.from))) ? 'whole days' : '',
     !v.before ? '' : !r.before ? 'no earlier period' : r.time === 'day' && parts > 2 ? 'the period before for the whole hall only' : '',
   ].filter(Boolean);
   return shows.length ? `This page shows ${shows.join(', ')}.` : '';
@@ -71,6 +72,7 @@ export function ViewBar({ page }: { page: string }) {
   );
   return (
     <section className="view" aria-label="Time and place">
+      <Pages />
       {reach.place ? <NativeSelect size="xs" aria-label="Place" value={scope} onChange={(e) => go({ scope: e.currentTarget.value || undefined })} data={[{ value: '', label: 'All sites' }, ...places]} /> : null}
       {reach.tenant && (tenants.length || view.tenant) ? (
         <NativeSelect size="xs" aria-label="Tenant" value={view.tenant ?? ''} onChange={(e) => go({ tenant: e.currentTarget.value || undefined })}
@@ -83,7 +85,7 @@ export function ViewBar({ page }: { page: string }) {
       {reach.time && days ? <>{day('from', 'First day')}{day('to', 'Last day')}</> : null}
       {reach.before ? <Checkbox size="xs" label="against the period before" checked={view.before ?? false} onChange={(e) => go({ before: e.currentTarget.checked || undefined })} /> : null}
       {Object.values(view).some(Boolean) ? <Button variant="subtle" onClick={() => go(viewOf({}))}>Reset</Button> : null}
-      <span className="sm sec" role="status">{beyond(view, page, reach, span.from < now - recorded * HOUR)}</span>
+      <span className="sm sec" role="status">{beyond(view, reach, span.from < now - recorded * HOUR)}</span>
       <span className="grow" />
       <span className="sm sec clock">{silent ? 'last heard at ' : ''}{instant(now, zone)} {zone}{speed !== 1 ? <> <span className="badge line" title="The market clock runs faster than the real clock">market clock ×{speed}</span></> : null}</span>
     </section>

@@ -1,12 +1,14 @@
 import { type ReactNode, type RefObject, useEffect, useLayoutEffect, useState } from 'react';
-import { Button, CopyButton } from '@mantine/core';
+import { CopyButton } from '@mantine/core';
 import { ApiError } from '../api/client';
 import type { Reason } from '../api/types';
 import { csv, download, type Grid } from '../fmt/csv';
 import { sentence } from '../fmt/reason';
+import { CardMenu } from './CardMenu';
+import { useDetails } from './details';
 import { type Asks, Loading, Source } from './known';
 
-export const Code = ({ children }: { children: string }) => (children ? <span className="badge code">{children}</span> : null);
+export const Code = ({ children }: { children: string }) => (useDetails() && children ? <span className="badge code">{children}</span> : null);
 
 /** Why is a reason: the server's sentence, and then its code. */
 export function Why({ reason }: { reason: Reason | null | undefined }) {
@@ -19,7 +21,7 @@ const tones: Record<string, string> = {
   failing: 'bad', degraded: 'warn', mismatch: 'bad', denied: 'bad', isolated: 'bad', unresponsive: 'bad', 'not-loaded': 'bad', partial: 'warn',
   'no leader': 'bad', 'over cap': 'bad', 'order unheard': 'bad', 'policy store': 'bad', 'policy invalid': 'bad', 'target missed': 'bad', driver: 'bad',
   'fails jobs': 'bad', maintenance: 'bad', stuck: 'warn', 'not heard': 'warn', fenced: 'warn', 'feed late': 'warn', 'feed unreadable': 'warn', 'server lost': 'warn',
-  'pool down': 'bad', 'miner missing': 'warn', 'unknown model': 'warn', 'cost unusual': 'warn', 'budget low': 'warn',
+  'pool down': 'bad', 'node cloned': 'warn', 'miner missing': 'warn', 'unknown model': 'warn', 'cost unusual': 'warn', 'budget low': 'warn',
   unready: 'warn', ready: 'ok', active: 'ok', running: 'ok', succeeded: 'ok', leader: 'ok',
 };
 export const State = ({ children }: { children: string }) => <span className={`badge ${tones[children.toLowerCase()] ?? ''}`}>{children}</span>;
@@ -41,6 +43,11 @@ export function Card({ title, sub, tools, grid, file, children, id, badge, asks,
   asks?: Asks; command?: string;
 }) {
   const [table, setTable] = useState(false);
+  const save = (g: Grid) => download((file ?? 'sluice') + '.csv', csv(g));
+  const items = grid ? [
+    { label: table ? 'Hide the table' : 'Show as a table', run: () => setTable(!table) },
+    { label: 'Download CSV', run: () => void Promise.resolve(grid()).then(save, () => setTable(true)) },
+  ] : [];
   return (
     <section className="card chart" id={id} aria-label={title}>
       <header>
@@ -49,12 +56,7 @@ export function Card({ title, sub, tools, grid, file, children, id, badge, asks,
         {badge}
         <span className="grow" />
         {tools}
-        {grid ? (
-          <>
-            <Button variant="subtle" color="gray" aria-pressed={table} onClick={() => setTable(!table)} style={{ color: 'var(--ink-2)', paddingInline: 6 }}>{table ? 'Chart' : 'Table'}</Button>
-            <Button variant="subtle" color="gray" onClick={() => void Promise.resolve(grid()).then((g) => download((file ?? 'sluice') + '.csv', csv(g)), () => setTable(true))} style={{ color: 'var(--ink-2)', paddingInline: 6 }}>CSV</Button>
-          </>
-        ) : null}
+        <CardMenu title={title} items={items} />
       </header>
       {table && grid ? <Shown grid={grid} /> : children}
       {asks ? <Source asks={asks} command={command} /> : null}

@@ -3,6 +3,7 @@ import { notifyManager } from '@tanstack/react-query';
 import { useSilence } from '../api/contact';
 import { client } from '../api/queries';
 import { span } from '../fmt/time';
+import { useDetails } from './details';
 
 // An answer is known, old or unknown. It is old while the server is silent or refuses to renew it.
 
@@ -20,6 +21,7 @@ export function useNow(every: number): number {
 const sources = {
   status: 'the server’s state', fleet: 'reports of the nodes, at present prices', devices: 'reports of the nodes, at present prices', past: 'the books', money: 'the books',
   books: 'the books', months: 'the books', power: 'meters and devices', draw: 'meters and devices', calls: 'the record of power', jobs: 'the queue', job: 'the job’s own reports', incidents: 'the leader’s checks', explain: 'the newest decision',
+  trend: 'the nodes’ samples since this server started',
   services: 'the replicas’ reports', targets: 'the newest decision', changes: 'the audit trail', ahead: 'a forecast', week: 'the policy and the books',
 };
 export type Asks = keyof typeof sources;
@@ -36,19 +38,20 @@ function useAnswer(asks: Asks) {
 
 export const useOld = (asks: Asks): boolean => useAnswer(asks).old;
 
-/** Source is the foot of a card: the origin of its figures, their age, and the command that prints the same. */
+/** Source is the foot of a card: the origin of its figures, their age, and the command that prints the same. Only an old age always shows. */
 export function Source({ asks, command, bare, children }: { asks: Asks; command?: string; bare?: boolean; children?: ReactNode }) {
   const { at, old } = useAnswer(asks);
   const now = useNow(old ? 1000 : 5000);
   const known = at > 0 && at < Infinity;
+  const details = useDetails();
   return (
-    <div className={'rec source' + (bare ? ' bare' : '') + (at === 0 && !old ? ' asking' : '')}>
+    <div className={'rec source' + (bare ? ' bare' : '') + (at === 0 && !old ? ' asking' : '')} hidden={!details && !old && !children}>
       {children}
-      <span className="mut age">
+      <span className="mut age" hidden={!details && !old}>
         {known ? <>From {sources[asks]}, {old ? <span className="badge warn">{span(now - at)} old, not renewed</span> : `${span(now - at)} old`}</> : at > 0 ? `From ${sources[asks]}` : old ? 'The server has not answered this.' : 'Asking the server…'}
       </span>
       <span className="grow" />
-      {command ? <code>{command}</code> : null}
+      {command && details ? <code>{command}</code> : null}
     </div>
   );
 }
@@ -66,7 +69,7 @@ export function Silence({ since }: { since: number }) {
   const time = new Date(since).toLocaleString('en-GB', now - since > 12 * 3600e3 ? { dateStyle: 'medium', timeStyle: 'medium' } : { timeStyle: 'medium' });
   return (
     <section className="silence" aria-label="Contact">
-      <b role="alert">The server has not answered since {time} by your clock.</b> All figures below are at least {span(now - since)} old. The page keeps asking.
+      <b role="alert">The server has not answered since {time} by your clock.</b> All figures below are at least {span(now - since)} old. The dashboard keeps asking.
     </section>
   );
 }

@@ -11,11 +11,11 @@ import { capital } from '../fmt/reason';
 import { day, parts, stamp } from '../fmt/time';
 import { DAY, HOUR, quoted } from '../fmt/view';
 import { calledOf, contractsOf, costOf, type Duty, lasts, leftOf, moment, nextOf, outlookOf } from '../fmt/week';
-import { useTime, useView } from '../parts/address';
-import { Card, Fail, Pending } from '../parts/bits';
-import { PastCalls } from '../parts/Calls';
-import { Source, Well } from '../parts/known';
-import { EndButton } from '../parts/Override';
+import { useTime, useView } from './address';
+import { Card, Fail } from './bits';
+import { AheadCard } from './AheadCard';
+import { Loading, Well } from './known';
+import { EndButton } from './Override';
 
 /** Week lists the obligations of the next seven days with their cost, and says whether quotas and calls last. */
 export function Week() {
@@ -23,22 +23,21 @@ export function Week() {
   const { zone } = useTime();
   const status = useStatus().data;
   const q = useWeek(site);
-  if (!q.data || !status) return <Pending error={q.error} />;
+  if (!q.data || !status) return q.error ? <Fail error={q.error} /> : <Loading />;
   const w = q.data;
   const command = `sluice site week${site && ' ' + quoted(site)}`;
   const documents = new Set(w.obligations.map((o) => o.document)).size;
   const short = w.quotas.filter((x) => !lasts(x));
   return (
-    <div className="main">
-      <div className="hd"><h1>The week ahead{site && ` at ${site}`}</h1><span className="sec">{moment(w.from_ms, zone)} to {moment(w.until_ms, zone)}</span></div>
+    <div id="week" className="part">
+      <div className="hd"><h2>The week ahead{site && ` at ${site}`}</h2><span className="sec">{moment(w.from_ms, zone)} to {moment(w.until_ms, zone)}</span></div>
       <div className="stackv">
         {q.error ? <Fail error={q.error} /> : null}
         <section className="card" aria-label="Outlook">
           <p className="verdict alone" role="status">
-            {documents ? `${count(documents)} ${documents === 1 ? 'rule applies' : 'rules apply'} in these days. ` : <><Well asks="week" last="no obligation">No calendar, override or target applies in these days.</Well>{' '}</>}
+            {documents ? `${count(documents)} ${documents === 1 ? 'rule applies' : 'rules apply'} in these days. ` : <><Well asks="week" last="no rule">No calendar, override or target applies in these days.</Well>{' '}</>}
             {short.length ? `The energy quota does not last at ${short.map((x) => x.site).join(', ')}.` : w.quotas.length ? <Well asks="week" last="enough of each quota">Every energy quota lasts at the present draw.</Well> : null}
           </p>
-          <Source asks="week" command={command} />
         </section>
         <div className="two flush">
           <Duties week={w} site={site} status={status} zone={zone} command={command} />
@@ -49,9 +48,9 @@ export function Week() {
             <Card title="Demand-response contracts" sub="calls used and left" asks="week">
               {w.allowances.length ? <ul className="gauges">{w.allowances.map((a) => <Calls key={`${a.site} ${a.document}`} a={a} />)}</ul> : <p className="note">No demand-response contract is set up. A Calendar with <code>calls</code> describes one.</p>}
             </Card>
-            <PastCalls site={site} status={status} />
           </div>
         </div>
+        {status.devices.total ? <AheadCard devices={status.devices.total} now={status.market_ms} zone={zone} /> : null}
       </div>
     </div>
   );
@@ -73,9 +72,9 @@ function Duties({ week: w, site, status, zone, command }: { week: Obligations; s
     }),
   });
   return (
-    <Card title="Obligations" sub={list.length ? 'a bar for each window; drag to zoom' : undefined} grid={list.length ? grid : undefined} file="sluice-week" asks={wanted ? 'ahead' : 'week'} command={command}
+    <Card title="Rules and their cost" sub={list.length ? 'a bar for each window; drag to zoom' : undefined} grid={list.length ? grid : undefined} file="sluice-week" asks={wanted ? 'ahead' : 'week'} command={command}
       tools={wanted ? null : <Button onClick={() => ask(true)}>Calculate the costs</Button>}>
-      {!list.length ? <p className="note">These days have no obligation.</p> : (
+      {!list.length ? <p className="note">No rule applies in these days.</p> : (
         <div className="pad week">
           <Zoomable whole={{ from: w.from_ms, to: w.until_ms }} least={HOUR}>
             {(scale) => {

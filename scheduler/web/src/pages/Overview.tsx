@@ -1,7 +1,7 @@
 import { useCallback, useMemo, useState } from 'react';
 import { useSearch } from '@tanstack/react-router';
-import { useCaller, useFleet, useIncidents, useJobs, useMoney, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
-import type { FleetRow, Status } from '../api/types';
+import { useCaller, useFleet, useIncidents, useMoney, usePast, usePlaceMoney, usePower, useStatus } from '../api/queries';
+import { type FleetRow, PlaceMoney, type Status } from '../api/types';
 import { moneyWithin } from '../fmt/books';
 import { at } from '../fmt/incident';
 import { barred } from '../fmt/rights';
@@ -9,14 +9,11 @@ import { countOf, inScope, rackOf } from '../fmt/scope';
 import { HOUR, hoursBack, mostHours, type View, whereOf } from '../fmt/view';
 import { AddNode } from '../parts/AddNode';
 import { useGo, useLayer, useTime, useView } from '../parts/address';
-import { AheadCard } from '../parts/AheadCard';
-import { Card, Fail, Pending } from '../parts/bits';
-import { Caps } from '../parts/Caps';
+import { Pending } from '../parts/bits';
 import { CurtailButton } from '../parts/Curtail';
 import { Decision } from '../parts/Decision';
 import { HeatCard } from '../parts/HeatCard';
-import { byNeed, JobTable } from '../parts/JobTable';
-import { Loading, Source } from '../parts/known';
+import { Source } from '../parts/known';
 import { Kpis } from '../parts/Kpis';
 import { Act } from '../parts/Layer';
 import { MoneyCard } from '../parts/MoneyCard';
@@ -24,12 +21,11 @@ import { Needs } from '../parts/Needs';
 import { PlaceOverride } from '../parts/Override';
 import type { FleetSearch } from '../parts/search';
 import { ShareCard } from '../parts/ShareCard';
-import { Targets } from '../parts/Targets';
 import { Tree } from '../parts/Tree';
 import { seen } from '../theme/slots';
 
-/** Fleet draws its first picture from the status and the counts by rack. It asks for everything larger after that. */
-export function Fleet() {
+/** Overview draws its first picture from the status and the counts by rack. It asks for everything larger after that. */
+export function Overview() {
   const scope = useView().scope ?? '';
   const go = useGo<View>();
   const look = useCallback((path: string) => go({ scope: path || undefined }), [go]);
@@ -38,18 +34,19 @@ export function Fleet() {
   const tellApart = useCallback((rack: string) => tell((was) => (was.includes(rack) ? was : [...was, rack].slice(-20))), []);
   const nodes = useMemo(() => [...new Set([...apart, rackOf(scope) ?? ''])].filter(Boolean).sort(), [apart, scope]);
   const fleet = useFleet(nodes);
-  const all = fleet.data?.rows;
-  if (!s || !all) return <Pending error={fleet.error} />;
+  const incidents = useIncidents().data?.incidents;
+  if (!s || !fleet.data) return <Pending error={fleet.error} />;
+  const { rows: all, places } = fleet.data;
   seen(all.map((r) => r.coin));
   return (
     <div className="lay">
-      <Tree rows={all} scope={scope} onScope={look} onApart={tellApart} sites={s.sites} currency={s.currency} />
-      <Place all={all} scope={scope} s={s} />
+      <Tree rows={all} scope={scope} onScope={look} onApart={tellApart} sites={s.sites} currency={s.currency} places={places} incidents={incidents} />
+      <Place all={all} earns={places.find((p) => p.path === scope) ?? PlaceMoney} scope={scope} s={s} />
     </div>
   );
 }
 
-function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status }) {
+function Place({ all, earns, scope, s }: { all: FleetRow[]; earns: PlaceMoney; scope: string; s: Status }) {
   const search: FleetSearch = useSearch({ from: '/' });
   const go = useGo<FleetSearch>();
   const { before } = useView();
@@ -59,14 +56,15 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
   const list = useMemo(() => all.filter((r) => inScope(r, scope)), [all, scope]);
   const shift = before ? Math.ceil((span.to - span.from) / HOUR) * HOUR : 0;
   const where = whereOf({ scope: scope || undefined });
-  const whole = useMoney(hoursBack(span.from - shift, now, mostHours), !scope);
+  const [from, to] = [Math.floor(span.from / HOUR) * HOUR, Math.ceil(span.to / HOUR) * HOUR];
+  const whole = useMoney({ hours: hoursBack(from, now, mostHours), from_ms: from, until_ms: to }, !scope);
+  const wholeBefore = useMoney({ hours: hoursBack(from - shift, now, mostHours), until_ms: to }, !scope && shift > 0);
   const own = usePlaceMoney(where, { from: span.from - shift, to: span.to }, now);
   const money = scope ? own : whole;
   const booked = scope.split('/').length <= 2; // the books know no racks
-  const [from, to] = [Math.floor(span.from / HOUR) * HOUR, Math.ceil(span.to / HOUR) * HOUR];
-  const history = useMemo(() => money.data && moneyWithin(money.data, from, to), [money.data, from, to]);
-  const earlier = useMemo(() => (money.data && shift ? { points: money.data.points, shift } : undefined), [money.data, shift]);
-  const jobs = useJobs({ newest: true, limit: 60 });
+  const history = useMemo(() => (scope && money.data ? moneyWithin(money.data, from, to) : money.data), [scope, money.data, from, to]);
+  const points = (scope ? own : wholeBefore).data?.points;
+  const earlier = useMemo(() => (points && shift ? { points, shift } : undefined), [points, shift]);
   const incidents = useIncidents();
   const power = usePower(hours);
   const past = usePast(hours, scope, search.open ?? '', list);
@@ -82,37 +80,25 @@ function Place({ all, scope, s }: { all: FleetRow[]; scope: string; s: Status })
         <span className="grow" />
         {list.length ? <PlaceOverride path={scope} /> : null}
         {list.length && booked && s.sites.length ? <CurtailButton /> : null}
-        {!scope && (!adding || !all.length) ? <Act barred={adding} onClick={() => ask('node')}>Add a node…</Act> : null}
+        {!all.length ? <Act barred={adding} onClick={() => ask('node')}>Add a node…</Act> : null}
       </div>
       {asking === 'node' && !adding && power.data ? <AddNode zones={power.data.zones} /> : null}
       {list.length === 0 && broken?.length ? <section className="card" style={{ marginBottom: 14 }}>{needs}</section> : null}
       {list.length === 0 ? (
-        <section className="card"><p className="note">{all.length ? `No device is at ${scope}.` : `No node has joined yet. ${adding ? 'An administrator adds a node here, or with: sluice token node NAME' : '“Add a node…” makes the command to run on it.'}`}</p></section>
+        <section className="card"><p className="note">{all.length ? `No device is at ${scope}.` : `No node has joined yet. ${adding ? 'An administrator adds a node here, or with: sluice token node --invite' : '“Add a node…” makes the command to run on it.'}`}</p></section>
       ) : (
         <>
-          <Kpis status={s} rows={list} scope={scope} history={booked ? history : undefined} earlier={booked ? earlier : undefined} power={power.data}>{needs}</Kpis>
+          <Kpis status={s} rows={list} earns={earns} scope={scope} history={booked ? history : undefined} earlier={booked ? earlier : undefined} power={power.data}>{needs}</Kpis>
           <Source bare asks="fleet" command="sluice status"><Decision plan={s.plan} currency={s.currency} /></Source>
           <HeatCard
             rows={list} lines={power.data?.lines} past={past.data} late={past.isPlaceholderData} error={past.error} zone={zone} scope={scope} colouring={search.colour ?? 'use'} open={search.open ?? ''} hours={hours} status={s}
             onChange={go} zoom={zoom}
           />
           {past.data || past.error ? ( // the map's height is known, so that these do not move
-            <>
-              <div className="two even">
-                <Caps data={power.data} scope={scope} />
-                <Targets targets={s.targets} />
-              </div>
-              <div className="two">
-                <MoneyCard place={scope.split('/').slice(0, 2).join(' / ')} history={history} earlier={earlier} error={money.error} status={s} zone={zone} zoom={zoom} />
-                <ShareCard past={past.data} late={past.isPlaceholderData} error={past.error} power={power.data} status={s} scope={scope} zone={zone} zoom={zoom} />
-              </div>
-              <div className="stackv" style={{ marginTop: 14 }}>
-                <Card title="Jobs" sub="whole cluster, queued first" asks="jobs" command="sluice job list">
-                  {jobs.data ? <JobTable jobs={[...jobs.data.jobs].sort(byNeed)} now={now} currency={s.currency} zone={zone} /> : jobs.error ? <div className="pad"><Fail error={jobs.error} /></div> : <Loading />}
-                </Card>
-                <AheadCard devices={countOf(all)} now={now} zone={zone} />
-              </div>
-            </>
+            <div className="two">
+              <MoneyCard place={scope.split('/').slice(0, 2).join(' / ')} history={history} earlier={earlier} error={money.error} status={s} zone={zone} zoom={zoom} />
+              <ShareCard past={past.data} late={past.isPlaceholderData} error={past.error} power={power.data} status={s} scope={scope} zone={zone} zoom={zoom} />
+            </div>
           ) : null}
         </>
       )}

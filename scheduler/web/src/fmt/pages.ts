@@ -1,0 +1,35 @@
+/** Page is one address of the menu. `also` matches the pages of its objects, and `needs` names a method of the API. */
+export interface Page {
+  name: string;
+  to: '/' | '/incidents' | '/devices' | '/nodes' | '/jobs' | '/services' | '/power' | '/money' | '/targets' | '/policies' | '/changes';
+  also?: RegExp;
+  needs?: string;
+}
+
+export interface Section { name: string; pages: Page[]; forTenants?: true }
+
+/** sections are the six entries of the menu. Each opens its first page. */
+export const sections: Section[] = [
+  { name: 'Overview', pages: [{ name: 'Overview', to: '/' }, { name: 'Incidents', to: '/incidents' }] },
+  {
+    name: 'Fleet',
+    pages: [{ name: 'Devices', to: '/devices', also: /^\/why\/gpu\/(.+)/ }, { name: 'Nodes', to: '/nodes', also: /^\/nodes\/(.+)/ }],
+  },
+  {
+    name: 'Jobs', forTenants: true,
+    pages: [{ name: 'Jobs', to: '/jobs', also: /^\/(?:why\/job|jobs)\/(.+)/ }, { name: 'Services', to: '/services' }],
+  },
+  { name: 'Power', pages: [{ name: 'Power', to: '/power' }] },
+  { name: 'Finance', pages: [{ name: 'Money', to: '/money' }, { name: 'Targets', to: '/targets' }] },
+  { name: 'Settings', pages: [{ name: 'Policy', to: '/policies' }, { name: 'Changes', to: '/changes', needs: 'ListAudit' }] },
+];
+
+export const isAt = (page: Page, path: string): boolean => (path.replace(/(.)\/$/, '$1') === page.to || page.also?.test(path)) ?? false;
+
+export const sectionAt = (path: string): Section | undefined => sections.find((s) => s.pages.some((page) => isAt(page, path)));
+
+/** titleAt is the browser's title, such as "n01/0 · Devices · Sluice". */
+export function titleAt(path: string): string {
+  const page = sectionAt(path)?.pages.find((p) => isAt(p, path));
+  return [page?.also?.exec(path)?.[1], page?.name, 'Sluice'].filter(Boolean).join(' · ');
+}

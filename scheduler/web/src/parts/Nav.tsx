@@ -1,0 +1,39 @@
+import { Link, useLocation } from '@tanstack/react-router';
+import { useCaller, useIncidents } from '../api/queries';
+import { isAt, type Page, sectionAt, sections } from '../fmt/pages';
+
+function Entry({ name, page, current, counts }: { name: string; page: Page; current: boolean; counts: boolean }) {
+  return (
+    <Link to={page.to} className={current ? 'active' : undefined} activeProps={{}} activeOptions={{ exact: true, includeSearch: false }}>
+      {name}{counts ? <IncidentCount /> : null}
+    </Link>
+  );
+}
+
+/** Sections is the main menu. It counts the incidents where their own entry is out of sight. */
+export function Sections({ signedIn }: { signedIn: boolean }) {
+  const here = sectionAt(useLocation().pathname);
+  return (
+    <nav className="nav" aria-label="Sections">
+      {sections.map((s, i) => <Entry key={s.name} name={s.name} page={s.pages[0]} current={s === here} counts={signedIn && i === 0 && s !== here} />)}
+    </nav>
+  );
+}
+
+/** Pages lists the pages of the open section, if it has several. */
+export function Pages() {
+  const { pathname } = useLocation();
+  const may = useCaller().data?.may;
+  const pages = sectionAt(pathname)?.pages.filter((page) => !page.needs || may?.includes(page.needs)) ?? [];
+  if (pages.length < 2) return null;
+  return (
+    <nav className="nav" aria-label="Pages">
+      {pages.map((page) => <Entry key={page.to} name={page.name} page={page} current={isAt(page, pathname)} counts={page.to === '/incidents'} />)}
+    </nav>
+  );
+}
+
+function IncidentCount() {
+  const list = useIncidents().data?.incidents ?? [];
+  return list.length ? <span className={`badge ${list.some((i) => i.severity === 'critical') ? 'bad' : 'warn'}`}>{list.length}</span> : null;
+}

@@ -1,0 +1,70 @@
+import { useMemo } from 'react';
+import { useQuery } from '@tanstack/react-query';
+import { api } from '../api/client';
+import type { GetTrendRequest, Trend } from '../api/types';
+import { LineChart } from '../charts/LineChart';
+import { fixed } from '../fmt/number';
+import { clock, stamp } from '../fmt/time';
+import { type Figure, hashUnit, stepsOf } from '../fmt/trend';
+import { Card, Fail } from './bits';
+import { Loading } from './known';
+
+/** Panel is one chart. The first figure is its subject, and a second one is drawn dashed beside it. */
+interface Panel { title: string; unit?: string; digits: number; figures: Figure[] }
+
+const panels: Panel[] = [
+  { title: 'Hashrate', digits: 1, figures: ['hashes_per_second'] },
+  { title: 'Utilisation', unit: '%', digits: 0, figures: ['utilisation_percent'] },
+  { title: 'Temperature', unit: '°C', digits: 0, figures: ['celsius'] },
+  { title: 'Draw', unit: 'W', digits: 0, figures: ['watts'] },
+  { title: 'Load', unit: 'against the capacity of the ready replicas', digits: 0, figures: ['load', 'capacity'] },
+  { title: 'Replicas', unit: 'ready and wanted', digits: 1, figures: ['ready', 'wanted'] },
+];
+
+/** hasData hides the hashrate of something that never mined. */
+const hasData = (trend: Trend, { unit, figures }: Panel) => trend.points.some((p) => (unit ? p[figures[0]] !== null : p[figures[0]]));
+
+/** TrendCard shows the last day of a device, a job or a service. */
+export function TrendCard({ of, zone }: { of: Partial<GetTrendRequest>; zone: string }) {
+  const { data: trend, error } = useQuery({
+    queryKey: ['trend', of], queryFn: ({ signal }) => api.trend(of, signal), refetchInterval: 15e3, placeholderData: undefined,
+  });
+  const shown = trend ? panels.filter((panel) => hasData(trend, panel)) : [];
+  const figures = shown.flatMap((panel) => panel.figures);
+  const grid = () => ({
+    head: [`from (${zone})`, ...figures],
+    rows: (trend?.points ?? []).map((p) => [stamp(p.at_ms, zone), ...figures.map((figure) => p[figure]?.toFixed(1) ?? '')]),
+  });
+  const sub = `means of 5 minutes, up to a day${of.job ? '; the hottest GPU, and the draw of all' : ''}`;
+  return (
+    <Card title="Trends" sub={sub} asks="trend" grid={shown.length ? grid : undefined} file="sluice-trend">
+      {error ? <div className="pad"><Fail error={error} /></div> : null}
+      {trend || error ? null : <Loading />}
+      {trend && !shown.length ? <p className="note">The server has no measurement from the last day.</p> : null}
+      <div className="trends">{trend && shown.map((panel) => <Chart key={panel.title} trend={trend} panel={panel} zone={zone} />)}</div>
+    </Card>
+  );
+}
+
+function Chart({ trend, panel, zone }: { trend: Trend; panel: Panel; zone: string }) {
+  const { xs, series, unit } = useMemo(() => {
+    const steps = stepsOf(trend);
+    const highestRate = Math.max(...trend.points.map((p) => p.hashes_per_second ?? 0));
+    const { unit, scale } = panel.unit ? { unit: panel.unit, scale: 1 } : hashUnit(highestRate);
+    const series = panel.figures.map((figure, i) => ({
+      label: panel.figures.length > 1 ? figure : '',
+      values: steps.map(({ point }) => (point?.[figure] == null ? null : point[figure] / scale)),
+      ...(i ? { colour: '--ink-3', dash: [4, 3] } : { colour: '--ink' }),
+    }));
+    return { xs: steps.map((s) => s.at), series, unit };
+  }, [trend, panel]);
+  const read = (i: number) => {
+    const values = series.map((s) => `${s.label} ${s.values[i] === null ? '–' : fixed(s.values[i], 1, panel.digits)}`);
+    return `${panel.title} at ${clock(xs[i], zone)}: ${values.join(', ')}${series.length > 1 ? '' : ` ${unit}`}`;
+  };
+  const last = xs.length - 1;
+  return (
+    <LineChart xs={xs} series={series} to={xs[last] + trend.step_ms} zone={zone} unit={`${panel.title}, ${unit}`}
+      height={120} digits={panel.digits} label={read(last)} read={read} />
+  );
+}
