@@ -44,7 +44,7 @@ func (s Sampler) Sample(context.Context) time.Duration {
 		s.Store.add(Key{Service: id}, now, s.measureService(v, svc))
 	}
 	s.Store.trim(now)
-	return max(time.Second, sampleEvery/time.Duration(max(speed, 1)))
+	return max(time.Second/2, sampleEvery/time.Duration(max(speed, 1)))
 }
 
 // keys lists the devices and jobs to sample.

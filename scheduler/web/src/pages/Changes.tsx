@@ -91,7 +91,7 @@ function Row({ c, zone, barred, onPerson }: { c: Change; zone: string; barred: s
           <div key={f.name} className="sm"><span className="mut">{f.name}</span> {f.before ? <del>{f.before}</del> : null}{f.before && f.after ? ' → ' : ''}{f.after ? <ins>{f.after}</ins> : null}</div>
         ))}
         {c.outcome.hours ? <div className="sm" title={`The net of the whole fleet in the ${c.outcome.hours} hours before and after, by the books. Prices affect it too.`}><span className="mut">earned</span> {earned(c)}</div> : null}
-        {c.fields.length > 6 ? <div className="xs mut">and {c.fields.length - 6} more, under Table</div> : null}
+        {c.fields.length > 6 ? <div className="xs mut">and {c.fields.length - 6} more, in the menu’s table</div> : null}
       </td>
       <td className="sec">{c.why || null}</td>
       <td className="back">{!/^[A-Z]/.test(c.object) ? null : barred ? <span className="xs mut" title={barred}>needs another role</span> : <Link to="/policies" search={{ doc: c.object, back: c.id }}>Revert…</Link>}</td>

@@ -51,7 +51,7 @@ export function Incidents() {
               <tbody>{list.slice(0, most).map((i) => <Row key={i.key} i={i} now={now} currency={currency} />)}</tbody>
             </table>
           </div>
-          {list.length > most ? <p className="note sm">{list.length - most} more are under Table and in the CSV.</p> : null}
+          {list.length > most ? <p className="note sm">{list.length - most} more are in the menu’s table and in the CSV.</p> : null}
         </Card>
       )}
     </div>

@@ -63,7 +63,7 @@ export function Money() {
             <Source bare asks="books" />
           </div>
           <CostAlarms />
-          {from === to ? null : <MoneyDays {...days} gains={hours?.days ?? []} />}
+          <MoneyDays {...days} gains={hours?.days ?? []} />
           <Fall books={all.data} hours={hours} command={command} />
           <BridgeCard {...days} />
           <Card title="Revenue and costs" sub={all.data.currency} file={`sluice-money-${from}-${to}-by-${by}`}

@@ -42,7 +42,7 @@ export function Power() {
       <Verdict data={data} fullest={fullest} sites={place ? [place] : data.zones.filter((x) => !x.hall && !x.rack)} />
       <div className="two flip">
         <div className="stackv">
-          <Caps data={data} scope={scope} chosen={chosen} all />
+          <Caps data={data} scope={scope} chosen={chosen} />
           <PastCalls site={place?.site ?? ''} status={status} />
         </div>
         <div className="stackv">

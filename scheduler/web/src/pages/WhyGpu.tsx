@@ -51,7 +51,7 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
         <ActOn chosen={[g]} />
       </div>
       <div className="facts">
-        <span>power <b>{g.watts < 0 || use.kind === 'unknown' ? 'not known' : power(g.watts)}</b></span>
+        <span>draw at the meter <b>{g.watts < 0 || use.kind === 'unknown' ? 'not known' : power(g.watts)}</b></span>
         <span>net <b>{rate(g.money_per_hour.net, e.currency)}</b></span>
         {g.loss_per_hour > 0 ? <span>loses <b>{rate(g.loss_per_hour, e.currency)}</b></span> : null}
         {use.kind === 'mining' ? <span>hashrate <b>{hashrate(g.hashrate)}{g.sim ? ', modelled' : ''}</b></span> : null}
@@ -78,13 +78,13 @@ function Page({ e, s }: { e: GpuExplanation; s: Status }) {
               <Decision plan={e.plan} currency={e.currency} />
             </Source>
           </section>
-          <TrendCard of={{ device: g.id }} zone={zone} />
           <Alternatives e={e} />
           <Hashprices list={e.hashprices} now={now} zone={zone} />
           <Measured list={g.benchmarks} />
           <History e={e} zone={zone} />
         </div>
         <div className="stackv">
+          <TrendCard of={{ device: g.id }} zone={zone} />
           {waiting ? <JobCard id={waiting} now={now} /> : <section className="card"><p className="note">No queued job could use this device.</p></section>}
         </div>
       </div>

@@ -6,14 +6,13 @@ import { byLoad, over, sitesOf, within, zoneName, zonePath } from '../fmt/power'
 import { Card } from './bits';
 import { Loading } from './known';
 
-const first = 12;
+const most = 60;
 
 /** Caps holds the draw of each place against its cap, the fullest first. chosen marks the one that is drawn beside it. */
-export function Caps({ data, scope, chosen, all }: { data: Power | undefined; scope: string; chosen?: string; all?: boolean }) {
-  const list = useMemo(() => within(data?.zones ?? [], scope).filter((z) => all || z.cap_w >= 0).sort(byLoad), [data, scope, all]);
+export function Caps({ data, scope, chosen }: { data: Power | undefined; scope: string; chosen?: string }) {
+  const list = useMemo(() => within(data?.zones ?? [], scope).sort(byLoad), [data, scope]);
   const sites = sitesOf(data?.zones ?? []);
   const beyond = list.filter((z) => over(z.now_w, z.cap_w) > 0).length;
-  const most = all ? 60 : first;
   return (
     <Card title="Caps" sub="draw at the meter, fullest first" badge={beyond ? <span className="badge bad">{beyond} over</span> : null} file="sluice-caps" asks="power" grid={list.length ? () => ({
       head: ['place', 'draws W', 'cap W', 'set by', 'can be shed W', 'not heard W', 'devices'],
@@ -36,7 +35,7 @@ export function Caps({ data, scope, chosen, all }: { data: Power | undefined; sc
               ) : null}
             </li>
           ))}
-          {list.length > most ? <li className="mut sm">{list.length - most} more are under Table.</li> : null}
+          {list.length > most ? <li className="mut sm">{list.length - most} more are in the menu’s table.</li> : null}
         </ul>
       )}
     </Card>

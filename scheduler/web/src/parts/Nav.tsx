@@ -10,12 +10,12 @@ function Entry({ name, page, current, counts }: { name: string; page: Page; curr
   );
 }
 
-/** Sections is the main menu. It counts the incidents where their own entry is out of sight. */
+/** Sections is the main menu. Its first entry counts the incidents. */
 export function Sections({ signedIn }: { signedIn: boolean }) {
   const here = sectionAt(useLocation().pathname);
   return (
     <nav className="nav" aria-label="Sections">
-      {sections.map((s, i) => <Entry key={s.name} name={s.name} page={s.pages[0]} current={s === here} counts={signedIn && i === 0 && s !== here} />)}
+      {sections.map((s, i) => <Entry key={s.name} name={s.name} page={s.pages[0]} current={s === here} counts={signedIn && i === 0} />)}
     </nav>
   );
 }

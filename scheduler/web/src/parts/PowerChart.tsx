@@ -23,7 +23,7 @@ export function PowerChart({ data, at, speed, zone, zoom }: { data: Power; at: s
   const series = useMemo<Series[]>(() => {
     if (!d) return [];
     const out: Series[] = [{ label: 'draw', values: d.watts.map((w) => w / 1000), colour: '--ink', bold: true, width: 2 }];
-    if (d.caps.some((c) => c !== null)) out.push({ label: 'cap', values: d.caps.map((c) => (c === null ? null : c / 1000)), colour: '--bad' });
+    if (d.caps.some((c) => c !== null)) out.push({ label: 'cap', values: d.caps.map((c) => (c === null ? null : c / 1000)), colour: '--ink-3', dash: [4, 3] });
     return out;
   }, [d]);
   if (!z || !d) return null;

@@ -39,7 +39,7 @@ export function ShareCard({ past, late, error, power, status: s, scope, zone, zo
   const powers = useMemo<Series[]>(() => {
     if (!data) return [];
     const out: Series[] = [{ label: 'power', values: data.kw, colour: '--ink', bold: true }];
-    if (caps.some((c) => c !== null)) out.push({ label: 'cap', values: caps.map((c) => (c === null ? null : c / 1000)), colour: '--bad' });
+    if (caps.some((c) => c !== null)) out.push({ label: 'cap', values: caps.map((c) => (c === null ? null : c / 1000)), colour: '--ink-3', dash: [4, 3] });
     return out;
   }, [data, caps]);
   const grid = (): Grid => ({

@@ -13,6 +13,7 @@ import { span } from '../fmt/time';
 import { Patterns } from '../theme/fills';
 import { Fail } from './bits';
 import { Calls } from './Calls';
+import { useDetails } from './details';
 import { Find } from './Find';
 import { Loading, Silence } from './known';
 import { Result } from './Layer';
@@ -83,13 +84,14 @@ export function late(s: Status, link: LiveLink | 'lost', stateAge: number): stri
 
 function Fresh({ s, link }: { s: Status; link: LiveLink | 'lost' }) {
   const word = late(s, link, useStateAge());
+  const details = useDetails();
   const oldest = s.quotes.length ? Math.max(...s.quotes.map((q) => q.age_ms)) : -1;
   return (
     <span className="fresh" title={link === 'live' ? 'The dashboard is live' : 'The dashboard asks every 2 s'}>
       <span className={'dot' + (word ? ' late' : '')} aria-hidden="true" />
       {word ? <span className="late-word" role="status">{word}</span> : null}
       {s.sim ? <span className="badge line" title="Some devices are simulated: their rate and money are modelled">simulated</span> : null}
-      {link === 'lost' ? null : <span>{oldest < 0 ? 'no prices' : `prices ${span(oldest)} old`}</span>}
+      {link === 'lost' || (oldest >= 0 && !details) ? null : <span>{oldest < 0 ? 'no prices' : `prices ${span(oldest)} old`}</span>}
     </span>
   );
 }

@@ -16,7 +16,7 @@ const panels: Panel[] = [
   { title: 'Hashrate', digits: 1, figures: ['hashes_per_second'] },
   { title: 'Utilisation', unit: '%', digits: 0, figures: ['utilisation_percent'] },
   { title: 'Temperature', unit: '°C', digits: 0, figures: ['celsius'] },
-  { title: 'Draw', unit: 'W', digits: 0, figures: ['watts'] },
+  { title: 'Draw at the board', unit: 'W', digits: 0, figures: ['watts'] },
   { title: 'Load', unit: 'against the capacity of the ready replicas', digits: 0, figures: ['load', 'capacity'] },
   { title: 'Replicas', unit: 'ready and wanted', digits: 1, figures: ['ready', 'wanted'] },
 ];
