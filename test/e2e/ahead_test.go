@@ -19,7 +19,10 @@ func TestGuideAhead(t *testing.T) {
 		return strings.Contains(out.out, `"published": true`), out.out + out.err
 	})
 	dir := t.TempDir()
-	out := runPage(t, "finance/forecasts-and-reservations.md", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	env := append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH"))
+	out := runPage(t, "start/estimate-the-gain.md", dir, env)
+	out += runBlocks(t, "finance/targets.md", "sh preview", dir, env)
+	out += runPage(t, "jobs/bids-and-waiting.md", dir, env)
 	for _, want := range []string{`without Sluice +[0-9.]+ +\+[0-9.]+`, `\d{4}-01-01 +[0-9.]+ +-?[0-9.]+`, `costs +[0-9.]+ USD over the next 7 days, at `,
 		`noon.yaml .* Calendar/noon \(35 h\)`, `24 hours: [0-9.]+ kWh`, `least price +[0-9.]+ USD at the first chance`, `RTX 3080 +4 +[0-9.]+`,
 		`least price +~?[0-9.]+ USD for its reserved window`} {

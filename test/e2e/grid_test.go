@@ -66,17 +66,12 @@ func TestGuideToTheGrid(t *testing.T) {
 	}
 
 	vtn, broker := gridtest.NewVTN(t), gridtest.NewBroker(t)
-	page, err := os.ReadFile("../../docs/power/curtailment.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	here := strings.NewReplacer("https://vtn.example/openadr3", vtn.URL, "mqtts://broker.example:8883", broker.URL)
-	signals := regexp.MustCompile("(?ms)^```yaml\n(.*?)^```$").FindAllStringSubmatch(here.Replace(string(page)), -1)
-	d.apply(d.write("utility.yaml", signals[0][1]))
+	d.apply(d.write("utility.yaml", here.Replace(documentOf(t, "power/curtailment.md", "utility"))))
 	vtn.Set(`{"id": "e1", "programID": "44", "targets": ["demo"], "intervalPeriod": {"start": "0001-01-01", "duration": "P9999Y"},
 		"intervals": [{"id": 0, "payloads": [{"type": "SIMPLE", "values": [2]}]}]}`)
 	site("cap and draw follow an event", func(draw, bound int64) bool { return bound == 6000 && draw <= bound })
-	d.apply(d.write("roof.yaml", signals[1][1]))
+	d.apply(d.write("roof.yaml", here.Replace(documentOf(t, "power/live-meters.md", "roof"))))
 	site("the cap follows the meter", func(_, bound int64) bool { return broker.Publish("meter/grid", `{"power": 30000}`) && bound == 0 })
 	site("the draw falls", func(draw, _ int64) bool { return broker.Publish("meter/grid", `{"power": 30000}`) && draw < 1000 })
 	site("the draw follows a surplus", func(draw, _ int64) bool { return broker.Publish("meter/grid", `{"power": -5000}`) && draw > 2000 })

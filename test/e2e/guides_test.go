@@ -51,6 +51,20 @@ func runBlocks(t *testing.T, page, fence, dir string, env []string) string {
 	return string(out)
 }
 
+// documentOf returns the YAML block of a page that holds the document of this name.
+func documentOf(t *testing.T, page, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("../../docs", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := regexp.MustCompile("(?s)```yaml\n(kind: \\w+\nname: " + name + "\n.*?)```").FindSubmatch(text)
+	if block == nil {
+		t.Fatalf("%s: got no document %q, want one", page, name)
+	}
+	return string(block[1])
+}
+
 // One node serves the errands that leave it as empty as they found it.
 func TestOneNode(t *testing.T) {
 	t.Parallel()
@@ -77,8 +91,10 @@ func (s *slurmSite) guideToCheckpoints(t *testing.T) {
 func (d *demo) guideToATarget(t *testing.T) {
 	d.settled(t, 3, 17) // the target costs money only while less than a fifth trains
 	env := append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH"))
-	out := runPage(t, "finance/targets-and-reports.md", t.TempDir(), env) + runPage(t, "finance/targets.md", t.TempDir(), env) +
-		runPage(t, "finance/payouts.md", t.TempDir(), env)
+	var out string
+	for _, page := range []string{"finance/prices.md", "finance/reports.md", "finance/targets.md", "finance/payouts.md"} {
+		out += runPage(t, page, t.TempDir(), env)
+	}
 	for _, want := range []string{`unit +EUR/MWh`, `, 96 values`, `1 EUR = 1\.0800 USD`, `from \S+-01 +ai-gpus +A share of at least 20 % costs about [0-9.]+ USD a day`, `ai-gpus +training +devices .* TARGET_`, `why +\S`,
 		`1 payment, 1 of them new: would be booked`, `BTC +0\.03242367 +paid .* practice-btc +practice +7d1f2a`,
 		`practice-btc +BTC +0\.04 +0 +0 +0 +0\.03242367 +0 +0\.00757633 +0\n`, `2026-01-31 00:00 UTC,0\.02,BTC,mining`} {
@@ -103,7 +119,7 @@ func TestGuideToTheSignedMonth(t *testing.T) {
 		return month != "", out
 	})
 	dir := t.TempDir()
-	out := runBlocks(t, "finance/targets-and-reports.md", "sh month", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
+	out := runBlocks(t, "finance/reports.md", "sh month", dir, append(d.environ(d.env...), "PATH="+filepath.Dir(d.exe)+":"+os.Getenv("PATH")))
 	for _, want := range []string{month + ` is closed: net -?[0-9.]+, digest [0-9a-f]{64}`, month + ` .* closed +dev`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the commands print no %q:\n%s", want, out)
@@ -168,7 +184,7 @@ func TestGuideToAddingAMiner(t *testing.T) {
 // so where the node can bound it. Elsewhere it ends by itself, with a note that no
 // limit held.
 func (s *slurmSite) guideToIsolation(t *testing.T) {
-	out := s.runGuide(t, "admin/isolation.md")
+	out := runBlocks(t, "admin/security.md", "sh isolation", s.work, s.environ(filepath.Dir(s.h.exe)))
 	wants := []string{`tenant default has no user "alice"`, "refused, as it should be", "valid; nothing was submitted"}
 	have, lack, told := strings.Cut(regexp.MustCompile("isolation .*").FindString(out), "; not: ")
 	switch {

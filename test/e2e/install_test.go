@@ -51,7 +51,7 @@ func TestUnits(t *testing.T) {
 func TestInstallPage(t *testing.T) {
 	t.Parallel()
 	var text []byte
-	for _, page := range []string{"admin/install.md", "admin/manual-install.md", "admin/reverse-proxy.md"} {
+	for _, page := range []string{"admin/install.md", "admin/manual-install.md"} {
 		more, err := os.ReadFile("../../docs/" + page)
 		if err != nil {
 			t.Fatal(err)

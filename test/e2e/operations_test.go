@@ -23,9 +23,13 @@ var carried = map[string]string{
 // and all, and each is carried out by a test beside this one.
 func TestOperationsPage(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/admin/troubleshooting.md")
-	if err != nil {
-		t.Fatal(err)
+	var text []byte
+	for _, page := range []string{"admin/troubleshooting.md", "admin/backup-and-recovery.md", "fleet/devices.md", "power/curtailment.md"} {
+		more, err := os.ReadFile("../../docs/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, more...)
 	}
 	c := cli{h: newHome(t)}
 	seen := 0

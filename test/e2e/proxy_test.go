@@ -15,7 +15,7 @@ import (
 // they stand there.
 func TestPageBehindAProxy(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/admin/reverse-proxy.md")
+	text, err := os.ReadFile("../../docs/admin/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}

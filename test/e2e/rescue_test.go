@@ -144,7 +144,7 @@ func (c *installed) leads(m *machine) {
 // comesBack types the section "A server comes back" for a machine.
 func (c *installed) comesBack(m, running *machine, domain string) {
 	c.t.Helper()
-	page := blocksOf(c.t, "admin/recovery.md", "A server comes back", 2)
+	page := blocksOf(c.t, "admin/backup-and-recovery.md", "A server comes back", 2)
 	join := strings.TrimSpace(running.types(strings.Replace(page[0][0], "s1", m.name, 1)))
 	m.types(page[1][0])
 	m.types(join + " --advertise " + m.name + "." + domain)
@@ -174,7 +174,7 @@ func TestTheWorstDays(t *testing.T) {
 		for _, m := range all {
 			m.run(`hosts=$(sed -E 's/ s[123].old.example.org//' /etc/hosts); echo "$hosts" > /etc/hosts; systemctl kill etcd sluice-server`)
 		}
-		page := blocksOf(t, "admin/recovery.md", "The servers get new addresses", 2)
+		page := blocksOf(t, "admin/backup-and-recovery.md", "The servers get new addresses", 2)
 		if s1.separateEtcd {
 			s1.follows([]string{page[0][0] + " --new-etcd", page[0][1]})
 		} else {
@@ -206,7 +206,7 @@ func TestTheWorstDays(t *testing.T) {
 		s3.losesPower()
 		s3.boots()
 		s3.shows("sluice doctor", `fail +leader .*recovery\.md`)
-		page := blocksOf(t, "admin/recovery.md", "Bring the cluster back", 2)
+		page := blocksOf(t, "admin/backup-and-recovery.md", "Most servers are gone", 2)
 		if said := s3.follows(page[0][:2]); !strings.Contains(said, "up to entry") || !strings.Contains(said, "next: "+s3.withEtcd(page[0][2])) {
 			t.Errorf("recover says:\n%s", said)
 		}
@@ -245,7 +245,7 @@ func TestTheWorstDays(t *testing.T) {
 	day("a backup is restored", func() {
 		s2.losesPower()
 		s3.losesPower()
-		page := blocksOf(t, "admin/troubleshooting.md", "Restoring", 1)[0]
+		page := blocksOf(t, "admin/backup-and-recovery.md", "Restore on the old machines", 1)[0]
 		thaw := slices.Index(page, "sluice cluster thaw")
 		for _, command := range page[:thaw] {
 			s1.types(strings.Replace(command, "/backup/sluice-2026-11-20", "/root/backup", 1))

@@ -21,8 +21,8 @@ func TestFirstDay(t *testing.T) {
 	c.startMining()
 
 	c.followPage("start/first-job.md", "valid; nothing was submitted", "node 0 of 1, attempt 1, sees 0,1", "SUCCEEDED", " of processor time",
-		" GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled")
-	c.followPage("start/running-a-folder.md", "attempt 1 has 1 GPU and these files: train.sh\n")
+		" GPU-h for ", "is queued", "held", "active, and held once this attempt ends", "cancelled",
+		"attempt 1 has 1 GPU and these files: train.sh\n")
 	c.trainAndFetch()
 	c.callService()
 	c.drainUnderJobs()

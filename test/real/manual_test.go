@@ -16,11 +16,8 @@ func blocksOf(t testing.TB, page, title string, want int) (blocks [][]string) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("../../docs", page))
 	check(t, err)
-	text := string(data)
-	if title != "" {
-		_, text, _ = strings.Cut(text, "\n## "+title+"\n")
-		text, _, _ = strings.Cut(text, "\n## ")
-	}
+	_, text, _ := strings.Cut(string(data), "\n## "+title+"\n")
+	text, _, _ = strings.Cut(text, "\n## ")
 	for _, block := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)\n```$").FindAllStringSubmatch(text, -1) {
 		if block[1] == "" {
 			blocks = append(blocks, strings.Split(block[2], "\n"))

@@ -53,7 +53,7 @@ func TestAllServersAreGone(t *testing.T) {
 	if !onOwnMachine(t, "busybox-static", "iproute2") {
 		return
 	}
-	page := blocksOf(t, "admin/restore-from-backup.md", "", 6)
+	page := blocksOf(t, "admin/backup-and-recovery.md", "All servers are gone", 6)
 	h := newHome(t, "s3")
 	hosts := bootAll(h, nil, "old", "n1", "s1", "s2", "s3")
 	startBucket(h)
