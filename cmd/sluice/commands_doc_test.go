@@ -32,7 +32,7 @@ func TestCommandsPage(t *testing.T) {
 	root := newRoot(a)
 	var out strings.Builder
 	out.WriteString("# Commands\n\nThis page lists every verb of `sluice` with its flags. `sluice VERB --help` has the details, and `sluice completion --help` sets up shell completion.\n\n" +
-		"Servers are found by `--addr`, `SLUICE_ADDR`, the context file `$XDG_CONFIG_HOME/sluice/config.yaml`, or `127.0.0.1:7070`, in this order. Flags override the environment, which overrides the file.\n\n")
+		"[The command line](../start/command-line.md#connect-a-laptop) shows how to connect to a cluster.\n\n")
 	out.WriteString("```\n" + strings.TrimSpace(exitHelp) + "\n```\n")
 	shared := map[string]string{} // usage of a flag, by which it is known again
 	for _, c := range common {
@@ -52,7 +52,7 @@ func TestCommandsPage(t *testing.T) {
 		if !cmd.IsAvailableCommand() {
 			return
 		}
-		if !cmd.HasSubCommands() {
+		if !cmd.HasSubCommands() || hasOwnFlags(cmd) {
 			verbs++
 			fmt.Fprintf(&out, "\n### `%s`\n\n%s.\n", strings.TrimSuffix(cmd.UseLine(), " [flags]"), strings.TrimSuffix(cmd.Short, "."))
 			var also []string
@@ -69,9 +69,6 @@ func TestCommandsPage(t *testing.T) {
 						also = append(also, word)
 					}
 				})
-			}
-			if len(cmd.Aliases) > 0 {
-				fmt.Fprintf(&out, "Also `%s`.\n", strings.Join(cmd.Aliases, "`, `"))
 			}
 			if own.Len() > 0 {
 				out.WriteString("\n" + own.String())
@@ -96,6 +93,11 @@ func TestCommandsPage(t *testing.T) {
 	if verbs < 80 || flags < 400 {
 		t.Errorf("only %d verbs with %d flags", verbs, flags)
 	}
+	for _, want := range []string{"`--hot-gpu ", "`--uses ", "`--setup "} { // These are flags of agent, token and run.
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got no %q on the page, want the flags of parents too", want)
+		}
+	}
 	if have, err := os.ReadFile(file); err == nil && string(have) == out.String() {
 		return
 	}
@@ -105,6 +107,12 @@ func TestCommandsPage(t *testing.T) {
 	if err := os.WriteFile(file, []byte(out.String()), 0o644); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// hasOwnFlags tells a parent that also acts, such as `sluice agent`, from one that only groups verbs.
+func hasOwnFlags(cmd *cobra.Command) (found bool) {
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) { found = found || f.Name != "help" })
+	return found
 }
 
 func writeFlag(out *strings.Builder, f *pflag.Flag) {

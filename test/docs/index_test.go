@@ -21,8 +21,8 @@ var (
 	heading      = regexp.MustCompile(`(?m)^#+ +(.*)$`)
 	notInAnchors = regexp.MustCompile(`[^\pL\pN _-]`)
 	indexLine    = regexp.MustCompile(`^(|(#|##|>) .+|- \[[^]]+\]\([^)]+\)(: .+)?)$`)
-	// mention is a page as messages, alerts and comments name it.
-	mention = regexp.MustCompile(`docs/[\w/-]+\.md(#[\w-]+)?`)
+	// mention is a page as messages, alerts and comments name it, with or without "docs/".
+	mention = regexp.MustCompile(`\b(docs|start|jobs|fleet|power|finance|admin|reference)/[\w/-]*[a-z]\.md(#[\w-]+)?`)
 )
 
 func read(t *testing.T, file string) string {
@@ -109,12 +109,12 @@ func TestLinksResolve(t *testing.T) {
 			for _, target := range links(read(t, path)) {
 				check(path, filepath.Dir(path), target)
 			}
-		case ".go", ".yaml", ".service", ".ts", ".tsx":
+		case ".go", ".proto", ".py", ".yaml", ".service", ".ts", ".tsx":
 			if strings.HasSuffix(name, "_test.go") { // tests make up pages
 				break
 			}
 			for _, target := range mention.FindAllString(read(t, path), -1) {
-				check(path, top, target)
+				check(path, manual, strings.TrimPrefix(target, "docs/"))
 			}
 		}
 		return nil
