@@ -11,7 +11,6 @@ import (
 )
 
 // blocksOf returns the lines of each block without a language in one section of a page of the manual.
-// An empty title stands for the whole page.
 func blocksOf(t testing.TB, page, title string, want int) (blocks [][]string) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("../../docs", page))
