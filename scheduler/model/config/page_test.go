@@ -66,7 +66,7 @@ func aboutText(k config.Kind) string {
 
 func tableOf(k config.Kind) string {
 	var b strings.Builder
-	b.WriteString("| key | value | without it | meaning |\n|---|---|---|---|\n")
+	b.WriteString("| key | value | default | meaning |\n|---|---|---|---|\n")
 	for _, f := range config.Fields(k) {
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Path, f.Value(), f.LeftOut(), f.Meaning)
 	}
