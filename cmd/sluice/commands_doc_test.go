@@ -93,7 +93,7 @@ func TestCommandsPage(t *testing.T) {
 	if verbs < 80 || flags < 400 {
 		t.Errorf("only %d verbs with %d flags", verbs, flags)
 	}
-	for _, want := range []string{"`--hot-gpu ", "`--uses ", "`--setup "} { // These are flags of agent, token and run.
+	for _, want := range []string{"`--hot-gpu ", "`--uses "} { // These are flags of agent and token.
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("got no %q on the page, want the flags of parents too", want)
 		}

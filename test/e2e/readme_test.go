@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -69,10 +70,42 @@ func (d *demo) doErrands(t testing.TB) {
 	}
 }
 
+// withoutFigures removes what differs between two runs of a command: amounts and spacing.
+func withoutFigures(text string) string {
+	return strings.Join(strings.Fields(regexp.MustCompile(`\d+\.\d+`).ReplaceAllString(text, "N")), " ")
+}
+
+// readmeAnswers types the README's commands into the demo of `make run`, and expects the printed answer.
+func readmeAnswers(t *testing.T) {
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	printed := regexp.MustCompile("(?s)The last answer begins.*?```\n(.+?)```").FindSubmatch(readme)
+	if printed == nil {
+		t.Fatal("got no block after \"The last answer begins\" in the README, want one")
+	}
+	want := string(printed[1])
+	d := startDev(t, newHome(t))
+	exports, _ := errands(t, d.p.log())
+	_, commands := errands(t, string(readme))
+	for _, command := range commands {
+		if got := d.typed(t, exports, command); got.code != 0 || got.out == "" {
+			t.Fatalf("%s: got %+v, want an answer and exit code 0", command, got)
+		}
+	}
+	// A slow machine may have to wait out the story's expensive hours.
+	poll(t, time.Minute, "the last answer begins with\n"+want, func() (bool, string) {
+		got := d.typed(t, exports, commands[len(commands)-1]).out
+		return strings.HasPrefix(withoutFigures(got), withoutFigures(want)), got
+	})
+}
+
 // The README's commands are what a newcomer types, and the banner's what is copied.
 // Programs go on in the same demo.
 func TestReadme(t *testing.T) {
 	t.Parallel()
+	t.Run("Answers", readmeAnswers)
 	d := startDemo(t)
 	d.step(t, "Errands", func(t *testing.T) { d.doErrands(t) })
 	d.step(t, "ProgramsUseTheCluster", d.programsUseIt)
